@@ -162,7 +162,7 @@ class Actions:
         then()
 
     async def _perform_then(self, line: CommandText, then: Callable[[], object]) -> None:
-        answer = await self._perform(line)
+        answer = await self.perform(line)
         if not answer.ok:
             return
         if isinstance(command := line.parsed, Fork):
@@ -171,11 +171,8 @@ class Actions:
                 self.run("compare")  # the user changed something to see the difference
         then()
 
-    async def perform(self, text: str) -> Answer:
+    async def perform(self, line: CommandText) -> Answer:
         """Send a command to the lab. The status line shows it as pending, then its answer."""
-        return await self._perform(CommandText(text))
-
-    async def _perform(self, line: CommandText) -> Answer:
         pending = self._report(line.text, None)
         self._state.steps.skip()
         answer = NO_LAB if self.lab is None else await self.lab.command(line.text)
@@ -480,7 +477,7 @@ class Actions:
         or else dismisses the invitation.
         """
         if self._state.forking != NOT_FORKING and not self._state.watching:
-            self._app.run_worker(self.perform("fork off"), group="commands")
+            self._app.run_worker(self.perform(CommandText("fork off")), group="commands")
         elif self._panels.why.display:
             self._press_why()
         elif self._panels.diagram.display:

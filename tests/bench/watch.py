@@ -14,6 +14,7 @@ from statistics import median
 
 from raftviz.api.client import LabClient
 from raftviz.api.flags import resolve_options
+from raftviz.commands.language import CommandText
 from raftviz.model.text.messages import MessageKind, kind_of
 from raftviz.tui.explorer import Explorer
 from raftviz.tui.output.frame_rate import FrameRate
@@ -85,7 +86,7 @@ def note_hops(app, figures):
 async def run(seed, figures):
     async with watched(resolve_options({"seed": seed}, on_screen=True)) as (app, pilot):
         await app.until(is_quiet)
-        await app.actions.perform("put x 1")
+        await app.actions.perform(CommandText("put x 1"))
         await app.until(lambda view: is_quiet(view) and view.servers[1].commit_index > 1)
         note_hops(app, figures)
         leader = app.state.view.leader

@@ -13,6 +13,7 @@ from pathlib import Path
 
 from raftviz.api.client import LabClient
 from raftviz.api.flags import resolve_options
+from raftviz.commands.language import CommandText
 from raftviz.tui.explorer import Explorer
 from raftviz.tui.output.screenshot import rows_of
 from raftviz.tui.output.svg import Rows
@@ -52,7 +53,7 @@ async def record() -> tuple[list[Rows], int]:
     try:
         async with asyncio.timeout(WITHIN), app.run_test(size=SIZE):
             await capture_until(lambda: has_committed(1))
-            await app.actions.perform("put x 1")
+            await app.actions.perform(CommandText("put x 1"))
             await capture_until(lambda: has_committed(2))
             frames.clear()
             await capture_until(lambda: len(frames) >= BEFORE)

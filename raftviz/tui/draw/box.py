@@ -9,7 +9,7 @@ from textual.geometry import Region
 
 from raftviz.tui.draw.canvas import Canvas, Pieces, width_of_pieces
 
-ROUNDED = ("╭─╮", "│ │", "╰─╯")
+ROUNDED, HEAVY = ("╭─╮", "│ │", "╰─╯"), ("┏━┓", "┃ ┃", "┗━┛")
 """The top, middle and bottom rows of a box, each as its left, inner and right character."""
 
 

@@ -15,13 +15,11 @@ from raft.process.streams import PLAIN_CELLS
 
 _SHAPES = str.maketrans(
     {"✓": "+", "×": "x", "●": "#", "◇": "^", "◄": "<", "►": ">", "■": "=", "–": "-", "…": "~"}
-    | dict.fromkeys("▀▔▝▘", "-")
+    | dict.fromkeys("▀▔▝▘▄▗▖╴╶╸╺", "-")
     | dict.fromkeys("▛▜▙▟", "+")
-    | dict.fromkeys("▄▗▖", "-")
     | dict.fromkeys("▁▂", "_")
     | dict.fromkeys("▏▎▍▌▐▕", "|")
     | dict.fromkeys("━╍┅┉", "=")
-    | dict.fromkeys("╴╶╸╺", "-")
 )
 """The characters whose replacement differs from that of the codec error handler."""
 AMBIGUOUS = "─█●★"

@@ -16,15 +16,13 @@ from raftviz.tui.state.motion import NO_PULL, Pull
 class Frame:
     """The inputs for drawing the cluster once: its state and the seats of its servers.
 
-    ``now`` is the lab's monotonic time, and ``virtual`` is the cluster's simulated time. Frames
-    are compared by identity.
+    ``virtual`` is the cluster's simulated time. Frames are compared by identity.
     """
 
     view: ClusterView
     traffic: MessageLooks
     palette: Palette
     seating: Seating
-    now: float
     virtual: float
     animated: bool
     """False if the user has turned animation off. Messages are then drawn half-way."""

@@ -119,7 +119,8 @@ def look_of(message: PeerMessage, view: ClusterView) -> Look:
         case msg.RequestVote() | msg.RequestPreVote() | msg.AppendEntries(entries=()):
             return _usual(message)
         case msg.RequestVoteReply() | msg.RequestPreVoteReply():
-            return _vote(_usual(message), message.outcome)
+            look, refusal = _usual(message), short_vote_refusal(message.outcome)
+            return replace(look, detailed=(f"{look.name}: {refusal}",)) if refusal else look
         case msg.AppendEntries():
             return _entries(message)
         case msg.AppendEntriesReply():
@@ -162,12 +163,6 @@ def _of_program(message: JsonMessage) -> Look:
         category = LookKind.ROUTINE_REPLY
     labels = (printable(message.kind or "message", limit) for limit in TYPE_LIMITS)
     return Look(category, message.term, tuple(dict.fromkeys(labels)))
-
-
-def _vote(look: Look, outcome: msg.VoteOutcome) -> Look:
-    if isinstance(outcome, msg.Granted):
-        return look
-    return replace(look, detailed=(f"{look.name}: {short_vote_refusal(outcome)}",))
 
 
 def _entries(message: msg.AppendEntries) -> Look:

@@ -66,9 +66,9 @@ def for_reader(step: Step, stage: Stage, reading: Reading) -> Parts:
         if stage is Stage.CHOICES:
             return _asking(step, question, reading)
         if reading.answer is None:  # skipped, but a letter still answers it
-            folded, premise = (*text, *asked, *_choices(question)), ()
+            folded, premise = (*text, *asked, *_choices(question, None)), ()
         else:
-            marked = _marked(_judged(question, reading.answer, reading.votes))
+            marked = _marked(_choices(question, reading.answer, reading.votes, judged=True))
             folded, premise = (*text, *asked), (*marked, *_why(question))
     task = block(Kind.TASK, step.task)
     if stage is Stage.TASK or not step.explanation:
@@ -96,10 +96,10 @@ def for_class(step: Step, stage: Stage, reading: Reading) -> Parts:
     if stage is Stage.QUESTION:
         return Parts(text, notice, asked)
     if stage is Stage.VERDICT:
-        choices = _judged(question, reading.answer, reading.votes)
+        choices = _choices(question, reading.answer, reading.votes, judged=True)
         return Parts((), (*notice, *asked, *choices), _why(question))
     votes = reading.votes if stage is Stage.VOTES else ()
-    choices = _choices(question, _guessed(reading), votes)
+    choices = _choices(question, reading.answer, votes)
     return Parts(text, notice, (*asked, *choices, *reading.turnout))
 
 
@@ -111,9 +111,9 @@ def for_quiz(step: Step, stage: Stage, reading: Reading) -> Parts:
         return _asking(step, question, reading)
     text, asked = block(Kind.TEXT, step.narrative), block(Kind.QUESTION, question.text)
     if stage is Stage.TASK:
-        guess = _marked(_choices(question, _guessed(reading)))
+        guess = _marked(_choices(question, reading.answer))
         return Parts(text, (*asked, *guess), reading.status)
-    verdict = _marked(_judged(question, reading.answer, reading.votes))
+    verdict = _marked(_choices(question, reading.answer, reading.votes, judged=True))
     return Parts((*text, *asked), verdict, (*_why(question), *(reading.notice or reading.status)))
 
 
@@ -136,7 +136,7 @@ def closing(lesson: Lesson, done: Collection[int], following: Outline | None) ->
 
 def _asking(step: Step, question: Question, reading: Reading) -> Parts:
     text = block(Kind.TEXT, step.narrative)
-    choices = _choices(question, _guessed(reading))
+    choices = _choices(question, reading.answer)
     prompt = (*block(Kind.QUESTION, question.text), *choices, *reading.turnout)
     return Parts((), (*text, *reading.notice), prompt)
 
@@ -144,10 +144,6 @@ def _asking(step: Step, question: Question, reading: Reading) -> Parts:
 def _hints(reading: Reading) -> Blocks:
     """Return the hint, if one is shown. Beside a notice, it takes the place of the task."""
     return tuple(one for one in reading.status if one.kind is Kind.HINT)
-
-
-def _guessed(reading: Reading) -> dict[int, ChoiceMark]:
-    return {} if reading.answer is None else {reading.answer: ChoiceMark.GUESSED}
 
 
 def _marked(choices: Blocks) -> Blocks:
@@ -162,21 +158,19 @@ def _why(question: Question) -> Blocks:
     return block(Kind.TEXT, "`".join(parts))
 
 
-def _judged(question: Question, answer: int | None, votes: tuple[int, ...]) -> Blocks:
-    wrong = {} if answer is None else {answer: ChoiceMark.WRONG}
-    return _choices(question, {**wrong, question.answer: ChoiceMark.RIGHT}, votes)
-
-
 def _choices(
-    question: Question, marks: dict[int, ChoiceMark] | None = None, votes: tuple[int, ...] = ()
+    question: Question, answer: int | None, votes: tuple[int, ...] = (), *, judged: bool = False
 ) -> Blocks:
+    """Return the choices. Until it is ``judged``, the answer is marked only as a guess."""
+    verdict = {answer: ChoiceMark.WRONG, question.answer: ChoiceMark.RIGHT}
+    marks = verdict if judged else {answer: ChoiceMark.GUESSED}
     counts = dict(enumerate(votes)) if any(votes) else {}
     return tuple(
         Block(
             Kind.CHOICE,
             printable(text),
             ascii_uppercase[index],
-            (marks or {}).get(index, ChoiceMark.OPEN),
+            marks.get(index, ChoiceMark.OPEN),
             counts.get(index),
         )
         for index, text in enumerate(question.choices)

@@ -27,6 +27,7 @@ _CODE_MARGIN = 6
 """The cells of a row that a sign, an indent and punctuation may take beside inline code."""
 _TERM = Style(color="blue", bold=True)
 """Stands for the accent colour while Rich renders."""
+_ITALIC = Style(italic=True)
 _CONSOLE = Console(
     file=StringIO(),
     legacy_windows=False,
@@ -109,12 +110,7 @@ def draw_runs(
     """Draw the runs from (x, y) on the colour ``on``."""
     for run in runs:
         style = palette.style(run.ink, on=on, bold=run.bold)
-        x = canvas.text(x, y, run.text, _italic(style) if run.italic else style)
-
-
-@lru_cache(maxsize=32)
-def _italic(style: Style) -> Style:
-    return style + Style(italic=True)
+        x = canvas.text(x, y, run.text, style + _ITALIC if run.italic else style)
 
 
 def _run(text: str, style: Style, ink: str) -> Run:

@@ -98,7 +98,6 @@ class ClusterPanel(Panel):
             view=state.view,
             traffic=state.shown.traffic,
             palette=state.palette,
-            now=state.now if state.past is None else state.view.monotonic,
             virtual=state.virtual,
             animated=state.animated,
             seating=seats,

@@ -8,7 +8,7 @@ from rich.style import Style
 from textual.geometry import Region
 
 from raft.core.value import value
-from raftviz.tui.draw.box import ROUNDED, draw_box
+from raftviz.tui.draw.box import HEAVY, ROUNDED, draw_box
 from raftviz.tui.draw.canvas import Canvas, Pieces, clip, width_of, width_of_pieces
 from raftviz.tui.draw.theme import Palette, mix
 from raftviz.tui.scene.cards.face import Body, CardStatus, Face
@@ -28,7 +28,7 @@ _HALO = ("▛▀▜", "▌ ▐", "▙▄▟")
 _EDGES = {
     Body.SOLID: _FILLED,
     Body.TINTED: _FILLED,
-    Body.FRAMED: ("┏━┓", "┃ ┃", "┗━┛"),
+    Body.FRAMED: HEAVY,
     Body.OUTLINED: ROUNDED,
     Body.DASHED: ("╭╌╮", "╎ ╎", "╰╌╯"),
 }

@@ -5,11 +5,11 @@ from __future__ import annotations
 from typing import NamedTuple
 
 from rich.style import Style
+from textual.geometry import Region
 
+from raftviz.tui.draw.box import HEAVY, ROUNDED, draw_box
 from raftviz.tui.draw.canvas import Canvas, width_of
 from raftviz.tui.draw.theme import Palette
-
-_ROUND, _HEAVY = "╭─╮│╰╯", "┏━┓┃┗┛"
 
 
 class CellSlot(NamedTuple):
@@ -47,14 +47,15 @@ def draw_cell(canvas: Canvas, palette: Palette, slot: CellSlot, cell: Cell) -> N
         draw_fill(canvas, palette, slot, ground)
     else:
         ground, accent = slot.ground, (ink if cell.is_faded else colours.full)
+    box, inside = Region(slot.x, slot.y - 1, slot.width, 3), palette.style(ink, on=ground)
     if cell.is_subject and slot.is_tall:
-        _outline(canvas, slot, _HEAVY, palette.style(colours.full, on=slot.ground))
+        draw_box(canvas, box, HEAVY, palette.style(colours.full, on=slot.ground), inside)
     elif cell.is_subject:
         ends = "  " if cell.is_filled else "[]"
         _ends(canvas, slot, ends, palette.style("rv-ink", on=colours.full, bold=True))
     elif not cell.is_filled and slot.is_tall:
         edge = colours.ahead if cell.is_faded else colours.full
-        _outline(canvas, slot, _ROUND, palette.style(edge, on=ground))
+        draw_box(canvas, box, ROUNDED, palette.style(edge, on=ground), inside)
     elif not cell.is_filled:
         _ends(canvas, slot, "[]", palette.style(accent, on=ground, bold=True))
     spare = slot.width - len(cell.title) - width_of(value)
@@ -70,21 +71,11 @@ def draw_fill(canvas: Canvas, palette: Palette, slot: CellSlot, colour: str) -> 
     if slot.touches:
         _ends(canvas, slot, "▐▌", edge)
     if slot.is_tall:
-        top, bottom = ("▗▄▖", "▝▀▘") if slot.touches else ("▄▄▄", "▀▀▀")
-        _rule(canvas, slot, -1, top, edge)
-        _rule(canvas, slot, 1, bottom, edge)
+        for dy, rule in ((-1, "▗▄▖"), (1, "▝▀▘")):
+            left, inner, right = tuple(rule if slot.touches else rule[1] * 3)
+            canvas.text(slot.x, slot.y + dy, left + inner * (slot.width - 2) + right, edge)
 
 
 def _ends(canvas: Canvas, slot: CellSlot, ends: str, style: Style) -> None:
     canvas.text(slot.x, slot.y, ends[0], style)
     canvas.text(slot.x + slot.width - 1, slot.y, ends[1], style)
-
-
-def _rule(canvas: Canvas, slot: CellSlot, dy: int, parts: str, style: Style) -> None:
-    canvas.text(slot.x, slot.y + dy, parts[0] + parts[1] * (slot.width - 2) + parts[2], style)
-
-
-def _outline(canvas: Canvas, slot: CellSlot, box: str, style: Style) -> None:
-    _rule(canvas, slot, -1, box[:3], style)
-    _ends(canvas, slot, box[3] * 2, style)
-    _rule(canvas, slot, 1, box[4] + box[1] + box[5], style)

@@ -164,7 +164,9 @@ class _Planner:
             for voter in sorted({*members.voters, *members.outgoing} & servers.keys() - {src}):
                 if not servers[voter].alive:
                     unsent = replace(flight, message=replace(flight.message, dst=voter))
-                    yield Ended(unsent, look, frame.now, DropReason.SERVER_DOWN, 1.0, LINGER)
+                    yield Ended(
+                        unsent, look, frame.view.monotonic, DropReason.SERVER_DOWN, 1.0, LINGER
+                    )
 
     def _loss(self, route: Route, ended: Ended) -> LostMessage:
         flight, look = ended.flight, self._frame.worded(ended.flight, ended.look)

@@ -168,7 +168,7 @@ async def test_what_if_finds_its_command_in_an_earlier_chapter_and_an_earlier_ru
         assert "add 4" in "".join(line.text for line in state.live.history.notable)
         await press(long_run, "escape")
         for command in ("begin", "begin"):
-            await app.actions.perform(command)  # a cluster without marks
+            await app.actions.perform(CommandText(command))  # a cluster without marks
         await caught_up(long_run)
 
 

@@ -59,7 +59,6 @@ def frame_of(*events, servers=5, size=(77, 25), rate=0.05, share=0.5, **fields):
         view=state.view,
         traffic=state.shown.traffic,
         palette=state.palette,
-        now=0.0,
         virtual=share * DELAY,
         animated=True,
         rate=rate,
