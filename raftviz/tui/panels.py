@@ -28,7 +28,7 @@ from raftviz.tui.widgets.caption import CaptionLine
 from raftviz.tui.widgets.cluster import ClusterPanel
 from raftviz.tui.widgets.diagram import Diagram
 from raftviz.tui.widgets.feed import Feed
-from raftviz.tui.widgets.graphs.panel import GraphsPanel
+from raftviz.tui.widgets.graphs import GraphsPanel
 from raftviz.tui.widgets.invitation import InvitationPanel
 from raftviz.tui.widgets.logs import LogsPanel
 from raftviz.tui.widgets.notes import NotesPanel

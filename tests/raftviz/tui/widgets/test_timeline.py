@@ -16,7 +16,7 @@ from raftviz.tui.state.moment import Moment
 from raftviz.tui.state.roles import Phase, PhaseChange
 from raftviz.tui.state.screen import ScreenState
 from raftviz.tui.state.time_travel import TimeTravel
-from raftviz.tui.widgets.graphs.panel import GraphsPanel
+from raftviz.tui.widgets.graphs import GraphsPanel
 from raftviz.tui.widgets.timeline.panel import Timeline
 from tests.gallery.scenes import Run
 from tests.gallery.stage import record

@@ -1,17 +1,18 @@
-"""Draws the graphs: in boxes if there is room, and otherwise as sparklines."""
+"""The graphs of throughput, latency and follower lag: in boxes, or else as sparklines."""
 
 from __future__ import annotations
 
 import math
 from collections.abc import Sequence
 from itertools import groupby
+from typing import NamedTuple
 
 from textual.geometry import Region
 
+from raftviz.model.view import ClusterView
 from raftviz.tui.draw.box import draw_titled_box
 from raftviz.tui.draw.canvas import Canvas, width_of_pieces
-from raftviz.tui.state.load import PER_SECOND, Sample
-from raftviz.tui.widgets.graphs.series import Graph, figure, graphs_of
+from raftviz.tui.state.load import PER_SECOND, Sample, lag_of
 from raftviz.tui.widgets.panel import Panel
 from raftviz.tui.widgets.timeline.lanes import round_up
 
@@ -20,6 +21,56 @@ BOXED_ROWS, TITLED_ROWS = 12, 6
 """The fewest rows in which each of the three graphs has a box, or at least a row for its title."""
 AXIS = 6
 """The columns of a box's left border and axis labels."""
+
+
+class Graph(NamedTuple):
+    """One graph: a value for each sample, and the current figure with its unit."""
+
+    title: str
+    remark: str
+    short_title: str
+    values: Sequence[float]
+    figure: str
+    unit: str
+    short_has_unit: bool = True
+    """Whether the form of one row, with ``short_title``, shows the unit."""
+
+
+def graphs_of(samples: Sequence[Sample], view: ClusterView) -> tuple[Graph, Graph, Graph]:
+    """Return throughput, latency and follower lag.
+
+    The figure for throughput is the mean of the last second, and that for latency is the latest
+    sample's. The figure for the lag comes from ``view``, so that it agrees with the logs.
+    """
+    second = samples[-PER_SECOND:]
+    rates = [sample.ok * PER_SECOND for sample in samples]
+    rate = figure(sum(rates[-PER_SECOND:]) / len(second)) if second else "–"
+    answered = [sample.p99 for sample in second if sample.ok]
+    latency = figure(answered[-1] * 1000) if answered else "–"
+    lag, slowest = lag_of(view)
+    return (
+        Graph("Throughput", "", "", rates, rate, "ops/s"),
+        Graph("Latency", " p99", "p99", [one.p99 * 1000 for one in samples], latency, "ms"),
+        Graph(
+            "Follower lag",
+            "" if slowest is None else f" S{slowest}",
+            "lag",
+            [sample.lag for sample in samples],
+            "–" if lag is None else figure(lag),
+            "entry" if lag == 1 else "entries",
+            short_has_unit=False,
+        ),
+    )
+
+
+def figure(number: float) -> str:
+    """Format a number in at most four characters, such as 0.4, 1250 or 37k."""
+    if 0 < number < 0.95:
+        return f"{number:.1f}"
+    for unit, size, limit in (("", 1, 9999.5), ("k", 1e3, 999.5)):
+        if number / size < limit:
+            return f"{number / size:.0f}{unit}"
+    return f"{number / 1e6:.0f}M"
 
 
 class GraphsPanel(Panel):

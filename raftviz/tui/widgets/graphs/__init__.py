@@ -1,1 +1,0 @@
-"""The graphs of throughput, latency and follower lag under load."""
