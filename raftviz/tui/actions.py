@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import os
 from collections.abc import Callable, Coroutine
+from dataclasses import dataclass
 from typing import TYPE_CHECKING, Any
 
 from textual.actions import SkipAction
@@ -40,7 +41,7 @@ from raftviz.tui.sharing import NO_LAB, Sharing
 from raftviz.tui.state.feed import Listing
 from raftviz.tui.state.keys import KEYS, LESSON_KEYS, PROGRAM_KEYS, Key, next_in_cycle, offered
 from raftviz.tui.state.preferences.appearance import Appearance
-from raftviz.tui.state.screen import CommandStatus, PendingCut
+from raftviz.tui.state.screen import CommandStatus, PendingCut, ScreenState
 from raftviz.tui.state.time_travel import TimeTravel
 
 if TYPE_CHECKING:
@@ -55,6 +56,7 @@ _TYPED_ONLY = cmd.Share | cmd.ShareCommands | cmd.Save | ScreenCommand
 _KEYS = {key.name: key for key in (*LESSON_KEYS, *KEYS, *PROGRAM_KEYS)}
 
 
+@dataclass(eq=False)
 class Actions:
     """Executes the user's input. ``lab`` is None until the lab has started.
 
@@ -62,35 +64,22 @@ class Actions:
     closes it).
     """
 
-    def __init__(
-        self,
-        app: App[None],
-        panels: Panels,
-        travel: TimeTravel,
-        sharing: Sharing,
-        files: FileActions,
-        appearance: Appearance,
-        *,
-        end: Callable[[], None],
-        open_line: Callable[[str], None],
-        open_lesson: Callable[[Lesson | Walkthrough | None], None],
-    ) -> None:
-        self._app = app
-        self._state = panels.state
-        self._panels = panels
-        self._travel = travel
-        self._sharing = sharing
-        self._files = files
-        self._appearance = appearance
-        self._end = end
-        self._open_line = open_line
-        self._open_lesson = open_lesson
-        self.lab: Lab | None = None
-        self._fork = 0, 0
-        """The event sequence numbers (from, finished) of the last fork, which ``compare`` needs.
+    _app: App[None]
+    _state: ScreenState
+    _panels: Panels
+    _travel: TimeTravel
+    _sharing: Sharing
+    _files: FileActions
+    _appearance: Appearance
+    _end: Callable[[], None]
+    _open_line: Callable[[str], None]
+    _open_lesson: Callable[[Lesson | Walkthrough | None], None]
+    lab: Lab | None = None
+    _fork: tuple[int, int] = 0, 0
+    """The event sequence numbers (from, finished) of the last fork, which ``compare`` needs.
 
-        The first is the event that the user forked from, or 0 if the user gave a time instead.
-        """
+    The first is the event that the user forked from, or 0 if the user gave a time instead.
+    """
 
     # --- Commands ----------------------------------------------------------------------------
 

@@ -143,8 +143,7 @@ class Explorer(ObservedApp):
     ) -> None:
         super().__init__(driver)
         self._colours = self.console.color_system if driver else None
-        self.state = ScreenState(animated=self.animation_level != "none")
-        self.state.in_class = in_class
+        self.state = ScreenState(animated=self.animation_level != "none", in_class=in_class)
         self.appearance = Appearance(self, self.state, preferences or MemoryStore(), self._restyle)
         if invite is None:
             invite = preferences is not None and lesson is None and first is None
@@ -155,14 +154,15 @@ class Explorer(ObservedApp):
         self.sharing = Sharing(self, self.panels)
         self.actions = Actions(
             self,
+            self.state,
             self.panels,
             self.travel,
             self.sharing,
             FileActions(self, self.state, self.deliver_file),
             self.appearance,
-            end=self.end,
-            open_line=self.open_line,
-            open_lesson=self.open_lesson,
+            self.end,
+            self.open_line,
+            self.open_lesson,
         )
         self._lab = lab
         self._first = first

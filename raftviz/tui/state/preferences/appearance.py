@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import os
 from collections.abc import Callable
+from dataclasses import dataclass
 
 from textual.app import App
 
@@ -18,23 +19,17 @@ THEME_PREFIX = "raftviz-"
 """What Textual's name for a theme of raftviz has before the name that users know."""
 
 
+@dataclass(eq=False)
 class Appearance:
     """The look of the screen. Each change is saved in ``store``, and then ``changed`` is called."""
 
-    def __init__(
-        self,
-        app: App[None],
-        state: ScreenState,
-        store: PreferenceStore,
-        changed: Callable[[], None],
-    ) -> None:
-        self._app = app
-        self._state = state
-        self._store = store
-        self._changed = changed
-        self.is_ascii = False
-        self._has_chosen_ascii = False
-        """Whether the user has turned ASCII mode on or off, rather than left it to the terminal."""
+    _app: App[None]
+    _state: ScreenState
+    _store: PreferenceStore
+    _changed: Callable[[], None]
+    is_ascii: bool = False
+    _has_chosen_ascii: bool = False
+    """Whether the user has turned ASCII mode on or off, rather than left it to the terminal."""
 
     def restore(self, overrides: Preferences, *, is_utf8: bool, may_invite: bool) -> None:
         """Apply the saved settings. The environment overrides them, and ``overrides`` both."""
