@@ -147,7 +147,8 @@ class Panels:
         self._scenes_bar = None
         self.lesson = None if lesson is None else self._panel_for(lesson)
         self._panels += self.guide_widgets
-        self._keys.guide = self._header.guide = self.lesson
+        self._header.guide_title = None if lesson is None else lesson.title
+        self._keys.guide_keys = None if self.lesson is None else self.lesson.footer_keys
         self.state.in_walkthrough = self._scenes_bar is not None
         self.tab = self.state.enlarged = None
 

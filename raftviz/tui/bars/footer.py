@@ -2,15 +2,14 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator
 from functools import lru_cache
 
 from textual.geometry import Region
 
 from raftviz.model.events import LabStarted
-from raftviz.tui.bars.guide import Button, Guide
 from raftviz.tui.draw.canvas import Canvas, width_of
-from raftviz.tui.state.keys import offered
+from raftviz.tui.state.keys import Button, offered
 from raftviz.tui.state.screen import ScreenState
 from raftviz.tui.widgets.panel import Panel
 
@@ -43,7 +42,8 @@ class KeysLine(Panel):
     ALLOW_SELECT = False
     MOVES = True  # the keys of a lesson change without an event
 
-    guide: Guide | None = None
+    guide_keys: Callable[[], list[Button]] | None = None
+    """Returns the buttons of the open lesson or walkthrough, the most important first."""
 
     def draw(self, canvas: Canvas) -> None:
         """Draw the fixed keys on the right, and on the left the most useful keys that fit."""
@@ -73,7 +73,7 @@ class KeysLine(Panel):
 
     def _suggested(self) -> Iterator[Button]:
         """Yield the buttons for the situation, most useful first, without those that do nothing."""
-        state, guide = self.state, self.guide
+        state, guide = self.state, self.guide_keys
         lab = state.view.settings
         caps = _caps(lab, lesson=guide is not None, watching=state.watching)
         if state.past is not None:
@@ -86,7 +86,7 @@ class KeysLine(Panel):
         if state.origins:
             yield Button("why", "y", "cause")
         if guide is not None and state.past is None:
-            for button in guide.footer_keys:
+            for button in guide():
                 taken.add(button.name)
                 yield button
             if "keys" in state.hidden:

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import math
+import re
 from dataclasses import replace
 
 from rich.style import Style
@@ -12,7 +13,6 @@ from raftviz.model.checkers.linearizability import LINEARIZABILITY
 from raftviz.model.pace import PacePhase
 from raftviz.model.text.events import enabled_options
 from raftviz.model.text.faults import broken_text
-from raftviz.tui.bars.guide import Guide
 from raftviz.tui.draw.canvas import Canvas, Pieces, clip, width_of, width_of_pieces
 from raftviz.tui.scene.cards.face import doubt_of
 from raftviz.tui.scene.sides import is_stale
@@ -39,7 +39,8 @@ class Header(Panel):
     """The row at the top of the screen."""
 
     MOVES = True
-    guide: Guide | None = None
+    guide_title: str | None = None
+    """The title of the open lesson or walkthrough."""
 
     def draw(self, canvas: Canvas) -> None:
         """Draw the items that fit, each in the longest form that the others leave room for."""
@@ -56,7 +57,7 @@ class Header(Panel):
 
     def _items(self) -> dict[str, Item]:
         state, view = self.state, self.state.view
-        title = self.guide.heading if self.guide else ""
+        title = short_title(self.guide_title or "")
         items: dict[str, Item] = {
             "name": self._texts("raftviz", ink="foreground", bold=True),
             "title": self._texts(*_title_forms(title), ink="foreground"),
@@ -133,7 +134,7 @@ class Header(Panel):
         """Return "safe", or the first violated property with the number of the others."""
         verdicts = self.state.view.verdicts
         names = [name for name, (_, one) in verdicts.items() if one.violated]
-        if self.guide is not None and not self.state.in_walkthrough:  # a lesson
+        if self.guide_title is not None and not self.state.in_walkthrough:  # a lesson
             names = [name for name in names if name in PUBLIC]
         if names:
             names.sort(key=lambda name: name not in PUBLIC)
@@ -155,7 +156,7 @@ class Header(Panel):
         """Return the warning that rules are broken. A lesson may ask which, so it hides them."""
         if not (broken := self.state.view.broken):
             return []
-        named = "" if self.guide else f"BROKEN ON PURPOSE: {broken_text(broken)}"
+        named = f"BROKEN ON PURPOSE: {broken_text(broken)}" if self.guide_title is None else ""
         return self._badges("BROKEN", "BROKEN ON PURPOSE", named, on="error")
 
     def _load(self) -> Item:
@@ -207,6 +208,11 @@ def pace_text(rate: float) -> str:
     if rate == 1:
         return "real time"
     return f"{round(1 / rate, 2):g}× slower" if rate < 1 else f"{rate:g}× faster"
+
+
+def short_title(title: str) -> str:
+    """Return the part of a title before a colon or parenthesis, such as "Figure 8"."""
+    return re.split(r":| \(", title, maxsplit=1)[0].rstrip(".")
 
 
 def _title_forms(title: str) -> list[str]:

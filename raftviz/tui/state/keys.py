@@ -56,6 +56,17 @@ class Key:
         return (key_name(self.shown),) if self.bound is None else self.bound
 
 
+@value
+class Button:
+    """An action that is available now. ``name`` is the name of its ``Key``."""
+
+    name: str
+    key: str
+    label: str
+    is_primary: bool = False
+    """Whether the reader is expected to press this button now."""
+
+
 PROMPTING = ("lessons", "cut", "cut_one_way", "messages", "put", "get", "command")
 """The names of the shortcuts that run a lab command only after asking for further input."""
 

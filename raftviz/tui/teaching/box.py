@@ -12,9 +12,9 @@ from typing import NamedTuple
 
 from textual.geometry import Region
 
-from raftviz.tui.bars.guide import Button
 from raftviz.tui.draw.canvas import Canvas, width_of
 from raftviz.tui.draw.theme import Palette
+from raftviz.tui.state.keys import Button
 from raftviz.tui.teaching.sheet import Block, LessonSheet
 from raftviz.tui.teaching.typeset import Row, draw_runs, trimmed, typeset
 

@@ -21,14 +21,13 @@ from raftviz.lesson.progress import LessonProgress, ProgressStore
 from raftviz.model.events import Event
 from raftviz.script.subject import NO_SUBJECT, resolve_subject
 from raftviz.share.poll import Poll
-from raftviz.tui.bars.guide import Button
 from raftviz.tui.draw.canvas import Canvas
 from raftviz.tui.draw.layout import AUTO
 from raftviz.tui.screens.lessons import StepsScreen
-from raftviz.tui.state.keys import next_in_cycle
+from raftviz.tui.state.keys import Button, next_in_cycle
 from raftviz.tui.state.screen import SETTING_UP, ScreenState
 from raftviz.tui.teaching.box import Box, BoxPage, Pages, draw_page, paginate, rows_needed
-from raftviz.tui.teaching.sheet import Kind, LessonSheet, next_button, short_title
+from raftviz.tui.teaching.sheet import Kind, LessonSheet, next_button
 from raftviz.tui.teaching.stages import Blocks, Parts, Reading, Stage, block, closing, for_reader
 from raftviz.tui.widgets.panel import Panel
 
@@ -104,14 +103,8 @@ class LessonPanel(Panel):
         """The picture that the current step is about: "cluster" or "logs"."""
         return self._lesson.steps[self._index].layout
 
-    @property
-    def heading(self) -> str:
-        """The lesson's short title, for the header."""
-        return short_title(self._lesson.title)
-
-    @property
     def footer_keys(self) -> list[Button]:
-        """The buttons of the footer, the most important first."""
+        """Return the buttons of the footer, the most important first."""
         sheet = self.sheet
         pages, page = self._pages(sheet)
         buttons = self._page_buttons(sheet)

@@ -13,7 +13,7 @@ from raftviz.lesson.homework import SavedAnswers
 from raftviz.lesson.quiz.proof import ANNOUNCE_SECONDS, Proof
 from raftviz.lesson.quiz.questions import Quiz
 from raftviz.lesson.quiz.score import Score
-from raftviz.tui.bars.guide import Button
+from raftviz.tui.state.keys import Button
 from raftviz.tui.state.screen import ScreenState
 from raftviz.tui.teaching.lesson import AGAIN, SETTING_SCENE, LessonPanel
 from raftviz.tui.teaching.sheet import Kind, LessonSheet

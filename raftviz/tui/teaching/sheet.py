@@ -9,7 +9,7 @@ import enum
 import re
 
 from raft.core.value import value
-from raftviz.tui.bars.guide import Button
+from raftviz.tui.state.keys import Button
 
 
 class Kind(enum.StrEnum):
@@ -93,8 +93,3 @@ class LessonSheet:
             texts += f"{letter}{block.text}".split("\n\n")
         plain = (re.sub(r"[*`\\]", "", " ".join(text.split())) for text in texts)
         return [text for text in plain if text]
-
-
-def short_title(title: str) -> str:
-    """Return the part of a title before a colon or parenthesis, such as "Figure 8"."""
-    return re.split(r":| \(", title, maxsplit=1)[0].rstrip(".")

@@ -12,7 +12,8 @@ from typing import NamedTuple
 
 from raft.printable import printable
 from raftviz.lesson import Lesson, Outline, Question, Step
-from raftviz.tui.teaching.sheet import Block, ChoiceMark, Kind, short_title
+from raftviz.tui.bars.header import short_title
+from raftviz.tui.teaching.sheet import Block, ChoiceMark, Kind
 
 Blocks = tuple[Block, ...]
 

@@ -6,7 +6,7 @@ import asyncio
 
 from raftviz.lesson import LessonRun, SceneError
 from raftviz.lesson.tour import TourRun
-from raftviz.tui.bars.guide import Button
+from raftviz.tui.state.keys import Button
 from raftviz.tui.teaching.box import MARGIN, MAX_LINE
 from raftviz.tui.teaching.lesson import LessonPanel
 from raftviz.tui.teaching.sheet import Kind
@@ -28,10 +28,9 @@ class TourPanel(LessonPanel):
         if self._run is not None:
             self._run.close()
 
-    @property
     def footer_keys(self) -> list[Button]:
-        """Only the key that continues, while the other keys are hidden."""
-        return super().footer_keys[: 1 if "keys" in self.state.hidden else None]
+        """Return only the key that continues, while the other keys are hidden."""
+        return super().footer_keys()[: 1 if "keys" in self.state.hidden else None]
 
     def rows_wanted(self, width: int) -> int:
         """Return the same rows for all steps, so that the picture stays in place."""

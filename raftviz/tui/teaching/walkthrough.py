@@ -20,11 +20,11 @@ from raftviz.model.events import Event
 from raftviz.model.view import ClusterView
 from raftviz.script.subject import NO_SUBJECT, Subject
 from raftviz.script.walkthrough import Scene, Walkthrough, WalkthroughRun, is_assertion
-from raftviz.tui.bars.guide import Button
 from raftviz.tui.bars.scenes import ScenesBar
 from raftviz.tui.draw.canvas import Canvas
+from raftviz.tui.state.keys import Button
 from raftviz.tui.state.screen import ScreenState
-from raftviz.tui.teaching.sheet import Block, Kind, LessonSheet, next_button, short_title
+from raftviz.tui.teaching.sheet import Block, Kind, LessonSheet, next_button
 from raftviz.tui.teaching.typeset import Row, Run, draw_runs, wrapped
 from raftviz.tui.widgets.panel import Panel
 
@@ -111,14 +111,8 @@ class WalkthroughPanel(Panel):
         """The picture that the current scene is about: "cluster" or "logs"."""
         return self._scene.layout
 
-    @property
-    def heading(self) -> str:
-        """The walkthrough's short title, for the header."""
-        return short_title(self._walkthrough.title)
-
-    @property
     def footer_keys(self) -> list[Button]:
-        """The buttons of the footer, the most important first. None stands out."""
+        """Return the buttons of the footer, the most important first. None stands out."""
         keys = [Button(one.name, one.key, one.label) for one in reversed(self._buttons)]
         if self._walkthrough.is_staged and not (self._run and self._run.over):
             keys.append(Button("hint", "m", "one command"))

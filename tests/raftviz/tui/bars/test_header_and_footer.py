@@ -1,20 +1,18 @@
 """The header says how the cluster is, and the footer what can be done about it."""
 
 import math
-from types import SimpleNamespace
 
 import pytest
 
 from raftviz.model.events import LinkChanged, ServerExited, Verdict
 from raftviz.model.faults import RuleBroken
 from raftviz.tui.bars.footer import KeysLine
-from raftviz.tui.bars.guide import Button
 from raftviz.tui.bars.header import Header, pace_text
 from raftviz.tui.bars.status import Status
+from raftviz.tui.state.keys import Button
 from tests.raftviz.tui.bars.drawing import drawn, state_of, words
 from tests.raftviz.tui.scenes import clock, frozen, partition, replication
 
-LESSON = SimpleNamespace(heading="Figure 8", footer_keys=[Button("next", "n", "next")])
 VIOLATION = Verdict("Election Safety", "§5.2", "two leaders")
 
 
@@ -44,7 +42,7 @@ def test_warnings_and_the_rate_outlast_everything_else(width):
 def test_a_lesson_shows_its_title_and_hides_which_rule_is_broken():
     state = state_of(replication(), RuleBroken(2, "vote-twice"))
     assert "vote-twice in S2" in words(drawn(Header, state, 160))
-    text = words(drawn(Header, state, 160, guide=LESSON))
+    text = words(drawn(Header, state, 160, guide_title="Figure 8: a commit"))
     assert "Figure 8" in text
     assert "vote-twice" not in text + state.caption.line.text
 
@@ -74,6 +72,7 @@ def test_the_footer_always_leads_to_lessons_and_help(width):
     present, past, watching = (state_of(replication()) for _ in range(3))
     past.past, watching.watching = past.live, True
     texts = [words(drawn(KeysLine, state, width)) for state in (present, past, watching)]
-    texts.append(words(drawn(KeysLine, present, width, guide=LESSON)))
+    keys = [Button("next", "n", "next")]
+    texts.append(words(drawn(KeysLine, present, width, guide_keys=lambda: keys)))
     assert all("L lessons ? help" in text for text in texts)
     assert [text.split()[1] for text in texts] == ["kill", "earlier", "rewind", "next"]
