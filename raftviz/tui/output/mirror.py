@@ -8,6 +8,7 @@ from __future__ import annotations
 
 import json
 from collections.abc import Iterable
+from functools import lru_cache
 from typing import Any, NamedTuple
 
 from rich.color import Color
@@ -18,7 +19,7 @@ from rich.style import Style
 from raftviz.tui.draw.canvas import Canvas, Span, cells_of
 
 MAX_STYLES = 4096
-"""The size at which the cache of canonical styles is cleared."""
+"""The size of the cache of canonical styles."""
 
 Look = tuple[str, str, int]
 """A cell's style as it is sent to browsers: (foreground, background, flags).
@@ -49,9 +50,9 @@ class Mirror:
         self._now = Canvas(width, height + annex, ground)
         self._shown = self._now.copy()
         self._parts: tuple[Part, ...] = ()
-        self._known: dict[Style, Style] = {}
-        self._by_look: dict[Look, Style] = {}
-        """One shared ``Style`` for each ``Look``, because a canvas compares styles by identity."""
+        by_look: dict[Look, Style] = {}
+        self._canonical = lru_cache(MAX_STYLES)(lambda it: by_look.setdefault(self._look(it), it))
+        """Returns one ``Style`` for each ``Look``, because a canvas compares styles by identity."""
         self._numbers: dict[Style, int] = {}
         """Each style's index in the table of styles that the guests receive."""
         self._sent = 0
@@ -79,16 +80,6 @@ class Mirror:
         for x, y, text, style in picture.changes(Canvas(picture.width, picture.height, Style())):
             self._now.text(x, top + y, text, self._canonical(style))
         return Part(name, 0, top, picture.width, picture.height)
-
-    def _canonical(self, style: Style) -> Style:
-        """Return the canonical style that looks like ``style``."""
-        known = self._known.get(style)
-        if known is None:
-            if len(self._known) == MAX_STYLES:
-                self._known.clear()
-            known = self._by_look.setdefault(self._look(style), style)
-            self._known[style] = known
-        return known
 
     def _look(self, style: Style) -> Look:
         ground = self._now.ground

@@ -61,9 +61,8 @@ class ShareScreen(ModalScreen[None]):
 
 def code(link: str) -> Text:
     """Return a link's QR code, with two rows of modules per row of text."""
-    matrix = segno.make_qr(link, error="l").matrix_iter(border=MARGIN)
-    rows = [[bool(module) for module in row] for row in matrix]
-    pairs = zip_longest(rows[::2], rows[1::2], fillvalue=[False] * len(rows[0]))
-    signs = {(False, False): " ", (True, False): "▀", (False, True): "▄", (True, True): "█"}
+    rows = [list(row) for row in segno.make_qr(link, error="l").matrix_iter(border=MARGIN)]
+    pairs = zip_longest(rows[::2], rows[1::2], fillvalue=[0] * len(rows[0]))
+    signs = {(0, 0): " ", (1, 0): "▀", (0, 1): "▄", (1, 1): "█"}
     lines = ("".join(signs[pair] for pair in zip(*two, strict=True)) for two in pairs)
     return Text("\n".join(lines), INK)

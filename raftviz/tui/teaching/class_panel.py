@@ -63,10 +63,9 @@ class ClassPanel(LessonPanel):
 
     def _retreat(self, run: LessonRun) -> bool:
         earlier = [one for one in self._stages(run.step) if one.value < self._slide.value]
-        if not earlier:
-            return False
-        self._slide = earlier[-1]
-        return True
+        if earlier:
+            self._slide = earlier[-1]
+        return bool(earlier)
 
     def _is_at_start(self, run: LessonRun) -> bool:
         return run.index == 0 and self._slide is Stage.TEXT
