@@ -81,7 +81,7 @@ def _is_allowed(spec: CommandSpec[language.Command], state: ScreenState) -> bool
 def _command_entries(
     topic: str, spec: CommandSpec[language.Command], actions: PaletteActions
 ) -> Iterator[PaletteEntry]:
-    if spec in screen.SPECS:
+    if spec.name in {one.name for one in screen.SPECS}:
         for word in spec.words:
             text = f"{spec.name} {word}"
             summary = LAYOUTS[word] if spec.name == "layout" else spec.summary.partition(":")[0]
