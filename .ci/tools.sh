@@ -32,11 +32,20 @@ install_system_tools() {
         warn "SOME TESTS ARE SKIPPED: cannot install ${missing[*]}"
 }
 
-# For the tests of the Go kit, and for etcd.
+# The releases that --go-lab supports: OLDEST and NEWEST in raftviz/golab/build.py.
+oldest_go=1.22
+newest_go=1.26
+
+# use_go RELEASE: install a release of Go, and put it first on the PATH.
+use_go() {
+    [[ -x $cache/go-$1/bin/go ]] ||
+        micromamba create -y -q -p "$cache/go-$1" -c conda-forge "go-nocgo=$1" || return
+    PATH=$cache/go-$1/bin:$PATH
+}
+
+# For the tests of the Go kit and of --go-lab, and for etcd. The host's own Go is the fallback.
 install_go() {
-    has go && return
-    [[ -x $cache/go/bin/go ]] || micromamba create -y -q -p "$cache/go" -c conda-forge go-nocgo || true
-    PATH=$PATH:$cache/go/bin
+    use_go $newest_go || warn "GO $newest_go IS NOT TESTED: cannot install it with micromamba"
 }
 
 # The source of etcd's raft package, which `check` and `seeds` must not accuse.
