@@ -59,11 +59,11 @@ def build_lab(folder: Path, progress: Callable[[str], None]) -> BuiltLab:
             saved = binary.with_suffix(".json")
             if not saved.exists():
                 progress("measuring its timeouts and looking for its log")
-                built.with_suffix(".json").write_text(f"{go.study(built).line}\n")
+                built.with_suffix(".json").write_bytes(f"{go.study(built).line}\n".encode())
                 built.with_suffix(".json").replace(saved)
             built.replace(binary)
         _remove_old_binaries(cache)
-        return BuiltLab(binary, StudyFindings(saved.read_text()))
+        return BuiltLab(binary, StudyFindings(read(saved)))
     except OSError as error:
         raise GoLabError(f"{error.filename or folder}: {error.strerror}") from None
 
@@ -102,7 +102,7 @@ class _Go:
             env=self._environment,
             stdin=subprocess.DEVNULL,
             capture_output=True,
-            text=True,
+            encoding="utf-8",
             errors="replace",
             check=False,
         )
@@ -112,10 +112,10 @@ class _Go:
             replaced = {}
             for number, (file, text) in enumerate(overlay.items()):
                 copy = Path(scratch, f"{number}-{file.name}")
-                copy.write_text(text or "", "utf-8", "surrogateescape")
+                copy.write_bytes((text or "").encode("utf-8", "surrogateescape"))
                 replaced[str(file)] = "" if text is None else str(copy)
             listing = Path(scratch, "overlay.json")
-            listing.write_text(json.dumps({"Replace": replaced}))
+            listing.write_bytes(json.dumps({"Replace": replaced}).encode())
             return self._run(verb, "-tags=faketime", f"-overlay={listing}", *arguments)
 
     def build(self, binary: Path) -> None:

@@ -45,8 +45,8 @@ class StudyFindings:
         timeouts, heartbeats = self._found.get("Timeouts"), self._found.get("Heartbeats")
         if not timeouts:
             return {}
-        # The samples rarely include the extremes, so round outwards.
-        low = max(math.floor(min(timeouts) * 20) / 20, 0.01)
+        # The shortest samples may be of elections that were due anyway. Round the others outwards.
+        low = max(math.floor(sorted(timeouts)[len(timeouts) // 8] * 20) / 20, 0.01)
         high = max(math.ceil(max(timeouts) * 20) / 20, low)
         heartbeat = max(round(statistics.median(heartbeats or [low]), 3), 0.001)
         return {"election_timeout": (low, high), "heartbeat": min(heartbeat, round(low * 0.9, 3))}

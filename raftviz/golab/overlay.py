@@ -5,12 +5,12 @@ from __future__ import annotations
 import json
 import re
 from dataclasses import dataclass
-from importlib.resources import files
 from pathlib import Path
 from string import Template
 
 from raftviz.golab.skeleton import GoLabError, Skeleton, read, source_of
 
+_HOME = Path(__file__).parent
 HARNESS = "raftviz-harness"
 """The folder of the main package, which exists only in the overlay."""
 
@@ -67,7 +67,7 @@ _TESTER_IN_RAFT = ("server.go", "test.go", "proxy.go")
 def go_overlay(goroot: Path) -> Overlay:
     """Return the changes to Go's library. Raises LookupError with a patch that does not apply."""
     library = goroot / "src"
-    texts = {library / "runtime/time_fake.go": (files(__package__) / "time_fake.go").read_text()}
+    texts = {library / "runtime/time_fake.go": read(_HOME / "time_fake.go")}
     for name, patch in PATCHES.items():
         file = library / patch.file
         text = texts.get(file) or (read(file) if file.is_file() else "")
@@ -84,7 +84,7 @@ def lab_overlay(skeleton: Skeleton) -> Overlay:
     if not count:
         raise GoLabError(f"expected the course's method ClientEnd.Call in {labrpc}")
     overlay: Overlay = {labrpc: text, **_harness(skeleton)}
-    overlay[labrpc.with_name("raftviz.go")] = (files(__package__) / "labrpc_hook.go").read_text()
+    overlay[labrpc.with_name("raftviz.go")] = read(_HOME / "labrpc_hook.go")
     if tester := skeleton.tester:  # it needs other modules, sockets and signals
         overlay |= {file: None for file in tester.glob("*.go") if file.name != "persister.go"}
         overlay |= {skeleton.raft / name: None for name in _TESTER_IN_RAFT}
@@ -103,7 +103,7 @@ def _harness(skeleton: Skeleton) -> Overlay:
         "asks_to_install": skeleton.tester_mentions("CondInstallSnapshot"),
         "rejects_repeats": bool(tester) or skeleton.tester_mentions("ingestSnap"),
     }
-    texts = {file.name: file.read_text() for file in (files(__package__) / "harness").iterdir()}
+    texts = {file.name: read(file) for file in (_HOME / "harness").glob("*.go")}
     escaped = {key: json.dumps(str(one), ensure_ascii=False)[1:-1] for key, one in values.items()}
     texts["lab.go"] = Template(texts["lab.go"]).substitute(escaped)
     return {skeleton.raft / HARNESS / name: text for name, text in texts.items()}

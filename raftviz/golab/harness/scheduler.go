@@ -20,7 +20,10 @@ const (
 	// loop. It must sleep, or time would never pass.
 	maxLocks, maxYields = 1000, 1000
 	busyLoopSleep       = 5 * time.Millisecond
-	stallShare          = 1.0 / 3
+	// A real sleep lasts a little too long. Programs rely on that: after three sleeps of 50 ms,
+	// they expect time.Since to exceed 150 ms.
+	oversleep  = 10 * time.Microsecond
+	stallShare = 1.0 / 3
 )
 
 // An alarm is a timer on the lab's time, which stands still while the server's clock runs ahead.
@@ -64,7 +67,7 @@ func settle() {
 // nextTimer returns the time until a timer of the program expires. Call it after settle.
 func nextTimer() time.Duration {
 	if wait := time.Duration(runtime.RaftvizNextWork()); wait > 0 {
-		return min(wait, never)
+		return min(wait+oversleep, never)
 	}
 	return busyLoopSleep
 }
