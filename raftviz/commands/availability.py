@@ -13,7 +13,6 @@ from raft.wire.frames import Consistency
 from raftviz.commands import begin, chaos, clients, hosts, members, rules, servers, time, viewer
 from raftviz.commands.language import TABLE, Command, parse
 from raftviz.commands.load import Load
-from raftviz.commands.network import STALL_LINKS
 from raftviz.commands.syntax.reader import CommandError
 from raftviz.commands.syntax.spec import CommandSpec
 from raftviz.model.capabilities import Capabilities
@@ -26,7 +25,6 @@ _PLAIN_FORMS = {
     "put": ("put KEY VALUE [@SERVER]", "write a key", "put 1 7"),
     "get": ("get KEY [@SERVER]", "read a key; @SERVER: ask only that server", "get 1"),
     "disk": ("disk SERVERS wipe", "empty the data directory", "disk 3 wipe"),
-    "stall": STALL_LINKS,
 }
 """The syntax, summary and example that the help shows if a lab refuses a command's other forms."""
 
@@ -53,8 +51,8 @@ def _lack(command: Command, supports: Capabilities) -> str | None:
             return "has no rules that the lab can break; edit the program instead"
         case _ if isinstance(command, members.MemberCommand) and not supports.membership:
             return "takes no requests to change the members or the leader"
-        case servers.StallThreads() if not supports.stalls:
-            return "has no threads to stall; to stall a link, name its two ends"
+        case servers.Preempt() if not supports.stalls:
+            return "has no threads to stall"
         case clients.Delete() | Load() if not supports.deletes and _deletes(command):
             return "serves only reads and writes, no deletes"
         case clients.Put(once=used) | Load(sessions=used) if used and not supports.sessions:

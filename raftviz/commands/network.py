@@ -3,12 +3,9 @@
 from __future__ import annotations
 
 import re
-from functools import partial
 
 from raft.core.messages import ServerId
 from raft.core.value import value
-from raftviz.commands.servers import StallThreads
-from raftviz.commands.syntax.quantities import SECONDS, unit_pattern
 from raftviz.commands.syntax.reader import (
     Reader,
     ReadingError,
@@ -17,7 +14,6 @@ from raftviz.commands.syntax.reader import (
     format_bandwidth,
     format_duration,
     format_servers,
-    read_duration,
 )
 from raftviz.commands.syntax.spec import (
     CommandSpec,
@@ -34,14 +30,6 @@ from raftviz.commands.syntax.spec import (
 from raftviz.model.link_rules import Distribution
 
 _LIKE_DURATION = re.compile(r"[0-9.]+([a-zA-Z]|\s*(#|$))")
-_HAS_DURATION = re.compile(rf"[^#]*?[0-9]\s*{unit_pattern(SECONDS)}")
-MAX_STALL = 5.0
-STALL_LINKS = (
-    "stall [KIND] A B | stall [KIND] A -> B",
-    "stall messages until the link is healed; they then arrive late, as with TCP",
-    "stall 1 -> 2",
-)
-"""The syntax, summary and example of the form of ``stall`` that every lab accepts."""
 SHARES = ("1%", "10%", "50%", "100%")
 _DISTRIBUTIONS = {distribution.name.lower(): distribution for distribution in Distribution}
 
@@ -56,13 +44,6 @@ class Cut(OnLinks):
 @value
 class Stall(OnLinks):
     """``stall 1 -> 2``: messages wait until the link is healed, and arrive late."""
-
-
-def _read_stall(reader: Reader) -> Stall | StallThreads:
-    if not reader.comes(_HAS_DURATION):
-        return Stall(read_links(reader))
-    servers, read = reader.servers_then(), partial(read_duration, most=MAX_STALL)
-    return StallThreads(servers, reader.quantity(f"a duration of at most {MAX_STALL:g}s", read))
 
 
 @value
@@ -255,7 +236,7 @@ def _ruled(reader: Reader) -> Links:
     return read_links(reader, one_side=True, last=False)
 
 
-SPECS: tuple[CommandSpec[NetworkCommand | StallThreads], ...] = (
+SPECS: tuple[CommandSpec[NetworkCommand], ...] = (
     CommandSpec(
         "cut [KIND] A B | cut [KIND] A -> B",
         "drop every message between two servers, both ways or one way",
@@ -265,12 +246,11 @@ SPECS: tuple[CommandSpec[NetworkCommand | StallThreads], ...] = (
         more=("cut client 1", "cut AppendEntries 1 2", "cut all"),
     ),
     CommandSpec(
-        f"{STALL_LINKS[0]} | stall SERVERS DURATION",
-        f"{STALL_LINKS[1]}; with a DURATION, stall no link but a program's threads before a lock",
-        STALL_LINKS[2],
-        _read_stall,
+        "stall [KIND] A B | stall [KIND] A -> B",
+        "stall messages until the link is healed; they then arrive late, as with TCP",
+        "stall 1 -> 2",
+        lambda reader: Stall(read_links(reader)),
         Takes.LINKS,
-        more=("stall 2 40ms",),
     ),
     CommandSpec(
         "reset A B | reset A -> B",

@@ -1,10 +1,14 @@
-"""Commands on processes: kill, stop, restart, pause, resume, time out."""
+"""Commands on processes: kill, stop, restart, pause, resume, time out, preempt."""
 
 from __future__ import annotations
 
+from functools import partial
+
 from raft.core.value import value
-from raftviz.commands.syntax.reader import Servers, format_duration, format_servers
-from raftviz.commands.syntax.spec import CommandSpec, OnServers, Takes, on_servers
+from raftviz.commands.syntax.reader import Reader, Servers, read_duration
+from raftviz.commands.syntax.spec import CommandSpec, OnServers, Takes, on_servers, written
+
+MAX_STALL = 5.0
 
 
 @value
@@ -37,18 +41,20 @@ class Stop(OnServers):
     """``stop leader``: shut a server down (SIGTERM). A leader first transfers its leadership."""
 
 
-@value
-class StallThreads:
-    """``stall 2 40ms``: a program delays some threads. ``network`` has the spec of ``stall``."""
+@written("preempt {servers:servers} {seconds:duration}")
+class Preempt:
+    """``preempt 2 40ms``: for that long, a program stalls some threads before their locks."""
 
     servers: Servers
     seconds: float
 
-    def __str__(self) -> str:
-        return f"stall {format_servers(self.servers)} {format_duration(self.seconds)}"
+
+def _preempt(reader: Reader) -> Preempt:
+    servers, read = reader.servers_then(), partial(read_duration, most=MAX_STALL)
+    return Preempt(servers, reader.quantity(f"a duration of at most {MAX_STALL:g}s", read))
 
 
-ServerCommand = Kill | Stop | Restart | Pause | Resume | Timeout | StallThreads
+ServerCommand = Kill | Stop | Restart | Pause | Resume | Timeout | Preempt
 
 SPECS: tuple[CommandSpec[ServerCommand], ...] = (
     CommandSpec(
@@ -93,5 +99,12 @@ SPECS: tuple[CommandSpec[ServerCommand], ...] = (
         on_servers(Timeout),
         Takes.SERVERS,
         aliases=("time out",),
+    ),
+    CommandSpec(
+        "preempt SERVERS DURATION",
+        "for that long, stall some of a program's threads before they take a lock",
+        "preempt 2 40ms",
+        _preempt,
+        Takes.SERVERS,
     ),
 )

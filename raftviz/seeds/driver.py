@@ -42,7 +42,7 @@ After the nth change of a kind it is 1/n² of that, so rare kinds get as many cr
 It is four times as high if entries were replaced, which takes several faults to bring about.
 """
 STALL_SHARE = 0.3
-"""The fraction of commands that a ``stall`` precedes, in a run that has any."""
+"""The fraction of commands that a ``preempt`` precedes, in a run that has any."""
 RIVALS_SHARE = 0.15
 RANDOM_KINDS = ("kill", "pause", "timeout", "partition", "cut", "stall", "loss", "delay", "reorder")
 MIN_CAST = 3
@@ -135,7 +135,7 @@ class Driver:
             before.replace("@", "").split()[-1:] if "@" in before or "timeout" in before else []
         )
         victim = self._rng.choice([*subjects, self._view.leader or "all", "all"])
-        return f"stall {victim} {round(1000 * self._delay * self._rng.uniform(1, 10))}ms"
+        return f"preempt {victim} {round(1000 * self._delay * self._rng.uniform(1, 10))}ms"
 
     def _cast(self) -> dict[str, str]:
         """Draw the servers that play the parts of an episode. In a small cluster, some play two."""

@@ -61,7 +61,7 @@ QUIET_RESTART = """timeout {a}; 5; {any}; {any}; 3; {put}; 3; {any}; {any}; {any
     {any}; 3..12; kill all; restart all; timeout {b}; 3..5; {get}; {any}; 3"""
 """An episode without faults, after which every server must rebuild its state from its disk."""
 
-RIVALS = "timeout {c}; 6" + "; stall all 50ms; timeout {a},{b}; 6; {put}; 2" * 3
+RIVALS = "timeout {c}; 6" + "; preempt all 50ms; timeout {a},{b}; 6; {put}; 2" * 3
 """An episode for threaded programs, in which two requests for a vote are handled at once."""
 
 LOST_REPLIES = ("timeout {a}", "6", "cut {b},{c} -> {a}", *("{put} @{a}", "1..4") * 12)

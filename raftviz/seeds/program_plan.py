@@ -55,7 +55,10 @@ class ProgramPlan(BasePlan):
     """The ``EXTRAS`` that those episodes may use."""
     stalls: bool = False
     crashes: bool = True
-    """Whether those episodes may use ``stall``, and whether ``kill``."""
+    """Whether those episodes may use ``preempt``, and whether ``kill``."""
+    keeps_leader: bool = True
+    """Whether the recovery must end without a further election. In a threaded program, a call that
+    has waited since before the repairs may cause one."""
 
     @property
     def fault_commands(self) -> list[str]:
@@ -86,7 +89,8 @@ class ProgramPlan(BasePlan):
         *answers, lasts = self.expectations
         yield from answers
         yield from ("load off", *(f"get {key}" for key in KEYS))
-        yield from ("put 2 1", f"wait {format_duration(timeout)}", lasts)
+        if self.keeps_leader:
+            yield from ("put 2 1", f"wait {format_duration(timeout)}", lasts)
 
     @property
     def expectations(self) -> dict[str, str]:

@@ -100,7 +100,7 @@ def ignores_timeout(options: LabOptions) -> bool:
 
 def can_stall(options: LabOptions) -> bool:
     """Return whether a Maelstrom program offers stalls before its locks. Raises LabError."""
-    runner = play(options, read_script(b"stall 1 1ms", options.servers))
+    runner = play(options, read_script(b"preempt 1 1ms", options.servers))
     return not (runner.failure or runner.refused)
 
 
@@ -231,7 +231,7 @@ class SeedJob:
     slowness: int = 1
     """The factor by which a program's own timeouts exceed those of the lab."""
     stalls: bool = False
-    """Whether the program takes ``stall``, which the odd seeds then use."""
+    """Whether the program takes ``preempt``, which the odd seeds then use."""
     crashes: bool = True
     """Whether the program saves its state, so that servers may be restarted."""
     snapshots: bool = False
@@ -254,7 +254,8 @@ class SeedJob:
             patience = RECOVERY_TIMEOUTS * self.slowness * self.recovers
             extras = self.extras if options.maelstrom else ()
             plan = ProgramPlan(options, (), 0, (), patience, EPISODES_PER_RUN, extras)
-            return replace(plan, stalls=self.stalls and seed % 2 == 1, crashes=self.crashes)
+            plan = replace(plan, crashes=self.crashes, keeps_leader=not self.stalls)
+            return replace(plan, stalls=self.stalls and seed % 2 == 1)
         return replace(planned(seed, self.broken, **self.settings), recovers=self.recovers)
 
     def _default_size(self, seed: int) -> int:

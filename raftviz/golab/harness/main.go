@@ -30,7 +30,6 @@ const (
 var advice = map[string]string{
 	"Stable Storage":       "call persist() after each change of currentTerm, votedFor or the log, before the RPC is sent or answered",
 	"One Vote a Term":      "reset votedFor only when currentTerm rises, and persist() it before RequestVote replies",
-	"Order of Indexes":     "send each index on applyCh once and in order, from one goroutine; a snapshot moves lastApplied to its index",
 	"State Machine Safety": "send only committed entries on applyCh, and only the snapshot that Snapshot() got for that index",
 	"Majority of Copies":   "set matchIndex from the request that was answered, and truncate a follower's log only at a conflict",
 	"Majority of Votes":    "after Call returns, check that currentTerm and the role are still those of the request",

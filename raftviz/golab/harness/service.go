@@ -5,6 +5,7 @@
 package main
 
 import (
+	"bytes"
 	"encoding/json"
 	"fmt"
 	"reflect"
@@ -55,8 +56,10 @@ type machine struct {
 	Values      map[string]string
 }
 
+// decodeSnapshot also finds a snapshot that Raft has wrapped in its own, which 2021 allowed.
 func decodeSnapshot(data []byte) (state machine, ok bool) {
-	if json.Unmarshal(data, &state) != nil || state.Values == nil {
+	data = data[max(bytes.Index(data, []byte(`{"Index":`)), 0):]
+	if json.NewDecoder(bytes.NewReader(data)).Decode(&state) != nil || state.Values == nil {
 		return machine{Values: map[string]string{}}, false
 	}
 	return state, true
@@ -136,7 +139,9 @@ func (s *service) apply(index int, op Op) {
 	// The course tolerates a repeated index, except in the snapshot tests of some years.
 	expected := s.state.Index + 1
 	if index > expected || (index < expected && rejectsRepeats && s.takesSnapshots()) {
-		s.violate("Order of Indexes", "sends CommandIndex %d on applyCh, but the service expects %d", index, expected)
+		s.violate("Order of Indexes", "sends CommandIndex %d on applyCh, but the service expects %d: "+
+			"send each index once and in order, from one goroutine; after a snapshot or a restart, "+
+			"continue just after the snapshot's index", index, expected)
 		return
 	}
 	text := "a command of Raft's own"

@@ -93,7 +93,7 @@ class Threads(Protocol):
     """What a lab can do with the threads of a Maelstrom program. No frame carries this."""
 
     stalls: bool
-    """Whether the program has offered ``stall``."""
+    """Whether the program has offered stalls."""
 
     @property
     def poll_at(self) -> float | None:

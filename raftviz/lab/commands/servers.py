@@ -52,7 +52,7 @@ class ServerHandler:
                     self._cluster.control(server, Campaign())
                 await until_idle()
                 return f"{names(chosen)} timed out"
-            case cmd.StallThreads(servers, seconds):
+            case cmd.Preempt(servers, seconds):
                 chosen = eligible(servers, self._context.view, self._cannot_stall)
                 for server in chosen:
                     self._cluster.threads[server].stall(seconds)

@@ -404,10 +404,10 @@ async def test_an_observer_that_reads_too_slowly_gets_the_whole_state_again(
         (serving,) = one.server._observers._lost
         with monkeypatch.context() as full:
             full.setattr(type(serving), "send", lambda self, frame: False)
-            one.server._guarded(one.server._campaign)
+            one.server._guarded(lambda: one.server.core.campaign(one.server.clock.now()))
             one.server._turn()
         one.seen.clear()
-        one.server._guarded(one.server._campaign)
+        one.server._guarded(lambda: one.server.core.campaign(one.server.clock.now()))
         one.server._turn()
         lost = await one.until(lambda e: isinstance(e, ObservationsLost))
         assert isinstance(lost, ObservationsLost)
@@ -415,7 +415,7 @@ async def test_an_observer_that_reads_too_slowly_gets_the_whole_state_again(
         state = await one.until(lambda e: isinstance(e, ServerState))
         assert isinstance(state, ServerState)
         assert state.term == 2
-        one.server._guarded(one.server._campaign)
+        one.server._guarded(lambda: one.server.core.campaign(one.server.clock.now()))
         one.server._turn()
         await one.until(lambda e: isinstance(e, RoleChanged) and e.term == 3)
 

@@ -14,7 +14,7 @@ pytestmark = pytest.mark.thorough
 
 FAULTS = """
     wait leader != 0
-    stall leader 80ms
+    preempt leader 80ms
     loss all 20%
     wait 200ms
     kill leader

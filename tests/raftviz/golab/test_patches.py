@@ -52,7 +52,7 @@ def flaws(option, monkeypatch):
         return run(option, script, servers=SERVERS)
 
     monkeypatch.setenv("GOMAXPROCS", "4")  # as on a larger computer
-    first = probe(script="stall 1 100ms\nwait 100ms\nstall 1 99ms\nwait 100ms\nput x 1 @2")
+    first = probe(script="preempt 1 100ms\nwait 100ms\nstall 1 99ms\nwait 100ms\nput x 1 @2")
     again, printing, threaded = probe(), probe("prints"), probe("starts-thread")
     interruptions = {one for result in (first, again) for one in values(result, "interrupted")}
     expected = {

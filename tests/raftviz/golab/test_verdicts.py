@@ -102,6 +102,6 @@ def test_seeds_find_a_race_by_a_stall_and_print_commands_that_work(lab):
     assert replayed.exit_code == 1
     assert f"before Lock at {place('race')} " in replayed.output
 
-    script, stalls = re.subn(r"(?m)^stall \w+ \d+ms\n", "", file.read_text())
+    script, stalls = re.subn(r"(?m)^preempt \w+ \d+ms\n", "", file.read_text())
     assert 1 <= stalls <= 2
     assert raftviz("run", "-", option, given=script).exit_code == 0

@@ -130,7 +130,7 @@ async def a_cluster_of(rogue):
     )
     clock = ClusterTime(VirtualClock(), lambda rate: None)
     identity = Identity(CLUSTER, None, SECRET)
-    supervisor = SimpleNamespace(start=started)
+    supervisor = SimpleNamespace(start=started, threads={})
     async with asyncio.timeout(20), asyncio.TaskGroup() as tasks:
         try:
             yield Cluster(supervisor, fabric, stream, clock, identity, tasks), fabric, warnings

@@ -11,8 +11,7 @@ from raftviz.api.lab import LabError
 from raftviz.commands.availability import available, refusal
 from raftviz.commands.groups import COMMAND_GROUPS
 from raftviz.commands.language import parse
-from raftviz.commands.network import Stall
-from raftviz.commands.servers import StallThreads
+from raftviz.commands.servers import Preempt
 from raftviz.commands.syntax.reader import CommandError
 from raftviz.lab.maelstrom import findings
 from raftviz.model.capabilities import BUILT_IN, MAELSTROM
@@ -44,30 +43,31 @@ def verdicts(played):
 # --- Stalls ------------------------------------------------------------------------------------
 
 
-def test_a_duration_distinguishes_stalled_threads_from_a_stalled_link():
-    assert parse("stall 1 2 40 ms") == StallThreads((1, 2), 0.04)
-    assert isinstance(parse("stall 1 2  # for 40ms"), Stall)
+def test_preempt_takes_servers_and_a_short_duration():
+    assert parse("preempt 1 2 40 ms") == Preempt((1, 2), 0.04)
     with pytest.raises(CommandError, match="at most 5s"):
-        parse("stall 2 6s")
+        parse("preempt 2 6s")
 
 
-def test_built_in_servers_are_offered_only_stalled_links():
-    assert "has no threads to stall" in refusal(parse("stall 2 40ms"), BUILT_IN)
+def test_built_in_servers_are_not_offered_preempt():
+    assert "has no threads to stall" in refusal(parse("preempt 2 40ms"), BUILT_IN)
     for supports in (BUILT_IN, MAELSTROM):
-        (spec,) = (s for s in available(COMMAND_GROUPS, supports)["network"] if s.name == "stall")
-        assert ("DURATION" in spec.syntax) == (supports is MAELSTROM)
+        names = [spec.name for spec in available(COMMAND_GROUPS, supports)["servers"]]
+        assert ("preempt" in names) == (supports is MAELSTROM)
 
 
 async def test_a_stall_reaches_only_a_running_program_that_offered_it():
-    lines = "wait 15ms", "stall 2 40ms", "pause 1", "kill 2", "stall 1 2 40ms"
+    lines = "wait 15ms", "preempt 2 40ms", "pause 1", "kill 2", "preempt 1 2 40ms"
     played = await play(threaded(), *lines)
     assert (played.printed(1), played.printed(2)) == ([], ["stalls 0.04 at 0.015"])
     assert played.texts[-1] == "S1 is paused; S2 is dead"
-    assert 'init_ok lacks "stalls"' in (await play(puppet(), "stall 1 1s")).texts[0]
+    assert 'init_ok lacks "stalls"' in (await play(puppet(), "preempt 1 1s")).texts[0]
 
 
 async def test_a_fork_replays_a_stall():
-    played = await play(threaded(), "wait 15ms", "stall 2 40ms", "wait 15ms", "kill 2", "fork 20ms")
+    played = await play(
+        threaded(), "wait 15ms", "preempt 2 40ms", "wait 15ms", "kill 2", "fork 20ms"
+    )
     assert played.answers[-1].ok, played.texts
     assert played.view.servers[2].variables == {"stalled_at": "0.015"}
 
