@@ -19,6 +19,11 @@ class Run:
         prints = self.of_type("Printed")
         return [one["event"]["text"] for one in prints if server in (None, one["source"])]
 
+    def values(self, subject):
+        """Return what the servers have printed about a subject."""
+        lines = [line for line in self.printed() if line.startswith(f"{subject}: ")]
+        return sorted(line.removeprefix(f"{subject}: ") for line in lines)
+
 
 def run(option, script, *options, seed=1, servers=3):
     """Run a script on the lab that a ``--go-lab`` option names."""

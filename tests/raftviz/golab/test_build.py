@@ -48,6 +48,25 @@ def test_a_file_that_the_lab_opens_during_the_study_stays_out_of_its_tree(real_g
     assert contents(raft) == before
 
 
+def test_a_log_file_of_a_server_stays_out_of_the_working_directory(lab):
+    assert passes(lab("sleeper logs"), "wait 1ms", servers=1).values("log file") == ["true"]
+    assert not Path("raft.log").exists()
+
+
+def test_a_lab_builds_from_a_working_directory_that_is_a_link(real_go, tmp_path, monkeypatch):
+    (link := tmp_path / "link").symlink_to(write_tree(tmp_path / "tree"))
+    monkeypatch.chdir(link)
+    monkeypatch.setenv("PWD", str(link))  # as a shell does
+    assert findings("--go-lab=.")["part A, elections"] == "a leader was elected"
+
+
+def test_go_mod_may_be_above_src(real_go, tmp_path):
+    raft = write_tree(tmp_path / "tree", 2024)
+    (raft.parent / "go.mod").rename(tmp_path / "tree" / "go.mod")
+    edit(raft / "course.go", '"6.5840/', '"6.5840/src/')
+    assert findings("--go-lab=tree")["part A, elections"] == "a leader was elected"
+
+
 def test_a_second_build_reuses_the_study_and_an_edit_does_not(real_go, tmp_path):
     def build():
         steps = []

@@ -17,6 +17,7 @@ RANDOM = (
     "math/rand/v2",
     "constant seed",
     "crypto/rand",
+    "crypto/rand in init",
     "select",
     "map",
 )
@@ -38,12 +39,6 @@ FLAWS_WITHOUT = {
 """For each patch, what the probe shows if only that patch is left out."""
 
 
-def values(result, subject):
-    """Return what the servers have printed about a subject."""
-    lines = [line for line in result.printed() if line.startswith(f"{subject}: ")]
-    return sorted(line.removeprefix(f"{subject}: ") for line in lines)
-
-
 def flaws(option, monkeypatch):
     """Run the probe, and return all that is wrong with it."""
 
@@ -52,19 +47,19 @@ def flaws(option, monkeypatch):
         return run(option, script, servers=SERVERS)
 
     monkeypatch.setenv("GOMAXPROCS", "4")  # as on a larger computer
-    first = probe(script="preempt 1 100ms\nwait 100ms\nstall 1 99ms\nwait 100ms\nput x 1 @2")
+    first = probe(script="preempt 1 100ms\nwait 100ms\npreempt 1 99ms\nwait 100ms\nput x 1 @2")
     again, printing, threaded = probe(), probe("prints"), probe("starts-thread")
-    interruptions = {one for result in (first, again) for one in values(result, "interrupted")}
+    interruptions = {one for result in (first, again) for one in result.values("interrupted")}
     expected = {
         "goroutines run at the same time": interruptions == {"false"},
         "a panic does not name its line": f"panic at {place('refusal')}" in first.transcript,
     }
     for name in RANDOM:
-        usual = values(first, name)
-        expected[f"{name} does not repeat"] = usual == values(again, name)
+        usual = first.values(name)
+        expected[f"{name} does not repeat"] = usual == again.values(name)
         expected[f"{name} is the same on several servers"] = len(set(usual)) == SERVERS
-        expected[f"{name} depends on a print"] = name == "map" or usual == values(printing, name)
-        expected[f"{name} depends on a new thread"] = usual == values(threaded, name)
+        expected[f"{name} depends on a print"] = name == "map" or usual == printing.values(name)
+        expected[f"{name} depends on a new thread"] = usual == threaded.values(name)
     for name in LOCKS:
         expected[f"{name} never stalls"] = f"before Lock at {place(name)} " in first.transcript
     return {flaw for flaw, is_absent in expected.items() if not is_absent}

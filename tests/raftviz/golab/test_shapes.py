@@ -26,6 +26,8 @@ CONFIRMED = "confirmed by Start() and applyCh"
 READ_RIGHTLY = {
     "dummy": ("rf.log", "rf.lastIncluded", "rf.commitIndex, confirmed"),
     "no-dummy": ("rf.entries", "rf.cut +1", "rf.committed, confirmed"),
+    "lookalikes": ("rf.log", "rf.base +1", "rf.commitIndex, confirmed"),
+    "wraps-snapshot": ("rf.log", "rf.lastIncluded", "rf.commitIndex, confirmed"),
     "indexed": ("rf.log", "rf.log[0].Index", "rf.commitIndex, confirmed"),
     "nested": ("rf.store.records", "rf.store.latest.upTo +1", "rf.progress.commit, confirmed"),
     "relative-commit": ("rf.withDummy.log", "rf.withDummy.lastIncluded", "from applyCh"),
@@ -74,6 +76,27 @@ def test_a_log_is_trusted_until_it_contradicts_the_interface(lab):
     result = passes(option, "put x 1\nput x 2\nexpect s2.last_index == 2\nkill 2\nrestart 2\nget x")
     assert [one["event"]["server"] for one in result.of_type("LogGuessed")] == [2]
     assert "no longer trusts its reading of this log" in result.printed(2)[0]
+
+
+@pytest.mark.parametrize("puts", [2, 3])
+def test_a_log_that_the_study_misread_after_snapshots_is_a_guess_from_the_first(puts, lab):
+    """The snapshot leaves the log empty, so nothing in this run contradicts the reading."""
+    result = passes(lab("dictator no-base"), "put x 1\n" * puts + "wait 600ms", SNAPSHOTS)
+    guessed = {one["event"]["server"] for one in result.of_type("LogGuessed")}
+    assert guessed == ({1, 2, 3} if puts == 3 else set())
+
+
+@pytest.mark.parametrize(("year", "snapshot"), [(2020, 0), (2021, 3)])
+def test_snapshot_is_called_only_if_apply_msg_has_the_standard_fields(year, snapshot, lab):
+    script = "put x 1\n" * 3 + f"wait 600ms\nexpect s1.commit == 3 && s1.snapshot == {snapshot}"
+    passes(lab("dictator", year), script, SNAPSHOTS)
+
+
+@pytest.mark.parametrize(("year", "is_called"), [(2021, True), (2024, False)])
+def test_cond_install_snapshot_is_called_only_if_the_tester_mentions_it(year, is_called, lab):
+    script = "put x 1\n" * 3 + "wait 600ms\nexpect s2.snapshot == 3"
+    result = passes(lab("dictator", year), script, SNAPSHOTS)
+    assert result.printed(2) == ["asked to install 3 of term 7"] * is_called
 
 
 @pytest.mark.parametrize("shape", ["map", "channel"])

@@ -8,7 +8,7 @@ import pytest
 
 from raft.system import shell
 from tests.raftviz.cli.test_main import raftviz
-from tests.raftviz.golab.runs import passes, run
+from tests.raftviz.golab.runs import findings, passes, run
 from tests.raftviz.golab.trees import place
 
 pytestmark = pytest.mark.thorough
@@ -23,6 +23,19 @@ TWO_CANDIDATES = """
     wait 50ms
 """
 THREE_PUTS = "put x 1\nput x 2\nput x 3\nwait 600ms"
+TWO_ELECTIONS = """
+    timeout 1
+    wait 100ms
+    timeout 2
+    wait 100ms
+"""
+VOTES_ARE_CHECKED = "from the replies to RequestVote"
+
+
+def votes(result, server):
+    """Return the term and the candidate of each vote that a server was seen to grant."""
+    cast = (one["event"] for one in result.of_type("VoteCast") if one["source"] == server)
+    return [(vote["term"], vote["candidate"]) for vote in cast]
 
 
 def violation(result):
@@ -33,6 +46,29 @@ def violation(result):
 
 def test_an_elector_that_persists_is_not_accused(lab):
     passes(lab(), f"{TWO_CANDIDATES}\nexpect leader == 1 && s3.term == 1 && leaders == 1")
+
+
+def test_a_denial_with_another_field_that_is_true_is_no_vote(lab):
+    option = lab("says-ok")
+    assert findings(option)["votes"] == VOTES_ARE_CHECKED
+    assert votes(passes(option, TWO_CANDIDATES), 2) == [(1, 1)]
+
+
+def test_a_pre_vote_with_the_current_term_is_no_vote(lab):
+    option = lab("asks-first")
+    assert findings(option)["votes"] == VOTES_ARE_CHECKED
+    assert votes(passes(option, TWO_ELECTIONS), 3) == [(1, 1), (2, 2)]
+
+
+def test_votes_are_not_checked_if_pre_votes_look_like_them(lab):
+    option = lab("asks-first obscurely")
+    assert findings(option)["votes"].startswith("not checked")
+    assert votes(passes(option, f"{TWO_ELECTIONS}\nexpect leader == 2"), 3) == []
+
+
+def test_a_candidate_that_gives_up_may_vote_again_in_its_term(lab):
+    result = passes(lab("gives-up"), "kill 2\ntimeout 1,3\nwait 50ms\nexpect leaders == 0")
+    assert (votes(result, 1), votes(result, 3)) == ([(1, 3)], [(1, 1)])
 
 
 def test_a_vote_that_is_not_persisted(lab):
@@ -54,7 +90,8 @@ def test_a_gap_on_apply_ch(year, lab):
 
 
 @pytest.mark.parametrize(
-    ("year", "snapshots", "is_rejected"), [(2026, 5, True), (2026, 0, False), (2020, 5, False)]
+    ("year", "snapshots", "is_rejected"),
+    [(2026, 5, True), (2026, 0, False), (2024, 5, True), (2021, 5, False)],
 )
 def test_a_repeat_on_apply_ch_fails_only_where_the_course_rejects_it(
     year, snapshots, is_rejected, lab

@@ -15,6 +15,8 @@ LAYOUTS = {
     2026: ("6.5840", f"module 6.5840\n\ngo 1.22\n{_REQUIREMENT}"),
 }
 """For a year, the prefix of its imports and its ``go.mod``."""
+_TESTER_NAMES = {2021: "CondInstallSnapshot", 2022: "ingestSnap", 2024: "ingestSnap"}
+"""For a year, the name that its ``config.go`` mentions."""
 
 
 def write_tree(root, year=2026):
@@ -34,6 +36,11 @@ def write_tree(root, year=2026):
     if year < 2023:
         edit(raft / "persister.go", "Save(", "SaveStateAndSnapshot(")
         edit(raft / "course.go", "Save(", "SaveStateAndSnapshot(")
+    if year < 2021:  # each student invents the fields for snapshots
+        for name in ("course.go", "dictator.go"):
+            edit(raft / name, "SnapshotIndex", "LastIncluded")
+    if year in _TESTER_NAMES:
+        (raft / "config.go").write_text(f"package raft\n\n// {_TESTER_NAMES[year]}\n")
     if go_mod:
         (source / "go.mod").write_text(go_mod)
     return raft

@@ -4,6 +4,7 @@ package raft
 // message. An entry is committed once all servers have it. Reflection sees only a shape (shapes.go).
 
 import (
+	"fmt"
 	"sync"
 	"time"
 )
@@ -48,8 +49,11 @@ func newDictator(peers []*ClientEnd, me int, persister *Persister, applyCh chan 
 }
 
 func (d *dictator) publish() {
-	save(d.persister, encode(d.state), d.state.Snapshot)
-	s := d.state
+	s, snapshot := d.state, d.state.Snapshot
+	if has("wraps-snapshot") && s.Base > 0 {
+		snapshot = encode(Decree{Base: s.Base, Snapshot: s.Snapshot})
+	}
+	save(d.persister, encode(s), snapshot)
 	d.shape.mirror(view{s.Base, s.Commit, s.Commands[s.Base:], d.isRestarted})
 	d.changed.Broadcast()
 }
@@ -142,6 +146,11 @@ func (f facade) Snapshot(index int, data []byte) {
 			s.Base, s.Snapshot = index, data
 		}
 	})
+}
+
+func (f facade) CondInstallSnapshot(term, index int, data []byte) bool {
+	fmt.Println("asked to install", index, "of term", term)
+	return true
 }
 
 func (f facade) AppendAll(decree *Decree, length *int) {

@@ -15,6 +15,7 @@ const nobody = -1
 type Ballot struct{ Term, Server int }
 
 type Answer struct {
+	Ok          bool // whether RequestVote has run, whatever its decision
 	Term        int
 	VoteGranted bool
 }
@@ -83,6 +84,9 @@ func (e *elector) tick() {
 			e.resetTimer()
 			e.sendHeartbeats()
 			wait = scaled(100)
+		} else if wait <= 0 && has("asks-first") {
+			e.resetTimer()
+			e.broadcast(preVoteMethod(), func(Answer) { e.campaign() })
 		} else if wait <= 0 {
 			e.campaign()
 		}
@@ -104,7 +108,7 @@ func (e *elector) campaign() {
 	e.resetTimer()
 	votes := 1
 	e.broadcast("Raft.RequestVote", func(answer Answer) {
-		if answer.VoteGranted {
+		if answer.VoteGranted && e.vote.Server == e.me {
 			votes++
 			e.isLeader = votes > len(e.peers)/2
 		}
@@ -156,6 +160,10 @@ func (e *elector) RequestVote(request *Ballot, answer *Answer) {
 		e.GetState() // place: deadlock
 	}
 	e.notice(request.Term)
+	if has("gives-up") && !e.isLeader && e.vote.Server == e.me {
+		e.vote.Server = nobody
+	}
+	answer.Ok = has("says-ok")
 	answer.VoteGranted = e.vote == *request || e.vote == Ballot{request.Term, nobody}
 	if answer.VoteGranted {
 		e.setVote(*request)
@@ -163,6 +171,18 @@ func (e *elector) RequestVote(request *Ballot, answer *Answer) {
 	}
 	answer.Term = e.vote.Term
 }
+
+func preVoteMethod() string {
+	if has("obscurely") {
+		return "Raft.WouldVote"
+	}
+	return "Raft.PreRequestVote"
+}
+
+// PreRequestVote gets its sender's current term, not the next. It encourages every server.
+func (e *elector) PreRequestVote(request *Ballot, answer *Answer) { answer.VoteGranted = true }
+
+func (e *elector) WouldVote(request *Ballot, answer *Answer) { e.PreRequestVote(request, answer) }
 
 func (e *elector) Heartbeat(request *Ballot, answer *Answer) {
 	e.mu.Lock()

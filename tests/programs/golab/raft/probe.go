@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"math/rand"
 	randv2 "math/rand/v2"
+	"os"
 	"runtime"
 	"sync"
 	"syscall"
@@ -20,7 +21,19 @@ func (p *probe) GetState() (int, bool) { return p.term, false }
 
 func (*probe) Start(interface{}) (int, int, bool) { panic("no commands, please") } // place: refusal
 
-var drawnAtInit = rand.Int()
+var drawnAtInit, secretAtInit = rand.Int(), secret()
+
+func init() {
+	if has("logs") {
+		fmt.Println("log file:", os.WriteFile("raft.log", nil, 0o600) == nil)
+	}
+}
+
+func secret() []byte {
+	data := make([]byte, 8)
+	cryptorand.Read(data)
+	return data
+}
 
 func newProbe() Peer {
 	if has("prints") {
@@ -30,14 +43,13 @@ func newProbe() Peer {
 		runtime.LockOSThread()
 		runtime.UnlockOSThread()
 	}
-	secret := make([]byte, 8)
-	cryptorand.Read(secret)
 	fmt.Println("init:", drawnAtInit)
 	fmt.Println("clock:", time.Now().UnixNano())
 	fmt.Println("math/rand:", rand.Int())
 	fmt.Println("math/rand/v2:", randv2.Int())
 	fmt.Println("constant seed:", rand.New(rand.NewSource(1)).Int())
-	fmt.Println("crypto/rand:", secret)
+	fmt.Println("crypto/rand:", secret())
+	fmt.Println("crypto/rand in init:", secretAtInit)
 	fmt.Println("select:", selectOrder())
 	fmt.Println("map:", mapOrder())
 	fmt.Println("loop variable:", loopVariable())

@@ -17,6 +17,8 @@ func Make(peers []*ClientEnd, me int, persister *Persister, applyCh chan ApplyMs
 	switch {
 	case has("probe"):
 		return newProbe()
+	case has("sleeper"):
+		return newSleeper()
 	case has("dictator"):
 		return newDictator(peers, me, persister, applyCh)
 	}

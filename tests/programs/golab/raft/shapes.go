@@ -22,6 +22,7 @@ func newShape(f facade) shape {
 		shape shape
 	}{
 		{"no-dummy", &noDummy{facade: f}},
+		{"lookalikes", &lookalikes{facade: f}},
 		{"indexed", &indexed{facade: f}},
 		{"nested", &nested{facade: f}},
 		{"relative-commit", &relativeCommit{withDummy{facade: f}}},
@@ -80,6 +81,18 @@ type noDummy struct {
 
 func (s *noDummy) mirror(v view) {
 	s.entries, s.committed, s.cut = v.entries(), int32(v.commit), int32(v.base)
+}
+
+// lookalikes first declares fields that equal the log and commitIndex once all is committed.
+type lookalikes struct {
+	facade
+	applied, log                      []entry
+	uncommittedEnd, commitIndex, base int
+}
+
+func (s *lookalikes) mirror(v view) {
+	s.log, s.commitIndex, s.base = v.entries(), v.commit, v.base
+	s.applied, s.uncommittedEnd = s.log[:v.commit-v.base], v.base+len(s.log)
 }
 
 type indexedEntry struct {

@@ -10,7 +10,7 @@ from raft.core.messages import Granted
 from raft.wire.frames import JsonMessage
 from raftviz.model import events as ev
 from raftviz.model.checkers.checker import Checker
-from raftviz.model.checkers.reports import ADVICE, KEEP_ENTRY, KEEP_VOTE, NOTHING_SAVED
+from raftviz.model.checkers.reports import ADVICE, DISCARD_LOG, KEEP_ENTRY, KEEP_VOTE, NOTHING_SAVED
 from raftviz.model.faults import DiskDamaged
 from raftviz.model.maelstrom import reported_entry
 from raftviz.model.text.events import clock_text
@@ -400,6 +400,19 @@ def test_a_committed_entry_must_stay_on_a_majority(holders, is_lost):
     programs.report(2, core.EntriesTruncated(4))
     text = "S2 deletes the committed entry 4, which leaves it on only 1 of 3 servers"
     assert programs.found() == [("Majority of Copies", text)] * is_lost
+
+
+@pytest.mark.parametrize(("term", "conflicts"), [(1, True), (2, False)])
+def test_only_a_matching_suffix_may_follow_an_installed_snapshot(term, conflicts):
+    programs = working()
+    programs.elect(3, 2, 1, 2)
+    programs.append(3, 1)
+    programs.commit(3, 4)
+    programs.append(3)
+    installed = core.SnapshotInstalled(4, 2, retained=False)
+    programs.report(2, installed, core.EntriesAppended(5, entries(term)))
+    text = f"S2 keeps entry 5 of term 1 after a snapshot that ends in term 2: {DISCARD_LOG}"
+    assert programs.found() == [("Log Matching", text)] * conflicts
 
 
 def test_a_follower_may_delete_an_entry_after_the_last_committed_one():
