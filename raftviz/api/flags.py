@@ -224,7 +224,7 @@ def on_command_line(context: click.Context, given: Mapping[str, Any]) -> dict[st
         raise click.UsageError(f"--go-lab cannot be combined with --{flag}")
     built = build_go_lab(folder.value)
     context.meta[GO_LAB] = built.findings
-    if built.findings.applies and not built.findings.is_confirmed:
+    if built.findings.needs_correction:
         details = printable(shell.join(["raftviz", "go-lab", str(folder.value)]))
         click.echo(f"warning: the log is not recognised, so less is checked: {details}", err=True)
     return typed | {

@@ -28,6 +28,8 @@ def go_lab(folder: Path) -> None:
     """
     from raftviz.golab.findings import CORRECTION
 
-    for subject, text in build_go_lab(folder).findings.rows():
+    findings = build_go_lab(folder).findings
+    for subject, text in findings.rows():
         click.echo(printable(f"{subject:<21}{text}"))
-    click.echo(f"\n{CORRECTION}")
+    brief = "To correct any of this, see docs/go-lab.md."
+    click.echo(f"\n{CORRECTION if findings.needs_correction else brief}")

@@ -181,7 +181,7 @@ def _load(file: str, overrides: Mapping[str, Any], *, on_screen: bool = False) -
         raise click.exceptions.Exit(UNUSABLE) from None
     protect_input(file, script.options)
     if NEEDS_PROGRAM in script.text and not script.options.programs:
-        print_error(NEEDS_PROGRAM)
+        print_error(f"{NEEDS_PROGRAM} An MIT 6.5840 lab needs --go-lab instead.")
     return script
 
 

@@ -241,6 +241,8 @@ def _search(job: SeedJob, seeds: range, jobs: int, flags: list[str], report: dic
         _log(f"plan version: {PLAN_VERSION}")
     status = report_unchecked_seeds(result)
     if not totals.failures:
+        if not status and totals.leaders and "programs" in job.settings:
+            _log("all seeds passed (under faults, some operations rightly get no answer)")
         if status or totals.leaders:
             return status
         _log(NO_LEADER)

@@ -51,6 +51,12 @@ class StudyFindings:
         heartbeat = max(round(statistics.median(heartbeats or [low]), 3), 0.001)
         return {"election_timeout": (low, high), "heartbeat": min(heartbeat, round(low * 0.9, 3))}
 
+    @property
+    def needs_correction(self) -> bool:
+        """Whether the program has a log that the study could not read throughout."""
+        is_read = self.is_confirmed and not self._found.get("Refutation")
+        return self.applies and not is_read and not self.is_cut_short
+
     def rows(self) -> list[tuple[str, str]]:
         """Return the findings as pairs of a subject and a description."""
         parts = {
@@ -60,7 +66,9 @@ class StudyFindings:
             "D, snapshots": (self.compacts, "the Persister has a snapshot", "none was saved"),
         }
         commit = self._found.get("Commit")
+        ending = self._found.get("Ending") or "the program exited, or it hangs in a busy loop"
         return [
+            *[("THE RUN ENDED EARLY", ending)] * self.is_cut_short,
             *((f"part {part}", yes if seen else no) for part, (seen, yes, no) in parts.items()),
             ("timeouts", self._timeouts()),
             ("term, role", "from GetState()"),

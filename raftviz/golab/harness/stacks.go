@@ -16,6 +16,8 @@ import (
 
 const maxFrames = 5
 
+var beforeExit = func(reason string) {}
+
 // isStudents reports whether a source file belongs to the student's Raft, rather than to the course.
 func isStudents(file string) bool {
 	folder := path.Base(path.Dir(file))
@@ -69,6 +71,7 @@ func exitDeadlocked(symptom string) {
 // exit ends the process. The lab quotes the last line of standard error as the reason.
 func exit(format string, values ...any) {
 	reason := strings.Join(strings.Fields(fmt.Sprintf(format, values...)), " ")
+	beforeExit(reason)
 	printed := make(chan struct{})
 	go func() { // the caller may be the observer, which cannot print
 		fmt.Fprintln(os.Stderr, reason)

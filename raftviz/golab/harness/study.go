@@ -30,7 +30,8 @@ type findings struct {
 	IsConfirmed                         bool   // in the rounds without snapshots
 	Refutation                          string // why the layout failed, in any round
 	Commit                              string
-	DoubtsVotes                         bool // whether a reply that looks like a vote may be none
+	DoubtsVotes                         bool   // whether a reply that looks like a vote may be none
+	Ending                              string // the panic or other error that ended the study
 	IsComplete                          bool
 	Checksum                            uint32 // of all packets and their times
 }
@@ -52,8 +53,13 @@ type study struct {
 func runStudy() {
 	syscall.Setrlimit(syscall.RLIMIT_CPU, &syscall.Rlimit{Cur: cpuSeconds, Max: cpuSeconds})
 	s := &study{}
+	beforeExit = func(reason string) {
+		s.Ending = reason
+		s.print()
+	}
 	for me := range studySize {
 		s.nodes = append(s.nodes, newNode(me, studySize, disk{}, 0))
+		advance(studyDelay) // some programs seed their timeouts with the time
 	}
 	for round := 0; round < totalRounds && s.run(patience, s.hasLeader); round++ {
 		if round == 0 {
@@ -167,6 +173,13 @@ func (s *study) expireTimeouts(round int) {
 		deliver()
 	}
 	s.isCut, s.isHolding, s.held = [studySize]bool{}, false, nil
+	if leader != nil {
+		s.isCut[leader.me] = true
+		s.run(patience, func() bool { return s.hasLeader() && s.leader() != leader })
+		s.submit(s.leader())
+		s.run(time.Second, nil)
+		s.isCut[leader.me] = false
+	}
 	s.run(2*time.Second, nil)
 }
 

@@ -159,7 +159,9 @@ class ReportedState:
 
 
 def _field_like(name: str) -> str | None:
-    """Return the standard field of which ``name`` may be a misspelling."""
+    """Return the standard field of which ``name`` may be a misspelling. A path is none."""
+    if "." in name:
+        return None
     fields = {one: one for one in sorted(_FIELDS.difference(_ENVELOPE))} | _OTHER_NAMES
     return next((fields[one] for one in get_close_matches(name.lower(), fields, 1, 0.75)), None)
 
