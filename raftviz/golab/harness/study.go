@@ -104,12 +104,14 @@ func (s *study) replicate(round int) {
 	}
 }
 
-// examine drops the hypotheses that a server at rest refutes. It may have one command started.
+// examine drops the hypotheses that a server at rest refutes. A leader that cannot commit must
+// also have the command that it has just started.
 func (s *study) examine(n *node, started Op) {
 	saved, applied := n.disk(), n.service.state.Index
 	snapshot, isCompacted := decodeSnapshot(saved.Snapshot)
 	s.Applies, s.Compacts = s.Applies || n.service.last.ID > 0, s.Compacts || isCompacted
 	s.Persists = s.Persists || len(saved.State) > 0
+	s.examineVotes(n)
 	var survivors []layout
 	var refutation string
 	for _, l := range s.layouts {
@@ -136,18 +138,23 @@ func (s *study) examine(n *node, started Op) {
 			s.Layout = likeliestLayout(n.rf)
 		}
 	}
-	for i, vote := range n.witness.granted { // without crashes, a second vote suggests a misreading
-		isRival := func(other ballot) bool { return other.Term == vote.Term && other != vote }
-		s.DoubtsVotes = s.DoubtsVotes || slices.ContainsFunc(n.witness.granted[:i], isRival)
-	}
 	if n.witness.isLeader && s.Applies {
 		s.commits = slices.DeleteFunc(s.commits, func(p string) bool { return readCommit(n.rf, p) != applied })
-		s.Commit = append(slices.Clone(s.commits), "")[0]
+		s.Commit = cmp.Or(s.commits...)
+	}
+}
+
+// examineVotes looks for two votes in one term. Without crashes, they suggest a misreading.
+func (s *study) examineVotes(n *node) {
+	for i, vote := range n.witness.granted {
+		isRival := func(other ballot) bool { return other.Term == vote.Term && other != vote }
+		s.DoubtsVotes = s.DoubtsVotes || slices.ContainsFunc(n.witness.granted[:i], isRival)
 	}
 }
 
 // expireTimeouts cuts all links until the followers have asked for votes, and then lets them compete.
-// Meanwhile the leader gets more commands than its successor will, and cannot commit them.
+// Meanwhile the leader gets more commands than its successor will. It cannot commit them, and must
+// delete them once it returns.
 func (s *study) expireTimeouts(round int) {
 	leader := s.leader()
 	s.isCut, s.isHolding = [studySize]bool{true, true, true}, true
