@@ -26,7 +26,7 @@ def size(full: int, one_in: int = ONE_IN) -> int:
 
 def seed(usual: int) -> int:
     """Return the seed for a test's random inputs: ``usual``, or one derived from the sample's."""
-    return usual if _seed is None else _random(usual).randrange(2**31)
+    return usual if _seed is None else _random(usual).randrange(1, 10**9)  # as in commands
 
 
 def seeds(full: range, one_in: int = ONE_IN) -> range:
