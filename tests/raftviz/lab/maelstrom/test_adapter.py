@@ -155,8 +155,8 @@ NOT_IN_REAL_TIME = "rate freeze thaw step advance run fork lesson logs"
 @pytest.mark.parametrize(
     ("maelstrom", "real_time", "refused"),
     [
-        (False, False, ""),
-        (False, True, NOT_IN_REAL_TIME),
+        (False, False, "preempt"),
+        (False, True, f"{NOT_IN_REAL_TIME} preempt"),
         (True, False, IN_NO_PROGRAM),
         (True, True, f"{IN_NO_PROGRAM} {NOT_IN_REAL_TIME} timeout fire clock"),
     ],
