@@ -112,9 +112,9 @@ async def _explore(
 def _driver() -> type[Driver]:
     """Import the driver for this platform's terminals."""
     if terminal.IS_WINDOWS_CONSOLE:
-        from textual.drivers.windows_driver import WindowsDriver
+        from raftviz.tui.output.console import WindowsConsole
 
-        return WindowsDriver
+        return WindowsConsole
     from raftviz.tui.output.terminal import Terminal
 
     return Terminal
