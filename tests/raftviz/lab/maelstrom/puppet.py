@@ -29,7 +29,7 @@ def act(key, value):
     global deadline
     match key:
         case "say":
-            print(value, flush=True)
+            os.write(1, f"{value}\n".encode())  # the lab gets all of its lines at once
         case "flood":
             while True:
                 send(me, type="again", padding="." * value)

@@ -1,6 +1,7 @@
 """A program that breaks the protocol is reported with the offending line, and the lab goes on."""
 
 import asyncio
+import json
 import time
 
 import click
@@ -32,7 +33,8 @@ VIOLATIONS = [
     (to("lab", "hello"), "only the types state, idle, guessed"),
     (to("lab", "state", term="3"), '"term" of state is "3", expected a whole number from 0'),
     (to("lab", "idle", next=0), "next must be later than the tick's time"),
-    (to("lab", "idle"), "it wrote a message after idle"),
+    # Both lines are one write: the first ends the turn, so the lab would not wait for the second.
+    ("\n".join([json.dumps(to("lab", "idle"))] * 2), "it wrote a message after idle"),
 ]
 
 
