@@ -41,6 +41,13 @@ def test_a_lesson_has_a_summary_a_reading_and_every_former_step(name):
     assert former_steps(name).keys() <= {step.id for step in read.steps}
 
 
+@pytest.mark.parametrize("name", lesson.names())
+def test_plain_text_has_no_markdown_emphasis(name):
+    for step in lesson.load(name).steps:
+        plain = repr((step.title, step.task, step.question, step.hints, step.lost))
+        assert "**" not in plain, f"{name}.md, line {step.line}"
+
+
 @pytest.mark.thorough
 @pytest.mark.parametrize("name", lesson.names())
 def test_every_step_can_be_solved_in_either_order(name: str) -> None:
