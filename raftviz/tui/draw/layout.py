@@ -139,7 +139,7 @@ class _Arranger:
             self._stacked(self._caption(body))
         elif situation.has_lesson:
             self._with_lesson(body)
-        elif self._layout == "everything" and body.width >= 100 and body.height >= 24:
+        elif self._layout == "everything" and _fits_everything(body):
             self._everything(self._caption(body))
         else:
             self._picture(self._feed_below(self._strips(body)))
@@ -397,6 +397,11 @@ class _Arranger:
             self._put(VOTES, rest)
         else:
             self._put(SERVER if FEED in self._result.regions else FEED, rest, frame)
+
+
+def _fits_everything(body: Region) -> bool:
+    """Return whether all panels fit. Narrow logs need a second line for each state machine."""
+    return body.width >= 100 and body.height >= (24 if body.width >= BOXED_WIDTH else 32)
 
 
 def _side_width(width: int) -> int:

@@ -71,7 +71,7 @@ async def test_every_server_is_in_the_picture(servers: int, size: tuple[int, int
     assert len(re.findall(r"S[\d ]", shown)) >= servers, "a card names its server, or draws a digit"
 
 
-@pytest.mark.parametrize("size", only(USUAL, NARROW))
+@pytest.mark.parametrize("size", only(USUAL, NARROW, (100, 28)))
 @pytest.mark.parametrize("has_lesson", [False, True])
 async def test_no_layout_drops_roles_terms_values_or_the_caption(size, has_lesson) -> None:
     lesson = load("elections")

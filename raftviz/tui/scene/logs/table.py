@@ -85,12 +85,13 @@ def arrange(
     view, subject = state.view, state.subject
     prominent = {*subject.servers, *(server for server, _ in subject.entries), state.chosen}
     machine_width = next((cells for least, cells in _MACHINE_WIDTHS if width >= least), 0)
-    is_roomy = height >= TALL * len(view.servers) + 1
+    # Narrow cells show only terms, so the newest commands need a line in addition to the header.
+    is_roomy = height >= TALL * len(view.servers) + 1 + (width < _WIDE)
     rows = arrange_rows(
         view,
         groups_of(view),
         height,
-        may_be_tall=machine_width > 0 and (is_main or is_roomy),
+        may_be_tall=machine_width > 0 and is_roomy,
         boundaries=boundaries,
         prominent={server for server in prominent if server is not None},
         margin=Margin(1, 1) if machine_width else Margin(2, bool(subject.entries)),
