@@ -2,7 +2,10 @@ package raft
 
 // The structs in which a dictator shows its log to reflection. Each could be a correct Raft's.
 
-import "sync/atomic"
+import (
+	"reflect"
+	"sync/atomic"
+)
 
 // A view is the state that a shape mirrors. commands[0] has the index base+1.
 type view struct {
@@ -29,6 +32,7 @@ func newShape(f facade) shape {
 		{"nil-vote", &nilVote{withDummy: withDummy{facade: f}}},
 		{"no-base", &noBase{facade: f}},
 		{"shifted-by-restart", &shiftedByRestart{withDummy{facade: f}}},
+		{"stale-tail", &staleTail{withDummy: withDummy{facade: f}}},
 		{"no-terms", &noTerms{facade: f}},
 		{"map", &inMap{facade: f}},
 		{"channel", &inChannel{f, make(chan view, 1)}},
@@ -170,6 +174,29 @@ func (s *shiftedByRestart) mirror(v view) {
 	if s.withDummy.mirror(v); v.isRestarted {
 		s.log = s.log[1:]
 	}
+}
+
+// staleTail keeps its length in a field, and leaves a deleted entry of an earlier term beyond it.
+type staleTail struct {
+	withDummy
+	length int
+}
+
+func (s *staleTail) mirror(v view) {
+	s.withDummy.mirror(v)
+	if s.length = len(s.log); len(v.commands) > 0 {
+		s.log = append(s.log, entry{reign - 1, withoutOrigin(v.commands[0])})
+	}
+}
+
+// withoutOrigin returns a copy of the service's command that contradicts no index and no term.
+func withoutOrigin(command interface{}) interface{} {
+	copied := reflect.New(reflect.TypeOf(command)).Elem()
+	copied.Set(reflect.ValueOf(command))
+	for _, name := range []string{"ID", "Index", "Term"} {
+		copied.FieldByName(name).SetInt(0)
+	}
+	return copied.Interface()
 }
 
 type noTerms struct {
