@@ -500,7 +500,7 @@ class Actions:
             self._start_seek(self._travel.replay())
 
     async def _show_origin(self, origins: tuple[int, ...], place: int) -> None:
-        """Go to one of the events in which a violation arose, and describe its server's turn."""
+        """Go to one of the events in which a failure arose, and describe its server's turn."""
         await self._travel.seek_instant(origins[place])
         state = self._state
         if (origin := state.shown.causes.find(origins[place])) is None:
@@ -514,8 +514,10 @@ class Actions:
         def show_next() -> None:
             self._start_seek(self._show_origin(origins, (place + 1) % len(origins)))
 
+        keys = {",": lambda: self.press("before"), ".": lambda: self.press("step")}
+        keys |= {"y": show_next} if len(origins) > 1 else {}
         title = f"Cause {place + 1} of {len(origins)}, at {clock_text(origin.at)}"
-        self._app.push_screen(CauseScreen(title, "\n".join(lines), show_next))
+        self._app.push_screen(CauseScreen(title, "\n".join(lines), keys))
 
     def _press_fork(self) -> None:
         """Fork from the moment on screen."""

@@ -9,7 +9,7 @@ sender named in a server's event identifies the message that caused it.
 from __future__ import annotations
 
 from bisect import bisect_left
-from collections.abc import Iterator
+from collections.abc import Collection, Iterator
 from dataclasses import dataclass, field
 
 from raft.core import events as core
@@ -223,6 +223,12 @@ class Causes:
         index = bisect_left(self.events, event, key=lambda node: node.event)
         found = self.events[index] if index < len(self.events) else None
         return found if found is not None and found.event == event else None
+
+    def exits_of(self, servers: Collection[ServerId]) -> tuple[int, ...]:
+        """Return the sequence number of each of these servers' last exit, the latest first."""
+        steps = (node for node in self.steps if node.server in servers)
+        exits = {node.server: node.event for node in steps if type(node.what) is ev.ServerExited}
+        return tuple(sorted(exits.values(), reverse=True))
 
     def ancestors(self, event: int) -> Iterator[CausalEvent]:
         """Yield an event's cause, then the cause of that, and so on."""

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import json
 import textwrap
-from collections.abc import Callable, Iterable
+from collections.abc import Callable, Iterable, Mapping
 from functools import cached_property
 from typing import ClassVar
 
@@ -142,18 +142,23 @@ class AnswerScreen(TextScreen):
 
 
 class CauseScreen(AnswerScreen):
-    """Shows one turn of a server that led to a violation. ``y`` calls ``show_next``."""
+    """Shows a server's turn that led to a failure. Each of ``keys`` closes it, and then acts."""
 
-    SUBTITLE = "y goes further back · Esc shows this moment"
-    BINDINGS: ClassVar[list[BindingType]] = [Binding("y", "next", show=False)]
+    SUBTITLE = ", . step from here · Esc shows this moment"
 
-    def __init__(self, title: str, text: str, show_next: Callable[[], None]) -> None:
+    def __init__(self, title: str, text: str, keys: Mapping[str, Callable[[], None]]) -> None:
         super().__init__(title, text)
-        self._show_next = show_next
+        self._keys = keys
 
-    def action_next(self) -> None:
-        self.dismiss()
-        self._show_next()
+    def on_mount(self) -> None:
+        if "y" in self._keys:
+            self._body.border_subtitle = f"y next cause · {self.SUBTITLE}"
+
+    def on_key(self, event: events.Key) -> None:
+        if action := self._keys.get(event.character or ""):
+            event.stop()
+            self.dismiss()
+            action()
 
 
 class JsonScreen(AnswerScreen):

@@ -300,10 +300,16 @@ class ScreenState:
 
     @property
     def origins(self) -> tuple[int, ...]:
-        """The ``origins`` of a Maelstrom program's first violation, even if that is yet to come."""
+        """The events in which a Maelstrom program's failure arose, even if that is yet to come.
+
+        The failure is the first violation, or else the crash of a server that is still down.
+        """
+        if not self.view.settings.supports.prints:
+            return ()
         verdicts = (*self.view.verdicts.values(), *self.live.view.verdicts.values())
         violations = (verdict.origins for _, verdict in verdicts if verdict.violated)
-        return next(violations, ()) if self.view.settings.supports.prints else ()
+        crashed = (one.id for one in self.live.view.servers.values() if one.exited_unexpectedly)
+        return next(violations, ()) or self.live.causes.exits_of(set(crashed))
 
     @property
     def selected_server(self) -> ServerView | None:

@@ -1,5 +1,7 @@
 """The way from a program's violation to its cause, and the program's own variables."""
 
+import pytest
+
 from raft.core.events import TermChanged, VoteCast
 from raft.core.messages import Granted
 from raftviz.model import events as ev
@@ -57,6 +59,31 @@ async def test_y_goes_to_the_cause_even_if_it_was_also_pressed_before_the_violat
         await show(pilot)
         assert "Cause 1 of 2" in await press(pilot, "y")
         assert "Why?" not in await press(pilot, "escape")
+
+
+async def test_y_shows_the_delivery_on_which_a_server_crashed():
+    lab = programs()
+    lab.feed(ev.ServerExited(3, 83, "killed (SIGKILL)", expected=True))
+    assert state_of(lab).origins == ()
+    lab.feed(ev.MessageSent(1, message("append_entries", prev_index=9), 1.0), at=0.5)
+    crash = ev.ServerExited(2, 82, "exit status 1: IndexError", expected=False)
+    lab.feed(ev.MessageDelivered(1), (2, ev.Printed("Traceback")), crash, at=1.0)
+    lab.feed((1, ev.Printed("much later")), at=9.0)
+    async with explorer(lab, NARROW) as pilot:
+        text = await press(pilot, "y")
+    for part in ("Cause 1 of 1", "prev_index=9", "· S2> Traceback", "IndexError"):
+        assert part in text
+    assert "y next cause" not in text
+
+
+@pytest.mark.parametrize(("key", "time"), [("comma", 1.0), ("full_stop", 9.0)])
+async def test_the_keys_that_step_also_close_the_cause(key, time):
+    vote_twice(lab := programs())
+    lab.feed((2, TermChanged(2)), at=9.0)
+    async with explorer(lab, NARROW) as pilot:
+        assert "y next cause" in await press(pilot, "y")
+        assert "Cause" not in await press(pilot, key)
+        assert pilot.app.state.view.time == time
 
 
 def test_an_answer_belongs_to_the_server_that_was_asked_and_leads_to_earlier_ones():
