@@ -2,6 +2,7 @@
 
 import json
 import os
+import shutil
 import subprocess
 from pathlib import Path
 
@@ -64,6 +65,27 @@ def test_go_mod_may_be_above_src(real_go, tmp_path):
     raft = write_tree(tmp_path / "tree", 2024)
     (raft.parent / "go.mod").rename(tmp_path / "tree" / "go.mod")
     edit(raft / "course.go", '"6.5840/', '"6.5840/src/')
+    assert findings("--go-lab=tree")["part A, elections"] == "a leader was elected"
+
+
+@pytest.mark.parametrize("is_vendored", [False, True])
+def test_a_lab_may_import_a_module_that_go_mod_requires(is_vendored, real_go, tmp_path):
+    raft, module = write_tree(tmp_path / "tree"), tmp_path / "charts"
+    module.mkdir()
+    (module / "go.mod").write_text("module example.invalid/charts\n")
+    (module / "charts.go").write_text("package charts\n")
+    edit(raft.parent / "go.mod", "require", f"replace example.invalid/charts => {module}\nrequire")
+    (raft / "log.go").write_text('package raft\nimport _ "example.invalid/charts"\n')
+    if is_vendored:
+        subprocess.run(["go", "mod", "vendor"], cwd=raft, check=True)
+        shutil.rmtree(module)
+    assert findings("--go-lab=tree")["part A, elections"] == "a leader was elected"
+
+
+def test_a_vendor_folder_that_the_lab_does_not_need_is_no_obstacle(real_go, tmp_path):
+    raft = write_tree(tmp_path / "tree")
+    (vendor := raft.parent / "vendor").mkdir()
+    (vendor / "modules.txt").write_text("# example.invalid/charts v1.0.0\n## explicit\n")
     assert findings("--go-lab=tree")["part A, elections"] == "a leader was elected"
 
 
