@@ -15,7 +15,7 @@ from raftviz.model.checkers.properties import (
     ProtocolProperty,
     SafetyProperty,
 )
-from raftviz.script.runner import Failure
+from raftviz.script.runner import SERVER_EXITED, Failure
 from raftviz.seeds.run import SeedResult
 
 LESSONS: dict[Property, str] = {
@@ -60,9 +60,9 @@ def failure_fields(failed: SeedResult) -> dict[str, object]:
 
 def cause_hint(failure: Failure | None, options: LabOptions) -> list[str]:
     """Return the line that names the explorer's key for the cause, if that key applies."""
-    is_violation = failure and any(broken.value == failure.what for broken in LESSONS)
+    has_cause = failure and failure.what in (SERVER_EXITED, *(one.value for one in LESSONS))
     hint = "to find its cause: press y there, for the delivery at which the offending state arose"
-    return [hint] if is_violation and options.maelstrom else []
+    return [hint] if has_cause and options.maelstrom else []
 
 
 def save(script: str, stem: str) -> str:

@@ -515,7 +515,8 @@ class Actions:
             self._start_seek(self._show_origin(origins, (place + 1) % len(origins)))
 
         keys = {",": lambda: self.press("before"), ".": lambda: self.press("step")}
-        keys |= {"y": show_next} if len(origins) > 1 else {}
+        if len(origins) > 1:
+            keys["y"] = show_next
         title = f"Cause {place + 1} of {len(origins)}, at {clock_text(origin.at)}"
         self._app.push_screen(CauseScreen(title, "\n".join(lines), keys))
 

@@ -65,7 +65,7 @@ func exitDeadlocked(symptom string) {
 	for _, place := range slices.Compact(places) {
 		fmt.Fprintln(os.Stderr, "a goroutine waits at", place)
 	}
-	exit("deadlock: %s; does a goroutine hold rf.mu while it sends on applyCh or calls Call?", symptom)
+	exit("deadlock: %s; is rf.mu locked twice, never unlocked, or held during a send on applyCh or a Call?", symptom)
 }
 
 // exit ends the process. The lab quotes the last line of standard error as the reason.

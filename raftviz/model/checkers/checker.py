@@ -12,8 +12,15 @@ from collections import deque
 from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import replace
 
-from raft.core.events import CommitAdvanced, EntriesAppended, EntriesTruncated, Role, RoleChanged
-from raft.core.messages import ServerId
+from raft.core.events import (
+    CommitAdvanced,
+    EntriesAppended,
+    EntriesTruncated,
+    Role,
+    RoleChanged,
+    VoteCast,
+)
+from raft.core.messages import Granted, ServerId
 from raft.wire.frames import ServerState
 from raftviz.model.capabilities import BUILT_IN, Capabilities
 from raftviz.model.checkers.linearizability import LINEARIZABILITY, Histories
@@ -47,6 +54,7 @@ class Checker:
         self._histories = Histories()
         self._reported: set[tuple[str, bool]] = set()
         self._elections: dict[ServerId, Event] = {}
+        self._votes: dict[ServerId, Event] = {}
         self._log_events: deque[Event] = deque(maxlen=KEPT_EVENTS)
 
     def apply(self, event: Event, view: ClusterView) -> list[Verdict]:
@@ -56,6 +64,8 @@ class Checker:
             self._log_events.append(event)
         elif isinstance(what, RoleChanged) and what.role is Role.LEADER:
             self._elections[event.source] = event
+        elif isinstance(what, VoteCast):
+            self._votes[event.source] = event
         elif isinstance(what, LabStarted):
             self._reset(what.supports)
         elif isinstance(what, ViolationReported):
@@ -72,7 +82,7 @@ class Checker:
             if self._reports and violation.property is SafetyProperty.ELECTION_SAFETY:
                 text += self._reports.list_votes()
             verdict = self._advised(violation.property, text, _quoted(evidence, event, view))
-            evidence += self._deletions(violation)
+            evidence += self._deletions(violation) + self._faulty_votes(violation, view)
             found.append(replace(verdict, origins=_origins(evidence, event)))
         self._histories.apply(event)
         if isinstance(what, OperationReturned) and (LINEARIZABILITY, True) not in self._reported:
@@ -120,6 +130,19 @@ class Checker:
             if isinstance(event.what, EntriesTruncated) and event.what.from_index <= violation.index
         }
         return [*last.values()]
+
+    def _faulty_votes(self, violation: Violation, view: ClusterView) -> list[Event]:
+        """Return the votes that elected a program although the voters' logs were newer (§5.4.1)."""
+        if not self._reports or violation.property is not SafetyProperty.LEADER_COMPLETENESS:
+            return []
+        leader = view.servers[violation.servers[0]]
+        return [
+            event
+            for one in view.servers.values()
+            if (event := self._votes.get(one.id))
+            and event.what == VoteCast(leader.term, leader.id, Granted())
+            and (one.last_term, one.last_index) > (leader.last_term, leader.last_index)
+        ]
 
 
 _LOG_EVENTS = EntriesAppended, EntriesTruncated, CommitAdvanced

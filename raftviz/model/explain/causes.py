@@ -9,7 +9,7 @@ sender named in a server's event identifies the message that caused it.
 from __future__ import annotations
 
 from bisect import bisect_left
-from collections.abc import Collection, Iterator
+from collections.abc import Iterator
 from dataclasses import dataclass, field
 
 from raft.core import events as core
@@ -162,6 +162,8 @@ class Causes:
     messages: list[Transmission] = field(default_factory=list)
     steps: list[CausalEvent] = field(default_factory=list)
     """The events in which a process or a role changes, or a leader appends or commits."""
+    crashes: dict[ServerId, int] = field(default_factory=dict)
+    """The sequence number of each server's latest unexpected exit."""
     _in_flight: dict[int, Transmission] = field(default_factory=dict)
     _instants: dict[ServerId, _Instant] = field(default_factory=dict)
     _delivered: dict[ServerId, Transmission] = field(default_factory=dict)
@@ -203,6 +205,9 @@ class Causes:
             case _:
                 cause, server = 0, self._record_lab_event(event)
         node = CausalEvent(event.sequence, event.virtual_time, server, what, text, cause)
+        # The events that rebuild a view share one number, so that number identifies no crash.
+        if isinstance(what, ev.ServerExited) and not (what.expected or self.find(node.event)):
+            self.crashes[server] = node.event
         self.events.append(node)
         if isinstance(what, _STEPS) or self._is_leader_step(node):
             self.steps.append(node)
@@ -223,12 +228,6 @@ class Causes:
         index = bisect_left(self.events, event, key=lambda node: node.event)
         found = self.events[index] if index < len(self.events) else None
         return found if found is not None and found.event == event else None
-
-    def exits_of(self, servers: Collection[ServerId]) -> tuple[int, ...]:
-        """Return the sequence number of each of these servers' last exit, the latest first."""
-        steps = (node for node in self.steps if node.server in servers)
-        exits = {node.server: node.event for node in steps if type(node.what) is ev.ServerExited}
-        return tuple(sorted(exits.values(), reverse=True))
 
     def ancestors(self, event: int) -> Iterator[CausalEvent]:
         """Yield an event's cause, then the cause of that, and so on."""

@@ -144,7 +144,7 @@ class AnswerScreen(TextScreen):
 class CauseScreen(AnswerScreen):
     """Shows a server's turn that led to a failure. Each of ``keys`` closes it, and then acts."""
 
-    SUBTITLE = ", . step from here · Esc shows this moment"
+    SUBTITLE = ", earlier   . later   Esc closes"
 
     def __init__(self, title: str, text: str, keys: Mapping[str, Callable[[], None]]) -> None:
         super().__init__(title, text)
@@ -152,7 +152,7 @@ class CauseScreen(AnswerScreen):
 
     def on_mount(self) -> None:
         if "y" in self._keys:
-            self._body.border_subtitle = f"y next cause · {self.SUBTITLE}"
+            self._body.border_subtitle = f"y next cause   {self.SUBTITLE}"
 
     def on_key(self, event: events.Key) -> None:
         if action := self._keys.get(event.character or ""):

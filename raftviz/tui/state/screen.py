@@ -302,14 +302,13 @@ class ScreenState:
     def origins(self) -> tuple[int, ...]:
         """The events in which a Maelstrom program's failure arose, even if that is yet to come.
 
-        The failure is the first violation, or else the crash of a server that is still down.
+        The failure is the first violation, or else the servers' crashes, in their order.
         """
         if not self.view.settings.supports.prints:
             return ()
         verdicts = (*self.view.verdicts.values(), *self.live.view.verdicts.values())
         violations = (verdict.origins for _, verdict in verdicts if verdict.violated)
-        crashed = (one.id for one in self.live.view.servers.values() if one.exited_unexpectedly)
-        return next(violations, ()) or self.live.causes.exits_of(set(crashed))
+        return next(violations, ()) or tuple(sorted(self.live.causes.crashes.values()))
 
     @property
     def selected_server(self) -> ServerView | None:

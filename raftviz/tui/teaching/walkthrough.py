@@ -240,7 +240,7 @@ class WalkthroughPanel(Panel):
         if run is None or not (run.position or run.over):
             return (next_button("start"),)
         if run.over:
-            return back, Button("again", "s", "restart")
+            return back, Button("again", "s", "start over")
         label = "return" if self._has_left_script(self.state.live.view) else "next"
         return back, next_button(None if run.is_playing else label)
 

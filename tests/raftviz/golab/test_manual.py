@@ -35,6 +35,7 @@ def test_seeds_prints_the_command_that_opens_the_failure(lab, monkeypatch):
     (script,) = Path().glob("seed-*.txt")
     command = example("raftviz play").replace("seed-3.txt", script.name)
     assert command.replace(FOLDER, option.removeprefix("--go-lab=")) in found.output
+    assert "press y there" in found.output
 
     opened = []
     monkeypatch.setattr("raftviz.cli.console.has_terminal", lambda: True)

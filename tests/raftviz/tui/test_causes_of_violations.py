@@ -2,11 +2,21 @@
 
 import pytest
 
-from raft.core.events import TermChanged, VoteCast
+from raft.core.events import (
+    CommitAdvanced,
+    EntriesAppended,
+    Role,
+    RoleChanged,
+    RoleReason,
+    TermChanged,
+    VoteCast,
+)
 from raft.core.messages import Granted
 from raftviz.model import events as ev
 from raftviz.model.checkers.checker import Checker
+from raftviz.model.explain.causes import KEPT_STEPS, Causes
 from raftviz.model.explain.turns import earlier_answers, turn_of
+from raftviz.model.maelstrom import reported_entry
 from raftviz.model.view import ClusterView
 from tests.raftviz.tui.harness import NARROW, WIDE, explorer, show, text_of
 from tests.raftviz.tui.test_programs import message, programs, state_of
@@ -74,6 +84,39 @@ async def test_y_shows_the_delivery_on_which_a_server_crashed():
     for part in ("Cause 1 of 1", "prev_index=9", "· S2> Traceback", "IndexError"):
         assert part in text
     assert "y next cause" not in text
+
+
+def test_crashes_stay_the_origins_in_their_order_after_a_restart_and_many_steps():
+    lab, crashes = programs(), []
+    for server in (3, 2):
+        lab.feed(ev.ServerExited(server, 80 + server, "exit status 1", expected=False))
+        crashes.append(lab.sequence)
+    lab.feed(ev.ServerSpawned(3, 93, "127.0.0.1:4003"))
+    lab.feed(*((1, TermChanged(term)) for term in range(1, 2 * KEPT_STEPS + 2)))
+    assert state_of(lab).origins == tuple(crashes)
+
+
+def test_a_crash_that_a_late_viewer_did_not_see_has_no_origin():
+    lab, late = programs(), Causes()
+    lab.feed(ev.ServerExited(2, 82, "exit status 1", expected=False))
+    for event in state_of(lab).view.as_events():
+        late.apply(event, ClusterView(), "")
+    assert late.crashes == {}
+
+
+def test_a_vote_for_a_candidate_with_an_older_log_is_a_cause():
+    lab, entries = programs(), (reported_entry(1, "x"),)
+    lab.feed(*((server, TermChanged(1)) for server in (1, 2, 3)))
+    lab.feed((1, RoleChanged(Role.LEADER, 1, RoleReason.REPORTED)))
+    lab.feed(*((server, EntriesAppended(1, entries)) for server in (1, 2)), (1, CommitAdvanced(1)))
+    votes = {}
+    for voter in (3, 2):
+        lab.feed((voter, TermChanged(2)), (voter, VoteCast(2, 3, Granted())), at=4.0 - voter)
+        votes[voter] = lab.sequence
+    lab.feed((3, RoleChanged(Role.LEADER, 2, RoleReason.REPORTED)), at=3.0)
+    (verdict,) = verdicts_of(lab)
+    assert verdict.origins[:2] == (lab.sequence, votes[2])
+    assert votes[3] not in verdict.origins
 
 
 @pytest.mark.parametrize(("key", "time"), [("comma", 1.0), ("full_stop", 9.0)])
