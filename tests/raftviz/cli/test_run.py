@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import json
 import os
+import shlex
 import signal
 import subprocess
 import sys
@@ -237,9 +238,16 @@ def test_an_interrupted_script_leaves_no_process(number: signal.Signals, tmp_pat
     process.stderr.close()
 
 
+WITH_A_CHILD = """
+import os, subprocess, sys
+subprocess.Popen(["sleep", "1000"], stdin=subprocess.DEVNULL)  # it returns after the exec
+os.execv(sys.executable, [sys.executable, "-m", "raft", "serve", *sys.argv[1:]])
+"""
+
+
 @pytest.mark.thorough
 def test_what_a_program_has_started_ends_when_the_lab_is_killed(tmp_path: Path) -> None:
-    program = f"""1=sh -c 'sleep 1000 & exec {sys.executable} -m raft serve "$@"' sh"""
+    program = "1=" + shlex.join([sys.executable, "-c", WITH_A_CHILD])
     with start("--servers", "1", "--program", program, "-", TMPDIR=str(tmp_path)) as process:
         assert process.stdin is not None
         assert process.stdout is not None

@@ -75,16 +75,15 @@ async def test_run_until_sees_what_happens_at_the_moment_at_which_time_begins_to
 
 
 async def test_a_command_is_executed_when_it_is_given_and_not_at_the_last_event(start_lab):
-    lab = await start_lab(seed=1, servers=1)
-    await lab.leader()
-    await lab.do("rate 1/1000")  # the next heartbeat is due in a minute or so
+    lab = await start_lab(seed=1, servers=1, rate=0)  # a running lab may fall behind its clock
+    await lab.do("rate 1/1000")  # the first timeout is due in minutes
     scheduler = lab.client._current.environment.scheduler
     scheduler.clock = replace(
         scheduler.clock, monotonic=scheduler.clock.monotonic - 5.0
     )  # five seconds pass
     seen = lab.view.clock.now(lab.client.now())
     await lab.do("freeze")
-    assert lab.view.clock.virtual >= seen
+    assert lab.view.clock.virtual >= seen >= 0.005
 
 
 def _leads(event, leader):
