@@ -133,9 +133,10 @@ class Checker:
 
     def _faulty_votes(self, violation: Violation, view: ClusterView) -> list[Event]:
         """Return the votes that elected a program although the voters' logs were newer (§5.4.1)."""
-        if not self._reports or violation.property is not SafetyProperty.LEADER_COMPLETENESS:
+        is_incomplete = violation.property is SafetyProperty.LEADER_COMPLETENESS
+        leader = view.servers.get(violation.servers[0]) if is_incomplete else None
+        if not self._reports or leader is None:
             return []
-        leader = view.servers[violation.servers[0]]
         return [
             event
             for one in view.servers.values()
