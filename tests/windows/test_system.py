@@ -12,8 +12,11 @@ PORTABLE = ("test_files.py", "test_console.py", "test_loop.py")
 
 
 def run_pytest(windows, *paths):
-    """Run tests with the suite's own options and conftest, and require that some have passed."""
-    arguments = ["-q", "-p", "no:cacheprovider", *map(windows_path, paths)]
+    """Run tests with the suite's own options and conftest, and require that some have passed.
+
+    With ``-v``, pytest prints a line for each test, so the time limit applies to each test.
+    """
+    arguments = ["-v", "-p", "no:cacheprovider", *map(windows_path, paths)]
     assert " passed" in windows.run("-m", "pytest", *arguments)
 
 

@@ -19,7 +19,7 @@ from tests.paths import ROOT
 HOME = Path(os.environ.get("XDG_CACHE_HOME") or Path.home() / ".cache") / "raftviz-ci" / "windows"
 STARTUP = Path(__file__).with_name("startup")
 TIMEOUT = 300.0
-"""Seconds after which a test gives up: far more than anything takes on a busy host."""
+"""Seconds that a test waits for one event, such as a program's next line of output."""
 
 T = TypeVar("T")
 
@@ -70,13 +70,24 @@ class Program:
         raise AssertionError(f"no output, exit status {self.process.poll()}: {self.errors}")
 
     def finish(self) -> subprocess.CompletedProcess[str]:
-        """Close the standard input, wait for the exit, and return the unread output."""
+        """Close the standard input, wait for the exit, and return the unread output.
+
+        The program may run for any time, as long as it keeps printing lines.
+        """
         self.process.stdin.close()
+        out = self._read_to_end()
         status = self.process.wait(TIMEOUT)
         for reader in self._readers:
             reader.join(TIMEOUT)
-        out = "".join(iter(self._out.get_nowait, ""))
         return subprocess.CompletedProcess(self.process.args, status, out, self.errors)
+
+    def _read_to_end(self) -> str:
+        out = ""
+        with suppress(Empty):
+            while line := self._out.get(timeout=TIMEOUT):
+                out += line
+            return out
+        raise AssertionError(f"no output for {TIMEOUT:g} s after:\n{out[-2000:]}")
 
     def kill(self) -> None:
         """End the program at once, like TerminateProcess."""
