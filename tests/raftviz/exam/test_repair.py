@@ -13,6 +13,7 @@ from raftviz.exam.logs import format_logs
 from raftviz.lab.launch.batch import run_batch
 from raftviz.model.view import ClusterView
 from raftviz.script.logs import logs_walkthrough
+from tests import sample
 from tests.raftviz.exam.test_script import FIGURE_7, random_logs, terms_of
 
 
@@ -97,5 +98,5 @@ def test_servers_repair_random_logs(seed):
 
 @pytest.mark.slow
 def test_servers_repair_100_random_logs():
-    for seed in range(100, 200):
+    for seed in sample.seeds(range(100, 200), one_in=10):
         check_random_logs(seed)

@@ -7,6 +7,7 @@ from __future__ import annotations
 
 import asyncio
 import gzip
+import shutil
 from collections.abc import Callable, Iterator
 from contextlib import AbstractContextManager
 from importlib.util import find_spec
@@ -48,14 +49,9 @@ pytestmark = [
 ]
 
 
-@pytest.fixture(scope="module")
-def folder(page_folder: Path) -> Path:
-    return page_folder
-
-
 @pytest.fixture
-def address(folder: Path) -> Iterator[str]:
-    with served(folder) as found:
+def address(page_folder: Path) -> Iterator[str]:
+    with served(page_folder) as found:
         yield found
 
 
@@ -264,10 +260,11 @@ def test_a_leader_is_elected_and_another_when_a_key_kills_it(
 
 @pytest.mark.skipif(not CHROMIUM, reason="needs Chromium")
 def test_a_recorded_run_can_be_watched_rewound_and_forked(
-    address: str, folder: Path, tmp_path: Path
+    page_folder: Path, tmp_path: Path
 ) -> None:
-    record(folder / "run.raftviz")
-    with browser(tmp_path) as page:
+    site = shutil.copytree(page_folder, tmp_path / "site")
+    record(site / "run.raftviz")
+    with served(site) as address, browser(tmp_path) as page:
         page.resize(1366, 768)  # wide enough for an answer beside the next step
         page.open(f"{address}?replay=run.raftviz")
         page.until(drawn("x=1"))
@@ -394,14 +391,14 @@ def test_a_static_host_has_no_class_to_watch(address: str, tmp_path: Path) -> No
         assert page.evaluate("document.getElementById('loading').checkVisibility()")
 
 
-def test_a_first_visit_loads_little(folder: Path) -> None:
-    loaded = [path for path in folder.iterdir() if path.name not in LATER]
+def test_a_first_visit_loads_little(page_folder: Path) -> None:
+    loaded = [path for path in page_folder.iterdir() if path.name not in LATER]
     assert sum(len(gzip.compress(path.read_bytes())) for path in loaded) < MOST_BYTES
 
 
 @pytest.mark.skipif(not CHROMIUM, reason="needs Chromium")
 async def test_a_guest_of_a_class_sees_the_teachers_cluster_there(
-    folder: Path, tmp_path: Path
+    page_folder: Path, tmp_path: Path
 ) -> None:
     def look(link: str) -> list[str]:
         with browser(tmp_path) as page:
@@ -412,7 +409,7 @@ async def test_a_guest_of_a_class_sees_the_teachers_cluster_there(
             page.until("document.getElementById('class').textContent === 'Vote: Who leads then?'")
             return page.errors
 
-    room = await ShareServer.open(listen("127.0.0.1"), PageFiles(folder))
+    room = await ShareServer.open(listen("127.0.0.1"), PageFiles(page_folder))
     room.ballot.ask(Poll("Who leads then?", ("nobody", "another")))
     told = b"".join(map(encode_event, Stream().events(*cluster(5, leader=2, term=3))))
     looking = asyncio.create_task(asyncio.to_thread(look, room.endpoint.link))

@@ -8,7 +8,7 @@ import pytest
 
 from raftviz.web.start import Page
 from tests.raftviz.web.browser import CHROMIUM, browser, drawn
-from tests.raftviz.web.test_page import address, folder, written  # noqa: F401 (fixtures)
+from tests.raftviz.web.test_page import address, written  # noqa: F401 (fixtures)
 
 LINK = "?lesson=figure-8&step=1"
 
