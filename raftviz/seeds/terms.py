@@ -21,7 +21,7 @@ from raft.core.messages import ServerId
 from raftviz.model.view import ClusterView
 
 EARLIER_LEADER_SHARE = 0.6
-"""The probability that an earlier leader is the candidate: its old messages may be under way."""
+"""The probability that an earlier leader is the candidate: its old messages may be in flight."""
 SPARE_VOTER_SHARE = 0.2
 """The probability that a candidate reaches one server more than a bare majority."""
 LOST_MAJORITY_SHARE = 0.35

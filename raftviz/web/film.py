@@ -49,7 +49,7 @@ LESSON_SIZES = {"desktop": Size(120, 30, is_picture_only=False), "phone": Size(5
 FRAME = 1 / 15
 """The seconds between two frames."""
 AFTERGLOW = 0.5
-"""The seconds for which a scene goes on after its last event."""
+"""The seconds for which a scene continues after its last event."""
 MAX_SCENE = 120.0
 """The seconds after which a scene counts as endless."""
 

@@ -58,8 +58,8 @@ class Stepper:
         """Trigger the next message delivery, timer or end of a disk sync, and describe it.
 
         ``due`` selects the kind, and ``at`` the servers (None for all). Raises CommandRefused if
-        there is nothing to trigger. After a program's poll that causes no event, the step goes on,
-        but not beyond the time ``until``.
+        there is nothing to trigger. After a program's poll that causes no event, the step
+        continues, but not beyond the time ``until``.
         """
         began = self._time.clock.now()
         while (pending := self._next(due, at)) is not None:

@@ -287,7 +287,7 @@ class Header(Panel):
         return []
 
     def _time(self) -> Item:
-        """Return the simulated time, with milliseconds while it stands still."""
+        """Return the simulated time, with milliseconds while it is frozen."""
         state = self.state
         decimals = 3 if state.frozen or state.past is not None else 2
         return self._texts(f"{state.virtual:.{decimals}f} s")

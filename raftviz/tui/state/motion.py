@@ -219,7 +219,7 @@ class StepAnimator:
         self._skipped = self._newest
 
     def take(self, events: Sequence[Event], moment: Moment, real_now: float) -> int:
-        """Return how many of the queued events are due: 0 while a movement is still under way.
+        """Return how many of the queued events are due: 0 while a movement is in progress.
 
         While time is frozen, events wait until the animation has moved the timers and the messages
         to where the events find them. While time runs, they are due at once.

@@ -102,7 +102,7 @@ class Panel(Widget):
     def changes(self) -> list[Span]:
         """Draw, and return the changed cells for the caller to write, in screen coordinates.
 
-        Writing them directly is cheaper than Textual's refresh. The content stands still while text
+        Writing them directly is cheaper than Textual's refresh. The content is unchanged while text
         is selected, and between two scenes of a tour. This also hides the panel while a lesson
         hides a topic that it shows.
         """

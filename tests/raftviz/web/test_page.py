@@ -1,6 +1,6 @@
-"""The whole page: made here, served as any static host would, and opened in a real browser.
+"""The whole page: built here, served as any static host would, and opened in a real browser.
 
-To make it takes a minute or two. What it runs is tested without a browser in ``test_program``.
+The build takes a minute or two. What it runs is tested without a browser in ``test_program``.
 """
 
 from __future__ import annotations
