@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from functools import lru_cache
 from typing import Any
 
 from rich.cells import cell_len
@@ -33,9 +34,17 @@ def to_ascii(text: str) -> str:
     text = text.translate(_SHAPES)
     if text.isascii():
         return text
-    # Rich gives no cell to spacing marks either, whereas the error handler would give them one.
-    spacing = "".join(one for one in text if one.isascii() or cell_len(one))
-    return spacing.encode("ascii", PLAIN_CELLS).decode()
+    return "".join(map(_replacement, text))
+
+
+@lru_cache(maxsize=1024)
+def _replacement(character: str) -> str:
+    """Fill as many cells as Rich has laid out. The error handler may know an older Unicode."""
+    if character.isascii():
+        return character
+    width = cell_len(character)
+    look_alike = character.encode("ascii", PLAIN_CELLS).decode()
+    return look_alike if len(look_alike) == width else "?" * width
 
 
 class _AsciiFilter(LineFilter):

@@ -1,5 +1,8 @@
 """ASCII mode keeps the layout and all text, and sends no other character."""
 
+import sys
+
+import pytest
 from hypothesis import example, given
 from hypothesis import strategies as st
 from rich.cells import cell_len
@@ -17,7 +20,14 @@ def test_every_symbol_of_the_picture_has_a_replacement():
 
 @given(st.text())
 @example("\u1b35")
+@example("\u2630\U0001d300")  # wide since Unicode 16
 def test_the_width_of_any_drawn_text_is_kept(text):
     drawn = "".join(cells_of(text))
     assert to_ascii(drawn).isascii()
     assert len(to_ascii(drawn)) == sum(map(cell_len, drawn))
+
+
+@pytest.mark.slow
+def test_the_width_of_every_character_is_kept():
+    characters = map(chr, range(0x80, sys.maxunicode + 1))
+    assert [text for text in characters if len(to_ascii(text)) != cell_len(text)] == []
