@@ -77,7 +77,7 @@ def _own_ports() -> Iterator[int]:
     worker = int(os.environ.get("PYTEST_XDIST_WORKER", "gw0").removeprefix("gw"))
     workers = int(os.environ.get("PYTEST_XDIST_WORKER_COUNT", "1"))
     ports = range(20_000 + worker, 32_000, workers)
-    return cycle(random.sample(ports, len(ports)))  # other test runs may be active
+    return cycle(random.SystemRandom().sample(ports, len(ports)))  # other runs may be active
 
 
 _ports = _own_ports()

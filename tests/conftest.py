@@ -5,10 +5,9 @@ from __future__ import annotations
 import asyncio
 import faulthandler
 import gc
-import locale
 import math
 import os
-import re
+import random
 import signal
 import sys
 import threading
@@ -22,6 +21,7 @@ import psutil
 import pytest
 
 from raft.system.sockets import MAX_UNIX_PATH
+from tests import environment
 from tests.late_accept import close_late_connections as close_late_connections
 from tests.pauses import steady_clock as steady_clock
 from tests.pauses import without_pauses as without_pauses
@@ -34,10 +34,6 @@ collect_ignore = ["portable"]
 # Hundreds of processes are started, most of them servers: each would compile the same again.
 os.environ.pop("PYTHONDONTWRITEBYTECODE", None)
 sys.dont_write_bytecode = False
-
-# The temporary folder of a user of macOS leaves no room for a socket below pytest's folders.
-if sys.platform == "darwin":
-    os.environ.setdefault("PYTEST_DEBUG_TEMPROOT", "/tmp")
 
 # A shell ignores these signals for what it starts in the background of a script, and whatever we
 # start would inherit that, and never hear its Ctrl-C. A handler is not inherited: this one ignores
@@ -83,36 +79,44 @@ _running: tuple[float, str] = math.inf, ""
 """When the test that runs must have ended, and what to say if it has not."""
 
 
-_USERS_SETTINGS = re.compile(
-    r"(NO|FORCE)_COLOR|CLICOLOR.*|COLORTERM|COLUMNS|LINES|TTY_.*|TEXTUAL(?!_SNAPSHOT_).*|TMUX.*|LANGUAGE|LC_.*"
-    r"|PYTHON(IOENCODING|UTF8|SAFEPATH)|RAFT_(CLUSTER|SERVERS|SECRET_FILE|CERTIFICATE)"
-)
-"""Not the variables that select an implementation to test, such as RAFT_PURE_PYTHON."""
+def _exploring_seed(config: pytest.Config) -> str | None:
+    """Return the seed of ``--hypothesis-seed`` or ``--sample``, which ask for new random inputs."""
+    return config.getoption("hypothesis_seed", None)
 
 
-def _forget_the_users_settings() -> None:
-    """Keep the user's terminal, locale and cluster from the tests and the programs they start."""
-    for name in [*filter(_USERS_SETTINGS.fullmatch, os.environ)]:
-        del os.environ[name]
-    os.environ.update(TERM="xterm-256color", LANG="C.UTF-8")
-    with suppress(locale.Error):  # this process has already read the variables
-        locale.setlocale(locale.LC_CTYPE, "C.UTF-8")
+@pytest.fixture(autouse=True)
+def _seeded_random(request: pytest.FixtureRequest) -> None:
+    """Give a test the same numbers from the module ``random``, whichever tests ran before it."""
+    random.seed(ascii((_exploring_seed(request.config), request.node.name)))
 
 
-def _configure_hypothesis() -> None:
-    """Set no deadline: on a shared machine, the time of an example says nothing about the code."""
+def _configure_hypothesis(config: pytest.Config) -> None:
+    """Draw the same examples for everyone, and never fail because the host is slow."""
     # Not imported above, where its bytecode may not be cached yet: pytest rewrites all its modules.
-    from hypothesis import settings
+    from hypothesis import HealthCheck, settings
+    from hypothesis.internal.conjecture import providers
 
-    settings.register_profile("raftviz", deadline=None, print_blob=True)
+    settings.register_profile(
+        "raftviz",
+        settings.get_profile("default"),  # not the one that the variable CI selects
+        derandomize=_exploring_seed(config) is None,
+        database=None,
+        deadline=None,
+        print_blob=True,
+        suppress_health_check=[HealthCheck.too_slow],
+    )
     settings.load_profile("raftviz")
+    # Hypothesis also draws the constants of all imported modules, so its examples would depend on
+    # the tests that a worker has run before. No setting turns that off.
+    no_constants = providers.Constants()
+    providers._get_local_constants = lambda: no_constants
 
 
 @pytest.hookimpl(trylast=True)  # after pytest has chosen the colours of its own output
-def pytest_configure() -> None:
+def pytest_configure(config: pytest.Config) -> None:
     """Keep the standard error that is not captured, for a thread that watches the tests."""
-    _forget_the_users_settings()
-    _configure_hypothesis()
+    environment.standardize()
+    _configure_hypothesis(config)
     error = os.dup(2)
     threading.Thread(target=_watch, args=[error], name="watch", daemon=True).start()
 
@@ -126,13 +130,6 @@ def pytest_collection() -> None:
 def pytest_make_collect_report(collector: pytest.Collector) -> Iterator[None]:
     """Compile each module once. In a new checkout, all workers would do so at the same time."""
     with in_turn(collector.path) if isinstance(collector, pytest.Module) else nullcontext():
-        return (yield)
-
-
-@pytest.hookimpl(wrapper=True)
-def pytest_collection_modifyitems() -> Iterator[None]:
-    """Parse each module once for its constants, which Hypothesis collects in this hook."""
-    with in_turn(Path(__file__)):
         return (yield)
 
 

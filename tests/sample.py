@@ -4,14 +4,15 @@
 
 The sample has one case of every slow test function, so a new test needs no registration. A test
 that loops over many random inputs also passes them through ``size``, ``seed`` or ``seeds``, which
-return their argument unchanged outside a sample.
+return their argument unchanged outside a sample. Every property test counts as slow here, so that
+it draws other examples than in the usual suite.
 """
 
 from collections import Counter, defaultdict
 from random import Random
 
 import pytest
-from hypothesis import settings
+from hypothesis import is_hypothesis_test
 
 ONE_IN = 50
 """The factor by which a sample shortens a loop, unless the test states another."""
@@ -51,9 +52,6 @@ def pytest_configure(config: pytest.Config) -> None:
     _seed = config.getoption("sample")
     if _seed is not None:
         config.option.hypothesis_seed = str(_seed)
-        # Where the variable CI is set, Hypothesis derandomizes by default and ignores the seed.
-        settings.register_profile("sample", settings(), derandomize=False)
-        settings.load_profile("sample")
 
 
 @pytest.hookimpl(tryfirst=True)  # before -k, which must not change the choice
@@ -63,6 +61,8 @@ def pytest_collection_modifyitems(config: pytest.Config, items: list[pytest.Item
         return
     cases = defaultdict(list)
     for item in items:
+        if is_hypothesis_test(item.obj):
+            item.add_marker("slow")
         if item.get_closest_marker("slow"):
             cases[item.nodeid.partition("[")[0]].append(item)
     chosen = {_random(function).choice(found) for function, found in cases.items()}

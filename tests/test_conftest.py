@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import re
 import subprocess
 import sys
 from pathlib import Path
@@ -44,13 +45,28 @@ def test_that_ends():
 
 
 ISOLATED = """
-import locale, os, subprocess, sys
+import locale, os, subprocess, sys, urllib.request
 
-def test_environment():
-    assert not {"NO_COLOR", "RAFT_SERVERS", "TEXTUAL_THEME"} & os.environ.keys()
+def test_environment(tmp_path):
+    assert not {"NO_COLOR", "RAFT_SERVERS", "TEXTUAL_THEME", "PYTHONUNBUFFERED"} & os.environ.keys()
+    assert " " not in str(tmp_path)
+    assert urllib.request.proxy_bypass_environment("127.0.0.1")
+    subprocess.run([sys.executable, "-S", "-c", "import tests.paths"], cwd=tmp_path, check=True)
     assert locale.getencoding() == "UTF-8"
     ask = "import locale; print(locale.getencoding())"
     assert subprocess.check_output([sys.executable, "-c", ask], text=True) == "UTF-8\\n"
+"""
+
+DRAWING = """
+import random
+from hypothesis import given, strategies
+
+@given(strategies.text(), strategies.integers())
+def test_property(text, number):
+    print("drew", ascii(text), number)
+
+def test_random():
+    print("drew", random.random())
 """
 
 
@@ -78,11 +94,25 @@ def test_what_tests_start_hears_signals_also_in_the_background(tmp_path: Path) -
 
 @pytest.mark.thorough
 def test_the_users_settings_and_locale_do_not_reach_the_tests(tmp_path, monkeypatch) -> None:
-    for name in ("NO_COLOR", "RAFT_SERVERS", "TEXTUAL_THEME"):
+    for name in ("NO_COLOR", "RAFT_SERVERS", "TEXTUAL_THEME", "PYTHONUNBUFFERED"):
         monkeypatch.setenv(name, "1")
     monkeypatch.setenv("LC_ALL", "C")
+    for name in ("PYTHONPATH", "no_proxy", "NO_PROXY"):
+        monkeypatch.delenv(name, raising=False)
+    (tmp_path / "a b").mkdir()
+    monkeypatch.setenv("TMPDIR", str(tmp_path / "a b"))
     finished = run(tmp_path, ISOLATED)
     assert finished.returncode == 0, finished.stdout
+
+
+@pytest.mark.thorough
+def test_random_inputs_depend_neither_on_ci_nor_on_imported_modules(tmp_path, monkeypatch) -> None:
+    monkeypatch.setenv("CI", "true")
+    in_ci = run(tmp_path, DRAWING, "-s").stdout
+    monkeypatch.delenv("CI")
+    at_home = run(tmp_path, f"import raftviz.commands.language{DRAWING}", "-s").stdout
+    assert "2 passed" in at_home
+    assert re.findall("drew .*", at_home) == re.findall("drew .*", in_ci)
 
 
 @pytest.mark.thorough

@@ -7,7 +7,6 @@ import sys
 import pytest
 
 from tests import sample
-from tests.paths import ROOT
 
 TESTS = """
 import pytest
@@ -23,8 +22,7 @@ def test_cases(case):
 def test_loop():
     print("ran loop", sample.seed(1))
 
-@pytest.mark.slow
-@settings(max_examples=20, database=None, deadline=None)
+@settings(max_examples=20)
 @given(strategies.integers(0, 2**64))
 def test_property(number):
     print("ran example", number)
@@ -38,7 +36,7 @@ def run(folder, seed, *options):
     """Return the output of a sample of ``TESTS``, and what its tests printed, by kind."""
     (folder / "test_inner.py").write_text(TESTS)
     command = [sys.executable, "-m", "pytest", "-p", "tests.sample", f"--sample={seed}", "-s"]
-    command += ["-o", "markers=slow", "-o", f"pythonpath={ROOT}", *options]
+    command += ["-o", "markers=slow", "-m", "slow", "-p", "tests.conftest", *options]
     command += ["--disable-plugin-autoload", "-p", "_hypothesis_pytestplugin"]  # others load slowly
     output = subprocess.run(command, cwd=folder, capture_output=True, text=True, check=True).stdout
     ran = {}

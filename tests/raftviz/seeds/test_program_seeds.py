@@ -3,6 +3,7 @@
 import json
 import os
 import re
+import shlex
 import shutil
 import signal
 import subprocess
@@ -230,7 +231,8 @@ def test_a_crash_is_reported_and_the_printed_command_opens_it():
     assert re.search(r"prints: Traceback.*│ .*in become_leader", report, re.DOTALL)
     moment = re.search(r"operations?, (\S+ s):", report)[1]
     command = re.search(r"to step through it: (.*)", report)[1]
-    with closing(Terminal(WIDE, command=f"{BIN}/{command}; sleep 600")) as terminal:
+    explorer = f"{shlex.quote(str(BIN))}/{command}; sleep 600"
+    with closing(Terminal(WIDE, command=explorer)) as terminal:
         screen = terminal.until(lambda s: "▌ S" in s and re.search(rf"{moment} +frozen", s))
         assert "2 of 3 up" in screen
         terminal.press(":", "find my own", "Enter")

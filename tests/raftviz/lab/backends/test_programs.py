@@ -1,5 +1,6 @@
 """A user's program as a server: what the protocol guarantees, and how errors are reported."""
 
+import shlex
 import sys
 from pathlib import Path
 
@@ -14,8 +15,15 @@ from raftviz.lab.backends import process
 from raftviz.model.events import Program
 from tests.pycapnp import needs_pycapnp
 
-SERVE = f"{sys.executable} -m raft serve"
-OWN_SERVER = f"{sys.executable} {Path(__file__).parent / 'own_server.py'}"
+
+def python(*arguments):
+    """Return the command line that runs this Python."""
+    return shlex.join([sys.executable, *map(str, arguments)])
+
+
+HERE = Path(__file__).parent
+SERVE = python("-m", "raft", "serve")
+OWN_SERVER = python(HERE / "own_server.py")
 MISTAKEN = """
 import sys
 sys.path.insert(0, sys.argv.pop(1))
@@ -80,7 +88,7 @@ def test_a_server_that_was_written_by_the_page_votes_and_keeps_the_log():
 @needs_pycapnp
 def test_a_server_that_predates_the_client_secret_answers_the_clients_of_the_lab(tmp_path):
     (tmp_path / "older.py").write_text(WITHOUT_CLIENT_SECRET)
-    older = f"{sys.executable} {tmp_path / 'older.py'} {Path(__file__).parent}"
+    older = python(tmp_path / "older.py", HERE)
     played = play("put x 1 @1", "--servers", "1", all=older)
     assert "put x 1 @1  →  nothing was done: server 1 does not lead" in played.output
 
@@ -126,7 +134,7 @@ def test_what_wrong_programs_do_is_reported_and_the_cluster_continues(tmp_path):
 def test_a_program_that_lets_no_time_pass_is_killed(tmp_path, monkeypatch):
     monkeypatch.setattr(process, "MAX_TURNS", 50)
     (tmp_path / "hasty.py").write_text(HASTY)
-    hasty = f"{sys.executable} {tmp_path / 'hasty.py'} {Path(__file__).parent}"
+    hasty = python(tmp_path / "hasty.py", HERE)
     played = play("wait 1s", "--servers", "3", **{"3": hasty})
     assert "S3 was terminated: it lets no time pass: 50 turns at" in played.output
 
@@ -162,7 +170,7 @@ def test_a_program_for_a_server_that_is_not_there_is_mentioned():
 @needs_pycapnp
 def test_a_program_that_sends_the_state_of_another_server_is_killed(tmp_path):
     (tmp_path / "other.py").write_text(MISTAKEN)
-    other = f"{sys.executable} {tmp_path / 'other.py'} {Path(__file__).parent}"
+    other = python(tmp_path / "other.py", HERE)
     played = play("wait 1s", "--servers", "3", **{"3": other})
     assert "S3 was terminated: " in played.output
     assert "its serverState is that of S7, not of S3" in played.output
@@ -209,6 +217,6 @@ def test_in_real_time_too_it_is_reported_what_a_wrong_program_does():
 
 @pytest.mark.slow
 def test_a_real_time_program_may_take_longer_to_start_than_a_handshake_may_take():
-    late = f"sh -c 'sleep 3.5; exec {SERVE} \"$@\"' sh"
+    late = shlex.join(["sh", "-c", f'sleep 3.5; exec {SERVE} "$@"', "sh"])
     played = play("wait leader != 0 within 30s", "--servers", "1", "--real-time", all=late)
     assert played.exit_code == 0, played.output

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import re
+import shlex
 import shutil
 import subprocess
 import sys
@@ -31,8 +32,9 @@ class Terminal:
     ) -> None:
         self._socket = f"raftviz-{uuid.uuid4().hex[:8]}"
         program = Path(sys.executable).with_name("raftviz")
-        setting = " ".join(f"{name}={value}" for name, value in environment.items())
-        command = command or f"{setting} {program} {' '.join(arguments)}; echo status $?; sleep 600"
+        variables = [f"{name}={value}" for name, value in environment.items()]
+        explorer = shlex.join(["env", *variables, str(program), *arguments])
+        command = command or f"{explorer}; echo status $?; sleep 600"
         self._tmux(
             "-f", "/dev/null", "new-session", "-d", "-x", str(size[0]), "-y", str(size[1]), command
         )
@@ -118,8 +120,8 @@ ONE_SERVER = ("--in-process", "--servers", "1")
 def test_ctrl_z_suspends_the_whole_job_and_fg_resumes_it() -> None:
     terminal = Terminal(NARROW, command="bash --norc +o history")
     try:
-        wrapped = f"{sys.executable} -m raftviz {' '.join(ONE_SERVER)}; echo status $?"
-        terminal.press(f"sh -c '{wrapped}'", "Enter")
+        explorer = shlex.join([sys.executable, "-m", "raftviz", *ONE_SERVER])
+        terminal.press(shlex.join(["sh", "-c", f"{explorer}; echo status $?"]), "Enter")
         terminal.until(lambda screen: "1 of 1 up" in screen)
         terminal.press("C-z")
         terminal.until(lambda screen: "Stopped" in screen and "1 of 1 up" not in screen)
