@@ -17,6 +17,20 @@ def test_the_commands_to_explore_and_to_test_are_one_line_each():
     assert "pytest" in tests[0]
 
 
+def test_every_command_installs_a_copy_in_an_empty_environment():
+    """A failed attempt leaves its Python in .venv, and with -e an old pip asks for setup.py."""
+    lines = [line for block in README.blocks for line in block.text.splitlines()]
+    commands = [line for line in lines if "pip install" in line]
+    assert commands
+    for command in commands:
+        assert "-m venv --clear .venv" in command
+        assert "-e" not in command.split()
+
+
+def test_powershell_is_given_no_script_that_its_default_policy_blocks():
+    assert [code for _, code in README.inline_code() if r"\activate" in code.lower()] == []
+
+
 def test_every_page_of_the_manual_is_linked():
     linked = {target for _, target in README.links()}
     assert {str(page) for page in manual()} - linked == {str(README)}
