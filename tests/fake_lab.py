@@ -18,7 +18,7 @@ from raft.clock import host_time
 from raft.core.events import ConfigurationChanged, Role, TimerKind
 from raft.core.messages import Entry, EntryKind, Index, ServerId, Term
 from raft.wire.frames import FollowerProgress, ServerState
-from raftviz.api.lab import NOT_FORKING, Answer, Past
+from raftviz.api.lab import NOT_FORKING, Answer, Ending, Past
 from raftviz.commands.language import parse
 from raftviz.commands.teach import Teach
 from raftviz.model.events import (
@@ -194,8 +194,9 @@ class FakeLab:
         """
         self._script[command].append((Answer(ok, answer), emitted))
 
-    def end(self) -> None:
-        """End the lab as if it had crashed."""
+    def end(self, ending: Ending | None = None) -> None:
+        """End the lab as if it had been stopped, or for the given cause."""
+        self._ending = ending or Ending()
         self._ended = True
         self._arrived.set()
 
@@ -227,6 +228,9 @@ class FakeLab:
             await self._arrived.wait()
         events, self._unread = self._unread, []
         return events
+
+    async def ending(self) -> Ending:
+        return self._ending
 
     async def recall(self, event: int) -> Past:
         return Past(0, tuple(self.emitted), tuple(filter(None, map(mark_of, self.emitted))))

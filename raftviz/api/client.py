@@ -19,6 +19,7 @@ from pathlib import Path
 from typing import NoReturn
 
 from raft.system import daemon, sockets
+from raft.system.children import describe_signal
 from raft.wire.encoding import MAX_OBSERVATION, DecodeError, FrameSplitter
 from raftviz.api.frames import (
     Attach,
@@ -33,7 +34,7 @@ from raftviz.api.frames import (
     encode_frame,
     past_of,
 )
-from raftviz.api.lab import NOT_FORKING, NOT_STARTED, Answer, LabError, Past, RecordingError
+from raftviz.api.lab import NOT_FORKING, NOT_STARTED, Answer, Ending, LabError, Past, RecordingError
 from raftviz.api.options import (
     LabOptions,
 )
@@ -71,14 +72,18 @@ class _LabProcess:
             reason = await self.stderr_tail.reason() or await self.stderr_tail.ended()
         raise LabError(f"{NOT_STARTED}{reason}")
 
-    async def exit_reason(self) -> str:
+    async def ending(self) -> Ending:
         """Wait for a lab that has disconnected to exit, and describe why it did."""
         try:
-            await asyncio.wait_for(self.process.wait(), STOP_SECONDS)
+            status = await asyncio.wait_for(self.process.wait(), STOP_SECONDS)
         except TimeoutError:
-            return "the lab does not answer"
-        reason = await self.stderr_tail.reason() if self.process.returncode else ""
-        return f"the lab ended: {reason}" if reason else "the lab ended"
+            return Ending("it does not answer", f"no exit status\n{self.stderr_tail.text}")
+        if status == 0:
+            return Ending()
+        cause = await self.stderr_tail.reason() or f"its process exited with status {status}"
+        if status < 0:
+            cause = f"its process was killed ({describe_signal(-status)})"
+        return Ending(cause, f"exit status {status}\n{self.stderr_tail.text}")
 
     async def stop(self) -> None:
         """Close the lab's standard input and wait for it to exit. Kill it after a timeout."""
@@ -273,9 +278,14 @@ class LabClient:
         """Return the current time on the clock of the events' ``monotonic_time``."""
         return self._connection.clock.now()
 
+    async def ending(self) -> Ending:
+        """Return why the lab ended. Only the client that spawned it learns the details."""
+        if self._process is None:
+            return Ending("the connection to it was closed")
+        return await self._process.ending()
+
     async def _no_answer(self) -> Answer:
-        process = self._process
-        return Answer(False, await process.exit_reason() if process else "the lab ended")
+        return (await self.ending()).refusal
 
     async def next_events(self) -> list[Event]:
         """Wait for new events and return them. Return an empty list once the lab has ended."""

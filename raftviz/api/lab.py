@@ -2,14 +2,18 @@
 
 from __future__ import annotations
 
+import traceback
 from typing import Protocol
 
 from raft.core.value import value
+from raft.printable import printable
 from raftviz.model.events import Event
 from raftviz.model.explain.timeline import Mark
 
 NOT_FORKING = -1.0
 NOT_STARTED = "the lab did not start: "
+MAX_CAUSE = 200
+"""The most characters of an error's message in the cause of a lab's end."""
 
 
 class LabError(Exception):
@@ -43,6 +47,38 @@ class Past:
     """The size of the whole recording in bytes."""
 
 
+@value
+class Ending:
+    """Why a lab ended."""
+
+    cause: str = "it was stopped"
+    """One clause for the user, to follow "the lab ended: "."""
+    details: str = ""
+    """What a bug report needs, such as a traceback. Empty if the lab did not fail."""
+
+    @classmethod
+    def of_error(cls, error: BaseException) -> Ending:
+        """Describe the exception that ended a lab."""
+        details = "".join(traceback.format_exception(error))
+        first = first_error(error)
+        summary = type(first).__name__
+        if first_line := str(first).partition("\n")[0]:
+            summary += f": {printable(first_line, MAX_CAUSE)}"
+        return cls(f"it had an internal error ({summary})", details)
+
+    @property
+    def refusal(self) -> Answer:
+        """The answer to a command that the lab can no longer execute."""
+        return Answer(False, f"the lab ended: {self.cause}")
+
+
+def first_error(error: BaseException) -> BaseException:
+    """Return the first error of a group, or the error itself."""
+    while isinstance(error, BaseExceptionGroup):
+        error = error.exceptions[0]
+    return error
+
+
 class Lab(Protocol):
     """The interface through which a client, such as the explorer, commands and observes a lab."""
 
@@ -71,6 +107,9 @@ class Lab(Protocol):
 
     async def next_events(self) -> list[Event]:
         """Wait for new events and return them. Return an empty list once the lab has ended."""
+
+    async def ending(self) -> Ending:
+        """Return why the lab ended. Call this once ``next_events`` has returned no events."""
 
     async def recall(self, event: int) -> Past:
         """Return the chapter of the recording that contains an event. Raises LabError."""

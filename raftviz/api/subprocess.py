@@ -57,13 +57,18 @@ class StderrTail:
             if self._on_data is not None:
                 self._on_data(more)
 
+    @property
+    def text(self) -> str:
+        """The output that is kept."""
+        return self._tail.decode(errors="backslashreplace").rstrip()
+
     async def reason(self) -> str:
         """Return the last line that may explain the exit, safe to print, or "" if there is none.
 
         Log lines of level INFO or WARNING are skipped, and so are the frames of a stack trace.
         """
         await asyncio.wait({self._listening}, timeout=1.0)
-        text = self._tail.decode(errors="backslashreplace").rstrip()
+        text = self.text
         if _TRACE_END.match(text.rpartition("\n")[2]) and (found := TRACE_HEADLINE.findall(text)):
             return printable(" ".join(found[-1].split()), 500)
         for line in reversed(self._tail.split(b"\n")):

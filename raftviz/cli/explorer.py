@@ -137,8 +137,10 @@ def replay(context: click.Context, /, file: Path, in_process: bool, **given: Any
     from raftviz.lab.launch.playback import RecordedLab
     from raftviz.tui import app
 
-    lab = RecordedLab.open(file, in_process=in_process, programs=programs, maelstrom=maelstrom)
-    context.exit(app.show(lab, overrides=overrides()))
+    start = partial(
+        RecordedLab.open, file, in_process=in_process, programs=programs, maelstrom=maelstrom
+    )
+    context.exit(app.show(start(), start_again=start, overrides=overrides()))
 
 
 def replayed_programs(
@@ -184,7 +186,7 @@ def explore(
     if options.in_process:
         from raftviz.lab.launch.embedded import EmbeddedLab
 
-        return run(EmbeddedLab().start)
+        return run(EmbeddedLab().start, start_again=lambda options: EmbeddedLab().start(options))
     try:
         from raftviz.api.client import LabClient
         from raftviz.lab.__main__ import run_forked

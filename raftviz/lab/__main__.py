@@ -12,7 +12,6 @@ import gc
 import os
 import signal
 import sys
-import traceback
 from typing import NoReturn
 
 from raft.system.daemon import terminate_with_parent
@@ -46,8 +45,11 @@ def run_and_exit(options: bytes | None = None) -> NoReturn:
     status = 1
     try:
         status = main(options)
-    except BaseException:
-        traceback.print_exc()
+    except BaseException as error:
+        from raftviz.api.lab import Ending  # not earlier: the launcher starts before slow imports
+
+        ending = Ending.of_error(error)
+        print(ending.details + ending.cause, file=sys.stderr)  # the viewer shows the last line
     finally:
         sys.stderr.flush()
         # The lab has cleaned up and the parent is waiting. Interpreter shutdown would take longer

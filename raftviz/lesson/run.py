@@ -198,6 +198,10 @@ class LessonRun:
                 task.cancel()
         self._referee = self._freezing = None
 
+    def move_to(self, lab: Lab) -> None:
+        """Use another lab, which the view now shows. ``go`` then sets a step's scene in it."""
+        self._lab = lab
+
     async def solve(self) -> tuple[str, ...]:
         """Play the step's solution and return when the goal is reached. Raises SceneError.
 

@@ -38,9 +38,11 @@ class TourCluster:
         self._played = None
 
     def close(self) -> None:
-        """Stop waiting for the script that the lab executes."""
+        """Stop waiting for the script that the lab executes, and forget the cluster."""
         if self._script is not None:
             self._script.cancel()
+            self._script = None
+        self.abandon()
 
     async def _continue_to(self, commands: tuple[str, ...], play: Play) -> bool:
         """Play the rest of ``commands``. Return False if the cluster has played other commands."""

@@ -32,6 +32,7 @@ from raftviz.tui.file_actions import FileActions
 from raftviz.tui.look_actions import LookActions
 from raftviz.tui.panels import Panels
 from raftviz.tui.past_actions import PastActions
+from raftviz.tui.screens.ending import EndingScreen
 from raftviz.tui.screens.help import HelpScreen
 from raftviz.tui.screens.main import COPIED
 from raftviz.tui.screens.messages import MessagesScreen
@@ -67,8 +68,8 @@ class _LastFork(NamedTuple):
 class Actions:
     """Executes the user's input. ``lab`` is None until the lab has started.
 
-    The callbacks end the program, open the command line with a text, and open a lesson (None
-    closes it).
+    The callbacks end the program, start a new lab, open the command line with a text, and open a
+    lesson (None closes it).
     """
 
     def __init__(
@@ -81,6 +82,7 @@ class Actions:
         files: FileActions,
         appearance: Appearance,
         end: Callable[[], None],
+        start_new_lab: Callable[[], None],
         open_line: Callable[[str], None],
         open_lesson: Callable[[Lesson | Walkthrough | None], None],
     ) -> None:
@@ -92,6 +94,7 @@ class Actions:
         self._files = files
         self._appearance = appearance
         self._end = end
+        self._start_new_lab = start_new_lab
         self._open_line = open_line
         self._open_lesson = open_lesson
         self._answers = Answers(app, panels)
@@ -214,11 +217,13 @@ class Actions:
                 self._answers.refuse(text, str(error))
 
     def _press_read(self) -> None:
-        """Open the JSON of the diagram's selected message, or else a truncated status line."""
+        """Open the JSON of the diagram's selected message, or else the status line in full."""
         diagram = self._panels.diagram
         message = diagram.selected_message if diagram.display else None
         if isinstance(message, JsonMessage):
-            self._app.push_screen(JsonScreen(message))
+            JsonScreen(message).open(self._app)
+        elif self._state.ended is not None:
+            EndingScreen(self._state, self._start_new_lab).open(self._app)
         elif self._panels.status.is_cut:
             self._answers.show_in_full()
 
@@ -237,7 +242,7 @@ class Actions:
         from raftviz.tui.screens.lessons import LessonsScreen
 
         is_open = self._panels.lesson is not None
-        self._app.push_screen(LessonsScreen(self._panels.progress, self.run, is_open=is_open))
+        LessonsScreen(self._panels.progress, self.run, is_open=is_open).open(self._app)
 
     def _load_lesson(self, name: str, text: str) -> None:
         """Open or close a lesson by name. A failure is reported for the command ``text``."""
@@ -297,7 +302,7 @@ class Actions:
             return
         self._panels.arrange()  # the teacher's notes are hidden while sharing
         if sharing.server is not None:
-            self._app.push_screen(ShareScreen(sharing.server))
+            ShareScreen(sharing.server).open(self._app)
 
     # --- Servers and links -------------------------------------------------------------------
 
@@ -343,6 +348,8 @@ class Actions:
             self._past.start_seek(self._travel.next_mark())
         elif name == "kill" and self._state.inviting:
             self._accept_invitation()
+        elif name == "again" and self._state.ended is not None:
+            self._start_new_lab()
         elif key in LESSON_KEYS:
             self._press_in_lesson(name)
         elif key.command is None:
@@ -424,16 +431,16 @@ class Actions:
     def help(self, topic: str = "") -> None:
         """Open the help screen: for one command, for conditions, for rules, or for everything."""
         if topic:
-            self._app.push_screen(TextScreen("Help", help_text(topic)))
+            TextScreen("Help", help_text(topic)).open(self._app)
         else:
-            self._app.push_screen(HelpScreen(self._offered, self._state))
+            HelpScreen(self._offered, self._state).open(self._app)
 
     def _press_glossary(self) -> None:
         from raftviz.tui.screens.glossary import GlossaryScreen  # imports the lessons, slowly
 
         guide = self._panels.lesson
         context = "" if guide is None else guide.sheet.text
-        self._app.push_screen(GlossaryScreen(self._state, context))
+        GlossaryScreen(self._state, context).open(self._app)
 
     @property
     def _offered(self) -> tuple[Key, ...]:
@@ -444,7 +451,7 @@ class Actions:
     def _press_palette(self) -> None:
         actions = PaletteActions(self.press, self._run_from_palette, self._open_line)
         entries = palette_entries(self._offered, self._state, actions)
-        self._app.push_screen(PaletteScreen(entries, self._state.palette, self._open_line))
+        PaletteScreen(entries, self._state.palette, self._open_line).open(self._app)
 
     def _run_from_palette(self, text: str) -> None:
         """Run a command from the palette, which unlike ``run`` may change the screen's settings."""
@@ -523,7 +530,7 @@ class Actions:
     def _pick_message(self, highlighted: int | None) -> None:
         state = self._state
         state.steps.skip()  # the picture may still show messages that have arrived
-        self._app.push_screen(MessagesScreen(state, self.run, highlighted))
+        MessagesScreen(state, self.run, highlighted).open(self._app)
 
     def _press_copy(self) -> None:
         """Copy the selected text of the command line, or else of the topmost screen."""

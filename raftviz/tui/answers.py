@@ -36,4 +36,4 @@ class Answers:
     def show_in_full(self) -> None:
         """Open the status line's full text in a dialog, unless a dialog or the : line is open."""
         if len(self._app.screen_stack) == 1 and not self._state.typing:
-            self._app.push_screen(AnswerScreen(*self._panels.status.full_text))
+            AnswerScreen(*self._panels.status.full_text).open(self._app)

@@ -8,6 +8,8 @@ import gc
 import os
 import sys
 from collections.abc import Callable, Coroutine
+from dataclasses import replace
+from functools import partial
 from typing import TYPE_CHECKING, Any
 
 from raft.printable import printable
@@ -27,6 +29,9 @@ if TYPE_CHECKING:
 
     from raftviz.lesson import Lesson
     from raftviz.script.walkthrough import Walkthrough
+    from raftviz.tui.state.screen import ScreenState
+
+_Start = Callable[[], Coroutine[Any, Any, Lab]]
 
 
 def run(
@@ -34,11 +39,15 @@ def run(
     lesson: Lesson | Walkthrough | None = None,
     start: Callable[[LabOptions], Coroutine[Any, Any, Lab]] = LabClient.spawn,
     *,
+    start_again: Callable[[LabOptions], Coroutine[Any, Any, Lab]] = LabClient.spawn,
     in_class: bool = False,
     first: Trusted[str] | None = None,
     overrides: Preferences = NO_PREFERENCES,
 ) -> int:
     """Start a lab with ``start``, show it until the user quits, and return the exit status.
+
+    If that lab ends, the user can have ``start_again`` start another. That one is not recorded,
+    because it would overwrite the recording of the failure.
 
     ``in_class`` presents the lesson as slides. ``first`` is a command to run at startup.
     ``overrides`` replaces saved settings for this session. Every process that was started has
@@ -48,6 +57,7 @@ def run(
         _explore(
             start(options),
             overrides,
+            start_again=partial(start_again, replace(options, record=None)),
             lesson=lesson,
             first=first,
             simulation=options.simulation,
@@ -56,15 +66,21 @@ def run(
     )
 
 
-def show(lab: Coroutine[Any, Any, Lab], *, overrides: Preferences = NO_PREFERENCES) -> int:
+def show(
+    lab: Coroutine[Any, Any, Lab],
+    *,
+    start_again: _Start | None = None,
+    overrides: Preferences = NO_PREFERENCES,
+) -> int:
     """Show the lab that a coroutine returns, as ``run`` does. An attached lab keeps running."""
-    return run_loop(_explore(lab, overrides, invite=False))
+    return run_loop(_explore(lab, overrides, start_again=start_again, invite=False))
 
 
 async def _explore(
     start: Coroutine[Any, Any, Lab],
     overrides: Preferences,
     *,
+    start_again: _Start | None,
     lesson: Lesson | Walkthrough | None = None,
     first: Trusted[str] | None = None,
     simulation: int = SIMULATION_VERSION,
@@ -75,7 +91,7 @@ async def _explore(
     for name in ("COLUMNS", "LINES"):
         # Some shells export a stale terminal size, which Textual would prefer to the real one.
         os.environ.pop(name, None)
-    lab = asyncio.create_task(start)
+    lab = _OwnLab(start)
     # Start the lab's process before importing Textual: both are slow, and this way they overlap.
     await asyncio.sleep(0)
     gc.disable()  # imports create many objects and little garbage
@@ -88,8 +104,9 @@ async def _explore(
     gc.freeze()  # later collections skip what has been imported
     gc.enable()
     explorer = Explorer(
-        lab,
+        lab.starting,
         lesson,
+        new_lab=None if start_again is None else partial(lab.replace, start_again),
         progress=ProgressStore(),
         preferences=SettingsFile(),
         is_utf8=codecs.lookup(terminal.encoding()).name == "utf-8",
@@ -110,9 +127,8 @@ async def _explore(
             await explorer.run_async()
         finally:
             end_within()
-            await _close(lab)
-    if explorer.state.ended is not None:
-        print(f"the lab ended: {printable(explorer.state.ended)}", file=sys.stderr)
+            await lab.close()
+    _print_ending(explorer.state)
     # No return code means that Textual stopped by itself, as when its input thread crashes.
     return 1 if explorer.return_code is None else explorer.return_code
 
@@ -128,12 +144,32 @@ def _driver() -> type[Driver]:
     return Terminal
 
 
-async def _close(lab: asyncio.Task[Lab]) -> None:
-    """Close the lab, even if it is still starting or failed to start."""
-    lab.cancel()
-    await asyncio.wait({lab})
-    if not lab.cancelled() and lab.exception() is None:
-        await lab.result().close()
+class _OwnLab:
+    """The lab that this process has started last, and must close."""
+
+    def __init__(self, start: Coroutine[Any, Any, Lab]) -> None:
+        self.starting = asyncio.create_task(start)
+
+    async def replace(self, start: _Start) -> Lab:
+        """Close the lab, and start another. Raises LabError."""
+        await self.close()
+        self.starting = asyncio.create_task(start())
+        return await self.starting
+
+    async def close(self) -> None:
+        """Close the lab, even if it is still starting or failed to start."""
+        self.starting.cancel()
+        await asyncio.wait({self.starting})
+        if not self.starting.cancelled() and self.starting.exception() is None:
+            await self.starting.result().close()
+
+
+def _print_ending(state: ScreenState) -> None:
+    """If the lab ended before the user quit, leave the cause in the terminal."""
+    if state.ended is not None:
+        print(f"the lab ended: {printable(state.ended)}", file=sys.stderr)
+    if state.bug_report is not None:
+        print(f"details for a bug report: {state.bug_report}", file=sys.stderr)
 
 
 SIZE = (150, 44)

@@ -14,42 +14,46 @@ from typing import TYPE_CHECKING, ClassVar, NamedTuple
 from rich.console import RenderableType
 from textual import events
 from textual.app import ComposeResult
-from textual.binding import Binding, BindingType
+from textual.binding import BindingType
 from textual.driver import Driver
 from textual.events import Key, Paste, Resize
 from textual.screen import Screen
 from textual.timer import Timer
 
 from raft.core.messages import ServerId
-from raftviz.api.lab import NOT_FORKING, Lab, LabError
+from raftviz.api.lab import NOT_FORKING, Ending, Lab, LabError
 from raftviz.api.trust import Trusted
 from raftviz.commands.language import CommandText
 from raftviz.commands.syntax.reader import CommandError
 from raftviz.model.events import CommandGiven, Event
 from raftviz.model.simulation import SIMULATION_VERSION, version_notice
+from raftviz.model.text.events import settings_text
 from raftviz.tui.actions import Actions
 from raftviz.tui.draw.theme import DARK, VARIABLES_IN_16, Palette
 from raftviz.tui.file_actions import FileActions
 from raftviz.tui.output.ascii import AMBIGUOUS, use_ascii
 from raftviz.tui.output.frame_rate import AWAKE, DOZE, TICK, FrameRate, ReachedRate, sweep
 from raftviz.tui.output.observed_app import ObservedApp
+from raftviz.tui.output.ordered_input import OrderedInputApp, UserInput
+from raftviz.tui.output.watchdog import WatchdogApp
 from raftviz.tui.panels import Panels
+from raftviz.tui.screens.ending import EndingScreen
 from raftviz.tui.screens.main import MainScreen
 from raftviz.tui.screens.messages import MessagesScreen
 from raftviz.tui.screens.palette import PaletteScreen
 from raftviz.tui.screens.text import AnswerScreen, TextScreen
 from raftviz.tui.sharing import Sharing
+from raftviz.tui.state.bindings import TYPING_KEYS, bindings
 from raftviz.tui.state.feed import Listing
 from raftviz.tui.state.keyboard import (
     BareCommand,
     SplitSequence,
-    caught_up,
     from_keypad,
     is_foreign,
     shortcut_of,
 )
-from raftviz.tui.state.keys import KEYS, LESSON_KEYS, PROGRAM_KEYS
-from raftviz.tui.state.motion import STILL
+from raftviz.tui.state.keys import KEYS, LESSON_KEYS
+from raftviz.tui.state.motion import STILL, StepAnimator
 from raftviz.tui.state.preferences.appearance import Appearance
 from raftviz.tui.state.preferences.document import NO_PREFERENCES, Preferences
 from raftviz.tui.state.preferences.store import MemoryStore, PreferenceStore
@@ -67,13 +71,7 @@ BATCH_SIZE = 200
 """The most events that are applied at once. User input is handled between batches."""
 BATCHES_PER_TICK = 25
 """The most batches that are applied in one tick of the timer, so that frames are still drawn."""
-CHOICES = "abcde"
-"""The keys that answer a lesson's question. No other shortcut may use them, in either case."""
-LINE_KEYS = ("command", "put", "get", "find", "palette")
-"""The keys that open the command line or the palette, after which keys are text."""
 FIND = re.compile(r"\s*find\s(?P<text>.*)", re.IGNORECASE)
-TYPING_KEYS = ("enter", "tab", "escape")
-"""The keys that submit, complete and close the command line."""
 
 SWITCH_LAYOUT = "switch to a Latin keyboard layout"
 NEEDS_COLON = "press : to type a command"
@@ -81,7 +79,6 @@ NEEDS_COLON = "press : to type a command"
 COPY = next(key.keys for key in KEYS if key.name == "copy")
 
 _LESSON_ACTIONS = {key.name for key in LESSON_KEYS}
-_PAGE_KEYS = {"pageup": 1, "pagedown": -1}
 
 
 class _Drawn(NamedTuple):
@@ -91,36 +88,11 @@ class _Drawn(NamedTuple):
     time_key: object
 
 
-def _bindings() -> list[BindingType]:
-    """Return the bindings of all keys. Where a key has several, the first enabled one acts."""
-    # Keys arrive in bursts from a paste, a slow connection or a busy host. Priority bindings open
-    # the command line before the key after the colon is handled, and close it before the key after
-    # Enter is. Otherwise typed letters would kill servers, and shortcuts would be typed.
-    typing = [Binding(key, f"type('{key}')", show=False, priority=True) for key in TYPING_KEYS]
-    # Without priority, Textual would use Tab to move the focus.
-    first = ("tab", "copy", "suspend", *LINE_KEYS)
-    named = [
-        Binding(",".join(key.keys), f"press('{key.name}')", show=False, priority=key.name in first)
-        for key in (*LESSON_KEYS, *KEYS, *PROGRAM_KEYS)
-        if key.keys
-    ]
-    servers = [Binding(str(n), f"point_at({n})", show=False) for n in range(1, 10)]
-    choices = [Binding(key, f"choose({index})", show=False) for index, key in enumerate(CHOICES)]
-    pages = [Binding(key, f"page({by})", show=False) for key, by in _PAGE_KEYS.items()]
-    return [
-        *typing,
-        *pages,  # before a lesson's use of the same keys
-        *named,
-        *servers,
-        *choices,
-        Binding("ctrl+c,ctrl+q", "press('quit')", show=False, priority=True),
-    ]
-
-
-class Explorer(ObservedApp):
+class Explorer(OrderedInputApp, WatchdogApp, ObservedApp):
     """The whole user interface. ``return_code`` is the program's exit status.
 
-    ``lab`` is awaited after the panels are mounted. ``first`` is a command to run at startup.
+    ``lab`` is awaited after the panels are mounted, and ``new_lab`` starts another if that one
+    ends. ``first`` is a command to run at startup.
     ``simulation`` is the simulation version that the seed was chosen for. ``now`` replaces the
     lab's monotonic clock. ``pace`` schedules the frames; without it, only ``frame`` draws.
     ``before_exit`` is called when the user quits. ``driver`` replaces Textual's default driver.
@@ -134,7 +106,7 @@ class Explorer(ObservedApp):
     TITLE = "raftviz"
     ENABLE_COMMAND_PALETTE = False  # the table of keys opens PaletteScreen instead
     AUTO_FOCUS = None
-    BINDINGS: ClassVar[list[BindingType]] = _bindings()
+    BINDINGS: ClassVar[list[BindingType]] = bindings()
     _colours: str | None = None  # Rich's name for the colour system of the driver's terminal
 
     def __init__(
@@ -142,6 +114,7 @@ class Explorer(ObservedApp):
         lab: Awaitable[Lab],
         lesson: Lesson | Walkthrough | None = None,
         *,
+        new_lab: Callable[[], Awaitable[Lab]] | None = None,
         progress: ProgressStore | None = None,
         preferences: PreferenceStore | None = None,
         overrides: Preferences = NO_PREFERENCES,
@@ -174,10 +147,13 @@ class Explorer(ObservedApp):
             files=FileActions(self, self.state, self.deliver_file),
             appearance=self.appearance,
             end=self.end,
+            start_new_lab=self.start_new_lab,
             open_line=self.open_line,
             open_lesson=self.open_lesson,
         )
         self._lab = lab
+        self._new_lab = new_lab
+        self._switching_lesson = asyncio.Lock()
         self._first = first
         self._simulation = simulation
         self._custom_now = now
@@ -221,7 +197,7 @@ class Explorer(ObservedApp):
         self._apply_theme()
         self.panels.arrange()
         self.watch(self.panels.line, "value", self._line_changed, init=False)
-        self.run_worker(self._receive_events())
+        self.run_worker(self._receive_events(self._lab))
         self._bare_command = BareCommand()
         self._split_sequence = SplitSequence()
         self._theme_before_key = self.theme
@@ -268,24 +244,45 @@ class Explorer(ObservedApp):
 
     # --- Events and frames -------------------------------------------------------------------
 
-    async def _receive_events(self) -> None:
-        """Wait for the lab to start, then queue its events until it ends."""
+    async def _receive_events(self, starting: Awaitable[Lab]) -> None:
+        """Wait for a lab to start, then queue its events until it ends."""
         try:
-            lab = await self._lab
-            self.actions.lab = self.travel.lab = self.sharing.lab = lab
-            self._now = self._custom_now or lab.now
+            lab = await starting
         except LabError as error:
-            self._lab_ended(str(error))
+            self._lab_ended(Ending(str(error)))
             return
+        self.actions.lab = self.sharing.lab = lab
+        self.travel.switch_to(lab)
+        self._now = self._custom_now or lab.now
         self._describe_lab(lab)
         if lab.watching or lab.recorded:
             self.appearance.hide_invitation()
         while events := await lab.next_events():
             self._unread += events
             self._wake()
+            if self.state.ended is not None:
+                self._continue_in(lab)
             if self.panels.lesson is not None:
                 self.panels.lesson.start(lab)
-        self._lab_ended(None)
+        self._lab_ended(await lab.ending())
+
+    def start_new_lab(self) -> None:
+        """Replace a lab that has ended. Its last state is shown until the new one runs."""
+        if self._new_lab is not None and self.state.offers_new_lab:
+            self.state.offers_new_lab = False
+            self.run_worker(self._receive_events(self._new_lab()))
+
+    def _continue_in(self, lab: Lab) -> None:
+        """Show the first events of a new lab, and set the lesson's step in it."""
+        state = self.state
+        state.ended = state.bug_report = state.last_command = None
+        state.notice = "a new lab has started"
+        self.workers.cancel_group(self, "travel")
+        if self.panels.lesson is not None:
+            self.panels.lesson.stop()
+        self._fold_unread()  # the lesson compares sequence numbers, which have started again
+        if self.panels.lesson is not None:
+            self.panels.lesson.continue_in(lab)
 
     def _describe_lab(self, lab: Lab) -> None:
         """Copy what the panels need to know about the lab into the state."""
@@ -297,19 +294,22 @@ class Explorer(ObservedApp):
         """Open a lesson or a walkthrough in place of the current one. None only closes it."""
         if lesson is not None:
             self.appearance.dismiss_invitation()
-        self.run_worker(self._switch_lesson(lesson), group="lesson", exclusive=True)
+        self.run_worker(self._switch_lesson(lesson), group="lesson")
 
     async def _switch_lesson(self, lesson: Lesson | Walkthrough | None) -> None:
         """Replace the lesson's widgets. Start the new lesson, or tell the lab that none is open."""
         main_screen = self.screen_stack[0]
-        await main_screen.remove_children(self.panels.guide_widgets)
-        self.panels.set_lesson(lesson)
-        if (panel := self.panels.lesson) is not None:
+        async with self._switching_lesson:  # a cancelled switch would leave widgets half removed
+            closing = self.panels.guide_widgets
+            self.panels.set_lesson(None)  # no key or event may reach a panel that is being removed
+            await main_screen.remove_children(closing)
+            self.panels.set_lesson(lesson)
             await main_screen.mount_all(self.panels.guide_widgets)
-            if self.actions.lab is not None:
-                panel.start(self.actions.lab)
-        elif self.actions.lab is not None:
-            await self.actions.lab.command("teach off")
+        lab = self.actions.lab
+        if lab is not None and self.panels.lesson is not None:
+            self.panels.lesson.start(lab)
+        elif lab is not None:
+            await lab.command("teach off")
         self.panels.arrange()
         self.panels.repaint()
         version = getattr(lesson, "simulation", SIMULATION_VERSION)
@@ -318,15 +318,42 @@ class Explorer(ObservedApp):
     def _check_simulation(self, version: int, kind: str) -> None:
         """Warn in a dialog if a seed was chosen for another simulation version."""
         if notice := version_notice(version, f"This {kind}"):
-            self.push_screen(AnswerScreen("Another simulation version", notice))
+            AnswerScreen("Another simulation version", notice).open(self)
 
-    def _lab_ended(self, reason: str | None) -> None:
-        """Fold the remaining events, and show the last state with the reason for the end."""
+    def _lab_ended(self, ending: Ending) -> None:
+        """Show the last state with the cause of the end. A failure also opens a dialog."""
+        state = self.state
+        self._fold_unread()
+        state.ended = ending.cause
+        state.offers_new_lab = self._new_lab is not None
+        if ending.details:
+            state.bug_report = self._write_report(ending)
+            self._close_line()
+            EndingScreen(state, self.start_new_lab).open(self)
+        self.frame()
+
+    def _write_report(self, ending: Ending) -> Path | None:
+        """Save the details of the lab's failure, and return where the user finds them."""
+        from raftviz.tui.output.bug_report import write_report
+
+        state = self.state
+        facts = [f"the lab ended: {ending.cause}", settings_text(state.live.view.settings)]
+        if self.panels.lesson is not None:
+            lesson, step = self.panels.lesson.position
+            facts.append(f"step {step} of {lesson or 'a quiz or a walkthrough'}")
+        if state.last_command is not None:
+            facts.append(f"last command: {state.last_command.text}")
+        if state.warning:
+            facts.append(f"last warning: {state.warning}")
+        report = write_report("\n".join(facts), ending.details)
+        return None if report is None else self.deliver_file(report)
+
+    def _fold_unread(self) -> None:
+        """Fold all queued events at once, without animation."""
         unread = self._unread
         self._unread = []
+        self.state.steps = StepAnimator()
         self._fold(unread)
-        self.state.ended = reason or self.state.warning or "it gave no reason"
-        self.frame()
 
     def end(self) -> None:
         """Quit. The exit status is 1 if the lab ended first."""
@@ -494,7 +521,6 @@ class Explorer(ObservedApp):
     def check_action(self, action: str, parameters: tuple[object, ...]) -> bool:
         """Enable only the bindings that apply in the current state.
 
-        Keys that open the command line are ordinary characters while it or a dialog is open.
         ``TYPING_KEYS`` need an open command line, and lesson keys need a lesson.
         """
         if action == "type":
@@ -503,16 +529,16 @@ class Explorer(ObservedApp):
             return self.state.listing is Listing.PRINTS and self.panels.feed.display
         if action == "press":
             name = parameters[0]
+            if name == "again" and self.state.offers_new_lab:
+                return True
             if name in _LESSON_ACTIONS:
                 return self.panels.lesson is not None
-            if name in LINE_KEYS:
-                return not self.state.typing and not self._has_dialog
+            if name == "palette":
+                return not self.state.typing
         return True
 
-    async def action_press(self, name: str) -> None:
+    def action_press(self, name: str) -> None:
         self.actions.press(name)
-        if name == "palette" and isinstance(self.screen, PaletteScreen):
-            await self.screen.ready()  # in a burst, the next key is already its input
 
     def action_page(self, pages: int) -> None:
         """Scroll a server's printed lines."""
@@ -530,9 +556,9 @@ class Explorer(ObservedApp):
     def on_panel_server_clicked(self, event: Panel.ServerClicked) -> None:
         self.actions.point_at(event.server)
 
-    async def on_panel_pressed(self, event: Panel.Pressed) -> None:
+    def on_panel_pressed(self, event: Panel.Pressed) -> None:
         if self.state.typing and event.name in TYPING_KEYS:
-            await self.action_type(event.name)
+            self.action_type(event.name)
         else:
             self.actions.press(event.name)
 
@@ -558,9 +584,8 @@ class Explorer(ObservedApp):
         self.screen.set_focus(None)
         self.panels.arrange_line(self.size)
 
-    async def action_type(self, key: str) -> None:
+    def action_type(self, key: str) -> None:
         """Submit, complete or close the command line."""
-        await caught_up(self.panels.line)
         match key:
             case "enter":
                 self._submit_line()
@@ -581,15 +606,13 @@ class Explorer(ObservedApp):
         if commands:
             self.actions.run_typed(*map(Trusted, commands))
 
-    async def on_event(self, event: events.Event) -> None:
+    async def route_input(self, event: UserInput) -> None:
         """Preprocess input before Textual dispatches it.
 
-        A paste is handled here so that it stays in order with the keys. Every key except the copy
-        key clears the text selection.
+        A paste goes to the command line. Every key except the copy key clears the text selection.
         """
-        if isinstance(event, events.InputEvent | Paste):
-            self._wake()
-        if isinstance(event, Key) and not event.is_forwarded:
+        self._wake()
+        if isinstance(event, Key):
             may_be_text = self.state.typing or self._has_dialog
             if self._split_sequence.takes(event) and not may_be_text:
                 return
@@ -599,9 +622,9 @@ class Explorer(ObservedApp):
         if isinstance(event, Key) and event.key not in COPY and self.screen.selections:
             self.screen.clear_selection()
         if not isinstance(event, Paste) or isinstance(self.screen, PaletteScreen):
-            await super().on_event(event)
+            await super().route_input(event)
         elif not self._has_dialog:
-            await self._paste(event.text)
+            self._paste(event.text)
 
     def _lacks_colon(self, event: Key) -> bool:
         """In a lesson, give a hint instead of taking the letters of a command for shortcuts.
@@ -632,11 +655,10 @@ class Explorer(ObservedApp):
             self.state.notice = ""
         return shortcut
 
-    async def _paste(self, text: str) -> None:
+    def _paste(self, text: str) -> None:
         """Paste into the command line and run each complete line. Text is never shortcuts."""
         if not self.state.typing:
             self.open_line("")
-        await caught_up(self.panels.line)
         if self.panels.line.paste(text):
             self._submit_line()
 

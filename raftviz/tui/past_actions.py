@@ -71,7 +71,7 @@ class PastActions:
         if len(origins) > 1:
             keys["y"] = show_next
         title = f"Cause {index + 1} of {len(origins)}, at {clock_text(origin.at)}"
-        self._app.push_screen(CauseScreen(title, "\n".join(lines), keys))
+        CauseScreen(title, "\n".join(lines), keys).open(self._app)
 
     def fork(self) -> None:
         """Fork from the moment on screen."""

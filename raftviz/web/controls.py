@@ -229,6 +229,8 @@ class Controls:
 
     def _keys(self) -> list[Control]:
         state = self._state
+        if state.offers_new_lab:
+            return [Control("new lab", "press", "again", is_primary=True)]
         keys = offered(lesson=False, watching=state.watching, lab=state.view.settings)
         names = PAST_KEYS if state.past is not None else TOUCH_KEYS
         labels = {key.name: key.label for key in keys}

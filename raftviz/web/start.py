@@ -18,6 +18,7 @@ from textual.driver import Driver
 
 from raft.printable import printable
 from raftviz.api.lab import Lab, LabError, RecordingError
+from raftviz.api.options import LabOptions
 from raftviz.lesson.library import TOUR
 from raftviz.lesson.progress import LEGACY_FILE, LessonProgress, ProgressStore
 from raftviz.model.explain.narrator import WORDS_PER_SECOND
@@ -196,6 +197,7 @@ class Page:
         self.explorer = explorer = _Explorer(
             self._start(request),
             request.guide,
+            new_lab=partial(self._start_again, request.options),
             progress=self._progress,
             preferences=self._preferences,
             in_class=request.in_class,
@@ -244,6 +246,12 @@ class Page:
             assert self.explorer is not None
             self.explorer.controls.list_lessons(printable(str(error), MAX_SHOWN))
             raise
+
+    async def _start_again(self, options: LabOptions) -> Lab:
+        """Replace a lab that has ended, without the link's commands, which may have ended it."""
+        if self._lab is not None:
+            await self._lab.close()
+        return await self._start(PageRequest(options))
 
     def address(self) -> str | None:
         """Return a query string for the moment on screen, or None if no link can reach it."""

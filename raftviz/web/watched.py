@@ -13,7 +13,7 @@ from collections import deque
 from contextlib import suppress
 
 from raftviz.api.frames import events_of, past_of
-from raftviz.api.lab import NOT_FORKING, Answer, LabError, Past, RecordingError
+from raftviz.api.lab import NOT_FORKING, Answer, Ending, LabError, Past, RecordingError
 from raftviz.model.events import Event, LabStarted
 from raftviz.model.pace import Pacer, waiting_rate
 from raftviz.model.view import ClusterView
@@ -111,6 +111,10 @@ class WatchedLab:
         if clock.rate and clock.auto_rate:
             pace = self._pacer.pace(self._view, clock.now(moment))
             self._speed, self._expires = pace.rate, moment + pace.until - clock.now(moment)
+
+    async def ending(self) -> Ending:
+        """Return no details: only the teacher's explorer knows them."""
+        return Ending()
 
     async def recall(self, event: int) -> Past:
         return past_of(self._recorder.recall(event))

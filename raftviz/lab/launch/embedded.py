@@ -10,7 +10,7 @@ from collections.abc import Callable
 from dataclasses import replace
 
 from raftviz.api.frames import past_of
-from raftviz.api.lab import NOT_FORKING, NOT_STARTED, Answer, LabError, Past
+from raftviz.api.lab import NOT_FORKING, NOT_STARTED, Answer, Ending, LabError, Past
 from raftviz.api.options import LabOptions
 from raftviz.lab.backends.base import ServerStartError
 from raftviz.lab.clock.viewer_loop import ViewerLoop
@@ -69,6 +69,8 @@ class EmbeddedLab:
         )
         self._switchover.on_progress = self._set_forking
         self._inbox = _Inbox()
+        self._ending: Ending | None = None
+        """Why the lab ended; None while it runs."""
 
     async def start(
         self,
@@ -92,7 +94,7 @@ class EmbeddedLab:
     def _subscribe(self, lab: LabInstance) -> None:
         def on_exit(task: asyncio.Task[None]) -> None:
             if self._switchover.current in (lab, None):  # it was not replaced by a fork
-                self._inbox.close()
+                self._end(None if task.cancelled() else task.exception())
 
         lab.main.task.add_done_callback(on_exit)
         stream, is_first = lab.handle.stream, self._switchover.current is None
@@ -103,6 +105,17 @@ class EmbeddedLab:
         lab.scheduler.attach(self._viewer_loop)
         if self._viewer_loop is not None:
             lab.replayer.close()  # its replay is over, and no checkpoint follows its progress
+
+    def _end(self, error: BaseException | None) -> Ending:
+        """End the stream of events, and return why the lab ended. The first cause counts."""
+        if self._ending is None:
+            self._ending = Ending() if error is None else Ending.of_error(error)
+        self._inbox.close()
+        return self._ending
+
+    async def ending(self) -> Ending:
+        """Return why the lab ended."""
+        return self._ending or Ending()
 
     def _set_forking(self, fraction: float) -> None:
         self.forking = fraction
@@ -121,13 +134,22 @@ class EmbeddedLab:
 
     async def recall(self, event: int) -> Past:
         """Return the recorded chapter that contains an event."""
-        recorder = self._current.handle.stream.recorder
+        lab = self._switchover.current
+        recorder = None if lab is None else lab.handle.stream.recorder
         return Past(0, ()) if recorder is None else past_of(recorder.recall(event))
 
     async def command(self, text: str) -> Answer:
         """Execute a command. Return once it has taken effect and its events are available."""
+        if self._ending is not None:
+            return self._ending.refusal
         lab = self._current
-        answer = await lab.scheduler.call(lab.handle.execute(text))
+        try:
+            answer = await lab.scheduler.call(lab.handle.execute(text))
+        except Exception as error:  # as in a lab process, a bug ends the lab but not its viewer
+            if self._viewer_loop is not None:  # this viewer cannot run without its lab
+                raise
+            lab.main.cancel()
+            return self._end(error).refusal
         lab = self._switchover.current or lab  # the command may have replaced the lab
         return replace(answer, sequence=lab.handle.stream.view.sequence)
 

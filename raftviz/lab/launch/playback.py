@@ -12,7 +12,16 @@ from dataclasses import replace
 from pathlib import Path
 
 from raftviz.api.client import LabClient
-from raftviz.api.lab import NOT_FORKING, NOT_STARTED, Answer, Lab, LabError, Past, RecordingError
+from raftviz.api.lab import (
+    NOT_FORKING,
+    NOT_STARTED,
+    Answer,
+    Ending,
+    Lab,
+    LabError,
+    Past,
+    RecordingError,
+)
 from raftviz.api.options import MAX_SERVERS
 from raftviz.api.trust import Trusted
 from raftviz.commands.begin import Fork, ForkOff
@@ -136,7 +145,7 @@ class RecordedLab:
         finally:
             self._forked_or_closed.set()
         if not state:
-            return Answer(False, "the lab ended")
+            return (await live.ending()).refusal
         return Answer(True, forked_message(state[0].virtual_time), state[0].sequence)
 
     def _set_fork_progress(self, fraction: float) -> None:
@@ -177,6 +186,10 @@ class RecordedLab:
             return [] if self._live is None else await self._live.next_events()
         events, self._unread = self._unread, []
         return events
+
+    async def ending(self) -> Ending:
+        """Return why the live lab ended. A recording ends only when it is closed."""
+        return Ending() if self._live is None else await self._live.ending()
 
     def now(self) -> float:
         """Return the simulated time of the last recorded event, or that of the live lab."""

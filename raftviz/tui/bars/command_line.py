@@ -22,12 +22,7 @@ _WITHOUT_JOINERS = re.compile(f"[^{JOINERS}]+")
 
 
 class CommandLine(Input):
-    """The input for commands. It is hidden until opened.
-
-    Textual gives the widget its own message queue, so in a burst of input the app can handle a key
-    before the widget has read the earlier ones. Await ``caught_up`` before reading, completing or
-    closing the line.
-    """
+    """The input for commands. It is hidden until opened."""
 
     def __init__(self, completions: Callable[[str], list[str]], *, id: str) -> None:
         super().__init__(

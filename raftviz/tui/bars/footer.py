@@ -26,6 +26,7 @@ QUIT_WIDTH = 120
 LESSONS = Button("lessons", "L", "lessons")
 HELP = Button("help", "?", "help")
 QUIT = Button("quit", "q", "quit")
+NEW_LAB = Button("again", "s", "new lab", is_primary=True)
 PALETTE = Button("palette", "^P", "more")
 """Lets the mouse reach every key that has no button of its own."""
 TYPING = (
@@ -164,10 +165,12 @@ class KeysLine(Panel):
         the buttons of the open lesson or walkthrough.
         """
         state = self.state
+        if state.offers_new_lab:
+            yield NEW_LAB
         if state.origins:
             yield Button("why", "y", "cause")
         taken = set()
-        if self.guide_keys is not None and state.past is None:
+        if self.guide_keys is not None and state.past is None and state.ended is None:
             for button in self.guide_keys():
                 taken.add(button.name)
                 yield button

@@ -46,8 +46,6 @@ class Status(Panel):
     def full_text(self) -> tuple[str, str]:
         """The title and the untruncated text for the dialog."""
         state = self.state
-        if state.ended is not None:
-            return "the lab ended", state.ended
         if state.notice or state.last_command is None or state.last_command.answer is None:
             return "", state.notice
         return f": {state.last_command.text}", state.last_command.answer.text

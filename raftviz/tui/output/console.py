@@ -4,8 +4,10 @@ from __future__ import annotations
 
 from textual.drivers.windows_driver import WindowsDriver
 
+from raftviz.tui.output.watchdog import WatchdogDriver
 
-class WindowsConsole(WindowsDriver):
+
+class WindowsConsole(WatchdogDriver, WindowsDriver):
     """Drives the console on standard input and output."""
 
     @property

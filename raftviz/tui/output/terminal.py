@@ -17,6 +17,7 @@ from textual.drivers.linux_driver import LinuxDriver
 from raft.process.streams import PLAIN_CELLS
 from raft.system import terminal
 from raftviz.tui.output.ascii import WIDTH_QUERY, uses_ascii
+from raftviz.tui.output.watchdog import WatchdogDriver
 
 HUNG_UP = 129
 """The exit status after the terminal is closed: 128 + SIGHUP, as in shells."""
@@ -25,7 +26,7 @@ STALL_TIMEOUT = 1.0
 STANDARD_OUTPUT = 1
 
 
-class Terminal(LinuxDriver):
+class Terminal(WatchdogDriver, LinuxDriver):
     """Drives the terminal on standard input and output."""
 
     _file: Any

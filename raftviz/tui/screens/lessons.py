@@ -8,7 +8,6 @@ from typing import ClassVar
 from rich.text import Text
 from textual.app import ComposeResult
 from textual.binding import Binding, BindingType
-from textual.screen import ModalScreen
 from textual.widgets import OptionList
 from textual.widgets.option_list import Option
 
@@ -16,6 +15,7 @@ from raft.printable import printable
 from raftviz.lesson import LessonRun, Outline
 from raftviz.lesson.curriculum.listing import sections
 from raftviz.lesson.progress import ProgressStore
+from raftviz.tui.screens.dialog import Dialog
 
 MAX_QUESTION = 60
 """The most characters of a question that stands in for its step's title."""
@@ -23,7 +23,7 @@ FINISHED = "✓"
 """The mark of a finished lesson or step."""
 
 
-class _ListScreen(ModalScreen[None]):
+class _ListScreen(Dialog):
     """A dialog that lists rows. Choosing one closes it, and calls ``choose`` with its index."""
 
     AUTO_FOCUS = "OptionList"

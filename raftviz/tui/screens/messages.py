@@ -8,13 +8,13 @@ from typing import ClassVar
 from rich.text import Text
 from textual.app import ComposeResult
 from textual.binding import Binding, BindingType
-from textual.screen import ModalScreen
 from textual.widgets import OptionList
 
 from raft.wire.frames import JsonMessage
 from raftviz.model.text.events import milliseconds
 from raftviz.model.text.messages import message_text
 from raftviz.model.view import Flight
+from raftviz.tui.screens.dialog import Dialog
 from raftviz.tui.screens.text import JsonScreen
 from raftviz.tui.state.messages import arrival
 from raftviz.tui.state.screen import ScreenState
@@ -31,7 +31,7 @@ TITLE = "messages in flight"
 NOTHING = "no message is in flight"
 
 
-class MessagesScreen(ModalScreen[None]):
+class MessagesScreen(Dialog):
     """Lists the messages in flight, and calls ``run`` with a command for each action on one."""
 
     AUTO_FOCUS = "OptionList"
@@ -120,7 +120,7 @@ class MessagesScreen(ModalScreen[None]):
     def action_inspect(self) -> None:
         """Show all of the highlighted message, if a Maelstrom program sent it."""
         if (flight := self._picked) is not None and isinstance(flight.message, JsonMessage):
-            self.app.push_screen(JsonScreen(flight.message))
+            JsonScreen(flight.message).open(self.app)
 
     def action_hold(self) -> None:
         """Hold the highlighted message, or release it."""

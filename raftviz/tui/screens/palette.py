@@ -19,7 +19,7 @@ from raftviz.commands.syntax.reader import CommandError
 from raftviz.commands.syntax.spec import CommandSpec, Scope
 from raftviz.tui.draw.layout import LAYOUTS
 from raftviz.tui.draw.theme import Palette
-from raftviz.tui.state.keyboard import caught_up
+from raftviz.tui.screens.dialog import Dialog
 from raftviz.tui.state.keys import Key, by_topic
 from raftviz.tui.state.screen import ScreenState
 
@@ -116,7 +116,7 @@ def _command_entries(
         yield entry(f"{spec.name} {TYPED}", spec.summary, begin)
 
 
-class PaletteScreen(CommandPalette):
+class PaletteScreen(CommandPalette, Dialog):
     """Searches ``entries``. A query that is a command with arguments leads to ``open_line``."""
 
     DEFAULT_CSS = """
@@ -162,11 +162,6 @@ class PaletteScreen(CommandPalette):
         self._open_line = open_line
         self._fuzzy = FuzzySearch()
         self._listed_query = ""
-
-    async def ready(self) -> None:
-        """Wait until the input field receives keys."""
-        await caught_up(self)
-        self.set_focus(self.query_one(CommandInput))
 
     def on_input_changed(self, event: CommandInput.Changed) -> None:
         """Start no search once closed: it would finish after the list has been removed."""
@@ -245,7 +240,6 @@ class PaletteScreen(CommandPalette):
         for an earlier query.
         """
         field = self.query_one(CommandInput)
-        await caught_up(field)
         query = field.value.strip()
         row = 0
         if query == self._listed_query:

@@ -10,10 +10,10 @@ from rich.text import Text
 from textual.app import ComposeResult
 from textual.binding import Binding, BindingType
 from textual.containers import Container
-from textual.screen import ModalScreen
 from textual.widgets import Static
 
 from raftviz.share.endpoint import own_address
+from raftviz.tui.screens.dialog import Dialog
 
 if TYPE_CHECKING:
     from raftviz.share.server import ShareServer
@@ -28,7 +28,7 @@ _HALF_BLOCKS = {(0, 0): " ", (1, 0): "▀", (0, 1): "▄", (1, 1): "█"}
 """The character for an upper and a lower module, where 1 is dark."""
 
 
-class ShareScreen(ModalScreen[None]):
+class ShareScreen(Dialog):
     """Shows the link to the shared screen and the number of guests."""
 
     BINDINGS: ClassVar[list[BindingType]] = [Binding("escape,q,enter,space", "dismiss", "close")]

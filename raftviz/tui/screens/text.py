@@ -13,12 +13,12 @@ from textual import events
 from textual.app import ComposeResult
 from textual.binding import Binding, BindingType
 from textual.containers import VerticalScroll
-from textual.screen import ModalScreen
 from textual.widgets import Static
 
 from raft.printable import printable
 from raft.wire.frames import JsonMessage
 from raftviz.model.maelstrom import body_of
+from raftviz.tui.screens.dialog import Dialog
 from raftviz.tui.state.screen import ScreenState
 
 WIDEST = 110
@@ -32,7 +32,7 @@ FRAME = 6
 """Columns taken by the border, the padding and the scroll bar."""
 
 
-class TextScreen(ModalScreen[None]):
+class TextScreen(Dialog):
     """A dialog that shows a text."""
 
     PERCENT = 90
@@ -47,7 +47,7 @@ class TextScreen(ModalScreen[None]):
     ]
 
     def __init__(self, title: str, text: str = "") -> None:
-        super().__init__()
+        super().__init__(name=title)
         self._title = printable(title)
         self._lines = [printable(line) for line in text.splitlines()]
         self._text = Static(markup=False)

@@ -6,12 +6,10 @@ Russian layout it sends ``л``.
 
 from __future__ import annotations
 
-import asyncio
 import re
 import unicodedata
 
 from textual.events import Key
-from textual.widget import Widget
 
 from raftviz.commands.language import TABLE
 from raftviz.tui.state.keys import KEYS, LESSON_KEYS, key_name
@@ -178,13 +176,6 @@ def is_foreign(event: Key) -> bool:
         return False
     is_letter = unicodedata.category(character).startswith(("L", "M"))  # M: a combining mark
     return is_letter and not unicodedata.name(character, "").startswith("LATIN")
-
-
-async def caught_up(widget: Widget) -> None:
-    """Wait until a widget has handled every key and other message that was sent to it before."""
-    done = asyncio.Event()
-    if widget.call_later(done.set):
-        await done.wait()
 
 
 def _latin(character: str) -> str:

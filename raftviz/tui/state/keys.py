@@ -317,7 +317,7 @@ LESSON_KEYS: tuple[Key, ...] = (
     Key("next", "n", "next", "next page or step; also Page Down", bound=("n", "pagedown")),
     Key("hint", "m", "hint", "show the next hint; in a walkthrough, play one command"),
     Key("steps", "j", "jump", "jump to any step"),
-    Key("again", "s", "reset", "reset this step"),
+    Key("again", "s", "reset", "reset this step; if the lab has ended, start a new one"),
     Key("answer", "a-e", "answer", "answer a question; or click on the answer", bound=()),
 )
 """The keys that apply only while a lesson or a walkthrough is open."""

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 from dataclasses import dataclass, field
+from pathlib import Path
 from typing import assert_never
 
 from raft.core.messages import ServerId, Term
@@ -133,9 +134,13 @@ class ScreenState:
     votes: tuple[int, ...] = ()
     """For each answer to the lesson's question, the number of votes from watching browsers."""
     warning: str = ""
-    """The lab's last warning."""
+    """The lab's last warning, for a bug report."""
     ended: str | None = None
     """Why the lab ended, or None while it runs."""
+    bug_report: Path | None = None
+    """The file with the details of the lab's failure, if it has failed."""
+    offers_new_lab: bool = False
+    """Whether the lab has ended, and the user can start another now."""
     animated: bool = True
     """False if the user has turned animation off."""
     forking: float = NOT_FORKING
@@ -310,6 +315,7 @@ class ScreenState:
             self.hidden,
             self.holds_picture,
             self.ended,
+            self.offers_new_lab,
             self.reached,
             self.lag,
             id(self.palette),

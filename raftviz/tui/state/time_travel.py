@@ -230,6 +230,14 @@ class TimeTravel:
             live.causes = rebuilt.causes
             live.decisions = rebuilt.decisions
 
+    def switch_to(self, lab: Lab) -> None:
+        """Follow a new lab, which does not have the past of any earlier one."""
+        self.lab = lab
+        self.marks = []
+        self._lab_marks = ()
+        self._last_sequence = 0
+        self.leave()
+
     def leave(self) -> None:
         """Show the present."""
         self._state.past = self._past = None

@@ -157,10 +157,24 @@ class LessonPanel(SheetPanel):
         self.run.index = first  # otherwise step 1 would be shown and read out meanwhile
         self.open_step(first)
 
-    def on_unmount(self) -> None:
-        """Stop the run, and undo what the lesson has changed on the screen."""
+    def stop(self) -> None:
+        """Stop giving the lab commands, and judging its events."""
+        self.workers.cancel_node(self)
         if self.run is not None:
             self.run.stop()
+
+    def continue_in(self, lab: Lab) -> None:
+        """Set the current step again in a new lab. The reader's answers are kept."""
+        if self.run is None:
+            return
+        self._lab = lab
+        self.run.move_to(lab)
+        if not self.is_finished:
+            self.open_step(self.run.index)
+
+    def on_unmount(self) -> None:
+        """Stop the run, and undo what the lesson has changed on the screen."""
+        self.stop()
         self.state.subject = NO_SUBJECT
         self.state.asks_prediction = False
         self.state.hidden = frozenset()
@@ -327,7 +341,7 @@ class LessonPanel(SheetPanel):
     def jump(self) -> None:
         """Let the user choose a step."""
         if self.run is not None:
-            self.app.push_screen(StepsScreen(self.run, self.open_step))
+            StepsScreen(self.run, self.open_step).open(self.app)
 
     def hint(self) -> None:
         """Cycle through the hints that currently apply."""

@@ -38,8 +38,11 @@ class TourPanel(LessonPanel):
         self._is_playing = True
         """Whether the current step has yet to be played and drawn to its end."""
 
-    def on_unmount(self) -> None:
+    def stop(self) -> None:
+        super().stop()
         self._cluster.close()
+
+    def on_unmount(self) -> None:
         self.state.is_touring = False
 
     @property

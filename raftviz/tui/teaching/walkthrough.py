@@ -95,6 +95,16 @@ class WalkthroughPanel(Panel):
             if self.opens_at:
                 self._do(self._run.seek(min(self.opens_at, len(self._walkthrough.lines))))
 
+    def stop(self) -> None:
+        """Stop giving the lab commands."""
+        self.workers.cancel_node(self)
+
+    def continue_in(self, lab: Lab) -> None:
+        """Play the script in a new lab, up to the line that was played last."""
+        _, self.opens_at = self.position
+        self._run = None
+        self.start(lab)
+
     async def _until_shown(self, answer: Answer) -> None:
         """Wait until the screen has animated the events of a command."""
         while self.state.animates_steps and self.state.live.view.sequence < answer.sequence:

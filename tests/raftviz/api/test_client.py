@@ -65,7 +65,9 @@ async def test_spawn_returns_with_all_servers_up_and_close_leaves_none(start_lab
     assert not any(process.is_running() for process in processes)
     assert not directory.exists()
     assert await lab.client.next_events() == []
-    assert await lab.client.command("kill 1") == Answer(False, "the lab ended")
+    assert await lab.client.command("kill 1") == Answer(
+        False, "the lab ended: the connection to it was closed"
+    )
 
 
 @pytest.mark.thorough
@@ -137,7 +139,9 @@ async def test_a_viewer_learns_that_its_lab_was_killed(start_lab):
     waiting = asyncio.ensure_future(lab.client.command("get x @1"))
     lab.process.kill()
     assert not (await waiting).ok
-    assert (await lab.client.command("kill 1")).text == "the lab ended"
+    assert (await lab.client.command("kill 1")).text.startswith(
+        "the lab ended: its process was killed"
+    )
 
 
 def test_options_survive_their_way_to_the_lab():

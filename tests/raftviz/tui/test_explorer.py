@@ -12,7 +12,7 @@ import pytest
 
 from raft.core.events import Role, RoleChanged, RoleReason, TermChanged
 from raft.core.messages import Term
-from raftviz.api.lab import Lab, LabError
+from raftviz.api.lab import Ending, Lab, LabError
 from raftviz.model.events import Verdict, Warned
 from raftviz.tui.explorer import BATCH_SIZE, Explorer
 from raftviz.tui.output.frame_rate import FrameRate
@@ -56,8 +56,7 @@ async def test_a_lab_that_cannot_start_says_why() -> None:
 async def test_the_last_frame_stays_after_the_lab_ends() -> None:
     lab = lab_of(replication())
     async with explorer(lab) as pilot:
-        lab.feed(Warned("the disk is full"))
-        lab.end()
+        lab.end(Ending("the disk is full"))
         await show(pilot)
         for expected in (
             "the lab ended",

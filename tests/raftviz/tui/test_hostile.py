@@ -10,6 +10,7 @@ from textual.pilot import Pilot
 from raft.core.events import Applied, CommitAdvanced, EntriesAppended
 from raft.core.messages import AppendEntries, Entry, EntryKind, Index, ServerId, Term
 from raft.machine.kv import Put, encode_command
+from raftviz.api.lab import Ending
 from raftviz.lesson import Advice, Lesson, Question, Step
 from raftviz.model.events import (
     MessageSent,
@@ -101,7 +102,7 @@ async def test_answers_are_letters(evil: bytes) -> None:
             await show(pilot)
             assert_clean(pilot)
         lab.feed(Warned(words))
-        lab.end()
+        lab.end(Ending(words, details=words))
         await show(pilot)
         assert "the lab ended" in text_of(pilot)
         assert_clean(pilot)

@@ -5,6 +5,7 @@ import os
 import select
 import subprocess
 import sys
+import termios
 import time
 from contextlib import contextmanager
 
@@ -16,11 +17,18 @@ WITHIN = 60.0
 class Emulator:
     """The terminal's end of a pseudo-terminal. ``seen`` holds the output that it has read."""
 
-    def __init__(self, descriptor):
+    def __init__(self, descriptor, process):
+        self.process = process
         self._descriptor = descriptor
         self.seen = bytearray()
         self._decoder = codecs.getincrementaldecoder("utf-8")()
         self._screen = Grid()
+
+    @property
+    def echoes(self):
+        """Whether the terminal shows what is typed, as a shell expects."""
+        local_modes = termios.tcgetattr(self._descriptor)[3]
+        return bool(local_modes & termios.ECHO)
 
     def type(self, text):
         os.write(self._descriptor, text.encode())
@@ -37,15 +45,15 @@ class Emulator:
 
 
 @contextmanager
-def explorer_on_pty():
+def explorer_on_pty(program=("-m", "raftviz"), flags=("--in-process",)):
     """Start an explorer of one server, and yield the ``Emulator`` of its terminal."""
     emulator, device = os.openpty()
-    command = [sys.executable, "-m", "raftviz", "--in-process", "--servers", "1"]
+    command = [sys.executable, *program, *flags, "--servers", "1"]
     environment = os.environ | {"TERM": "xterm-256color", "PYTHONIOENCODING": "utf-8"}
     streams = dict.fromkeys(("stdin", "stdout", "stderr"), device)
     with subprocess.Popen(command, env=environment, **streams) as process:
         try:
-            yield Emulator(emulator)
+            yield Emulator(emulator, process)
         finally:
             process.terminate()
             os.close(emulator)

@@ -5,7 +5,6 @@ from textual.events import Key
 from raftviz.tui.state.keyboard import (
     BareCommand,
     SplitSequence,
-    caught_up,
     is_foreign,
     shortcut_of,
 )
@@ -98,7 +97,6 @@ async def test_text_in_any_language_arrives_and_esc_closes_the_line():
     async with explorer(lab_of(replication()), NARROW) as pilot:
         for text in texts:
             await send(pilot, ":", text)
-            await caught_up(pilot.app.panels.line)
             assert pilot.app.panels.line.value == text
             await send(pilot, kitty(ESCAPE, NUM_LOCK))
             assert not pilot.app.state.typing

@@ -1,0 +1,119 @@
+"""A Textual app that finishes each key, click or paste before it routes the next.
+
+Textual routes input on arrival, and each widget handles it later, from a queue of its own. Input
+arrives in bursts from a held key, a slow connection or a busy host. Without this order, it would
+reach a dialog that has closed, miss one that is opening, and overtake a Backspace.
+"""
+
+from __future__ import annotations
+
+import asyncio
+from collections import deque
+
+from textual import events
+from textual.app import App
+from textual.driver import Driver
+from textual.errors import NoWidget
+from textual.screen import Screen
+from textual.widget import Widget
+
+UserInput = events.InputEvent | events.Paste
+
+
+class OrderedInputApp(App[None]):
+    """Gives a burst of input the effect that it would have one event at a time."""
+
+    def __init__(self, driver: type[Driver] | None) -> None:
+        super().__init__(driver)
+        self._inputs: deque[UserInput] = deque()
+        """The input that is being handled, followed by the input that waits for it."""
+        self._ready_screen: Screen[object] | None = None
+        """The screen that was last found to be mounted and laid out."""
+
+    async def on_event(self, event: events.Event) -> None:
+        """Queue new input. Input that has bubbled up from a widget is not new."""
+        if not isinstance(event, UserInput) or event.is_forwarded:
+            await super().on_event(event)
+            return
+        self._inputs.append(event)
+        if len(self._inputs) == 1:
+            await self._begin_input()
+
+    async def route_input(self, event: UserInput) -> None:
+        """Pass input to its binding or widget. A subclass may change or withhold it."""
+        await super().on_event(event)
+
+    async def _begin_input(self) -> None:
+        """Route the oldest input, and wait for the widgets that handle it."""
+        await self._until_screen_is_ready()
+        if self._exit or not self.screen_stack:
+            return
+        event = self._inputs[0]
+        screen_count = len(self.screen_stack)
+        receiver = self._receiver_of(event)
+        await self.route_input(event)
+        if not isinstance(event, events.MouseMove):  # these are many, and change no route
+            await _until_bubbled(receiver)
+        # What has bubbled up is in the app's queue, so this call follows any binding's action.
+        self.call_later(self._finish_input, receiver, screen_count)
+
+    async def _finish_input(self, receiver: Widget, earlier_screen_count: int) -> None:
+        """Wait for what the input's binding has caused, and go on to the next input."""
+        event = self._inputs[0]
+        if isinstance(event, events.Key):
+            await _until_bubbled(receiver)
+        self._inputs.popleft()
+        if len(self.screen_stack) > earlier_screen_count:
+            self._drop_repeats(event)
+        if self._inputs:
+            self.call_later(self._begin_input)
+
+    def _drop_repeats(self, event: UserInput) -> None:
+        """Drop the waiting repeats of a held key, which come faster than its dialog can open."""
+        while self._inputs and _is_same_key(self._inputs[0], event):
+            self._inputs.popleft()
+
+    async def _until_screen_is_ready(self) -> None:
+        """Wait for a new screen's widgets and focus. Textual hangs if it closes before that."""
+        while self.screen_stack and self.screen is not self._ready_screen:
+            self._ready_screen = self.screen
+            await _until_caught_up(self.screen)
+
+    def _receiver_of(self, event: UserInput) -> Widget:
+        """Return the widget under the mouse or, for other input, the one with the focus."""
+        if not isinstance(event, events.MouseEvent):
+            return self.focused or self.screen
+        try:
+            widget, _ = self.get_widget_at(event.x, event.y)
+        except NoWidget:
+            return self.screen
+        return widget
+
+
+def _is_same_key(first: UserInput, second: UserInput) -> bool:
+    if isinstance(first, events.Key) and isinstance(second, events.Key):
+        return first.key == second.key
+    return False
+
+
+async def _until_bubbled(widget: Widget) -> None:
+    """Wait until a widget's pending messages have been handled, up to its screen."""
+    if not widget.message_queue_size:
+        return
+    for node in widget.ancestors_with_self:
+        if isinstance(node, Widget):
+            await _until_caught_up(node)
+
+
+async def _until_caught_up(widget: Widget) -> None:
+    """Wait until a widget has handled its pending messages, or has been removed."""
+    task = widget._task
+    done = asyncio.Event()
+
+    def on_removal(_: object) -> None:
+        done.set()
+
+    if task is not None and widget.call_later(done.set):
+        task.add_done_callback(on_removal)
+        await done.wait()
+        task.remove_done_callback(on_removal)

@@ -1,0 +1,24 @@
+"""The base of all dialogs, through which they open and close."""
+
+from __future__ import annotations
+
+from textual.app import App
+from textual.await_complete import AwaitComplete
+from textual.screen import ModalScreen
+
+
+class Dialog(ModalScreen[None]):
+    """A screen that covers the panels. Opening or closing it a second time does nothing."""
+
+    def open(self, app: App[None]) -> None:
+        """Show the dialog, unless one of its class and name is open or the app has exited."""
+        screens = app.screen_stack
+        is_open = any(type(other) is type(self) and other.name == self.name for other in screens)
+        if screens and not is_open:
+            app.push_screen(self)
+
+    def dismiss(self, result: None = None) -> AwaitComplete:
+        """Close the dialog if it is on top. Textual would close whichever screen is."""
+        if not self.is_active:
+            return AwaitComplete()
+        return super().dismiss(result)
