@@ -16,6 +16,7 @@ from contextlib import nullcontext, suppress
 from itertools import count
 from pathlib import Path
 from time import monotonic, sleep
+from types import SimpleNamespace
 
 import psutil
 import pytest
@@ -84,10 +85,18 @@ def _exploring_seed(config: pytest.Config) -> str | None:
     return config.getoption("hypothesis_seed", None)
 
 
-@pytest.fixture(autouse=True)
-def _seeded_random(request: pytest.FixtureRequest) -> None:
+@pytest.hookimpl(tryfirst=True)  # before the fixtures
+def pytest_runtest_setup(item: pytest.Item) -> None:
     """Give a test the same numbers from the module ``random``, whichever tests ran before it."""
-    random.seed(ascii((_exploring_seed(request.config), request.node.name)))
+    random.seed(ascii((_exploring_seed(item.config), item.name)))
+
+
+@pytest.fixture(scope="session", autouse=True)
+def _seeded_labs() -> Iterator[None]:
+    """Have a lab without a seed draw it from the module ``random``, instead of from the system."""
+    with pytest.MonkeyPatch.context() as patch:
+        patch.setattr("raftviz.api.options.secrets", SimpleNamespace(randbits=random.getrandbits))
+        yield
 
 
 def _configure_hypothesis(config: pytest.Config) -> None:

@@ -60,13 +60,14 @@ def test_environment(tmp_path):
 DRAWING = """
 import random
 from hypothesis import given, strategies
+from raftviz.api.options import LabOptions
 
 @given(strategies.text(), strategies.integers())
 def test_property(text, number):
     print("drew", ascii(text), number)
 
 def test_random():
-    print("drew", random.random())
+    print("drew", random.random(), LabOptions().with_seed().seed)
 """
 
 
@@ -110,7 +111,7 @@ def test_random_inputs_depend_neither_on_ci_nor_on_imported_modules(tmp_path, mo
     monkeypatch.setenv("CI", "true")
     in_ci = run(tmp_path, DRAWING, "-s").stdout
     monkeypatch.delenv("CI")
-    at_home = run(tmp_path, f"import raftviz.commands.language{DRAWING}", "-s").stdout
+    at_home = run(tmp_path, f"import raft.cli.serve{DRAWING}", "-s").stdout
     assert "2 passed" in at_home
     assert re.findall("drew .*", at_home) == re.findall("drew .*", in_ci)
 

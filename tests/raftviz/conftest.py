@@ -106,7 +106,7 @@ def _settled(view, among):
 
 async def _start(options, request):
     if request.node.get_closest_marker("processes"):
-        return await LabClient.spawn(options)
+        return await LabClient.spawn(options.with_seed())  # drawn here, where it repeats
     return await EmbeddedLab().start(options)
 
 

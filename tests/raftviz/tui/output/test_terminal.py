@@ -80,7 +80,7 @@ class Terminal:
 
 @pytest.fixture
 def terminal() -> Iterator[Terminal]:
-    terminal = Terminal(WIDE, "--rate", "1")
+    terminal = Terminal(WIDE, "--rate", "1", "--seed", "7")
     yield terminal
     terminal.close()
 
