@@ -108,7 +108,9 @@ use_go() {
 }
 
 # For the tests of the Go kit and of --go-lab, and for etcd. The host's own Go is the fallback.
+# The workflow installs the current release, to show at once whether that needs other patches.
 install_go() {
+    on_github && has go && return
     use_go $newest_go || warn "GO $newest_go IS NOT TESTED: cannot install it with micromamba"
 }
 

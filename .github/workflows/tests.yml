@@ -21,7 +21,11 @@ jobs:
       - uses: actions/setup-python@v6
         with:
           python-version: "3.11" # the oldest; the script installs the newest
-      - uses: mamba-org/setup-micromamba@v3 # for Go, that Python and the linters
+      - uses: actions/setup-go@v6
+        with:
+          go-version: stable
+          cache: false # the project has no go.sum
+      - uses: mamba-org/setup-micromamba@v3 # for the oldest Go, that Python and the linters
         with:
           init-shell: none
           generate-run-shell: false
