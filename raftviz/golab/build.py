@@ -27,6 +27,15 @@ OLDEST = (1, 22)
 NEWEST = (1, 26)
 """The releases of Go from ``OLDEST`` to ``NEWEST`` are tested."""
 SUPPORTED = "Go {}.{} to {}.{}".format(*OLDEST, *NEWEST)
+ADVISED = "go1.26.3"
+"""The tested release that a refusal tells the user to install."""
+SELECT_SUPPORTED = (
+    f"install one of {SUPPORTED}. These commands select one for this shell:\n"
+    f"  go run golang.org/dl/{ADVISED}@latest download\n"
+    f'  export GOROOT="$HOME/sdk/{ADVISED}"\n'
+    '  export PATH="$GOROOT/bin:$PATH"'
+)
+"""``GOTOOLCHAIN`` would not do: it puts Go in the module cache, which no overlay may change."""
 KEPT_BINARIES = 40
 """The number of binaries that the cache keeps, the most recently built."""
 STUDY_SECONDS = 120.0
@@ -64,10 +73,12 @@ def build_lab(folder: Path, progress: Callable[[str], None]) -> BuiltLab:
         _remove_old_binaries(cache)
         findings = StudyFindings(read(binary.with_suffix(".json")))
         if not (findings.elects or go.is_tested):
-            progress(
+            warning = (
                 f"warning: {go.version} is not tested; "
-                f"if the course's tests elect a leader, install one of {SUPPORTED}"
+                f"if the course's tests elect a leader, {SELECT_SUPPORTED}"
             )
+            for line in warning.splitlines():
+                progress(line)
         return BuiltLab(binary, findings)
     except OSError as error:
         raise GoLabError(f"{error.filename or folder}: {error.strerror}") from None
@@ -120,7 +131,7 @@ class _Go:
 
     def _refusal(self, reason: str) -> GoLabError:
         version = self.version or "this release of Go"
-        return GoLabError(f"--go-lab cannot use {version}: {reason}; install one of {SUPPORTED}")
+        return GoLabError(f"--go-lab cannot use {version}: {reason}; {SELECT_SUPPORTED}")
 
     def _run(self, *arguments: str, **variables: str) -> _Result:
         return subprocess.run(
@@ -179,7 +190,7 @@ class _Go:
         )
         if library.returncode:
             refusal = self._refusal("its library does not compile with the patches")
-            raise GoLabError(f"{refusal}:\n{library.stderr.rstrip()}")
+            raise GoLabError(f"{refusal}\nGo reported:\n{library.stderr.rstrip()}")
 
     def _without_requirements(self, overlay: Overlay, go_mod: Path) -> Overlay:
         """Hide the modules in ``go.mod`` unless Raft imports one: they may not be downloaded."""

@@ -46,7 +46,10 @@ PATCHES = {
     "no preemption": Patch("runtime/proc.go", r"newm\(sysmon, nil, -1\)", ""),
     "hash key": Patch("runtime/rand.go", r"state\.Init\(\*seed\)", "state.Init([32]byte{})"),
     # Otherwise a new thread, which may or may not be needed, draws from the order of maps.
-    "new threads": Patch("runtime/rand.go", r"mp\.cheaprand = rand\(\)", "mp.cheaprand = seed[0]"),
+    # Since Go 1.27 a thread has two such fields, of which one has 32 bits.
+    "new threads": Patch(
+        "runtime/rand.go", r"(mp\.cheaprand\w* = (?:uint32\()?)rand\(\)", r"\1seed[0]"
+    ),
     "select": Patch("runtime/select.go", r"cheaprandn\(", "raftvizSelect("),
     "panic": Patch("runtime/panic.go", r"preprintpanics\(&p\)", r"RaftvizOnPanic(p.arg); \g<0>"),
     "math/rand": Patch("math/rand/rand.go", *_OWN_STREAM),

@@ -1,6 +1,7 @@
 """What ``--go-lab`` refuses, and how it says so. A fake ``go`` serves, so these need no Go."""
 
 import json
+import subprocess
 from pathlib import Path
 
 import pytest
@@ -87,6 +88,22 @@ def test_a_labrpc_without_call_is_refused(raft, fake_go):
 def test_an_unusable_go_is_refused(go, expected, raft, fake_go):
     fake_go(program(ELECTS), **go)
     assert expected in refusal("go-lab", raft)
+
+
+def test_the_commands_in_a_refusal_select_a_supported_go(raft, fake_go, tmp_path, monkeypatch):
+    fake_go(program(ELECTS), version=TOO_NEW, library="changed")
+    lines = raftviz("go-lab", str(raft)).stderr.splitlines()
+    commands = [line for line in lines if line.startswith("  ")]
+    assert commands
+    home = tmp_path / "my home"
+    monkeypatch.setenv("HOME", str(home))
+    downloaded = home / "sdk" / build.ADVISED / "bin" / "go"
+    downloaded.parent.mkdir(parents=True)
+    program("echo selected").rename(downloaded)
+    script = "\n".join([*commands, "go"])
+    assert subprocess.check_output(["sh", "-ec", script], text=True) == "selected\n"
+    assert f"run golang.org/dl/{build.ADVISED}@latest download" in Path("go.log").read_text()
+    assert build.ADVISED.startswith("go{}.{}.".format(*build.NEWEST))
 
 
 @pytest.mark.parametrize("version", [TOO_NEW, "go1.21.13", "devel +1a2b3c"])

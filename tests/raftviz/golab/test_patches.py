@@ -1,5 +1,7 @@
 """The patches make a Go program depend on nothing but its seed, and each of them is necessary."""
 
+import re
+
 import pytest
 
 from raftviz.golab import overlay
@@ -72,6 +74,18 @@ def flaws(option, monkeypatch):
 @pytest.mark.usefixtures("patient_lab")
 def test_with_all_patches_a_program_depends_only_on_its_seed(lab, monkeypatch):
     assert flaws(lab("probe"), monkeypatch) == set()
+
+
+@pytest.mark.parametrize(
+    "statements",
+    ["mp.cheaprand = {0}", "mp.cheaprand = uint32({0})\n\tmp.cheaprand64 = {0}"],
+    ids=["go1.26", "go1.27"],
+)
+def test_a_new_thread_draws_no_number_in_either_form_of_the_runtime(statements):
+    patch = overlay.PATCHES["new threads"]
+    source = f"\t{statements}\n\treturn rand()\n"
+    patched = re.sub(patch.pattern, patch.replacement, source.format("rand()"))
+    assert patched == source.format("seed[0]")
 
 
 @pytest.mark.slow
