@@ -16,6 +16,58 @@ def decode(data: bytes) -> Any:
     return encoding.decode(data)
 
 
+async def observe(server: Any, address: str, identity: Any) -> Any:
+    """Support the old call of ``observe``, which took one address instead of several."""
+    from raft.client import connection
+
+    return await connection.observe(server, [address], identity)
+
+
+def open_session() -> bytes:
+    """Return the command that opens a session."""
+    from raft.machine.sessions import OpenSession, encode_request
+
+    return encode_request(OpenSession())
+
+
+def perform(session: int, number: int, command: str) -> bytes:
+    """Encode ``command`` as the request with sequence number ``number`` in a client session."""
+    from raft.machine.sessions import Perform, encode_request
+
+    return encode_request(Perform(session, number, 1, command.encode()))
+
+
+def known_disks(
+    function: Function,
+    self: Any,
+    mine: int = 0,
+    others: Any = None,
+    remember: Function = lambda record, first: None,
+    *,
+    complete: bool = False,
+) -> Any:
+    """Adapt the old parameter order of ``KnownDisks``, in which ``others`` could be None."""
+    if others is None:
+        others = {}
+    return function(self, mine, others, complete=complete, persist=remember)
+
+
+def router_addresses(router: Any) -> Function:
+    """Return the old method ``Router.addresses``."""
+    return lambda server: router.connection(server).addresses
+
+
+def router_move(router: Any) -> Function:
+    """Return the old method ``Router.move``."""
+    from raft.transport import parse_address
+
+    def move(server: Any, address: str) -> None:
+        parse_address(address)
+        router.connection(server).move(address)
+
+    return move
+
+
 def propose(function: Function, self: Any, data: bytes, now: float) -> Any:
     """Adapt the old call ``propose(data, now)`` by dropping ``now``, which had no effect."""
     return function(self, data)

@@ -8,13 +8,17 @@ from __future__ import annotations
 from raft.deprecated import adapters
 from raft.deprecated.rows import Attribute, Keyword, Module, Name, Row, Signature, Usage
 
+_ADAPTERS = "raft.deprecated.adapters"
 _CLOCK = "raft.clock.VirtualClock"
 _CORE = "raft.core.core.Core"
+_DISKS = "raft.storage.formats.known_disks.KnownDisks"
+_ENCODE_REQUEST = "raft.machine.sessions.encode_request"
 _LINK = "raft.transport.peer_link.PeerLink"
 _LISTENER = "raft.transport.listener.Listener"
 _LOOP = "raft.deterministic.loop.DeterministicLoop"
 _MULTIPLEXER = "raft.deterministic.lockstep.Multiplexer"
 _NETWORK = "raft.testing.network.Network"
+_ROUTER = "raft.client.routing.Router"
 _SERVER = "raft.server.server.Server"
 _SERVER_CONFIG = "raft.server.server.ServerConfig"
 _SERVER_LOOP = "raft.deterministic.lockstep.ServerLoop"
@@ -110,13 +114,18 @@ DEPRECATED: tuple[Row, ...] = (
     Name("raft.testing.machine.Meeting", "raft.deterministic.loop.Acceptor"),
     Name("raft.testing.machine.at_rest", "raft.deterministic.loop.until_idle"),
     Name("raft.testing.network.Flight", "raft.testing.network.Packet"),
+    Name("raft.testing.tally.open_session", _ENCODE_REQUEST, f"{_ADAPTERS}.open_session"),
+    Name("raft.testing.tally.perform", _ENCODE_REQUEST, f"{_ADAPTERS}.perform"),
     Name("raft.testing.words.message_line", "raft.core.words.message_line"),
     Name("raft.testing.words.role_name", "raft.core.words.role_name"),
+    Name("raft.watching.Watchers", "raft.server.observers.Watchers"),
+    Name("raft.watching.observe", "raft.client.connection.observe", f"{_ADAPTERS}.observe"),
     Name("raft.wire.Copies", "raft.wire.encoding.AppendEncoder"),
-    Name("raft.wire.decode", "raft.wire.encoding.decode", "raft.deprecated.adapters.decode"),
+    Name("raft.wire.decode", "raft.wire.encoding.decode", f"{_ADAPTERS}.decode"),
     Name("raft.wire.load_schema", "raft.wire.schema.load_schema"),
     Attribute(f"{_CLOCK}.machine_time", f"{_CLOCK}.host_time"),
     Attribute(f"{_CLOCK}.settle", f"{_CLOCK}.bind_to_host"),
+    Attribute(f"{_DISKS}.remember", f"{_DISKS}.persist"),
     Attribute(f"{_LOOP}.at_rest", f"{_LOOP}.wake_idle_waiters"),
     Attribute(f"{_LOOP}.begin_again", f"{_LOOP}.reset"),
     Attribute(f"{_LOOP}.chance", f"{_LOOP}.rng"),
@@ -129,6 +138,10 @@ DEPRECATED: tuple[Row, ...] = (
     Attribute(f"{_LOOP}.work_off", f"{_LOOP}.run_ready"),
     Attribute(f"{_MULTIPLEXER}.break_all", f"{_MULTIPLEXER}.disconnect_all"),
     Attribute(f"{_MULTIPLEXER}.take", f"{_MULTIPLEXER}.receive"),
+    Attribute(f"{_ROUTER}.addresses", f"{_ROUTER}.connection", adapters.router_addresses),
+    Attribute(f"{_ROUTER}.ask_leader", f"{_ROUTER}.ask", lambda router: router._ask_leader),
+    Attribute(f"{_ROUTER}.learn", f"{_ROUTER}.ask", lambda router: router._record_members),
+    Attribute(f"{_ROUTER}.move", f"{_ROUTER}.connection", adapters.router_move),
     Attribute(f"{_SERVER_LOOP}.lines", f"{_SERVER_LOOP}.multiplexer"),
     Attribute(f"{_SERVER_LOOP}.resting", f"{_SERVER_LOOP}.idle_frame"),
     Attribute(f"{_SERVER_CONFIG}.attended", f"{_SERVER_CONFIG}.held"),
@@ -142,7 +155,11 @@ DEPRECATED: tuple[Row, ...] = (
     ),
     Keyword("attended", "held", _SERVER_CONFIG),
     Keyword("commands", "datas", f"{_CORE}.propose_all"),
+    Keyword("role", "holder", _SUBJECT),
     Keyword("size", "start", _NETWORK),
+    # The order matters: after the keyword is renamed, a call no longer fits the old signature.
+    Signature("mine, others, remember", "mine, others, persist=...", _DISKS, adapters.known_disks),
+    Keyword("remember", "persist", _DISKS),
     Signature("data, now", "data", f"{_CORE}.propose", adapters.propose),
     Signature("context, now", "context", f"{_CORE}.read_index", adapters.read_index),
     Signature("identity, dst, address=...", "identity, dst, address", _LINK, adapters.peer_link),

@@ -21,6 +21,7 @@ from dataclasses import dataclass
 from pathlib import Path
 from urllib.parse import quote, unquote
 
+from raft.core.compat import old_arguments
 from raft.core.messages import ServerId
 from raft.deprecated.members import old_members
 from raft.printable import printable
@@ -53,6 +54,7 @@ class Holder(enum.StrEnum):
 
 
 @old_members("role")
+@old_arguments()
 @dataclass(frozen=True, slots=True)
 class Subject:
     """The owner of a certificate: a server by its id, others by a name."""

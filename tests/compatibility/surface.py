@@ -53,9 +53,13 @@ def _old_signatures(target):
 
 
 def _old_attributes(cls):
+    """Yield the name of each deprecated member, and the member that replaces it, or None."""
     owners = {f"{base.__module__}.{base.__qualname__}" for base in cls.__mro__}
-    paths = (row.old.rpartition(".") for row in DEPRECATED if isinstance(row, Attribute))
-    return [name for owner, _, name in paths if owner in owners]
+    for row in DEPRECATED:
+        owner, _, name = row.old.rpartition(".")
+        if isinstance(row, Attribute) and owner in owners:
+            new_name = row.new.rpartition(".")[2]
+            yield name, None if row.adapter else getattr(cls, new_name, None)
 
 
 def today():

@@ -56,7 +56,8 @@ def exists(name):
 def facts(names, old_signatures=lambda _: (), old_attributes=lambda _: ()):
     """Yield the facts about those of the module-level ``names`` that exist.
 
-    The two functions return the deprecated signatures of a callable and attributes of a class.
+    The two functions return the deprecated signatures of a callable and attributes of a class,
+    each attribute as its name and its replacement.
     """
     for name in names:
         value = resolve(name)
@@ -70,7 +71,10 @@ def facts(names, old_signatures=lambda _: (), old_attributes=lambda _: ()):
             yield from _function(name, value, old_signatures)
         elif inspect.isclass(value):
             yield from _class(name, value, old_signatures)
-            yield from (f"name {name}.{old}" for old in old_attributes(value))
+            for old, replacement in old_attributes(value):
+                yield f"name {name}.{old}"
+                if _is_function(replacement):
+                    yield from _function(f"{name}.{old}", replacement, old_signatures)
 
 
 def _is_function(value):

@@ -2,6 +2,7 @@
 
 import asyncio
 import dataclasses
+import inspect
 import json
 import pkgutil
 import subprocess
@@ -13,6 +14,7 @@ from importlib.util import find_spec
 from pathlib import Path
 from random import Random
 from types import ModuleType, SimpleNamespace
+from unittest.mock import AsyncMock
 
 import pytest
 
@@ -23,6 +25,8 @@ from raft.core import Config, Core, HardState
 from raft.deprecated import lookup, modules
 from raft.deprecated.rows import Attribute, Call, Module, Name
 from raft.deprecated.table import DEPRECATED
+from raft.machine.sessions import OpenSession, Perform, decode_request
+from raft.security.certificate import Holder, Subject
 from raft.testing import Network
 from raft.transport import Identity, Listener, PeerLink
 from raft.wire.encoding import encode
@@ -95,6 +99,65 @@ def test_a_class_with_old_attributes_has_its_hook(row):
     cls = pkgutil.resolve_name(owner)
     assert f"{cls.__module__}.{cls.__qualname__}" == owner
     assert isinstance(vars(cls)[name], property)
+
+
+@pytest.mark.parametrize(
+    "create",
+    [
+        lambda cls, callback: cls(5, remember=callback),
+        lambda cls, callback: cls(5, others=None, remember=callback),
+        lambda cls, callback: cls(5, {}, callback),
+        lambda cls, callback: cls(5, {}, False, remember=callback),
+        lambda cls, callback: dataclasses.replace(cls(5), remember=callback),
+    ],
+    ids=["keyword", "no others", "third", "fourth", "replace"],
+)
+def test_known_disks_takes_its_callback_as_every_release_did(create):
+    with deprecated("KnownDisks"):
+        from raft.server import KnownDisks
+    records = []
+    with pytest.warns(DeprecationWarning, match="use .*persist="):
+        disks = create(KnownDisks, lambda record, first: records.append(record))
+    disks.meet(2, 7)
+    assert len(records) == 1
+    assert (disks.mine, disks.others, disks.complete) == (5, {2: 7}, False)
+    with deprecated("KnownDisks.persist"):
+        disks.remember = print
+        assert disks.remember is disks.persist is print
+
+
+def test_a_subject_takes_its_holder_as_role():
+    with deprecated("holder="):
+        subject = Subject("cluster", role=Holder.SERVER, name="1")
+    assert subject == Subject("cluster", Holder.SERVER, "1")
+
+
+def test_the_old_helpers_of_transcripts_encode_requests():
+    with deprecated("encode_request"):
+        from raft.testing.tally import open_session, perform
+    assert decode_request(open_session()) == OpenSession()
+    assert decode_request(perform(3, 4, "x")) == Perform(3, 4, 1, b"x")
+
+
+def test_the_old_observe_takes_one_address(monkeypatch):
+    today = AsyncMock()
+    monkeypatch.setattr("raft.client.connection.observe", today)
+    with deprecated("raft.client.connection.observe"):
+        from raft.watching import observe
+    assert asyncio.run(observe(1, address="127.0.0.1:1", identity="me")) is today.return_value
+    today.assert_awaited_once_with(1, ["127.0.0.1:1"], "me")
+
+
+def test_a_router_has_its_old_methods():
+    with deprecated("Router"):
+        from raft.client import Router
+    router = Router({1: "127.0.0.1:1"}, identity=None)
+    with deprecated("Router.connection"):
+        router.move(1, "127.0.0.1:2")
+        assert router.addresses(1) == ("127.0.0.1:2",)
+    with deprecated("Router.ask"):
+        assert list(inspect.signature(router.ask_leader).parameters) == ["body", "timeout"]
+        assert list(inspect.signature(router.learn).parameters) == ["members"]
 
 
 def test_the_deterministic_loop_and_the_clock_have_their_old_members():

@@ -5,15 +5,18 @@ that release's own environment. ``surface_library`` and ``surface_programs`` des
 Before a release, store its surface with::
 
     python -m tests.compatibility.surface RELEASE
+    python -m tests.compatibility.surface_deprecated
 
 If this test fails, keep the old name working: add a row to ``raft.deprecated.table``.
 """
+
+import re
 
 import pytest
 
 import raft
 from raft.deprecated import lookup
-from tests.compatibility import surface, surface_programs
+from tests.compatibility import surface, surface_deprecated, surface_programs
 
 SEGMENTS = "a tuning default: the releases conflict, and logs of either segment size open"
 NO_EFFECT = "it never had an effect in the page; a link with it opens, and reports it as unknown"
@@ -38,6 +41,18 @@ Two conflicts show in no list, and 9a1ba67 wins both: reading ``Step.hints`` giv
 text; and a leader declines a change of members that needs silent servers, unless it is forced.
 """
 
+DEPRECATED_EXCEPTIONS = {
+    r"default raft\.testing\.store_mutants\.\w+ segment_bytes=4194304": SEGMENTS,
+    r"default .*\.die_with_parent by=<Signals.SIGKILL": "the default, None, stands for SIGKILL",
+    r"call raft\.transport\.link\.PeerLink\.flush ": "instances have it; test_deprecated calls it",
+    r" raft\.testing\.machine\.Transport\.writelines": "it is inherited from asyncio",
+    r" raft\.clock\.SimulatedMachine\.(chance|hurry|run_aside|takes)": (
+        "a protocol, whose implementation DeterministicLoop has these members"
+    ),
+    r" raft\.frames\.Barrier": "only 5d39f32 has barriers, as the notes on upgrading say",
+}
+"""Patterns for the facts about deprecated names that no longer hold, each with its reason."""
+
 STORED = surface.stored()
 
 
@@ -54,6 +69,32 @@ def about(*subjects):
 @pytest.mark.parametrize("release", sorted({*STORED, "5d39f32", "9a1ba67"}))
 def test_everything_that_a_release_offered_is_still_there(release, offered):
     assert sorted(surface.broken(STORED[release], offered)) == sorted(EXCEPTIONS.get(release, ()))
+
+
+def test_deprecated_names_offer_what_they_did_in_every_release():
+    _, promised = surface_deprecated.stored()
+    broken = surface.broken(promised, set())
+    for pattern in DEPRECATED_EXCEPTIONS:
+        excused = {fact for fact in broken if re.search(pattern, fact)}
+        assert excused, f"the exception {pattern} is needless"
+        broken -= excused
+    assert sorted(broken) == []
+
+
+def test_the_stored_facts_cover_every_deprecated_module_and_name():
+    covered, _ = surface_deprecated.stored()
+    remedy = "run: python -m tests.compatibility.surface_deprecated"
+    assert covered == surface_deprecated.old_names(), remedy
+
+
+def test_a_renamed_parameter_behind_a_deprecated_method_is_reported(monkeypatch):
+    loop = "raft.testing.machine.MachineLoop"
+    parameter = f"param {loop}.move_to moment"
+    promised = {f"name {loop}", parameter, f"required {loop}.move_to moment"}
+    assert surface.broken(promised, set()) == set()
+    replacement = "raft.deterministic.loop.DeterministicLoop.advance_to"
+    monkeypatch.setattr(replacement, lambda self, time=0.0: None)
+    assert surface.broken(promised, set()) == {parameter}
 
 
 def test_a_removed_method_is_reported(monkeypatch):
