@@ -65,6 +65,33 @@ class User:
         self._is_guided = False
         """Whether the user last asked for a lesson, a quiz or a walkthrough."""
         self._keys = []
+        self._key_groups = tables.key_groups()
+        self._weights = {
+            self._key: 50,
+            self._hold: 8,
+            self._click: 14,
+            self._wheel: 3,
+            self._drag: 1,
+            self._command: 14,
+            self._paste: 1,
+            self._palette: 0.5,
+            self._resize: 1,
+            self._visit: 0.5,
+            self._escape: 4,
+        }
+        if self._chance(0.5):
+            self._specialize()
+
+    def _specialize(self):
+        """Keep only a few topics of keys, and about half of the kinds of action (swarm testing).
+
+        A user who does everything seldom gets far in one place, so common faults hide rare ones.
+        """
+        topics = ["lesson", *self._random.sample(list(self._key_groups), 2)]
+        self._key_groups = {topic: self._key_groups[topic] for topic in topics}
+        for kind in self._weights:
+            if kind != self._key and self._chance(0.5):
+                self._weights[kind] = 0
 
     def _chance(self, probability):
         return self._random.random() < probability
@@ -82,24 +109,11 @@ class User:
         }[place]
 
     def burst(self):
-        groups = tables.key_groups()
+        groups = self._key_groups
         topic = "lesson" if self._is_guided and self._chance(0.4) else self._pick(list(groups))
         self._keys = groups[topic]
-        weights = {
-            self._key: 50,
-            self._hold: 8,
-            self._click: 14,
-            self._wheel: 3,
-            self._drag: 1,
-            self._command: 14,
-            self._paste: 1,
-            self._palette: 0.5,
-            self._resize: 1,
-            self._visit: 0.5,
-            self._escape: 4,
-        }
         length = self._pick(BURST_LENGTHS)
-        kinds = self._random.choices(list(weights), list(weights.values()), k=length)
+        kinds = self._random.choices(list(self._weights), list(self._weights.values()), k=length)
         if self._chance(0.7):  # otherwise a dialog or the command line would take most keys
             kinds.insert(0, self._escape)
         gap = self._pick(GAPS)
@@ -118,8 +132,8 @@ class User:
 
     def _pressed(self, kind, times):
         """Press a key. If it asks for text, usually give some and leave."""
-        groups = tables.key_groups()
-        key = self._pick(self._pick([self._keys, self._keys, self._keys, groups["all"]]))
+        other_keys = self._pick(list(self._key_groups.values()))
+        key = self._pick(other_keys if self._chance(0.25) else self._keys)
         inputs = [key] * times
         if key in tables.line_keys() and self._chance(0.9):
             inputs += [pasted(self._pick(TEXTS)), self._pick([ENTER, "\t"]), ESCAPE]

@@ -166,6 +166,10 @@ def count_places():
         return on_event(app, event)
 
 
+def handle_key(key, handler):
+    setattr(Explorer, "key_" + key.replace("+", "_"), handler)
+
+
 def answer_pings():
     """Answer the session's keys, which pass through the focused widget and its screen first."""
     finishing = threading.Event()
@@ -184,9 +188,9 @@ def answer_pings():
         if finishing.is_set():
             end(app)
 
-    setattr(Explorer, f"key_{reports.FINISH}", finish)
+    handle_key(reports.FINISH, finish)
     for key in reports.PINGS:
-        setattr(Explorer, f"key_{key}", lambda app, event: answer(event.key))
+        handle_key(key, lambda app, event: answer(event.key))
 
 
 def write_stacks(*_):

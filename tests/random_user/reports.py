@@ -2,11 +2,14 @@
 
 import json
 
-PINGS = {"f11": "\x1b[23~", "f12": "\x1b[24~"}
-"""The keys that the probe answers. They alternate, so that a late answer is not mistaken."""
-FINISH = "f10"
+PINGS = {"ctrl+f11": "\x1b[23;5~", "ctrl+f12": "\x1b[24;5~"}
+"""The keys that the probe answers. They alternate, so that a late answer is not mistaken.
+
+Without Ctrl, a lesson could take them for the rest of a command that lacks its colon.
+"""
+FINISH = "ctrl+f10"
 """The key that the probe answers once the lab has answered a command. It also allows quitting."""
-SEQUENCES = PINGS | {FINISH: "\x1b[21~"}
+SEQUENCES = PINGS | {FINISH: "\x1b[21;5~"}
 NOTES = "notes.jsonl"
 STACKS = "stacks.txt"
 LAB_ERRORS = "lab-stderr.txt"

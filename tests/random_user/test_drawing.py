@@ -17,7 +17,8 @@ def test_printed_plan_reads_back():
 
 
 def test_user_presses_every_bound_key():
-    actions = [action for burst in draw(1, 10_000).bursts for action in burst]
+    bursts = [burst for seed in range(20) for burst in draw(seed, 500).bursts]
+    actions = [action for burst in bursts for action in burst]
     sent = {text for action in actions for text in action.inputs}
     assert len(actions) == 10_000
     assert sent >= {key for group in tables.key_groups().values() for key in group}
