@@ -8,14 +8,11 @@ from __future__ import annotations
 import asyncio
 import json
 import os
-import random
 import signal
-import socket
 import tempfile
-from collections.abc import AsyncIterator, Awaitable, Callable, Iterator, Sequence
+from collections.abc import AsyncIterator, Awaitable, Callable, Sequence
 from contextlib import suppress
 from dataclasses import dataclass
-from itertools import cycle
 from pathlib import Path
 from types import TracebackType
 from typing import TypeVar
@@ -32,6 +29,8 @@ from raft.security.secret import read_secret, write_secret
 from raft.transport import format_address, parse_address
 from raft.wire.frames import Status
 from tests import warm
+from tests.ports import free_addresses as free_addresses
+from tests.ports import free_ports as free_ports
 from tests.warm import WarmProcess
 
 NAME = "test"
@@ -70,32 +69,6 @@ async def eventually(probe: Callable[[], Awaitable[T | None]], what: str) -> T:
     except TimeoutError:
         raise AssertionError(f"never: {what}") from None
     return answer
-
-
-def _own_ports() -> Iterator[int]:
-    """Cycle through ports that neither the kernel nor another pytest worker allocates."""
-    worker = int(os.environ.get("PYTEST_XDIST_WORKER", "gw0").removeprefix("gw"))
-    workers = int(os.environ.get("PYTEST_XDIST_WORKER_COUNT", "1"))
-    ports = range(20_000 + worker, 32_000, workers)
-    return cycle(random.SystemRandom().sample(ports, len(ports)))  # other runs may be active
-
-
-_ports = _own_ports()
-
-
-def free_ports(count: int) -> list[int]:
-    """Return loopback ports that stay free even while their server is down."""
-    found: list[int] = []
-    while len(found) < count:
-        with socket.socket() as probe, suppress(OSError):
-            probe.bind(("127.0.0.1", port := next(_ports)))
-            found.append(port)
-    return found
-
-
-def free_addresses(count: int) -> list[str]:
-    """Return ``free_ports`` as ``host:port``."""
-    return [f"127.0.0.1:{port}" for port in free_ports(count)]
 
 
 class Relay:

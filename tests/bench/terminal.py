@@ -89,6 +89,12 @@ class Program:
         while (left := end - time.monotonic()) > 0:
             self.read(min(left, 0.1))
 
+    def exit_status(self, within: float) -> int | None:
+        """Read what the program draws until it exits. Return None if it still runs by then."""
+        with suppress(TimeoutError):
+            self.until(lambda: self.process.poll() is not None, within)
+        return self.process.poll()
+
     def close(self) -> None:
         """End the program and all that belongs to it."""
         self.process.terminate()

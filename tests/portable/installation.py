@@ -56,10 +56,11 @@ class Installation:
         run(sys.executable, "-m", "venv", "--without-pip", folder, cwd=folder.parent)
         paths = sysconfig.get_paths("venv", vars={"base": str(folder), "platbase": str(folder)})
         self.python = Path(paths["scripts"], "python")
+        self.raft = Path(paths["scripts"], "raft")
         self.raftviz = Path(paths["scripts"], "raftviz")
         self._site_packages = Path(paths["purelib"])
 
-        # This brings the packages there, but not the editable project, which needs a .pth file.
+        # The folder goes last, so the wheel takes precedence over a raftviz in that folder.
         borrowed = ascii(sysconfig.get_path("purelib"))
         self._at_start_up("dependencies", f"import sys; sys.path.append({borrowed})")
         options = ("--quiet", "--no-index", "--no-deps", "--no-compile", "--ignore-installed")

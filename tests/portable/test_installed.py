@@ -1,10 +1,8 @@
 """The installed wheel works on this system, be it Linux, macOS or Windows."""
 
 import json
-import os
 import shutil
 import subprocess
-import sys
 from contextlib import suppress
 from pathlib import Path
 
@@ -13,11 +11,8 @@ import pytest
 
 from raft.system import shell
 from tests.paths import ROOT
-from tests.portable.installation import WHEEL, Installation, built_wheel, outside_variables, run
+from tests.portable.installation import outside_variables, run
 from tests.windows.wine import eventually
-
-START_METHODS = ["fork", "spawn"] if sys.platform == "linux" else ["spawn"]
-"""How servers start. Linux runs the set a second time without fork, as the other systems do."""
 
 FAILOVER = """\
 wait leader != 0
@@ -26,37 +21,6 @@ expect leader != 0 within 5s
 wait 300s
 """
 """Its last line keeps the lab running while the test looks at the processes."""
-
-
-@pytest.fixture(scope="session")
-def wheel(request, tmp_path_factory):
-    if not (named := os.environ.get(WHEEL)):
-        return built_wheel(tmp_path_factory.mktemp("wheel"))
-    path = request.config.invocation_params.dir / named
-    if not path.is_file():
-        pytest.fail(f"{WHEEL}: expected the path of a wheel, found {named!r}", pytrace=False)
-    return path
-
-
-@pytest.fixture(scope="session", params=START_METHODS)
-def start_method(request):
-    return request.param
-
-
-@pytest.fixture(scope="session")
-def installed(wheel, start_method, tmp_path_factory):
-    installation = Installation(wheel, tmp_path_factory.mktemp("environment"))
-    if sys.platform == "linux" and start_method == "spawn":
-        installation.remove_fork()
-    return installation
-
-
-@pytest.fixture(autouse=True)
-def _own_variables(monkeypatch, tmp_path):
-    """Let the product choose its start method, and keep what a killed lab leaves to the test."""
-    monkeypatch.delenv("RAFTVIZ_START_METHOD", raising=False)
-    for name in ("TMPDIR", "TEMP", "TMP"):
-        monkeypatch.setenv(name, str(tmp_path))
 
 
 def test_the_installed_copy_runs_with_the_expected_start_method(installed, start_method, tmp_path):
