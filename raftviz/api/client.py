@@ -266,6 +266,7 @@ class LabClient:
 
     async def recall(self, event: int) -> Past:
         """Return the chapter of the recording that contains an event. Raises LabError."""
+        event = max(event, 0)  # the field is unsigned; any earlier event means the oldest chapter
         answer = await self._connection.request(Recall(next(self._ids), event))
         if not isinstance(answer, Recalled):
             raise LabError((await self._no_answer()).text)

@@ -104,6 +104,7 @@ async def test_after_the_initial_state_events_are_numbered_without_a_gap(start_l
     live = numbers[story_so_far - 1 :]
     assert live == list(range(live[0], live[0] + len(live)))
     assert isinstance(lab.events[-1].what, CommandGiven)
+    assert (await lab.client.recall(-1)).events[0].sequence == 1
 
 
 @pytest.mark.thorough
