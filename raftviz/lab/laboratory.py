@@ -2,16 +2,21 @@
 
 ``Laboratory.execute`` handles ``begin`` and ``fork``, which replace the cluster. Every other
 command goes through ``ClusterRun.submit`` to ``Dispatcher.execute``.
+
+``execute`` also applies the rule for commands that overlap: a command belongs to the cluster that
+runs when it arrives, and is cancelled if that cluster is replaced.
 """
 
 from __future__ import annotations
 
 import asyncio
-from collections.abc import Callable, Coroutine
+from collections.abc import Awaitable, Callable, Coroutine
 from dataclasses import dataclass, replace
+from functools import partial
 from typing import Any, Protocol
 
 from raft.clock import VirtualClock
+from raft.deterministic.loop import until_idle
 from raftviz.api.lab import Answer, RecordingError
 from raftviz.api.options import LabOptions
 from raftviz.commands.begin import Begin, BeginCommand, Fork, ForkOff
@@ -93,8 +98,11 @@ class Laboratory:
         self._replayer: Replayer | None = None
         self._replacing = asyncio.Lock()
         """A lock that is held while a ``begin`` or ``fork`` command replaces the cluster."""
+        self._replacements = 0
+        """The number of commands that hold that lock or wait for it."""
         self._is_forking = False
-        self._is_closing = False
+        self._final_answer: Answer | None = None
+        """The answer to every command once the lab is closing or replaced; None until then."""
         self._failed: asyncio.Future[None]
         """A future that receives the exception if a cluster crashes after it has started."""
 
@@ -116,7 +124,7 @@ class Laboratory:
                 self._warn_about_options(options)
                 await self._failed
             finally:
-                self._is_closing = True
+                self._final_answer = Answer(False, NO_CLUSTER)
                 self._cancel_commands()  # a replay may have hours left
                 async with self._replacing:  # or a cluster that is starting would outlive the lab
                     # The shutdown is not recorded.
@@ -153,20 +161,34 @@ class Laboratory:
         if isinstance(opening, ForkOff):
             is_cancelled = self._is_forking and self._forker.cancel_fork()
             return Answer(is_cancelled, "the fork is cancelled" if is_cancelled else NO_FORK)
-        if self._is_forking:
-            return Answer(False, FORK_IN_PROGRESS)
-        if opening is not None:
-            async with self._replacing:
-                if self._is_closing:
-                    return Answer(False, NO_CLUSTER)
-                if isinstance(opening, Fork):
-                    return await self._fork(opening, script)
-                answer = await self._begin(opening)
+        if isinstance(opening, Begin):
+            if self._is_forking:
+                self._forker.cancel_fork()
+            answer = await self._replace(partial(self._begin, opening))
             if not answer.ok or not script:
                 return answer
-        if self._replacing.locked():  # the command was meant for the previous cluster
-            return Answer(False, REPLACED)
+        if self._replacements:  # the command was meant for the previous cluster
+            return Answer(False, FORK_IN_PROGRESS if self._is_forking else REPLACED)
+        if self._final_answer is not None:
+            return self._final_answer
+        if isinstance(opening, Fork):
+            return await self._replace(partial(self._fork, opening, script))
         return Answer(False, NO_CLUSTER) if self._run is None else await self._run.submit(lines)
+
+    def retire(self) -> None:
+        """Refuse all further commands, because a fork has replaced this lab."""
+        self._final_answer = Answer(False, REPLACED)
+
+    async def _replace(self, replacement: Callable[[], Awaitable[Answer]]) -> Answer:
+        """Execute a ``begin`` or a ``fork``, after those that arrived earlier."""
+        self._replacements += 1
+        try:
+            async with self._replacing:
+                if self._final_answer is not None:
+                    return self._final_answer
+                return await replacement()
+        finally:
+            self._replacements -= 1
 
     # --- Starting and stopping clusters ------------------------------------------------------
 
@@ -201,7 +223,7 @@ class Laboratory:
             self._failed.set_exception(task.exception() or RuntimeError("the cluster ended"))
 
     async def _stop_cluster(self) -> None:
-        """Stop the current cluster and its commands in flight."""
+        """Stop the current cluster and its commands in flight, and wait until nothing is left."""
         if self._run is not None:
             self._run.time.resume_simulation()
         stopping = self._cancel_commands()
@@ -211,6 +233,7 @@ class Laboratory:
         self._run = self._run_task = None
         if stopping:
             await asyncio.wait(stopping)
+        await until_idle()  # servers whose start was cancelled exit; see ``Backend.start``
 
     def _cancel_commands(self) -> set[asyncio.Task[Any]]:
         """Cancel the commands in flight and return their tasks."""

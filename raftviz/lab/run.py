@@ -5,7 +5,7 @@ from __future__ import annotations
 import asyncio
 from bisect import bisect_right
 from collections.abc import Callable, Coroutine, Iterator
-from contextlib import contextmanager
+from contextlib import closing, contextmanager
 from typing import Any
 
 from raft.client.handle import Raft
@@ -113,10 +113,11 @@ class ClusterRun:
 
         Raises ServerStartError if a server does not start.
         """
-        async with asyncio.TaskGroup() as tasks:
-            identity = Identity(CLUSTER, None, self._backend.secret)
-            cluster = Cluster(self._backend, self._fabric, self.stream, self.time, identity, tasks)
-            try:
+        tasks = asyncio.TaskGroup()
+        identity = Identity(CLUSTER, None, self._backend.secret)
+        cluster = Cluster(self._backend, self._fabric, self.stream, self.time, identity, tasks)
+        try:
+            async with tasks:
                 await self._start(cluster)
                 async with self._client(sessions=False) as raft, self._client() as session:
                     operations = Operations(raft, session, self.time, self.stream, tasks)
@@ -132,10 +133,12 @@ class ClusterRun:
                         connect=self._client,
                     )
                     self.dispatcher.set_result(Dispatcher(context, self._log_line))
-                    await asyncio.get_running_loop().create_future()
-            finally:
-                await cluster.close()
-                self._fabric.close()
+                    with closing(operations):
+                        await asyncio.get_running_loop().create_future()
+        finally:
+            # The tasks have ended, so neither chaos nor a script can start another server.
+            await cluster.close()
+            self._fabric.close()
 
     def _client(self, *, sessions: bool = True) -> Raft:
         """Return a client of the cluster.

@@ -514,6 +514,9 @@ class ClusterView:
     def _with_result(
         self, known: OperationView, event: ev.Event, what: ev.OperationReturned
     ) -> OperationView:
+        asked = known.asked
+        if what.outcome is ev.Outcome.OK:
+            asked = self.answerer(known.server, asked)
         return OperationView(
             known.id,
             known.kind,
@@ -529,16 +532,18 @@ class ClusterView:
             returned=event.virtual_time,
             expected=known.expected,
             mismatch=what.mismatch,
-            asked=self._answerer(known) if what.outcome is ev.Outcome.OK else known.asked,
+            asked=asked,
             returned_in=event.sequence,
         )
 
-    def _answerer(self, operation: OperationView) -> ServerId | None:
+    def answerer(self, named: ServerId | None, first_asked: ServerId | None) -> ServerId | None:
         """Return the server that answered. A client that names none follows a change of leader."""
-        asked = self.servers.get(operation.asked or LAB)
-        if operation.server or (asked is not None and asked.role is Role.LEADER):
-            return operation.asked
-        return self.leader or operation.asked
+        if named:
+            return named
+        asked = self.servers.get(first_asked or LAB)
+        if asked is not None and asked.role is Role.LEADER:
+            return first_asked
+        return self.leader or first_asked
 
 
 def _with_rules(link: LinkView, what: ev.LinkChanged) -> LinkView:

@@ -131,6 +131,9 @@ class Backend(ABC):
         """Start a server with the ``broken`` rules, and wait until it listens.
 
         ``now`` is the reading of the server's clock. Raises ServerStartError.
+
+        If the call is cancelled, the server is killed, and the lab's loop does not become idle
+        until the server has exited.
         """
 
     def renew(self, options: LabOptions) -> None:

@@ -81,6 +81,7 @@ class ServerProcess(LockstepServer, asyncio.Protocol):
         self._process: LaunchedProcess | None = None
         self._is_foreign = False
         """Whether the process runs a program given with ``--program`` instead of ``raft serve``."""
+        self._spawning = asyncio.Lock()
         self._reaping: asyncio.Task[None] | None = None
         self._alarm: asyncio.TimerHandle | None = None
         self._turn_deadline = 0.0
@@ -91,14 +92,21 @@ class ServerProcess(LockstepServer, asyncio.Protocol):
     ) -> None:
         """Start the process and connect to it. Raises OSError."""
         self._is_foreign = bool(program)
-        process = await self._launch(launcher, arguments, program)
-        self.pid = process.pid
-        self._process = process
-        self._transport = await process.connect(self)
-        stderr_tail = StderrTail(process, self._on_stderr)
-        self._reaping = asyncio.create_task(self._reap(process, stderr_tail))
+        async with self._spawning:
+            process = await self._launch(launcher, arguments, program)
+            self.pid = process.pid
+            self._process = process
+            self._transport = await process.connect(self)
+            stderr_tail = StderrTail(process, self._on_stderr)
+            self._reaping = asyncio.create_task(self._reap(process, stderr_tail))
         if self._ending:
             self.kill()  # the start was cancelled meanwhile
+
+    async def reaped(self) -> None:
+        """Wait on the outer loop until ``spawn`` has ended and its process, if any, has exited."""
+        async with self._spawning:
+            if self._reaping is not None:
+                await self._reaping
 
     async def _launch(
         self, launcher: Launcher, arguments: Sequence[str], program: Sequence[str]

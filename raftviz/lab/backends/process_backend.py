@@ -90,6 +90,7 @@ class ProcessBackend(Backend):
             raise ServerStartError(process.server, error) from error
         except asyncio.CancelledError:
             process.kill()
+            self._scheduler.call_outer(process.reaped())
             raise
 
     def _arguments(

@@ -140,9 +140,11 @@ class Scheduler:
         return max(self.inner_loop.time(), min(self.clock.now(), self._due()))
 
     @property
-    def speed(self) -> float:
-        """The speed of simulated time, as a multiple of real time; 0 while it is stopped."""
-        return 0.0 if self._is_stopped else self.clock.speed
+    def speed(self) -> Speed:
+        """The speed of simulated time, in the form that ``run`` takes; 0 while it is stopped."""
+        if self._is_stopped:
+            return 0.0
+        return self._choose_speed or self.clock.speed
 
     def run(self, speed: Speed) -> None:
         """Set the speed of simulated time, as a multiple of real time. Infinity is full speed.

@@ -19,6 +19,7 @@ from raft.core.value import value
 from raft.errors import NotLeaderError, OutcomeUnknownError, RaftError, UnreachableError
 from raft.machine import kv
 from raft.printable import printable
+from raft.wire.encoding import DecodeError
 from raft.wire.frames import Consistency
 from raftviz.commands.clients import OPERATION_SECONDS
 from raftviz.commands.targets import CommandRefused
@@ -70,6 +71,8 @@ class _Invocation(NamedTuple):
     client: Raft
     led_term: int
     """The term that the operation's server led when the operation began, or 0."""
+    leader: ServerId | None
+    """The leader when the operation began."""
 
 
 class _Deadline:
@@ -113,6 +116,14 @@ class Operations:
         self._stream = stream
         self._tasks = tasks
         self._ids = itertools.count(1)
+        self._is_closed = False
+
+    def close(self) -> None:
+        """Cancel each later caller of ``begin``, because the cluster is stopping.
+
+        The cancellation of the cluster's tasks takes several iterations to reach a load's clients.
+        """
+        self._is_closed = True
 
     def begin(
         self,
@@ -124,6 +135,8 @@ class Operations:
 
         The returned task's result describes the outcome to the user. Raises CommandRefused.
         """
+        if self._is_closed:
+            raise asyncio.CancelledError
         try:
             request = _encode(operation)
         except ValueError as error:
@@ -141,7 +154,8 @@ class Operations:
         )
         self._stream.emit(invoked)
         client = raft or (self._session if operation.once else self._raft)
-        invocation = _Invocation(number, operation, request, client, led_term)
+        leader = self._stream.view.leader
+        invocation = _Invocation(number, operation, request, client, led_term, leader)
         return self._tasks.create_task(self._perform(invocation, then))
 
     async def _perform(
@@ -156,10 +170,29 @@ class Operations:
             detail = self._explain(error, operation, invocation.led_term)
             returned = OperationReturned(invocation.number, outcome, False, b"", detail)
         else:
-            returned = _returned(invocation.number, operation, kv.decode_answer(reply))
+            returned = self._read_reply(invocation, reply)
         self._stream.emit(returned)
         then(returned)
         return _describe(operation, returned)
+
+    def _read_reply(self, invocation: _Invocation, reply: bytes) -> OperationReturned:
+        """Return the outcome that a state machine's reply reports. A program may send any bytes."""
+        number, operation = invocation.number, invocation.operation
+        try:
+            answer = kv.decode_answer(reply)
+        except DecodeError:
+            problem = f'"{printable(reply, MAX_SHOWN)}", which is not a KvAnswer (schemas/kv.capnp)'
+        else:
+            returned = _returned(number, operation, answer)
+            if returned is not None:
+                return returned
+            kind = operation.kind.name.lower()
+            problem = f"{type(answer).__name__}, which is not an answer to a {kind}"
+        server = self._stream.view.answerer(operation.server, invocation.leader)
+        name = f"S{server}" if server else "a server"
+        # The write was applied, so the checkers must allow a later read to see it.
+        outcome = Outcome.UNKNOWN if operation.is_write else Outcome.FAILED
+        return OperationReturned(number, outcome, False, b"", f"{name} answered {problem}")
 
     def _led_term(self, server: ServerId | None) -> int:
         known = self._stream.view.servers[server] if server else None
@@ -176,6 +209,8 @@ class Operations:
         """
         view = self._stream.view
         server = operation.server
+        if server and server not in view.servers and not isinstance(error, OutcomeUnknownError):
+            return f"S{server} has left the cluster"
         if isinstance(error, NotLeaderError):
             if not view.settings.supports.raft_messages:
                 return f"S{server} answered with error 11, temporarily unavailable"
@@ -213,7 +248,8 @@ def _encode(operation: Operation) -> bytes:
             return kv.encode_command(kv.Cas(operation.key, expected, operation.value))
 
 
-def _returned(number: int, operation: Operation, answer: kv.Answer) -> OperationReturned:
+def _returned(number: int, operation: Operation, answer: kv.Answer) -> OperationReturned | None:
+    """Return the outcome that ``answer`` reports, or None if it does not fit the operation."""
     is_cas = operation.kind is OperationKind.CAS
     match answer:
         case kv.Value(found, value) if is_cas:
@@ -225,13 +261,12 @@ def _returned(number: int, operation: Operation, answer: kv.Answer) -> Operation
             return OperationReturned(number, Outcome.FAILED, False, b"", held, Mismatch.UNREPORTED)
         case kv.Value(found, value):
             return OperationReturned(number, Outcome.OK, found, value, "")
-        case kv.Done():
+        case kv.Done() if operation.is_write:
             return OperationReturned(number, Outcome.OK, False, b"", "")
         case kv.Malformed(detail) | kv.Failed(detail):
             return OperationReturned(number, Outcome.FAILED, False, b"", printable(detail))
-        case kv.Number() | kv.Pairs():
-            detail = f"unexpected kind of answer: {type(answer).__name__}"
-            return OperationReturned(number, Outcome.FAILED, False, b"", detail)
+        case kv.Done() | kv.Number() | kv.Pairs():
+            return None
 
 
 def _describe(operation: Operation, returned: OperationReturned) -> str:

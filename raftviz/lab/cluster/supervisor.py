@@ -102,8 +102,7 @@ class Cluster:
         host = self.host(server)
         self._fabric.server_starting(server)
         try:
-            now = host.clock.to_own(self._time.clock.now())
-            process = await self._backend.start(server, self._fabric.ports, host.broken, now)
+            process = await self._launch(server)
         except ServerStartError:
             self._fabric.server_down(server)
             raise
@@ -124,6 +123,18 @@ class Cluster:
             raise ServerStartError(server, reason, ended.status, ended.hung) from error
         self._fabric.server_up(server, process.address)
         self._tasks.create_task(self._watch_observer(running))
+
+    async def _launch(self, server: ServerId) -> Process:
+        """Start a server's process, unless an earlier ``remove`` completes first."""
+        host, ports = self.host(server), self._fabric.ports
+        if server in ports:
+            now = host.clock.to_own(self._time.clock.now())
+            process = await self._backend.start(server, dict(ports), host.broken, now)
+            if server in ports:
+                return process
+            process.kill()
+            await process.ended()
+        raise ServerStartError(server, "it has left the cluster")
 
     async def start_joining(self, server: ServerId) -> None:
         """Start a server that belongs to no cluster yet. Raises ServerStartError."""
@@ -151,6 +162,8 @@ class Cluster:
             await self._start(server)
         except ServerStartError as error:
             failures.append(error)
+            if server not in self._fabric.ports:  # it has been removed
+                return
             self._stream.emit(ServerExited(server, 0, error.how, False, error.status, error.hung))
 
     def _members_awake(self) -> list[ServerId]:

@@ -9,7 +9,6 @@ from __future__ import annotations
 import asyncio
 import random
 from collections.abc import Awaitable, Callable, Iterable, Sequence
-from contextlib import suppress
 from dataclasses import dataclass
 
 from raft.clock import host_rng
@@ -21,6 +20,7 @@ from raftviz.commands.chaos import CHAOS_KINDS, MAX_SEED
 from raftviz.commands.syntax.reader import format_duration
 from raftviz.commands.targets import CommandRefused
 from raftviz.lab.cluster.context import Context
+from raftviz.lab.commands.cancellation import until_ended
 from raftviz.model.faults import ChaosChanged
 
 MAX_FAULTS = 3
@@ -185,8 +185,7 @@ class ChaosHandler:
     async def _end(
         self, chaos: Chaos, task: asyncio.Task[None], acting: asyncio.Task[None] | None
     ) -> str:
-        with suppress(asyncio.CancelledError):
-            await task
+        await until_ended(task)
         if acting is not None:
             await acting
         await self._run_all(chaos.heal_all())

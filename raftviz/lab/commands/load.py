@@ -6,7 +6,7 @@ import asyncio
 import math
 import random
 from collections.abc import Iterator, Sequence
-from contextlib import AsyncExitStack, suppress
+from contextlib import AsyncExitStack
 from functools import partial
 from itertools import accumulate, count, cycle, islice
 from typing import assert_never
@@ -19,6 +19,7 @@ from raftviz.lab.clock.clock import ClusterTime
 from raftviz.lab.cluster.context import Context
 from raftviz.lab.cluster.operations import Operation
 from raftviz.lab.cluster.stream import Stream
+from raftviz.lab.commands.cancellation import until_ended
 from raftviz.model.events import OperationKind, OperationReturned, Outcome
 from raftviz.model.faults import LoadChanged, LoadMeasured
 
@@ -63,8 +64,7 @@ class LoadHandler:
             return
         self._work = None
         work.cancel()
-        with suppress(asyncio.CancelledError):
-            await work
+        await until_ended(work)
         self._stream.emit(LoadChanged(""))
 
     async def _run(self, load: Load) -> None:

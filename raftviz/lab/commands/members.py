@@ -8,7 +8,8 @@ change itself runs concurrently with them, so the user can cut a link in the mid
 from __future__ import annotations
 
 import asyncio
-from collections.abc import Awaitable, Coroutine
+from collections.abc import Awaitable, Callable, Coroutine
+from functools import partial
 from math import inf
 from typing import Any
 
@@ -29,6 +30,10 @@ from raftviz.model.faults import ServerAdded, ServerRemoved
 
 CHANGE_SECONDS = 5.0
 """The time limit for all membership changes that one command makes, in seconds of cluster time."""
+
+_Change = Callable[[], Awaitable[str]]
+"""A function that makes a change and describes its outcome. It is never called if the command is
+cancelled first."""
 
 
 class MembershipHandler:
@@ -52,19 +57,19 @@ class MembershipHandler:
             raise CommandRefused(text)
         return self._end_of(command, await self._begin(command))
 
-    async def _begin(self, command: cmd.MemberCommand) -> Coroutine[Any, Any, str]:
+    async def _begin(self, command: cmd.MemberCommand) -> _Change:
         match command:
             case cmd.Add(server, learner):
                 await self._start(server)
-                return self._add(server, self._limit(), learner=learner)
+                return partial(self._add, server, self._limit(), learner=learner)
             case cmd.Replace(old, new):
                 leaving = self._member(old)
                 await self._start(new)
-                return self._replace(leaving, new, self._limit())
+                return partial(self._replace, leaving, new, self._limit())
             case cmd.Remove(servers, force):
                 server = self._member(servers)
                 self._keep_a_voter(server)
-                return self._remove(server, self._limit(), force=force)
+                return partial(self._remove, server, self._limit(), force=force)
             case cmd.Promote(servers, force):
                 return self._promote(self._members(servers), force=force)
             case cmd.Demote(servers, force):
@@ -72,7 +77,7 @@ class MembershipHandler:
             case cmd.Transfer(servers):
                 return self._transfer(self._member(servers))
 
-    async def _end_of(self, command: cmd.MemberCommand, change: Coroutine[Any, Any, str]) -> str:
+    async def _end_of(self, command: cmd.MemberCommand, change: _Change) -> str:
         """Wait for a change and describe its outcome. Raises CommandRefused.
 
         If time is frozen first, return ``PENDING``. The change continues when time resumes, and
@@ -201,32 +206,34 @@ class MembershipHandler:
 
     # --- Votes ---------------------------------------------------------------------------------
 
-    def _promote(self, servers: tuple[ServerId, ...], *, force: bool) -> Coroutine[Any, Any, str]:
+    def _promote(self, servers: tuple[ServerId, ...], *, force: bool) -> _Change:
         for server in servers:
             if server in self._configuration.voters:
                 raise CommandRefused(f"S{server} has a vote already")
         if len(servers) > 1:
-            together = self._raft.change_membership(map(AddVoter, servers), inf, force=force)
-            return self._change(together, f"{names(servers)} are voters now")
-        change = self._raft.promote(servers[0], inf, force=force)
-        return self._change(change, f"S{servers[0]} is a voter now")
+            voters = map(AddVoter, servers)
+            together = partial(self._raft.change_membership, voters, inf, force=force)
+            return partial(self._change, together, f"{names(servers)} are voters now")
+        change = partial(self._raft.promote, servers[0], inf, force=force)
+        return partial(self._change, change, f"S{servers[0]} is a voter now")
 
-    def _demote(self, server: ServerId, *, force: bool) -> Coroutine[Any, Any, str]:
+    def _demote(self, server: ServerId, *, force: bool) -> _Change:
         if server in self._configuration.learners:
             raise CommandRefused(f"S{server} is a learner already")
         self._keep_a_voter(server)
-        change = self._raft.demote(server, inf, force=force)
-        return self._change(change, f"S{server} is a learner now: it gets the log, and has no vote")
+        change = partial(self._raft.demote, server, inf, force=force)
+        done = f"S{server} is a learner now: it gets the log, and has no vote"
+        return partial(self._change, change, done)
 
-    def _transfer(self, server: ServerId) -> Coroutine[Any, Any, str]:
+    def _transfer(self, server: ServerId) -> _Change:
         if server == self._context.view.leader:
             raise CommandRefused(f"S{server} leads already")
-        change = self._raft.transfer_leadership(server, inf)
-        return self._change(change, f"S{server} leads now")
+        change = partial(self._raft.transfer_leadership, server, inf)
+        return partial(self._change, change, f"S{server} leads now")
 
-    async def _change(self, change: Coroutine[Any, Any, object], done: str) -> str:
+    async def _change(self, change: Callable[[], Coroutine[Any, Any, object]], done: str) -> str:
         try:
-            await self._in_time(change, self._limit())
+            await self._in_time(change(), self._limit())
         except OutcomeUnknownError as error:
             return f"the outcome is unknown: {error}"
         except RaftError as error:
@@ -234,9 +241,9 @@ class MembershipHandler:
         return done
 
 
-async def _outcome(change: Coroutine[Any, Any, str]) -> Answer:
+async def _outcome(change: _Change) -> Answer:
     try:
-        return Answer(True, await change)
+        return Answer(True, await change())
     except CommandRefused as error:
         return Answer(False, str(error))
 

@@ -160,8 +160,9 @@ class Switchover:
             await asyncio.wait({building})
             answer = Answer(False, FORK_CANCELLED) if building.cancelled() else building.result()
         finally:
-            self._building = None
-            self.on_progress(NOT_FORKING)
+            if self._building is building:  # the new lab may have begun a fork of its own
+                self._building = None
+                self.on_progress(NOT_FORKING)
             old.scheduler.is_suspended = False
             old.scheduler.wake()
             if self.current is old:
@@ -190,6 +191,7 @@ class Switchover:
             new.handle.stream.recorder.take_over(stream.recorder)
             stream.recorder = None  # the old lab's shutdown is not recorded
         stream.listener = lambda event: None
+        old.laboratory.retire()
         self._on_switch(new)
         self._make_current(new)
         self._unanswered += 1

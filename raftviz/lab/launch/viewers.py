@@ -202,12 +202,13 @@ class _Viewer(asyncio.Protocol):
             text = f"{MAX_COMMANDS} commands are in flight; wait for one of them to finish"
             self.queue(encode_frame(CommandAnswer(request.id, False, text)))
             return
-        task = self._viewers.tasks.create_task(self._answer(request))
+        task = self._viewers.tasks.create_task(self._answer(request, self._viewers.lab))
         self._commands.add(task)
         task.add_done_callback(self._commands.discard)
 
-    async def _answer(self, request: CommandRequest) -> None:
-        answer = await self._viewers.lab.execute(request.text)
+    async def _answer(self, request: CommandRequest, lab: LabHandle) -> None:
+        """Execute a command in the lab on whose loop this runs. A fork may have replaced it."""
+        answer = await lab.execute(request.text)
         self.queue(encode_frame(CommandAnswer(request.id, answer.ok, answer.text)))
 
     # --- Sending -----------------------------------------------------------------------------
