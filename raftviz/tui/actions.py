@@ -348,8 +348,6 @@ class Actions:
             self._past.start_seek(self._travel.next_mark())
         elif name == "kill" and self._state.inviting:
             self._accept_invitation()
-        elif name == "again" and self._state.ended is not None:
-            self._start_new_lab()
         elif key in LESSON_KEYS:
             self._press_in_lesson(name)
         elif key.command is None:
@@ -416,6 +414,10 @@ class Actions:
 
     def _press_in_lesson(self, name: str) -> None:
         """Pass a key to the lesson or walkthrough. The footer's ``a-e`` names no single answer."""
+        if self._state.ended is not None:  # the lesson keeps its step for a new lab
+            if name == "again":
+                self._start_new_lab()
+            return
         guide = self._panels.lesson
         if guide is None or name == "answer":
             return

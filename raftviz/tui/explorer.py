@@ -269,13 +269,17 @@ class Explorer(OrderedInputApp, WatchdogApp, ObservedApp):
     def start_new_lab(self) -> None:
         """Replace a lab that has ended. Its last state is shown until the new one runs."""
         if self._new_lab is not None and self.state.offers_new_lab:
+            self.held_key.spend()  # in the new lab, the same key resets the lesson's step
             self.state.offers_new_lab = False
+            self.state.awaits_new_lab = True
+            self.state.bug_report = None
             self.run_worker(self._receive_events(self._new_lab()))
 
     def _continue_in(self, lab: Lab) -> None:
         """Show the first events of a new lab, and set the lesson's step in it."""
         state = self.state
-        state.ended = state.bug_report = state.last_command = None
+        state.ended = state.last_command = None
+        state.awaits_new_lab = False
         state.notice = "a new lab has started"
         self.workers.cancel_group(self, "travel")
         if self.panels.lesson is not None:
@@ -326,10 +330,12 @@ class Explorer(OrderedInputApp, WatchdogApp, ObservedApp):
         self._fold_unread()
         state.ended = ending.cause
         state.offers_new_lab = self._new_lab is not None
+        state.awaits_new_lab = False
+        self.appearance.hide_invitation()
         if ending.details:
             state.bug_report = self._write_report(ending)
-            self._close_line()
-            EndingScreen(state, self.start_new_lab).open(self)
+            if not state.typing:  # the rest of the command would act as the dialog's keys
+                EndingScreen(state, self.start_new_lab).open(self)
         self.frame()
 
     def _write_report(self, ending: Ending) -> Path | None:
@@ -339,8 +345,8 @@ class Explorer(OrderedInputApp, WatchdogApp, ObservedApp):
         state = self.state
         facts = [f"the lab ended: {ending.cause}", settings_text(state.live.view.settings)]
         if self.panels.lesson is not None:
-            lesson, step = self.panels.lesson.position
-            facts.append(f"step {step} of {lesson or 'a quiz or a walkthrough'}")
+            sheet = self.panels.lesson.sheet
+            facts.append(f"step {sheet.step} of {sheet.lesson}")
         if state.last_command is not None:
             facts.append(f"last command: {state.last_command.text}")
         if state.warning:

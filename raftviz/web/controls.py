@@ -191,7 +191,7 @@ class Controls:
 
     def _touch_controls(self) -> dict[str, Any]:
         lesson = self._explorer.panels.lesson
-        if lesson is None:
+        if lesson is None or self._state.ended is not None:
             view = self._state.live.view
             offer = {"sentence": sentence(len(view.servers)), "hasLeader": view.leader is not None}
             invitation = offer if self._state.inviting else None

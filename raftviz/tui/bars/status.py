@@ -94,11 +94,13 @@ class Status(Panel):
         progress of the replay that restarts the run from a past moment.
         """
         state, palette = self.state, self.state.palette
+        if state.awaits_new_lab:
+            return [("starting a new lab …", palette.text)]
         if state.ended is not None:
             return [
                 (" the lab ended ", palette.fill_bad),
                 (f" {state.ended}", palette.bad),
-                (" · q quits", palette.dim),
+                (" · Enter for details" if state.bug_report else " · q quits", palette.dim),
             ]
         if state.selection_hint:
             return [(state.selection_hint, palette.text)]

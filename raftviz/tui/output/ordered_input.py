@@ -10,14 +10,19 @@ from __future__ import annotations
 import asyncio
 from collections import deque
 
-from textual import events
+from textual import _time, events
 from textual.app import App
 from textual.driver import Driver
 from textual.errors import NoWidget
 from textual.screen import Screen
 from textual.widget import Widget
+from textual.widgets import Input
+
+from raftviz.tui.output.held_key import MAX_TYPED_REPEATS, HeldKey
 
 UserInput = events.InputEvent | events.Paste
+MAX_LAG = 1.0
+"""A key that has waited this many real seconds is skipped if it is held, or if Ctrl-C follows."""
 
 
 class OrderedInputApp(App[None]):
@@ -25,6 +30,7 @@ class OrderedInputApp(App[None]):
 
     def __init__(self, driver: type[Driver] | None) -> None:
         super().__init__(driver)
+        self.held_key = HeldKey()
         self._inputs: deque[UserInput] = deque()
         """The input that is being handled, followed by the input that waits for it."""
         self._ready_screen: Screen[object] | None = None
@@ -51,7 +57,10 @@ class OrderedInputApp(App[None]):
         event = self._inputs[0]
         screen_count = len(self.screen_stack)
         receiver = self._receiver_of(event)
-        await self.route_input(event)
+        if isinstance(event, events.Key):
+            self.held_key.follow(event)
+        if not (isinstance(event, events.Key) and self._is_unwanted(event)):
+            await self.route_input(event)
         if not isinstance(event, events.MouseMove):  # these are many, and change no route
             await _until_bubbled(receiver)
         # What has bubbled up is in the app's queue, so this call follows any binding's action.
@@ -62,16 +71,22 @@ class OrderedInputApp(App[None]):
         event = self._inputs[0]
         if isinstance(event, events.Key):
             await _until_bubbled(receiver)
+            has_opened_dialog = len(self.screen_stack) > earlier_screen_count
+            if has_opened_dialog and self.held_key.repeats:
+                self.held_key.spend()  # its next repeat might close the dialog
         self._inputs.popleft()
-        if len(self.screen_stack) > earlier_screen_count:
-            self._drop_repeats(event)
         if self._inputs:
             self.call_later(self._begin_input)
 
-    def _drop_repeats(self, event: UserInput) -> None:
-        """Drop the waiting repeats of a held key, which come faster than its dialog can open."""
-        while self._inputs and _is_same_key(self._inputs[0], event):
-            self._inputs.popleft()
+    def _is_unwanted(self, key: events.Key) -> bool:
+        """Return whether to skip the key whose turn has come."""
+        if self.held_key.is_spent:
+            return True
+        if _is_interrupt(key) or _time.get_time() - key.time < MAX_LAG:
+            return False
+        is_text = isinstance(self.focused, Input)
+        is_held = self.held_key.repeats > MAX_TYPED_REPEATS and not is_text
+        return is_held or _is_interrupt(self._inputs[-1])
 
     async def _until_screen_is_ready(self) -> None:
         """Wait for a new screen's widgets and focus. Textual hangs if it closes before that."""
@@ -90,10 +105,8 @@ class OrderedInputApp(App[None]):
         return widget
 
 
-def _is_same_key(first: UserInput, second: UserInput) -> bool:
-    if isinstance(first, events.Key) and isinstance(second, events.Key):
-        return first.key == second.key
-    return False
+def _is_interrupt(event: UserInput) -> bool:
+    return isinstance(event, events.Key) and event.key == "ctrl+c"
 
 
 async def _until_bubbled(widget: Widget) -> None:

@@ -11,6 +11,8 @@ from textual.binding import Binding, BindingType
 from raftviz.tui.screens.text import TextScreen
 from raftviz.tui.state.screen import ScreenState
 
+OFFER = " starts a new lab. A lesson keeps its step and your answers."
+
 
 class EndingScreen(TextScreen):
     """Shows the cause and the path of the bug report. ``s`` calls ``start_new_lab``."""
@@ -19,7 +21,7 @@ class EndingScreen(TextScreen):
     BINDINGS: ClassVar[list[BindingType]] = [Binding("s", "new_lab", show=False)]
 
     def __init__(self, state: ScreenState, start_new_lab: Callable[[], None]) -> None:
-        text = f"The lab ended: {state.ended}."
+        text = f"Cause: {state.ended}."
         if state.bug_report is not None:
             text += f"\n\nDetails for a bug report:\n{state.bug_report}"
         super().__init__("the lab ended", text)
@@ -30,7 +32,7 @@ class EndingScreen(TextScreen):
         """Yield the text, and the offer of a new lab."""
         yield from super().lines(width)
         if self._state.offers_new_lab:
-            yield Text.assemble("\n", ("s", self._state.palette.key), " starts a new lab.")
+            yield Text.assemble("\n", ("s", self._state.palette.key), OFFER)
 
     def action_new_lab(self) -> None:
         if self._state.offers_new_lab:

@@ -141,6 +141,8 @@ class ScreenState:
     """The file with the details of the lab's failure, if it has failed."""
     offers_new_lab: bool = False
     """Whether the lab has ended, and the user can start another now."""
+    awaits_new_lab: bool = False
+    """Whether the lab has ended, and another is starting."""
     animated: bool = True
     """False if the user has turned animation off."""
     forking: float = NOT_FORKING

@@ -1,6 +1,7 @@
 """If the lab ends, the screen says why, and one key continues in a new lab."""
 
 import asyncio
+import math
 from contextlib import asynccontextmanager
 
 import psutil
@@ -78,7 +79,7 @@ async def test_an_attached_viewer_is_offered_no_new_lab():
         lab.end()
         await show(pilot)
         await pilot.press("s", "enter")
-        assert "The lab ended: it was stopped." in text_of(pilot)
+        assert "Cause: it was stopped." in text_of(pilot)
         assert "new lab" not in text_of(pilot)
 
 
@@ -102,7 +103,8 @@ async def test_a_crash_leaves_a_report_and_one_key_starts_one_new_lab():
 
 @pytest.mark.thorough
 @pytest.mark.parametrize("name", ["elections", "core-quiz", "tour"])
-async def test_a_lesson_continues_at_its_step_with_its_answers(name):
+async def test_a_lesson_continues_at_its_step_with_its_answers(name, monkeypatch):
+    monkeypatch.setattr("raftviz.tui.output.held_key.FIRST_REPEAT_PAUSE", math.inf)
     lesson = load(name)
     index = next((at for at, step in enumerate(lesson.steps) if at and step.question), 2)
     async with explorer_with_new_labs(lesson) as (pilot, _):
@@ -114,7 +116,9 @@ async def test_a_lesson_continues_at_its_step_with_its_answers(name):
         settings = pilot.app.state.view.settings
         assert before.answers or name == "tour"
         await crash(pilot)
+        await pilot.press("escape", *"nnn")
         await renew(pilot)
+        await pilot.press("s")  # a repeat, which must not reset the step
         await until(pilot, lambda: panel.run.ready)
         assert (panel.run.index, panel.error) == (index, None)
         assert panel.progress_of(panel.run).answers == before.answers

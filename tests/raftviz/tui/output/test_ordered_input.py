@@ -3,8 +3,11 @@
 import asyncio
 
 import pytest
+from textual import _time
 from textual._xterm_parser import XTermParser
 
+from raftviz.tui.output.held_key import MAX_TYPED_REPEATS
+from raftviz.tui.output.ordered_input import MAX_LAG
 from raftviz.tui.screens.text import TextScreen
 from tests.raftviz.tui.harness import MIDDLE, explorer, lab_of, show
 from tests.raftviz.tui.scenes import replication
@@ -17,8 +20,10 @@ CLICK = "\x1b[<0;3;28M\x1b[<0;3;28m"
 HELD = 30
 
 
-def burst(app, text):
+def burst(app, text, *, age=0):
+    arrival = _time.get_time() - age
     for event in XTermParser().feed(text):
+        event.time = arrival
         app.post_message(event.set_sender(app))
 
 
@@ -69,3 +74,21 @@ async def test_a_dialog_opens_once_and_closes_only_itself():
         upper.dismiss()
         upper.dismiss()
         assert pilot.app.screen_stack[1:] == [lower]
+
+
+async def test_a_held_key_leaves_its_dialog_open():
+    async with explorer(lab_of(replication()), MIDDLE) as pilot:
+        burst(pilot.app, "?" * HELD)
+        await show(pilot)
+        assert len(pilot.app.screen_stack) == 2
+
+
+@pytest.mark.parametrize(
+    ("text", "steps"), [("." * 5, 5), ("." * HELD, 1 + MAX_TYPED_REPEATS), ("2....\x03", 0)]
+)
+async def test_late_keys_are_skipped_only_if_held_or_interrupted(text, steps):
+    lab = lab_of(replication())
+    async with explorer(lab, MIDDLE) as pilot:
+        burst(pilot.app, text, age=MAX_LAG)
+        await pilot.pause()
+        assert lab.commands == ["step"] * steps
