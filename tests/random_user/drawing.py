@@ -1,5 +1,6 @@
 """Draws a plan from a seed. It never looks at the screen, so a seed always gives the same plan."""
 
+import math
 import re
 from random import Random
 
@@ -83,15 +84,18 @@ class User:
             self._specialize()
 
     def _specialize(self):
-        """Keep only a few topics of keys, and about half of the kinds of action (swarm testing).
+        """Keep only half of the keys of a few topics, and half of the actions (swarm testing).
 
         A user who does everything seldom gets far in one place, so common faults hide rare ones.
         """
         topics = ["lesson", *self._random.sample(list(self._key_groups), 2)]
-        self._key_groups = {topic: self._key_groups[topic] for topic in topics}
+        self._key_groups = {topic: self._half_of(self._key_groups[topic]) for topic in topics}
         for kind in self._weights:
             if kind != self._key and self._chance(0.5):
                 self._weights[kind] = 0
+
+    def _half_of(self, keys):
+        return self._random.sample(keys, math.ceil(len(keys) / 2))
 
     def _chance(self, probability):
         return self._random.random() < probability
@@ -134,6 +138,8 @@ class User:
         """Press a key. If it asks for text, usually give some and leave."""
         other_keys = self._pick(list(self._key_groups.values()))
         key = self._pick(other_keys if self._chance(0.25) else self._keys)
+        if self._is_guided and self._chance(0.2):  # or the user would stay near the first step
+            key = tables.shortcut("next")
         inputs = [key] * times
         if key in tables.line_keys() and self._chance(0.9):
             inputs += [pasted(self._pick(TEXTS)), self._pick([ENTER, "\t"]), ESCAPE]
