@@ -23,6 +23,22 @@ const wasmFailure = new Promise((_, reject) => {
   };
 });
 
+// Python calls C functions through a trampoline that uses wasm-gc, which crashes the page on iOS 18
+// (Pyodide's issues 5428 and 5670). If that trampoline does not compile, Python uses one in JavaScript.
+function refuseWasmTrampoline() {
+  WebAssembly.Module = new Proxy(WebAssembly.Module, {
+    construct(Module, [bytes, ...options]) {
+      const isTrampoline = new TextDecoder().decode(bytes).includes("trampoline_call");
+      if (isTrampoline) throw new WebAssembly.CompileError("wasm-gc is not safe in this browser");
+      return new Module(bytes, ...options);
+    },
+  });
+}
+
+// This includes Safari on a Mac, because a worker cannot tell an iPad from a Mac.
+const isWebKit = navigator.userAgent.includes("AppleWebKit/") && !navigator.userAgent.includes("Chrome/");
+if (isWebKit) refuseWasmTrampoline();
+
 const load = (memory) => Promise.race([start(memory), wasmFailure]);
 
 const start = (memory) =>
@@ -40,10 +56,13 @@ const start = (memory) =>
     },
   });
 
-// Return the SHA-256 of the archive. A snapshot is valid only for the archive that it was made from.
+// Return what a snapshot is valid for: the archive's SHA-256, and the trampoline that it points to.
+// The trampoline changes when a browser's developer tools start to imitate an iPhone.
 async function program({ FS }) {
   const archive = FS.readdir("/lib").find((name) => name.endsWith(".zip"));
-  return new Uint8Array(await crypto.subtle.digest("SHA-256", FS.readFile(`/lib/${archive}`))).join();
+  const digest = await crypto.subtle.digest("SHA-256", FS.readFile(`/lib/${archive}`));
+  const trampoline = isWebKit ? "JavaScript" : "wasm-gc";
+  return `${new Uint8Array(digest).join()} ${trampoline}`;
 }
 
 async function keep(python) {
