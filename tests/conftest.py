@@ -51,6 +51,12 @@ def _own_data(tmp_path_factory: pytest.TempPathFactory) -> None:
     os.environ["XDG_CONFIG_HOME"] = str(tmp_path_factory.mktemp("settings"))
 
 
+@pytest.fixture(scope="session", autouse=True)
+def _own_options() -> None:
+    """Keep the user's options from a nested pytest. By now, this process has read them."""
+    os.environ.pop("PYTEST_ADDOPTS", None)
+
+
 @pytest.fixture
 def tmp_path(tmp_path: Path, tmp_path_factory: pytest.TempPathFactory) -> Path:
     """Return pytest's folder, or one with a shorter name if a lab's socket would not fit in it."""
