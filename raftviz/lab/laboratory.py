@@ -17,11 +17,11 @@ from typing import Any, Protocol
 
 from raft.clock import VirtualClock
 from raft.deterministic.loop import until_idle
-from raftviz.api.lab import Answer, RecordingError
+from raftviz.api.lab import Answer, RecordingError, first_error
 from raftviz.api.options import LabOptions
 from raftviz.commands.begin import Begin, BeginCommand, Fork, ForkOff
 from raftviz.commands.language import CommandText, is_blank, join_lines, split_lines
-from raftviz.lab.backends.base import Backend, ServerStartError, first_error
+from raftviz.lab.backends.base import Backend, ServerStartError
 from raftviz.lab.clock.scheduler import Speed
 from raftviz.lab.cluster.stream import Stream
 from raftviz.lab.replayer import Replayer
@@ -180,12 +180,14 @@ class Laboratory:
         self._final_answer = Answer(False, REPLACED)
 
     async def _replace(self, replacement: Callable[[], Awaitable[Answer]]) -> Answer:
-        """Execute a ``begin`` or a ``fork``, after those that arrived earlier."""
+        """Execute a ``begin`` or a ``fork``, after earlier ones, unless a later one waits."""
         self._replacements += 1
         try:
             async with self._replacing:
                 if self._final_answer is not None:
                     return self._final_answer
+                if self._replacements > 1:  # a held key would otherwise start dozens of clusters
+                    return Answer(False, REPLACED)
                 return await replacement()
         finally:
             self._replacements -= 1

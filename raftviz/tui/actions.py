@@ -24,7 +24,7 @@ from raftviz.commands.screen import ScreenCommand
 from raftviz.commands.scripts import ScriptCommand
 from raftviz.commands.syntax.reader import CommandError
 from raftviz.commands.targets import select
-from raftviz.model.conditions.condition import Condition
+from raftviz.model.conditions.condition import Condition, ConditionError
 from raftviz.model.text.messages import message_text
 from raftviz.model.view import Flight
 from raftviz.tui.answers import Answers
@@ -165,7 +165,7 @@ class Actions:
             case cmd.Live():
                 self._past.show_present()
             case cmd.Back(condition):
-                self._past.start_seek(self._travel.until(Condition(condition)))
+                self._go_back_until(condition, text)
             case _ if self._state.past is not None:
                 self._state.notice = PAST if self._state.can_fork else WATCHED_PAST
             case _ if isinstance(command, ScriptCommand):
@@ -177,6 +177,13 @@ class Actions:
                 self._app.run_worker(self._perform_then(line, then), group="commands")
                 return
         then()
+
+    def _go_back_until(self, condition: str, text: str) -> None:
+        """Search the past for a condition. An invalid one is reported for the command ``text``."""
+        try:
+            self._past.start_seek(self._travel.until(Condition(condition)))
+        except ConditionError as error:
+            self._answers.refuse(text, error.reason)
 
     async def _perform_then(self, line: CommandText, then: Callable[[], object]) -> None:
         """Send a command to the lab, and call ``then`` if it succeeds."""

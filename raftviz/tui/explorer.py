@@ -45,13 +45,7 @@ from raftviz.tui.screens.text import AnswerScreen, TextScreen
 from raftviz.tui.sharing import Sharing
 from raftviz.tui.state.bindings import TYPING_KEYS, bindings
 from raftviz.tui.state.feed import Listing
-from raftviz.tui.state.keyboard import (
-    BareCommand,
-    SplitSequence,
-    from_keypad,
-    is_foreign,
-    shortcut_of,
-)
+from raftviz.tui.state.key_filter import KeyFilter
 from raftviz.tui.state.keys import KEYS, LESSON_KEYS
 from raftviz.tui.state.motion import STILL, StepAnimator
 from raftviz.tui.state.preferences.appearance import Appearance
@@ -72,9 +66,6 @@ BATCH_SIZE = 200
 BATCHES_PER_TICK = 25
 """The most batches that are applied in one tick of the timer, so that frames are still drawn."""
 FIND = re.compile(r"\s*find\s(?P<text>.*)", re.IGNORECASE)
-
-SWITCH_LAYOUT = "switch to a Latin keyboard layout"
-NEEDS_COLON = "press : to type a command"
 
 COPY = next(key.keys for key in KEYS if key.name == "copy")
 
@@ -153,7 +144,6 @@ class Explorer(OrderedInputApp, WatchdogApp, ObservedApp):
         )
         self._lab = lab
         self._new_lab = new_lab
-        self._switching_lesson = asyncio.Lock()
         self._first = first
         self._simulation = simulation
         self._custom_now = now
@@ -170,8 +160,6 @@ class Explorer(OrderedInputApp, WatchdogApp, ObservedApp):
         """Whether events from the lab were applied since the last frame was drawn."""
         self._drawn: _Drawn | None = None
         self._drew_past = False
-        self._layout_notice = ""
-        """The last notice about the keyboard layout, which the next valid key clears."""
 
     def get_theme_variable_defaults(self) -> dict[str, str]:
         """Supply raftviz's own colour variables to Textual's built-in themes."""
@@ -198,9 +186,8 @@ class Explorer(OrderedInputApp, WatchdogApp, ObservedApp):
         self.panels.arrange()
         self.watch(self.panels.line, "value", self._line_changed, init=False)
         self.run_worker(self._receive_events(self._lab))
-        self._bare_command = BareCommand()
-        self._split_sequence = SplitSequence()
-        self._theme_before_key = self.theme
+        self._key_filter = KeyFilter(self, self.state)
+        self._switching_lesson = asyncio.Lock()
         self._check_simulation(self._simulation, "run")
         if self._first:
             self.actions.run_typed(Trusted(CommandText(self._first.value)))
@@ -619,47 +606,16 @@ class Explorer(OrderedInputApp, WatchdogApp, ObservedApp):
         """
         self._wake()
         if isinstance(event, Key):
-            may_be_text = self.state.typing or self._has_dialog
-            if self._split_sequence.takes(event) and not may_be_text:
+            key = self._key_filter.meaning_of(event, in_lesson=self.panels.lesson is not None)
+            if key is None:
                 return
-            event = self._as_shortcut(from_keypad(event))
-            if self._lacks_colon(event):
-                return
-        if isinstance(event, Key) and event.key not in COPY and self.screen.selections:
-            self.screen.clear_selection()
+            if key.key not in COPY and self.screen.selections:
+                self.screen.clear_selection()
+            event = key
         if not isinstance(event, Paste) or isinstance(self.screen, PaletteScreen):
             await super().route_input(event)
         elif not self._has_dialog:
             self._paste(event.text)
-
-    def _lacks_colon(self, event: Key) -> bool:
-        """In a lesson, give a hint instead of taking the letters of a command for shortcuts.
-
-        Return whether the key belongs to such a command, so that the caller must ignore it.
-        """
-        if self.panels.lesson is None or self.state.typing or self._has_dialog:
-            return False
-        if not self._bare_command.takes(event):
-            self._theme_before_key = self.theme
-            return False
-        self.theme = self._theme_before_key  # the first letter has acted, and may have been l
-        self.state.last_command = None
-        self.state.notice = NEEDS_COLON
-        return True
-
-    def _as_shortcut(self, event: Key) -> Key:
-        """Return the key that the user means, whatever the layout and the state of Caps Lock."""
-        in_command_line = self.state.typing and not self._has_dialog
-        is_text = in_command_line or isinstance(self.screen, PaletteScreen)
-        if is_text and not event.key.startswith("ctrl+"):
-            return event
-        shortcut = shortcut_of(event)
-        if is_foreign(shortcut):
-            self._layout_notice = f"{shortcut.character} is not a shortcut: {SWITCH_LAYOUT}"
-            self.state.notice = self._layout_notice
-        elif self.state.notice == self._layout_notice:
-            self.state.notice = ""
-        return shortcut
 
     def _paste(self, text: str) -> None:
         """Paste into the command line and run each complete line. Text is never shortcuts."""

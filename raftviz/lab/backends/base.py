@@ -52,13 +52,6 @@ class ServerStartError(Exception):
         self.server, self.how, self.status, self.hung = server, str(how), status, hung
 
 
-def first_error(error: BaseException) -> BaseException:
-    """Return the first error of a group, or the error itself."""
-    while isinstance(error, BaseExceptionGroup):
-        error = error.exceptions[0]
-    return error
-
-
 class Process(Protocol):
     """The lab's handle on one process of a Raft server. Each restart creates a new handle."""
 

@@ -16,9 +16,9 @@ import asyncio
 import math
 from collections.abc import Callable
 
-from raftviz.api.lab import NOT_FORKING, Answer, LabError
+from raftviz.api.lab import NOT_FORKING, Answer, LabError, first_error
 from raftviz.api.options import LabOptions
-from raftviz.lab.backends.base import ServerStartError, first_error
+from raftviz.lab.backends.base import ServerStartError
 from raftviz.lab.fork.checkpoints import Checkpoints
 from raftviz.lab.fork.instance import LabEnvironment, LabInstance
 from raftviz.lab.laboratory import LabHandle, Laboratory

@@ -11,9 +11,9 @@ from contextlib import closing, suppress
 
 from raft.system.loop import run_loop
 from raft.system.signals import EXIT_SIGNALS, ended_by
-from raftviz.api.lab import LabError
+from raftviz.api.lab import LabError, first_error
 from raftviz.api.options import LabOptions
-from raftviz.lab.backends.base import ServerStartError, first_error
+from raftviz.lab.backends.base import ServerStartError
 from raftviz.lab.backends.launcher import Launcher
 from raftviz.lab.backends.run_directory import RunDirectory
 from raftviz.lab.clock.scheduler import SimulatedTaskGroup

@@ -206,3 +206,10 @@ async def test_the_options_of_the_lab_are_shown() -> None:
         await show(pilot)
         assert "seed 7, election timeouts from 150 ms to" in text_of(pilot)
         assert "check-quorum" in pilot.app.screen.spoken_text
+
+
+async def test_going_back_to_an_invalid_condition_is_refused() -> None:
+    async with explorer(lab_of(replication())) as pilot:
+        await pilot.press(*":back until all", "enter")
+        await show(pilot)
+        assert "there is no all" in text_of(pilot)

@@ -233,3 +233,12 @@ async def test_failed_fork_keeps_the_automatic_rate(start_lab):
     await lab.do("wait settled\nrate auto")
     await lab.refused("fork now plus 1ms kill 9")
     assert callable(lab.client._current.scheduler.speed)
+
+
+async def test_only_the_first_and_the_last_of_many_begins_start_a_cluster():
+    lab = await EmbeddedLab().start(LabOptions(servers=1, seed=1, in_process=True))
+    try:
+        answers = await asyncio.gather(*(lab.command("begin") for _ in range(4)))
+    finally:
+        await lab.close()
+    assert [answer.ok for answer in answers] == [True, False, False, True]
