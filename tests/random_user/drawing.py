@@ -20,6 +20,10 @@ GAPS = (0, 0, 0, 0.002, 0.01, 0.03)
 """The seconds between the inputs of a burst, from a stalled connection to a key's repeat rate."""
 REPEATS = (2, 2, 3, 5, 12)
 """How often a key that is held down arrives."""
+COMMON_KEYS = ("kill", "restart")
+"""The shortcuts that people press most, which every user therefore presses often."""
+COMMON_IN_GUIDES = (*COMMON_KEYS, "next", "next", "back")
+"""The same in a lesson. Unless "next" outweighs "back", the user stays near the first step."""
 SIZES = ((80, 24), (100, 30), (120, 36), (160, 48))
 MAX_COLUMNS, MAX_ROWS = 200, 60
 LEFT, RIGHT, DRAG, WHEEL_UP, WHEEL_DOWN = 0, 2, 32, 64, 65
@@ -138,8 +142,8 @@ class User:
         """Press a key. If it asks for text, usually give some and leave."""
         other_keys = self._pick(list(self._key_groups.values()))
         key = self._pick(other_keys if self._chance(0.25) else self._keys)
-        if self._is_guided and self._chance(0.2):  # or the user would stay near the first step
-            key = tables.shortcut("next")
+        if self._chance(0.35):
+            key = tables.shortcut(self._pick(COMMON_IN_GUIDES if self._is_guided else COMMON_KEYS))
         inputs = [key] * times
         if key in tables.line_keys() and self._chance(0.9):
             inputs += [pasted(self._pick(TEXTS)), self._pick([ENTER, "\t"]), ESCAPE]

@@ -102,7 +102,9 @@ def _check_writable(path):
 
 class _LoggedExceptions(logging.Handler):
     def emit(self, record):
-        if record.exc_info:
+        if os.getpid() != EXPLORER_PID:  # a failing lab must get the time to print the cause
+            print(self.format(record), file=sys.stderr)
+        elif record.exc_info:
             fail(Fault.TRACEBACK, self.format(record))
 
 
