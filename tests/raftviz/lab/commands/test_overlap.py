@@ -9,9 +9,11 @@ import pytest
 
 from raftviz.api.client import LabClient
 from raftviz.api.lab import NOT_FORKING
+from raftviz.api.options import LabOptions
 from raftviz.lab.backends.in_process import InProcessBackend
 from raftviz.lab.backends.launcher import START_METHOD
 from raftviz.lab.clock.scheduler import Scheduler
+from raftviz.lab.launch.embedded import EmbeddedLab
 from raftviz.lab.run import REPLACED
 from raftviz.model.events import ServerSpawned
 from raftviz.recording.replay_plan import FORK_CANCELLED
