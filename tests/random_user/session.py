@@ -144,6 +144,8 @@ class _Session:
         self._notes.update()
         if self._notes.failures:
             fault, details = self._notes.failures[0]
+            if fault == Fault.LAB_ENDED:  # a lab disconnects before it prints its traceback
+                self._terminal.exchange(STACK_SECONDS)
             raise SessionError(fault, f"{details}\n{self._read(reports.LAB_ERRORS)}")
         if has_exited:
             verdicts.check_output(self._terminal.output)
