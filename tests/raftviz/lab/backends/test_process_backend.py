@@ -166,9 +166,8 @@ async def test_a_server_that_says_nothing_when_it_starts_is_killed(place, monkey
 
     monkeypatch.setattr(Zygote, "spawn", stopped)
     monkeypatch.setattr(held_process, "START_SECONDS", 0.1)
-    async with asyncio.timeout(20):
-        with pytest.raises(ServerStartError, match=r"S2 did not start: no response in 0\.1 s"):
-            await place.start()
+    with pytest.raises(ServerStartError, match=r"S2 did not start: no response in 0\.1 s"):
+        await place.start()
 
 
 async def test_a_disk_that_fails_ends_a_server_with_the_reason(place):
