@@ -43,9 +43,9 @@ from raftviz.tui.screens.messages import MessagesScreen
 from raftviz.tui.screens.palette import PaletteScreen
 from raftviz.tui.screens.text import AnswerScreen, TextScreen
 from raftviz.tui.sharing import Sharing
-from raftviz.tui.state.bindings import TYPING_KEYS, bindings
 from raftviz.tui.state.feed import Listing
-from raftviz.tui.state.key_filter import KeyFilter
+from raftviz.tui.state.keyboard.bindings import TYPING_KEYS, bindings
+from raftviz.tui.state.keyboard.key_filter import KeyFilter
 from raftviz.tui.state.keys import KEYS, LESSON_KEYS
 from raftviz.tui.state.motion import STILL, StepAnimator
 from raftviz.tui.state.preferences.appearance import Appearance
@@ -327,7 +327,7 @@ class Explorer(OrderedInputApp, WatchdogApp, ObservedApp):
 
     def _write_report(self, ending: Ending) -> Path | None:
         """Save the details of the lab's failure, and return where the user finds them."""
-        from raftviz.tui.output.bug_report import write_report
+        from raftviz.api.bug_report import write_report
 
         state = self.state
         facts = [f"the lab ended: {ending.cause}", settings_text(state.live.view.settings)]

@@ -2,7 +2,7 @@ import pytest
 from textual._xterm_parser import XTermParser
 from textual.events import Key
 
-from raftviz.tui.state.keyboard import (
+from raftviz.tui.state.keyboard.shortcuts import (
     BareCommand,
     SplitSequence,
     is_foreign,

@@ -6,7 +6,7 @@ from textual.app import App
 from textual.events import Key
 from textual.widgets import Input
 
-from raftviz.tui.state.keyboard import (
+from raftviz.tui.state.keyboard.shortcuts import (
     BareCommand,
     SplitSequence,
     from_keypad,

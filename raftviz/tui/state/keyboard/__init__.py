@@ -1,0 +1,1 @@
+"""Which shortcut does a key mean, and to which action is it bound?"""
