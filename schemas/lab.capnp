@@ -303,6 +303,9 @@ struct ServerSpawned {
   server @0 :UInt64;
   pid @1 :UInt64;
   address @2 :Text;
+  # In the lab's simulated network.
+  port @3 :UInt16;
+  # The process's real TCP port on the host; 0 if it has none, or the port is unknown.
 }
 
 struct ServerExited {

@@ -183,11 +183,13 @@ class StepTaught:
 
 @value
 class ServerSpawned:
-    """A server process started and listens at ``address``."""
+    """A server process started and listens at ``address`` in the lab's simulated network."""
 
     server: ServerId
     pid: int
     address: str
+    port: int = 0
+    """The process's real TCP port on the host; 0 if it has none, or the port is unknown."""
 
 
 @value

@@ -92,7 +92,10 @@ class ServerView:
 
     id: ServerId
     address: str = ""
+    """The address in the lab's simulated network. The host has no such socket: never show it."""
     pid: int = 0
+    port: int = 0
+    """The real TCP port of the server's latest process; 0 if it has none, or it is unknown."""
     alive: bool = False
     """Whether the server has a process, even a paused one."""
     paused: bool = False
@@ -288,7 +291,7 @@ class ServerView:
         if not self.pid:  # the program could not be started
             yield LAB, exited
             return
-        spawned = ev.ServerSpawned(self.id, self.pid, self.address)
+        spawned = ev.ServerSpawned(self.id, self.pid, self.address, self.port)
         yield LAB, spawned
         yield from (
             (LAB, known)
@@ -407,6 +410,7 @@ class ServerView:
         self.alive, self.exit, self.exited_unexpectedly = True, None, False
         self.exit_status, self.hung, self.has_stopped = 0, False, False
         self.pid, self.address = what.pid, what.address
+        self.port = what.port
 
     def _exited(self, what: ev.ServerExited) -> None:
         self._reset_volatile_state()

@@ -57,7 +57,10 @@ class Process(Protocol):
 
     server: ServerId
     address: str
-    """The address at which the process listens."""
+    """The address at which the process listens in the lab's simulated network."""
+    host_port: int
+    """The process's real TCP port, or 0 if it has none. In lockstep, that is its end of the
+    connection to the lab; in real time, the port at which it listens."""
     paused: bool
     killed: bool
     """Whether the lab itself ended the process, in which case the exit is expected."""

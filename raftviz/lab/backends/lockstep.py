@@ -26,6 +26,7 @@ class LockstepServer(ABC):
         self.server = server
         self.address = f"127.0.0.1:{port}"
         self.pid = 0
+        self.host_port = 0
         self.paused = False
         self.killed = False
         self.up: asyncio.Future[bool] = scheduler.inner_loop.create_future()

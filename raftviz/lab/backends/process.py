@@ -97,6 +97,7 @@ class ServerProcess(LockstepServer, asyncio.Protocol):
             self.pid = process.pid
             self._process = process
             self._transport = await process.connect(self)
+            self.host_port = _peer_port(self._transport)
             stderr_tail = StderrTail(process, self._on_stderr)
             self._reaping = asyncio.create_task(self._reap(process, stderr_tail))
         if self._ending:
@@ -292,6 +293,12 @@ class ServerProcess(LockstepServer, asyncio.Protocol):
     def _signal_sent(self) -> None:
         self._signals -= 1
         self._scheduler.wake()
+
+
+def _peer_port(transport: asyncio.BaseTransport) -> int:
+    """Return the TCP port at the other end of a transport, or 0 if it consists of pipes."""
+    peer: tuple[str, int] | None = transport.get_extra_info("peername")
+    return peer[1] if peer else 0
 
 
 def _name(items: WireItem) -> str:

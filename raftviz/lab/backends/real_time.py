@@ -164,6 +164,7 @@ class RealTimeServer(ServerProcess):
             problem = f"its first line must say where it listens, as {example}, not {found!r}"
             self._kill_for(problem + self._protocol_hint)
         else:
+            self.host_port = port
             self._outbox.append(Resting(0.0))
             self._end_turn()
 

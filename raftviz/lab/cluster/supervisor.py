@@ -110,7 +110,7 @@ class Cluster:
         observer = Observer(server, self._stream, host.clock, in_lockstep=in_lockstep)
         running = _Running(process, observer)
         self._running[server] = running
-        self._stream.emit(ServerSpawned(server, process.pid, process.address))
+        self._stream.emit(ServerSpawned(server, process.pid, process.address, process.host_port))
         self._tasks.create_task(self._watch(running))
         # Send the faults before peers can connect, or the server could write to a full disk.
         settings = host.disk_setting, host.clock.setting(self._time.setting)

@@ -289,11 +289,11 @@ def _of_process(
     me = (what.server,)
     settings = at.view.settings
     match what:
-        case ev.ServerSpawned(pid=pid) if not settings.supports.addresses:
-            return Sentence(me, f"starts as process {pid}")
-        case ev.ServerSpawned(pid=pid, address=address):
-            process = "" if settings.in_process else f"as process {pid} "
-            return Sentence(me, f"starts {process}at {printable(address, LONG)}")
+        case ev.ServerSpawned() if settings.in_process:
+            return Sentence(me, "starts")
+        case ev.ServerSpawned(pid=pid, port=port):
+            on_port = f" on port {port}" if port else ""
+            return Sentence(me, f"starts as process {pid}{on_port}")
         case ev.ServerExited(expected=False):
             return Sentence(me, what.unexpected_verb, printable(what.details, MAX_EXIT_DETAILS))
         case ev.ServerExited():

@@ -28,7 +28,7 @@ from raftviz.model.events import Event
 from raftviz.model.key_value import command_text
 from raftviz.model.maelstrom import shown_line
 
-HOST_FIELDS = frozenset({"pid", "in_process"})
+HOST_FIELDS = frozenset({"pid", "port", "in_process"})
 """The fields that can differ between two runs with the same seed."""
 
 _ALWAYS_OF_ONE_TYPE = (Entry, FollowerProgress, RuleValue)

@@ -15,6 +15,7 @@ from raft.core.words import short_vote_refusal, vote_refusal
 from raft.printable import printable
 from raft.wire.frames import FollowerProgress
 from raftviz.model.explain.ballots import voters_of
+from raftviz.model.key_value import command_text
 from raftviz.model.server_view import ServerView
 from raftviz.model.text.events import exit_text, milliseconds
 from raftviz.model.text.faults import disk_text
@@ -35,6 +36,11 @@ MAX_BAR = 12
 """The limits on the width of the timer's bar, in cells."""
 MAX_PAIR = 24
 """The most characters that are shown of a key, and of a value."""
+LISTED_ENTRIES = 4
+HEADLINE_GAP = 3
+"""The blank cells between the role and the process."""
+SCROLL_NOTE = len("▼ 9 more") + NOTE_MARGINS
+"""The cells that the headline leaves for the number of rows that are out of view."""
 SPACED_ROWS = 10
 """The minimum height for gaps between sections even if the last must then be scrolled to."""
 
@@ -60,6 +66,10 @@ class ServerPanel(Panel):
     MOVES = True
     WHEEL_STEPS = 1
 
+    pinned: ServerId | None = None
+    """The server to show instead of the selected one."""
+    lists_entries = False
+    """Whether the panel names the newest entries, because it covers the logs."""
     _top = 0
     """The number of rows scrolled out of view below the headline."""
 
@@ -72,31 +82,36 @@ class ServerPanel(Panel):
     def draw(self, canvas: Canvas) -> None:
         """Draw a fixed headline, and below it the state as scrollable rows."""
         server = self.state.selected_server
+        if self.pinned is not None:
+            server = self.state.view.servers.get(self.pinned)
         if server is None:
             canvas.text(1, 0, "no server yet", self.state.palette.dim)
             return
         width = canvas.width - 1  # the first column is blank
-        room = canvas.height - 1  # the first row is the headline
-        rows = self._rows(server, width, room)
+        headline = self._headline(server, canvas.width)
+        rows = self._rows(server, width, canvas.height - len(headline))
+        if len(headline) + len(rows) > canvas.height:
+            headline = self._headline(server, canvas.width - SCROLL_NOTE)
+        room = max(canvas.height - len(headline), 0)
         most_scrolled = max(len(rows) - room, 0)
         self._top = min(self._top, most_scrolled)
-        for y, row in enumerate(rows[self._top : self._top + room], 1):
+        for y, row in enumerate(headline + rows[self._top : self._top + room]):
             for x, text, style in row:
                 canvas.text(x + 1, y, text, style, width=max(width - x, 0))
-        self._draw_headline(canvas, server, rows_below=most_scrolled - self._top)
+        if most_scrolled:
+            rows_below = most_scrolled - self._top
+            note = f"▼ {rows_below} more" if rows_below else f"▲ {self._top} more"
+            draw_note(canvas, 0, note, self.state.palette.dim)
 
-    def _draw_headline(self, canvas: Canvas, server: ServerView, rows_below: int) -> None:
-        """Draw the server's role, its process if that fits, and how many rows are out of view."""
-        palette = self.state.palette
-        role = self._role(server)
-        headline = [role, (f"   {self._process(server)}", palette.dim)]
-        if not rows_below and not self._top:
-            canvas.spans(1, 0, headline, canvas.width)
-            return
-        note = f"▼ {rows_below} more" if rows_below else f"▲ {self._top} more"
-        has_room = width_of_pieces(headline) + len(note) + NOTE_MARGINS <= canvas.width
-        canvas.spans(1, 0, headline if has_room else [role], canvas.width)
-        draw_note(canvas, 0, note, palette.dim)
+    def _headline(self, server: ServerView, right: int) -> list[Row]:
+        """Return the server's role and process: in one row if that ends before ``right``."""
+        dim = self.state.palette.dim
+        role = _Placed(0, *self._role(server))
+        process = self._process(server)
+        x = width_of(role.text) + HEADLINE_GAP
+        if process and x + width_of(process) >= right:
+            return [[role], _plain(process, dim)]
+        return [[role, _Placed(x, process, dim)]]
 
     def _role(self, server: ServerView) -> Piece:
         """Return the server's name and role, in the colour of its term or, if dead, of errors."""
@@ -107,16 +122,13 @@ class ServerPanel(Panel):
         return text, palette.term(server.term, bold=True) if server.alive else palette.bad
 
     def _process(self, server: ServerView) -> str:
-        """Return the server's process id and address, as far as this kind of lab has them."""
-        if not server.pid:
-            return "no process yet"
-        settings = self.state.view.settings
-        facts = []
-        if not settings.in_process:
-            facts.append(f"pid {server.pid}")
-        if settings.supports.addresses:
-            facts.append(server.address)
-        return " · ".join(facts)
+        """Return the pid and TCP port of the server's process, as far as it has real ones."""
+        if self.state.view.settings.in_process:
+            return ""
+        if not server.alive:
+            return f"was pid {server.pid}" if server.pid else "no process yet"
+        port = f" · port {server.port}" if server.port else ""
+        return f"pid {server.pid}{port}"
 
     def _rows(self, server: ServerView, width: int, room: int) -> list[Row]:
         """Return the server's state as rows. Its latest stderr lines fill the rest of ``room``."""
@@ -141,6 +153,8 @@ class ServerPanel(Panel):
         on_disk = [_plain("on disk", palette.dim), *self._on_disk(server)]
         in_memory = [_plain("in memory", palette.dim), *self._in_memory(server)]
         variables = _beside(on_disk, in_memory, _second_column(width))
+        if self.lists_entries:
+            variables += self._labelled("last entries", self._last_entries(server), width)
         if not server.alive:  # a dead server has only what is on its disk
             yield variables
             yield self._configuration(server, width)
@@ -245,6 +259,15 @@ class ServerPanel(Panel):
             last_included, _ = server.snapshot
             rows.append(self._variable("snapshot", f"1–{last_included}"))
         return rows
+
+    def _last_entries(self, server: ServerView) -> list[Item]:
+        """Return the index, term and command of each of the server's newest entries."""
+        palette = self.state.palette
+        entries = server.log[-LISTED_ENTRIES:]
+        return [
+            [(f"{index}:", palette.dim), (f"t{entry.term} {command_text(entry)}", palette.text)]
+            for index, entry in enumerate(entries, server.last_index - len(entries) + 1)
+        ]
 
     def _in_memory(self, server: ServerView) -> list[Row]:
         """Return a row for each part of the server's volatile state; "nothing" if it is dead."""

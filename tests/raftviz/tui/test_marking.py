@@ -41,7 +41,7 @@ async def copied(pilot: Pilot[None]) -> str:
     ("first", "last", "text"),
     [
         ("currentTerm", "commitIndex", "currentTerm  3          commitIndex"),
-        ("127.0.0.1:4002", "", "127.0.0.1:4002"),
+        ("leader   pid", "", "leader   pid"),
         ("leader S2", "up", "leader S2   5 of 5 up"),
         ("S2 sends heartbeats", "", "S2 sends heartbeats"),
         ("[t3 colour", "]", "[t3 colour=blue]"),

@@ -95,6 +95,8 @@ class Face:
     shows_term: bool = True
     value: str = ""
     """The latest write that the server holds, such as ``x=1``. Only a tour's cards show one."""
+    pid: int = 0
+    """The id of the server's process; 0 if the card shows none."""
 
     @property
     def label(self) -> str:
@@ -157,7 +159,13 @@ def _face(
         activities=tuple(_activities(server, view, latest)) if server.alive else (),
         is_subject=is_subject,
         doubt=doubt_of(server),
+        pid=server.pid if _shows_pid(server, view) else 0,
     )
+
+
+def _shows_pid(server: ServerView, view: ClusterView) -> bool:
+    """Return whether a server has a real process, and no lesson or tour needs the attention."""
+    return server.alive and not view.settings.in_process and view.lesson_step is None
 
 
 def _shows_timer(server: ServerView) -> bool:

@@ -2,7 +2,7 @@
 
 ::
 
-    ┏━━━━━━━━ CANDIDATE ┓    the top edge, with a candidate's tab or another server's note
+    ┏━━━━━━━━ CANDIDATE ┓    the top edge, with a candidate's tab or another server's note or pid
     ┃   ▀▀▄  term 1     ┃    _UPPER_ROW
     ┃    ▀▄  1 vote ●○○ ┃    _LOWER_ROW
     ┃ S ▄▄▀  ▄▄▄▄▄▄▄▄▄▄ ┃    _TIMER_ROW; on a card of four rows, this is the bottom edge
@@ -174,16 +174,28 @@ def _draw_tab(card: Canvas, face: Face, palette: Palette, *, has_digits: bool) -
 
 
 def _draw_top_note(card: Canvas, face: Face, styles: CardStyles, palette: Palette) -> None:
-    """Draw the server's main fault or activity, if any, on the right of the top edge."""
+    """Draw the server's main fault or activity, or else its pid, on the right of the top edge."""
     inner_width = card.width - 2 * _EDGE
     note = parts.note_spans(face, palette, inner_width)
     if not note:
+        _draw_pid(card, face, palette)
         return
     if face.status.body in (Body.SOLID, Body.TINTED) and not face.is_subject:
         # This edge is half a row high, but text fills a whole row. So the edge rises to meet it.
         raised_edge = ("▐", styles.edge), (" " * inner_width, styles.name), ("▌", styles.edge)
         card.spans(0, 0, raised_edge)
     card.spans(card.width - _EDGE - width_of_pieces(note), 0, note)
+
+
+def _draw_pid(card: Canvas, face: Face, palette: Palette) -> None:
+    """Draw the pid on the right of the top edge, unless it would be clipped or break a halo."""
+    if not face.pid or face.is_subject:
+        return
+    for text in (f" pid {face.pid} ", f"pid {face.pid}"):
+        x = card.width - _EDGE - len(text)
+        if x >= _EDGE:
+            card.text(x, 0, text, palette.dim)
+            return
 
 
 def _draw_bottom_note(card: Canvas, face: Face, palette: Palette) -> int:

@@ -199,6 +199,9 @@ async def test_a_server_not_in_lockstep_takes_part_in_real_time(start_lab):
     assert "not in lockstep" in await lab.refused("break vote-twice in 3")
     assert "runs in real time" in await lab.refused("rate 1/10")
     assert lab.view.settings.real_time
+    sockets = lab.process_of(3).net_connections("tcp")
+    listening = [socket.laddr.port for socket in sockets if socket.status == "LISTEN"]
+    assert listening == [lab.view.servers[3].port]
 
 
 @pytest.mark.thorough

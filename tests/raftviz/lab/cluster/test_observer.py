@@ -118,7 +118,7 @@ async def a_cluster_of(rogue):
 
     async def started(*how):
         return SimpleNamespace(
-            server=ONE, pid=77, address=address, paused=False, killed=True, ended=ended
+            server=ONE, pid=77, address=address, host_port=0, paused=False, killed=True, ended=ended
         )
 
     address = await rogue.start()

@@ -68,6 +68,8 @@ async def test_every_server_is_a_process_of_its_own_with_its_own_port_and_data(u
     [fork_server] = unborn.process.children()
     assert {child.pid for child in fork_server.children()} == {server.pid for server in servers}
     for server in servers:
+        [connection] = unborn.process_of(server.id).net_connections("tcp")
+        assert server.port == connection.laddr.port
         files = unborn.process_of(server.id).open_files()
         [directory] = {Path(file.path).parent for file in files}
         assert directory.parts[-2:] == (f"s{server.id}", "data")
@@ -111,7 +113,8 @@ async def test_restart_brings_another_process_with_the_old_data(lab):
     assert server.alive
     assert server.pid != pid
     assert server.log[: len(log)] == log
-    assert lab.events_of(ServerSpawned)[-1] == ServerSpawned(leader, server.pid, server.address)
+    spawned = ServerSpawned(leader, server.pid, server.address, server.port)
+    assert lab.events_of(ServerSpawned)[-1] == spawned
 
 
 @shared

@@ -64,6 +64,7 @@ from raftviz.model.events import (
     ServerExited,
     ServerPaused,
     ServerResumed,
+    ServerSpawned,
     Warned,
 )
 from raftviz.model.key_value import command_text
@@ -218,7 +219,8 @@ NOTABLE: list[tuple[Emitted, str]] = [
     (CommandGiven("kill 2", True, "S2 killed"), "» kill 2: S2 killed"),
     (CommandGiven("kill 9", False, "there is no S9"), "» kill 9: refused: there is no S9"),
     (Warned("it is late"), "warning: it is late"),
-    (spawned(2), "S2 starts as process 82 at 127.0.0.1:4002"),
+    (spawned(2), "S2 starts as process 82"),
+    (ServerSpawned(2, 82, "127.0.0.1:7010", 41373), "S2 starts as process 82 on port 41373"),
     (ServerExited(S2, 82, "killed (SIGKILL)", True), "S2 crashed: killed (SIGKILL)"),
     (ServerExited(S2, 82, "exit status 3", False), "S2 exited unexpectedly: exit status 3"),
     (ServerExited(S2, 82, "it hangs", False, status=-9), "S2 was terminated: it hangs"),

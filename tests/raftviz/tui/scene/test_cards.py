@@ -1,5 +1,7 @@
 """What the cards say, in each of their sizes."""
 
+from dataclasses import replace
+
 import pytest
 from textual.geometry import Region
 
@@ -59,6 +61,24 @@ def test_a_joint_tally_counts_both_halves_and_no_learner():
     view.servers[3].configuration = members(range(1, 6), outgoing=(1, 2, 3), learners=(6,))
     campaign(view.servers[3], [3, 4, 6])
     assert "●○ + ●●○" in card(view, 3)
+
+
+@pytest.mark.parametrize("size", [size for size in CARDS if size.height > 2])
+def test_a_card_shows_the_pid_only_of_a_real_live_process(size):
+    view = cluster()
+    view.servers[2].pid = view.servers[3].pid = 4194303
+    assert "pid 4194303" in card(view, 2, size)
+    view.servers[3].alive = False
+    assert "pid" not in card(view, 3, size)
+    view.settings = replace(view.settings, in_process=True)
+    assert "pid" not in card(view, 2, size)
+
+
+def test_a_lesson_hides_the_pids():
+    view = cluster()
+    view.servers[2].pid = 82
+    emit(view, ev.StepTaught("tour", "first", ""))
+    assert "pid" not in card(view, 2)
 
 
 def test_ascii_mode_spells_the_id_out():

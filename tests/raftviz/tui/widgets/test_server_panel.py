@@ -3,6 +3,9 @@
 from __future__ import annotations
 
 import re
+from dataclasses import replace
+
+import pytest
 
 from raft.core.events import MessageIgnored
 from raft.core.messages import Granted, RequestVoteReply, ServerId, Term
@@ -50,6 +53,29 @@ async def test_what_does_not_fit_is_announced_and_can_be_scrolled_to() -> None:
         assert all(fact in seen + text_of(pilot) for fact in FACTS)
         assert re.search(r"▲ \d+ more", text_of(pilot))
         assert "S2 ★ leader" in text_of(pilot), "the headline stays"
+
+
+@pytest.mark.parametrize("height", [5, 30])
+def test_the_pid_and_the_port_are_whole_at_every_width(height):
+    state = state_of(replication())
+    state.selected_server.pid = 4194303
+    state.selected_server.port = 41373
+    for width in range(26, 60):
+        assert "pid 4194303 · port 41373" in "".join(drawn(ServerPanel, state, width, height)[:2])
+
+
+@pytest.mark.parametrize(
+    ("in_process", "alive", "port", "expected"),
+    [(False, True, 0, "pid 82"), (False, False, 41373, "was pid 82"), (True, True, 0, "")],
+    ids=["port-unknown", "dead", "in-process"],
+)
+def test_the_headline_names_only_what_is_real(in_process, alive, port, expected):
+    state = state_of(replication())
+    state.view.settings = replace(state.view.settings, in_process=in_process)
+    state.selected_server.alive = alive
+    state.selected_server.port = port
+    _, _, process = drawn(ServerPanel, state, 60, 30)[0].strip().partition("   ")
+    assert process == expected
 
 
 def test_a_leader_of_five_under_load_needs_no_scrolling():
