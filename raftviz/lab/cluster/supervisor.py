@@ -119,7 +119,8 @@ class Cluster:
         except (OSError, HandshakeError) as error:
             await self._kill(server)
             ended = await process.ended()
-            reason = f"it does not answer: {error}" if ended.was_killed else ended.text
+            cause = str(error).removeprefix(f"{process.address}: ")  # a simulated address
+            reason = f"it does not answer: {cause}" if ended.was_killed else ended.text
             raise ServerStartError(server, reason, ended.status, ended.hung) from error
         self._fabric.server_up(server, process.address)
         self._tasks.create_task(self._watch_observer(running))
