@@ -11,6 +11,7 @@ from raft.core.messages import ServerId
 from raft.wire.frames import FollowerProgress
 from raftviz.tui.draw.canvas import Canvas, Piece, Pieces, first_that_fits, width_of_pieces
 from raftviz.tui.draw.theme import Palette
+from raftviz.tui.scene.boundary import DASH
 from raftviz.tui.scene.logs.appends import LogMark, Marks
 from raftviz.tui.scene.logs.columns import Density
 from raftviz.tui.scene.logs.commands import draw_commands
@@ -38,7 +39,7 @@ def draw_notes(
 ) -> None:
     """Draw the notes for which the rows leave room. An earlier note can displace a later one.
 
-    They are the labels of a partition's sides, remarks on how many servers store an entry, commands
+    They are remarks on how many servers store an entry, the labels of a partition's sides, commands
     too wide for their cells, the leader's numbers that have no column, and the legends of the
     ``marks`` and of the cells. If some servers have no row, the only note is their number.
     """
@@ -46,11 +47,11 @@ def draw_notes(
     if rows.hidden:
         _draw_hidden_count(canvas, state.palette, rows.hidden)
         return
-    if is_main and rows.boundaries and "sides" not in state.hidden:
-        _draw_side_labels(canvas, state, rows.boundaries)
     # A remark could give away the answer to a lesson's question.
     if not state.asks_prediction and "commit" not in state.hidden:
         _draw_remarks(canvas, state, table, is_main=is_main)
+    if is_main and rows.boundaries and "sides" not in state.hidden:
+        _draw_side_labels(canvas, state, rows.boundaries)
     for section in rows.sections:
         draw_commands(canvas, state, table, section)
     if rows.sections and state.hidden.isdisjoint(("commit", "terms")):
@@ -85,10 +86,12 @@ def _draw_side_label(
 ) -> int:
     """Say whether a side has a majority, if that fits in half a line. Return the x after it."""
     label = first_that_fits(side.labels, canvas.width // 2 - _SIDE_LABEL_MARGIN)
-    if not label:
+    text = f" {arrow} {label} "
+    meets_remark = canvas.read(y, x, x + len(text)).strip(DASH) != ""
+    if not label or meets_remark:
         return x
     style = palette.style("success" if side.is_majority else "error", bold=True)
-    return canvas.text(x, y, f" {arrow} {label} ", style)
+    return canvas.text(x, y, text, style)
 
 
 # --- Remarks -------------------------------------------------------------------------------------

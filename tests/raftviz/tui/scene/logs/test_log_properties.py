@@ -2,6 +2,7 @@
 
 import re
 from functools import cache
+from random import Random
 
 import pytest
 from hypothesis import HealthCheck, given, settings
@@ -179,6 +180,10 @@ pictures = given(
 @pictures
 def test_picture_agrees_with_model(random, values, width, height, is_main):
     check(random, values, width, height, is_main)
+
+
+def test_a_remark_and_a_label_on_a_narrow_boundary_do_not_merge():
+    check(Random(10977), ["", "a" * 9, ""], width=37, height=9, is_main=True)
 
 
 @pytest.mark.slow
