@@ -6,7 +6,7 @@ import pytest
 from textual.events import Key
 
 from raftviz.lesson.quiz.questions import compose, eligible
-from raftviz.tui.state import keyboard
+from raftviz.tui.state.keyboard import shortcuts as keyboard
 from raftviz.tui.state.keyboard.key_filter import NEEDS_COLON
 from raftviz.tui.state.preferences.store import MemoryStore
 from raftviz.tui.state.screen import SETTING_UP
