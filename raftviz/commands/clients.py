@@ -20,6 +20,10 @@ OPERATION_SECONDS = 5.0
 """The timeout of a client's operation, in seconds of the cluster's time."""
 _HOW = {"lease": Consistency.LEASE, "stale": Consistency.STALE}
 _AT = re.compile("@")
+_ASSIGNMENT = r"""[^\s='"@][^\s=]*=(?:""|[^\s='"][^\s]*)"""
+_PUT_AS_SHOWN = re.compile(rf"{_ASSIGNMENT}(?:\s+@\w+)?(?:\s*$|\s+#(?!\d))")
+"""The arguments of ``put x=1``. If a value follows, as in ``put a=b c``, the key is ``a=b``."""
+_CAS_AS_SHOWN = re.compile(rf"{_ASSIGNMENT}\s+if\s")
 
 
 @value
@@ -78,7 +82,8 @@ class Cas:
     server: Servers | None = None
 
     def __str__(self) -> str:
-        words = " ".join(map(quote, (self.key, self.expected, self.value)))
+        expected = "'if'" if self.expected == b"if" else quote(self.expected)
+        words = f"{quote(self.key)} {expected} {quote(self.value)}"
         return f"cas {words}{_destination(self.server)}"
 
 
@@ -90,6 +95,8 @@ def _destination(server: Servers | None) -> str:
 
 
 def _put(reader: Reader) -> Put:
+    if reader.comes(_PUT_AS_SHOWN):
+        return Put(*reader.assignment(), server=reader.destination())
     key, value = _key(reader), reader.word("a value")
     once = reader.take("once")
     server = None if once else reader.destination()
@@ -117,6 +124,10 @@ def _get(reader: Reader) -> Get:
 
 
 def _cas(reader: Reader) -> Cas:
+    if reader.comes(_CAS_AS_SHOWN):
+        name, new = reader.assignment()
+        reader.require("if")
+        return Cas(name, reader.word("the expected value").value, new, reader.destination())
     key, expected = _key(reader), reader.word("the expected value")
     return Cas(key.value, expected.value, reader.word("the new value").value, reader.destination())
 
@@ -146,6 +157,7 @@ SPECS: tuple[CommandSpec[ClientCommand], ...] = (
         "delete x",
         lambda reader: Delete(_key(reader).value, reader.destination()),
         Takes.KEY,
+        aliases=("del",),
     ),
     CommandSpec(
         "cas KEY EXPECTED VALUE [@SERVER]",

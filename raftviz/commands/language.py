@@ -8,9 +8,9 @@ from __future__ import annotations
 
 import difflib
 import re
-from collections.abc import Callable, Iterable, Iterator, Sequence
+from collections.abc import Callable, Iterable, Sequence
 from dataclasses import replace
-from functools import cache, cached_property
+from functools import cache, cached_property, partial
 from typing import cast
 
 from raft.core.messages import ServerId
@@ -87,7 +87,7 @@ def parse(text: str) -> Command:
     try:
         return _read(text)
     except ReadingError as error:
-        nearest = _nearest(text, error)
+        nearest = partial(_nearest, text, error)
         raise CommandError(text, error.column, error.expected, nearest) from None
 
 
@@ -158,32 +158,9 @@ def _read(text: str) -> Command:
 
 
 def _nearest(text: str, error: ReadingError) -> str:
-    """Return a valid command that is close to ``text``."""
-    for candidate in _corrections(text, error):
-        try:
-            _read(candidate)
-        except ReadingError:
-            continue
-        return candidate.strip()
-    spec, _ = _spec_and_reader(text)
-    if spec is None:
-        names = difflib.get_close_matches(_word_at(text, 0).lower(), _BY_NAME, 1)
-        return _BY_NAME[names[0]].example if names else "help"
-    return spec.example
+    from raftviz.commands.advice.nearest import nearest  # only an error that is shown needs it
 
-
-def _corrections(text: str, error: ReadingError) -> Iterator[str]:
-    start = error.column - 1
-    word = _word_at(text, start)
-    if error.fixed:
-        yield error.fixed
-    for right in difflib.get_close_matches(word.lower(), error.words, 3, 0.5):
-        yield text[:start] + right + text[start + len(word) :]
-    yield text[:start]
-
-
-def _word_at(text: str, position: int) -> str:
-    return next(iter(text[position:].split()), "")
+    return nearest(text, error, _BY_NAME, _read)
 
 
 def verb(command: Command) -> str:
@@ -208,7 +185,7 @@ _SUGGESTED: dict[Takes, tuple[str, ...]] = {
 _NAMES_SERVERS = (Takes.SERVERS, Takes.LINKS, Takes.MESSAGES, Takes.STEP)
 _UNTIL = re.compile(r"\S+\s+until\s", re.IGNORECASE)
 _BROKEN = re.compile(r"\sbroken\s+\S*$")
-_LAST_WORD = re.compile(r"[^\s,|>→]*$")
+_LAST_WORD = re.compile(r"[^\s,|>→►↔]*$")
 
 
 def _has_key_and_values(verb: str, text: str) -> bool:

@@ -257,7 +257,8 @@ SPECS: tuple[CommandSpec[NetworkCommand], ...] = (
         "close the connection, losing its messages, until the link is healed",
         "reset 1 2",
         _reset,
-        Takes.LINKS,
+        Takes.SERVERS,
+        words=("client",),
     ),
     CommandSpec(
         "heal [KIND] [A [B] | A -> B]",
@@ -272,8 +273,9 @@ SPECS: tuple[CommandSpec[NetworkCommand], ...] = (
         "cut every link between the groups; unlisted servers form one more group",
         "partition 1 2 | 3 4 5",
         lambda reader: Partition(_groups(reader)),
-        Takes.LINKS,
+        Takes.SERVERS,
         more=("partition client 1 2 | 3 4 5",),
+        words=("client",),
     ),
     CommandSpec(
         "isolate SERVERS",

@@ -57,6 +57,21 @@ class Live:
     """``live``: return to the present."""
 
 
+@written("undo")
+class Undo:
+    """``undo``: fork the run just before the last fault or write."""
+
+
+@written("faults")
+class ListFaults:
+    """``faults``: list the active faults."""
+
+
+@written("faults off")
+class RemoveFaults:
+    """``faults off``: run the commands that remove every active fault."""
+
+
 @written("compare")
 class Compare:
     """``compare``: show where this run diverges from the previous one, and both outcomes."""
@@ -123,7 +138,7 @@ _PAGE = re.compile(r"(page|tls)(\s|$)")
 
 ViewerCommand = (
     (Select | Learn | Help | Quit | Back | Live | Share | ShareCommands | Find | Save | Compare)
-    | OpenLogs
+    | (OpenLogs | Undo | ListFaults | RemoveFaults)
     | ScreenCommand
 )
 
@@ -159,6 +174,20 @@ SPECS: tuple[CommandSpec[ViewerCommand], ...] = (
         "return to the present",
         "live",
         alone(Live),
+    ),
+    CommandSpec(
+        "undo",
+        "return to just before the last fault or write, by a fork",
+        "undo",
+        alone(Undo),
+    ),
+    CommandSpec(
+        "faults [off]",
+        "list the active faults, or remove them all",
+        "faults",
+        lambda reader: RemoveFaults() if reader.take(OFF) else ListFaults(),
+        more=("faults off",),
+        words=(OFF,),
     ),
     CommandSpec(
         "compare",

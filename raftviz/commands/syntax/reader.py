@@ -8,7 +8,7 @@ import re
 from collections.abc import Callable, Mapping
 from decimal import Decimal
 from fractions import Fraction
-from functools import partial
+from functools import cached_property, partial
 from itertools import islice
 from typing import NoReturn, TypeVar
 
@@ -83,15 +83,22 @@ class CommandError(Exception):
     """A syntax error in a command.
 
     ``expected`` describes what should be at ``column`` (from 1) of ``text``. ``nearest`` is a valid
-    command that is close to the text.
+    command that is close to the text. It may be given as a function, which is called on first use.
     """
 
-    def __init__(self, text: str, column: int, expected: str, nearest: str) -> None:
+    def __init__(
+        self, text: str, column: int, expected: str, nearest: str | Callable[[], str]
+    ) -> None:
         super().__init__(text, column, expected, nearest)
         self.text = text
         self.column = column
         self.expected = expected
-        self.nearest = nearest
+        self._nearest = nearest
+
+    @cached_property
+    def nearest(self) -> str:
+        """The valid command that the user most likely meant."""
+        return self._nearest if isinstance(self._nearest, str) else self._nearest()
 
     @property
     def reason(self) -> str:
@@ -139,8 +146,10 @@ _COMMENT = re.compile(r"(?<!\S)#(?!\d)|$")
 _QUOTED_WORD = re.compile(rf"(?<!\S)(?:{STRING.pattern})(?!\S)", re.DOTALL)
 _AFTER_CONDITION = re.compile(r"(?<!\S)(?:within\b|#(?!\d))|$", re.IGNORECASE)
 _BARE = re.compile(r"\S+")
-_ARROW = re.compile("--?>|[→⟶➔➜\uf0e0\U0001f86a]")  # the last two: Word's replacements for -->
-_SYMBOL = re.compile(rf"{_ARROW.pattern}|[|,]|(?:(?!{_ARROW.pattern})[^\s,|])+")
+_ARROW = re.compile("--?>|[→►⟶➔➜\uf0e0\U0001f86a]")  # the last two: Word's replacements for -->
+_TWO_WAY_ARROW = re.compile("<->|↔|◄►")
+_ANY_ARROW = f"{_TWO_WAY_ARROW.pattern}|{_ARROW.pattern}"
+_SYMBOL = re.compile(rf"{_ANY_ARROW}|[|,]|(?:(?!{_ANY_ARROW})[^\s,|])+")
 _ESCAPE = re.compile(r"\\(?:x([0-9a-fA-F]{2})|(.))", re.DOTALL)
 _WINDOWS_PATH = re.compile(r"""(["'])((?:[A-Za-z]:|\.\.?|~|\\\\[^\\]+)\\(?!\\).*?)\1(?!\S)""")
 _NAMED = {"n": "\n", "r": "\r", "t": "\t"}
@@ -251,6 +260,11 @@ class Reader:
         except UnicodeEncodeError:
             raise ReadingError(column, "valid Unicode") from None
 
+    def assignment(self) -> tuple[bytes, bytes]:
+        """Consume ``KEY=VALUE``, which must come next, and return the key and the value."""
+        key, _, assigned = self.word("KEY=VALUE").value.partition(b"=")
+        return key, b"" if assigned == b'""' else assigned
+
     def keyword(self, words: tuple[str, ...], expected: str) -> str:
         """Consume one of ``words``, which may be quoted, and return it in lower case."""
         word = self.word(expected)
@@ -296,8 +310,13 @@ class Reader:
 
     @property
     def has_arrow(self) -> bool:
-        """Whether the remaining text contains an arrow."""
-        return _ARROW.search(self._text, self._position, self._comment) is not None
+        """Whether the remaining text contains a one-way arrow."""
+        remaining = self._text[self._position : self._comment]
+        return _ARROW.search(_TWO_WAY_ARROW.sub("", remaining)) is not None
+
+    def take_two_way_arrow(self) -> bool:
+        """Consume ``↔`` in any spelling if it is next, and return whether it was."""
+        return self.comes(_TWO_WAY_ARROW) and self.take(self._next_symbol())
 
     def one_server(self) -> Servers:
         """Consume one server: an id, ``leader`` or ``candidate``."""
@@ -494,6 +513,7 @@ def read_rate(text: str) -> StatedRate | None:
         return AUTO
     if text.lower() == "max":
         return math.inf
+    text = text.removeprefix("×")
     if match := _FRACTION.fullmatch(text):
         if int(match[2]) == 0:
             return None

@@ -188,7 +188,8 @@ def read_links(reader: Reader, *, one_side: bool = False, last: bool = True) -> 
     a = reader.servers(joined=not one_way, client=True)
     if one_way and not reader.take("->"):
         reader.fail("->")
-    alone = not one_way and (reader.at_end if last else not reader.has_server)
+    has_arrow = one_way or reader.take_two_way_arrow()
+    alone = not has_arrow and (reader.at_end if last else not reader.has_server)
     if alone and (one_side or a is Selector.ALL):
         return Links(a, Selector.ALL, True, kind)
     column = reader.column

@@ -11,7 +11,7 @@ from raft.printable import printable
 from raft.wire.frames import Consistency
 from raftviz.commands import language as cmd
 from raftviz.commands.chaos import CHAOS_KINDS, ChaosOff, ChaosOn
-from raftviz.commands.clients import Delete, Get, Put
+from raftviz.commands.clients import Cas, Delete, Get, Put
 from raftviz.commands.hosts import Clock, Disk, DiskFault, Flip, Power, Slow
 from raftviz.commands.language import TABLE, complete, help_text, is_blank, parse
 from raftviz.commands.load import Load, LoadOff, Mix
@@ -181,6 +181,19 @@ READ: list[tuple[str, cmd.Command]] = [
     (r"put 'a\x00\xff' '\\\'\n'", Put(b"a\x00\xff", b"\\'\n", None)),
     ("put clé 値", Put("clé".encode(), "値".encode(), None)),
     ("put a->b c,d|e", Put(b"a->b", b"c,d|e", None)),
+    ("put x=5", Put(b"x", b"5")),
+    ("put x=5 @2  # as shown", Put(b"x", b"5", ids(2))),
+    ('put x=""', Put(b"x", b"")),
+    ("put a=b c", Put(b"a=b", b"c")),
+    ("put a=b '@2'", Put(b"a=b", b"@2")),
+    ("cas x=2 if 1", Cas(b"x", b"1", b"2")),
+    ("cas x=2 'if' 1", Cas(b"x=2", b"if", b"1")),
+    ("del y", Delete(b"y", None)),
+    ("cut S2 ↔ S4", Cut(Links(ids(2), ids(4), True))),
+    ("heal 2<->4", Heal(Links(ids(2), ids(4), True))),
+    ("loss S2 ◄► S4 50 %", Loss(Links(ids(2), ids(4), True), 0.5)),
+    ("cut S1►S2", Cut(ONE_WAY)),
+    ("rate ×1/20", Rate(1 / 20)),
     ("get x", Get(b"x", None)),
     ("get x @s3", Get(b"x", ids(3))),
     ("get x lease", Get(b"x", None, Consistency.LEASE)),
@@ -268,28 +281,28 @@ WRONG = [
     ("# only a comment", 17, "a command", "the end", "help"),
     ("kil 2", 1, "a command", '"kil"', "kill 2"),
     ("  partitoin 1 | 2", 3, "a command", '"partitoin"', "partition 1 | 2"),
-    ("zzz up", 1, "a command", '"zzz"', "help"),
+    ("zzz yy", 1, "a command", '"zzz"', "help"),
     ("kill", 5, "a server", "the end", "kill leader"),
     ("kill leadr", 6, "a server", '"leadr"', "kill leader"),
     ("kill 0", 6, "a server", '"0"', "kill leader"),
-    ("kill leader 2", 13, "the end", '"2"', "kill leader"),
+    ("kill leader 2", 13, "the end", '"2"', "kill 2"),
     ("kill 2 leader", 8, "the number of a server", '"leader"', "kill 2"),
-    ("kill 2,", 8, "the number of a server", "the end", "kill leader"),
-    ("cut 1", 6, "a server", "the end", "cut 1 -> 2"),
-    ("cut 1 2 3", 9, "the end", '"3"', "cut 1 2"),
+    ("kill 2,", 8, "the number of a server", "the end", "kill 2"),
+    ("cut 1", 6, "a server", "the end", "isolate 1"),
+    ("cut 1 2 3", 9, "the end", '"3"', "cut 1 2,3"),
     ("cut 1 -> 1", 10, "another server", '"1"', "cut 1 -> 2"),
     ("partition 1 2 | 2 3", 17, "servers that are in no other group", '"2"', None),
     ("partition 1 1 | 2", 13, "a server that is not already listed", '"1"', None),
     ("drop", 5, "messages (#12), or a link (2 -> 3)", "the end", "drop #12"),
-    ("kill 1-3 2", 10, "a server that is not already listed", '"2"', "kill 1-3"),
-    ("partition 1 |", 14, "a server", "the end", "partition 1 2 | 3 4 5"),
+    ("kill 1-3 2", 10, "a server that is not already listed", '"2"', "kill 1 2 3"),
+    ("partition 1 |", 14, "a server", "the end", "partition 1"),
     ("delay 20", 7, "a duration with its unit", '"20"', "delay 20ms"),
-    ("delay 2h", 7, "a duration with its unit", '"2h"', "delay 20ms"),
+    ("delay 2h", 7, "a duration with its unit", '"2h"', "delay 200ms"),
     ("delay 3601s", 7, "a duration with its unit", '"3601s"', "delay 20ms"),
-    ("delay 1 2", 10, "a duration", "the end", "delay 20ms"),
+    ("delay 1 2", 10, "a duration", "the end", "delay 1 2 200ms"),
     ("delay 1 2 20ms 5ms", 16, "the end", '"5ms"', "delay 1 2 20ms"),
     ("delay 1 2 20ms ±5ms norml", 21, "uniform, normal", '"norml"', "delay 1 2 20ms ±5ms normal"),
-    ("loss 1 2 10", 10, "a percentage", '"10"', "loss all 10%"),
+    ("loss 1 2 10", 10, "a percentage", '"10"', "loss 1 2 10%"),
     ("loss 1 2 101%", 10, "a percentage", '"101%"', None),
     ("loss 1 -> 2 x", 13, "a percentage", '"x"', None),
     ("loss AppendEntry 1 2 10%", 6, "a server", '"AppendEntry"', None),
@@ -297,7 +310,7 @@ WRONG = [
     ("reset AppendEntries 1 2", 7, "a link", '"AppendEntries"', None),
     ("kill client", 6, "a server", '"client"', "kill leader"),
     ("kill 3-1", 6, "a server", '"3-1"', "kill leader"),
-    ("kill 1-9999", 6, "a server", '"1-9999"', "kill leader"),
+    ("kill 1-9999", 6, "a server", '"1-9999"', "kill 1 9999"),
     ("bridge 3 1 2 | 4 5", 10, "between", '"1"', None),
     ("bridge 3 between 1 2", 18, "two other sides", '"1"', None),
     ("bridge 3 between 1 3 | 4", 18, "two other sides", '"1"', None),
@@ -317,12 +330,12 @@ WRONG = [
     ("rate 1/0", 6, "a rate", '"1/0"', "rate 1/20"),
     ("rate 11", 6, "a rate", '"11"', "rate 1/20"),
     ("step 0", 6, "a whole number from 1 to 1000", '"0"', "step"),
-    ("disk 3", 7, "slow or full or", "the end", "disk 3 slow 50ms"),
+    ("disk 3", 7, "slow or full or", "the end", "disk 3 slow 200ms"),
     ("disk 3 ful", 8, "slow, full, failsync", '"ful"', "disk 3 full"),
-    ("disk 3 slow", 12, "a duration", "the end", "disk 3 slow 50ms"),
+    ("disk 3 slow", 12, "a duration", "the end", "disk 3 slow 200ms"),
     ("disk 3 flip votes", 13, "log, vote or snapshot", '"votes"', "disk 3 flip vote"),
     ("disk 3 flip log 12", 17, "a byte offset", '"12"', "disk 3 flip log"),
-    ("clock 3", 8, "ok, or a clock speed", "the end", "clock 3 x1.5"),
+    ("clock 3", 8, "ok, or a clock speed", "the end", "clock 3 x2"),
     ("clock 3 x11", 9, "ok, or a clock speed", '"x11"', "clock 3 x1.5"),
     ("break vote-twise in 2", 7, "a rule", '"vote-twise"', "break vote-twice in 2"),
     ("break vote-twice on 2", 18, "the end", '"on"', "break vote-twice"),
@@ -330,13 +343,13 @@ WRONG = [
     ("add 6 as voter", 10, "learner", '"voter"', "add 6"),
     ("replace 3", 10, "one server", "the end", "replace 3 6"),
     ("remove followers", 8, "one server", '"followers"', "remove 3"),
-    ("load 9", 7, "clients", "the end", "load 200/s"),
+    ("load 9", 7, "clients", "the end", "load 9/s"),
     ("load 0/s", 6, "a load", '"0/s"', "load 200/s"),
     ("load 5001/s", 6, "a load", '"5001/s"', "load 200/s"),
     ("load 9/s put 60%", 10, "percentages that add up to 100%", '"put"', "load 9/s"),
     ("load 9/s put 101%", 14, "a percentage", '"101%"', "load 200/s"),
     ("load 9/s key 3", 10, "put, get or delete", '"key"', "load 9/s keys 3"),
-    ("chaos", 6, "on or off", "the end", "chaos on seed 7"),
+    ("chaos", 6, "on or off", "the end", "chaos on"),
     ("chaos on kinds rain", 16, "kinds of faults", '"rain"', None),
     ("chaos on every 1ms", 16, "a duration of 10ms or more", '"1ms"', None),
     ("freeze now", 8, "the end", '"now"', "freeze"),
@@ -615,6 +628,13 @@ def test_completes_nothing_where_no_word_fits(text: str) -> None:
 def test_a_completion_extends_the_typed_text(text: str, length: int) -> None:
     begun = text[:length]
     assert all(longer.startswith(begun) and longer != begun for longer in complete(begun))
+
+
+@pytest.mark.parametrize("verb", ["partition", "reset"])
+def test_no_message_kind_is_suggested_where_none_is_valid(verb):
+    words = {longer.split()[-1] for longer in complete(f"{verb} ")}
+    assert words >= {"1", "leader", "client"}
+    assert words.isdisjoint(MESSAGE_KINDS)
 
 
 def test_blank_lines() -> None:

@@ -1,0 +1,129 @@
+"""Chooses the advice for a text that is not a command: by meaning, by spelling, or an example."""
+
+from __future__ import annotations
+
+import difflib
+import re
+from collections.abc import Callable, Iterator, Mapping
+
+from raftviz.commands.advice.intents import intended
+from raftviz.commands.advice.requests import requested
+from raftviz.commands.advice.vocabulary import concepts_of
+from raftviz.commands.advice.wish import Wish, read_wish
+from raftviz.commands.chaos import ChaosOff
+from raftviz.commands.hosts import Clock, Disk, DiskFault
+from raftviz.commands.load import LoadOff
+from raftviz.commands.syntax.reader import MAX_LENGTH, ReadingError
+from raftviz.commands.syntax.spec import CommandSpec, Scope, Takes
+
+Specs = Mapping[str, CommandSpec[object]]
+
+_HARMLESS_IN_LAB = frozenset(
+    {"restart", "resume", "mend", "heal", "release", "links", "messages", "bytes", "get"}
+    | {"rate", "freeze", "thaw", "step", "advance", "run"}
+)
+_HARMFUL_ON_SCREEN = frozenset({"quit", "logs", "share", "save"})
+_FILLER = re.compile(r"\s(?:the|server|node|and|to|for|with|between|link)(?=\s)|[()]", re.I)
+_EXPERT_SYNTAX = re.compile(
+    r"#[0-9]|@|\b(?:until|kinds|flip)\b|[0-9]/s\s"
+    r"|^(?:begin |chaos on |rate [0-9]|break [a-z]+-|drop$)"
+)
+"""Syntax that only a user of the language writes, and that a wish would lose."""
+_ANY_FOLLOWER = re.compile(r"\bfollower\s*$", re.IGNORECASE)
+_ALIKE = 0.7
+"""The least similarity, from 0 to 1, of a misspelled word and its correction."""
+
+
+def nearest(text: str, error: ReadingError, specs: Specs, read: Callable[[str], object]) -> str:
+    """Return the valid command that ``text`` most likely means, or else ``help``.
+
+    ``specs`` has the commands by name and alias. ``read`` parses one, or raises ReadingError.
+    """
+    name = _word_at(text, 0).lower()
+    if len(text) > MAX_LENGTH:
+        return specs[name].example if name in specs else "help"
+    has_free_text = name in specs and specs[name].takes is Takes.KEY
+    wish = read_wish(text)
+    only_looks = wish.is_harmless or "get" in concepts_of(name)
+    for candidate in _candidates(text, error, wish, specs):
+        try:
+            command = read(candidate)
+        except ReadingError:
+            continue
+        spec = specs[_word_at(str(command), 0)]
+        is_as_typed = has_free_text and spec is specs[name]
+        if is_as_typed or not only_looks or _is_harmless(command, spec):
+            return candidate.strip()
+    return f"help {name}" if name in specs else "help"
+
+
+def _candidates(text: str, error: ReadingError, wish: Wish, specs: Specs) -> Iterator[str]:
+    """Yield commands, valid or not, from the likeliest to the least likely."""
+    name = _word_at(text, 0).lower()
+    yield text.lstrip(" :»/").rstrip(" .!;")
+    yield from requested(text)
+    if name in specs:
+        yield from _with_other_arguments(text, error, wish, specs[name])
+        return
+    meant = [] if concepts_of(name) else _names_like(name, specs)
+    for right in meant:
+        yield right + text.lstrip()[len(name) :]
+    for right in meant:
+        yield from intended(read_wish(right + text.lstrip()[len(name) :]))
+    yield from intended(wish)
+    yield from (specs[right].example for right in meant)
+    yield f"select {text}"
+
+
+def _with_other_arguments(
+    text: str, error: ReadingError, wish: Wish, spec: CommandSpec[object]
+) -> Iterator[str]:
+    """Yield the candidates for a text that begins with the name of a command."""
+    start = error.column - 1
+    word = _word_at(text, start)
+    yield error.fixed
+    if _ANY_FOLLOWER.search(text) and not _never_harms(spec):
+        yield f"help {spec.name}"  # no role selects one follower, and all of them are too many
+    for right in difflib.get_close_matches(word.lower(), error.words, cutoff=_ALIKE):
+        if concepts_of(word.lower()) <= concepts_of(right):
+            yield text[:start] + right + text[start + len(word) :]
+    if not wish.concepts & {"oneway", "partition"} and spec.takes is not Takes.KEY:
+        yield _FILLER.sub("", text)
+    if concepts_of(spec.name) and not _EXPERT_SYNTAX.search(text):
+        yield next(intended(wish), "")
+    yield text[:start]
+    servers = wish.arguments.get("servers")
+    if servers and spec.takes in (Takes.SERVERS, Takes.LINKS):
+        yield f"{spec.name} {servers}"
+    yield spec.example
+
+
+def _names_like(word: str, specs: Specs) -> list[str]:
+    """Return the commands that a word may misspell. A harmful one must be a mere slip away."""
+    names = difflib.get_close_matches(word, specs, cutoff=_ALIKE)
+    return [name for name in names if _never_harms(specs[name]) or _is_slip(word, name)]
+
+
+def _is_slip(word: str, name: str) -> bool:
+    """Return whether a word is the name cut short, or with letters swapped, missing or doubled."""
+    if word[0] != name[0]:
+        return False
+    shortened = (name[:index] + name[index + 1 :] for index in range(len(name)))
+    return name.startswith(word) or set(word) == set(name) or word in shortened
+
+
+def _never_harms(spec: CommandSpec[object]) -> bool:
+    if spec.scope is Scope.LAB:
+        return spec.name in _HARMLESS_IN_LAB
+    return spec.name not in _HARMFUL_ON_SCREEN
+
+
+def _is_harmless(command: object, spec: CommandSpec[object]) -> bool:
+    match command:
+        case Disk(fault=DiskFault.NONE) | Clock(factor=1) | ChaosOff() | LoadOff():
+            return True
+    return _never_harms(spec)
+
+
+def _word_at(text: str, position: int) -> str:
+    return next(iter(text[position:].split()), "")

@@ -1,0 +1,134 @@
+"""Reduces a text to its concepts and its arguments."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Iterator
+from dataclasses import dataclass
+
+from raftviz.commands.advice.vocabulary import FAULTS, HARMLESS, concepts_of
+from raftviz.commands.syntax.quantities import BYTES_PER_SECOND, SECONDS, unit_pattern
+from raftviz.model.link_rules import MESSAGE_KINDS
+from raftviz.model.text.typography import normalize
+
+_NUMBER = r"(?<![\w.])[0-9]{0,9}\.?[0-9]{1,9}"
+_DURATION = rf"{_NUMBER} ?{unit_pattern(SECONDS)}"
+_AMOUNTS = {
+    "kind": rf"\b({'|'.join(MESSAGE_KINDS).lower()})\b",
+    "bytes": rf"({_NUMBER} ?{unit_pattern(BYTES_PER_SECOND)})",
+    "jitter": rf"((?:±|\+/?-) ?{_DURATION})",
+    "range": rf"((?:{_DURATION}|{_NUMBER})(?:\.\.|-)[0-9.]+ ?{unit_pattern(SECONDS)})",
+    "duration": rf"({_DURATION})",
+    "percent": rf"({_NUMBER}) ?(?:%|percent)",
+    "factor": rf"({_NUMBER}) ?(?:x\b|×|times\b(?! out))|(?<!\w)[x×]([0-9][0-9./]*)",
+    "decimal": r"(?<![\w.])([0-9]{0,9}\.[0-9]{1,9})",
+}
+"""The pattern of each argument that is not a server, in the order in which they are taken out."""
+_NOISE = re.compile(r"\s#(?!\d).*|\(normal\)|(?<=kill) -(?:9|15)\b|'s\b|\b(?:the|an?|please)\b")
+_SERVER_PREFIX = re.compile(r"\b(?:s|n|(?:server|node|follower)[ _-]?)(?=[0-9])")
+_END = re.compile(r"\b(?:[0-9]{1,9}|leader|followers|candidate|client)\b")
+_RANGE = re.compile(r"\b([0-9]{1,2})-([0-9]{1,2})\b")
+_ONE_WAY = re.compile(r"(?<![<-])-*>|→|(?<!◄)►|\bfrom\b.*\bto\b")
+_BETWEEN_GROUPS = re.compile(r"[|/;:\])}]|\b(?:from|vs|versus|against)\b")
+_CUT_OFF = re.compile(rf"\s*(?:cut|split|partition)\b.*{_END.pattern} off\b")
+_LONGEST_PHRASE = 3
+
+
+@dataclass(frozen=True)
+class Wish:
+    """What a text asks for. ``arguments`` has each argument in the syntax of commands, by name."""
+
+    concepts: frozenset[str]
+    arguments: dict[str, str]
+
+    @property
+    def is_harmless(self) -> bool:
+        """Whether the user asks to look at something, or to repair it."""
+        return bool(self.concepts & HARMLESS)
+
+
+def read_wish(text: str) -> Wish:
+    """Return the concepts and the arguments in a text. Unknown words are ignored."""
+    text = _NOISE.sub(" ", normalize(text).lower())
+    text = re.sub(r"\b(?:master|primary)\b", "leader", text)
+    arguments, text = _take_amounts(text)
+    text = _SERVER_PREFIX.sub("", text)
+    concepts = set(_concepts(re.findall(r"(?<![0-9])[a-z']+", text)))
+    takes_away = concepts & {"power", "wipe"} or _CUT_OFF.match(text)
+    if "off" in concepts and concepts & FAULTS and not takes_away:
+        concepts.add("repair")
+    if text.rstrip().endswith("?"):
+        concepts.add("show")
+    if _ONE_WAY.search(text):
+        concepts.add("oneway")
+    arguments |= _targets(text, concepts)
+    factor = arguments.get("factor", "")
+    if "slow" in concepts and factor.isdecimal():
+        arguments["factor"] = f"1/{factor}"
+    return Wish(frozenset(concepts), arguments)
+
+
+def _take_amounts(text: str) -> tuple[dict[str, str], str]:
+    """Return the amounts in a text, and the text without them."""
+    amounts = {}
+    for name, pattern in _AMOUNTS.items():
+        if match := re.search(pattern, text):
+            amounts[name] = next(filter(None, match.groups())).replace(" ", "")
+            text = re.sub(pattern, " ", text)
+    if decimal := amounts.get("decimal"):
+        amounts.setdefault("factor", decimal)
+        amounts.setdefault("percent", f"{float(decimal) * 100:g}")
+    return amounts, text
+
+
+def _concepts(words: list[str]) -> Iterator[str]:
+    """Yield the concepts of the words. A phrase hides the senses of its single words."""
+    while words:
+        for length in range(_LONGEST_PHRASE, 0, -1):
+            if found := concepts_of("_".join(words[:length])):
+                yield from found
+                break
+        words = words[length:]
+
+
+def _targets(text: str, concepts: set[str]) -> dict[str, str]:
+    """Return each reading of the numbers and roles in a text: as servers, a link, an amount."""
+    ends = _END.findall(text)
+    numbers = [end for end in ends if end.isdecimal()]
+    found = {}
+    if numbers:
+        found["number"] = numbers[-1]
+        if concepts & {"delay", "loss", "slow"} and len(ends[-1]) > 1 and ends[-1] == numbers[-1]:
+            found["amount"] = ends.pop()  # a number without its unit
+            text = text.rpartition(found["amount"])[0]
+    if ends:
+        found["servers"] = _servers(text)
+        found["links"] = ends[0]
+        found["groups"] = _groups(text)
+    elif "all" in concepts:
+        found["servers"] = "all"
+    if len(ends) > 1:
+        arrow = " -> " if "oneway" in concepts else " "
+        found["pair"] = found["links"] = ends[0] + arrow + ",".join(ends[1:])
+    return found
+
+
+def _servers(text: str) -> str:
+    """Return the ids in a text, or else its first role."""
+    ends: list[str] = _END.findall(_RANGE.sub(_spell_range, text))
+    ids = [end for end in dict.fromkeys(ends) if end.isdecimal()]
+    return " ".join(ids or ends[:1])
+
+
+def _spell_range(match: re.Match[str]) -> str:
+    return " ".join(map(str, range(int(match[1]), int(match[2]) + 1)))
+
+
+def _groups(text: str) -> str:
+    """Return the sides of a partition, as in ``1,2 3,4``, ``[1 2] [3 4]`` or ``12/345``."""
+    if re.search("[0-9]{3}", text):
+        text = re.sub("(?<=[0-9])(?=[0-9])", ",", text)
+    sides = _BETWEEN_GROUPS.split(text)
+    if len(sides) == 1 and re.search("[0-9][,+][0-9]", text):
+        sides = text.split()
+    return " | ".join(filter(None, map(_servers, sides)))

@@ -1,0 +1,79 @@
+"""Advice follows the meaning of a text, keeps its arguments, and does no harm."""
+
+import subprocess
+import sys
+
+import pytest
+from hypothesis import given
+from hypothesis import strategies as st
+
+from raftviz.commands.language import TABLE, try_parse
+from raftviz.commands.syntax.reader import CommandError
+
+ADVICE = {
+    "kill node 2": "kill 2",
+    "kill -9 s3": "kill 3",
+    "kill a follower": "help kill",
+    "kill all except 2": "help",
+    "revive 5": "restart 5",
+    "bring S5 back": "restart 5",
+    "freeze leader": "pause leader",
+    "unpause 3": "resume 3",
+    "make S2's disk slow": "disk 2 slow 200ms",
+    "fix disk s2": "disk 2 ok",
+    "block s3->s1": "cut 3 -> 1",
+    "flaky s1-s3": "loss 1 3 30%",
+    "drop 0.1": "loss all 10%",
+    "split 12/345": "partition 1 2 | 3 4 5",
+    "remove the partition": "heal",
+    "stop load": "load off",
+    "read x from S2": "get x @2",
+    "Name=Ada": "put Name Ada",
+    "x=2 if 1": "cas x 1 2",
+    "write 5 to y": "put y 5",
+    "s1 put x=9": "put x 9 @1",
+    "make s1 leader": "transfer 1",
+    "enable pre-vote": "fork now with pre-vote",
+    "disable check quorum": "fork now with check-quorum off",
+    "set election timeout 500ms": "fork now with timeouts 500ms..1000ms",
+    "delay S1 ↔ S2 200 ms ± 50 ms (normal)": "delay S1 ↔ S2 200 ms ± 50 ms normal",
+    "10× slower": "rate 1/10",
+    "what is broken": "faults",
+    "skill 2": "help",
+}
+HARMLESS_WISHES = "show read inspect list why revive fix restore reconnect unpause undo heal don't"
+OTHER_WORDS = "2 S3 leader all x x=1 1->2 50% 1s the crash wipe full network server pre-vote off"
+HARMLESS_VERBS = (
+    "help select links messages faults layout get heal restart resume undo "
+    "thaw freeze rate step advance"
+)
+
+
+@pytest.mark.parametrize(("text", "advice"), ADVICE.items())
+def test_advice_does_what_was_meant(text, advice):
+    assert try_parse(text).nearest == advice
+
+
+@given(
+    st.sampled_from(HARMLESS_WISHES.split()),
+    st.lists(st.sampled_from([*OTHER_WORDS.split(), *(spec.name for spec in TABLE)]), max_size=4),
+)
+def test_a_harmless_wish_gets_harmless_advice(wish, words):
+    error = try_parse(" ".join([wish, *words]))
+    if isinstance(error, CommandError):
+        advice = error.nearest.split()
+        repairs = {("disk", "ok"), ("clock", "ok"), ("chaos", "off"), ("load", "off")}
+        assert advice[0] in HARMLESS_VERBS.split() or (advice[0], advice[-1]) in repairs
+
+
+def test_advice_is_loaded_only_when_it_is_asked_for():
+    program = """
+import sys
+from raftviz.commands.language import complete, try_parse
+complete("revive ")
+error = try_parse("revive 5")
+assert "raftviz.commands.advice" not in sys.modules
+assert error.nearest == "restart 5"
+assert "raftviz.commands.advice" in sys.modules
+"""
+    subprocess.run([sys.executable, "-c", program], check=True)
