@@ -9,14 +9,15 @@ _WORDS = {
     "help": "help how man manual usage commands explain docs h",
     "never": "don't dont not except but alone never avoid prevent protect keep",
     "repair": "heal fix repair restore recover normal ok okay healthy mend cure good free clean "
-    "sync resync back_to_normal",
+    "sync resync back_to_normal cancel stop_killing stop_crashing no_crash",
     "connect": "connect reconnect rejoin reunite merge reattach plug allow",
     "restart": "restart revive reboot resurrect respawn relaunch boot alive back",
     "resume": "resume continue cont sigcont wake wake_up thaw play go run proceed",
     "undo": "undo revert rollback oops rewind go_back roll_back step_back take_back ctrl_z",
     # Switches
     "on": "on start enable begin up launch activate true online",
-    "off": "off stop disable end no cancel clear remove reset without false lift halt enough",
+    "off": "off stop disable end no cancel clear remove reset without false lift halt enough "
+    "turn_off switch_off",
     # Servers
     "kill": "kill crash die dead fail murder destroy sigkill down offline nuke shoot take_out",
     "stop": "stop shutdown shut terminate halt sigterm graceful gracefully turn_off switch_off",
@@ -45,6 +46,7 @@ _WORDS = {
     "oneway": "oneway one_way asymmetric direction unidirectional only",
     "delay": "delay latency lag laggy jitter rtt",
     "loss": "loss lossy lose drop flaky unreliable packetloss",
+    "drop": "drop discard",
     "duplicate": "duplicate dup",
     "reorder": "reorder shuffle",
     "bandwidth": "bandwidth throttle limit",
@@ -82,7 +84,7 @@ HARMLESS = frozenset({"show", "help", "never", "repair", "connect", "restart", "
 """The concepts with which a user asks to look or to repair."""
 FAULTS = frozenset(
     {"cut", "isolate", "partition", "delay", "loss", "duplicate", "reorder", "bandwidth"}
-    | {"disk", "clock", "slow", "fault", "chaos", "load"}
+    | {"disk", "clock", "slow", "fault", "chaos", "load", "pause"}
 )
 """The concepts that a user repairs by switching them off."""
 _ENDINGS = ("", "s", "d", "ed", "es", "ing")

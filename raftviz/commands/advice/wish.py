@@ -25,12 +25,14 @@ _AMOUNTS = {
 }
 """The pattern of each argument that is not a server, in the order in which they are taken out."""
 _NOISE = re.compile(r"\s#(?!\d).*|\(normal\)|(?<=kill) -(?:9|15)\b|'s\b|\b(?:the|an?|please)\b")
+_TIMER_WITHOUT_UNIT = re.compile(r"(?:timeout.*[0-9]{3}|heartbeat.*[0-9]{2})$")
 _SERVER_PREFIX = re.compile(r"\b(?:s|n|(?:server|node|follower)[ _-]?)(?=[0-9])")
 _END = re.compile(r"\b(?:[0-9]{1,9}|leader|followers|candidate|client)\b")
 _RANGE = re.compile(r"\b([0-9]{1,2})-([0-9]{1,2})\b")
 _ONE_WAY = re.compile(r"(?<![<-])-*>|→|(?<!◄)►|\bfrom\b.*\bto\b")
 _BETWEEN_GROUPS = re.compile(r"[|/;:\])}]|\b(?:from|vs|versus|against)\b")
 _CUT_OFF = re.compile(rf"\s*(?:cut|split|partition)\b.*{_END.pattern} off\b")
+_PLURAL = re.compile(r"[a-z]+[^ios]s")
 _LONGEST_PHRASE = 3
 
 
@@ -51,13 +53,17 @@ def read_wish(text: str) -> Wish:
     """Return the concepts and the arguments in a text. Unknown words are ignored."""
     text = _NOISE.sub(" ", normalize(text).lower())
     text = re.sub(r"\b(?:master|primary)\b", "leader", text)
+    text = _TIMER_WITHOUT_UNIT.sub(r"\g<0>ms", text.rstrip())
     arguments, text = _take_amounts(text)
     text = _SERVER_PREFIX.sub("", text)
     concepts = set(_concepts(re.findall(r"(?<![0-9])[a-z']+", text)))
+    if len(text.split()) <= 1:
+        concepts.add("bare")  # a word without an object
     takes_away = concepts & {"power", "wipe"} or _CUT_OFF.match(text)
     if "off" in concepts and concepts & FAULTS and not takes_away:
         concepts.add("repair")
-    if text.rstrip().endswith("?"):
+    asks_for_list = concepts and not arguments and _PLURAL.fullmatch(text.strip())
+    if asks_for_list or text.rstrip().endswith("?"):
         concepts.add("show")
     if _ONE_WAY.search(text):
         concepts.add("oneway")

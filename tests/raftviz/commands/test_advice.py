@@ -39,6 +39,17 @@ ADVICE = {
     "delay S1 ↔ S2 200 ms ± 50 ms (normal)": "delay S1 ↔ S2 200 ms ± 50 ms normal",
     "10× slower": "rate 1/10",
     "what is broken": "faults",
+    "s3 out of space": "disk 3 full",
+    "drop messages from s4 to s3": "cut 4 -> 3",
+    "election-timeout 300-600": "fork now with timeouts 300-600ms",
+    "heartbeat 20": "fork now with heartbeat 20ms",
+    "turn off delay": "faults off",
+    "cancel kill 2": "restart 2",
+    "remove pause s2": "resume 2",
+    "partitions": "links",
+    "reset": "begin",
+    "reset leader": "restart leader",
+    "×1.5": "rate 1.5",
     "skill 2": "help",
 }
 HARMLESS_WISHES = "show read inspect list why revive fix restore reconnect unpause undo heal don't"
