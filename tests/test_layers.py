@@ -43,7 +43,7 @@ LAYERS = {
         "app manual",
         "explorer",
         "actions",
-        "look_actions past_actions",
+        "gestures look_actions past_actions undo",
         "answers file_actions sharing",
         "panels",
         "teaching",

@@ -20,7 +20,9 @@ from raftviz.model.capabilities import Capabilities
 _DISK_KINDS = frozenset({"power", "disk"})
 _DISK_FAULT_WORDS = {"disk": {*hosts.DISK_WORDS, *hosts.FILES} - {"wipe"}, "chaos": _DISK_KINDS}
 """For each command, the words that need ``Capabilities.disk_faults``."""
-_IN_SIMULATED_TIME = time.TimeCommand | begin.Fork | viewer.Undo | viewer.Learn | viewer.OpenLogs
+_IN_SIMULATED_TIME = (
+    time.TimeCommand | begin.Fork | viewer.UndoLast | viewer.Learn | viewer.OpenLogs
+)
 _PLAIN_FORMS = {
     "put": ("put KEY VALUE [@SERVER]", "write a key", "put 1 7"),
     "get": ("get KEY [@SERVER]", "read a key; @SERVER: ask only that server", "get 1"),

@@ -23,7 +23,6 @@ _AT = re.compile("@")
 _ASSIGNMENT = r"""[^\s='"@][^\s=]*=(?:""|[^\s='"][^\s]*)"""
 _PUT_AS_SHOWN = re.compile(rf"{_ASSIGNMENT}(?:\s+@\w+)?(?:\s*$|\s+#(?!\d))")
 """The arguments of ``put x=1``. If a value follows, as in ``put a=b c``, the key is ``a=b``."""
-_CAS_AS_SHOWN = re.compile(rf"{_ASSIGNMENT}\s+if\s")
 
 
 @value
@@ -82,8 +81,7 @@ class Cas:
     server: Servers | None = None
 
     def __str__(self) -> str:
-        expected = "'if'" if self.expected == b"if" else quote(self.expected)
-        words = f"{quote(self.key)} {expected} {quote(self.value)}"
+        words = " ".join(map(quote, (self.key, self.expected, self.value)))
         return f"cas {words}{_destination(self.server)}"
 
 
@@ -124,10 +122,6 @@ def _get(reader: Reader) -> Get:
 
 
 def _cas(reader: Reader) -> Cas:
-    if reader.comes(_CAS_AS_SHOWN):
-        name, new = reader.assignment()
-        reader.require("if")
-        return Cas(name, reader.word("the expected value").value, new, reader.destination())
     key, expected = _key(reader), reader.word("the expected value")
     return Cas(key.value, expected.value, reader.word("the new value").value, reader.destination())
 

@@ -58,7 +58,7 @@ class Live:
 
 
 @written("undo")
-class Undo:
+class UndoLast:
     """``undo``: fork the run just before the last fault or write."""
 
 
@@ -138,7 +138,7 @@ _PAGE = re.compile(r"(page|tls)(\s|$)")
 
 ViewerCommand = (
     (Select | Learn | Help | Quit | Back | Live | Share | ShareCommands | Find | Save | Compare)
-    | (OpenLogs | Undo | ListFaults | RemoveFaults)
+    | (OpenLogs | UndoLast | ListFaults | RemoveFaults)
     | ScreenCommand
 )
 
@@ -179,7 +179,7 @@ SPECS: tuple[CommandSpec[ViewerCommand], ...] = (
         "undo",
         "return to just before the last fault or write, by a fork",
         "undo",
-        alone(Undo),
+        alone(UndoLast),
     ),
     CommandSpec(
         "faults [off]",

@@ -47,8 +47,6 @@ class Capabilities:
     full_state: bool = True
     """The servers report all their variables. Otherwise logs, votes, the followers' progress and
     the kind of the next timer may be unknown."""
-    addresses: bool = True
-    """Each server has an address of its own, rather than that of an adapter."""
     prints: bool = False
     """The lines that the servers write to their standard error are events."""
     strict_exits: bool = False
@@ -70,7 +68,6 @@ MAELSTROM = Capabilities(
     raft_messages=False,
     known_rules=False,
     full_state=False,
-    addresses=False,
     prints=True,
     strict_exits=True,
 )

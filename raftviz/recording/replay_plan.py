@@ -175,7 +175,7 @@ class ReplayPlan:
     def up_to(self, time: float, event: int | None = None) -> ReplayPlan:
         """Return the plan up to an earlier time, or up to an event count. Raises ValueError."""
         if event is not None:
-            return replace(self._truncated(lambda one: one.after < event), event=event)
+            return replace(self._truncated(lambda one: one.after < event, event), event=event)
         if time == NOW:
             return self
         if round(time - self.time, 3) > 0:  # users see times rounded to milliseconds
@@ -184,14 +184,18 @@ class ReplayPlan:
         end = min(time, self.time)
         return replace(earlier, time=end, trace=self.trace and self.trace.before(end))
 
-    def _truncated(self, is_early: Callable[[LoggedCommand], bool]) -> ReplayPlan:
-        """Return the plan with only the commands for which ``is_early`` is true."""
+    def _truncated(
+        self, is_early: Callable[[LoggedCommand], bool], event: int | None = None
+    ) -> ReplayPlan:
+        """Return the plan with only the early commands, for a replay that ends at ``event``."""
         submissions = list(filter(is_early, self.submissions))
         lines = tuple(filter(is_early, self.lines))
         late = self.lines[len(lines) :]
         # The lines of a script can share one instant, and a replay cannot freeze between them.
         if submissions and lines and late and _share_an_instant(lines[-1], late[0]):
             submissions[-1] = _cut(submissions[-1], lines, late[0])
+        elif submissions and late and late[0].after == event:
+            submissions[-1] = _cut(submissions[-1], lines, late[0], keeps_waits=True)
         return replace(self, submissions=tuple(submissions), lines=lines)
 
     def changed(self, fork: Fork) -> ReplayPlan:
@@ -261,9 +265,16 @@ def _share_an_instant(one: LoggedCommand, other: LoggedCommand) -> bool:
 
 
 def _cut(
-    script: LoggedCommand, given: tuple[LoggedCommand, ...], late: LoggedCommand
+    script: LoggedCommand,
+    given: tuple[LoggedCommand, ...],
+    late: LoggedCommand,
+    *,
+    keeps_waits: bool = False,
 ) -> LoggedCommand:
-    """Cut a script off after its last line in ``given``, if the line ``late`` follows that one."""
+    """Cut a script off after its last line in ``given``, if the line ``late`` follows that one.
+
+    With ``keeps_waits``, cut it just before ``late`` instead.
+    """
     rows = script.text.split("\n")
     done = 0
     for line in given:
@@ -271,6 +282,8 @@ def _cut(
             done = rows.index(line.text, done) + 1
     if late.text not in rows[done:]:
         return script
+    if keeps_waits:
+        done = rows.index(late.text, done)
     return script._replace(text="\n".join(rows[:done]) + "\n")
 
 

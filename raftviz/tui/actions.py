@@ -9,7 +9,6 @@ from typing import TYPE_CHECKING, NamedTuple
 from textual.actions import SkipAction
 from textual.app import App
 
-from raft.core.messages import ServerId
 from raft.system import terminal
 from raft.system.limits import CAN_LISTEN
 from raft.wire.frames import JsonMessage
@@ -20,8 +19,10 @@ from raftviz.commands.availability import refusal
 from raftviz.commands.begin import Fork
 from raftviz.commands.clients import ClientCommand
 from raftviz.commands.language import CommandText, help_text
+from raftviz.commands.network import Partition
 from raftviz.commands.screen import ScreenCommand
 from raftviz.commands.scripts import ScriptCommand
+from raftviz.commands.servers import Kill
 from raftviz.commands.syntax.reader import CommandError
 from raftviz.commands.targets import select
 from raftviz.model.conditions.condition import Condition, ConditionError
@@ -29,9 +30,11 @@ from raftviz.model.text.messages import message_text
 from raftviz.model.view import Flight
 from raftviz.tui.answers import Answers
 from raftviz.tui.file_actions import FileActions
+from raftviz.tui.gestures import Gestures
 from raftviz.tui.look_actions import LookActions
 from raftviz.tui.panels import Panels
 from raftviz.tui.past_actions import PastActions
+from raftviz.tui.scene.offers.menus import OfCluster, Topic
 from raftviz.tui.screens.ending import EndingScreen
 from raftviz.tui.screens.help import HelpScreen
 from raftviz.tui.screens.main import COPIED
@@ -40,10 +43,15 @@ from raftviz.tui.screens.palette import PaletteActions, PaletteScreen, palette_e
 from raftviz.tui.screens.text import JsonScreen, TextScreen
 from raftviz.tui.sharing import NO_LAB, Sharing
 from raftviz.tui.state.feed import Listing
-from raftviz.tui.state.keys import KEYS, LESSON_KEYS, PROGRAM_KEYS, Key, next_in_cycle, offered
+from raftviz.tui.state.keys import (
+    KEYS_BY_NAME,
+    LESSON_KEYS,
+    Key,
+    offered,
+)
 from raftviz.tui.state.preferences.appearance import Appearance
-from raftviz.tui.state.screen import PendingCut
 from raftviz.tui.state.time_travel import TimeTravel
+from raftviz.tui.undo import Undo
 
 if TYPE_CHECKING:
     from raftviz.lesson import Lesson
@@ -54,7 +62,6 @@ PAST = "this is the past: f forks from here, Esc returns to the present"
 WATCHED_PAST = "this is the past: Esc returns to the present"
 _TYPED_ONLY = cmd.Share | cmd.ShareCommands | cmd.Save | ScreenCommand
 """The commands that open a port or write a file, which no lesson, link or guest may run."""
-_KEYS = {key.name: key for key in (*LESSON_KEYS, *KEYS, *PROGRAM_KEYS)}
 
 
 class _LastFork(NamedTuple):
@@ -68,8 +75,8 @@ class _LastFork(NamedTuple):
 class Actions:
     """Executes the user's input. ``lab`` is None until the lab has started.
 
-    The callbacks end the program, start a new lab, open the command line with a text, and open a
-    lesson (None closes it).
+    The callbacks end the program, start a new lab, open the command line with a text, open a menu,
+    and open a lesson (None closes it).
     """
 
     def __init__(
@@ -84,6 +91,7 @@ class Actions:
         end: Callable[[], None],
         start_new_lab: Callable[[], None],
         open_line: Callable[[str], None],
+        open_menu: Callable[[Topic], None],
         open_lesson: Callable[[Lesson | Walkthrough | None], None],
     ) -> None:
         self._app = app
@@ -100,8 +108,17 @@ class Actions:
         self._answers = Answers(app, panels)
         self._look = LookActions(app, panels, appearance, files, self._answers)
         self._past = PastActions(app, panels.state, travel, run=self.run, press=self.press)
+        self.gestures = Gestures(
+            panels.state,
+            appearance,
+            self._answers,
+            run=self.run,
+            press=self.press,
+            open_menu=open_menu,
+        )
         self.lab: Lab | None = None
         self._fork = _LastFork()
+        self._undo = Undo(app, panels, travel, self._answers)
 
     # --- Commands ----------------------------------------------------------------------------
 
@@ -149,7 +166,9 @@ class Actions:
             case cmd.Help(topic):
                 self.help(topic)
             case cmd.Select(servers):
-                self._select(select(servers, self._state.view), text)
+                self.gestures.select(select(servers, self._state.view), text)
+            case cmd.ListFaults():
+                self.gestures.open_menu(OfCluster.FAULTS)
             case cmd.Learn(""):
                 self._list_lessons()
             case cmd.Learn(name):
@@ -168,6 +187,11 @@ class Actions:
                 self._go_back_until(condition, text)
             case _ if self._state.past is not None:
                 self._state.notice = PAST if self._state.can_fork else WATCHED_PAST
+            case cmd.RemoveFaults():
+                self.gestures.remove_faults(text)
+            case cmd.UndoLast():
+                self._undo.start(text, then)
+                return
             case _ if isinstance(command, ScriptCommand):
                 self._answers.refuse(text, "only for scripts and lessons: raftviz run FILE")
             case _ if (guide := self._panels.lesson) and (reason := guide.refusal(command)):
@@ -194,6 +218,10 @@ class Actions:
             self._fork = _LastFork(origin=command.event, finished=answer.sequence)
             if command.change:
                 self.run("compare")  # the user changed something to see the difference
+        elif isinstance(command, Kill):
+            self._appearance.advance_invitation()
+        elif isinstance(command, Partition):
+            self._appearance.dismiss_invitation()
         then()
 
     async def perform(self, line: CommandText) -> Answer:
@@ -224,7 +252,7 @@ class Actions:
                 self._answers.refuse(text, str(error))
 
     def _press_read(self) -> None:
-        """Open the JSON of the diagram's selected message, or else the status line in full."""
+        """Open the JSON of the diagram's message, the status line in full, or a server's menu."""
         diagram = self._panels.diagram
         message = diagram.selected_message if diagram.display else None
         if isinstance(message, JsonMessage):
@@ -233,6 +261,8 @@ class Actions:
             EndingScreen(self._state, self._start_new_lab).open(self._app)
         elif self._panels.status.is_cut:
             self._answers.show_in_full()
+        elif self._state.chosen is not None:
+            self.gestures.open_selected_menu()
 
     # --- Lessons -----------------------------------------------------------------------------
 
@@ -311,49 +341,19 @@ class Actions:
         if sharing.server is not None:
             ShareScreen(sharing.server).open(self._app)
 
-    # --- Servers and links -------------------------------------------------------------------
-
-    def point_at(self, server: ServerId) -> None:
-        """Select a server or, if a cut is pending, cut the link to it."""
-        state = self._state
-        pending_cut = self._take_pending_cut()
-        if pending_cut is None:
-            self._select(server if server in state.view.servers else None, f"select {server}")
-        elif server == pending_cut.server or server not in state.view.servers:
-            self._answers.refuse(pending_cut.command(server), "there is no such link")
-        else:
-            self.run(pending_cut.command(server))
-
-    def _take_pending_cut(self) -> PendingCut | None:
-        """Return and clear the cut that awaits its second server. The next input settles it."""
-        pending_cut = self._state.pending_cut
-        self._state.pending_cut = None
-        return pending_cut
-
-    def _select(self, server: ServerId | None, text: str) -> None:
-        """Select a server or, given None, report that the command ``text`` names none."""
-        if server is None:
-            self._answers.refuse(text, "there is no such server now")
-        else:
-            self._state.chosen = server
-            self._appearance.hide_invitation()  # k no longer means the leader
-
     # --- Keys --------------------------------------------------------------------------------
 
     def press(self, name: str) -> None:
         """Execute the key with this name: run its command, or act on the screen."""
-        key = _KEYS.get(name)
-        if key is None:
-            return
-        cancelled_cut = self._take_pending_cut()
-        if name == "leave" and cancelled_cut is not None:
+        key = KEYS_BY_NAME.get(name)
+        if key is None or self.gestures.settle(name):
             return
         # In the past, the step keys move through the recording. The lab does not advance.
         if name == "step" and self._travel.in_past:
             self._past.start_seek(self._travel.later())
         elif name == "event" and self._travel.in_past:
             self._past.start_seek(self._travel.next_mark())
-        elif name == "kill" and self._state.inviting:
+        elif name == "kill" and self._state.inviting and not self._state.has_killed:
             self._accept_invitation()
         elif key in LESSON_KEYS:
             self._press_in_lesson(name)
@@ -367,14 +367,14 @@ class Actions:
         if self._state.live.view.leader is None:
             self._state.notice = "there is no leader yet; to kill another server, select it first"
         else:
-            self.run("kill leader", then=self._appearance.dismiss_invitation)
+            self.run("kill leader")
 
     def _screen_keys(self) -> dict[str, Callable[[], object]]:
         """Return what each key without a command does, by the key's name."""
         panels = self._panels
         travel = self._travel
         theme = self._appearance.theme
-        has_text_keys = self._state.view.settings.supports.text_keys
+        gestures = self.gestures
         sideways = panels.diagram.follow if panels.diagram.display else panels.logs.scroll
         return {
             "help": self.help,
@@ -387,12 +387,14 @@ class Actions:
             "copy": self._press_copy,
             "suspend": self._press_suspend,
             "quit": self._end,
-            "select": self._press_select,
-            "leader": self._press_leader,
-            "cut": lambda: self._begin_cut(both_ways=True),
-            "cut_one_way": lambda: self._begin_cut(both_ways=False),
-            "put": self._press_put,
-            "get": lambda: self._open_line("get " if has_text_keys else "get 1"),
+            "select": gestures.select_next,
+            "menu": gestures.open_selected_menu,
+            "partition": gestures.begin_split,
+            "leader": gestures.follow_leader,
+            "cut": lambda: gestures.begin_cut(both_ways=True),
+            "cut_one_way": lambda: gestures.begin_cut(both_ways=False),
+            "put": lambda: self._open_line("put "),
+            "get": lambda: self._open_line("get "),
             "messages": self._press_messages,
             "replay": self._past.replay,
             "before": lambda: self._past.start_seek(travel.earlier()),
@@ -476,20 +478,6 @@ class Actions:
         else:
             self._app.action_suspend_process()
 
-    def _press_select(self) -> None:
-        """Select the next server. Only a click on the footer's ``1-9`` leads here."""
-        if servers := list(self._state.view.servers):
-            self.point_at(next_in_cycle(self._state.selected, servers))
-
-    def _press_leader(self) -> None:
-        """Make the selection follow the leader again."""
-        self._state.chosen = None
-
-    def _begin_cut(self, *, both_ways: bool) -> None:
-        """Begin to cut a link of the selected server. The next server picked is its other end."""
-        if self._state.selected is not None:
-            self._state.pending_cut = PendingCut(self._state.selected, both_ways)
-
     def _press_leave(self) -> None:
         """Handle Esc: cancel a fork, close a panel, clear the search, or restore the layout.
 
@@ -550,12 +538,6 @@ class Actions:
         self._app.copy_to_clipboard(text)
         if self._state.selection_hint:
             self._state.selection_hint = COPIED
-
-    def _press_put(self) -> None:
-        """Begin a ``put``. If keys are integers, propose one, with a value that is new."""
-        view = self._state.view
-        fresh = max((operation.id for operation in view.operations), default=0) + 1
-        self._open_line("put " if view.settings.supports.text_keys else f"put 1 {fresh}")
 
     def _press_stderr(self) -> None:
         """Show the output of the selected server or, if the user chose none, of one that failed."""

@@ -37,9 +37,11 @@ from raftviz.tui.output.observed_app import ObservedApp
 from raftviz.tui.output.ordered_input import OrderedInputApp, UserInput
 from raftviz.tui.output.watchdog import WatchdogApp
 from raftviz.tui.panels import Panels
+from raftviz.tui.scene.offers.menus import Topic
+from raftviz.tui.screens.dialog import Dialog
 from raftviz.tui.screens.ending import EndingScreen
 from raftviz.tui.screens.main import MainScreen
-from raftviz.tui.screens.messages import MessagesScreen
+from raftviz.tui.screens.menu import MenuScreen
 from raftviz.tui.screens.palette import PaletteScreen
 from raftviz.tui.screens.text import AnswerScreen, TextScreen
 from raftviz.tui.sharing import Sharing
@@ -99,6 +101,7 @@ class Explorer(OrderedInputApp, WatchdogApp, ObservedApp):
     AUTO_FOCUS = None
     BINDINGS: ClassVar[list[BindingType]] = bindings()
     _colours: str | None = None  # Rich's name for the colour system of the driver's terminal
+    _drew_past = False
 
     def __init__(
         self,
@@ -140,6 +143,7 @@ class Explorer(OrderedInputApp, WatchdogApp, ObservedApp):
             end=self.end,
             start_new_lab=self.start_new_lab,
             open_line=self.open_line,
+            open_menu=self.open_menu,
             open_lesson=self.open_lesson,
         )
         self._lab = lab
@@ -159,7 +163,6 @@ class Explorer(OrderedInputApp, WatchdogApp, ObservedApp):
         self._has_new_events = False
         """Whether events from the lab were applied since the last frame was drawn."""
         self._drawn: _Drawn | None = None
-        self._drew_past = False
 
     def get_theme_variable_defaults(self) -> dict[str, str]:
         """Supply raftviz's own colour variables to Textual's built-in themes."""
@@ -484,8 +487,11 @@ class Explorer(OrderedInputApp, WatchdogApp, ObservedApp):
         if self.travel.in_past != self._drew_past:
             self._drew_past = self.travel.in_past
             self.panels.arrange()
-        if has_new_events and isinstance(self.screen, MessagesScreen):
-            self.screen.follow()
+        if isinstance(self.screen, Dialog):
+            self.screen.follow(has_new_events=has_new_events)
+        if has_new_events and self.state.typing and self.panels.hint.proposals:
+            self.panels.hint.repaint()  # the leaders may have changed
+            self.panels.arrange_line(self.size)
         is_animating = self._pace is not None and not self.state.frozen
         if user_state_changed or (has_new_events and not is_animating):
             self.panels.repaint()
@@ -518,6 +524,8 @@ class Explorer(OrderedInputApp, WatchdogApp, ObservedApp):
         """
         if action == "type":
             return self.state.typing and not self._has_dialog
+        if action == "pick":
+            return self.state.typing and len(self.panels.hint.proposals) > 1
         if action == "page":
             return self.state.listing is Listing.PRINTS and self.panels.feed.display
         if action == "press":
@@ -538,8 +546,7 @@ class Explorer(OrderedInputApp, WatchdogApp, ObservedApp):
         self.panels.feed.scroll_pages(pages)
 
     def action_point_at(self, number: int) -> None:
-        """Select the server with this number, or complete a pending cut with it."""
-        self.actions.point_at(ServerId(number))
+        self.actions.gestures.point_at(ServerId(number))
 
     def action_choose(self, index: int) -> None:
         """Answer a lesson's question."""
@@ -547,7 +554,14 @@ class Explorer(OrderedInputApp, WatchdogApp, ObservedApp):
             self.panels.lesson.answer(index)
 
     def on_panel_server_clicked(self, event: Panel.ServerClicked) -> None:
-        self.actions.point_at(event.server)
+        self.actions.gestures.click_server(event.server)
+
+    def on_cluster_panel_link_clicked(self, event: ClusterPanel.LinkClicked) -> None:
+        self.actions.gestures.click_link(event.server, event.other)
+
+    def open_menu(self, topic: Topic) -> None:
+        """Show a menu in a dialog. The web page overrides this."""
+        MenuScreen(self.state, topic, self.actions.gestures.choose).open(self)
 
     def on_panel_pressed(self, event: Panel.Pressed) -> None:
         if self.state.typing and event.name in TYPING_KEYS:
@@ -568,6 +582,7 @@ class Explorer(OrderedInputApp, WatchdogApp, ObservedApp):
 
     def open_line(self, text: str) -> None:
         """Open the command line with ``text`` already typed."""
+        self.state.pending_split = None
         self.state.typing = self.panels.line.display = True
         self.panels.line.open(text)
         self._update_hint()
@@ -577,13 +592,25 @@ class Explorer(OrderedInputApp, WatchdogApp, ObservedApp):
         self.screen.set_focus(None)
         self.panels.arrange_line(self.size)
 
+    def action_pick(self, by: int) -> None:
+        """Highlight another of the proposed requests."""
+        self.panels.hint.pick(by)
+
     def action_type(self, key: str) -> None:
         """Submit, complete or close the command line."""
+        line = self.panels.line
+        proposal = self.panels.hint.proposal
         match key:
             case "enter":
+                if proposal is not None:
+                    line.accept(proposal.command)
                 self._submit_line()
+            case "tab" if proposal is not None and line.value.endswith(" "):
+                line.accept(proposal.command)
+            case "tab" if (error := self.panels.hint.error) is not None:
+                line.accept(error.nearest)
             case "tab":
-                self.panels.line.complete()
+                line.complete()
             case "escape":
                 if FIND.match(self.panels.line.value):
                     self.state.search = ""

@@ -4,6 +4,8 @@
 standard input::
 
     raftviz run --in-process --servers 1 --seed 1 --record quotes.raftviz -
+
+``2fab1579/at.raftviz`` was written in the same way, from the one line ``put x=5 @1``.
 """
 
 from pathlib import Path
@@ -31,3 +33,8 @@ def test_an_exported_scenario_stores_them_too(tmp_path):
     output = raftviz("run", scenario).output
     for stored in ("x = “ab”", "«a = b»", "“c” d"):
         assert stored in output
+
+
+def test_a_value_that_looks_like_a_server_stays_a_value():
+    recording = Path(__file__).parent / "golden/recorded-commands/2fab1579/at.raftviz"
+    assert "put x=5 '@1'" in raftviz("export", str(recording), "--to", "scenario").output

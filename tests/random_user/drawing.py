@@ -74,6 +74,7 @@ class User:
         self._weights = {
             self._key: 50,
             self._hold: 8,
+            self._gesture: 6,
             self._click: 14,
             self._wheel: 3,
             self._drag: 1,
@@ -137,6 +138,11 @@ class User:
 
     def _hold(self):
         return self._pressed("held key", times=self._pick(REPEATS))
+
+    def _gesture(self):
+        """Press a key that offers choices, move among them, and confirm one."""
+        moves = self._random.choices(tables.moving_keys(), k=self._pick(REPEATS))
+        return Action("gesture", [self._pick(tables.prompting_keys()), *moves, ENTER])
 
     def _pressed(self, kind, times):
         """Press a key. If it asks for text, usually give some and leave."""

@@ -151,6 +151,8 @@ def place_of(app):
         return f"dialog {type(app.screen).__name__}"
     if app.state.typing:
         return "command line"
+    if getattr(app.state, "pending_split", None):  # raftviz 0.9 has no preview
+        return "preview of a partition"
     if app.state.past is not None:
         return "past"
     if app.panels.lesson is not None:

@@ -13,7 +13,7 @@ from textual.dom import DOMNode
 from raftviz.commands.language import TABLE
 from raftviz.tui import screens
 from raftviz.tui.explorer import Explorer
-from raftviz.tui.state.keys import KEYS, LESSON_KEYS, by_topic, key_name
+from raftviz.tui.state.keys import KEYS, LESSON_KEYS, PROMPTING, by_topic, key_name
 
 ESCAPE = "\x1b[27u"
 """Esc in kitty's keyboard protocol. A bare escape character would merge with the next key."""
@@ -74,6 +74,19 @@ def key_groups():
 def line_keys():
     """Return the keys after which further keys are text."""
     return _of_shortcuts(key for key in KEYS if key.name in LINE_KEYS)
+
+
+@cache
+def prompting_keys():
+    """Return the keys that ask for a choice. The menus have most of the choices."""
+    menus = _of_shortcuts(key for key in KEYS if key.name == "menu")
+    others = _of_shortcuts(key for key in KEYS if key.name in PROMPTING)
+    return others + menus * len(others)
+
+
+def moving_keys():
+    """Return the keys that move among choices, the usual ones several times."""
+    return [_sequences()[name] for name in ("down", "down", "down", "up", "left", "2", "enter")]
 
 
 def shortcut(name):

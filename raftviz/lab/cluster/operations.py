@@ -8,6 +8,7 @@ the cluster's time, however slowly that runs.
 from __future__ import annotations
 
 import asyncio
+import re
 import itertools
 from collections.abc import Callable
 from typing import NamedTuple
@@ -36,6 +37,7 @@ from raftviz.model.events import (
 from raftviz.model.server_view import LAB
 from raftviz.model.text.events import value_text
 
+_LAB_ADDRESS = re.compile(r"127\.0\.0\.1:\d+: ")
 PENDING = "pending: time is frozen"
 MAX_SHOWN = 80
 """The most characters of a key or a value that the description of an outcome shows."""
@@ -220,7 +222,7 @@ class Operations:
                     return "another leader's entry was committed in its place"
         elif isinstance(error, UnreachableError) and server and not view.servers[server].alive:
             return f"S{server} is dead"
-        return printable(str(error))
+        return error_text(error)
 
     async def _request(self, raft: Raft, operation: Operation, request: bytes) -> bytes:
         if operation.server is None and (leader := self._stream.view.leader) is not None:
@@ -233,6 +235,11 @@ class Operations:
             return await raft.read(request, deadline.limit, operation.server, operation.consistency)
         finally:
             deadline.cancel()
+
+
+def error_text(error: Exception) -> str:
+    """Return a client's error without the addresses of the lab's network, which no process has."""
+    return printable(_LAB_ADDRESS.sub("", str(error)))
 
 
 def _encode(operation: Operation) -> bytes:

@@ -24,7 +24,7 @@ from raftviz.commands.syntax.reader import Servers
 from raftviz.commands.targets import CommandRefused, names, resolve
 from raftviz.lab.backends.base import ServerStartError
 from raftviz.lab.cluster.context import Context
-from raftviz.lab.cluster.operations import PENDING
+from raftviz.lab.cluster.operations import PENDING, error_text
 from raftviz.model.events import CommandGiven
 from raftviz.model.faults import ServerAdded, ServerRemoved
 
@@ -164,16 +164,16 @@ class MembershipHandler:
         try:
             await self._in_time(self._raft.add_learner(server, address, inf), limit)
         except OutcomeUnknownError as error:  # the server keeps running
-            return f"it is not known whether S{server} is a member: {error}"
+            return f"it is not known whether S{server} is a member: {error_text(error)}"
         except RaftError as error:
             await self._end(server)
-            raise CommandRefused(f"S{server} did not join: {error}") from error
+            raise CommandRefused(f"S{server} did not join: {error_text(error)}") from error
         if learner:
             return f"S{server} is a learner: it gets the log, and has no vote"
         try:
             await self._in_time(self._raft.add(server, address, inf), limit)
         except RaftError as error:
-            return f"S{server} is a learner, and may or may not be a voter: {error}"
+            return f"S{server} is a learner, and may or may not be a voter: {error_text(error)}"
         return f"S{server} is a voter now"
 
     async def _replace(self, old: ServerId, new: ServerId, limit: float) -> str:
@@ -188,7 +188,7 @@ class MembershipHandler:
         try:
             await self._in_time(self._raft.remove(server, inf, force=force), limit)
         except OutcomeUnknownError as error:
-            return f"it is not known whether S{server} is a member: {error}"
+            return f"it is not known whether S{server} is a member: {error_text(error)}"
         except RaftError as error:
             raise CommandRefused(f"S{server} stays: {_describe_refusal(error)}") from error
         await self._end(server)
@@ -235,7 +235,7 @@ class MembershipHandler:
         try:
             await self._in_time(change(), self._limit())
         except OutcomeUnknownError as error:
-            return f"the outcome is unknown: {error}"
+            return f"the outcome is unknown: {error_text(error)}"
         except RaftError as error:
             raise CommandRefused(_describe_refusal(error)) from error
         return done

@@ -161,14 +161,15 @@ def exit_text(exited: ev.ServerExited, settings: ev.LabStarted) -> str:
 
 
 def operation_text(operation: OperationView | ev.OperationInvoked, limit: int = SHORT) -> str:
-    """Format an operation as ``put x=1``, ``get x``, ``delete x`` or ``cas x=2 if 1``."""
+    """Format an operation as ``put x=1``, ``get x``, ``delete x`` or ``cas x 1 2``."""
     text = f"{operation.kind.name.lower()} {printable(operation.key, limit)}"
     if operation.consistency is not Consistency.LINEARIZABLE:
         text += f" ({operation.consistency.name.lower()})"
-    if operation.kind in (ev.OperationKind.PUT, ev.OperationKind.CAS):
+    if operation.kind is ev.OperationKind.PUT:
         text += f"={value_text(operation.value, limit)}"
-    is_cas = operation.kind is ev.OperationKind.CAS
-    return f"{text} if {value_text(operation.expected, limit)}" if is_cas else text
+    if operation.kind is ev.OperationKind.CAS:
+        text += f" {value_text(operation.expected, limit)} {value_text(operation.value, limit)}"
+    return text
 
 
 def value_text(value: bytes, limit: int) -> str:

@@ -50,6 +50,11 @@ class CommandLine(Input):
         self.cursor_position = len(text)
         self.screen.set_focus(self)  # at once; focus() waits for its turn
 
+    def accept(self, text: str) -> None:
+        """Replace the typed text with a proposal."""
+        self.value = text
+        self.cursor_position = len(text)
+
     def validate_value(self, value: str) -> str:
         """Escape the control characters that pasted text may contain, but keep the joiners."""
         return _WITHOUT_JOINERS.sub(_printable_part, value)

@@ -8,6 +8,7 @@ from typing import NamedTuple
 
 from textual.geometry import Region
 
+from raftviz.model.active_faults import active_faults
 from raftviz.model.events import LabStarted
 from raftviz.tui.draw.canvas import Canvas, width_of
 from raftviz.tui.state.keys import Button, offered
@@ -19,8 +20,12 @@ GAP = 3
 NARROW_GAP = 2
 NARROW = 76
 """The width below which the keys stand closer together."""
+NARROW_IN_FREE_PLAY = 100
+"""The same in free play, which has more keys to offer. It then leaves out the palette."""
 QUIT_WIDTH = 120
-"""The minimum width for a footer that also shows how to quit."""
+"""The minimum width for a lesson's footer that also shows how to quit."""
+MIN_FULL_WIDTH = 78
+"""The minimum width for a footer of free play that also shows how to quit."""
 
 
 LESSONS = Button("lessons", "L", "lessons")
@@ -29,6 +34,10 @@ QUIT = Button("quit", "q", "quit")
 NEW_LAB = Button("again", "s", "new lab", is_primary=True)
 PALETTE = Button("palette", "^P", "more")
 """Lets the mouse reach every key that has no button of its own."""
+MENU = Button("menu", "&", "menu")
+"""Takes the palette's place in a narrow footer. The menus lead to the palette."""
+SPLITTING = (Button("read", "Enter", "apply", is_primary=True), Button("leave", "Esc", "cancel"))
+"""The keys of a partition's preview."""
 TYPING = (
     Button("enter", "Enter", "run"),
     Button("tab", "Tab", "complete"),
@@ -68,6 +77,7 @@ LEAVE = Suggestion("leave", "leave")
 MESSAGES = Suggestion("messages", "messages")
 NEXT_MARK = Suggestion("event", "next mark")
 PANEL = Suggestion("tab", "panel")
+PARTITION = Suggestion("partition", "partition")
 PAUSE = Suggestion("pause", "pause")
 PREVIOUS_MARK = Suggestion("mark_before", "previous mark")
 READ = Suggestion("get", "read")
@@ -81,6 +91,7 @@ SLOWER = Suggestion("slower", "slower")
 STDERR = Suggestion("stderr", "stderr")
 STEP = Suggestion("step", "step")
 TIME_OUT = Suggestion("timeout", "time out")
+UNDO = Suggestion("undo", "undo")
 WHY = Suggestion("why", "why")
 WRITE = Suggestion("put", "write")
 
@@ -112,7 +123,7 @@ LESS_USED = (
 
 
 class KeysLine(Panel):
-    """The row at the bottom of the screen. The palette, lessons and help fit at any width."""
+    """The row at the bottom of the screen. The lessons and the help fit at any width."""
 
     ALLOW_SELECT = False
     MOVES = True  # the keys of a lesson change without an event
@@ -122,7 +133,8 @@ class KeysLine(Panel):
 
     def draw(self, canvas: Canvas) -> None:
         """Draw the fixed keys on the right, and on the left the most useful keys that fit."""
-        gap = NARROW_GAP if canvas.width < NARROW else GAP
+        narrow = NARROW_IN_FREE_PLAY if self._is_free_play else NARROW
+        gap = NARROW_GAP if canvas.width < narrow else GAP
         canvas.text(0, 0, " " * canvas.width, self.state.palette.fill_faint)
         self._keys_at = {}
         right = canvas.width - 1
@@ -135,16 +147,23 @@ class KeysLine(Panel):
                 break
             x = self._draw_button(canvas, x, button) + gap
 
+    @property
+    def _is_free_play(self) -> bool:
+        return self.guide_keys is None and not self.state.is_read_only
+
     def _fixed(self, width: int) -> list[Button]:
         """Return the buttons at the right end of a footer of this width, from left to right."""
         state = self.state
         if state.typing or "keys" in state.hidden:
             return []
-        buttons = [PALETTE]
+        is_free_play = self._is_free_play
+        buttons = [MENU] if is_free_play else []
+        if width >= NARROW_IN_FREE_PLAY or not is_free_play:
+            buttons.append(PALETTE)
         if "lesson" not in state.refused_verbs:
             buttons.append(LESSONS)
         buttons.append(HELP)
-        if width >= QUIT_WIDTH or state.ended is not None:
+        if width >= (MIN_FULL_WIDTH if is_free_play else QUIT_WIDTH) or state.ended is not None:
             buttons.append(QUIT)
         return buttons
 
@@ -165,6 +184,9 @@ class KeysLine(Panel):
         the buttons of the open lesson or walkthrough.
         """
         state = self.state
+        if state.pending_split is not None:
+            yield from SPLITTING
+            return
         if state.offers_new_lab:
             yield NEW_LAB
         if state.origins:
@@ -180,7 +202,7 @@ class KeysLine(Panel):
         for name, label in _suggestions(state, is_guided=self.guide_keys is not None):
             if name in keycaps and name not in taken:
                 taken.add(name)
-                yield Button(name, keycaps[name], label)
+                yield Button(name, keycaps[name].replace("Ctrl-", "^"), label)
 
     def _keycaps(self) -> dict[str, str]:
         """Return what is written on each key that has an effect now, by the key's name."""
@@ -253,7 +275,10 @@ def _in_the_present(state: ScreenState, *, is_guided: bool) -> Iterator[Suggesti
     yield from _repairs(state, is_guided=is_guided)
     if state.frozen:
         yield from (*time_keys, REWIND, *PRINTS, WHY, MESSAGES)
+    if not is_guided and active_faults(view):
+        yield UNDO
     yield KILL
+    yield PARTITION
     yield WRITE
     yield from time_keys
     yield from LESS_USED
@@ -269,7 +294,7 @@ def _repairs(state: ScreenState, *, is_guided: bool) -> Iterator[Suggestion]:
             yield RESUME
         is_any_down = not all(server.alive for server in state.view.servers.values())
         if selected.alive and is_any_down and not is_guided:
-            yield from (SELECT, RESTART)
+            yield RESTART
     if any(link.blocked for link in state.view.links.values()):
         yield HEAL
         yield WRITE

@@ -1,14 +1,17 @@
-"""The hint above the command line: syntax and completions, or an error and its position."""
+"""The hint above the command line: syntax and completions, proposed requests, or an error."""
 
 from __future__ import annotations
 
 import textwrap
 from typing import NamedTuple
 
+from textual.geometry import Offset
+
 from raftviz.commands.availability import available
 from raftviz.commands.groups import COMMAND_GROUPS, INTERACTIVE_GROUPS
 from raftviz.commands.syntax.reader import CommandError
 from raftviz.tui.draw.canvas import Canvas, Piece, width_of
+from raftviz.tui.scene.offers.proposals import Proposal, proposals
 from raftviz.tui.widgets.panel import Panel
 
 PROMPT = 2
@@ -22,6 +25,8 @@ COMPLETION_ROWS = 2
 TOPIC_WIDTH = 16
 """The cells of a topic's name in the list of verbs, including the margin before it."""
 USAGE = "  Enter runs the command · Tab completes · Up recalls · Esc closes"
+SEND = "Enter or a click sends it · or type your own"
+CHOOSE = f"↑ ↓ choose a leader · {SEND}"
 
 
 class _VerbRow(NamedTuple):
@@ -35,13 +40,43 @@ class Hint(Panel):
     """The panel above the command line that shows a command's syntax, or an error in it."""
 
     _text = ""
-    _error: CommandError | None = None
+    error: CommandError | None = None
     _queued = 0
+    _picked: int | None = None
+    """The index of the proposal that the user has moved to; None for the default."""
 
     def show(self, text: str, error: CommandError | None, queued: int = 0) -> None:
         """Show the hint for ``text``. ``queued`` is the number of pasted lines after it."""
-        self._text, self._error, self._queued = text, error, queued
+        self._text, self.error, self._queued = text, error, queued
+        self._picked = None
         self.repaint()
+
+    @property
+    def proposals(self) -> list[Proposal]:
+        """The requests on offer while the line holds only ``put`` or ``get``."""
+        if self._queued or self.error:
+            return []
+        return proposals(self._text.strip().lower(), self.state)
+
+    @property
+    def proposal(self) -> Proposal | None:
+        """The highlighted request, which Enter sends."""
+        offered = self.proposals
+        if offered and self._picked is not None:
+            return offered[self._picked % len(offered)]
+        return next((proposal for proposal in offered if proposal.is_default), None)
+
+    def pick(self, by: int) -> None:
+        """Highlight a later (positive) or an earlier proposal."""
+        if (proposal := self.proposal) is not None:
+            self._picked = self.proposals.index(proposal) + by
+            self.repaint()
+
+    def clicked(self, at: Offset) -> None:
+        """Send the proposal that was clicked."""
+        if at.y < len(self.proposals):
+            self._picked = at.y
+            self.post_message(self.Pressed("enter"))
 
     def rows(self, width: int) -> int:
         """Return the number of rows needed at this width."""
@@ -54,8 +89,25 @@ class Hint(Panel):
             canvas.spans(0, y, line)
 
     def _lines(self, width: int) -> list[list[Piece]]:
-        """Return the lines of the error if there is one, and otherwise those of the syntax."""
-        return self._error_lines(self._error, width) if self._error else self._syntax_lines(width)
+        """Return the lines of the error, or else of the proposals, or else of the syntax."""
+        if self.error:
+            return self._error_lines(self.error, width)
+        return self._proposal_lines(width) or self._syntax_lines(width)
+
+    def _proposal_lines(self, width: int) -> list[list[Piece]]:
+        """Return a line for each proposal, and then how to send one; nothing without any."""
+        palette = self.state.palette
+        highlighted = self.proposal
+        if highlighted is None:
+            return []
+        lines = []
+        for proposal in self.proposals:
+            if proposal == highlighted:
+                command = (f"► {proposal.command} ", palette.fill_accent)
+            else:
+                command = (f"  {proposal.command} ", palette.fill_key)
+            lines.append([command, (f" {proposal.remark}", palette.fill_panel)])
+        return lines + self._wrapped(CHOOSE if len(lines) > 1 else SEND, width)
 
     def _error_lines(self, error: CommandError, width: int) -> list[list[Piece]]:
         """Return the error, the nearest valid command, and a pointer to the column."""

@@ -40,7 +40,8 @@ class Status(Panel):
 
     def clicked(self, at: Offset) -> None:
         """Open the dialog that shows the whole text."""
-        self.post_message(self.Pressed("read"))
+        if self.is_cut or self.state.ended is not None:
+            self.post_message(self.Pressed("read"))
 
     @property
     def full_text(self) -> tuple[str, str]:
@@ -77,7 +78,7 @@ class Status(Panel):
         state = self.state
         # The audience of a walkthrough follows its script, until the presenter gives a command.
         is_scripted = state.in_walkthrough and state.last_command is None
-        if not state.frozen or state.ended or is_scripted:
+        if not state.frozen or state.ended or is_scripted or state.pending_split:
             return []
         answer = state.last_command.answer if state.last_command else None
         is_refusal = answer is not None and not answer.ok
@@ -110,6 +111,12 @@ class Status(Panel):
             return [
                 (text, palette.fill_ask),
                 (f" press or click the other server ({way}) · Esc", palette.text),
+            ]
+        if state.pending_split is not None:
+            how = "press its digit or click it" if state.has_keyboard else "tap it"
+            return [
+                (f" {state.pending_split.command} ", palette.fill_ask),
+                (f" to move a server across, {how}", palette.text),
             ]
         if state.forking != NOT_FORKING:
             done = round(BAR * state.forking)

@@ -12,6 +12,7 @@ from raftviz.tui.scene.sides import Side
 
 DASH = "━━━ "
 TITLE = " partition "
+PREVIEW_TITLE = " preview "
 TITLE_COLUMN = 2
 """The title starts here, so that a little of the line shows to its left."""
 TITLE_WIDTH = 16
@@ -28,9 +29,12 @@ def draw_dashes(canvas: Canvas, y: int, palette: Palette, phase: int = 0) -> Non
     canvas.text(start, y, DASH * dashes, palette.bad)
 
 
-def draw_title(canvas: Canvas, y: int, palette: Palette) -> None:
+def draw_title(canvas: Canvas, y: int, palette: Palette, *, is_preview: bool = False) -> None:
     """Name a boundary at its left end, within the ``TITLE_WIDTH`` that wires leave free."""
-    canvas.text(TITLE_COLUMN, y, TITLE, palette.bad_bold)
+    if is_preview:
+        canvas.text(TITLE_COLUMN, y, PREVIEW_TITLE, palette.fill_ask)
+    else:
+        canvas.text(TITLE_COLUMN, y, TITLE, palette.bad_bold)
 
 
 def draw_label(

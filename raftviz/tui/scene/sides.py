@@ -94,9 +94,9 @@ class Side:
         return "minority" if is_minority else "no majority"
 
 
-def sides_of(view: ClusterView) -> tuple[Side, ...]:
-    """Return the connected components, ordered by their first servers. A whole network has one."""
-    return tuple(_side(view, group) for group in groups_of(view))
+def sides_of(view: ClusterView, groups: Groups | None = None) -> tuple[Side, ...]:
+    """Return the sides that ``groups`` would form; by default, the connected components."""
+    return tuple(_side(view, group) for group in groups or groups_of(view))
 
 
 def _side(view: ClusterView, group: Group) -> Side:

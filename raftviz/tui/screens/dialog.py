@@ -17,6 +17,9 @@ class Dialog(ModalScreen[None]):
         if screens and not is_open:
             app.push_screen(self)
 
+    def follow(self, *, has_new_events: bool) -> None:
+        """Keep up with the cluster, in each frame. By default a dialog does not change."""
+
     def dismiss(self, result: None = None) -> AwaitComplete:
         """Close the dialog if it is on top. Textual would close whichever screen is."""
         if not self.is_active:

@@ -31,8 +31,9 @@ GUTTER = 2
 FIRST_KEY_COUNT = 6
 FIRST_KEYS = {
     "kill": "kill the selected server",
-    "restart": "restart it",
+    "partition": "partition the network",
     "put": "write a value",
+    "menu": "all faults, and their repair",
     "freeze": "freeze or resume time",
     "stderr": "show what a server printed",
     "lessons": "take a lesson",

@@ -64,7 +64,11 @@ class MessagesScreen(Dialog):
         self._choices.border_title = self._title
         yield self._choices
 
-    def follow(self) -> None:
+    def follow(self, *, has_new_events: bool) -> None:
+        if has_new_events:
+            self._list_messages()
+
+    def _list_messages(self) -> None:
         """Refresh the list. The highlight keeps its row, and so moves on to the next message."""
         flights = self._in_flight()
         if flights == self._flights and self._state.virtual == self._at:
@@ -115,7 +119,7 @@ class MessagesScreen(Dialog):
             if verb in ("deliver", "drop"):
                 self._ended.add(flight.message_id)
             self._run_command(f"{verb} #{flight.message_id}")
-            self.follow()
+            self._list_messages()
 
     def action_inspect(self) -> None:
         """Show all of the highlighted message, if a Maelstrom program sent it."""

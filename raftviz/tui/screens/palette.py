@@ -19,6 +19,7 @@ from raftviz.commands.syntax.reader import CommandError
 from raftviz.commands.syntax.spec import CommandSpec, Scope
 from raftviz.tui.draw.layout import LAYOUTS
 from raftviz.tui.draw.theme import Palette
+from raftviz.tui.scene.offers.menus import OfCluster, OfServer, Topic, menu_of
 from raftviz.tui.screens.dialog import Dialog
 from raftviz.tui.state.keys import Key, by_topic
 from raftviz.tui.state.screen import ScreenState
@@ -30,6 +31,7 @@ TYPED = "…"
 """The mark of a command that opens the command line for its arguments."""
 UNLISTED_KEYS = ("palette", "leave", "read", "select", "answer", "copy", "put", "get", "find")
 """The keys that make no sense in the palette, or that only open the line for a listed command."""
+MENU_TOPIC = "menus"
 FORK_KEYS = ("fork", "without")
 
 
@@ -69,7 +71,22 @@ def palette_entries(
             if _is_allowed(spec, state):
                 entries = _command_entries(topic, spec, actions)
                 listed += [entry for entry in entries if entry.name not in taken]
+    topics.setdefault(MENU_TOPIC, []).extend(_menu_entries(state, actions))
     return [entry for listed in topics.values() for entry in listed]
+
+
+def _menu_entries(state: ScreenState, actions: PaletteActions) -> Iterator[PaletteEntry]:
+    """Yield the menus' items for the selected server and the cluster, unless they have a key."""
+    topics: list[Topic] = [OfCluster.NETWORK, OfCluster.ALL]
+    if state.selected is not None:
+        topics.insert(0, OfServer(state.selected))
+    for topic in topics:
+        for item in menu_of(topic, state).items:
+            if item.key is None and item.commands:
+                [command] = item.commands
+                yield PaletteEntry(
+                    MENU_TOPIC, item.label, "", command, partial(actions.run, command)
+                )
 
 
 def _is_listed(key: Key, state: ScreenState) -> bool:
@@ -88,7 +105,7 @@ def _is_allowed(spec: CommandSpec[language.Command], state: ScreenState) -> bool
     if spec.name == "fork":
         return state.can_fork
     if state.watching:
-        return spec.scope is Scope.VIEWER and spec.name != "lesson"
+        return spec.scope is Scope.VIEWER and spec.name not in ("lesson", "undo")
     return True
 
 

@@ -70,7 +70,7 @@ class Button:
     """Whether the reader is expected to press this button now."""
 
 
-PROMPTING = ("lessons", "cut", "cut_one_way", "messages", "put", "get", "command")
+PROMPTING = ("lessons", "cut", "cut_one_way", "partition", "messages", "put", "get", "command")
 """The names of the shortcuts that run a lab command only after asking for further input."""
 
 
@@ -120,11 +120,11 @@ def _accepted_by(lab: LabStarted) -> Iterator[Key]:
 _TOPICS = {
     "general": "help glossary lessons command palette leave read copy suspend quit",
     "lesson": "next back answer hint steps again",
-    "servers": "select leader kill restart pause timeout",
-    "network": "cut cut_one_way isolate heal",
+    "servers": "select menu leader kill restart pause timeout",
+    "network": "partition cut cut_one_way isolate heal",
     "clients": "put get",
     "time": "freeze step event messages slower faster auto",
-    "runs": "replay before mark_before fork without",
+    "runs": "undo replay before mark_before fork without",
     "panels": "stderr listing why diagram find noise tab older newer up down earlier later",
     "screen": "layout enlarge theme light picture",
 }
@@ -198,10 +198,17 @@ def _slower(state: ScreenState) -> str:
 
 KEYS: tuple[Key, ...] = (
     Key("select", "1-9", "select", "select a server; or click on it", bound=()),
+    Key("menu", "&", "menu", "open the menus of the servers, links, network and active faults"),
     Key("leader", "0", "leader", "select the leader, and follow it across elections"),
     Key("kill", "k", "kill", "kill the selected server", _selected("kill")),
     Key("restart", "r", "restart", "restart the selected server", _restart),
     Key("pause", "p", "pause", "pause or resume the selected server", _pause),
+    Key(
+        "partition",
+        "%",
+        "partition",
+        "preview or edit a partition: digits move servers, Enter applies",
+    ),
     Key("cut", "x", "cut", "cut the link from the selected server to the one you select next"),
     Key("cut_one_way", "X", "one way", "like x, but cut only the outgoing direction"),
     Key("isolate", "i", "isolate", "cut all links of the selected server", _selected("isolate")),
@@ -231,6 +238,9 @@ KEYS: tuple[Key, ...] = (
         "while frozen: deliver, drop, copy or hold messages",
         bound=("m", "M"),
     ),
+    Key(
+        "undo", "Ctrl-U", "undo", "return to just before the last fault or write", lambda _: "undo"
+    ),
     Key("replay", "Backspace", "replay", "show the last election or commit again, slowly"),
     Key("before", ",", "past", "go back to the previous notable event"),
     Key(
@@ -249,8 +259,8 @@ KEYS: tuple[Key, ...] = (
     Key("slower", "-", "slower", "slow time down", _slower),
     Key("faster", "+", "faster", "speed time up", _faster, bound=("plus", "equals_sign")),
     Key("auto", "@", "auto rate", "let time follow the action again", lambda _: "rate auto"),
-    Key("put", "w", "write", "write a key: type its name and its value"),
-    Key("get", "g", "read", "read a key: type its name"),
+    Key("put", "w", "write", "write: Enter sends the next value; or type a key and a value"),
+    Key("get", "g", "read", "read: Enter reads the latest key; or type a key"),
     Key("command", ":", "command", "type any command"),
     Key("palette", "Ctrl-P", "palette", "search all keys and commands"),
     Key("find", "/", "find", "filter the events by the words you type"),
@@ -284,10 +294,16 @@ KEYS: tuple[Key, ...] = (
         "leave",
         "Esc",
         "leave",
-        "close the command line, a panel or the invitation; cancel a cut or a fork; leave the past",
+        "close the command line, a panel or the invitation; cancel a cut, a preview or a fork; "
+        "leave the past",
         bound=("escape",),
     ),
-    Key("read", "Enter", "read", "show the full text of the status line"),
+    Key(
+        "read",
+        "Enter",
+        "read",
+        "show the status line in full or, if it fits, the selected server's menu",
+    ),
     Key(
         "copy",
         "Ctrl-C",
@@ -321,3 +337,5 @@ LESSON_KEYS: tuple[Key, ...] = (
     Key("answer", "a-e", "answer", "answer a question; or click on the answer", bound=()),
 )
 """The keys that apply only while a lesson or a walkthrough is open."""
+
+KEYS_BY_NAME = {key.name: key for key in (*LESSON_KEYS, *KEYS, *PROGRAM_KEYS)}

@@ -23,6 +23,7 @@ from raftviz.tui.state.caption import Caption
 from raftviz.tui.state.feed import FeedFilter, Listing
 from raftviz.tui.state.moment import Moment
 from raftviz.tui.state.motion import STILL, Move, Pull, StepAnimator
+from raftviz.tui.state.split import PendingSplit
 
 LATE = 1.0
 """The delay, in real seconds, between an event and its display that counts as lagging."""
@@ -99,11 +100,14 @@ class ScreenState:
     """The id of the panel that fills the screen, if any."""
     inviting: bool = False
     """Whether the invitation for first-time users is shown."""
+    has_killed: bool = False
+    """Whether the user has killed a server, after which the invitation proposes a partition."""
     subject: Subject = NO_SUBJECT
     """What the current step of a lesson or walkthrough points at."""
     chosen: ServerId | None = None
     """The server that the user picked. If None, the selection follows the leader."""
     pending_cut: PendingCut | None = None
+    pending_split: PendingSplit | None = None
     last_command: CommandStatus | None = None
     typing: bool = False
     """Whether the command line is open."""
@@ -162,12 +166,14 @@ class ScreenState:
         self.now = now
         self._update_lag(events)
         if any(isinstance(event.what, LabStarted) for event in events):
-            self.chosen = self.pending_cut = None
+            self.chosen = self.pending_cut = self.pending_split = None
         shown_at = None if is_past else now
         if warning := self.live.fold(events, shown_at):
             self.warning = warning
         if self.masked is not None:
             self.masked.fold(events, shown_at)
+        if self.pending_split and self.pending_split.servers != self.view.servers.keys():
+            self.pending_split = None  # a server was added or removed meanwhile
         if events and self.initial_settings is None:
             self.initial_settings = self.live.view.settings
             self.notice = self.notice or " · ".join(program_warnings(self.live.view))
@@ -282,6 +288,11 @@ class ScreenState:
         return (self.recorded or not self.watching) and "fork" not in self.refused_verbs
 
     @property
+    def is_read_only(self) -> bool:
+        """Whether no command can change the cluster that is shown."""
+        return self.watching or self.recorded or self.past is not None or self.ended is not None
+
+    @property
     def refusal(self) -> str:
         """Why commands are refused; empty if they are not."""
         if self.recorded and not self.can_fork:
@@ -296,6 +307,7 @@ class ScreenState:
         return (
             self.chosen,
             self.pending_cut,
+            self.pending_split,
             self.last_command,
             self.notice,
             self.selection_hint,
@@ -305,6 +317,7 @@ class ScreenState:
             self.layout,
             self.enlarged,
             self.inviting,
+            self.has_killed,
             self.subject,
             # A new headline redraws every panel in the same frame, so that none contradicts it.
             self.caption.line and self.caption.line.headline,

@@ -9,7 +9,7 @@ from typing import NamedTuple
 from textual.geometry import Offset, Region
 from textual.message import Message
 
-from raft.core.messages import EntryKind
+from raft.core.messages import EntryKind, ServerId
 from raftviz.model.key_value import command_text
 from raftviz.model.server_view import ServerView
 from raftviz.model.view import Flight
@@ -25,7 +25,6 @@ from raftviz.tui.scene.frame import Frame
 from raftviz.tui.scene.legend import draw_legend, draw_summary
 from raftviz.tui.scene.seats import Seating, seating
 from raftviz.tui.scene.sides import Side, groups_of, sides_of
-from raftviz.tui.scene.wires.faults import has_fault
 from raftviz.tui.scene.wires.paint import (
     draw_chips,
     draw_client_wire,
@@ -51,6 +50,8 @@ class _Backdrop(NamedTuple):
     has_cards: bool
     """Whether the cards are in their seats, and so are part of this layer."""
     hidden: frozenset[str]
+    is_preview: bool
+    """Whether the sides are only those that the user is arranging."""
 
     def drawn(self) -> Canvas:
         """Return a new canvas with the partition, the clients, the legend and the cards.
@@ -74,7 +75,7 @@ class _Backdrop(NamedTuple):
         """Draw the boundaries of a network partition, and label each side that has room."""
         for row in self.seats.boundaries:
             draw_dashes(canvas, row, self.palette, self.screen_x)
-            draw_title(canvas, row, self.palette)
+            draw_title(canvas, row, self.palette, is_preview=self.is_preview)
         for side, label in zip(self.sides, self.seats.labels, strict=False):
             if label:
                 cards = [self.seats.cards[server] for server in side.servers]
@@ -108,6 +109,13 @@ class ClusterPanel(Panel):
 
         flight: Flight
 
+    @dataclass
+    class LinkClicked(Message):
+        """The wire between two servers was clicked."""
+
+        server: ServerId
+        other: ServerId
+
     def __init__(self, state: ScreenState, *, id: str) -> None:
         super().__init__(state, id=id)
         self._glide = Glide()
@@ -124,18 +132,20 @@ class ClusterPanel(Panel):
         """Draw the backdrop, the wires, the timers and the chips, in that order.
 
         The backdrop is the part that changes only with events, so its drawing is cached. The chips
-        are the messages in flight. While the cards glide to new places, as after a partition, the
-        clients, wires and chips are left out.
+        are the messages in flight. While the cards glide to new places, and in the preview of a
+        partition, the clients, wires and chips are left out.
         """
         state = self.state
         view = state.view
-        sides = sides_of(view)
+        split = state.pending_split
+        sides = sides_of(view, None if split is None else split.groups)
         seats = seating(tuple(side.servers for side in sides), canvas.width, canvas.height)
         frame = self._frame(seats)
         self._glide.advance(seats, state.real_now if state.animated else None)
         state.gliding = self._glide.is_moving
         faces = self._faces()
-        clients = [] if state.gliding else clients_of(view, seats, can_write=self._can_write)
+        cards_only = state.gliding or split is not None
+        clients = [] if cards_only else clients_of(view, seats, can_write=self._can_write)
         backdrop = _Backdrop(
             seats=seats,
             sides=() if "sides" in state.hidden else sides,
@@ -145,12 +155,13 @@ class ClusterPanel(Panel):
             screen_x=self.content_region.x if self.is_mounted else 0,
             has_cards=not state.gliding,
             hidden=state.hidden,
+            is_preview=split is not None,
         )
         if backdrop != self._backdrop:
             self._layer = backdrop.drawn()
             self._backdrop = backdrop
         canvas.rows = self._layer.copy().rows
-        if state.gliding:
+        if cards_only:
             self._draw_cards(canvas, frame, faces)
             return
         draw_wires(canvas, frame)
@@ -197,8 +208,7 @@ class ClusterPanel(Panel):
     def _can_write(self) -> bool:
         """Whether the user can write to the cluster by pressing a key."""
         state = self.state
-        is_read_only = state.watching or state.recorded or state.past or state.ended
-        return not is_read_only and state.has_keyboard and "keys" not in state.hidden
+        return not state.is_read_only and state.has_keyboard and "keys" not in state.hidden
 
     def _seating(self) -> Seating:
         """Return the places of the cards at the panel's present size."""
@@ -241,15 +251,18 @@ class ClusterPanel(Panel):
             draw_brackets(canvas, places[marked], frame.palette)
 
     def clicked(self, point: Offset) -> None:
-        """Report a click on a server or else on a message. One on a link cuts or heals it."""
+        """Report a click on a server, a message or a link. One on a client proposes a write."""
         for server, place in self._glide.places.items():
             if place.contains_point(point):
                 self.post_message(self.ServerClicked(server))
                 return
+        if self.state.pending_split is not None:
+            return
         frame = self._frame(self._seating())
+        clients = [] if self._backdrop is None else self._backdrop.clients
         if (flight := message_at(frame, point.x, point.y)) is not None:
             self.post_message(self.MessageClicked(flight))
         elif (link := link_at(frame, point.x, point.y)) is not None:
-            one, other = link
-            verb = "heal" if has_fault(frame.view, one, other) else "cut"
-            self.post_message(self.Commanded(f"{verb} {one} {other}"))
+            self.post_message(self.LinkClicked(*link))
+        elif self._can_write and any(client.region.contains_point(point) for client in clients):
+            self.post_message(self.Pressed("put"))

@@ -26,9 +26,12 @@ TITLE = "Start here"
 HIDE = "Esc hides"
 KILL = _Offer(name="kill", key="k", label="Kill the leader", remark=" and watch")
 TOUR = _Offer(name="lessons", key="L", label="Take the tour", remark=" if Raft is new to you")
+PARTITION = _Offer(name="partition", key="%", label="Partition", remark=" the network")
 OFFERS = (KILL, TOUR)
+LATER_OFFERS = (PARTITION, TOUR)
+"""The offers once the user has killed a server."""
 WATCH = "Watch the election"
-"""What stands in place of the first offer until there is a leader to kill."""
+"""What stands in place of the first offer until there is a leader."""
 PADDED_WIDTH = 36
 """The minimum width for a blank row at the top and at the bottom of the box."""
 WITH_MARGINS = 26
@@ -90,7 +93,7 @@ class InvitationPanel(Panel):
             y += 1
         if spare >= GAPS:
             y += 1
-        for offer in OFFERS:
+        for offer in LATER_OFFERS if self.state.has_killed else OFFERS:
             self._draw_offer(canvas, Region(margin, y, width, 1), offer)
             y += 2 if spare > 0 else 1
 
@@ -105,11 +108,11 @@ class InvitationPanel(Panel):
     def _draw_offer(self, canvas: Canvas, row: Region, offer: _Offer) -> None:
         """Draw a key for a newcomer to try, and make its whole row a button.
 
-        Until there is a leader to kill, a prompt to watch the election replaces that offer.
+        Until there is a leader, a prompt to watch the election replaces the offer of a fault.
         """
         palette = self.state.palette
         dim = palette.style("rv-dim", on=_BOX)
-        if offer is KILL and self.state.live.view.leader is None:
+        if offer is not TOUR and self.state.live.view.leader is None:
             canvas.text(row.x, row.y, WATCH, dim, row.width)
             return
         key = (f" {offer.key} ", palette.style("background", on="foreground", bold=True))

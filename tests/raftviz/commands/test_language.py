@@ -186,7 +186,7 @@ READ: list[tuple[str, cmd.Command]] = [
     ('put x=""', Put(b"x", b"")),
     ("put a=b c", Put(b"a=b", b"c")),
     ("put a=b '@2'", Put(b"a=b", b"@2")),
-    ("cas x=2 if 1", Cas(b"x", b"1", b"2")),
+    ("cas x=2 if 1", Cas(b"x=2", b"if", b"1")),
     ("cas x=2 'if' 1", Cas(b"x=2", b"if", b"1")),
     ("del y", Delete(b"y", None)),
     ("cut S2 ↔ S4", Cut(Links(ids(2), ids(4), True))),

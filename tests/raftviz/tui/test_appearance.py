@@ -125,6 +125,15 @@ async def test_the_invitation_goes_when_the_user_acts(keys, commands, is_dismiss
     assert (store.load()[0].invitation is False) == is_dismissed
 
 
+async def test_after_the_first_kill_the_invitation_proposes_a_partition():
+    async with started(MemoryStore(), lab_of(replication())) as pilot:
+        await pilot.press("k")
+        await show(pilot)
+        assert "%  Partition" in text_of(pilot)
+        await pilot.press("%", "enter")
+        assert not pilot.app.state.inviting
+
+
 async def test_the_invitation_outlasts_a_refused_kill_and_leads_to_the_first_lesson():
     store, lab = MemoryStore(), lab_of(replication())
     lab.react("kill leader", ok=False, answer="there is no leader")

@@ -15,7 +15,7 @@ from raftviz.commands import language
 from raftviz.model.events import ClockChanged, MessageSent, ServerExited, ServerPaused
 from raftviz.tui.explorer import Explorer
 from raftviz.tui.screens.palette import PaletteScreen
-from raftviz.tui.state.keys import KEYS, PROGRAM_KEYS
+from raftviz.tui.state.keys import KEYS, KEYS_BY_NAME, PROGRAM_KEYS
 from tests.fake_lab import FakeLab
 from tests.raftviz.tui.harness import NARROW, WIDE, explorer, lab_of, show, text_of
 from tests.raftviz.tui.scenes import AT, beat, clock, frozen, replication
@@ -59,8 +59,9 @@ async def test_each_key_gives_its_command() -> None:
 
 
 def test_every_key_that_gives_a_command_is_tested() -> None:
+    undo = KEYS_BY_NAME["undo"]  # the screen executes this command itself
     tested = {key for key in KEYS if PLAIN.keys() & {*key.keys}}
-    assert {key for key in KEYS if key.command is not None} == tested
+    assert {key for key in KEYS if key.command is not None} - tested == {undo}
 
 
 @pytest.mark.parametrize("command", PLAIN.values())
@@ -342,7 +343,7 @@ async def test_the_footer_offers_the_keys_of_an_open_command_line() -> None:
 
 
 async def test_a_click_on_the_footer_opens_the_palette() -> None:
-    async with explorer(lab_of(replication()), NARROW) as pilot:
+    async with explorer(lab_of(replication())) as pilot:
         rows = text_of(pilot).splitlines()
         await pilot.click(offset=(rows[-1].index("more"), len(rows) - 1))
         await show(pilot)

@@ -45,9 +45,10 @@ async def test_a_click_on_a_card_or_a_log_selects_its_server(size) -> None:
     async with explorer(lab_of(replication()), size) as pilot:
         await click_card(pilot, 4)
         assert pilot.app.state.chosen == 4
+        await pilot.press("escape")
         await click(pilot, "S5", shift=9, panel="logs")
         assert pilot.app.state.chosen == 5
-        await pilot.press("z")
+        await pilot.press("escape", "z")
         await show(pilot)
         await click(pilot, "S3", panel="logs")
         assert pilot.app.state.chosen == 3
@@ -63,7 +64,7 @@ async def test_the_footer_is_made_of_buttons() -> None:
         "+ faster": "rate 1/10",
     }
     lab = lab_of(replication())
-    async with explorer(lab, (200, 14)) as pilot:  # room for all of them
+    async with explorer(lab, (230, 14)) as pilot:  # room for all of them
         for text in buttons:
             await click(pilot, text, shift=2, panel="keys")
     assert lab.commands == list(buttons.values())
@@ -90,12 +91,13 @@ async def test_a_link_is_cut_with_two_clicks() -> None:
     assert lab.commands == ["cut 2 4"]
 
 
-async def test_a_click_on_a_wire_cuts_its_link_or_heals_it() -> None:
+async def test_a_click_on_a_wire_offers_to_cut_its_link_or_to_heal_it() -> None:
     lab = lab_of(replication())
     lab.feed(LinkChanged(ServerId(4), ServerId(3), True, 0.010))
     async with explorer(lab) as pilot:
         for link in ((4, 3), (2, 5)):  # the second carries a message
             await click_in_cluster(pilot, wiring(seats_of(pilot)).route(*link).cells[1])
+            await pilot.press("down", "enter")
     assert lab.commands == ["heal 3 4", "cut 2 5"]
 
 

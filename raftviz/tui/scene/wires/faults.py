@@ -7,8 +7,10 @@ from itertools import combinations
 from typing import NamedTuple
 
 from raft.core.messages import ServerId
+from raftviz.model.active_faults.links import changed_latency
 from raftviz.model.link_rules import LinkRules
 from raftviz.model.text.events import milliseconds
+from raftviz.model.text.links import delay_text
 from raftviz.model.view import ClusterView, LinkView
 from raftviz.tui.scene.sides import cached_by_links
 from raftviz.tui.scene.wires.routes import Wiring
@@ -46,12 +48,6 @@ class _Difference(NamedTuple):
     """Such as "lossy"."""
 
 
-def has_fault(view: ClusterView, one: ServerId, two: ServerId) -> bool:
-    """Return whether either direction of a link differs from the rules that most links have."""
-    usual = view.usual_link
-    return any(view.links.get(way, usual) != usual for way in ((one, two), (two, one)))
-
-
 @cached_by_links
 def faults_of(view: ClusterView, wiring: Wiring) -> LinkFaults:
     """Return the faults of a view's links, except the cuts that a partition's line shows."""
@@ -64,7 +60,10 @@ def faults_of(view: ClusterView, wiring: Wiring) -> LinkFaults:
             elif fault.labels != CUT_LABELS:
                 # Links across a boundary share a wire, which needs each label only once.
                 shown[wiring.route(fault.src, fault.dst), fault.labels] = fault
-    return LinkFaults(links=tuple(shown.values()), general=_general_faults(usual))
+    general = _general_faults(usual)
+    if (latency := changed_latency(view)) is not None:
+        general = (f"delay {delay_text(latency)}", *general)
+    return LinkFaults(links=tuple(shown.values()), general=general)
 
 
 def _faults_between(
@@ -83,7 +82,7 @@ def _faults_between(
 
 
 def _general_faults(usual: LinkView) -> tuple[str, ...]:
-    """Describe the faults of the rules that most links have. Their latency is not a fault."""
+    """Describe the faults of the rules that most links have, apart from their latency."""
     healthy = LinkRules(delay=usual.delay, jitter=usual.jitter, distribution=usual.distribution)
     return tuple(difference.description for difference in _all_differences(usual, healthy))
 

@@ -29,6 +29,8 @@ def bindings() -> list[BindingType]:
     pages = [Binding(key, f"page({by})", show=False) for key, by in _PAGE_KEYS.items()]
     return [
         *typing,
+        Binding("up", "pick(-1)", show=False, priority=True),
+        Binding("down", "pick(1)", show=False, priority=True),
         *pages,  # before a lesson's use of the same keys
         *named,
         *servers,

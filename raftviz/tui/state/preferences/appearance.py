@@ -101,6 +101,12 @@ class Appearance:
             self._state.inviting = False
             self._changed()
 
+    def advance_invitation(self) -> None:
+        """Let the invitation propose a partition. It is not shown at the next start."""
+        if self._state.inviting and not self._state.has_killed:
+            self._state.has_killed = True
+            self._save("invitation", False)
+
     def dismiss_invitation(self) -> None:
         """Hide the invitation for first-time users for good."""
         if self._state.inviting:

@@ -65,7 +65,7 @@ async def test_every_rule_is_given_listed_and_ended(still):
     assert ruled(still.view) == {}
     await still.do("delay 20ms ±5ms")
     assert {(rules.delay, rules.jitter) for rules in still.view.links.values()} == {(0.020, 0.005)}
-    assert await still.do("heal") == "there was nothing to heal", "that is how links are now"
+    assert await still.do("heal") == "no link to heal; still active: every link: delay 20 ms ± 5 ms"
 
 
 async def test_shapes_of_the_network(still):

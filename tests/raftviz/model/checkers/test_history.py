@@ -85,9 +85,9 @@ def test_of_two_concurrent_swaps_of_one_value_only_one_succeeds():
     first, second = cas(b"0", b"1"), cas(b"0", b"2")
     lost = put(b"7", UNKNOWN)
     assert checked(*put(b"0"), *lost, first[0], second[0], first[1], second[1]).proof[:-1] == [
-        "00:00.000 put x=0 -> ok      | [==]",
-        "00:00.000 cas x=1 if 0 -> ok |       [=====]",
-        "00:00.000 cas x=2 if 0 -> ok |          [=====] !!",
+        "00:00.000 put x=0 -> ok   | [==]",
+        "00:00.000 cas x 0 1 -> ok |       [=====]",
+        "00:00.000 cas x 0 2 -> ok |          [=====] !!",
     ]
 
 

@@ -68,12 +68,12 @@ async def test_a_burst_of_keys_runs_the_best_match_and_no_shortcut():
 async def test_a_command_with_arguments_opens_the_command_line():
     lab = lab_of(replication())
     async with explorer(lab, NARROW) as pilot:
-        await burst(pilot, "partit", "enter")
-        assert pilot.app.panels.line.value == "partition "
+        await burst(pilot, "power", "enter")
+        assert pilot.app.panels.line.value == "power "
         await pilot.press("1", "enter")
         await burst(pilot, "put X [b]", "enter")
         assert pilot.app.panels.line.value == "put X [b]"
-        assert lab.commands == ["partition 1"]
+        assert lab.commands == ["power 1"]
 
 
 async def test_the_list_shows_topics_and_the_arrows_choose():

@@ -1,0 +1,147 @@
+"""Turns the user's pointing into commands: selections, cuts, partitions and the menus' items."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Sequence
+from functools import partial
+
+from raft.core.messages import ServerId
+from raftviz.model.active_faults import remedies_for_all
+from raftviz.tui.answers import Answers
+from raftviz.tui.scene.offers.menus import Item, OfCluster, OfLink, OfServer, Topic
+from raftviz.tui.scene.sides import groups_of
+from raftviz.tui.state.keys import next_in_cycle
+from raftviz.tui.state.preferences.appearance import Appearance
+from raftviz.tui.state.screen import PendingCut, ScreenState
+from raftviz.tui.state.split import PendingSplit
+
+
+class Gestures:
+    """``run`` starts a command, and calls its second argument on success. ``press`` is by name."""
+
+    def __init__(
+        self,
+        state: ScreenState,
+        appearance: Appearance,
+        answers: Answers,
+        *,
+        run: Callable[[str, Callable[[], object]], None],
+        press: Callable[[str], None],
+        open_menu: Callable[[Topic], None],
+    ) -> None:
+        self._state = state
+        self._appearance = appearance
+        self._answers = answers
+        self._run = run
+        self._press = press
+        self.open_menu = open_menu
+
+    def run_all(self, commands: Sequence[str]) -> None:
+        """Run commands one after another, until one fails."""
+        if commands:
+            self._run(commands[0], partial(self.run_all, commands[1:]))
+
+    # --- Servers and links -------------------------------------------------------------------
+
+    def point_at(self, server: ServerId) -> None:
+        """Move a server across a preview's line, or complete a cut with it, or else select it."""
+        state = self._state
+        cut, state.pending_cut = state.pending_cut, None
+        if state.pending_split is not None:
+            state.pending_split = state.pending_split.moved(server)
+        elif cut is None:
+            self.select(server if server in state.view.servers else None, f"select {server}")
+        elif server == cut.server or server not in state.view.servers:
+            self._answers.refuse(cut.command(server), "there is no such link")
+        else:
+            self.run_all([cut.command(server)])
+
+    def click_server(self, server: ServerId) -> None:
+        """Point at a server. A click that only selects it also opens its menu."""
+        opens_menu = self._click_opens_menu
+        self.point_at(server)
+        if opens_menu:
+            self.open_menu(OfServer(server))
+
+    def click_link(self, server: ServerId, other: ServerId) -> None:
+        if self._click_opens_menu and not self._state.is_read_only:
+            self.open_menu(OfLink(server, other))
+
+    @property
+    def _click_opens_menu(self) -> bool:
+        state = self._state
+        is_busy = state.pending_cut or state.pending_split or state.typing
+        return not is_busy and "keys" not in state.hidden
+
+    def select(self, server: ServerId | None, text: str) -> None:
+        """Select a server or, given None, report that the command ``text`` names none."""
+        if server is None:
+            self._answers.refuse(text, "there is no such server now")
+        else:
+            self._state.chosen = server
+            self._appearance.hide_invitation()  # k no longer means the leader
+
+    def select_next(self) -> None:
+        """Select the next server. Only a click on the footer's ``1-9`` leads here."""
+        if servers := list(self._state.view.servers):
+            self.point_at(next_in_cycle(self._state.selected, servers))
+
+    def follow_leader(self) -> None:
+        """Make the selection follow the leader again."""
+        self._state.chosen = None
+
+    # --- Cuts and partitions -----------------------------------------------------------------
+
+    def begin_cut(self, *, both_ways: bool) -> None:
+        """Begin to cut a link of the selected server. The next server picked is its other end."""
+        if self._state.selected is not None:
+            self._state.pending_cut = PendingCut(self._state.selected, both_ways)
+
+    def begin_split(self) -> None:
+        """Preview the present partition, or else one with the leader in the minority."""
+        state = self._state
+        groups = groups_of(state.view)
+        if state.is_read_only:
+            state.notice = state.refusal or "the past cannot be changed: Esc returns to the present"
+        elif len(state.view.servers) < 2:
+            state.notice = "a partition needs at least two servers"
+        elif len(groups) > 1:
+            state.pending_split = PendingSplit(groups)
+        else:
+            state.pending_split = PendingSplit.around_leader(state.view)
+
+    def settle(self, key: str) -> bool:
+        """Let a key end a pending cut or split. Return whether that was all of its meaning."""
+        state = self._state
+        cut, split = state.pending_cut, state.pending_split
+        if split is not None and key == "partition":
+            return True
+        state.pending_cut = state.pending_split = None
+        if split is not None and key == "read":
+            self.run_all([split.command])
+            return True
+        return key == "leave" and (cut is not None or split is not None)
+
+    # --- Menus -------------------------------------------------------------------------------
+
+    def open_selected_menu(self) -> None:
+        selected = self._state.selected
+        self.open_menu(OfCluster.ALL if selected is None else OfServer(selected))
+
+    def choose(self, item: Item) -> None:
+        """Do what an item of a menu stands for."""
+        if item.opens is not None:
+            self.open_menu(item.opens)
+        elif item.commands:
+            self.run_all(item.commands)
+        elif item.key is not None:
+            self._press(item.key)
+
+    def remove_faults(self, text: str) -> None:
+        """Execute ``faults off``. A refusal is reported for the command ``text``."""
+        if self._state.shown.conceals:
+            self._answers.refuse(text, "this step hides the faults")
+        elif remedies := remedies_for_all(self._state.view):
+            self.run_all(remedies)
+        else:
+            self._answers.refuse(text, "no fault is active")

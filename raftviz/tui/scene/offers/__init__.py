@@ -1,0 +1,1 @@
+"""What can the user do to the cluster on screen, without typing?"""

@@ -1,0 +1,260 @@
+"""The table of what can be done to a server, a link or the whole cluster.
+
+The menus, the palette and the web page's buttons are built from it. Each item runs a command of the
+one language, or presses a key that asks for the rest of one.
+"""
+
+from __future__ import annotations
+
+import enum
+from collections.abc import Callable, Iterable, Iterator
+from typing import Generic, NamedTuple, TypeVar, assert_never
+
+from raft.core.events import Role
+from raft.core.messages import ServerId
+from raft.core.value import value
+from raftviz.commands.availability import refusal
+from raftviz.commands.language import parse
+from raftviz.commands.syntax.reader import format_duration
+from raftviz.model.active_faults import active_faults
+from raftviz.model.server_view import ServerView
+from raftviz.model.view import ClusterView, LinkView
+from raftviz.tui.state.keys import KEYS_BY_NAME
+from raftviz.tui.state.screen import ScreenState
+
+T = TypeVar("T")
+
+MIN_SLOW = 0.1
+"""The least latency of a slow link or disk, in seconds: ten times the default of a message."""
+SLOW_FACTOR = 3
+"""In a lab with a long ``--delay``, a slow link or disk takes this many times as long."""
+
+
+@value
+class OfServer:
+    """The subject of a server's menu."""
+
+    server: ServerId
+
+
+@value
+class OfLink:
+    """The subject of a link's menu."""
+
+    server: ServerId
+    other: ServerId
+
+
+class OfCluster(enum.Enum):
+    """The menus that belong to no single server."""
+
+    NETWORK = "network"
+    ALL = "cluster"
+    FAULTS = "faults"
+
+
+Topic = OfServer | OfLink | OfCluster
+
+
+@value
+class Item:
+    """A row of a menu. It opens a topic, or else runs its commands, or else presses its key."""
+
+    label: str
+    commands: tuple[str, ...] = ()
+    key: str | None = None
+    """The name of the ``Key`` that does the same."""
+    opens: Topic | None = None
+
+    @property
+    def keycap(self) -> str:
+        """What is written on the item's key; empty if it has none."""
+        return "" if self.key is None else KEYS_BY_NAME[self.key].shown
+
+
+class Menu(NamedTuple):
+    """The items that apply to a topic now."""
+
+    title: str
+    items: list[Item]
+
+
+class _Row(NamedTuple, Generic[T]):
+    """A row of the table. ``_items`` fills in the fields of its label and its command."""
+
+    label: str
+    command: str | None
+    key: str | None = None
+    applies: Callable[[T], bool] = lambda subject: True
+
+
+class _Link(NamedTuple):
+    """Both directions of a link, and the rules that a link has without faults."""
+
+    forward: LinkView
+    backward: LinkView
+    healthy: LinkView
+
+    @property
+    def is_open(self) -> bool:
+        return not (self.forward.blocked and self.backward.blocked)
+
+    @property
+    def is_healthy(self) -> bool:
+        return self.forward == self.backward == self.healthy
+
+
+def _can_campaign(server: ServerView) -> bool:
+    is_voter = server.id in server.configuration.voters or not server.configuration.voters
+    return server.is_running and is_voter and server.role is not Role.LEADER
+
+
+def _has_sound_disk(server: ServerView) -> bool:
+    return server.is_running and server.disk is None
+
+
+def _has_faulty_disk(server: ServerView) -> bool:
+    return server.disk is not None and not server.paused
+
+
+def _has_live_server(view: ClusterView) -> bool:
+    return any(server.alive for server in view.servers.values())
+
+
+def _has_dead_server(view: ClusterView) -> bool:
+    return not all(server.alive for server in view.servers.values())
+
+
+def _has_faulty_link(view: ClusterView) -> bool:
+    healthy = _healthy_link(view)
+    return any(link != healthy for link in view.links.values())
+
+
+def _is_slow(view: ClusterView) -> bool:
+    return view.usual_link.delay > view.settings.delay
+
+
+def _healthy_link(view: ClusterView) -> LinkView:
+    """Return the rules that ``heal`` restores, which include the whole network's latency."""
+    usual = view.usual_link
+    return LinkView(delay=usual.delay, jitter=usual.jitter, distribution=usual.distribution)
+
+
+_SERVER: tuple[_Row[ServerView], ...] = (
+    _Row("kill", "kill {a}", "kill", lambda server: server.alive),
+    _Row("restart", "restart {a}", "restart", lambda server: not server.alive),
+    _Row("pause", "pause {a}", "pause", lambda server: server.is_running),
+    _Row("resume", "resume {a}", "pause", lambda server: server.paused),
+    _Row("time out", "timeout {a}", "timeout", _can_campaign),
+    _Row("isolate", "isolate {a}", "isolate"),
+    _Row("power cut", "power {a}", applies=lambda server: server.is_running),
+    _Row("slow disk", "disk {a} slow {slow}", applies=_has_sound_disk),
+    _Row("full disk", "disk {a} full", applies=_has_sound_disk),
+    _Row("repair disk", "disk {a} ok", applies=_has_faulty_disk),
+    # With the default timers, such a follower often times out between two heartbeats.
+    _Row("fast clock", "clock {a} x4", applies=lambda server: server.clock == 1),
+    _Row("normal clock", "clock {a} ok", applies=lambda server: server.clock != 1),
+)
+_LINK: tuple[_Row[_Link], ...] = (
+    _Row("heal", "heal {a} {b}", applies=lambda link: not link.is_healthy),
+    _Row("cut", "cut {a} {b}", applies=lambda link: link.is_open),
+    _Row(
+        "cut one way, S{a} → S{b}", "cut {a} -> {b}", applies=lambda link: not link.forward.blocked
+    ),
+    _Row(
+        "cut one way, S{b} → S{a}", "cut {b} -> {a}", applies=lambda link: not link.backward.blocked
+    ),
+    _Row("slow link", "delay {a} {b} {slow}", applies=lambda link: link.is_open),
+    _Row("lossy link", "loss {a} {b} 50%", applies=lambda link: link.is_open),
+)
+_NETWORK: tuple[_Row[ClusterView], ...] = (
+    _Row("partition …", None, "partition"),
+    _Row("heal every link", "heal all", "heal", _has_faulty_link),
+    _Row("slow network", "delay {slow}", applies=lambda view: not _is_slow(view)),
+    _Row("normal latency", "delay {usual}", applies=_is_slow),
+    _Row("lossy network", "loss all 30%", applies=lambda view: not view.usual_link.loss),
+    _Row("cut every link", "cut all"),
+    _Row("cut one way, to the leader", "cut all -> leader", applies=lambda view: bool(view.leader)),
+)
+_UNDO: _Row[ClusterView] = _Row("undo the last fault or write", "undo", "undo")
+_CLUSTER: tuple[_Row[ClusterView], ...] = (
+    _Row("write …", None, "put"),
+    _Row("read …", None, "get"),
+    _Row("power cut on all servers", "power all", applies=_has_live_server),
+    _Row("restart all dead servers", "restart all", applies=_has_dead_server),
+    _Row("start a client load", "load 20/s", applies=lambda view: not view.load),
+    _Row("stop the client load", "load off", applies=lambda view: bool(view.load)),
+    _Row("start random faults", "chaos on", applies=lambda view: not view.chaos),
+    _Row("stop random faults", "chaos off", applies=lambda view: bool(view.chaos)),
+    _Row("freeze time", "freeze", "freeze", lambda view: view.clock.rate > 0),
+    _Row("resume time", "thaw", "freeze", lambda view: view.clock.rate == 0),
+    _UNDO,
+    _Row("all keys and commands …", None, "palette"),
+)
+
+
+def menu_of(topic: Topic, state: ScreenState) -> Menu:
+    """Return the menu of a topic. It offers only what the user can do to the cluster on screen."""
+    view = state.view
+    match topic:
+        case OfServer(server):
+            return Menu(f"S{server}", list(_server_items(server, state)))
+        case OfLink(server, other):
+            return Menu(f"link S{server} ↔ S{other}", list(_link_items(server, other, state)))
+        case OfCluster.NETWORK:
+            rows = _NETWORK if view.links else ()
+            return Menu("the whole network", list(_items(rows, view, state)))
+        case OfCluster.ALL:
+            return Menu("the whole cluster", list(_items(_CLUSTER, view, state)))
+        case OfCluster.FAULTS:
+            return _faults_menu(state)
+        case _:
+            assert_never(topic)
+
+
+def _server_items(server: ServerId, state: ScreenState) -> Iterator[Item]:
+    servers = state.view.servers
+    if server not in servers or state.is_read_only:
+        return
+    yield from _items(_SERVER, servers[server], state, a=server)
+    for other in servers:
+        if other != server:
+            yield Item(f"link to S{other} …", opens=OfLink(server, other))
+
+
+def _link_items(server: ServerId, other: ServerId, state: ScreenState) -> Iterator[Item]:
+    links = state.view.links
+    if (server, other) in links:
+        link = _Link(links[server, other], links[other, server], _healthy_link(state.view))
+        yield from _items(_LINK, link, state, a=server, b=other)
+
+
+def _faults_menu(state: ScreenState) -> Menu:
+    """Return an item that removes each active fault, one that removes all, and ``undo``."""
+    if state.shown.conceals:
+        return Menu("this step hides the faults", [])
+    faults = active_faults(state.view)
+    items = [Item(fault.text, fault.remedies) for fault in faults]
+    if state.is_read_only:
+        return Menu("active faults", [Item(item.label) for item in items])
+    undo = _items([_UNDO], state.view, state)
+    if not faults:
+        return Menu("no active faults", list(undo))
+    remove_all = Item("remove all faults", ("faults off",))
+    return Menu("active faults: choose one to remove it", [*items, remove_all, *undo])
+
+
+def _items(
+    rows: Iterable[_Row[T]], subject: T, state: ScreenState, **servers: ServerId
+) -> Iterator[Item]:
+    """Yield the rows that apply to a subject, and that this kind of lab accepts."""
+    if state.is_read_only:
+        return
+    settings = state.view.settings
+    slow = format_duration(max(MIN_SLOW, SLOW_FACTOR * settings.delay))
+    fields = {**servers, "slow": slow, "usual": format_duration(settings.delay)}
+    for row in rows:
+        commands = () if row.command is None else (row.command.format_map(fields),)
+        is_refused = any(refusal(parse(command), settings.supports) for command in commands)
+        if row.applies(subject) and not is_refused:
+            yield Item(row.label.format_map(fields), commands, row.key)

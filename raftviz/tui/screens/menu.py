@@ -1,0 +1,152 @@
+"""The dialog with the menus of the servers, the links, the network and the active faults."""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+from typing import ClassVar
+
+from rich.text import Text
+from textual import events
+from textual.app import ComposeResult
+from textual.binding import Binding, BindingType
+from textual.containers import Container, Vertical
+from textual.widgets import OptionList
+
+from raft.core.messages import ServerId
+from raftviz.tui.scene.offers.menus import Item, OfServer, Topic, menu_of
+from raftviz.tui.screens.dialog import Dialog
+from raftviz.tui.screens.menu_tabs import MenuTabs
+from raftviz.tui.state.keys import KEYS_BY_NAME
+from raftviz.tui.state.screen import ScreenState
+from raftviz.tui.widgets.server import ServerPanel
+
+USAGE = "↑ ↓ Enter choose · ← → other menus · [@click=screen.dismiss]Esc closes[/]"
+SIDE_BY_SIDE = 72
+"""The least width at which a server's state stands beside its items, and not below them."""
+MAX_LABEL = 44
+"""The most cells to which labels are padded, so that the commands stay in view."""
+
+
+class _Choices(OptionList):
+    """The rows of a menu, which may open under the pointer in the middle of a double click."""
+
+    def on_click(self, event: events.Click) -> None:
+        if event.chain > 1:
+            event.prevent_default()
+
+
+class MenuScreen(Dialog):
+    """Shows one menu at a time. Choosing an item closes it, and then calls ``choose``.
+
+    No item is highlighted at first, so that one Enter too many harms nothing.
+    """
+
+    AUTO_FOCUS = "OptionList"
+    BINDINGS: ClassVar[list[BindingType]] = [
+        Binding("escape,q,ampersand", "dismiss", "close"),
+        Binding("left", "turn(-1)", show=False, priority=True),
+        Binding("right", "turn(1)", show=False, priority=True),
+        Binding("pageup", "scroll_state(1)", show=False, priority=True),
+        Binding("pagedown", "scroll_state(-1)", show=False, priority=True),
+        *(Binding(str(digit), f"server({digit})", show=False) for digit in range(1, 10)),
+    ]
+
+    def __init__(self, state: ScreenState, topic: Topic, choose: Callable[[Item], None]) -> None:
+        super().__init__()
+        self._state = state
+        self._choose = choose
+        self._items: list[Item] = []
+        self._tabs = MenuTabs(state, topic, self._show)
+        self._choices = _Choices(markup=False)
+        self._server = ServerPanel(state, id="server")
+        self._server.lists_entries = True
+        self._box = Vertical(self._tabs, Container(self._choices, self._server))
+
+    def compose(self) -> ComposeResult:
+        self._box.border_subtitle = USAGE
+        yield self._box
+
+    def on_mount(self) -> None:
+        self._show(self._tabs.topic)
+
+    def on_resize(self, event: events.Resize) -> None:
+        self.set_class(event.size.width < SIDE_BY_SIDE, "narrow")
+
+    def _show(self, topic: Topic) -> None:
+        """Turn to the menu of a topic."""
+        self._tabs.topic = topic
+        self._server.display = isinstance(topic, OfServer)
+        self.set_class(isinstance(topic, OfServer), "of-server")
+        if isinstance(topic, OfServer):
+            self._server.pinned = topic.server
+        self._choices.highlighted = None
+        self._list_items()
+        self.follow(has_new_events=False)
+
+    def follow(self, *, has_new_events: bool) -> None:
+        """Draw the server's present state, and offer what applies now."""
+        if not self.is_mounted:
+            return
+        if has_new_events:
+            self._list_items()
+        self._tabs.repaint()
+        self._server.repaint()
+
+    def _list_items(self) -> None:
+        """Update the rows. The highlight stays with its item, or vanishes with it."""
+        title, items = menu_of(self._tabs.topic, self._state)
+        if title != self._box.border_title:
+            self._box.border_title = title
+        if items == self._items:
+            return
+        row = self._choices.highlighted
+        highlighted = None if row is None else self._items[row]
+        self._items = items
+        self._choices.set_options(map(self._row, items))
+        self._choices.highlighted = items.index(highlighted) if highlighted in items else None
+
+    def _row(self, item: Item) -> Text:
+        """Return an item's key, label and commands, in columns."""
+        colours = self._state.palette.variables
+        key_width = max(len(other.keycap) for other in self._items)
+        label_width = min(max(len(other.label) for other in self._items), MAX_LABEL)
+        return Text.assemble(
+            (f"{item.keycap:<{key_width}} ", f"bold {colours['primary']}"),
+            f"{item.label:<{label_width}}  ",
+            (", ".join(item.commands), colours["rv-dim"]),
+        )
+
+    def action_turn(self, by: int) -> None:
+        self._show(self._tabs.neighbour(by))
+
+    def action_server(self, number: int) -> None:
+        if number in self._state.view.servers:
+            self._show(OfServer(ServerId(number)))
+
+    def action_scroll_state(self, pages: int) -> None:
+        self._server.scroll(pages * (self._server.content_size.height - 1))
+
+    def on_key(self, event: events.Key) -> None:
+        """Choose the item that has this key."""
+        for item in self._items:
+            if item.key is not None and event.key in KEYS_BY_NAME[item.key].keys:
+                event.stop()
+                self._take(item)
+                return
+
+    def on_option_list_option_selected(self, event: OptionList.OptionSelected) -> None:
+        event.stop()
+        if event.option in self._choices.options:  # an event may have replaced the rows
+            self._take(self._items[event.option_index])
+
+    def on_click(self, event: events.Click) -> None:
+        """Close the dialog after a click beside it."""
+        if event.screen_offset not in self._box.region and event.chain == 1:
+            self.dismiss()
+
+    def _take(self, item: Item) -> None:
+        if item.opens is not None:
+            self._show(item.opens)
+        elif self.is_active:
+            self.dismiss()
+            self._choose(item)

@@ -1,0 +1,78 @@
+"""The screen shows the active faults, and ``undo`` takes back commands."""
+
+import pytest
+
+from raftviz.lesson import load, outlines
+from raftviz.tui.undo import NOTHING_TO_UNDO
+from tests.raftviz.tui.harness import text_of
+from tests.raftviz.tui.test_gestures import command
+from tests.raftviz.tui.test_mouse import click
+from tests.raftviz.tui.test_new_lab import explorer_with_new_labs, until
+
+pytestmark = pytest.mark.thorough
+
+
+async def undo(pilot):
+    state = pilot.app.state
+    state.last_command = None
+    pilot.app.actions.run("undo")
+    await until(pilot, lambda: state.last_command and state.last_command.answer)
+    return state.last_command.answer.text
+
+
+def dead(pilot):
+    return [server.id for server in pilot.app.state.view.servers.values() if not server.alive]
+
+
+async def test_undo_takes_back_the_changes_of_one_instant_singly():
+    async with explorer_with_new_labs() as (pilot, labs):
+        for text in ("advance 1s", "kill 1", "kill 2", "restart 1", "heal"):
+            await command(pilot, text)
+        assert not (await labs[0].command("kill 2")).ok
+        for text, left in (("restart 1", [1, 2]), ("kill 2", [1]), ("kill 1", [])):
+            assert (await undo(pilot)).startswith(f"undid {text},")
+            assert dead(pilot) == left
+            assert pilot.app.state.frozen
+        assert await undo(pilot) == NOTHING_TO_UNDO
+
+
+async def test_a_burst_of_undos_takes_back_two_changes_and_time_runs_on():
+    async with explorer_with_new_labs() as (pilot, _):
+        for text in ("timeout 1", "advance 1s", "rate 1", "kill 2", "put x 1", "kill 3", "get x"):
+            await command(pilot, text)
+        await command(pilot, "rate 1/20")
+        done = []
+        for _ in range(10):
+            pilot.app.actions.run("undo", lambda: done.append(True))
+        await until(pilot, lambda: len(done) == 2)
+        view = pilot.app.state.view
+        assert (dead(pilot), view.operations, view.clock.rate) == ([2], [], 1 / 20)
+
+
+async def test_a_lesson_keeps_its_scene_and_heal_names_no_fault_in_it():
+    async with explorer_with_new_labs(load(outlines()[2].name)) as (pilot, labs):
+        await until(pilot, lambda: pilot.app.state.view.lesson_step)
+        await command(pilot, "clock 2 x2")
+        assert (await undo(pilot)).startswith("undid clock 2 x2")
+        assert await undo(pilot) == NOTHING_TO_UNDO
+        await command(pilot, "clock 2 x2")
+        assert "clock" not in (await labs[0].command("heal")).text
+
+
+async def test_the_header_counts_faults_beside_two_leaders_and_a_click_lists_them():
+    async with explorer_with_new_labs() as (pilot, _):
+        assert "fault" not in text_of(pilot).splitlines()[0]
+        await command(pilot, "timeout 1\nstep until settled\npartition 1 3\ntimeout 5")
+        await command(pilot, "step until leaders == 2\ndelay 400ms\nrate 1/1000")
+        await until(pilot, lambda: "2 faults" in text_of(pilot).splitlines()[0])
+        await until(pilot, lambda: "delay 400 ms" in text_of(pilot))
+        await click(pilot, "2 faults")
+        await until(pilot, lambda: "partition S1 S3 | S2 S4 S5" in text_of(pilot))
+
+
+@pytest.mark.parametrize("script", ["rate 1/1000\nwait 1s\nkill 2", "advance 1s\nkill 2"])
+async def test_undo_takes_back_the_last_line_of_a_script(script):
+    async with explorer_with_new_labs() as (pilot, _):
+        await command(pilot, script)
+        assert (await undo(pilot)).startswith("undid kill 2")
+        assert dead(pilot) == []
