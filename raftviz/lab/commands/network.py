@@ -13,9 +13,14 @@ from raftviz.commands.syntax.spec import Links
 from raftviz.commands.targets import CommandRefused, names, resolve
 from raftviz.lab.cluster.context import Context
 from raftviz.lab.network.fabric import Fabric
+from raftviz.model.active_faults import active_faults
+from raftviz.model.active_faults.servers import broken_rules
 from raftviz.model.link_rules import CLIENT, LinkId, LinkRules
 from raftviz.model.text.links import bandwidth_text, delay_text, end_text, rules_text, share_text
 from raftviz.model.view import ClusterView
+
+MAX_LEFT_NAMED = 3
+"""The most remaining faults that the answer to ``heal`` names."""
 
 
 class NetworkHandler:
@@ -65,7 +70,11 @@ class NetworkHandler:
     def _heal(self, links: Links) -> str:
         wanted = list(self._fabric.links) if links.everywhere else self._named(links)
         changed = [one for one in wanted if self._fabric.heal(one, links.kind)]
-        return f"healed: {arrows(changed)}" if changed else "there was nothing to heal"
+        left = _faults_left(self._context.view) if links.everywhere else ""
+        if not left:
+            return f"healed: {arrows(changed)}" if changed else "there was nothing to heal"
+        # A list of links would push the remaining faults out of the status line.
+        return f"{'healed the links' if changed else 'no link to heal'}; still active: {left}"
 
     def _named(self, links: Links) -> list[LinkId]:
         """Return the links that ``heal`` selects. Naming a server includes its client links."""
@@ -137,6 +146,17 @@ class NetworkHandler:
         """Return a remark for the answer that lists the servers not ``named``; "" if none."""
         rest = set(self._context.view.servers).difference(named)
         return f"; the links of {names(sorted(rest))} stay as they are" if rest else ""
+
+
+def _faults_left(view: ClusterView) -> str:
+    """Name the active faults, except what a reader may have to find: rules, and all in a lesson."""
+    if view.lesson_step is not None:
+        return ""
+    secret = set(broken_rules(view))
+    texts = [fault.text for fault in active_faults(view) if fault not in secret]
+    named = ", ".join(texts[:MAX_LEFT_NAMED])
+    unnamed = len(texts) - MAX_LEFT_NAMED
+    return f"{named} and {unnamed} more" if unnamed > 0 else named
 
 
 def between(links: Links, view: ClusterView) -> list[LinkId]:

@@ -7,8 +7,10 @@ import re
 from dataclasses import replace
 
 from rich.style import Style
+from textual.geometry import Offset
 
 from raft.core.events import Role
+from raftviz.model.active_faults import active_faults
 from raftviz.model.checkers.linearizability import LINEARIZABILITY
 from raftviz.model.pace import PacePhase
 from raftviz.model.server_view import ServerView
@@ -23,12 +25,24 @@ from raftviz.tui.widgets.panel import Panel
 Item = list[Pieces]
 """The forms of one item of the header, shortest first. It has none if there is nothing to say."""
 
-LEFT = ("name", "title", "term", "leader", "up", "safety", "broken", "chaos", "load", "options")
+LEFT = (
+    "name",
+    "title",
+    "term",
+    "leader",
+    "up",
+    "safety",
+    "broken",
+    "faults",
+    "chaos",
+    "load",
+    "options",
+)
 RIGHT = ("guests", "recorded", "lag", "time", "rate")
 """The items at the two ends of the header, each from left to right."""
 CLOSE_TO_NEXT = ("name", "title", "term")
 """The items that are followed by ``GAP`` even if there is room for ``WIDE_GAP``."""
-ESSENTIAL = ("rate", "broken", "safety", "leader", "term", "lag", "up", "guests", "chaos")
+ESSENTIAL = ("rate", "broken", "safety", "leader", "term", "lag", "faults", "up", "guests", "chaos")
 SECONDARY = ("title", "time", "load", "name", "recorded")
 BY_PRIORITY = (*ESSENTIAL, *SECONDARY, "options")
 ROUNDS = (
@@ -56,6 +70,8 @@ class Header(Panel):
     MOVES = True
     guide_title: str | None = None
     """The title of the open lesson or walkthrough."""
+    _fault_columns = range(0)
+    """Where the number of faults was last drawn."""
 
     def draw(self, canvas: Canvas) -> None:
         """Draw the items that fit, each in the longest form that the others leave room for."""
@@ -63,8 +79,11 @@ class Header(Panel):
         forms, spare = _fitting(self._items(), canvas.width - 2)
         gap = WIDE_GAP if spare >= len(forms) * (WIDE_GAP - GAP) else GAP
         x = 1
+        self._fault_columns = range(0)
         for name in LEFT:
             if name in forms:
+                if name == "faults":
+                    self._fault_columns = range(x, x + width_of_pieces(forms[name]))
                 x = canvas.spans(x, 0, forms[name])
                 x += GAP if name in CLOSE_TO_NEXT else gap
         right = canvas.width - 1
@@ -73,6 +92,11 @@ class Header(Panel):
                 start = right - width_of_pieces(forms[name])
                 canvas.spans(start, 0, forms[name])
                 right = start - gap
+
+    def clicked(self, at: Offset) -> None:
+        """List the active faults if their number was clicked."""
+        if at.x in self._fault_columns:
+            self.post_message(self.Commanded("faults"))
 
     def _items(self) -> dict[str, Item]:
         """Return the items by name, without those that a lesson hides.
@@ -95,6 +119,7 @@ class Header(Panel):
             "up": self._up(),
             "safety": self._safety(),
             "broken": self._broken(),
+            "faults": self._faults(),
             "chaos": self._badges("chaos", on="warning") if state.view.chaos else [],
             "load": self._load(),
             "options": self._options(),
@@ -257,6 +282,16 @@ class Header(Panel):
         if self.guide_title is None:
             texts.append(f"BROKEN ON PURPOSE: {broken_text(broken)}")
         return self._badges(*texts, on="error")
+
+    def _faults(self) -> Item:
+        """Return the number of active faults, unless a lesson hides them or the keys."""
+        state = self.state
+        if state.shown.conceals or "keys" in state.hidden:
+            return []
+        count = len(active_faults(state.view))
+        if not count:
+            return []
+        return self._texts("1 fault" if count == 1 else f"{count} faults", ink="warning")
 
     def _load(self) -> Item:
         """Return the generated client load's throughput, latency and failures.

@@ -1,0 +1,140 @@
+"""Executes ``undo``: forks the run just before the last command that changed the cluster."""
+
+from __future__ import annotations
+
+import asyncio
+from collections.abc import Callable, Sequence
+from typing import NamedTuple
+
+from textual.app import App
+
+from raftviz.api.lab import Answer, Lab, LabError
+from raftviz.commands.begin import Fork
+from raftviz.commands.clients import Get
+from raftviz.commands.language import try_parse
+from raftviz.commands.scripts import ScriptCommand
+from raftviz.commands.time import Fire, Rate, TimeCommand
+from raftviz.model.events import CommandBegun, CommandGiven, Event, StepTaught
+from raftviz.model.presentation import MarkKind
+from raftviz.model.text.events import clock_text
+from raftviz.tui.answers import Answers
+from raftviz.tui.panels import Panels
+from raftviz.tui.state.time_travel import TimeTravel
+
+NOTHING_TO_UNDO = "there is no fault or write to undo"
+MAX_PENDING = 2
+"""The most undos in progress or waiting, so that a held key stops soon after its release."""
+POLL_SECONDS = 0.01
+
+
+class _Change(NamedTuple):
+    """A command that changed the cluster."""
+
+    text: str
+    begun: Event
+    follows_scene: bool
+    """Whether a lesson had announced its step, which it does once the scene is set."""
+
+
+class Undo:
+    """Undoes one command at a time. A fork lacks that command, so the next undo goes further."""
+
+    def __init__(
+        self, app: App[None], panels: Panels, travel: TimeTravel, answers: Answers
+    ) -> None:
+        self._app = app
+        self._panels = panels
+        self._state = panels.state
+        self._travel = travel
+        self._answers = answers
+        self._turn = asyncio.Lock()
+        self._pending = 0
+
+    def start(self, text: str, then: Callable[[], object]) -> None:
+        """Undo in the background, answer the command ``text``, and call ``then`` on success."""
+        if self._pending < MAX_PENDING:
+            self._pending += 1
+            self._app.run_worker(self._perform(text, then), group="commands")
+
+    async def _perform(self, text: str, then: Callable[[], object]) -> None:
+        try:
+            async with self._turn:
+                self._answers.report(text, None)
+                answer = await self._undo()
+        except LabError as error:
+            answer = Answer(False, str(error))
+        finally:
+            self._pending -= 1
+        self._answers.report(text, answer)
+        if answer.ok:
+            then()
+
+    def _refusal(self) -> str:
+        if self._state.refusal:
+            return self._state.refusal
+        if not self._state.can_fork:
+            return "a run in real time cannot be rewound; faults lists what can be removed"
+        guide = self._panels.lesson
+        return "" if guide is None else guide.refusal(Fork())
+
+    async def _undo(self) -> Answer:
+        state, lab = self._state, self._travel.lab
+        if reason := self._refusal():
+            return Answer(False, reason)
+        if lab is None or (change := await _last_change(lab, state.live.view.sequence)) is None:
+            return Answer(False, NOTHING_TO_UNDO)
+        is_lesson = self._panels.lesson is not None and not state.in_walkthrough
+        if is_lesson and not change.follows_scene:
+            return Answer(False, NOTHING_TO_UNDO)
+        script = [f"fork event {change.begun.sequence - 1}"]
+        if not state.frozen:
+            clock = state.live.view.clock
+            script.append("rate auto" if clock.auto_rate else str(Rate(clock.rate)))
+        state.steps.skip()
+        answer = await lab.command("\n".join(script))
+        if not answer.ok:
+            return answer
+        while self._is_behind(lab, answer):  # noqa: ASYNC110 - a view announces no changes
+            await asyncio.sleep(POLL_SECONDS)
+        moment = clock_text(change.begun.virtual_time)
+        return Answer(True, f"undid {change.text}, given at {moment}", answer.sequence)
+
+    def _is_behind(self, lab: Lab, answer: Answer) -> bool:
+        """Return whether the screen has yet to receive the events that precede an answer."""
+        is_connected = self._travel.lab is lab and self._state.ended is None
+        return is_connected and self._state.live.view.sequence < answer.sequence
+
+
+async def _last_change(lab: Lab, end: int) -> _Change | None:
+    """Search the recording of the current cluster, from the chapter of the event ``end`` back."""
+    while True:
+        past = await lab.recall(end)
+        if not past.events or past.events[0].sequence > end:
+            return None
+        if change := _last_change_in(past.events):
+            return change
+        end = past.events[0].sequence - 1
+        beginnings = (mark.event for mark in past.marks if mark.kind is MarkKind.BEGINNING)
+        if end < max(beginnings, default=1):
+            return None
+
+
+def _last_change_in(events: Sequence[Event]) -> _Change | None:
+    """Return the last change in a chapter. A command that caused no event changed nothing."""
+    changes: list[_Change] = []
+    follows_scene = False
+    for event in events:
+        match event.what:
+            case StepTaught():
+                follows_scene = True
+            case CommandBegun(text=text) if _is_undoable(text):
+                changes.append(_Change(text, event, follows_scene))
+            case CommandGiven() if changes and changes[-1].begun.sequence == event.sequence - 1:
+                changes.pop()
+    return changes[-1] if changes else None
+
+
+def _is_undoable(text: str) -> bool:
+    """Return whether a command does more than read, wait or move time."""
+    command = try_parse(text)
+    return isinstance(command, Fire) or not isinstance(command, Get | TimeCommand | ScriptCommand)
