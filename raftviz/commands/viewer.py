@@ -177,7 +177,7 @@ SPECS: tuple[CommandSpec[ViewerCommand], ...] = (
     ),
     CommandSpec(
         "undo",
-        "return to just before the last fault or write, by a fork",
+        "return to just before the last fault, repair or write, by a fork",
         "undo",
         alone(UndoLast),
     ),

@@ -188,7 +188,8 @@ class Actions:
             case _ if self._state.past is not None:
                 self._state.notice = PAST if self._state.can_fork else WATCHED_PAST
             case cmd.RemoveFaults():
-                self.gestures.remove_faults(text)
+                self.gestures.remove_faults(text, then)
+                return
             case cmd.UndoLast():
                 self._undo.start(text, then)
                 return
@@ -211,6 +212,7 @@ class Actions:
 
     async def _perform_then(self, line: CommandText, then: Callable[[], object]) -> None:
         """Send a command to the lab, and call ``then`` if it succeeds."""
+        await self._undo.finished()  # the lab refuses commands while it forks
         answer = await self.perform(line)
         if not answer.ok:
             return
@@ -218,9 +220,9 @@ class Actions:
             self._fork = _LastFork(origin=command.event, finished=answer.sequence)
             if command.change:
                 self.run("compare")  # the user changed something to see the difference
-        elif isinstance(command, Kill):
+        elif isinstance(command, Kill) and len(self._state.view.servers) > 1:
             self._appearance.advance_invitation()
-        elif isinstance(command, Partition):
+        elif isinstance(command, Kill | Partition):
             self._appearance.dismiss_invitation()
         then()
 

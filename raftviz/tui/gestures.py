@@ -6,6 +6,7 @@ from collections.abc import Callable, Sequence
 from functools import partial
 
 from raft.core.messages import ServerId
+from raftviz.api.lab import Answer
 from raftviz.model.active_faults import remedies_for_all
 from raftviz.tui.answers import Answers
 from raftviz.tui.scene.offers.menus import Item, OfCluster, OfLink, OfServer, Topic
@@ -36,10 +37,12 @@ class Gestures:
         self._press = press
         self.open_menu = open_menu
 
-    def run_all(self, commands: Sequence[str]) -> None:
-        """Run commands one after another, until one fails."""
+    def run_all(self, commands: Sequence[str], then: Callable[[], object] = lambda: None) -> None:
+        """Run commands one after another, until one fails. Call ``then`` if none does."""
         if commands:
-            self._run(commands[0], partial(self.run_all, commands[1:]))
+            self._run(commands[0], partial(self.run_all, commands[1:], then))
+        else:
+            then()
 
     # --- Servers and links -------------------------------------------------------------------
 
@@ -102,7 +105,9 @@ class Gestures:
         state = self._state
         groups = groups_of(state.view)
         if state.is_read_only:
-            state.notice = state.refusal or "the past cannot be changed: Esc returns to the present"
+            state.notice = (
+                state.refusal or "only a running cluster can be partitioned, not its past"
+            )
         elif len(state.view.servers) < 2:
             state.notice = "a partition needs at least two servers"
         elif len(groups) > 1:
@@ -132,16 +137,25 @@ class Gestures:
         """Do what an item of a menu stands for."""
         if item.opens is not None:
             self.open_menu(item.opens)
+        elif len(item.commands) > 1:  # a fault's remedies; the last one's answer would mislead
+            removed = Answer(True, f"removed: {item.label}")
+            confirm = partial(self._answers.report, ", ".join(item.commands), removed)
+            self.run_all(item.commands, confirm)
         elif item.commands:
             self.run_all(item.commands)
         elif item.key is not None:
             self._press(item.key)
 
-    def remove_faults(self, text: str) -> None:
-        """Execute ``faults off``. A refusal is reported for the command ``text``."""
+    def remove_faults(self, text: str, then: Callable[[], object]) -> None:
+        """Execute ``faults off``, which the user gave as ``text``. Call ``then`` on success."""
         if self._state.shown.conceals:
             self._answers.refuse(text, "this step hides the faults")
-        elif remedies := remedies_for_all(self._state.view):
-            self.run_all(remedies)
-        else:
-            self._answers.refuse(text, "no fault is active")
+            return
+        remedies = remedies_for_all(self._state.view)
+
+        def confirm() -> None:
+            outcome = f"removed by {', '.join(remedies)}" if remedies else "no fault is active"
+            self._answers.report(text, Answer(True, outcome))
+            then()
+
+        self.run_all(remedies, confirm)

@@ -56,6 +56,11 @@ class Undo:
             self._pending += 1
             self._app.run_worker(self._perform(text, then), group="commands")
 
+    async def finished(self) -> None:
+        """Wait for the undos in progress."""
+        async with self._turn:
+            return
+
     async def _perform(self, text: str, then: Callable[[], object]) -> None:
         try:
             async with self._turn:

@@ -8,8 +8,8 @@ the cluster's time, however slowly that runs.
 from __future__ import annotations
 
 import asyncio
-import re
 import itertools
+import re
 from collections.abc import Callable
 from typing import NamedTuple
 

@@ -38,7 +38,7 @@ class _Survey:
         self.inputs = _inputs(view)
         self._servers = tuple(view.servers)
         initial = LinkRules(delay=view.settings.delay)
-        normal = _normal_latency(view)
+        normal = normal_latency(view)
         self.links_by_rule: dict[_Rule, set[LinkId]] = defaultdict(set)
         for links, healthy in ((view.links, normal), (view.client_links, LinkRules())):
             for ends, link in links.items():
@@ -130,13 +130,13 @@ def changed_latency(view: ClusterView) -> LinkRules | None:
 
     An initial delay of 0 may be unstated, so a latency then counts from one heartbeat interval.
     """
-    settings, normal = view.settings, _normal_latency(view)
+    settings, normal = view.settings, normal_latency(view)
     if not settings.delay and normal.delay < settings.heartbeat_interval:
         return None
     return None if normal == LinkRules(delay=settings.delay) else normal
 
 
-def _normal_latency(view: ClusterView) -> LinkRules:
+def normal_latency(view: ClusterView) -> LinkRules:
     """Return the initial latency or, if no link has that any more, the most common one."""
     links = view.links.values()
     initial = view.settings.delay

@@ -47,10 +47,10 @@ def server_remedies(view: ClusterView) -> Iterator[str]:
         yield f"kill {_ids(doomed)}"
     if len(paused) > len(doomed):
         yield "resume all"
-    if any(server.disk is not None for server in servers):
-        yield "disk all ok"
-    if any(server.clock != 1 for server in servers):
-        yield "clock all ok"
+    if with_disk_fault := [server for server in servers if server.disk is not None]:
+        yield f"disk {_ids(with_disk_fault)} ok"
+    if skewed := [server for server in servers if server.clock != 1]:
+        yield f"clock {_ids(skewed)} ok"
     if view.broken:
         yield "mend"
     if doomed or any(map(_is_down, servers)):

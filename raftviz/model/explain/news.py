@@ -516,6 +516,8 @@ def _snapshot_sent(what: core.SnapshotSent, at: _Context) -> Statement | None:
 def _link_changed(what: ev.LinkChanged, view: ClusterView) -> Statement | None:
     """State which servers cannot communicate now, whichever link has changed."""
     blocked = [ends for ends, link in view.links.items() if link.blocked]
+    if not blocked and any(link.loss for link in view.links.values()):
+        return Statement("No link is cut", "but some still lose messages", Weight.NEWS)
     if not blocked:
         return Statement("The network is healed", "every link carries messages again", Weight.NEWS)
     situation = situation_of(view)

@@ -164,7 +164,7 @@ def operation_text(operation: OperationView | ev.OperationInvoked, limit: int = 
     """Format an operation as ``put x=1``, ``get x``, ``delete x`` or ``cas x 1 2``."""
     text = f"{operation.kind.name.lower()} {printable(operation.key, limit)}"
     if operation.consistency is not Consistency.LINEARIZABLE:
-        text += f" ({operation.consistency.name.lower()})"
+        text += f" {operation.consistency.name.lower()}"
     if operation.kind is ev.OperationKind.PUT:
         text += f"={value_text(operation.value, limit)}"
     if operation.kind is ev.OperationKind.CAS:

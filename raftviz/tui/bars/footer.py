@@ -8,7 +8,6 @@ from typing import NamedTuple
 
 from textual.geometry import Region
 
-from raftviz.model.active_faults import active_faults
 from raftviz.model.events import LabStarted
 from raftviz.tui.draw.canvas import Canvas, width_of
 from raftviz.tui.state.keys import Button, offered
@@ -23,9 +22,9 @@ NARROW = 76
 NARROW_IN_FREE_PLAY = 100
 """The same in free play, which has more keys to offer. It then leaves out the palette."""
 QUIT_WIDTH = 120
-"""The minimum width for a lesson's footer that also shows how to quit."""
+"""The minimum width for a footer that also shows how to quit."""
 MIN_FULL_WIDTH = 78
-"""The minimum width for a footer of free play that also shows how to quit."""
+"""The same in free play, while no fault is active."""
 
 
 LESSONS = Button("lessons", "L", "lessons")
@@ -163,7 +162,8 @@ class KeysLine(Panel):
         if "lesson" not in state.refused_verbs:
             buttons.append(LESSONS)
         buttons.append(HELP)
-        if width >= (MIN_FULL_WIDTH if is_free_play else QUIT_WIDTH) or state.ended is not None:
+        is_calm = is_free_play and not state.shown.fault_count  # repairs need the room
+        if width >= (MIN_FULL_WIDTH if is_calm else QUIT_WIDTH) or state.ended is not None:
             buttons.append(QUIT)
         return buttons
 
@@ -275,7 +275,7 @@ def _in_the_present(state: ScreenState, *, is_guided: bool) -> Iterator[Suggesti
     yield from _repairs(state, is_guided=is_guided)
     if state.frozen:
         yield from (*time_keys, REWIND, *PRINTS, WHY, MESSAGES)
-    if not is_guided and active_faults(view):
+    if not is_guided and state.shown.fault_count:
         yield UNDO
     yield KILL
     yield PARTITION

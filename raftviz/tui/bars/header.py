@@ -10,7 +10,6 @@ from rich.style import Style
 from textual.geometry import Offset
 
 from raft.core.events import Role
-from raftviz.model.active_faults import active_faults
 from raftviz.model.checkers.linearizability import LINEARIZABILITY
 from raftviz.model.pace import PacePhase
 from raftviz.model.server_view import ServerView
@@ -42,8 +41,8 @@ RIGHT = ("guests", "recorded", "lag", "time", "rate")
 """The items at the two ends of the header, each from left to right."""
 CLOSE_TO_NEXT = ("name", "title", "term")
 """The items that are followed by ``GAP`` even if there is room for ``WIDE_GAP``."""
-ESSENTIAL = ("rate", "broken", "safety", "leader", "term", "lag", "faults", "up", "guests", "chaos")
-SECONDARY = ("title", "time", "load", "name", "recorded")
+ESSENTIAL = ("rate", "broken", "safety", "leader", "term", "lag", "up", "guests", "chaos")
+SECONDARY = ("faults", "title", "time", "load", "name", "recorded")
 BY_PRIORITY = (*ESSENTIAL, *SECONDARY, "options")
 ROUNDS = (
     (ESSENTIAL, 1),
@@ -288,7 +287,7 @@ class Header(Panel):
         state = self.state
         if state.shown.conceals or "keys" in state.hidden:
             return []
-        count = len(active_faults(state.view))
+        count = state.shown.fault_count
         if not count:
             return []
         return self._texts("1 fault" if count == 1 else f"{count} faults", ink="warning")

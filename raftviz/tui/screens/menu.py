@@ -80,8 +80,9 @@ class MenuScreen(Dialog):
         if isinstance(topic, OfServer):
             self._server.pinned = topic.server
         self._choices.highlighted = None
-        self._list_items()
-        self.follow(has_new_events=False)
+        with self.app.batch_update():  # or the tabs and the state would be drawn before the items
+            self._list_items()
+            self.follow(has_new_events=False)
 
     def follow(self, *, has_new_events: bool) -> None:
         """Draw the server's present state, and offer what applies now."""
@@ -141,7 +142,7 @@ class MenuScreen(Dialog):
 
     def on_click(self, event: events.Click) -> None:
         """Close the dialog after a click beside it."""
-        if event.screen_offset not in self._box.region and event.chain == 1:
+        if not self._box.region.contains_point(event.screen_offset) and event.chain == 1:
             self.dismiss()
 
     def _take(self, item: Item) -> None:

@@ -239,7 +239,11 @@ KEYS: tuple[Key, ...] = (
         bound=("m", "M"),
     ),
     Key(
-        "undo", "Ctrl-U", "undo", "return to just before the last fault or write", lambda _: "undo"
+        "undo",
+        "Ctrl-U",
+        "undo",
+        "return to just before the last fault, repair or write",
+        lambda _: "undo",
     ),
     Key("replay", "Backspace", "replay", "show the last election or commit again, slowly"),
     Key("before", ",", "past", "go back to the previous notable event"),
@@ -302,7 +306,7 @@ KEYS: tuple[Key, ...] = (
         "read",
         "Enter",
         "read",
-        "show the status line in full or, if it fits, the selected server's menu",
+        "show a truncated status line in full, or else open the selected server's menu",
     ),
     Key(
         "copy",

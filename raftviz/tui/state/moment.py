@@ -9,6 +9,7 @@ from dataclasses import dataclass, field
 from raft.core.events import CommitAdvanced
 from raft.core.messages import ServerId, Term
 from raft.wire.frames import ServerState
+from raftviz.model.active_faults import active_faults
 from raftviz.model.events import (
     FULL_SPEED,
     Event,
@@ -91,6 +92,14 @@ class Moment:
     """Whether the events are being shown again, one instant at a time."""
     _seen: float = 0.0
     """The lab's monotonic time at the last ``fold``."""
+    _fault_count: int | None = None
+
+    @property
+    def fault_count(self) -> int:
+        """The number of active faults. Most frames have no event, and need not count again."""
+        if self._fault_count is None:
+            self._fault_count = len(active_faults(self.view))
+        return self._fault_count
 
     @classmethod
     def after(cls, events: Sequence[Event], *, conceals: bool = False) -> Moment:
@@ -137,6 +146,7 @@ class Moment:
         While a lesson conceals faults, a message that a fault dropped vanishes without a trace.
         """
         view = self.view
+        self._fault_count = None
         if self.conceals and is_injected_loss(event.what):
             self.traffic.looks.pop(event.what.message_id, None)
             view.apply(event)

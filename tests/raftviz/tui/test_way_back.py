@@ -76,3 +76,15 @@ async def test_undo_takes_back_the_last_line_of_a_script(script):
         await command(pilot, script)
         assert (await undo(pilot)).startswith("undid kill 2")
         assert dead(pilot) == []
+
+
+async def test_later_commands_wait_for_undo_and_for_the_removal_of_all_faults():
+    async with explorer_with_new_labs() as (pilot, _):
+        actions = pilot.app.actions
+        await command(pilot, "advance 1s\nkill 1\nclock 3 x2\nkill 2")
+        actions.run("undo")
+        actions.run("kill 4")
+        await until(pilot, lambda: dead(pilot) == [1, 4])
+        actions.run("faults off", then=lambda: actions.run("kill 5"))
+        await until(pilot, lambda: dead(pilot) == [5])
+        assert pilot.app.state.view.servers[3].clock == 1

@@ -17,6 +17,7 @@ from raftviz.commands.availability import refusal
 from raftviz.commands.language import parse
 from raftviz.commands.syntax.reader import format_duration
 from raftviz.model.active_faults import active_faults
+from raftviz.model.active_faults.links import changed_latency, normal_latency
 from raftviz.model.server_view import ServerView
 from raftviz.model.view import ClusterView, LinkView
 from raftviz.tui.state.keys import KEYS_BY_NAME
@@ -131,13 +132,13 @@ def _has_faulty_link(view: ClusterView) -> bool:
 
 
 def _is_slow(view: ClusterView) -> bool:
-    return view.usual_link.delay > view.settings.delay
+    return changed_latency(view) is not None
 
 
 def _healthy_link(view: ClusterView) -> LinkView:
     """Return the rules that ``heal`` restores, which include the whole network's latency."""
-    usual = view.usual_link
-    return LinkView(delay=usual.delay, jitter=usual.jitter, distribution=usual.distribution)
+    normal = normal_latency(view)
+    return LinkView(delay=normal.delay, jitter=normal.jitter, distribution=normal.distribution)
 
 
 _SERVER: tuple[_Row[ServerView], ...] = (
@@ -176,7 +177,7 @@ _NETWORK: tuple[_Row[ClusterView], ...] = (
     _Row("cut every link", "cut all"),
     _Row("cut one way, to the leader", "cut all -> leader", applies=lambda view: bool(view.leader)),
 )
-_UNDO: _Row[ClusterView] = _Row("undo the last fault or write", "undo", "undo")
+_UNDO: _Row[ClusterView] = _Row("undo the last change", "undo", "undo")
 _CLUSTER: tuple[_Row[ClusterView], ...] = (
     _Row("write …", None, "put"),
     _Row("read …", None, "get"),

@@ -26,7 +26,7 @@ def test_the_header_explains_itself():
 
 def test_the_header_names_both_leaders_with_their_terms():
     state = state_of(partition())
-    assert "two leaders: ★ S1 term 3 ★ S4 term 4" in words(drawn(Header, state, 100))
+    assert "two leaders: ★ S1 term 3 ★ S4 term 4" in words(drawn(Header, state, 110))
     assert words(drawn(Header, state, 60)).count("★") == 2
 
 
