@@ -58,9 +58,9 @@ _REPAIRING = (
 )
 _HOSTS = (
     ("chaos", "chaos on"),
-    ("power cut|off|stop|kill|loss|fault", "power {servers=all}"),
+    ("power cut|off|stop|kill|loss|fault", "power {servers}"),
     ("power on", "restart {servers=all}"),
-    ("power", "power {servers=all}"),
+    ("power", "power {servers}"),
     ("disk full", "disk {servers=leader} full"),
     ("full", "disk {servers} full"),
     ("disk slow|delay|bandwidth", "disk {servers=leader} slow {duration=200ms}"),

@@ -6,6 +6,7 @@ import difflib
 import re
 from collections.abc import Callable, Iterator, Mapping
 
+from raftviz.commands.advice.coverage import covers
 from raftviz.commands.advice.intents import intended
 from raftviz.commands.advice.requests import requested
 from raftviz.commands.advice.vocabulary import concepts_of
@@ -45,6 +46,8 @@ def nearest(text: str, error: ReadingError, specs: Specs, read: Callable[[str], 
     has_free_text = name in specs and specs[name].takes is Takes.KEY
     wish = read_wish(text)
     only_looks = wish.is_harmless or "get" in concepts_of(name)
+    verbatim = {error.fixed, *requested(text)}
+    topic = name if name in specs else ""
     for candidate in _candidates(text, error, wish, specs):
         try:
             command = read(candidate)
@@ -52,9 +55,15 @@ def nearest(text: str, error: ReadingError, specs: Specs, read: Callable[[str], 
             continue
         spec = specs[_word_at(str(command), 0)]
         is_as_typed = has_free_text and spec is specs[name]
-        if is_as_typed or not only_looks or _is_harmless(command, spec):
+        if is_as_typed or _is_harmless(command, spec):
             return candidate.strip()
-    return f"help {name}" if name in specs else "help"
+        if only_looks:
+            continue
+        if candidate in verbatim or covers(candidate, wish):
+            return candidate.strip()
+        if not topic:
+            return f"help {spec.name}"
+    return f"help {topic}".strip()
 
 
 def _candidates(text: str, error: ReadingError, wish: Wish, specs: Specs) -> Iterator[str]:

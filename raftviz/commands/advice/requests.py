@@ -5,7 +5,7 @@ from __future__ import annotations
 import re
 from collections.abc import Iterator
 
-from raftviz.commands.advice.vocabulary import concepts_of, words_for
+from raftviz.commands.advice.vocabulary import SCREEN, concepts_of, words_for
 
 _SERVER = r"(?:the )?(?:(?:server|node) ?|[sn])?([0-9]{1,4}|leader)"
 _SERVER_FIRST = re.compile(rf"^(?:@|on |ask )?{_SERVER}:? (?:to )?", re.IGNORECASE)
@@ -29,7 +29,8 @@ _FORMS = (
     ("{put} {key}", "put {key} 1"),
     ("(?:{get}|what is|what's|show|print) {key}\\??", "get {key}"),
     ("{key} ?\\?", "get {key}"),
-    ("{delete} {key}", "delete {key}"),
+    # "remove filter" is not about a key, but "remove x" is.
+    ("(?!(?:remove|erase) \\w\\w){delete} {key}", "delete {key}"),
 )
 """The word orders of each request, with its command."""
 
@@ -54,6 +55,8 @@ def requested(text: str) -> Iterator[str]:
 def _is_key(word: str) -> bool:
     """Return whether a word is free to be a key, unlike those in ``set heartbeat``, ``rm s2``."""
     word = word.lower()
+    if word in SCREEN:
+        return False
     names_server = re.fullmatch(rf"{_SERVER}|followers|candidate", word)
     parts = [word.replace("-", "_"), *re.split("[-_]", word)]
     return not names_server and (len(word) == 1 or not any(map(concepts_of, parts)))

@@ -60,7 +60,7 @@ _WORDS = {
     # The lab
     "chaos": "chaos nemesis random monkey jepsen fuzz",
     "fault": "fault failure broken wrong problem",
-    "all": "all every everything everyone everybody cluster whole",
+    "all": "all every everything everyone everybody cluster whole outage blackout",
     "slow": "slow slower slowly slowdown sluggish slowmo half slow_down",
     "fast": "fast faster quick quicker speedup accelerate ahead double speed_up",
     "time": "time speed rate simulation sim playback world realtime",
@@ -87,6 +87,14 @@ FAULTS = frozenset(
     | {"disk", "clock", "slow", "fault", "chaos", "load", "pause"}
 )
 """The concepts that a user repairs by switching them off."""
+_FILLERS = (
+    "and to from of on at in for with between by as vs versus against now make take out off new "
+    "force trigger generate rest others brain docker etcdctl sudo"
+)
+FILLERS = frozenset(_FILLERS.split())
+"""The words that a command need not account for."""
+SCREEN = frozenset({"theme", "layout", "color", "colour", "font", "zoom", "screen", "window"})
+"""The words for the display, which advice never takes for keys."""
 _ENDINGS = ("", "s", "d", "ed", "es", "ing")
 
 

@@ -6,7 +6,7 @@ import re
 from collections.abc import Iterator
 from dataclasses import dataclass
 
-from raftviz.commands.advice.vocabulary import FAULTS, HARMLESS, concepts_of
+from raftviz.commands.advice.vocabulary import FAULTS, FILLERS, HARMLESS, concepts_of
 from raftviz.commands.syntax.quantities import BYTES_PER_SECOND, SECONDS, unit_pattern
 from raftviz.model.link_rules import MESSAGE_KINDS
 from raftviz.model.text.typography import normalize
@@ -42,6 +42,8 @@ class Wish:
 
     concepts: frozenset[str]
     arguments: dict[str, str]
+    words: tuple[str, ...]
+    targets: frozenset[str]
 
     @property
     def is_harmless(self) -> bool:
@@ -50,13 +52,14 @@ class Wish:
 
 
 def read_wish(text: str) -> Wish:
-    """Return the concepts and the arguments in a text. Unknown words are ignored."""
+    """Return the concepts and the arguments in a text."""
     text = _NOISE.sub(" ", normalize(text).lower())
     text = re.sub(r"\b(?:master|primary)\b", "leader", text)
     text = _TIMER_WITHOUT_UNIT.sub(r"\g<0>ms", text.rstrip())
     arguments, text = _take_amounts(text)
     text = _SERVER_PREFIX.sub("", text)
-    concepts = set(_concepts(re.findall(r"(?<![0-9])[a-z']+", text)))
+    words = list(_phrases(re.findall(r"(?<![0-9])[a-z']+", text)))
+    concepts = {concept for word in words for concept in concepts_of(word)}
     if len(text.split()) <= 1:
         concepts.add("bare")  # a word without an object
     takes_away = concepts & {"power", "wipe"} or _CUT_OFF.match(text)
@@ -71,7 +74,11 @@ def read_wish(text: str) -> Wish:
     factor = arguments.get("factor", "")
     if "slow" in concepts and factor.isdecimal():
         arguments["factor"] = f"1/{factor}"
-    return Wish(frozenset(concepts), arguments)
+    content = tuple(word for word in words if word not in FILLERS)
+    targets = frozenset(_END.findall(text)) - {arguments.get("amount")}
+    if not concepts & {"cut", "break", "loss", "delay", "slow", "network"}:
+        targets |= frozenset(arguments.get("servers", "").split()) - {"all"}  # spells out 1-3
+    return Wish(frozenset(concepts), arguments, content, targets)
 
 
 def _take_amounts(text: str) -> tuple[dict[str, str], str]:
@@ -87,13 +94,13 @@ def _take_amounts(text: str) -> tuple[dict[str, str], str]:
     return amounts, text
 
 
-def _concepts(words: list[str]) -> Iterator[str]:
-    """Yield the concepts of the words. A phrase hides the senses of its single words."""
+def _phrases(words: list[str]) -> Iterator[str]:
+    """Yield the words, with those of each known phrase joined into one."""
     while words:
         for length in range(_LONGEST_PHRASE, 0, -1):
-            if found := concepts_of("_".join(words[:length])):
-                yield from found
+            if concepts_of("_".join(words[:length])):
                 break
+        yield "_".join(words[:length])
         words = words[length:]
 
 

@@ -52,6 +52,21 @@ ADVICE = {
     "×1.5": "rate 1.5",
     "skill 2": "help",
 }
+NO_FAULT_FITS = """
+erase all faults, erase faults on 2, format log 2, scroll down 2, turn speed down 2,
+join the partitions, close partition, exit partition, split screen, reduce latency, random seed,
+power level, full log 2, remove all keys, kill one follower now, set theme dark,
+isolate the leader and 2, page down 3, move down 1, count down 3, volume down 2, drill down 4,
+erase history 2, erase all marks, format all output, format time 2, wipe screen 1, full screen 2,
+full history 3, fill window 1, split pane, split window 2, separate logs, divide panel,
+leave partition, hide partition, quit partition, lower latency, less lag, decrease delay,
+measure rtt, latency graph, reduce loss, loss chart, less traffic, traffic stats, load lesson,
+load file, random colors, random tip, less chaos, power saving, power user, clock format,
+hide clock, disk size 2, storage report 3, remove bookmark 2, remove filter, add note,
+add bookmark 2, join room, kill animation, crash report 2, stop scrolling, pause video 2, cut text,
+block diagram 2, duplicate tab, reorder columns, shuffle questions, limit output, flip picture 2,
+election history, vote count, set font large, exit menu
+"""
 HARMLESS_WISHES = "show read inspect list why revive fix restore reconnect unpause undo heal don't"
 OTHER_WORDS = "2 S3 leader all x x=1 1->2 50% 1s the crash wipe full network server pre-vote off"
 HARMLESS_VERBS = (
@@ -63,6 +78,11 @@ HARMLESS_VERBS = (
 @pytest.mark.parametrize(("text", "advice"), ADVICE.items())
 def test_advice_does_what_was_meant(text, advice):
     assert try_parse(text).nearest == advice
+
+
+@pytest.mark.parametrize("text", [text.strip() for text in NO_FAULT_FITS.split(",")])
+def test_advice_proposes_no_fault_that_ignores_a_word(text):
+    assert try_parse(text).nearest.split()[0] in [*HARMLESS_VERBS.split(), "lesson"]
 
 
 @given(
