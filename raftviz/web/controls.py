@@ -1,7 +1,8 @@
 """The state and the actions of the page's HTML controls, which ``page/controls.js`` shows.
 
-The list of lessons and the glossary are HTML on every device. On a phone or an upright tablet the
-terminal shows the picture alone, and the lesson, the invitation and the keys are HTML too.
+The list of lessons, the glossary and a row of buttons are HTML on every device. In a lesson, and
+always on a phone or an upright tablet, the terminal shows the picture alone, and the lesson, the
+invitation and the menus are HTML too.
 """
 
 from __future__ import annotations
@@ -12,7 +13,7 @@ from collections.abc import Callable, Iterable, Mapping, Sequence
 from dataclasses import replace
 from fnmatch import fnmatchcase
 from string import ascii_uppercase
-from typing import TYPE_CHECKING, Any, NamedTuple
+from typing import TYPE_CHECKING, Any
 
 from raftviz.commands.syntax.reader import CommandError
 from raftviz.lesson.curriculum.listing import sections
@@ -20,39 +21,32 @@ from raftviz.lesson.library import TOUR
 from raftviz.lesson.progress import ProgressStore
 from raftviz.model.text.logs import log_table
 from raftviz.tui.explorer import Explorer
-from raftviz.tui.state.keys import KEYS, LESSON_KEYS, offered
-from raftviz.tui.widgets.invitation import sentence
+from raftviz.tui.state.keys import KEYS, LESSON_KEYS, PROMPTING, offered
+from raftviz.tui.widgets.invitation import LATER_OFFERS, OFFERS, sentence
+from raftviz.web.menus import MORE, Control, Menus, key_control, label_of
 
 if TYPE_CHECKING:
     from raftviz.lesson import Outline
     from raftviz.lesson.homework import SavedAnswers
     from raftviz.tui.teaching.sheet import Block, LessonSheet
 
-TOUCH_KEYS = (
-    *("kill", "restart", "put", "freeze", "step", "replay", "command", "cut", "isolate", "heal"),
-    *("timeout", "pause", "get", "why", "slower", "faster", "auto", "before", "tab"),
-    *("light", "help"),
-)
-"""The names of the keys that get a button on a phone, in order."""
+MAIN_KEYS = ("kill", "partition", "put", "heal")
+"""The names of the keys whose buttons are in sight. The last button opens a menu of all keys."""
+TIME_KEYS = ("step", "freeze")
+FREE_KEYS = (*MAIN_KEYS, "restart", "undo", *TIME_KEYS)
+"""The same without a lesson, whose text would need the room."""
 PAST_KEYS = ("leave", "before", "step", "replay", "fork", "why")
 """The same while the past is shown, where the cluster cannot be changed."""
-TIME_KEYS = ("step", "freeze")
-PREFIXES = {"command": "", "put": "put ", "get": "get "}
-"""The keys that open the page's own command field, and the text with which each fills it."""
+SPLIT_CONTROLS = (
+    Control("apply the partition", "press", "read", is_primary=True),
+    Control("cancel", "press", "leave"),
+)
+"""The only buttons during the preview of a partition."""
 CODE = re.compile("`([^`]+)`")
 INSTRUCTIONS = "task", "hint", "remark", "bad"
 """The kinds of block in which a character in backticks is a key, and not a value."""
 NEWEST = 12
 """The number of log indexes in the table for screen readers."""
-
-
-class Control(NamedTuple):
-    """A button. ``action`` is "edit" for the command field, or one of ``Controls.act``."""
-
-    label: str
-    action: str
-    argument: str
-    is_primary: bool = False
 
 
 class Controls:
@@ -64,13 +58,20 @@ class Controls:
         self._explorer, self._progress, self._show = explorer, progress, show
         self._state = explorer.state
         self._shown: dict[str, object] = {}
+        self.menus = Menus(explorer.state, explorer.actions.gestures)
         self.homework: SavedAnswers | None = None
         """The hand-in that the page offers as a download."""
 
     def act(self, action: str, argument: str) -> None:
         """Handle a button: press a key, run a command, answer a question or open a dialog."""
         actions, lesson = self._explorer.actions, self._explorer.panels.lesson
+        if action in ("press", "run", "close"):
+            self.menus.topic = None
         match action:
+            case "open":
+                self.menus.open(argument)
+            case "choose":
+                self.menus.choose(argument)
             case "press" if argument == "lessons" and not self._state.inviting:
                 self.list_lessons()
             case "press" if argument == "glossary":
@@ -82,6 +83,8 @@ class Controls:
                     actions.run(argument)
                 except CommandError as error:
                     self._state.notice = str(error)
+                    advice = {"text": argument, "reason": error.reason, "nearest": error.nearest}
+                    self._show(json.dumps({"advice": advice}))
             case "answer":
                 self._choose(argument)
             case "list":
@@ -169,13 +172,22 @@ class Controls:
         text = self._state.palette.text
         colours = [one.get_truecolor().hex for one in (text.color, text.bgcolor) if one]
         now: dict[str, object] = {"colours": colours, "homework": self.homework is not None}
+        lesson = self._explorer.panels.lesson
+        is_presented = self._state.in_class or self._state.in_walkthrough
+        now["isReading"] = lesson is not None and not is_presented
         if self._state.live.view.servers and not self._state.is_setting_up:
-            lesson = self._explorer.panels.lesson
             now["lesson"] = name = lesson.position[0] if lesson else ""
             now["isTouring"] = name == TOUR and bool(self._state.hidden)
             now["logs"] = log_table(self._state.view, NEWEST, self._state.hidden)
         if self._explorer.panels.picture_only:
             now |= self._touch_controls()
+        else:
+            keys = self._row(FREE_KEYS) if lesson is None else []
+            now |= {"sheet": None, "invitation": None, "keys": keys, "steps": []}
+        if self._state.pending_split is not None:
+            now |= {"keys": SPLIT_CONTROLS, "invitation": None}
+        now["serverState"] = self.menus.server_state()
+        now["menu"] = self.menus.describe(in_lesson=lesson is not None)
         changes = {name: value for name, value in now.items() if self._shown.get(name, ()) != value}
         if changes:
             self._shown |= changes
@@ -183,7 +195,7 @@ class Controls:
 
     @property
     def spoken_lines(self) -> list[str]:
-        """The lesson's paragraphs for screen readers. On a phone, they name the buttons."""
+        """The lesson's paragraphs for screen readers. In HTML, they name the buttons."""
         panels = self._explorer.panels
         if panels.lesson is None or not (lines := panels.lesson.spoken_lines):
             return []
@@ -192,10 +204,8 @@ class Controls:
     def _touch_controls(self) -> dict[str, Any]:
         lesson = self._explorer.panels.lesson
         if lesson is None or self._state.ended is not None:
-            view = self._state.live.view
-            offer = {"sentence": sentence(len(view.servers)), "hasLeader": view.leader is not None}
-            invitation = offer if self._state.inviting else None
-            return {"sheet": None, "invitation": invitation, "keys": self._keys(), "steps": []}
+            keys = self._row(FREE_KEYS)
+            return {"sheet": None, "invitation": self._invitation(), "keys": keys, "steps": []}
         from raftviz.tui.teaching.sheet_json import encode_sheet
 
         sheet, named = self._named(lesson.sheet)
@@ -204,50 +214,65 @@ class Controls:
             for button in sheet.buttons
             if button.name != "glossary"  # the page's header has that button
         ]
-        offered_keys = [*named, *_time_first(self._keys()), _key_control("again", "reset")]
+        offered_keys = [*named, *self._keys().values(), key_control("again", "reset")]
         selected = self._state.selected
-        needed = [one for need in sheet.needs for one in buttons_for(need, offered_keys, selected)]
-        are_introduced = "keys" not in self._state.hidden
-        keys = [one._replace(is_primary=True) for one in needed]
-        keys += offered_keys if are_introduced else named
-        first = {(one.action, one.argument): one for one in reversed((*steps, *keys))}
+        keys = [
+            control._replace(is_primary=True)
+            for need in sheet.needs
+            for control in buttons_for(need, offered_keys, selected)
+        ]
+        keys += [control for control in named if control != MORE]
+        if "keys" not in self._state.hidden:
+            # The keys of time come first, where one tap too many lands once a goal is reached.
+            is_tour = lesson.position[0] == TOUR
+            keys += self._row(MAIN_KEYS if is_tour else (*TIME_KEYS, *MAIN_KEYS))
+        elif MORE in named:
+            keys.append(MORE)
+        first = {(key.action, key.argument): key for key in reversed((*steps, *keys))}
         return {
             "sheet": encode_sheet(sheet),
             "invitation": None,
-            "keys": [one for one in keys if first[one.action, one.argument] is one],
+            "keys": [key for key in keys if first[key.action, key.argument] is key],
             "steps": steps,
         }
 
+    def _invitation(self) -> dict[str, object] | None:
+        state = self._state
+        if not state.inviting:
+            return None
+        view = state.live.view
+        fault, _ = LATER_OFFERS if state.has_killed else OFFERS
+        return {
+            "sentence": sentence(len(view.servers)),
+            "fault": {"name": fault.name, "label": fault.label},
+            "hasLeader": view.leader is not None,
+        }
+
     def _named(self, sheet: LessonSheet) -> tuple[LessonSheet, list[Control]]:
-        labels = {key.name: key.label for key in (*KEYS, *LESSON_KEYS) if key.name != "read"}
-        labels |= {button.name: button.label for button in sheet.buttons}
-        return name_buttons(sheet, labels | {"freeze": self._freeze_label})
+        keys = [key for key in (*KEYS, *LESSON_KEYS) if key.name != "read"]
+        labels = {key.name: label_of(key, self._state) for key in keys}
+        labels |= {button.name: button.label for button in sheet.buttons if button.name != "freeze"}
+        return name_buttons(sheet, labels)
 
-    @property
-    def _freeze_label(self) -> str:
-        return "resume" if self._state.view.clock.rate == 0 else "freeze"
+    def _keys(self) -> dict[str, Control]:
+        """Return the button of each key that has an effect now, by the key's name."""
+        state = self._state
+        keys = offered(lesson=False, watching=state.watching, lab=state.view.settings)
+        if state.past is not None:
+            keys = tuple(key for key in keys if key.name in PAST_KEYS)
+        return {key.name: key_control(key.name, label_of(key, state)) for key in keys}
 
-    def _keys(self) -> list[Control]:
+    def _row(self, names: Sequence[str]) -> list[Control]:
+        """Return the buttons of these keys, or what replaces them now, and one for the rest."""
         state = self._state
         if state.offers_new_lab:
             return [Control("new lab", "press", "again", is_primary=True)]
-        keys = offered(lesson=False, watching=state.watching, lab=state.view.settings)
-        names = PAST_KEYS if state.past is not None else TOUCH_KEYS
-        labels = {key.name: key.label for key in keys}
-        if "freeze" in labels:
-            labels["freeze"] = self._freeze_label
-        return [_key_control(name, labels[name]) for name in names if name in labels]
-
-
-def _key_control(name: str, label: str) -> Control:
-    if name in PREFIXES:
-        return Control(f"{label} …", "edit", PREFIXES[name])
-    return Control(label, "press", name)
-
-
-def _time_first(keys: Iterable[Control]) -> list[Control]:
-    """Put the keys that control time first, where one tap too many lands once a goal is reached."""
-    return sorted(keys, key=lambda one: one.argument not in TIME_KEYS)
+        if state.past is not None:
+            names = PAST_KEYS
+        elif state.watching:
+            names = ("before", "replay", "why")
+        keys = self._keys()
+        return [*(keys[name] for name in names if name in keys), MORE]
 
 
 def buttons_for(need: str, controls: Sequence[Control], selected: int | None) -> list[Control]:
@@ -265,14 +290,15 @@ def buttons_for(need: str, controls: Sequence[Control], selected: int | None) ->
             return [control]
     if "*" not in need:
         return [Control(f":{need}", "run", need)]
+    proposing = (control for control in controls if control.action == "open")
     field = Control(f"{verb} …", "edit", f"{verb} ")
-    return [next((one for one in controls if one.argument == field.argument), field)]
+    return [next((control for control in proposing if control.argument == verb), field)]
 
 
 def _key_for(verb: str, target: str, controls: Sequence[Control]) -> Control | None:
     """Return the key that gives a command, if there is one that can reach its target."""
     name = "pause" if verb == "resume" else verb
-    acts_on_selection = target.isdecimal() and name != "cut"  # that key asks for a second server
+    acts_on_selection = target.isdecimal() and name not in PROMPTING
     acts_on_all = name == "heal" and target == "all"
     if target and not (acts_on_selection or acts_on_all):
         return None
@@ -299,7 +325,7 @@ def name_buttons(
         if code in sheet.variables:
             return span[0]
         if code in keys:
-            found.append(_key_control(keys[code], labels[keys[code]]))
+            found.append(key_control(keys[code], labels[keys[code]]))
         elif code.startswith(":"):
             found.append(Control(code, "run", code[1:]))
         elif re.fullmatch("[1-9]", code):

@@ -38,13 +38,12 @@ class Size(NamedTuple):
 
     columns: int
     rows: int
-    is_picture_only: bool = True
 
 
 PHONE = Size(55, 28)
 TOUR_SIZES = {"desktop": Size(120, 25), "phone": PHONE}
 """The sizes of the tour's picture, by the class of the visitor's screen."""
-LESSON_SIZES = {"desktop": Size(120, 30, is_picture_only=False), "phone": Size(55, 22)}
+LESSON_SIZES = {"desktop": Size(120, 24), "phone": Size(55, 22)}
 """The sizes at which a lesson opens, by the class of the visitor's screen."""
 FRAME = 1 / 15
 """The seconds between two frames."""
@@ -155,7 +154,7 @@ class _Camera:
             show=lambda changes: self.controls.update(json.loads(changes)),
             progress_file=home / "progress.json",
         )
-        self.page.resized(*size)
+        self.page.resized(*size, is_picture_only=True)
         self._wait_for_scene()
         assert self.page.explorer is not None
         self.explorer = explorer = self.page.explorer
@@ -190,16 +189,11 @@ class _Camera:
         return wait >= 0
 
     def still(self) -> Frames:
-        """Return the next picture, without the lesson's text, as the only frame of a scene."""
+        """Return the next picture as the only frame of a scene."""
         for _ in range(3):  # one to act, one to draw, and one to update the screen
             self.turn()
         self._mirror.next(())
-        frame = json.loads(self._mirror.whole())
-        text = self.explorer.panels.lesson
-        if text is not None and text.display:
-            columns, _ = frame["size"]
-            frame["size"] = [columns, text.region.y]
-        return [(0, frame)]
+        return [(0, json.loads(self._mirror.whole()))]
 
     def shoot(self, early: float) -> Frames:
         """Return the frames until the step has been played, each that many seconds ``early``."""

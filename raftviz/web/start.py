@@ -43,6 +43,7 @@ from raftviz.web.loop import SLICE, PageLoop
 
 if TYPE_CHECKING:
     from raftviz.lesson.homework import SavedAnswers
+    from raftviz.tui.scene.offers.menus import Topic
     from raftviz.tui.teaching.lesson import LessonPanel
     from raftviz.web.lab import PageLab
     from raftviz.web.watched import WatchedLab
@@ -398,6 +399,14 @@ class _Explorer(Explorer):
         """Handle one of the HTML controls, and show the result at once."""
         self.controls.act(action, argument)
         self.wake()
+
+    def open_menu(self, topic: Topic) -> None:
+        """Show a menu as HTML if the terminal shows only the picture."""
+        if self.panels.picture_only:
+            self.controls.menus.topic = topic
+            self.wake()
+        else:
+            super().open_menu(topic)
 
     def wake(self) -> None:
         """Draw at once, also if the explorer is idle."""

@@ -199,7 +199,7 @@ class Situation:
 
     def omits(self, part: str) -> bool:
         """Return whether a hidden part of the screen, "logs" or "captions", gets no room."""
-        return self.is_tour and part in self.hidden
+        return (self.is_tour or self.picture_only) and part in self.hidden
 
 
 @dataclass(slots=True)
@@ -250,7 +250,7 @@ class _Arranger:
             is_bare = situation.enlarged in (CLUSTER, LOGS, LESSON, GRAPHS, TIMELINE)
             self._put(situation.enlarged, self._strips(body), None if is_bare else RULE)
         elif situation.picture_only:
-            self._picture_only(self._caption(body))
+            self._picture_only(body)
         elif situation.has_lesson:
             self._with_lesson(body)
         elif self._layout == "everything" and _fits_everything(body):
@@ -379,12 +379,12 @@ class _Arranger:
         """Place the pictures one above the other, or side by side for a lesson on a wide screen."""
         situation = self._situation
         if situation.has_lesson and area.width >= WIDE_PICTURE:
-            self._picture(area)
+            self._picture(self._strips(area))
         elif situation.needs_both_pictures:
             dense_logs = situation.servers + DENSE_LOGS_EXTRA_ROWS
-            self._stacked(area, least=max(dense_logs, MIN_STACKED_ROWS))
+            self._stacked(self._caption(area), least=max(dense_logs, MIN_STACKED_ROWS))
         else:
-            self._stacked(area)
+            self._stacked(self._caption(area))
 
     def _with_lesson(self, body: Region) -> None:
         """Place the lesson beside the picture on a wide terminal, and otherwise under it."""

@@ -1,33 +1,52 @@
-// The HTML controls: the list of lessons, the glossary and, on a phone, the lesson, the invitation and the keys.
+// The HTML controls: the list of lessons, the glossary, the lesson, the invitation and the keys.
 // raftviz.web.controls describes their state.
+import { menu } from "./menu.js";
+
 const at = (id) => document.getElementById(id);
 
 function element(tag, text, properties = {}) {
   return Object.assign(document.createElement(tag), { textContent: text }, properties);
 }
 
-// Return the handlers of the state's parts, by name. "act" sends an action and its argument to Python.
-export function controls(act) {
+// Return the handlers of the state's parts, by name. "act" sends an action and its argument to Python,
+// and "focusPicture" gives the keyboard back to the terminal.
+export function controls(act, focusPicture) {
   const sheet = new SheetView(at("sheet"), (letter) => act("answer", letter));
   const [form, field] = [at("command"), at("command").querySelector("input")];
 
   function edit(text) {
+    at("menu").close();
+    at("advice").hidden = true;
     form.hidden = false;
     field.value = text;
     field.focus();
   }
+  function run(text) {
+    act("run", text);
+    form.reset();
+  }
   form.onsubmit = (event) => {
     event.preventDefault();
-    act("run", field.value.replace(/^:/, ""));
-    form.hidden = true;
+    run(field.value.replace(/^:/, ""));
   };
-  form.onreset = () => (form.hidden = true);
+  form.onreset = () => {
+    form.hidden = true;
+    focusPicture();
+  };
+  form.onkeydown = ({ key }) => {
+    if (key === "Escape") form.reset();
+  };
+  // The keys keep working after a click on a button or on the text, unless the click selects text.
+  at("touch").onclick = ({ detail }) => {
+    if (detail && form.hidden && !String(getSelection())) focusPicture();
+  };
+  at("menu").onclose = () => form.hidden && focusPicture();
 
-  const buttons = (list) => list.map(([label, action, argument, isPrimary]) => element("button", label, {
+  const buttonOf = ([label, action, argument, isPrimary]) => element("button", label, {
     name: argument,
     className: isPrimary ? "main" : "",
     onclick: () => (action === "edit" ? edit(argument) : act(action, argument)),
-  }));
+  });
   for (const button of at("invitation").querySelectorAll("button")) button.onclick = () => act("press", button.name);
   // The list of steps opens in the picture, so the picture must be in sight.
   at("steps").onclick = ({ target }) => target.name === "steps" && at("sheet").classList.remove("asks-on-paper");
@@ -85,6 +104,14 @@ export function controls(act) {
   }
 
   return {
+    ...menu(at("menu"), buttonOf, act),
+    advice({ text, reason, nearest }) {
+      edit(text);
+      const [problem, offer] = at("advice").children;
+      problem.textContent = reason;
+      Object.assign(offer, { textContent: `Run: ${nearest}`, hidden: !nearest, onclick: () => run(nearest) });
+      at("advice").hidden = false;
+    },
     glossary({ groups, opens }) {
       const dialog = at("glossary"), results = dialog.querySelector("div");
       results.replaceChildren(...(groups.length ? groups.flatMap(definitions) : [element("p", "No term matches.")]));
@@ -135,14 +162,16 @@ export function controls(act) {
     },
     invitation(offer) {
       at("invitation").hidden = !offer;
-      at("invitation").querySelector("p").textContent = offer?.sentence;
-      at("invitation").querySelector("[name=kill]").disabled = !offer?.hasLeader;
+      if (!offer) return;
+      const { sentence, fault, hasLeader } = offer;
+      at("invitation").querySelector("p").textContent = sentence;
+      Object.assign(at("invitation").querySelector("button"), { name: fault.name, textContent: fault.label, disabled: !hasLeader });
     },
     keys(list) {
       const row = at("keys"), first = row.firstChild?.name;
-      row.replaceChildren(...buttons(list));
+      row.replaceChildren(...list.map(buttonOf));
       if (row.firstChild?.name !== first) row.scrollLeft = 0; // A task's keys come first.
     },
-    steps: (list) => at("steps").replaceChildren(...buttons(list)),
+    steps: (list) => at("steps").replaceChildren(...list.map(buttonOf)),
   };
 }

@@ -8,6 +8,7 @@ const STORED = "raftviz "; // precedes the name of each file in localStorage
 // A phone, an upright tablet or a narrow window: the lesson is HTML, stacked under the picture.
 const STACKED = matchMedia(`(max-width: 560px), (orientation: portrait) and (max-width: 840px),
   (pointer: coarse) and (orientation: portrait), (pointer: coarse) and (max-height: 480px)`);
+const LESSON_GRID = [120, 24]; // the columns and rows of a lesson's picture on a laptop, as in its film
 const PYTHON_FILES = ["pyodide-lock.json", "python.zip", "pyodide.asm.wasm"];
 const STAGES = ["Loading Python …", "Loading the explorer …", "Starting the servers …"];
 
@@ -16,6 +17,7 @@ const opening = new Opening();
 let held = []; // the explorer's output while the opening covers it; null afterwards
 const unsaid = []; // its sentences for the log in that time
 let colours; // its theme
+let isReading = false; // whether it has a lesson open for one reader, and not for a projector
 const unstored = {}; // the files that the browser has refused to store; they last as long as the tab
 let announceTerminal;
 const terminalIsReady = new Promise((resolve) => (announceTerminal = resolve));
@@ -72,7 +74,10 @@ function offerOnward() {
   const onward = at("steps").firstChild;
   at("continue").textContent = onward.textContent;
   at("continue").disabled = false;
-  opening.onfinish = () => onward.click();
+  opening.onfinish = () => {
+    onward.click();
+    terminal.focus();
+  };
 }
 
 // Note the tour's step, and have the explorer follow it behind the film.
@@ -102,8 +107,11 @@ function putLessonInAddress(name) {
 }
 
 function fit() {
-  const isPictureOnly = STACKED.matches || opening.step > 0;
-  worker.postMessage({ resized: [...screen.fit(isPictureOnly, opening.grid), isPictureOnly] });
+  const isWideLesson = isReading && !STACKED.matches && !opening.step;
+  document.body.classList.toggle("wide-lesson", isWideLesson);
+  const grid = isWideLesson ? LESSON_GRID : opening.grid;
+  const isPictureOnly = STACKED.matches || grid !== undefined;
+  worker.postMessage({ resized: [...screen.fit(isPictureOnly, grid), isPictureOnly] });
 }
 
 // Lay the page out for the present class of screen.
@@ -115,7 +123,11 @@ function adapt() {
 
 // The handlers of the parts of the controls' state, by name.
 const parts = {
-  ...controls(act),
+  ...controls(act, () => terminal.focus()),
+  isReading(is) {
+    isReading = is;
+    fit();
+  },
   // The explorer has reached this step of the tour; 0 if it shows something else.
   ready(step) {
     at("lessons").disabled = at("terms").disabled = at("share").disabled = false;

@@ -6,9 +6,11 @@ import pytest
 
 from raftviz.tui.teaching.sheet import Block, Kind, LessonSheet
 from raftviz.tui.teaching.sheet_json import encode_sheet
-from raftviz.web.controls import Control, buttons_for, name_buttons
+from raftviz.web.controls import buttons_for, name_buttons
+from raftviz.web.menus import Control
 
 LABELS = {"step": "step", "why": "why", "freeze": "resume", "put": "write", "cut": "cut"}
+LABELS |= {"menu": "menu"}
 
 
 @pytest.mark.parametrize(
@@ -16,7 +18,8 @@ LABELS = {"step": "step", "why": "why", "freeze": "resume", "put": "write", "cut
     [
         ("Type `:timeout 5`, then `.`.", "Type `:timeout 5`, then `step`.", "timeout 5|step"),
         ("Press `3`, `x`, `Space`.", "Press `select S3`, `cut`, `resume`.", "select 3|cut|freeze"),
-        ("Press `w`.", "Press `write …`.", "put "),
+        ("Press `w`.", "Press `write …`.", "put"),
+        ("Press `&`.", "Press `more …`.", "actions"),
         ("Read `y`, and watch `x=1`.", "Read `y`, and watch `x=1`.", ""),
     ],
 )
@@ -30,7 +33,7 @@ def test_a_task_names_the_buttons_of_its_keys_and_commands(task, shown, buttons)
 
 OFFERED = (
     Control(":put y red @1", "run", "put y red @1"),
-    Control("write …", "edit", "put "),
+    Control("write …", "open", "put"),
     *(Control(name, "press", name) for name in ("kill", "timeout", "heal", "cut", "pause")),
 )
 

@@ -167,7 +167,7 @@ def test_a_lesson_from_the_list_replaces_the_tour(address, link, tmp_path):
         page.press("n")
         page.click("#lessons")
         page.click("#list li a", "Elections")
-        page.until(f"{LIVE} && {drawn('Question')}")
+        page.until(f"{LIVE} && document.querySelector('#sheet button.choice')")
         assert tour_progress(page)["done"] == sorted(step.id for step in STEPS[:2])
         assert page.errors == []
 

@@ -74,10 +74,6 @@ def locate(page: ChromiumPage, words: str, offset: int = 0) -> Point:
     return x, y
 
 
-def touch(page: ChromiumPage, words: str) -> None:
-    page.tap(*locate(page, words))
-
-
 def clipboard(page: ChromiumPage) -> str:
     """Wait for the explorer to copy, and return the browser's clipboard."""
     page.until(drawn("✓ copied"))
@@ -96,6 +92,12 @@ IS_MARKED = "caches.match('memory').then((memory) => memory.headers.get('mark') 
 SMALL_BUTTONS = """[...document.querySelectorAll("button, dialog a")]
     .filter((one) => one.checkVisibility() && Math.min(one.offsetWidth, one.offsetHeight) < 44)
     .map((one) => one.textContent)"""
+
+
+def press_in_menu(page: ChromiumPage, label: str) -> None:
+    page.click("#keys button", "more")
+    page.click("#menu .rows button", label)
+    page.until("!document.getElementById('menu').open")
 
 
 def written(selector: str, words: str) -> str:
@@ -201,7 +203,7 @@ def test_the_theme_and_a_dismissed_invitation_are_remembered(address: str, tmp_p
         page.resize(390, 844, touch=True)
         page.open(f"{address}?seed=1")
         page.click("#invitation button", "Dismiss")
-        page.click("#keys button", "light")
+        press_in_menu(page, "light")
         page.until(f"{is_light} && localStorage['raftviz settings']?.includes('light')")
         page.open(f"{address}?seed=2")
         page.until(f"location.search === '?seed=2' && {is_light} && {drawn('LEADER')}")
@@ -221,12 +223,12 @@ def test_a_phone_watches_an_election_again_and_changes_the_rate(
         page.click("#keys button", "resume")
         page.click("#invitation button", "Kill the leader")
         page.until(said("wins term 2"))
-        page.click("#keys button", "replay")
+        press_in_menu(page, "replay")
         page.until(f"{drawn('◄ replay')} && {said(REPLAYING)}")
         page.until(drawn("► auto"))
-        page.click("#keys button", "faster")
+        press_in_menu(page, "faster")
         page.until(f"!{drawn('► auto')}")
-        page.click("#keys button", "auto rate")
+        press_in_menu(page, "auto rate")
         page.until(drawn("► auto"))
         assert page.errors == []
 
@@ -302,12 +304,12 @@ def test_a_lesson_needs_no_keyboard_on_a_tablet(address: str, tmp_path: Path) ->
         page.ask("Emulation.setDeviceMetricsOverride", **tablet)
         page.ask("Emulation.setTouchEmulationEnabled", enabled=True)
         page.open(f"{address}?lesson=elections")
-        touch(page, question.choices[question.answer][:20])
+        page.until("document.getElementById('loading')?.hidden")
+        page.click("#sheet button.choice", question.choices[question.answer][:20])
         page.until(said(f"{'ABCDE'[question.answer]} is right"))
-        page.until(f"{ROWS}.at(-1).includes('m hint')")  # the task's keys move the others
         for _ in range(5):  # S1 sends, and four heartbeats arrive
-            touch(page, ". step")
-        page.until(drawn("goal reached"))
+            page.click("#keys [name=step]")
+        page.until(written("#sheet", "goal reached"))
         assert page.evaluate("document.activeElement.inputMode") == "none"
         back = {"key": "Tab", "windowsVirtualKeyCode": 9, "modifiers": 8}
         page.ask("Input.dispatchKeyEvent", type="rawKeyDown", **back)
@@ -346,6 +348,7 @@ def test_a_screenshot_is_downloaded_and_a_link_opens_the_same_moment(
 @pytest.mark.skipif(not CHROMIUM, reason="needs Chromium")
 def test_a_lesson_is_played_to_its_end(address: str, tmp_path: Path) -> None:
     steps = lesson.load("majorities").steps
+    is_reached = written("#sheet", "goal reached")
     with browser(tmp_path) as page:
         tall = {"width": 1600, "height": 1600, "deviceScaleFactor": 1, "mobile": False}
         page.ask("Emulation.setDeviceMetricsOverride", **tall)
@@ -353,19 +356,17 @@ def test_a_lesson_is_played_to_its_end(address: str, tmp_path: Path) -> None:
         for step in steps:
             page.until(said(step.question.text.replace("`", "")))
             page.press("abcde"[step.question.answer])
-            page.until(f"{drawn(step.title)} && {said(step.task.split('`')[0][:12])}")
-            page.until(drawn("goal: not yet"))  # a command is refused until the scene is set
+            page.until(f"{written('#sheet', step.title)} && {said(step.task.split('`')[0][:12])}")
+            page.until(written("#sheet", "goal: not yet"))  # earlier, a command is refused
             for command in step.solution:
                 page.ask("Input.insertText", text=f":{command}")
                 page.press("Enter")
                 # A write takes seconds of real time, and the next command must not overtake it.
                 is_stuck = f"{drawn(f': {command}  … ')} && {drawn(' frozen ')}"
-                page.until(f"{drawn(f': {command}  ✓')} || {is_stuck} || {drawn('goal reached')}")
-            page.until(drawn("goal reached"))
+                page.until(f"{drawn(f': {command}  ✓')} || {is_stuck} || {is_reached}")
+            page.until(is_reached)
             page.press("n")
-        page.until(
-            f"JSON.stringify(localStorage).includes('majorities') && !{drawn('goal reached')}"
-        )
+        page.until(f"JSON.stringify(localStorage).includes('majorities') && !{is_reached}")
         assert page.errors == []
 
 

@@ -1,0 +1,148 @@
+"""The page's buttons and menus, built from the table of keys and the table of menus.
+
+``page/menu.js`` shows the open menu.
+"""
+
+from __future__ import annotations
+
+from typing import NamedTuple
+
+from raftviz.tui.draw.canvas import Canvas
+from raftviz.tui.gestures import Gestures
+from raftviz.tui.scene.offers.menus import Item, OfCluster, OfLink, OfServer, Topic, menu_of
+from raftviz.tui.scene.offers.proposals import proposals
+from raftviz.tui.state.keys import KEYS_BY_NAME, Key, by_topic, offered
+from raftviz.tui.state.screen import ScreenState
+from raftviz.tui.widgets.server import ServerPanel
+
+ALL_KEYS = "actions"
+"""The name of the menu that has a button for each key."""
+REQUESTS = ("put", "get")
+"""The keys whose buttons open a menu of proposed requests, which has the key's name."""
+WITHOUT_BUTTON = (
+    *("select", "menu", "answer", "read", "palette", "find", "copy", "suspend", "quit"),
+    *("up", "down", "earlier", "later", "next", "back", "steps", "lessons", "glossary"),
+)
+"""The keys that need a keyboard, or for which the page has another control."""
+STATE_SIZE = 44, 40
+"""The columns and the most rows of a server's state. The columns fit a phone."""
+
+
+class Control(NamedTuple):
+    """A button. ``action`` is "edit" for the command field, or one of ``Controls.act``."""
+
+    label: str
+    action: str
+    argument: str
+    is_primary: bool = False
+
+
+MORE = Control("more …", "open", ALL_KEYS)
+
+
+class _Row(NamedTuple):
+    """A button of a menu, and the command and the key that do the same."""
+
+    control: Control
+    command: str = ""
+    keycap: str = ""
+
+
+def key_control(name: str, label: str) -> Control:
+    """Return the button that stands for the key with this name."""
+    if name == "menu":
+        return MORE
+    if name == "command":
+        return Control(f"{label} …", "edit", "")
+    if name in REQUESTS:
+        return Control(f"{label} …", "open", name)
+    return Control(label, "press", name)
+
+
+def label_of(key: Key, state: ScreenState) -> str:
+    """Return what a key would do now."""
+    return "resume" if key.name == "freeze" and state.view.clock.rate == 0 else key.label
+
+
+class Menus:
+    """Keeps track of the open menu, and describes what it offers now."""
+
+    def __init__(self, state: ScreenState, gestures: Gestures) -> None:
+        self._state = state
+        self._gestures = gestures
+        self.topic: Topic | str | None = None
+        """The open menu, if any. A string is ``ALL_KEYS`` or one of ``REQUESTS``."""
+        self._server = ServerPanel(state, id="server")
+        self._server.lists_entries = True
+
+    @property
+    def _tabs(self) -> dict[str, Topic | str]:
+        clusters = {topic.value: topic for topic in OfCluster}
+        servers = {f"S{server}": OfServer(server) for server in self._state.view.servers}
+        return {ALL_KEYS: ALL_KEYS, **clusters, **servers}
+
+    def open(self, name: str) -> None:
+        """Open a tab or the proposals of a request, by name."""
+        self.topic = name if name in REQUESTS else self._tabs.get(name)
+
+    def choose(self, label: str) -> None:
+        """Take the open menu's item with this label, unless it has ceased to apply."""
+        if self.topic is None or isinstance(self.topic, str):
+            return
+        items = {item.label: item for item in menu_of(self.topic, self._state).items}
+        if (item := items.get(label)) is not None:
+            self.topic = item.opens
+            if item.opens is None:
+                self._gestures.choose(item)
+
+    def describe(self, *, in_lesson: bool) -> dict[str, object] | None:
+        """Return the open menu's title, its tabs, and its rows by heading."""
+        topic = self.topic
+        if topic is None:
+            return None
+        current = OfServer(topic.server) if isinstance(topic, OfLink) else topic
+        tabs = [Control(name, "open", name, tab == current) for name, tab in self._tabs.items()]
+        if topic == ALL_KEYS:
+            return {"title": "all actions", "tabs": tabs, "groups": self._keys(in_lesson=in_lesson)}
+        if isinstance(topic, str):
+            title = KEYS_BY_NAME[topic].label
+            return {"title": title, "tabs": [], "groups": {"": self._requests(topic)}}
+        title, items = menu_of(topic, self._state)
+        return {"title": title, "tabs": tabs, "groups": {"": list(map(_item_row, items))}}
+
+    def server_state(self) -> str:
+        """Return the state of the server whose menu is open; empty for any other menu."""
+        if not isinstance(self.topic, OfServer):
+            return ""
+        canvas = Canvas(*STATE_SIZE, self._state.palette.text)
+        self._server.pinned = self.topic.server
+        self._server.draw(canvas)
+        lines = (canvas.read(y, 1, canvas.width).rstrip() for y in range(canvas.height))
+        return "\n".join(filter(None, lines))
+
+    def _keys(self, *, in_lesson: bool) -> dict[str, list[_Row]]:
+        state = self._state
+        keys = offered(lesson=in_lesson, watching=state.watching, lab=state.view.settings)
+        groups = by_topic(key for key in keys if key.name not in WITHOUT_BUTTON)
+        return {
+            heading: [
+                _Row(key_control(key.name, label_of(key, state)), keycap=key.shown) for key in group
+            ]
+            for heading, group in groups.items()
+        }
+
+    def _requests(self, verb: str) -> list[_Row]:
+        rows = [
+            _Row(Control(remark, "run", command, is_default), command)
+            for command, remark, is_default in proposals(verb, self._state)
+        ]
+        return [*rows, _Row(Control("type another …", "edit", f"{verb} "))]
+
+
+def _item_row(item: Item) -> _Row:
+    """Return an item's button. The page's own menus replace the command line and the palette."""
+    if item.key is not None and item.key in REQUESTS:
+        return _Row(Control(item.label, "open", item.key), keycap=item.keycap)
+    if item.key == "palette":
+        return _Row(Control(item.label, "open", ALL_KEYS))
+    return _Row(Control(item.label, "choose", item.label), ", ".join(item.commands), item.keycap)

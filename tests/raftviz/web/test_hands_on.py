@@ -1,0 +1,118 @@
+"""Playing with the cluster by mouse and by touch, in a real browser."""
+
+from importlib.util import find_spec
+
+import pytest
+
+from raftviz import lesson
+from tests.raftviz.web.browser import CHROMIUM, ROWS, browser, drawn
+from tests.raftviz.web.test_page import (  # noqa: F401 (a fixture)
+    SMALL_BUTTONS,
+    address,
+    locate,
+    written,
+)
+from tests.raftviz.web.test_sheet import WHOLE_SHEET, in_sight
+
+pytestmark = [
+    pytest.mark.slow,
+    pytest.mark.skipif(find_spec("deno") is None, reason="needs the extra `page`"),
+    pytest.mark.skipif(not CHROMIUM, reason="needs Chromium"),
+]
+
+SCREENS = {"laptop": (1366, 768), "phone": (390, 664)}
+CLUSTER = "?seed=7&rate=0.2"
+LIVE = "document.getElementById('loading')?.hidden"
+LOGS = "[...document.getElementById('logs').rows].slice(1).map((row) => row.textContent)"
+
+
+class User:
+    """Points at what is in sight, without scrolling, and counts the clicks."""
+
+    def __init__(self, page, site, screen):
+        self.page = page
+        self.site = site
+        self.has_touch = screen == "phone"
+        self.clicks = 0
+        page.resize(*SCREENS[screen], touch=self.has_touch, scale=2 if self.has_touch else 1)
+
+    def open(self, link):
+        self.page.open(self.site + link)
+        self.page.until(LIVE)
+
+    def click_at(self, point):
+        self.clicks += 1
+        if self.has_touch:
+            self.page.tap(*point)
+        else:
+            self.page.drag(point, point)
+
+    def click(self, selector):
+        self.page.until(in_sight(selector))
+        element = f"document.querySelector({selector!r})"
+        box = self.page.evaluate(f"{element}.getBoundingClientRect().toJSON()")
+        self.click_at((box["x"] + box["width"] / 2, box["y"] + box["height"] / 2))
+
+    def see_logs_with(self, entry, count):
+        self.page.until(f"{LOGS}.filter((log) => log.includes({entry!r})).length === {count}")
+
+
+@pytest.fixture(params=SCREENS)
+def user(request, address, tmp_path):  # noqa: F811
+    with browser(tmp_path) as page:
+        yield User(page, address, request.param)
+        assert page.errors == []
+
+
+def test_the_classic_demo_takes_at_most_ten_clicks(user):
+    user.open(CLUSTER)
+    user.see_logs_with("term 1", 5)
+    user.click("#keys [name=partition]")
+    user.click("#keys [name=read]")
+    user.see_logs_with("term 2", 3)
+    for entry, copies in (("term 1, x=1", 2), ("term 2, x=2", 3)):
+        user.click("#keys [name=put]")
+        user.click("#menu .rows .main")
+        user.see_logs_with(entry, copies)
+    user.click("#keys [name=heal]")
+    user.see_logs_with("term 2, x=2", 5)
+    user.see_logs_with("term 1, x=1", 0)
+    assert user.clicks <= 10
+
+
+@pytest.mark.parametrize("user", ["phone"], indirect=True)
+def test_a_tap_opens_a_servers_menu_and_a_mistyped_command_gets_advice(user):
+    page = user.page
+    user.open(CLUSTER)
+    user.see_logs_with("term 1", 5)
+    user.click_at(locate(page, "LEADER"))
+    page.until(written("#menu pre", "currentTerm"))
+    assert page.evaluate(SMALL_BUTTONS) == []
+    user.click("#menu [name=kill]")
+    page.until(drawn("crashed"))
+    user.click("#keys [name=undo]")
+    page.until(drawn("5 of 5 up"))
+    user.click("#keys [name=actions]")
+    page.click("#menu button", "command")
+    for key in "isolat 2":
+        page.press(key)
+    user.click("#command .main")
+    user.click("#advice button")
+    page.until(drawn(": isolate 2  ✓"))
+
+
+def test_the_tours_buttons_are_in_sight_and_the_next_lesson_keeps_its_look(user):
+    page = user.page
+    page.open(f"{user.site}?lesson=tour&step={lesson.load('tour').steps[-1].id}")
+    page.until("document.body?.matches('.touring')")
+    user.click("#continue")
+    page.until(f"{LIVE} && {in_sight('#keys button')}")
+    names = page.evaluate("[...document.querySelectorAll('#keys button')].map(({name}) => name)")
+    assert names == ["kill", "partition", "put", "heal", "actions"]
+    user.click("#continue")
+    page.until(written("#sheet", lesson.load("elections").steps[0].question.text))
+    page.until(in_sight(f"{WHOLE_SHEET}, #steps button"))
+    is_centred = "(row) => Math.abs(row.indexOf('LEADER') / row.length - 0.5) < 0.1"
+    page.until(f"{ROWS}.some({is_centred})")
+    page.press("a")
+    page.until("document.querySelector('#sheet :is(.right, .wrong)')")

@@ -1,0 +1,40 @@
+"""The page's buttons and menus, without a browser."""
+
+from multiprocessing import get_context
+
+import pytest
+
+from tests.raftviz.web.test_phone import Phone
+
+
+def labels(phone):
+    groups = phone.shown["menu"]["groups"] if phone.shown["menu"] else {}
+    return [control[0] for rows in groups.values() for control, *_ in rows]
+
+
+def cause_and_remove_a_fault():
+    phone = Phone("?seed=7&rate=1")
+    phone.until(lambda: (phone.shown.get("invitation") or {}).get("hasLeader"))
+    view = phone.page.explorer.state.view
+    phone.page.act("open", "actions")
+    phone.until(lambda: {"cut", "replay", "undo"} <= set(labels(phone)))
+    phone.page.act("open", "S2")
+    phone.until(lambda: "slow disk" in labels(phone))
+    assert "currentTerm" in phone.shown["serverState"]
+    phone.page.act("choose", "slow disk")
+    phone.until(lambda: view.servers[2].disk and phone.shown["menu"] is None)
+    phone.page.act("run", "faults")
+    phone.until(lambda: "remove all faults" in labels(phone))
+    phone.page.act("choose", labels(phone)[0])
+    phone.until(lambda: view.servers[2].disk is None)
+    phone.page.act("press", "kill")
+    phone.until(lambda: phone.shown["invitation"]["fault"]["name"] == "partition")
+    phone.page.act("open", "put")
+    phone.until(lambda: "type another …" in labels(phone))
+
+
+@pytest.mark.thorough
+def test_the_menus_cause_and_remove_a_fault():
+    """A page never stops its lab, so it gets a process of its own."""
+    with get_context("spawn").Pool(1) as pool:
+        pool.apply(cause_and_remove_a_fault)
