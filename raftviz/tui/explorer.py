@@ -294,9 +294,7 @@ class Explorer(OrderedInputApp, WatchdogApp, ObservedApp):
         """Replace the lesson's widgets. Start the new lesson, or tell the lab that none is open."""
         main_screen = self.screen_stack[0]
         async with self._switching_lesson:  # a cancelled switch would leave widgets half removed
-            closing = self.panels.guide_widgets
-            self.panels.set_lesson(None)  # no key or event may reach a panel that is being removed
-            await main_screen.remove_children(closing)
+            await main_screen.remove_children(self.panels.guide_widgets)
             self.panels.set_lesson(lesson)
             await main_screen.mount_all(self.panels.guide_widgets)
         lab = self.actions.lab

@@ -62,7 +62,8 @@ class Status(Panel):
         next_step_width = width_of_pieces(next_step)
         canvas.spans(canvas.width - next_step_width - 1, 0, next_step)
         room = canvas.width - next_step_width - BLANKS
-        self.is_cut = width_of_pieces(status) > room
+        can_expand = self.state.pending_split is None  # otherwise Enter applies the partition
+        self.is_cut = can_expand and width_of_pieces(status) > room
         end = 1 + room
         if self.is_cut:
             more = "Enter shows all" if self.state.has_keyboard else "tap for all"
@@ -113,10 +114,10 @@ class Status(Panel):
                 (f" press or click the other server ({way}) · Esc", palette.text),
             ]
         if state.pending_split is not None:
-            how = "press its digit or click it" if state.has_keyboard else "tap it"
+            how = "a digit or a click moves a server" if state.has_keyboard else "pick one to move"
             return [
                 (f" {state.pending_split.command} ", palette.fill_ask),
-                (f" to move a server across, {how}", palette.text),
+                (f" {how}", palette.text),
             ]
         if state.forking != NOT_FORKING:
             done = round(BAR * state.forking)

@@ -19,7 +19,7 @@ from raftviz.tui.teaching.stages import Parts, block, onward
 
 HEAD_START = 1.5
 """The real seconds for which a step's sentence is shown before its animation begins."""
-INVITATION = "Press `k` to kill the leader, `%` to partition, `w` to write, or `&` for more."
+INVITATION = "Press `k` to kill the leader, `%` to split the network, `w` to store a value."
 ROWS_AROUND_TEXT = 3
 """The rows of the box besides a step's text: its title, a blank row and its buttons."""
 
