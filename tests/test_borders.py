@@ -115,6 +115,7 @@ def test_the_library_knows_nothing_of_the_explorer() -> None:
 
 def test_the_model_does_no_io() -> None:
     assert offenders("raftviz.model", IO) == []
+    assert offenders("raftviz.cel", IO) == []
 
 
 def test_the_command_language_does_no_io() -> None:

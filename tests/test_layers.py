@@ -23,8 +23,10 @@ LAYERS = {
         "lab",
         "recording script share",
         "api exam kits scenarios",
+        "diagnosis",
         "commands golab manual",
         "model",
+        "cel environment",
     ],
     "raftviz.lab": [
         "__main__",

@@ -71,7 +71,7 @@ DEPRECATED: tuple[Row, ...] = (
     Module("raft.testing.sim.operations", "raft.testing.sim.cluster.operations"),
     Module("raft.testing.sim.operator_mutants", "raft.testing.mutants.operators"),
     Module("raft.testing.sim.order", "raft.testing.sim.search.order"),
-    Module("raft.testing.sim.progress", "raft.testing.sim.search.progress"),
+    Module("raft.testing.sim.progress", "raft.testing.sim.search.progress_bar"),
     Module("raft.testing.sim.report", "raft.testing.sim.search.report"),
     Module("raft.testing.sim.settle", "raft.testing.sim.checks.settle"),
     Module("raft.testing.sim.shrink", "raft.testing.sim.search.shrink"),

@@ -12,11 +12,11 @@ import click
 from raft.core.messages import ServerId
 from raft.printable import printable
 from raft.system import shell
-from raftviz.api.exit_status import UNUSABLE
 from raftviz.api.options import LabOptions
 from raftviz.api.trust import Trusted
 from raftviz.commands.settings import SETTINGS, Setting, ValueSyntax
 from raftviz.commands.syntax.reader import read_count
+from raftviz.environment.exit_status import UNUSABLE
 from raftviz.model.events import Program
 from raftviz.model.pace import AUTO, rate_fields
 from raftviz.model.simulation import UNSTATED_VERSION

@@ -11,11 +11,11 @@ import click
 
 from raft.system.loop import run_loop
 from raft.system.signals import interruptible
-from raftviz.api.exit_status import FAILED, PASSED
 from raftviz.api.lab import NOT_FORKING, Answer, Lab, LabError
 from raftviz.cli.console import fail, failing_on, printable_lines, progress_bar, require_terminal
 from raftviz.cli.explorer import appearance_options, overrides
 from raftviz.cli.usage import subcommand
+from raftviz.environment.exit_status import FAILED, PASSED
 
 if TYPE_CHECKING:
     from raftviz.api.client import LabClient

@@ -122,9 +122,9 @@ def bank(
 
     Keep FILE and its seed from the students: either gives away all answers.
     """
+    from raftviz.environment.text_file import replace_content
     from raftviz.exam.bank.contents import Bank
     from raftviz.exam.bank.files import PLATFORMS
-    from raftviz.script.text_file import replace_content
 
     shown = printable(str(file), MAX_ECHO)
     platform = PLATFORMS.get(file.suffix.lower())

@@ -7,7 +7,6 @@ from typing import Any
 import click
 
 from raft.system.signals import interruptible
-from raftviz.api.exit_status import FAILED, INCOMPLETE, PASSED
 from raftviz.api.flags import (
     GO_LAB,
     go_lab_option,
@@ -20,6 +19,7 @@ from raftviz.cli.seeds import NOT_DETERMINISTIC
 from raftviz.cli.time_limit import limited_to, time_limit_option
 from raftviz.cli.usage import subcommand
 from raftviz.commands.settings import EXACT_HELP
+from raftviz.environment.exit_status import FAILED, INCOMPLETE, PASSED
 from raftviz.stages.course import STAGES
 
 

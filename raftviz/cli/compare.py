@@ -13,7 +13,6 @@ import click
 
 from raft.printable import printable
 from raft.system.signals import interruptible
-from raftviz.api.exit_status import FAILED, PASSED
 from raftviz.api.flags import go_lab_option, maelstrom_option, program_option
 from raftviz.api.lab import LabError, RecordingError
 from raftviz.api.trust import Trusted
@@ -21,6 +20,7 @@ from raftviz.cli.console import fail, progress_bar
 from raftviz.cli.explorer import RECORDED_PROTOCOL, replayed_programs
 from raftviz.cli.export import last_cluster_events
 from raftviz.cli.usage import subcommand
+from raftviz.environment.exit_status import FAILED, PASSED
 from raftviz.model.events import Event, Program
 
 _file = click.Path(exists=True, dir_okay=False, path_type=Path)

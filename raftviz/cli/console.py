@@ -10,7 +10,7 @@ import click
 
 from raft.printable import printable
 from raft.system.terminal import is_terminal
-from raftviz.api.exit_status import UNUSABLE
+from raftviz.environment.exit_status import UNUSABLE
 
 
 def printable_lines(text: str) -> str:

@@ -6,14 +6,14 @@ import re
 from pathlib import Path
 
 from raftviz import scenarios
-from raftviz.api.exit_status import PASSED
 from raftviz.cli.console import fail, print_error
 from raftviz.cli.lessons import check_lesson
 from raftviz.cli.scripts import check_script
 from raftviz.commands.viewer import OFF
+from raftviz.environment.exit_status import PASSED
+from raftviz.environment.text_file import read_text
 from raftviz.lesson import library
 from raftviz.script.parser import MAX_BYTES
-from raftviz.script.text_file import read_text
 from raftviz.web.address import MAX_LESSON_NAME
 
 NAME = re.compile(rf"[a-z0-9][a-z0-9_-]{{0,{MAX_LESSON_NAME - 1}}}")

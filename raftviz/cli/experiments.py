@@ -12,10 +12,10 @@ from typing import TYPE_CHECKING
 
 import click
 
-from raftviz.api.exit_status import ENDED_BY_SIGNAL, FAILED
 from raftviz.api.lab import LabError
 from raftviz.cli.console import fail, failing_on, naming_file, print_error
 from raftviz.cli.usage import POSITIVE, subcommand
+from raftviz.environment.exit_status import ENDED_BY_SIGNAL, FAILED
 from raftviz.model.simulation import version_notice
 
 if TYPE_CHECKING:

@@ -12,13 +12,13 @@ from tempfile import TemporaryFile, gettempdir
 
 import click
 
-from raftviz.api.exit_status import UNUSABLE
 from raftviz.api.flags import ValueType
 from raftviz.api.lab import LabError, RecordingError
 from raftviz.cli.console import failing_on, naming_file, print_error, printable_lines, progress_bar
 from raftviz.cli.page import build_page
 from raftviz.cli.usage import subcommand
 from raftviz.commands.settings import DURATION_SYNTAX
+from raftviz.environment.exit_status import UNUSABLE
 from raftviz.model.events import Event, LabStarted
 from raftviz.model.text.events import clock_text
 
@@ -153,7 +153,7 @@ def export(file: Path, target: str, at: float | None, output: Path | None) -> No
 
 def _png(svg: str) -> bytes:
     """Render a screenshot as PNG, or say how to install the extra for that and exit."""
-    from raftviz.api.extras import missing_extra
+    from raftviz.environment.extras import missing_extra
     from raftviz.tui.output.screenshot import ScreenshotError, png_of
 
     try:

@@ -12,9 +12,9 @@ from typing import TYPE_CHECKING, TextIO
 import click
 
 from raft.printable import printable
-from raftviz.api.exit_status import FAILED, PASSED
 from raftviz.cli.console import fail, failing_on, naming_file, print_error
 from raftviz.cli.usage import subcommand
+from raftviz.environment.exit_status import FAILED, PASSED
 
 if TYPE_CHECKING:
     from raftviz.lesson.grading.columns import GradeCell

@@ -12,7 +12,6 @@ from click.shell_completion import CompletionItem
 
 from raft.printable import printable
 from raft.system.shell import quote_path
-from raftviz.api.exit_status import FAILED, PASSED
 from raftviz.api.flags import lab_options, on_command_line, resolve_options
 from raftviz.cli.console import fail, print_error
 from raftviz.cli.explorer import (
@@ -23,6 +22,7 @@ from raftviz.cli.explorer import (
     share_command,
 )
 from raftviz.cli.usage import subcommand
+from raftviz.environment.exit_status import FAILED, PASSED
 from raftviz.model.simulation import version_notice
 
 if TYPE_CHECKING:
@@ -138,7 +138,7 @@ def _open(
 def _list_lessons() -> None:
     """Print the core path and the electives. On a terminal, rows are cut to its width."""
     from raftviz.lesson.curriculum.listing import sections
-    from raftviz.lesson.progress import ProgressStore
+    from raftviz.lesson.saved_progress import ProgressStore
 
     progress = ProgressStore()
     on_terminal = sys.stdout.isatty()

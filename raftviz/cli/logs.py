@@ -10,11 +10,11 @@ from typing import TYPE_CHECKING, Any
 
 import click
 
-from raftviz.api.exit_status import FAILED
 from raftviz.api.flags import resolve_options
 from raftviz.cli.console import fail, failing_on
 from raftviz.cli.explorer import appearance_options, explore
 from raftviz.cli.usage import subcommand
+from raftviz.environment.exit_status import FAILED
 
 if TYPE_CHECKING:
     from raftviz.exam.answers.problem import LogsProblem
@@ -90,8 +90,8 @@ def logs(context: click.Context, /, words: tuple[str, ...], as_json: bool, **fla
 
 def _read(words: tuple[str, ...]) -> tuple[str, str]:
     """Return where the logs come from, as the prefix of an error, and their text."""
+    from raftviz.environment.text_file import TextError, read_text, text_of
     from raftviz.exam.logs import EXAMPLE, MAX_TEXT
-    from raftviz.script.text_file import TextError, read_text, text_of
 
     limit = 4 * MAX_TEXT  # in bytes
     name = words[0] if len(words) == 1 else ""

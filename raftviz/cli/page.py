@@ -8,10 +8,10 @@ import click
 
 from raft.printable import printable
 from raft.system.shell import python_command, quote_path
-from raftviz.api.exit_status import FAILED
 from raftviz.cli.console import fail, print_error, printable_lines
 from raftviz.cli.usage import subcommand
 from raftviz.commands.syntax.reader import MAX_ECHO
+from raftviz.environment.exit_status import FAILED
 
 
 @subcommand(

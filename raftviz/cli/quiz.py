@@ -12,12 +12,12 @@ import click
 
 from raft.printable import printable
 from raft.system.shell import quote_path
-from raftviz.api.exit_status import PASSED
 from raftviz.api.flags import resolve_options
 from raftviz.cli.console import fail, failing_on, print_error, require_terminal
 from raftviz.cli.explorer import appearance_options, explore
 from raftviz.cli.kinds import kinds_option
 from raftviz.cli.usage import subcommand
+from raftviz.environment.exit_status import PASSED
 
 if TYPE_CHECKING:
     from raftviz.exam.homework import Assignment
@@ -181,8 +181,8 @@ def _seeded(given: dict[str, Any], *, is_count_typed: bool) -> int:
 
     Lessons with too few questions give a shorter quiz, unless the user has typed the count.
     """
-    from raftviz.lesson.progress import ProgressStore
     from raftviz.lesson.quiz.scope import ScopeError, chosen_lessons
+    from raftviz.lesson.saved_progress import ProgressStore
 
     seed = 1 + secrets.randbelow(MAX_QUIZ_SEED) if given["seed"] is None else given["seed"]
     progress = ProgressStore() if given["finished"] else None

@@ -19,7 +19,6 @@ from click.shell_completion import CompletionItem
 from raft.printable import printable
 from raft.system.loop import run_loop
 from raft.system.signals import EXIT_SIGNALS, ended_by
-from raftviz.api.exit_status import ENDED_BY_SIGNAL, FAILED, PASSED, UNUSABLE
 from raftviz.api.flags import lab_options, on_command_line
 from raftviz.api.lab import LabError
 from raftviz.cli.console import fail, failing_on, print_error, require_terminal
@@ -27,6 +26,7 @@ from raftviz.cli.explorer import appearance_options, explore, protect_input, rem
 from raftviz.cli.programs import with_protocol
 from raftviz.cli.usage import subcommand
 from raftviz.commands.syntax.reader import MAX_ECHO
+from raftviz.environment.exit_status import ENDED_BY_SIGNAL, FAILED, PASSED, UNUSABLE
 from raftviz.model.simulation import version_notice
 
 if TYPE_CHECKING:

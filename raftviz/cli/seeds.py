@@ -15,7 +15,6 @@ import click
 
 from raft.system.signals import interruptible
 from raftviz import __version__
-from raftviz.api.exit_status import ENDED_BY_SIGNAL, FAILED, INCOMPLETE, PASSED, UNUSABLE
 from raftviz.api.flags import GO_LAB, lab_options, on_command_line, with_measured
 from raftviz.api.lab import LabError
 from raftviz.cli.console import fail
@@ -24,6 +23,7 @@ from raftviz.cli.programs import with_protocol
 from raftviz.cli.time_limit import limited_to, time_limit_option
 from raftviz.cli.usage import POSITIVE, subcommand
 from raftviz.commands.settings import SETTINGS
+from raftviz.environment.exit_status import ENDED_BY_SIGNAL, FAILED, INCOMPLETE, PASSED, UNUSABLE
 
 if TYPE_CHECKING:
     from raftviz.golab.findings import StudyFindings
@@ -326,7 +326,7 @@ def _probe(job: SeedJob, seed: int) -> SeedJob:
 def _run_seeds(job: SeedJob, search: _Search, findings: _Findings) -> int:
     """Run the seeds, print the first failure, fill in ``findings``, and return the exit status."""
     from raft.testing.sim.search.campaign import campaign
-    from raft.testing.sim.search.progress import VIOLATED, Progress, report_unchecked_seeds
+    from raft.testing.sim.search.progress_bar import VIOLATED, Progress, report_unchecked_seeds
     from raftviz.seeds.program_plan import PLAN_VERSION
     from raftviz.seeds.report import failure_fields
 

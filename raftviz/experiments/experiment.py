@@ -12,16 +12,16 @@ from pathlib import Path
 
 from raft.printable import printable
 from raftviz.api.options import LabOptions
+from raftviz.cel.expression import Expression
 from raftviz.commands import language
 from raftviz.commands.syntax.reader import format_duration, read_duration
+from raftviz.environment.text_file import KIB, TextError, read_text
 from raftviz.experiments.reference import read_curves
 from raftviz.experiments.spreadsheet import CsvError
 from raftviz.lesson.lesson import LessonError
 from raftviz.lesson.table import Source, Table
-from raftviz.model.cel.expression import Expression
 from raftviz.model.text.typography import normalize
 from raftviz.script.parser import ScriptError, read_script
-from raftviz.script.text_file import KIB, TextError, read_text
 
 MAX_BYTES = 64 * KIB
 MAX_TRIALS = 100_000

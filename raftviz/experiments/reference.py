@@ -5,8 +5,8 @@ from __future__ import annotations
 from pathlib import Path
 
 from raft.printable import printable
+from raftviz.environment.text_file import MIB
 from raftviz.experiments.spreadsheet import CsvError, Sheet
-from raftviz.script.text_file import MIB
 
 COLUMNS = ("line", "fraction", "ms")
 MAX_BYTES = 4 * MIB

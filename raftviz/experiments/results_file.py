@@ -13,11 +13,11 @@ from contextlib import suppress
 from decimal import Decimal
 from pathlib import Path
 
+from raftviz.environment.text_file import MIB
 from raftviz.experiments.experiment import Series, number_text
 from raftviz.experiments.spreadsheet import CsvError, Sheet, quote_formula
 from raftviz.experiments.trials import Key, Results, Trial, TrialJob
 from raftviz.model.simulation import SIMULATION_VERSION, UNSTATED_VERSION
-from raftviz.script.text_file import MIB
 
 COLUMNS = ("line", "x", "trial", "value", "commands")
 MAX_BYTES = 64 * MIB

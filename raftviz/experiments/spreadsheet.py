@@ -12,7 +12,7 @@ from itertools import islice
 from pathlib import Path
 
 from raft.printable import printable
-from raftviz.script.text_file import EncodingError, TextError, text_of
+from raftviz.environment.text_file import EncodingError, TextError, text_of
 
 MAX_LINES = 1_500_000
 MAX_ROW = 65_536

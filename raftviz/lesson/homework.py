@@ -9,13 +9,13 @@ from dataclasses import replace
 from pathlib import Path
 
 from raft.printable import printable
+from raftviz.environment.text_file import EncodingError, TextError, read_text, replace_content
 from raftviz.exam.homework import MAX_BYTES, Assignment, HandIn, HomeworkError, Solution
 from raftviz.lesson import LessonError, load
 from raftviz.lesson.challenge.rules import count
 from raftviz.lesson.library import CHALLENGES
 from raftviz.lesson.quiz.generated import generated_quiz
 from raftviz.lesson.quiz.questions import Quiz, QuizItem, compose
-from raftviz.script.text_file import EncodingError, TextError, read_text, replace_content
 
 
 def challenges(name: str | None) -> Quiz:

@@ -10,10 +10,10 @@ from importlib.resources.abc import Traversable
 from pathlib import Path
 
 from raftviz.api.options import LabOptions
+from raftviz.environment.text_file import KIB, TextError, text_of
 from raftviz.lesson.lesson import Lesson, LessonError, Outline
 from raftviz.lesson.parser import MAX_PLACE, outline, parse
 from raftviz.model.pace import StatedRate, rate_fields
-from raftviz.script.text_file import KIB, TextError, text_of
 
 MAX_BYTES = 256 * KIB
 SUFFIX = ".md"

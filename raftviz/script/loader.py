@@ -12,9 +12,9 @@ from typing import Any
 from raftviz import scenarios
 from raftviz.api.flags import SettingsError, read_settings, resolve_options
 from raftviz.api.options import LabOptions
+from raftviz.environment.text_file import text_of
 from raftviz.script.parser import MAX_BYTES, Line, Problem, ScriptError, read_script
 from raftviz.script.parser import options as option_words
-from raftviz.script.text_file import text_of
 
 FOR_PROGRAM = "This script is for your Raft:"
 """The start of the comment that marks a script, which cannot name a program itself."""

@@ -16,12 +16,12 @@ from raftviz.commands.syntax.reader import MAX_ECHO, CommandError
 from raftviz.commands.targets import servers_named
 from raftviz.commands.time import RunUntil, StepUntil
 from raftviz.commands.viewer import ViewerCommand
+from raftviz.environment.text_file import MIB, TextError, text_of
 from raftviz.model.conditions.condition import Condition, ConditionError
 from raftviz.model.events import Event, LabStarted
 from raftviz.model.faults import ServerAdded
 from raftviz.model.text.typography import DASHES, normalize, visible
 from raftviz.model.view import ClusterView
-from raftviz.script.text_file import MIB, TextError, text_of
 
 MAX_BYTES = MIB
 MAX_FIRST_LINE = 1000

@@ -12,11 +12,13 @@ from typing import TextIO
 from raft.cli.serve import FAILED as SERVER_FAILED
 from raft.core.events import RoleChanged
 from raft.printable import printable
-from raftviz.api.exit_status import FAILED, PASSED
 from raftviz.api.lab import Lab
 from raftviz.commands.clients import ClientCommand
 from raftviz.commands.scripts import Expect, Until, Wait
 from raftviz.commands.syntax.reader import MAX_ECHO, format_duration
+from raftviz.diagnosis.standstill.activity import Activity, Origin, Standstill
+from raftviz.diagnosis.standstill.watch import HopelessWait, standstills
+from raftviz.environment.exit_status import FAILED, PASSED
 from raftviz.model.checkers.checker import linearizability_verdict
 from raftviz.model.checkers.linearizability import LINEARIZABILITY, Histories
 from raftviz.model.checkers.properties import SafetyProperty
@@ -37,8 +39,6 @@ from raftviz.model.text.json import event_json
 from raftviz.model.view import ClusterView
 from raftviz.script.evidence import Evidence, last_output, quoted
 from raftviz.script.parser import Line
-from raftviz.script.progress.activity import Activity, Origin, Standstill
-from raftviz.script.progress.watch import HopelessWait, standstills
 from raftviz.script.waiting import Waiter
 
 _ALWAYS_REPORTED = (Warned, RuleBroken, RuleMended, DiskDamaged)

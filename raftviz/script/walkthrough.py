@@ -25,10 +25,10 @@ from raftviz.api.lab import Answer, Lab
 from raftviz.commands.begin import Begin, BeginCommand
 from raftviz.commands.language import is_blank
 from raftviz.commands.scripts import Expect
+from raftviz.diagnosis.standstill.activity import Origin
 from raftviz.model.text.typography import visible
 from raftviz.model.view import ClusterView
 from raftviz.script.parser import Line
-from raftviz.script.progress.activity import Origin
 from raftviz.script.subject import NO_SUBJECT, Subject, parse_subject
 
 COMMENT = "#"

@@ -15,16 +15,16 @@ from raft.core.messages import ServerId
 from raft.printable import printable
 from raft.system.loop import run_loop
 from raft.wire.frames import JsonMessage
-from raftviz.api.exit_status import PASSED
 from raftviz.api.lab import Lab, LabError
 from raftviz.api.options import LabOptions
 from raftviz.commands.syntax.reader import format_duration
+from raftviz.diagnosis.standstill.watch import ANSWER_SECONDS
+from raftviz.environment.exit_status import PASSED
 from raftviz.lab.launch.batch import run_batch
 from raftviz.model.events import Event, Outcome, Warned
 from raftviz.model.maelstrom import body_of, reported_op
 from raftviz.model.view import ClusterView
 from raftviz.script.parser import read_script
-from raftviz.script.progress.watch import ANSWER_SECONDS
 from raftviz.script.runner import Failure, Script, ScriptRunner, Transcript
 from raftviz.seeds.driver import Driver
 from raftviz.seeds.plan import BasePlan, planned

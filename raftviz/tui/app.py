@@ -20,7 +20,7 @@ from raftviz.api.client import LabClient
 from raftviz.api.lab import Lab, Past
 from raftviz.api.options import LabOptions
 from raftviz.api.trust import Trusted
-from raftviz.lesson.progress import ProgressStore
+from raftviz.lesson.saved_progress import ProgressStore
 from raftviz.model.simulation import SIMULATION_VERSION
 from raftviz.tui.state.preferences.document import NO_PREFERENCES, Preferences
 

@@ -60,7 +60,7 @@ from raftviz.tui.widgets.panel import Panel
 
 if TYPE_CHECKING:
     from raftviz.lesson import Lesson
-    from raftviz.lesson.progress import ProgressStore
+    from raftviz.lesson.saved_progress import ProgressStore
     from raftviz.script.walkthrough import Walkthrough
 
 BATCH_SIZE = 200
@@ -328,7 +328,7 @@ class Explorer(OrderedInputApp, WatchdogApp, ObservedApp):
 
     def _write_report(self, ending: Ending) -> Path | None:
         """Save the details of the lab's failure, and return where the user finds them."""
-        from raftviz.api.bug_report import write_report
+        from raftviz.environment.bug_report import write_report
 
         state = self.state
         facts = [f"the lab ended: {ending.cause}", settings_text(state.live.view.settings)]

@@ -40,8 +40,8 @@ from raftviz.tui.widgets.why import WhyPanel
 
 if TYPE_CHECKING:
     from raftviz.lesson import Lesson
-    from raftviz.lesson.progress import ProgressStore
     from raftviz.lesson.quiz.questions import Quiz
+    from raftviz.lesson.saved_progress import ProgressStore
     from raftviz.script.walkthrough import Walkthrough
     from raftviz.tui.teaching.lesson import LessonPanel
     from raftviz.tui.teaching.walkthrough import WalkthroughPanel

@@ -30,7 +30,7 @@ from raftviz.model.simulation import UNSTATED_VERSION
 if TYPE_CHECKING:
     from raftviz.lesson import Lesson
     from raftviz.lesson.homework import SavedAnswers
-    from raftviz.lesson.progress import ProgressStore
+    from raftviz.lesson.saved_progress import ProgressStore
     from raftviz.script.walkthrough import Walkthrough
 
 MAX_SHOWN = 200

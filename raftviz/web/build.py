@@ -28,7 +28,7 @@ from typing import IO
 import platformdirs
 
 from raft.system.signals import interruptible
-from raftviz.api.extras import missing_extra
+from raftviz.environment.extras import missing_extra
 from raftviz.web.more import ARCHIVE
 from raftviz.web.output_folder import foreign_files, install
 

@@ -18,7 +18,7 @@ from typing import TYPE_CHECKING, Any
 from raftviz.commands.syntax.reader import CommandError
 from raftviz.lesson.curriculum.listing import sections
 from raftviz.lesson.library import TOUR
-from raftviz.lesson.progress import ProgressStore
+from raftviz.lesson.saved_progress import ProgressStore
 from raftviz.model.text.logs import log_table
 from raftviz.tui.explorer import Explorer
 from raftviz.tui.state.keys import KEYS, LESSON_KEYS, PROMPTING, offered

@@ -20,7 +20,7 @@ from raft.printable import printable
 from raftviz.api.lab import Lab, LabError, RecordingError
 from raftviz.api.options import LabOptions
 from raftviz.lesson.library import TOUR
-from raftviz.lesson.progress import LEGACY_FILE, LessonProgress, ProgressStore
+from raftviz.lesson.saved_progress import LEGACY_FILE, LessonProgress, ProgressStore
 from raftviz.model.explain.narrator import WORDS_PER_SECOND
 from raftviz.model.presentation import Weight
 from raftviz.tui.explorer import Explorer

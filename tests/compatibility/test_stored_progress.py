@@ -35,7 +35,7 @@ import pytest
 
 from raftviz.lesson import LessonRun, load
 from raftviz.lesson.ids import former_steps
-from raftviz.lesson.progress import LessonProgress, ProgressStore
+from raftviz.lesson.saved_progress import LessonProgress, ProgressStore
 from raftviz.web.address import parse_link
 
 GOLDEN = Path(__file__).parent / "golden"

@@ -4,7 +4,7 @@ import json
 
 import pytest
 
-from raftviz.lesson.progress import VERSION, LessonProgress, ProgressStore
+from raftviz.lesson.saved_progress import VERSION, LessonProgress, ProgressStore
 from tests import sample
 from tests.cases import slow
 from tests.fuzz.mutations import JSON, fuzz

@@ -11,9 +11,9 @@ from contextlib import suppress
 from io import BytesIO
 from zipfile import ZIP_DEFLATED, ZIP_STORED, BadZipFile, ZipFile, ZipInfo
 
+from raftviz.environment.text_file import KIB, MIB, TextError, text_of
 from raftviz.exam.homework import MAX_BYTES, HomeworkError
 from raftviz.lesson.grading.submission import ZIP_MEMBER, Submission, without_clutter
-from raftviz.script.text_file import KIB, MIB, TextError, text_of
 
 MAX_ARCHIVE_BYTES = 256 * MIB
 """The size limit of an archive on disk."""

@@ -6,8 +6,8 @@ import re
 from collections.abc import Collection
 from dataclasses import dataclass
 
+from raftviz.environment.text_file import EncodingError, TextError, text_of
 from raftviz.exam.homework import MAX_BYTES, Assignment, HandIn, HomeworkError
-from raftviz.script.text_file import EncodingError, TextError, text_of
 
 ZIP_MEMBER = b"PK\x03\x04"
 """The signature that starts each member of a zip, and so the zip itself. A .docx is a zip too."""

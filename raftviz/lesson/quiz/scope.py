@@ -8,8 +8,8 @@ from difflib import get_close_matches
 from raft.printable import printable
 from raftviz.lesson.lesson import Outline
 from raftviz.lesson.library import course, load, outlines
-from raftviz.lesson.progress import ProgressStore
 from raftviz.lesson.quiz.questions import eligible
+from raftviz.lesson.saved_progress import ProgressStore
 
 SEPARATOR = ","
 MAX_SHOWN = 40

@@ -13,9 +13,9 @@ from typing import Any, NoReturn
 
 from raft.core.messages import ServerId
 from raft.printable import printable
-from raftviz.model.cel.expression import Expression
-from raftviz.model.cel.operations import MISSING
-from raftviz.model.cel.parser import MAX_LENGTH, ParseError
+from raftviz.cel.expression import Expression
+from raftviz.cel.operations import MISSING
+from raftviz.cel.parser import MAX_LENGTH, ParseError
 from raftviz.model.conditions.spelling import CALLABLES, respelled
 from raftviz.model.conditions.variables import (
     ANY_FIELD,

@@ -5,9 +5,9 @@ from __future__ import annotations
 import re
 from collections.abc import Collection
 
-from raftviz.model.cel.evaluation import MACROS
-from raftviz.model.cel.operations import FUNCTIONS, METHODS
-from raftviz.model.cel.parser import CONSTANTS
+from raftviz.cel.evaluation import MACROS
+from raftviz.cel.operations import FUNCTIONS, METHODS
+from raftviz.cel.parser import CONSTANTS
 from raftviz.model.conditions.variables import ANY_FIELD, NAMES, SERVER_NAME
 from raftviz.model.text.quoting import blanked
 

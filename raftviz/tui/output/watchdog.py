@@ -61,7 +61,7 @@ class WatchdogDriver(Driver):
             self._disable_mouse_support()  # Textual does this only in the main thread
             self.stop_application_mode()
             self.close()
-            from raftviz.api.bug_report import write_report
+            from raftviz.environment.bug_report import write_report
 
             problem = "the explorer stopped responding"
             if report := write_report(problem, self._stacks()):

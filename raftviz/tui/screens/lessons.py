@@ -14,7 +14,7 @@ from textual.widgets.option_list import Option
 from raft.printable import printable
 from raftviz.lesson import LessonRun, Outline
 from raftviz.lesson.curriculum.listing import sections
-from raftviz.lesson.progress import ProgressStore
+from raftviz.lesson.saved_progress import ProgressStore
 from raftviz.tui.screens.dialog import Dialog
 
 MAX_QUESTION = 60

@@ -18,8 +18,8 @@ from raftviz.lesson import Lesson, LessonRun, Outline, SceneError, Step
 from raftviz.lesson.challenge.rules import ChallengeRules
 from raftviz.lesson.curriculum.listing import following
 from raftviz.lesson.notices import NoticeKind
-from raftviz.lesson.progress import LessonProgress, ProgressStore
 from raftviz.lesson.referee.moves import ANY
+from raftviz.lesson.saved_progress import LessonProgress, ProgressStore
 from raftviz.lesson.variations import ReachScene, on_new_cluster
 from raftviz.model.events import Event
 from raftviz.script.subject import NO_SUBJECT, resolve_subject

@@ -9,10 +9,10 @@ from functools import partial
 from raftviz.api.lab import Lab
 from raftviz.commands.language import Command
 from raftviz.lesson import LessonRun, SceneError, Step
-from raftviz.lesson.progress import LessonProgress, Position, ProgressStore
 from raftviz.lesson.quiz.proof import PAUSE_SECONDS, Proof
 from raftviz.lesson.quiz.questions import Quiz
 from raftviz.lesson.quiz.score import Score
+from raftviz.lesson.saved_progress import LessonProgress, Position, ProgressStore
 from raftviz.tui.state.keys import Button
 from raftviz.tui.state.screen import ScreenState
 from raftviz.tui.teaching.buttons import AGAIN, REPLAY

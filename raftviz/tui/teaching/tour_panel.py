@@ -6,7 +6,7 @@ import asyncio
 from dataclasses import replace
 
 from raftviz.lesson import Lesson, LessonRun, SceneError
-from raftviz.lesson.progress import ProgressStore
+from raftviz.lesson.saved_progress import ProgressStore
 from raftviz.lesson.tour import TourCluster
 from raftviz.tui.state.keys import Button
 from raftviz.tui.state.screen import ScreenState

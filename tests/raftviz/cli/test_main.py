@@ -16,7 +16,7 @@ from raftviz.cli.main import main
 from raftviz.commands.language import TABLE
 from raftviz.lesson import outlines
 from raftviz.lesson.curriculum.core_path import PARTS
-from raftviz.lesson.progress import LessonProgress, ProgressStore
+from raftviz.lesson.saved_progress import LessonProgress, ProgressStore
 from raftviz.tui.state.preferences.document import Preferences
 
 

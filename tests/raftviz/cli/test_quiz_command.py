@@ -8,8 +8,8 @@ import pytest
 
 from raftviz.exam.questions import generate
 from raftviz.lesson import outlines
-from raftviz.lesson.progress import LessonProgress, ProgressStore
 from raftviz.lesson.quiz.questions import draw, eligible
+from raftviz.lesson.saved_progress import LessonProgress, ProgressStore
 from tests.raftviz.cli.test_main import raftviz
 
 HOMEWORK = "quiz", "--homework", "week3.q2.v1"

@@ -6,7 +6,7 @@ import pytest
 
 from raftviz.lesson import LessonError
 from raftviz.lesson.parser import parse
-from raftviz.lesson.progress import LessonProgress, Position
+from raftviz.lesson.saved_progress import LessonProgress, Position
 
 
 def lesson_with(keys="", *, text="Q", version=4):

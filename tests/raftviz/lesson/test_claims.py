@@ -9,14 +9,14 @@ import pytest
 
 from raft.core.messages import AppendEntries
 from raftviz.api.options import LabOptions
+from raftviz.cel.expression import Expression
+from raftviz.cel.operations import MISSING
 from raftviz.exam.questions import generate
 from raftviz.lab.launch.batch import run_batch
 from raftviz.lesson import LessonRun, load
 from raftviz.lesson.curriculum import core_path
 from raftviz.lesson.quiz.proof import Proof
 from raftviz.lesson.quiz.questions import compose, eligible
-from raftviz.model.cel.expression import Expression
-from raftviz.model.cel.operations import MISSING
 from raftviz.model.conditions.variables import variables
 from raftviz.model.events import MessageSent
 from raftviz.model.text.messages import kind_of

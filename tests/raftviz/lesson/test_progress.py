@@ -6,7 +6,7 @@ from pathlib import Path
 import pytest
 
 from raftviz.lesson.parser import parse
-from raftviz.lesson.progress import MAX_BYTES, LessonProgress, Position, ProgressStore
+from raftviz.lesson.saved_progress import MAX_BYTES, LessonProgress, Position, ProgressStore
 
 HALF = LessonProgress("Two", frozenset({"One", "Two"}), {"One": 1})
 

@@ -7,9 +7,9 @@ import pytest
 from raft.system.loop import run_loop
 from raftviz.api.options import LabOptions
 from raftviz.commands.clients import OPERATION_SECONDS
+from raftviz.diagnosis.standstill.watch import GET_SUCCEEDS, PUT_SUCCEEDS, leader_has_lasted
 from raftviz.lab.launch.batch import run_batch
 from raftviz.script.parser import read_script
-from raftviz.script.progress.watch import GET_SUCCEEDS, PUT_SUCCEEDS, leader_has_lasted
 from raftviz.script.runner import OUTDATED_SCRIPT, ScriptRunner, Transcript
 from raftviz.seeds.run import play
 from tests.programs import kv_raft, standstill

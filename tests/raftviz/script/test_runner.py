@@ -13,7 +13,7 @@ from raft.clock import host_time
 from raft.core.events import EntriesAppended, Role, RoleChanged, RoleReason
 from raft.core.messages import Index, ServerId, Term
 from raft.deterministic.loop import simulate
-from raftviz.api.exit_status import FAILED, PASSED
+from raftviz.environment.exit_status import FAILED, PASSED
 from raftviz.model.events import (
     ClockChanged,
     OperationReturned,

@@ -6,8 +6,8 @@ import io
 import pytest
 
 from raftviz import scenarios
-from raftviz.api.exit_status import PASSED
 from raftviz.api.options import LabOptions
+from raftviz.environment.exit_status import PASSED
 from raftviz.lab.launch.batch import run_batch
 from raftviz.model.view import ClusterView
 from raftviz.script.parser import read_script

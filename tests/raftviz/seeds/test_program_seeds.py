@@ -21,9 +21,9 @@ from click.testing import CliRunner
 from raftviz.api.trust import Trusted
 from raftviz.cli.main import main
 from raftviz.cli.seeds import NO_LEADER, NOT_DETERMINISTIC, NOT_REPEATED, OWN_TIMEOUTS
+from raftviz.diagnosis.standstill.watch import PUT_SUCCEEDS
 from raftviz.model.events import Program
 from raftviz.script.parser import read_script
-from raftviz.script.progress.watch import PUT_SUCCEEDS
 from raftviz.script.runner import SERVER_EXITED, Failure
 from raftviz.seeds import shrink as shrinking
 from raftviz.seeds.program_plan import TimedStep

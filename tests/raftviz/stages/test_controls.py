@@ -10,9 +10,9 @@ import pytest
 from click.testing import CliRunner
 
 from raft.system import shell
-from raftviz.api.exit_status import INCOMPLETE, PASSED
 from raftviz.cli.main import main
 from raftviz.cli.seeds import NOT_DETERMINISTIC
+from raftviz.environment.exit_status import INCOMPLETE, PASSED
 from tests import sample
 from tests.paths import ROOT
 from tests.programs import FOLDER, python_program

@@ -6,7 +6,7 @@ import sys
 
 import pytest
 
-from raftviz.api.exit_status import INCOMPLETE
+from raftviz.environment.exit_status import INCOMPLETE
 from tests.programs import kv_raft
 
 

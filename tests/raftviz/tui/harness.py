@@ -9,7 +9,7 @@ from textual.pilot import Pilot
 
 from raftviz.api.lab import Lab
 from raftviz.lesson import Lesson
-from raftviz.lesson.progress import ProgressStore
+from raftviz.lesson.saved_progress import ProgressStore
 from raftviz.script.walkthrough import Walkthrough
 from raftviz.tui.explorer import Explorer
 from tests.fake_lab import FakeLab

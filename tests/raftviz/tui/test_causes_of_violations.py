@@ -13,6 +13,7 @@ from raft.core.events import (
     VoteReceived,
 )
 from raft.core.messages import Granted
+from raftviz.diagnosis.standstill.activity import Origin
 from raftviz.model import events as ev
 from raftviz.model.checkers.checker import Checker
 from raftviz.model.explain.causes import KEPT_STEPS, Causes
@@ -20,7 +21,6 @@ from raftviz.model.explain.turns import cause_of, earlier_answers, turn_of
 from raftviz.model.maelstrom import reported_entry
 from raftviz.model.server_view import LAB
 from raftviz.model.view import ClusterView
-from raftviz.script.progress.activity import Origin
 from raftviz.script.walkthrough import Scene, Walkthrough
 from tests.raftviz.tui.harness import NARROW, WIDE, explorer, show, text_of
 from tests.raftviz.tui.test_programs import message, programs, state_of

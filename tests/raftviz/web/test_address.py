@@ -7,7 +7,7 @@ import pytest
 from raftviz.api.options import LabOptions
 from raftviz.commands.syntax.reader import MAX_SCRIPT
 from raftviz.lesson import Lesson, load
-from raftviz.lesson.progress import LessonProgress, ProgressStore
+from raftviz.lesson.saved_progress import LessonProgress, ProgressStore
 from raftviz.model.events import CommandBegun, ServerExited
 from raftviz.model.view import ClusterView
 from raftviz.script.walkthrough import Walkthrough

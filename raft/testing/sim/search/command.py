@@ -14,7 +14,7 @@ from raft.testing.sim.faults import KINDS
 from raft.testing.sim.run import Outcome
 from raft.testing.sim.search.campaign import Ending, campaign
 from raft.testing.sim.search.order import Order
-from raft.testing.sim.search.progress import OK, VIOLATED, Progress, report_unchecked_seeds
+from raft.testing.sim.search.progress_bar import OK, VIOLATED, Progress, report_unchecked_seeds
 from raft.testing.sim.search.report import command, format_replay
 from raft.testing.sim.search.shrink import shrink
 

@@ -13,7 +13,7 @@ import platformdirs
 
 from raft.printable import printable
 from raft.system import locks
-from raftviz.script.text_file import replace_content
+from raftviz.environment.text_file import replace_content
 from raftviz.tui.state.preferences.document import PreferencesError
 from raftviz.tui.state.preferences.store import PreferenceStore
 

@@ -18,8 +18,8 @@ from raft.core.messages import (
 )
 from raft.machine.kv import Put, encode_command
 from raft.wire.frames import ServerState
-from raftviz.model.cel import budget
-from raftviz.model.cel.parser import MAX_LENGTH
+from raftviz.cel import budget
+from raftviz.cel.parser import MAX_LENGTH
 from raftviz.model.conditions.condition import Condition, ConditionError
 from raftviz.model.conditions.variables import (
     ENTRY_FIELDS,

@@ -6,7 +6,7 @@ import pytest
 
 from raftviz.lesson import load
 from raftviz.lesson.curriculum.listing import listed
-from raftviz.lesson.progress import LessonProgress, ProgressStore
+from raftviz.lesson.saved_progress import LessonProgress, ProgressStore
 from tests.gallery.student import student_of
 from tests.raftviz.tui.harness import NARROW
 

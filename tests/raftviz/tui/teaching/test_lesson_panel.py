@@ -12,7 +12,7 @@ from textual.pilot import Pilot
 from raft.core.events import Role
 from raft.core.messages import Entry, EntryKind, ServerId, Term
 from raftviz.lesson import Advice, Lesson, Question, Step, outlines
-from raftviz.lesson.progress import ProgressStore
+from raftviz.lesson.saved_progress import ProgressStore
 from raftviz.model.events import ClockChanged, CommandGiven, ServerExited
 from raftviz.tui.explorer import Explorer
 from raftviz.tui.state.keyboard.bindings import CHOICES

@@ -12,7 +12,7 @@ from raftviz.api.options import LabOptions
 from raftviz.lab.launch.embedded import EmbeddedLab
 from raftviz.lesson import LessonError, load, outlines
 from raftviz.lesson.parser import parse
-from raftviz.lesson.progress import ProgressStore
+from raftviz.lesson.saved_progress import ProgressStore
 from raftviz.model.conditions.variables import variables
 from raftviz.model.events import LabStarted
 from raftviz.tui.explorer import Explorer

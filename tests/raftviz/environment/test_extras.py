@@ -6,7 +6,7 @@ import sys
 import pytest
 
 from raft.system.shell import split
-from raftviz.api.extras import Installation, install_command, missing_extra
+from raftviz.environment.extras import Installation, install_command, missing_extra
 
 PNG = "resvg-py<1,>=0.5"
 METADATA = f"""\
@@ -104,5 +104,7 @@ def test_the_last_line_of_the_error_is_the_command(extra, package):
 
 def test_powershell_is_told_to_call_a_python_whose_path_is_quoted(monkeypatch):
     monkeypatch.setattr("raft.system.shell.IS_WINDOWS", True)
-    monkeypatch.setattr("raftviz.api.extras.install_command", lambda *_: [r"C:\A B\python", "-m"])
+    monkeypatch.setattr(
+        "raftviz.environment.extras.install_command", lambda *_: [r"C:\A B\python", "-m"]
+    )
     assert missing_extra("png", "this").endswith('in PowerShell:\n  & "C:\\A B\\python" -m')

@@ -14,9 +14,9 @@ from dataclasses import dataclass, replace
 from decimal import Decimal
 from typing import Any, NoReturn
 
-from raftviz.model.cel.budget import ELEMENT, Budget
-from raftviz.model.cel.regex import matches
-from raftviz.model.cel.time import Duration, Timestamp
+from raftviz.cel.budget import ELEMENT, Budget
+from raftviz.cel.regex import matches
+from raftviz.cel.time import Duration, Timestamp
 
 Operator = Callable[[Budget, Any, Any], Any]
 

@@ -7,9 +7,9 @@ from random import Random
 
 import pytest
 
-from raftviz.model.cel.expression import Expression
-from raftviz.model.cel.operations import MISSING
-from raftviz.model.cel.time import Duration, Timestamp
+from raftviz.cel.expression import Expression
+from raftviz.cel.operations import MISSING
+from raftviz.cel.time import Duration, Timestamp
 from raftviz.model.conditions.condition import Condition
 from raftviz.model.view import ClusterView
 from tests import sample

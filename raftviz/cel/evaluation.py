@@ -5,8 +5,8 @@ from __future__ import annotations
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from typing import Any
 
-from raftviz.model.cel.budget import Budget, BudgetError
-from raftviz.model.cel.operations import (
+from raftviz.cel.budget import Budget, BudgetError
+from raftviz.cel.operations import (
     MISSING,
     OPERATORS,
     Function,

@@ -8,19 +8,19 @@ from itertools import dropwhile
 
 from raftviz.commands.clients import OPERATION_SECONDS
 from raftviz.commands.targets import names
-from raftviz.model.conditions.condition import Condition
-from raftviz.model.conditions.variables import SERVER_FIELDS
-from raftviz.model.events import OperationKind, Outcome
-from raftviz.model.server_view import LAB
-from raftviz.model.text.events import clock_text
-from raftviz.script.progress.activity import Activity, Origin, Standstill
-from raftviz.script.progress.elections import (
+from raftviz.diagnosis.standstill.activity import Activity, Origin, Standstill
+from raftviz.diagnosis.standstill.elections import (
     failed_elections,
     idle_servers,
     ignored_term,
     interrupted_leaders,
 )
-from raftviz.script.progress.replication import Replication
+from raftviz.diagnosis.standstill.replication import Replication
+from raftviz.model.conditions.condition import Condition
+from raftviz.model.conditions.variables import SERVER_FIELDS
+from raftviz.model.events import OperationKind, Outcome
+from raftviz.model.server_view import LAB
+from raftviz.model.text.events import clock_text
 
 PUT_SUCCEEDS = 'last.kind == "put" && last.outcome == "ok"'
 GET_SUCCEEDS = 'last.kind == "get" && last.outcome == "ok"'

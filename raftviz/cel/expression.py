@@ -11,8 +11,8 @@ from __future__ import annotations
 from collections.abc import Collection, Mapping
 from typing import Any
 
-from raftviz.model.cel.evaluation import Activation
-from raftviz.model.cel.parser import Parser
+from raftviz.cel.evaluation import Activation
+from raftviz.cel.parser import Parser
 
 
 class Expression:

@@ -8,9 +8,9 @@ from collections.abc import Callable, Collection
 from typing import NoReturn, TypeVar
 
 from raft.printable import printable
-from raftviz.model.cel import evaluation as build
-from raftviz.model.cel.evaluation import MACROS, Evaluation
-from raftviz.model.cel.operations import FUNCTIONS, METHODS, UInt, integer
+from raftviz.cel import evaluation as build
+from raftviz.cel.evaluation import MACROS, Evaluation
+from raftviz.cel.operations import FUNCTIONS, METHODS, UInt, integer
 
 MAX_LENGTH = 1000
 MAX_DEPTH = 96

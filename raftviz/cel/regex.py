@@ -13,7 +13,7 @@ from collections.abc import Callable
 from dataclasses import dataclass, field
 from functools import lru_cache
 
-from raftviz.model.cel.budget import ELEMENT, Budget
+from raftviz.cel.budget import ELEMENT, Budget
 
 MAX_LENGTH = 1000
 MAX_GROUPS = 20

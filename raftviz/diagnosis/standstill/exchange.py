@@ -9,9 +9,9 @@ from dataclasses import dataclass
 
 from raft.printable import printable
 from raft.wire.frames import JsonMessage
+from raftviz.diagnosis.standstill.activity import DeliveredMessage, Standstill
 from raftviz.model.maelstrom import body_of, entry_count, is_accepted, previous_index
 from raftviz.model.text.messages import own_fields
-from raftviz.script.progress.activity import DeliveredMessage, Standstill
 
 NOTABLE_REPEATS = 5
 """The number of repetitions from which an exchange is worth a mention."""

@@ -11,11 +11,11 @@ from raft.core.events import Role
 from raft.core.messages import Index
 from raft.wire.frames import JsonMessage
 from raftviz.commands.targets import names
+from raftviz.diagnosis.standstill.activity import Activity, RaftState, Standstill, Transition
+from raftviz.diagnosis.standstill.exchange import NOTABLE_REPEATS, Exchange, hint_text
 from raftviz.model.maelstrom import previous_index, previous_term
 from raftviz.model.server_view import ServerView
 from raftviz.model.text.events import clock_text
-from raftviz.script.progress.activity import Activity, RaftState, Standstill, Transition
-from raftviz.script.progress.exchange import NOTABLE_REPEATS, Exchange, hint_text
 
 IGNORED_ENTRIES = 3
 """The number of promptly committed entries without an answer that is worth a mention."""

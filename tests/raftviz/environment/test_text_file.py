@@ -2,7 +2,7 @@
 
 import pytest
 
-from raftviz.script.text_file import EncodingError, TextError, read_text, text_of
+from raftviz.environment.text_file import EncodingError, TextError, read_text, text_of
 
 TEXT = "put x “é”\nget x\n"
 

@@ -10,10 +10,10 @@ from raft.core.events import Role
 from raft.core.messages import ServerId
 from raft.core.words import role_name
 from raftviz.commands.targets import names
+from raftviz.diagnosis.standstill.activity import Activity, DeliveredMessage, Standstill, Transition
 from raftviz.model.maelstrom import is_accepted
 from raftviz.model.server_view import ServerView
 from raftviz.model.text.events import clock_text, duration_text
-from raftviz.script.progress.activity import Activity, DeliveredMessage, Standstill, Transition
 
 NOTABLE_ROUNDS = 3
 """The number of failed elections in a row from which they are worth a mention."""

@@ -1,0 +1,1 @@
+"""How does raftviz meet the user's shell, text files and installation?"""
