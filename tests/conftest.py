@@ -39,7 +39,9 @@ sys.dont_write_bytecode = False
 # A shell ignores these signals for what it starts in the background of a script, and whatever we
 # start would inherit that, and never hear its Ctrl-C. A handler is not inherited: this one ignores
 # them for us alone.
-for _number in (one for one in signal.Signals if one.name in ("SIGINT", "SIGQUIT", "SIGHUP")):
+for _number in (
+    number for number in signal.Signals if number.name in ("SIGINT", "SIGQUIT", "SIGHUP")
+):
     if signal.getsignal(_number) is signal.SIG_IGN:
         signal.signal(_number, lambda *_: None)
 

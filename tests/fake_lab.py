@@ -147,7 +147,7 @@ class Stream:
         return Event(self.sequence, self.time, host_time(), ServerId(source), what)
 
     def events(self, *emitted: Emitted, at: float | None = None) -> list[Event]:
-        return [self.event(one, at) for one in emitted]
+        return [self.event(payload, at) for payload in emitted]
 
 
 class FakeLab:

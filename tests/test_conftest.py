@@ -88,7 +88,7 @@ def run(folder: Path, program: str, *options: str) -> subprocess.CompletedProces
 
 
 @pytest.mark.thorough
-def test_what_tests_start_hears_signals_also_in_the_background(tmp_path: Path) -> None:
+def test_child_processes_receive_signals_also_in_the_background(tmp_path: Path) -> None:
     finished = run(tmp_path, CHILD)
     assert finished.returncode == 0, finished.stdout
 

@@ -94,14 +94,14 @@ class ServerConnection:
         """The connection, if it is open."""
         return None if self._channel is None or self._channel.lost else self._channel
 
-    async def open(self, patience: float | None = None) -> Channel:
+    async def open(self, connect_timeout: float | None = None) -> Channel:
         """Return an open connection. Concurrent calls share one attempt.
 
         Raises AccessDeniedError if the server refuses this client, and UnreachableError on any
-        other failure or after ``patience`` seconds.
+        other failure or after ``connect_timeout`` seconds.
         """
         try:
-            async with asyncio.timeout(patience):
+            async with asyncio.timeout(connect_timeout):
                 while not self._closed:
                     if (ready := self.ready) is not None:
                         return ready
@@ -112,7 +112,9 @@ class ServerConnection:
                     if not opening.cancelled():
                         return opening.result()
         except TimeoutError:
-            raise UnreachableError(self._server, f"no connection within {patience:g} s") from None
+            raise UnreachableError(
+                self._server, f"no connection within {connect_timeout:g} s"
+            ) from None
         raise RaftError("the client is closed")
 
     @property
@@ -212,7 +214,7 @@ class Exchange:
     """
 
     ids: tuple[int, ...]
-    patience: float | None
+    reply_timeout: float | None
     deadline: float
     """The time on the event loop's clock, in seconds, at which these requests time out."""
     then: Callable[[Answers | LostError], None]
@@ -280,17 +282,17 @@ class Channel:
     def _numbered(self, request: Request) -> ClientRequest:
         return ClientRequest(next(self._ids), request)
 
-    async def ask(self, request: Request, patience: float | None = None) -> Reply:
+    async def ask(self, request: Request, reply_timeout: float | None = None) -> Reply:
         """Send a request and return its reply.
 
         Raises UnreachableError or InvalidRequestError if the request was not sent. Raises LostError
-        if it was sent, but the connection broke or no reply came within ``patience`` seconds.
+        if it was sent, but the connection broke or no reply came within ``reply_timeout`` seconds.
         """
-        (reply,) = await self.ask_all(self._numbered(request), patience)
+        (reply,) = await self.ask_all(self._numbered(request), reply_timeout)
         return Result(reply) if isinstance(reply, bytes) else reply
 
     async def ask_all(
-        self, frame: FromClient, patience: float | None, early: Early | None = None
+        self, frame: FromClient, reply_timeout: float | None, early: Early | None = None
     ) -> Answers:
         """Send a frame from ``frame_for``, and return the replies in request order.
 
@@ -298,7 +300,7 @@ class Channel:
         only the outcomes that were passed to ``early`` are then known.
         """
         replied: asyncio.Future[Answers] = self._loop.create_future()
-        exchange = self.begin_all(frame, patience, partial(_resolve, replied), early)
+        exchange = self.begin_all(frame, reply_timeout, partial(_resolve, replied), early)
         try:
             return await replied
         finally:
@@ -307,7 +309,7 @@ class Channel:
     def begin_all(
         self,
         frame: FromClient,
-        patience: float | None,
+        reply_timeout: float | None,
         then: Callable[[Answers | LostError], None],
         early: Early | None,
     ) -> Exchange:
@@ -323,8 +325,8 @@ class Channel:
         if not sent:
             raise UnreachableError(self._server, "it is not reading from the connection")
         ids = (frame.id,) if isinstance(frame, ClientRequest) else frame.ids
-        deadline = math.inf if patience is None else self._loop.time() + patience
-        exchange = self._waiting[ids[0]] = Exchange(ids, patience, deadline, then, early)
+        deadline = math.inf if reply_timeout is None else self._loop.time() + reply_timeout
+        exchange = self._waiting[ids[0]] = Exchange(ids, reply_timeout, deadline, then, early)
         if self._timer is None or deadline < self._timer.when():
             self._set_timer(deadline)
         return exchange
@@ -384,9 +386,9 @@ class Channel:
             return
         if (answers := exchange.take(first, replies)) is not None:
             self._end(exchange, answers)
-        elif exchange.patience is not None:
+        elif exchange.reply_timeout is not None:
             # The server is making progress, so restart the timeout.
-            exchange.deadline = self._loop.time() + exchange.patience
+            exchange.deadline = self._loop.time() + exchange.reply_timeout
 
     def _exchange_of(self, ident: int) -> Exchange | None:
         """Return the exchange that contains this request id, or None."""
@@ -407,10 +409,10 @@ class Channel:
         now = self._loop.time()
         late = [exchange for exchange in self._waiting.values() if exchange.deadline <= now]
         for exchange in late:
-            if self._clock.rate == 0 and exchange.patience is not None:
-                exchange.deadline = now + exchange.patience  # frozen servers cannot answer
+            if self._clock.rate == 0 and exchange.reply_timeout is not None:
+                exchange.deadline = now + exchange.reply_timeout  # frozen servers cannot answer
             else:
-                self._end(exchange, LostError(f"no answer within {exchange.patience:g} s"))
+                self._end(exchange, LostError(f"no answer within {exchange.reply_timeout:g} s"))
         self._set_timer(min((each.deadline for each in self._waiting.values()), default=math.inf))
 
     def _fail(self, reason: str) -> None:

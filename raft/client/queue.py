@@ -110,7 +110,7 @@ class Batch(PendingRequest):
         """Return the command or query bytes of each unanswered request."""
         return [waiter.data for waiter in self.waiters]
 
-    async def ask(self, channel: Channel, patience: float | None) -> Reply:
+    async def ask(self, channel: Channel, reply_timeout: float | None) -> Reply:
         """Send the requests whose callers still wait, and pass the replies to ``take``.
 
         A request whose caller has already given up is not sent.
@@ -119,7 +119,7 @@ class Batch(PendingRequest):
         if not self.waiters:
             return _ANSWERED
         frame = channel.frame_for(self.columns, self.requests())
-        return self.take(await channel.ask_all(frame, patience, self.take_early))
+        return self.take(await channel.ask_all(frame, reply_timeout, self.take_early))
 
     def take_early(self, place: int, answer: Answer) -> None:
         """Deliver the reply to request number ``place`` without waiting for the whole batch.
@@ -297,11 +297,11 @@ class RequestQueue:
             self._search(batch)
             return
         batch.sent_to = server
-        patience = routing.PATIENCE if batch.may_go_elsewhere else None
+        reply_timeout = routing.SERVER_TIMEOUT if batch.may_go_elsewhere else None
         then = partial(self._replied, batch, server)
         frame = channel.frame_for(batch.columns, batch.requests())
         try:
-            exchange = channel.begin_all(frame, patience, then, batch.take_early)
+            exchange = channel.begin_all(frame, reply_timeout, then, batch.take_early)
         except UnreachableError as error:
             self._settle(batch, server, error)
         except RaftError as error:
@@ -379,8 +379,8 @@ class RequestQueue:
             if waiter.answer.done():
                 continue
             if waiter.deadline <= now:
-                patience = waiter.deadline - waiter.since
-                waiter.fail(self._out_of_time(waiter, f"within {patience:g} s"))
+                time_limit = waiter.deadline - waiter.since
+                waiter.fail(self._out_of_time(waiter, f"within {time_limit:g} s"))
             else:
                 urgent = min(urgent, waiter.deadline)
         self._set_timer(urgent)

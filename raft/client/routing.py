@@ -67,7 +67,7 @@ from raft.wire.frames import (
     Transferred,
 )
 
-PATIENCE = 1.0
+SERVER_TIMEOUT = 1.0
 """The initial time, in real seconds, to wait for one server to connect or answer.
 
 After that time the router tries the next server. The time doubles with each pass over all servers.
@@ -220,11 +220,11 @@ class Router:
         """Try all servers in rounds until one answers the request."""
         rounds = _rounds()
         while True:
-            patience, pause = next(rounds)
-            to_answer = patience if request.may_go_elsewhere else None
+            server_timeout, pause = next(rounds)
+            to_answer = server_timeout if request.may_go_elsewhere else None
             while (server := self._next(request)) is not None:
                 try:
-                    answer = await self._ask_one(server, request, patience, to_answer)
+                    answer = await self._ask_one(server, request, server_timeout, to_answer)
                 except RaftError as error:
                     if not self.may_go_on(request, server, error):
                         raise
@@ -386,9 +386,9 @@ class PendingRequest:
     heard: dict[ServerId, str] = field(default_factory=dict)
     """For each server tried, why it did not execute the request. A timeout error quotes this."""
 
-    async def ask(self, channel: Channel, patience: float | None) -> Reply:
+    async def ask(self, channel: Channel, reply_timeout: float | None) -> Reply:
         """Send the request and return the reply. Raises as ``Channel.ask`` does."""
-        return await channel.ask(self.body, patience)
+        return await channel.ask(self.body, reply_timeout)
 
     @property
     def is_query(self) -> bool:
@@ -460,8 +460,8 @@ def _rounds() -> Iterator[tuple[float, float]]:
 
     Both are in real seconds, and grow exponentially.
     """
-    patience, pause = PATIENCE, PAUSE_MIN
+    server_timeout, pause = SERVER_TIMEOUT, PAUSE_MIN
     while True:
         # Jitter, so that clients that failed together do not retry together.
-        yield patience, pause * host_rng().uniform(0.5, 1.0)
-        patience, pause = patience * 2, min(pause * 2, PAUSE_MAX)
+        yield server_timeout, pause * host_rng().uniform(0.5, 1.0)
+        server_timeout, pause = server_timeout * 2, min(pause * 2, PAUSE_MAX)

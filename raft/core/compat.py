@@ -42,7 +42,9 @@ class StarOnly(str):
 
 def _find_spec(finders: list[Any], name: str, path: Any, target: Any = None) -> ModuleSpec | None:
     # Python 3.11 still accepts finders that have only ``find_module``.
-    specs = (one.find_spec(name, path, target) for one in finders if hasattr(one, "find_spec"))
+    specs = (
+        finder.find_spec(name, path, target) for finder in finders if hasattr(finder, "find_spec")
+    )
     return next(filter(None, specs), None)
 
 

@@ -352,5 +352,5 @@ def _replication(event: Replication) -> str:
             rest = "keeps the entries after it" if retained else "discards its log"
             return f"installs the leader's snapshot up to {index}/{term} and {rest}"
         case RuleApplied(rule, values, result):
-            inputs = ", ".join(f"{one.name} = {one.value}" for one in values)
+            inputs = ", ".join(f"{value.name} = {value.value}" for value in values)
             return f"applies the rule {rule}: {inputs} → {result}"

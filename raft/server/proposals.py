@@ -100,7 +100,7 @@ class Proposals:
             return
         if self._may_batch():
             limit = min(MAX_BATCH_BYTES, self._core.config.max_append_bytes)
-            together = [[one] for one in new] if self._frame_by_frame else [new]
+            together = [[proposals] for proposals in new] if self._frame_by_frame else [new]
             for clients, commands in chain.from_iterable(_entries(t, limit) for t in together):
                 if len(commands) == 1:
                     self._propose(EntryKind.COMMAND, commands, [clients])

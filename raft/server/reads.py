@@ -137,7 +137,9 @@ class Reads:
     def forget(self, owner: object) -> None:
         """Drop the reads of a client that has disconnected."""
         self._new = [read for read in self._new if read.owner is not owner]
-        self._confirmed = [one for one in self._confirmed if one[1].owner is not owner]
+        self._confirmed = [
+            confirmed for confirmed in self._confirmed if confirmed[1].owner is not owner
+        ]
         for request in self._requests.values():
             request.reads = [read for read in request.reads if read.owner is not owner]
 

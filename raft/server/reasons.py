@@ -104,7 +104,9 @@ class _Instrumenter:
 
         def decide(rules: Rules, *args: Any, **kwargs: Any) -> Any:
             # Observing must not change the run, so the correct rule gets a copy of the generator.
-            same = [copy(one) if isinstance(one, Random) else one for one in args]
+            same = [
+                copy(argument) if isinstance(argument, Random) else argument for argument in args
+            ]
             expected = correct(*same, **kwargs)
             result = method(rules, *args, **kwargs)
             if result != expected or matters(result, *args):
@@ -153,7 +155,9 @@ class _Instrumenter:
 @cache
 def _names_read(*functions: Any) -> tuple[str, ...]:
     """Return the attribute names and global names that the code of these functions uses."""
-    return tuple(dict.fromkeys(name for one in functions for name in one.__code__.co_names))
+    return tuple(
+        dict.fromkeys(name for function in functions for name in function.__code__.co_names)
+    )
 
 
 def _parameters(rule: Any) -> tuple[str, ...]:

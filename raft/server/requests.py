@@ -368,8 +368,12 @@ class Requests:
         Its commands remain, because they may still be committed.
         """
         self.reads.forget(connection)
-        self._transfers = [one for one in self._transfers if one[1].connection is not connection]
-        self._snapshots = [one for one in self._snapshots if one[1].connection is not connection]
+        self._transfers = [
+            waiting for waiting in self._transfers if waiting[1].connection is not connection
+        ]
+        self._snapshots = [
+            waiting for waiting in self._snapshots if waiting[1].connection is not connection
+        ]
 
     def close(self) -> None:
         """Answer all waiting clients when the server stops."""

@@ -190,7 +190,7 @@ class Wal:
             self._check_owner(reading)
             refuse_foreign_files(self._disk, reading)
             if reading.vote is not None and not reading.vote.is_whole:
-                self.notices += [f"{one}; it is rewritten" for one in reading.remarks()]
+                self.notices += [f"{remark}; it is rewritten" for remark in reading.remarks()]
             hard_state = reading.hard_state
             if reading.is_new:
                 hard_state = HardState()

@@ -477,8 +477,8 @@ class StateMachineConformance:
         """
         machine.restore(snapshot)
         seen, wanted = (
-            [*self._query_all(one), *self._play(one, count)]
-            for one in (machine, self._after(count))
+            [*self._query_all(replica), *self._play(replica, count)]
+            for replica in (machine, self._after(count))
         )
         _expect(seen, wanted, rule)
 

@@ -398,8 +398,8 @@ class Network:
     def isolate(self, *servers: int) -> None:
         """Cut these servers off from all others, in both directions."""
         inside = {self._known(server) for server in servers}
-        for one, other in product(inside, set(self.servers) - inside):
-            self.cut(one, other)
+        for insider, outsider in product(inside, set(self.servers) - inside):
+            self.cut(insider, outsider)
 
     def heal(self) -> None:
         """Remove all cuts."""

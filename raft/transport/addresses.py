@@ -87,19 +87,19 @@ def require_loopback(host: str) -> str:
     )
 
 
-def may_be_aliases(one: str, other: str) -> bool:
+def may_be_aliases(address: str, other: str) -> bool:
     """Return whether the addresses share a port and at least one has a host name. No lookup."""
     try:
-        (host, port), (other_host, other_port) = parse_address(one), parse_address(other)
+        (host, port), (other_host, other_port) = parse_address(address), parse_address(other)
     except ValueError:
         return False
     return port == other_port and not (_is_ip(host) and _is_ip(other_host))
 
 
-async def are_aliases(one: str, other: str) -> bool:
+async def are_aliases(address: str, other: str) -> bool:
     """Return whether two addresses resolve to the same socket address; False if a lookup fails."""
     try:
-        return not (await _resolve(one)).isdisjoint(await _resolve(other))
+        return not (await _resolve(address)).isdisjoint(await _resolve(other))
     except (OSError, UnicodeError):
         return False
 

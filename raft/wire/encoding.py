@@ -90,15 +90,15 @@ class AppendEncoder:
         )
 
 
-def _same_for_all(one: AppendEntries, other: AppendEntries) -> bool:
+def _same_for_all(request: AppendEntries, other: AppendEntries) -> bool:
     return (
-        one.prev_log_index == other.prev_log_index
-        and one.term == other.term
-        and one.leader_commit == other.leader_commit
-        and one.round == other.round
-        and one.prev_log_term == other.prev_log_term
-        and one.src == other.src
-        and one.entries == other.entries
+        request.prev_log_index == other.prev_log_index
+        and request.term == other.term
+        and request.leader_commit == other.leader_commit
+        and request.round == other.round
+        and request.prev_log_term == other.prev_log_term
+        and request.src == other.src
+        and request.entries == other.entries
     )
 
 

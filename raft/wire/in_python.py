@@ -404,12 +404,12 @@ def _read_other_list(
         number = struct.Struct(f"<{FORMS[element]}")
         elements = _view_as_structs(message, at, pointer, field.owner)
         if elements.data_bytes >= number.size:
-            return [number.unpack_from(message.data, one.numbers)[0] for one in elements.structs]
+            return [number.unpack_from(message.data, item.numbers)[0] for item in elements.structs]
     elif element in ("data", "text"):
         elements = _view_as_structs(message, at, pointer, field.owner)
         if elements.pointer_count > 0:
             read = message.read_bytes if element == "data" else message.read_text
-            return [read(one.pointers) for one in elements.structs]
+            return [read(item.pointers) for item in elements.structs]
     else:
         return _view_as_structs(message, at, pointer, field.schema.elementType).structs
     raise MalformedError(_WRONG_ELEMENT_TYPE)
@@ -435,9 +435,9 @@ def _view_as_structs(message: _Message, at: int, pointer: int, schema: Schema) -
     if size_code == _BITS:
         raise MalformedError(_WRONG_ELEMENT_TYPE)
     structs = [Reader(schema, message, begin + n * step, 0, pointer_count) for n in range(count)]
-    for one in structs:  # A Reader takes whole words, but these numbers may be smaller.
-        one.pointers += data_bytes
-        one.end += data_bytes
+    for item in structs:  # A Reader takes whole words, but these numbers may be smaller.
+        item.pointers += data_bytes
+        item.end += data_bytes
     return _Elements(structs, data_bytes, pointer_count)
 
 

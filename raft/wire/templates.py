@@ -138,7 +138,10 @@ class Template(Generic[T]):
             self._scope[f"{name}_type"] = kind
             self._fits.append(f"type({name} := {path}) is {name}_type")
             names = (field.name for field in fields(form))
-            parts = [self._destructure(getattr(form, one), f"{name}.{one}") for one in names]
+            parts = [
+                self._destructure(getattr(form, field_name), f"{name}.{field_name}")
+                for field_name in names
+            ]
             return kind(*(example for example, _ in parts)), f"{name}_type{_listed(parts)}"
         self._scope[name] = form
         self._fits.append(f"{path} == {name}")

@@ -161,10 +161,10 @@ class LabOptions:
         if self.exact and not self.maelstrom:
             return ["--exact has no effect without --maelstrom"]
         return [
-            f"--{one.flag} has no effect on a Maelstrom program, which never gets that setting"
-            for one in settings.SETTINGS
-            if self.maelstrom and one.name in _NOT_IN_INIT
-            if getattr(self, one.name) != getattr(LabOptions(), one.name)
+            f"--{setting.flag} has no effect on a Maelstrom program, which never gets that setting"
+            for setting in settings.SETTINGS
+            if self.maelstrom and setting.name in _NOT_IN_INIT
+            if getattr(self, setting.name) != getattr(LabOptions(), setting.name)
         ]
 
     def program_of(self, server: ServerId) -> list[str]:

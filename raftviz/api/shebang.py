@@ -17,7 +17,7 @@ def setting_pairs(options: LabOptions) -> list[tuple[str, str]]:
     Apart from those in ``_ALWAYS_STATED``, settings that have their default value are omitted.
     """
     defaults = LabOptions()
-    stated = {one.name: getattr(options, one.name) for one in SETTINGS}
+    stated = {setting.name: getattr(options, setting.name) for setting in SETTINGS}
     stated["rate"] = options.stated_rate
     return [
         (setting.flag, argument)

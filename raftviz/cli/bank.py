@@ -129,7 +129,9 @@ def bank(
     shown = printable(str(file), MAX_ECHO)
     platform = PLATFORMS.get(file.suffix.lower())
     if platform is None:
-        expected = " or ".join(f"{suffix} for {one.name}" for suffix, one in PLATFORMS.items())
+        expected = " or ".join(
+            f"{suffix} for {target.name}" for suffix, target in PLATFORMS.items()
+        )
         fail(f"{shown}: expected a name that ends in {expected}")
     seed = seed or secrets.token_hex(_RANDOM_SEED_BYTES)
     try:

@@ -71,7 +71,7 @@ def check(
         raise click.UsageError(
             f"check takes no {name.replace('_', '-')}: its scenarios set up the lab"
         )
-    if "programs" in settings and all(one.server for one in settings["programs"].value):
+    if "programs" in settings and all(program.server for program in settings["programs"].value):
         raise click.UsageError("check needs --program all=COMMAND: its clusters differ in size")
     if "programs" not in settings:
         click.echo("No --program was given, so this checks the built-in servers.", err=True)

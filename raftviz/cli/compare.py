@@ -31,8 +31,8 @@ _file = click.Path(exists=True, dir_okay=False, path_type=Path)
     ("raftviz compare a.raftviz b.raftviz", "compare two runs"),
     ("raftviz compare a.raftviz --if 'with pre-vote'", "try one change"),
 )
-@click.argument("one", type=_file, metavar="A")
-@click.argument("other", type=_file, metavar="[B]", required=False)
+@click.argument("first", type=_file, metavar="A")
+@click.argument("second", type=_file, metavar="[B]", required=False)
 @click.option(
     "--if",
     "change",
@@ -53,8 +53,8 @@ _file = click.Path(exists=True, dir_okay=False, path_type=Path)
 def compare(
     context: click.Context,
     /,
-    one: Path,
-    other: Path | None,
+    first: Path,
+    second: Path | None,
     change: str | None,
     record: Path | None,
     **given: Any,
@@ -66,29 +66,31 @@ def compare(
     Exit status: 0 if the runs match until one of them ends, 1 if they diverge, 2 if a file cannot
     be read or --if cannot reproduce A.
     """
-    if (other is None) == (change is None):
+    if (second is None) == (change is None):
         raise click.UsageError("expected either a second run B or --if CHANGE")
-    if record is not None and (change is None or (record.exists() and record.samefile(one))):
+    if record is not None and (change is None or (record.exists() and record.samefile(first))):
         raise click.UsageError("--record requires --if, and a file other than A")
     programs, maelstrom = replayed_programs(context, given)
     if programs is not None and change is None:
         raise click.UsageError("--program requires --if")
     interruptible()  # otherwise Ctrl-C would leave the temporary directory behind
     with TemporaryDirectory(prefix="raftviz-compare-") as scratch:
-        name = one.name
+        name = first.name
         if change is not None:
             # Both sides are replays by this release, so that they differ only by the change.
-            recording, one = one, Path(scratch) / "unchanged"
-            other = record or Path(scratch) / "changed"
+            recording, first = first, Path(scratch) / "unchanged"
+            second = record or Path(scratch) / "changed"
             try:
-                _replay_both(recording, change, Trusted(one), Trusted(other), programs, maelstrom)
+                _replay_both(
+                    recording, change, Trusted(first), Trusted(second), programs, maelstrom
+                )
             except (LabError, RecordingError, ValueError) as error:
                 fail(str(error))
             except OSError as error:  # status 1 would mean that the runs differ
-                fail(f"{error.filename or other}: {error.strerror}")
-        assert other is not None
+                fail(f"{error.filename or second}: {error.strerror}")
+        assert second is not None
         context.exit(
-            _print_comparison(one, other, (name, other.name if change is None else change))
+            _print_comparison(first, second, (name, second.name if change is None else change))
         )
 
 
@@ -130,7 +132,7 @@ async def _stop(lab: object) -> None:
     """Do nothing, so that ``run_batch`` ends as soon as its replay is complete."""
 
 
-def _print_comparison(one: Path, other: Path, names: tuple[str, str]) -> int:
+def _print_comparison(first: Path, second: Path, names: tuple[str, str]) -> int:
     """Compare two runs, print the report and return the exit status."""
     from raftviz.export import comparison
 
@@ -138,7 +140,7 @@ def _print_comparison(one: Path, other: Path, names: tuple[str, str]) -> int:
     try:
         runs = [
             comparison.ComparedRun(printable(name), _events(file))
-            for name, file in zip(names, (one, other), strict=True)
+            for name, file in zip(names, (first, second), strict=True)
         ]
         is_same, lines = comparison.compare(*runs)
     except (LabError, RecordingError) as error:

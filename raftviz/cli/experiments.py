@@ -75,7 +75,7 @@ def experiment(
     with failing_on(LessonError):
         whole = load(name)
         selected = whole if line is None else whole.only_line(line)
-    if svg_file is not None and any(_is_same(svg_file, one) for one in (csv_file, Path(name))):
+    if svg_file is not None and any(_is_same(svg_file, path) for path in (csv_file, Path(name))):
         fail(f"--svg {svg_file} would overwrite an input; name another file")
     job = TrialJob(whole, in_process=not processes)
     store = None if csv_file is None else _open_results(csv_file, job)

@@ -80,7 +80,7 @@ def grade(
     else:  # Excel needs the byte-order mark to recognize UTF-8
         with naming_file(output), output.open("w", encoding="utf-8-sig", newline="") as stream:
             _write(table, stream)
-    counts = Counter(one.status for one in grades)
+    counts = Counter(result.status for result in grades)
     print_error(", ".join(f"{count} {status}" for status, count in counts.most_common()))
     context.exit(PASSED if counts.keys() == {GradeStatus.OK} else FAILED)
 

@@ -239,7 +239,7 @@ def _adapted_job(search: _Search, context: click.Context, findings: _Findings) -
     if "maelstrom" in search.settings:
         offered = job.extras
         job = _probe(job, first)
-        findings.left_out = [one for one in offered if one not in job.extras]
+        findings.left_out = [extra for extra in offered if extra not in job.extras]
     return job
 
 
@@ -317,9 +317,9 @@ def _probe(job: SeedJob, seed: int) -> SeedJob:
     if (factor := slowness(options)) > 1:
         _log(OWN_TIMEOUTS)
     offered = job.extras if job.recovers and job.serves else ()
-    extras = tuple(one for one in offered if serves(options, one))
-    for one in (one for one in offered if not is_go_lab and one not in extras):
-        _log(f"warning: `{one}` did not work, so the seeds leave out such operations")
+    extras = tuple(extra for extra in offered if serves(options, extra))
+    for unserved in (extra for extra in offered if not is_go_lab and extra not in extras):
+        _log(f"warning: `{unserved}` did not work, so the seeds leave out such operations")
     return replace(job, extras=extras, slowness=factor, stalls=can_stall(options))
 
 
@@ -387,7 +387,7 @@ def _shrunk(failed: SeedResult) -> SeedResult | None:
 
     assert failed.failure is not None
     _log("", f"seed {failed.seed} fails: {failed.failure.text}")
-    _log(*(one.line for one in failed.failure.standstills), "shrinking ...")
+    _log(*(standstill.line for standstill in failed.failure.standstills), "shrinking ...")
     try:
         if failed.plan.options.programs and not repeats(failed):
             return None

@@ -92,7 +92,9 @@ class SectionedGroup(Subcommand, click.Group):
     def format_options(self, ctx: click.Context, formatter: click.HelpFormatter) -> None:
         width = max(map(len, self.commands))
         for title, commands in self._sections.items():
-            rows = ((f"{one.name:{width}}", one.get_short_help_str()) for one in commands)
+            rows = (
+                (f"{command.name:{width}}", command.get_short_help_str()) for command in commands
+            )
             _write_section(formatter, title, rows)
         super().format_options(ctx, formatter)
 

@@ -86,7 +86,7 @@ def _accepted(supports: Capabilities) -> dict[str, CommandSpec[Command]]:
     found = {}
     for spec in TABLE:
         examples = (parse(example) for example in spec.examples)
-        if spec.name in _PLAIN_FORMS and any(refusal(one, supports) for one in examples):
+        if spec.name in _PLAIN_FORMS and any(refusal(sample, supports) for sample in examples):
             syntax, summary, example = _PLAIN_FORMS[spec.name]
             spec = replace(spec, syntax=syntax, summary=summary, example=example)
         if not refusal(parse(spec.example), supports):

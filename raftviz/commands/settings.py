@@ -84,7 +84,7 @@ class Setting:
         """
         if self.syntax is None:
             return [""] if value else []
-        return [self.syntax.format(one) for one in (value if self.repeatable else [value])]
+        return [self.syntax.format(item) for item in (value if self.repeatable else [value])]
 
     def format(self, value: object) -> str:
         """Return the part of a ``begin`` command that sets ``value``."""

@@ -91,4 +91,6 @@ def _selected(servers: Servers, view: ClusterView) -> tuple[ServerId, ...]:
 
 
 def _live_in_roles(view: ClusterView, *roles: Role) -> tuple[ServerId, ...]:
-    return tuple(one.id for one in view.servers.values() if one.alive and one.role in roles)
+    return tuple(
+        server.id for server in view.servers.values() if server.alive and server.role in roles
+    )

@@ -35,7 +35,7 @@ def _teach(reader: Reader) -> Teach:
         return Teach()
     texts = [reader.word(what).value for what in ("off, or the title of a lesson", "its step")]
     notes = b"" if reader.at_end else reader.word("notes").value
-    lesson, step, text = (one.decode(errors="replace") for one in (*texts, notes))
+    lesson, step, text = (encoded.decode(errors="replace") for encoded in (*texts, notes))
     return Teach(lesson, step, text, is_waiting=reader.take("waiting"))
 
 

@@ -89,7 +89,11 @@ def _pip_install(installation: Installation) -> list[str]:
 def _requirements_of(extra: str, package: Distribution) -> list[str]:
     """Return what a package requires for an extra, without the marker that names the extra."""
     marker = re.compile(rf"\s*(;|\band)\s*extra == ['\"]{re.escape(extra)}['\"]$")
-    return [marker.sub("", one) for one in package.requires or () if marker.search(one)]
+    return [
+        marker.sub("", requirement)
+        for requirement in package.requires or ()
+        if marker.search(requirement)
+    ]
 
 
 def _uv_tool_install(extra: str, installation: Installation) -> list[str] | None:

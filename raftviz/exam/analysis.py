@@ -144,9 +144,9 @@ def contradictions(logs: Logs, premises: Premises, names: Names = PLAIN) -> Iter
     """
     for server, log in enumerate(logs, 1):
         yield from _decreasing_terms(server, log, names)
-    for (first, one), (second, other) in combinations(enumerate(logs, 1), 2):
+    for (first, first_log), (second, second_log) in combinations(enumerate(logs, 1), 2):
         owners = names.servers((first, second))
-        yield from _shared_terms_after_divergence(owners, one, other, names)
+        yield from _shared_terms_after_divergence(owners, first_log, second_log, names)
     for server in range(1, len(logs) + 1):
         yield from _entries_without_leader(server, logs, premises, names)
 
@@ -180,22 +180,22 @@ def _decreasing_terms(server: int, log: Log, names: Names) -> Iterator[str]:
 
 
 def _shared_terms_after_divergence(
-    owners: str, one: Log, other: Log, names: Names
+    owners: str, log: Log, other: Log, names: Names
 ) -> Iterator[str]:
     """Yield why Raft cannot produce two logs, for each term in both after their common prefix.
 
     Terms at the same index come first. ``owners`` names the two servers.
     """
-    shared = common_length(one, other)
+    shared = common_length(log, other)
     differing_index = names.index(shared + 1)
-    rests = zip(one[shared:], other[shared:], strict=False)
+    rests = zip(log[shared:], other[shared:], strict=False)
     for index, (term, other_term) in enumerate(rests, differing_index):
         if term == other_term:
             yield (
                 f"{owners} have an entry of term {term} at index {index}, but differ "
                 f"at index {differing_index}. That violates Log Matching (§5.3)"
             )
-    for term in sorted(set(one[shared:]) & set(other[shared:])):
+    for term in sorted(set(log[shared:]) & set(other[shared:])):
         yield (
             f"{owners} have entries of term {term}, but their logs differ at index "
             f"{differing_index}. A term has one leader (§5.2), and these entries come with its log"

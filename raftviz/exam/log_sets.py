@@ -92,6 +92,6 @@ class LogUniverse:
     def concatenated(self, sets: Iterable[LogSet]) -> int:
         """Return the bits of several sets side by side, so that one operation compares them all."""
         bits = 0
-        for one in sets:
-            bits = (bits << len(self.logs)) | one
+        for log_set in sets:
+            bits = (bits << len(self.logs)) | log_set
         return bits

@@ -49,11 +49,11 @@ def prefixes_of(log: Log) -> list[Log]:
     return [log[:length] for length in range(len(log) + 1)]
 
 
-def common_length(one: Log, other: Log) -> int:
+def common_length(log: Log, other: Log) -> int:
     """Return the length of the longest prefix that two logs share."""
-    shorter = min(len(one), len(other))
+    shorter = min(len(log), len(other))
     for length in range(shorter):
-        if one[length] != other[length]:
+        if log[length] != other[length]:
             return length
     return shorter
 

@@ -258,7 +258,7 @@ class _Search:
         """Return each choice of ``_Election.voters`` that elects a candidate with this log."""
         granting = self._universe.at_most(log)
         votes_from_others = majority(self._logs) - 1
-        able = [one for one, logs in enumerate(sets) if one != leader and logs & granting]
+        able = [server for server, logs in enumerate(sets) if server != leader and logs & granting]
         # A server that grants its vote with every log in its set needs no choice.
         uncertain = [voter for voter in able if sets[voter] & ~granting]
         certain_votes = len(able) - len(uncertain)

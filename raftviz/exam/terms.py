@@ -86,7 +86,9 @@ def _election_text(term: LeaderTerm, names: Names) -> str:
 def _replication_text(term: LeaderTerm, logs: Logs, last_index: int, names: Names) -> str:
     """Return the sentence on the followers that receive the leader's log up to ``last_index``."""
     followers = [follower for follower, received in term.sent if received == last_index]
-    conflicting = [one for one in followers if not starts_with(term.log, logs[one - 1])]
+    conflicting = [
+        follower for follower in followers if not starts_with(term.log, logs[follower - 1])
+    ]
     sentence = f"It brings {names.servers(followers)} up to index {names.index(last_index)}"
     if conflicting:
         return f"{sentence}, and overwrites entries on {names.servers(conflicting)}."

@@ -188,7 +188,7 @@ def _lines(table: Table, xs: Sequence[float]) -> tuple[list[Series], dict[str, P
         if len(series) + len(xs) > MAX_SERIES:
             raise table.error("x", f"more than {MAX_SERIES} points", "use fewer values or lines")
         name = printable(line_table.needed_text("name"))
-        if any(one.line == name for one in series):
+        if any(existing.line == name for existing in series):
             raise line_table.error("name", f"two lines are called {name}", "give each its own")
         line = _Line(name, line_table, common)
         series += [line.series(x) for x in xs or (None,)]

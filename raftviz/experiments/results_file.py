@@ -132,7 +132,9 @@ class ResultsFile:
     def add(self, results: Results) -> None:
         """Append the trials in ``results`` that the file does not have yet. Raises OSError."""
         new, self._stored = results.trials[self._stored :], len(results.trials)
-        if rows := [self._row(one) for one in new if (one.series, one.number) not in self.known]:
+        if rows := [
+            self._row(trial) for trial in new if (trial.series, trial.number) not in self.known
+        ]:
             self._append(rows)
 
     def _row(self, trial: Trial) -> list[str]:

@@ -99,29 +99,29 @@ class _Divergence(NamedTuple):
     """The next event of the second run, or None if that run has ended."""
 
 
-def compare(one: ComparedRun, other: ComparedRun) -> tuple[bool, list[str]]:
+def compare(first: ComparedRun, second: ComparedRun) -> tuple[bool, list[str]]:
     """Return whether two runs match until one of them ends, and the lines of a report.
 
     Releases may differ in the events that they emit, so only the traces of their runs are compared.
     """
-    one.trace_only = other.trace_only = one.release != other.release
-    same = _same_change if one.trace_only else _same
-    if one.starts_late or other.starts_late:
-        one.skip_until = other.skip_until = max(one.skip_until, other.skip_until)
-    pairs = zip_longest(one.compared(), other.compared())
+    first.trace_only = second.trace_only = first.release != second.release
+    same = _same_change if first.trace_only else _same
+    if first.starts_late or second.starts_late:
+        first.skip_until = second.skip_until = max(first.skip_until, second.skip_until)
+    pairs = zip_longest(first.compared(), second.compared())
     divergence = _first_divergence(pairs, same)
     # The verdict describes the runs at the divergence, and the table describes them at their ends.
-    verdict = list(_verdict(one, other, divergence))
+    verdict = list(_verdict(first, second, divergence))
     for _ in pairs:
         pass
     lines = [
-        *_releases(one, other),
-        *_settings(one, other),
+        *_releases(first, second),
+        *_settings(first, second),
         *verdict,
         "",
-        *_table(one, other),
-        *_failures(one, other),
-        *_failures(other, one),
+        *_table(first, second),
+        *_failures(first, second),
+        *_failures(second, first),
     ]
     return divergence.here is None or divergence.there is None, lines
 
@@ -139,11 +139,11 @@ def _first_divergence(
     return _Divergence(matched, None, None)
 
 
-def _releases(one: ComparedRun, other: ComparedRun) -> Iterator[str]:
-    if one.trace_only:
-        here, there = (printable(run.release, 20) or "unknown" for run in (one, other))
+def _releases(first: ComparedRun, second: ComparedRun) -> Iterator[str]:
+    if first.trace_only:
+        here, there = (printable(run.release, 20) or "unknown" for run in (first, second))
         yield (
-            f"recorded by raftviz {here} ({one.name}) and {there} ({other.name}): "
+            f"recorded by raftviz {here} ({first.name}) and {there} ({second.name}): "
             "comparing only roles, terms and logs"
         )
 
@@ -155,7 +155,7 @@ def _failures(run: ComparedRun, other: ComparedRun) -> Iterator[str]:
         yield f"{run.name}: `{printable(text, 40)}` failed"
 
 
-def _verdict(one: ComparedRun, other: ComparedRun, divergence: _Divergence) -> Iterator[str]:
+def _verdict(first: ComparedRun, second: ComparedRun, divergence: _Divergence) -> Iterator[str]:
     """Yield the lines that say how far the runs match, and what each does next."""
     count, here, there = divergence
     if here is None and there is None:
@@ -167,22 +167,22 @@ def _verdict(one: ComparedRun, other: ComparedRun, divergence: _Divergence) -> I
     else:
         yield "they differ at once:"
     if here:
-        yield one.format(here)
+        yield first.format(here)
     if there:
-        yield other.format(there)
-    if here and there and one.last_command != other.last_command:
+        yield second.format(there)
+    if here and there and first.last_command != second.last_command:
         yield "the last command before that:"
-        yield from (f"  {run.name}: {run.last_command}" for run in (one, other))
+        yield from (f"  {run.name}: {run.last_command}" for run in (first, second))
 
 
-def _settings(one: ComparedRun, other: ComparedRun) -> Iterator[str]:
+def _settings(first: ComparedRun, second: ComparedRun) -> Iterator[str]:
     """Yield a line for each setting in which the runs differ."""
     for field in fields(ev.LabStarted):
-        here = getattr(one.began, field.name)
-        there = getattr(other.began, field.name)
+        here = getattr(first.began, field.name)
+        there = getattr(second.began, field.name)
         if field.name not in _NOT_CHOSEN and here != there:
             name = field.name.replace("_", " ")
-            yield f"{name}: {_shown(here)} ({one.name}), {_shown(there)} ({other.name})"
+            yield f"{name}: {_shown(here)} ({first.name}), {_shown(there)} ({second.name})"
 
 
 def _shown(value: object) -> str:
@@ -203,11 +203,11 @@ class _Row(NamedTuple):
     right: str
 
 
-def _table(one: ComparedRun, other: ComparedRun) -> Iterator[str]:
+def _table(first: ComparedRun, second: ComparedRun) -> Iterator[str]:
     """Yield the two summaries side by side, and mark the rows that differ."""
-    here = one.summary.rows()
-    there = other.summary.rows()
-    rows = [_Row("", one.name, other.name)]
+    here = first.summary.rows()
+    there = second.summary.rows()
+    rows = [_Row("", first.name, second.name)]
     for name, value in here.items():
         mark = " " if value == there[name] else DIFFERS
         rows.append(_Row(f"{mark} {name}", value, there[name]))
@@ -231,14 +231,16 @@ def _aligned(rows: list[_Row]) -> Iterator[str]:
             yield GAP.join((label.ljust(label_width), left.ljust(left_width), right)).rstrip()
 
 
-def _same_change(one: ev.Event, other: ev.Event) -> bool:
-    here, there = change_of(one), change_of(other)
+def _same_change(first: ev.Event, second: ev.Event) -> bool:
+    here, there = change_of(first), change_of(second)
     return here is not None and there is not None and here.matches(there)
 
 
-def _same(one: ev.Event, other: ev.Event) -> bool:
-    near = abs(one.virtual_time - other.virtual_time) < TOLERANCE and one.source == other.source
-    return near and (one.what == other.what or _alike(_essence(one), _essence(other)))
+def _same(first: ev.Event, second: ev.Event) -> bool:
+    near = (
+        abs(first.virtual_time - second.virtual_time) < TOLERANCE and first.source == second.source
+    )
+    return near and (first.what == second.what or _alike(_essence(first), _essence(second)))
 
 
 def _essence(event: ev.Event) -> Any:
@@ -250,12 +252,14 @@ def _essence(event: ev.Event) -> Any:
     return what
 
 
-def _alike(one: Any, other: Any) -> bool:
-    match one, other:
+def _alike(first: Any, second: Any) -> bool:
+    match first, second:
         case dict(), dict():
-            return one.keys() == other.keys() and all(_alike(one[key], other[key]) for key in one)
+            return first.keys() == second.keys() and all(
+                _alike(first[key], second[key]) for key in first
+            )
         case list(), list():
-            return len(one) == len(other) and all(map(_alike, one, other))
+            return len(first) == len(second) and all(map(_alike, first, second))
         case float(), float():
-            return math.isclose(one, other, abs_tol=TOLERANCE)
-    return bool(one == other)
+            return math.isclose(first, second, abs_tol=TOLERANCE)
+    return bool(first == second)

@@ -56,7 +56,7 @@ async def comparison(lab: Lab, *, fork_origin: int = 0, fork_finished: int = 0) 
         raise LabError("there was no other cluster before this one, or it is no longer remembered")
     *earlier, after = clusters
     origin = fork_origin if fork_finished >= after[0].sequence else 0
-    of_origin = (one for one in earlier if one[0].sequence <= origin <= one[-1].sequence)
+    of_origin = (run for run in earlier if run[0].sequence <= origin <= run[-1].sequence)
     before = next(of_origin, earlier[-1])
     _, lines = await asyncio.to_thread(
         compare, ComparedRun("before", before), ComparedRun("now", after)

@@ -37,7 +37,9 @@ def shiviz_log(events: Iterable[ev.Event]) -> Iterator[str]:
             if isinstance(event.what, ev.MessageDelivered):
                 clock |= sent.get(event.what.message_id, Clock())
             clock[server] += 1
-            vector = json.dumps({f"S{one}": count for one, count in sorted(clock.items())})
+            vector = json.dumps(
+                {f"S{server_id}": count for server_id, count in sorted(clock.items())}
+            )
             yield f"S{server} {vector} {clock_text(event.virtual_time)} {describe(event, view)}"
         match event.what:
             case ev.MessageSent(number) if server:

@@ -70,13 +70,16 @@ class Replayer:
         if plan.options.record is not None and recorder is not None and recorder.is_truncated:
             return False  # the recording file needs every event
         actual, planned = (
-            [(one.simulated_time, one.text) for one in submissions[:submitted]]
+            [(submission.simulated_time, submission.text) for submission in submissions[:submitted]]
             for submissions in (run.submissions, plan.submissions)
         )
         clock, events = run.time.clock, run.events.count
         return (
             actual == planned
-            and all(one.simulated_time >= clock.host_time() for one in plan.submissions[submitted:])
+            and all(
+                submission.simulated_time >= clock.host_time()
+                for submission in plan.submissions[submitted:]
+            )
             and (clock.now() <= plan.time if plan.event is None else events < plan.event)
             and (plan.added is None or clock.now() < plan.added[0])
             and (plan.trace is None or self._verifier.is_prefix_of(plan.trace))

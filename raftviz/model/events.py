@@ -91,7 +91,9 @@ class LabStarted:
 
     def in_lockstep(self, server: ServerId) -> bool:
         """Return whether the lab controls a server's time, network and disk."""
-        return not (self.real_time and any(one.server in (0, server) for one in self.programs))
+        return not (
+            self.real_time and any(program.server in (0, server) for program in self.programs)
+        )
 
 
 @value

@@ -115,7 +115,7 @@ def commands_of(entry: Entry) -> list[kv.Command]:
     elif entry.kind is EntryKind.BATCH:
         with suppress(DecodeError):
             found = map(command_in, decode_batch(entry.data))
-    return [one for one in found if isinstance(one, kv.Command)]
+    return [command for command in found if isinstance(command, kv.Command)]
 
 
 @lru_cache(maxsize=1024)
@@ -150,8 +150,8 @@ def _op_text(op: object) -> str:
 
 def _request_in(op: object) -> kv.Put | kv.Cas | kv.Get | None:
     """Return the ``lin-kv`` request that ``op`` is, or that one of its members is."""
-    for one in (op, *op.values()) if isinstance(op, dict) else ():
-        match one:
+    for candidate in (op, *op.values()) if isinstance(op, dict) else ():
+        match candidate:
             case {"type": "write", "key": key, "value": value}:
                 return kv.Put(from_json_value(key), from_json_value(value))
             case {"type": "cas", "key": key, "from": old, "to": new}:

@@ -179,7 +179,9 @@ class Pacer:
                 if view.lesson_step is None:  # the scene has just been set
                     self._commands.clear()
                     latest = view.operations[-_AWAITED_OPERATIONS:]
-                    self._last_scene_operation = max((one.id for one in latest), default=0)
+                    self._last_scene_operation = max(
+                        (operation.id for operation in latest), default=0
+                    )
             case RoleChanged(role=Role.LEADER):
                 self._forget_repetitions()
 
@@ -354,9 +356,10 @@ class Pacer:
         flights: list[Flight | RequestFlight] = [*view.flights.values(), *view.requests.values()]
         # A message that was sent before this pacer existed is treated as a notable one.
         hops = [
-            self._hops.get(one.message_id) or _Hop((one.src, one.dst), one.due - one.sent, HOP)
-            for one in flights
-            if not one.held
+            self._hops.get(flight.message_id)
+            or _Hop((flight.src, flight.dst), flight.due - flight.sent, HOP)
+            for flight in flights
+            if not flight.held
         ]
         hops += [loss.hop for loss in losses]
         return [hop for hop in hops if hop.duration > 0]

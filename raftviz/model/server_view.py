@@ -500,7 +500,7 @@ class ServerView:
         self.role, self.term, self.is_guessed = what.role, what.term, True
 
     def _variables_changed(self, what: ev.VariablesChanged) -> None:
-        changed = {one.name: one.text for one in what.variables}
+        changed = {variable.name: variable.text for variable in what.variables}
         self.replaced = {name: text for name, text in self.variables.items() if name in changed}
         self.variables |= changed
 
@@ -578,7 +578,9 @@ class ServerView:
     def _configuration_changed(self, what: core.ConfigurationChanged) -> None:
         self.configuration = what
         members = (*what.voters, *what.outgoing, *what.learners)
-        self.progress = {one: known for one, known in self.progress.items() if one in members}
+        self.progress = {
+            follower: known for follower, known in self.progress.items() if follower in members
+        }
 
     def _promises_forgotten(self, what: core.PromisesForgotten) -> None:
         self.forgotten = what.forgotten

@@ -194,7 +194,7 @@ class ClusterView:
         if self.leader is not None:
             return self.servers[self.leader].configuration
         known = (server.configuration for server in self.servers.values())
-        return max(known, key=lambda one: one.index, default=NO_MEMBERS)
+        return max(known, key=lambda membership: membership.index, default=NO_MEMBERS)
 
     @property
     def term(self) -> Term:
@@ -227,7 +227,9 @@ class ClusterView:
         """Return the view to judge by: this one, or a copy without logs if they are guessed."""
         if not self.has_guessed_logs:
             return self
-        return replace(self, servers={one.id: one.without_log() for one in self.servers.values()})
+        return replace(
+            self, servers={server.id: server.without_log() for server in self.servers.values()}
+        )
 
     @property
     def broken(self) -> dict[ServerId, tuple[str, ...]]:
@@ -257,7 +259,7 @@ class ClusterView:
         """Return a message that is in flight, or was recently delivered or dropped."""
         if (flight := self.flights.get(message_id)) is not None:
             return flight
-        landed = (one.flight for one in reversed(self.recent))
+        landed = (arrival.flight for arrival in reversed(self.recent))
         return next((flight for flight in landed if flight.message_id == message_id), None)
 
     def operation(self, operation_id: int) -> OperationView | None:
@@ -316,24 +318,37 @@ class ClusterView:
         """Yield the sending of everything that is in flight, and then which of it is held."""
         for flight in self.flights.values():
             yield _Timed(ev.MessageSent(flight.message_id, flight.message, flight.due), flight.sent)
-        for one in self.requests.values():
-            sent = ev.RequestSent(one.message_id, one.src, one.dst, one.kind, one.due)
-            yield _Timed(sent, one.sent)
+        for request in self.requests.values():
+            sent = ev.RequestSent(
+                request.message_id, request.src, request.dst, request.kind, request.due
+            )
+            yield _Timed(sent, request.sent)
         for number in self.held:
             yield _Timed(ev.MessageHeld(number))
 
     def _operation_payloads(self) -> Iterator[_Timed]:
         """Yield the invocation of each client operation, and its response if it has one."""
-        for one in self.operations:
+        for operation in self.operations:
             invoked = ev.OperationInvoked(
-                one.id, one.kind, one.key, one.value, one.server, one.consistency, one.expected
+                operation.id,
+                operation.kind,
+                operation.key,
+                operation.value,
+                operation.server,
+                operation.consistency,
+                operation.expected,
             )
-            yield _Timed(invoked, one.invoked)
-            if one.outcome is not None:
+            yield _Timed(invoked, operation.invoked)
+            if operation.outcome is not None:
                 returned = ev.OperationReturned(
-                    one.id, one.outcome, one.found, one.answer, one.detail, one.mismatch
+                    operation.id,
+                    operation.outcome,
+                    operation.found,
+                    operation.answer,
+                    operation.detail,
+                    operation.mismatch,
                 )
-                yield _Timed(returned, one.returned)
+                yield _Timed(returned, operation.returned)
 
     def _activity_payloads(self) -> Iterator[ev.Payload]:
         """Yield what the lab is running on the cluster: a load, chaos, or a lesson."""
@@ -377,8 +392,8 @@ class ClusterView:
 
     def _lab_started(self, event: ev.Event, what: ev.LabStarted) -> None:
         empty = ClusterView(replace(what, servers=()))
-        for one in fields(self):
-            setattr(self, one.name, getattr(empty, one.name))
+        for view_field in fields(self):
+            setattr(self, view_field.name, getattr(empty, view_field.name))
         self.servers = {server: ServerView(server) for server in what.servers}
         self.links = {(a, b): LinkView() for a in what.servers for b in what.servers if a != b}
 
@@ -467,7 +482,7 @@ class ClusterView:
         if server is None or server.role is not Role.LEADER or what.kind != "RequestVoteReply":
             return
         wanted = what.src, server.id, server.term
-        for reply in (one.flight.message for one in reversed(self.recent)):
+        for reply in (landed.flight.message for landed in reversed(self.recent)):
             if isinstance(reply, RequestVoteReply) and (reply.src, reply.dst, reply.term) == wanted:
                 server.apply(VoteReceived(reply.term, reply.src, reply.outcome))
                 return

@@ -430,21 +430,21 @@ def _chapters(records: Iterable[_Record]) -> list[Chapter]:
     """Assemble records into chapters. Raises RecordingError."""
     chapters: list[Chapter] = []
     next_logs: tuple[LogPart, ...] = ()  # a record of logs precedes its chapter
-    for one in records:
-        if one.kind == CONTINUES:
-            chapters[-1].pieces.append(one.payload)
-        elif not one.is_whole:  # only a later piece is usable when it is truncated
+    for stored in records:
+        if stored.kind == CONTINUES:
+            chapters[-1].pieces.append(stored.payload)
+        elif not stored.is_whole:  # only a later piece is usable when it is truncated
             break
-        elif one.kind == MARKS:
-            chapters[-1].marks = list(_recalled(one.payload).marks)
-        elif one.kind == LOGS:
-            next_logs = _recalled(one.payload).logs
+        elif stored.kind == MARKS:
+            chapters[-1].marks = list(_recalled(stored.payload).marks)
+        elif stored.kind == LOGS:
+            next_logs = _recalled(stored.payload).logs
         else:
             previous_logs = chapters[-1].logs if chapters else ()
             chapter = Chapter(
-                one.first,
-                one.time,
-                [one.payload],
+                stored.first,
+                stored.time,
+                [stored.payload],
                 logs=resolved(next_logs, previous_logs),
                 logs_size=sum(len(part.packed) for part in next_logs),
                 from_file=True,

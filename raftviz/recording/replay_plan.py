@@ -175,12 +175,14 @@ class ReplayPlan:
     def up_to(self, time: float, event: int | None = None) -> ReplayPlan:
         """Return the plan up to an earlier time, or up to an event count. Raises ValueError."""
         if event is not None:
-            return replace(self._truncated(lambda one: one.after < event, event), event=event)
+            return replace(
+                self._truncated(lambda command: command.after < event, event), event=event
+            )
         if time == NOW:
             return self
         if round(time - self.time, 3) > 0:  # users see times rounded to milliseconds
             raise ValueError(f"it is only {clock_text(self.time)}")
-        earlier = self._truncated(lambda one: one.time <= time)
+        earlier = self._truncated(lambda command: command.time <= time)
         end = min(time, self.time)
         return replace(earlier, time=end, trace=self.trace and self.trace.before(end))
 
@@ -215,10 +217,10 @@ class ReplayPlan:
 
     def _line(self, wanted: str) -> LoggedCommand:
         """Return the last command that matches ``wanted``. Raises ValueError."""
-        for one in reversed(self.lines):
-            if one.matches(wanted):
-                return one
-        given = ", ".join(f"{one.number} {one.text}" for one in self.lines[-MAX_LISTED:])
+        for line in reversed(self.lines):
+            if line.matches(wanted):
+                return line
+        given = ", ".join(f"{listed.number} {listed.text}" for listed in self.lines[-MAX_LISTED:])
         raise ValueError(f"no such command was given up to there; the last ones: {given or 'none'}")
 
 
@@ -256,12 +258,12 @@ def _is_script_command(text: str) -> bool:
     return isinstance(parsed, ScriptCommand)
 
 
-def _share_an_instant(one: LoggedCommand, other: LoggedCommand) -> bool:
+def _share_an_instant(command: LoggedCommand, other: LoggedCommand) -> bool:
     """Return whether two commands were submitted at the same simulated time or cluster time.
 
     The two differ because a ``wait`` in a frozen cluster advances only simulated time.
     """
-    return one.simulated_time == other.simulated_time or one.time == other.time
+    return command.simulated_time == other.simulated_time or command.time == other.time
 
 
 def _cut(
@@ -299,8 +301,8 @@ def _without(
         equal = [row for row, text in enumerate(lines) if text == line.text]
         if submission.after <= line.after and equal:
             before = sum(
-                one.text == line.text and submission.after <= one.after < line.after
-                for one in given
+                command.text == line.text and submission.after <= command.after < line.after
+                for command in given
             )
             del lines[equal[min(before, len(equal) - 1)]]
             text = "\n".join([*lines, ""])  # the newline keeps a single remaining line a script

@@ -26,7 +26,9 @@ class RecordedTrace:
     def before(self, time: float) -> RecordedTrace:
         """Return the trace strictly before ``time``: a fork may omit commands of that instant."""
         end = time - RESOLUTION
-        return replace(self, changes=tuple(one for one in self.changes if one.time < end), end=end)
+        return replace(
+            self, changes=tuple(change for change in self.changes if change.time < end), end=end
+        )
 
     def explain(self, divergence: Divergence) -> str:
         """Return the error message for a replay that diverged from this trace."""

@@ -70,7 +70,7 @@ class ConnectionRegistry:
             return False
         self.open[connection] = None
         if len(self.open) > MAX_CONNECTIONS:
-            oldest = next(one for one in self.open if not one.is_authenticated)
+            oldest = next(guest for guest in self.open if not guest.is_authenticated)
             del self.open[oldest]
             oldest.transport.abort()
         return True

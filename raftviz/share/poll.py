@@ -50,7 +50,7 @@ class Ballot:
         if not 0 <= choice < len(poll.choices):
             return
         if guest not in self._votes and len(self._votes) >= MAX_GUESTS:
-            gone = next((one for one in reversed(self._votes) if one not in present), None)
+            gone = next((voter for voter in reversed(self._votes) if voter not in present), None)
             if gone is None:
                 return
             del self._votes[gone]

@@ -1,6 +1,6 @@
 """Whether everybody gets a turn: thousands of callers on one handle, each writing all the time.
 
-    python -m tests.bench.callers [--callers 2000] [--seconds 10] [--patience 5]
+    python -m tests.bench.callers [--callers 2000] [--seconds 10] [--timeout 5]
 
 Prints how many got no write at all, and how long one waited in the middle and at worst. With 1,024
 writes of a handle in flight at most, all others wait for their turn.
@@ -32,7 +32,7 @@ async def elected(cluster: Cluster) -> None:
         await raft.members(10.0)
 
 
-async def run(cluster: Cluster, callers: int, seconds: float, patience: float) -> None:
+async def run(cluster: Cluster, callers: int, seconds: float, time_limit: float) -> None:
     waited: list[float] = []
     served, failed = Counter[int](), Counter[str]()
     async with cluster.client() as raft:
@@ -43,7 +43,7 @@ async def run(cluster: Cluster, callers: int, seconds: float, patience: float) -
             command = encode_command(Put(b"key-%d" % number, bytes(64)))
             while (began := time.perf_counter()) < until:
                 try:
-                    await raft.propose(command, patience)
+                    await raft.propose(command, time_limit)
                 except RaftError as error:
                     failed[type(error).__name__] += 1
                 else:
@@ -74,7 +74,7 @@ def main() -> None:
     parser = argparse.ArgumentParser(description=(__doc__ or "").partition("\n")[0])
     parser.add_argument("--callers", type=int, default=2000)
     parser.add_argument("--seconds", type=float, default=10.0)
-    parser.add_argument("--patience", type=float, default=5.0, help="seconds")
+    parser.add_argument("--timeout", type=float, default=5.0, help="seconds")
     parser.add_argument("--directory", type=Path, default=Path("."), help="where the logs are")
     options = parser.parse_args()
     print(describe())
@@ -84,7 +84,7 @@ def main() -> None:
     ):
         run_on_fastest_loop(elected(cluster))
         disk = aside.submit(longest_sync, options.directory, options.seconds)
-        work = run(cluster, options.callers, options.seconds, options.patience)
+        work = run(cluster, options.callers, options.seconds, options.timeout)
         run_on_fastest_loop(work)
         print(f"to sync one byte, another process waited {disk.result():.3f} s at worst")
 

@@ -76,9 +76,10 @@ def main() -> None:
         cost = encoding(count) / count * 1e6
         with tempfile.TemporaryDirectory(dir=where) as directory:
             ours, theirs = (sorted(values) for values in saves(Path(directory), count))
-        one, other = quantile(ours, 0.5), quantile(theirs, 0.5)
+        our_median, their_median = quantile(ours, 0.5), quantile(theirs, 0.5)
         print(
-            f"{count:7}  {cost:22.2f}  {one * 1e6:8.0f}  {other * 1e6:9.0f}  {one / other:5.2f}"
+            f"{count:7}  {cost:22.2f}  {our_median * 1e6:8.0f}  {their_median * 1e6:9.0f}"
+            f"  {our_median / their_median:5.2f}"
             f"  {quantile(ours, 0.9) * 1e6:10.0f}  {quantile(theirs, 0.9) * 1e6:5.0f}"
             f"  {sum(ours) / sum(theirs):10.2f}"
         )

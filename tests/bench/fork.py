@@ -48,7 +48,10 @@ async def measure(real: float) -> None:
         await asyncio.gather(*(live(*session) for session in sessions.values()))
         for name, (lab, seconds) in sessions.items():
             took = [await forked(lab, f"{share * seconds:.3f}s") for share in MOMENTS]
-            told = [f"{share:.0%}: {one:.1f} s" for share, one in zip(MOMENTS, took, strict=True)]
+            told = [
+                f"{share:.0%}: {duration:.1f} s"
+                for share, duration in zip(MOMENTS, took, strict=True)
+            ]
             without = await forked(lab, "now with seed 8")
             print(f"{name:22}{', '.join(told)} (without a state: {without:.1f} s)", flush=True)
 

@@ -12,8 +12,8 @@ from collections.abc import Callable
 
 from raftviz.api.lab import Lab
 from raftviz.api.options import LabOptions
+from raftviz.diagnosis.checker import Checker
 from raftviz.lab.launch.batch import run_batch
-from raftviz.model.checkers.checker import Checker
 from raftviz.model.events import Event
 from raftviz.model.view import ClusterView
 from raftviz.recording.chapters import Recorder
@@ -70,7 +70,7 @@ def main() -> None:
         looks = (lambda: Checker().apply, lambda: Recorder().add)
         spent = [cost(happened, look) - folding for look in looks]
         rate = len(happened) / happened[-1].virtual_time
-        each = "".join(f"{1e6 * one / len(happened):6.1f}" for one in spent)
+        each = "".join(f"{1e6 * duration / len(happened):6.1f}" for duration in spent)
         print(f"{name:6}{rate:6.0f}{each}{100 * spent[-1] / happened[-1].virtual_time:6.1f} %")
 
 

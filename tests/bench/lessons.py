@@ -86,7 +86,9 @@ class Student:
         return self.played
 
     def is_set_up(self):
-        return not any(one.group == "scene" and not one.is_finished for one in self.app.workers)
+        return not any(
+            worker.group == "scene" and not worker.is_finished for worker in self.app.workers
+        )
 
     async def read(self, label):
         await self.turn_pages(label)
@@ -103,7 +105,7 @@ class Student:
             await self.pilot.press("n")
 
     async def watch(self):
-        await self.until(lambda: all(one.group != "play" for one in self.app.workers))
+        await self.until(lambda: all(worker.group != "play" for worker in self.app.workers))
 
     async def solve(self):
         awaits_reply = True
@@ -205,15 +207,17 @@ def words_of(lesson):
 
 def report(lesson, steps):
     parts = {
-        "playing": sum(one.seconds for one in steps) / 60,
+        "playing": sum(timing.seconds for timing in steps) / 60,
         "reading": words_of(lesson) / WORDS_PER_MINUTE,
-        "questions": sum(bool(one.question) for one in lesson.steps) * QUESTION_SECONDS / 60,
-        "commands": sum(one.commands for one in steps) * COMMAND_SECONDS / 60,
+        "questions": sum(bool(lesson_step.question) for lesson_step in lesson.steps)
+        * QUESTION_SECONDS
+        / 60,
+        "commands": sum(timing.commands for timing in steps) * COMMAND_SECONDS / 60,
     }
     print(
         f"{lesson.name:16} stated {lesson.minutes:2}  measured {sum(parts.values()):4.1f} =",
         " + ".join(f"{minutes:4.1f} {name}" for name, minutes in parts.items()),
-        f" longest step {max(one.seconds for one in steps):2.0f} s",
+        f" longest step {max(timing.seconds for timing in steps):2.0f} s",
         flush=True,
     )
     for number, step in enumerate(steps, 1):
@@ -222,7 +226,7 @@ def report(lesson, steps):
 
 
 def main():
-    known = [one.name for one in outlines() if one.name != "challenges"]
+    known = [outline.name for outline in outlines() if outline.name != "challenges"]
     parser = argparse.ArgumentParser(
         description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter
     )

@@ -32,7 +32,9 @@ def main() -> None:
             while minutes_shown(explorer) < minute:
                 explorer.idle(1.0)
             found = explorer.processes()
-            most = {kind: max(one.memory_info().rss for one in found[kind]) for kind in found}
+            most = {
+                kind: max(process.memory_info().rss for process in found[kind]) for kind in found
+            }
             sizes = ", ".join(f"{kind} {size / 1e6:.0f} MB" for kind, size in most.items())
             print(f"minute {minute:3}: {sizes}", flush=True)
     finally:

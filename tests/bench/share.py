@@ -28,7 +28,7 @@ SECONDS = 15.0
 def watch(address: str, secret: str, guests: int, heard: Any) -> None:
     """Let guests watch to the end, and count the bytes that they are sent."""
 
-    async def one(number: int) -> None:
+    async def watch_as_guest(number: int) -> None:
         await asyncio.sleep(number / 100)  # a room fills within seconds, not at once
         with suppress(ConnectionClosed):
             async with line_to(ShareEndpoint((), address, secret)) as line:
@@ -37,7 +37,7 @@ def watch(address: str, secret: str, guests: int, heard: Any) -> None:
                     heard.value += len(data)
 
     async def all_of_them() -> None:
-        await asyncio.gather(*map(one, range(guests)))
+        await asyncio.gather(*map(watch_as_guest, range(guests)))
 
     asyncio.run(all_of_them())
 

@@ -23,7 +23,9 @@ def skeleton(directory: Path) -> float:
     """Return the median seconds of such a write."""
     client, *followers = (_connected() for _ in range(3))
     servers = [(client[1], [near for near, _ in followers]), *((far, []) for _, far in followers)]
-    processes = [multiprocessing.Process(target=_serve, args=(*one, directory)) for one in servers]
+    processes = [
+        multiprocessing.Process(target=_serve, args=(*server, directory)) for server in servers
+    ]
     for process in processes:
         process.start()
     took = []

@@ -68,7 +68,9 @@ async def watched(options, lesson=None, size=(80, 24)):
 
 
 def is_quiet(view):
-    logs = {(one.last_index, one.commit_index) for one in view.servers.values() if one.alive}
+    logs = {
+        (server.last_index, server.commit_index) for server in view.servers.values() if server.alive
+    }
     return view.leader and len(logs) == 1 and min(*logs) > 0 and not view.flights
 
 

@@ -96,7 +96,7 @@ def content(entry):
         EntryKind.NOOP: lambda data: data or None,
         EntryKind.COMMAND: request,
         EntryKind.CONFIGURATION: Configuration.decode,
-        EntryKind.BATCH: lambda data: [request(one) for one in decode_batch(data)],
+        EntryKind.BATCH: lambda data: [request(command) for command in decode_batch(data)],
     }[entry.kind](entry.data)
 
 

@@ -20,8 +20,14 @@ ADVICE = "Students' hand-ins depend on these questions: add a version instead of
 
 def graded_parts(seed, count, version):
     return [
-        [one.kind, format_logs(one.logs), one.text, list(one.choices), one.answer]
-        for one in generate(seed, count, version)
+        [
+            question.kind,
+            format_logs(question.logs),
+            question.text,
+            list(question.choices),
+            question.answer,
+        ]
+        for question in generate(seed, count, version)
     ]
 
 

@@ -46,7 +46,9 @@ def contains(new, old):
     return new == old
 
 
-@pytest.mark.parametrize("version", sorted(one.name for one in (GOLDEN / "json-events").iterdir()))
+@pytest.mark.parametrize(
+    "version", sorted(folder.name for folder in (GOLDEN / "json-events").iterdir())
+)
 def test_every_field_of_json_events_is_read(version):
     path = GOLDEN / "json-events" / version / "failover.jsonl"
     events = list(open_json_events(path))
@@ -78,8 +80,8 @@ def test_a_recording_has_the_events_that_its_version_printed(version, name, numb
     printed = list(open_json_events(GOLDEN / "json-events" / version / f"{name}.jsonl"))
     # The printed events begin with the state at the moment when the viewer attached.
     attached, last = printed[0].sequence, printed[-1].sequence
-    recorded = [one for one in recorded_events(open_recording(path)) if one.sequence <= last]
-    assert recorded[attached:] == [one for one in printed if one.sequence > attached]
+    recorded = [event for event in recorded_events(open_recording(path)) if event.sequence <= last]
+    assert recorded[attached:] == [event for event in printed if event.sequence > attached]
     assert folded(recorded) == folded(printed)
 
 

@@ -40,7 +40,7 @@ from tests.traces import trace_of
 
 GOLDEN = Path(__file__).parent / "golden" / "sessions" / "9a1ba67"
 FOLDERS = pytest.mark.parametrize(
-    "folder", sorted(GOLDEN.parent.iterdir()), ids=lambda one: one.name
+    "folder", sorted(GOLDEN.parent.iterdir()), ids=lambda folder: folder.name
 )
 TRACE = (GOLDEN / "trace.txt").read_text().splitlines()
 MOMENT, LESSON_STEP, WALKTHROUGH_STEP, RECORDING_STEP = (GOLDEN / "links.txt").read_text().split()
@@ -48,7 +48,7 @@ MOMENT, LESSON_STEP, WALKTHROUGH_STEP, RECORDING_STEP = (GOLDEN / "links.txt").r
 
 def last_trace(events):
     """Return the trace of the last cluster, as lines."""
-    start = max(index for index, one in enumerate(events) if isinstance(one.what, LabStarted))
+    start = max(index for index, event in enumerate(events) if isinstance(event.what, LabStarted))
     return [str(change) for change in trace_of(events[start:])]
 
 

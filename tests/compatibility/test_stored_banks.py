@@ -24,7 +24,9 @@ STORED = [
     for version in range(1, FORMAT_VERSION + 1)
     for name in ("raft.xml", "raft.zip")
 ]
-each_bank = pytest.mark.parametrize("path", STORED, ids=lambda one: f"{one.parent.name}/{one.name}")
+each_bank = pytest.mark.parametrize(
+    "path", STORED, ids=lambda path: f"{path.parent.name}/{path.name}"
+)
 
 
 def written_again(path, folder):
@@ -35,8 +37,8 @@ def written_again(path, folder):
 def graded_parts(content):
     """Return all that may not change. An explanation may."""
     return [
-        (one.category, one.title, shown(one.text), one.choices, one.answer, one.link)
-        for one in read_bank(content)
+        (item.category, item.title, shown(item.text), item.choices, item.answer, item.link)
+        for item in read_bank(content)
     ]
 
 
@@ -52,7 +54,7 @@ def test_its_seed_gives_the_same_questions(path, tmp_path):
 
 def test_canvas_recognises_the_banks_and_questions_of_an_earlier_import(tmp_path):
     def identifiers(content):
-        return [one.get("ident") for bank in object_banks(content) for one in (bank, *bank)]
+        return [element.get("ident") for bank in object_banks(content) for element in (bank, *bank)]
 
     path = GOLDEN / "1" / "raft.zip"
     assert identifiers(written_again(path, tmp_path)) == identifiers(path.read_bytes())

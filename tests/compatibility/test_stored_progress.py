@@ -81,8 +81,8 @@ def still_valid(name, answers):
     }
 
 
-def common_words(one, other):
-    return len(set(re.findall(r"\w+", one.lower())) & set(re.findall(r"\w+", other.lower())))
+def common_words(text, other):
+    return len(set(re.findall(r"\w+", text.lower())) & set(re.findall(r"\w+", other.lower())))
 
 
 def store_beside(golden, folder):
@@ -161,7 +161,7 @@ def test_a_released_answer_keeps_its_meaning_or_is_asked_again(name):
 def test_a_lesson_resumes_and_is_then_saved_by_id(name, file, tmp_path):
     store, lesson = store_beside("9a1ba67/course.json", tmp_path), load(file)
     ids = [step.id for step in lesson.steps]
-    released = [ids.index(one) for one in former_steps(name) or ids]
+    released = [ids.index(step_id) for step_id in former_steps(name) or ids]
     position = store.load(name).position_in(lesson)
     assert (position.at, position.done) == (released[2], set(released))
     assert len(position.answers) >= 7

@@ -44,7 +44,9 @@ def _problem(text: str) -> str | None:
         if _END.fullmatch(word) or flag in ("-h", "--help"):
             break
         if _FLAG.fullmatch(flag):
-            option = next((one for one in command.parameters if flag in one.flags), None)
+            option = next(
+                (parameter for parameter in command.parameters if flag in parameter.flags), None
+            )
             if option is None:
                 return f"{command.name} has no option {flag}"
             if option.metavar and not equals:

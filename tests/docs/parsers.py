@@ -60,7 +60,10 @@ def _from_click(name: str, command: click.Command) -> Command:
         name,
         inspect.cleandoc(command.help or ""),
         tuple(map(_click_parameter, command.params)),
-        {word: _from_click(f"{name} {word}", one) for word, one in subcommands.items()},
+        {
+            word: _from_click(f"{name} {word}", subcommand)
+            for word, subcommand in subcommands.items()
+        },
     )
 
 
@@ -86,10 +89,10 @@ def _from_argparse(name: str, parser: argparse.ArgumentParser) -> Command:
     parameters, subcommands = [], {}
     for action in parser._actions:
         if isinstance(action, argparse._SubParsersAction):
-            for word, one in action.choices.items():
+            for word, subparser in action.choices.items():
                 summaries = (entry.help for entry in action._choices_actions if entry.dest == word)
-                subcommands[word] = _from_argparse(f"{name} {word}", one)
-                if not one.description:
+                subcommands[word] = _from_argparse(f"{name} {word}", subparser)
+                if not subparser.description:
                     summary = next(summaries)
                     sentence = f"{summary[0].upper()}{summary[1:]}."
                     subcommands[word] = replace(subcommands[word], description=sentence)

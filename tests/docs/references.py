@@ -73,11 +73,11 @@ def _join(*parts: str) -> str:
 def _settings() -> str:
     rows = (
         (
-            _code(f"{one.keyword} {one.syntax.metavar if one.syntax else '[off]'}"),
-            _code(f"--{one.flag}"),
+            _code(f"{setting.keyword} {setting.syntax.metavar if setting.syntax else '[off]'}"),
+            _code(f"--{setting.flag}"),
         )
-        for one in SETTINGS
-        if one.keyword
+        for setting in SETTINGS
+        if setting.keyword
     )
     intro = "Each `SETTING` of `begin` and `fork` corresponds to a lab option:"
     return _join(intro, _table(("Setting", "[Lab option](cli.md#lab-options)"), rows))
@@ -143,11 +143,14 @@ def keys() -> str:
 
 
 def _options(parameters: Iterable[Parameter]) -> str:
-    shown = (one for one in parameters if one.help and not one.hidden)
-    ordered = sorted(shown, key=lambda one: bool(one.flags))
+    shown = (parameter for parameter in parameters if parameter.help and not parameter.hidden)
+    ordered = sorted(shown, key=lambda parameter: bool(parameter.flags))
     rows = [
-        (_code(str(one) if one.flags else one.metavar.strip("[]")), _prose(one.help))
-        for one in ordered
+        (
+            _code(str(parameter) if parameter.flags else parameter.metavar.strip("[]")),
+            _prose(parameter.help),
+        )
+        for parameter in ordered
     ]
     return _table(("Argument", "Meaning"), rows) if rows else ""
 
@@ -155,14 +158,19 @@ def _options(parameters: Iterable[Parameter]) -> str:
 def _subcommand(command: Command, groups: dict[str, list[Parameter]]) -> str:
     """Render a subcommand. A group of options that it has in full is only named in its usage."""
     own = list(command.parameters)
-    usage = [command.name, *(str(one) for one in own if one.required and one.flags)]
+    usage = [
+        command.name,
+        *(str(parameter) for parameter in own if parameter.required and parameter.flags),
+    ]
     for title, group in groups.items():
         if set(group) <= set(own):
-            own = [one for one in own if one not in group]
+            own = [parameter for parameter in own if parameter not in group]
             usage.append(f"[{title.upper()}]")
-    if any(one.flags and not one.required and not one.hidden for one in own):
+    if any(
+        parameter.flags and not parameter.required and not parameter.hidden for parameter in own
+    ):
         usage.append("[OPTIONS]")
-    usage += [one.metavar for one in own if not one.flags]
+    usage += [parameter.metavar for parameter in own if not parameter.flags]
     paragraphs = (
         f"```text\n{textwrap.dedent(paragraph[2:])}\n```"
         if paragraph.startswith("\b")  # click's mark for text that must not be wrapped
@@ -184,18 +192,22 @@ def _program(program: Command, groups: dict[str, list[Parameter]]) -> str:
 def raftviz_cli() -> str:
     program = programs()["raftviz"]
     shared = program.subcommands["share"].parameters
-    groups = {"Lab options": [one for one in program.parameters if one in shared]}
+    groups = {"Lab options": [parameter for parameter in program.parameters if parameter in shared]}
     return _join(_subcommand(program, groups), _program(program, groups))
 
 
 def raft_cli() -> str:
     program = programs()["raft"]
     serve, put = (program.subcommands[name].parameters for name in ("serve", "put"))
-    uses = Counter(one for command in program.walk() for one in command.parameters)
-    common = [one for one in put if one.flags and uses[one] > len(program.subcommands) / 2]
+    uses = Counter(parameter for command in program.walk() for parameter in command.parameters)
+    common = [
+        parameter
+        for parameter in put
+        if parameter.flags and uses[parameter] > len(program.subcommands) / 2
+    ]
     groups = {
-        "Cluster options": [one for one in common if one in serve],
-        "Client options": [one for one in common if one not in serve],
+        "Cluster options": [parameter for parameter in common if parameter in serve],
+        "Client options": [parameter for parameter in common if parameter not in serve],
     }
     return _program(program, groups)
 
@@ -245,7 +257,7 @@ def deprecated() -> str:
 
 
 def properties() -> str:
-    rows = ((name, one.section) for name, one in PROPERTIES.items())
+    rows = ((name, safety_property.section) for name, safety_property in PROPERTIES.items())
     return _table(("Property", "Source"), rows)
 
 
@@ -255,7 +267,10 @@ def scenario_list() -> str:
 
 
 def lesson_list() -> str:
-    rows = ((_code(one.name), one.topic, _prose(one.title), str(one.minutes)) for one in listed())
+    rows = (
+        (_code(lesson.name), lesson.topic, _prose(lesson.title), str(lesson.minutes))
+        for lesson in listed()
+    )
     return _table(("Lesson", "Topic", "Title", "Minutes"), rows)
 
 

@@ -33,7 +33,11 @@ def definitions(path):
     """Return the names that a module defines, and ``Class.member`` for each of its classes."""
     body = nodes(path)[0].body
     classes = [node for node in body if isinstance(node, ast.ClassDef)]
-    members = {f"{one.name}.{member}" for one in classes for member in bound_names(one.body)}
+    members = {
+        f"{definition.name}.{member}"
+        for definition in classes
+        for member in bound_names(definition.body)
+    }
     return members | set(bound_names(body))
 
 

@@ -8,12 +8,12 @@ from pathlib import Path
 
 from raft.wire.frames import ServerState
 from raftviz.api.lab import RecordingError
+from raftviz.diagnosis.checker import Checker
 from raftviz.export.comparison import ComparedRun, compare
 from raftviz.export.lesson import lesson
 from raftviz.export.perfetto import perfetto_trace
 from raftviz.export.scenario import scenario
 from raftviz.export.shiviz import shiviz_log
-from raftviz.model.checkers.checker import Checker
 from raftviz.model.events import LabStarted, ServerSpawned
 from raftviz.model.text.events import describe
 from raftviz.model.text.json import event_json
@@ -46,7 +46,11 @@ def _excerpts(events, step):
     for index, event in enumerate(events):
         view.apply(event)
         if index % step == 0:
-            state = [one for one in view.as_events() if isinstance(one.what, _STATE)]
+            state = [
+                state_event
+                for state_event in view.as_events()
+                if isinstance(state_event.what, _STATE)
+            ]
             yield (*state, *events[index + 1 : index + 1 + FOLLOWING])
 
 

@@ -56,7 +56,7 @@ def test_a_mutated_archive_is_read_or_refused(count):
     def read(data):
         submissions = list(ArchiveReader().submissions("all.zip", data))
         assert submissions
-        return "refused" if any(one.problem for one in submissions) else "read"
+        return "refused" if any(submission.problem for submission in submissions) else "read"
 
     outcomes = fuzz(read, [zipped(zipfile.ZIP_STORED), zipped(zipfile.ZIP_DEFLATED)], count, JSON)
     assert min(outcomes["read"], outcomes["refused"]) > 0, outcomes

@@ -72,7 +72,9 @@ def file_of(records, magic=MAGIC):
 
 def some_records(rng):
     chapters = [rng.randrange(len(streams())) for _ in range(rng.choice((1, 1, 2)))]
-    return [list(one) for chapter in chapters for one in sample_records(chapter)]
+    return [
+        list(record_fields) for chapter in chapters for record_fields in sample_records(chapter)
+    ]
 
 
 def damage_bytes(_, rng):

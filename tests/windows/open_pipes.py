@@ -14,7 +14,7 @@ def create_and_remember(transport, *arguments, **options):
 
 
 def count_and_close(loop):
-    print(f"{sum(one._sock is not None for one in transports)} of {len(transports)} are open")
+    print(f"{sum(pipe._sock is not None for pipe in transports)} of {len(transports)} are open")
     close(loop)
 
 

@@ -302,9 +302,9 @@ class Script:
             lines += self._arrived(flight.message)
         return lines or ["no such message is in flight"]
 
-    def _settle(self, one: str | None, other: str | None) -> list[str]:
+    def _settle(self, server: str | None, other: str | None) -> list[str]:
         def wanted(message: Message) -> bool:
-            return one is None or {str(message.src), str(message.dst)} == {one, other}
+            return server is None or {str(message.src), str(message.dst)} == {server, other}
 
         return [line for message in self.network.each(wanted) for line in self._arrived(message)]
 
@@ -345,7 +345,7 @@ class Script:
             raise ImpossibleRequest(
                 f"messages are [one] [N->M] [KIND], KIND is one of {', '.join(KINDS)}"
             )
-        one, src, dst, kind = match.groups()
+        only_first, src, dst, kind = match.groups()
 
         def fits(message: Message) -> bool:
             return (
@@ -355,7 +355,7 @@ class Script:
             )
 
         chosen = [f for f in self.network.in_flight if f.held is held and fits(f.message)]
-        return chosen[:1] if one else chosen
+        return chosen[:1] if only_first else chosen
 
     # --- Faults and inspection -------------------------------------------------------------------
 

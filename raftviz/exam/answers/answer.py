@@ -128,7 +128,7 @@ def as_json(answer: LogsAnswer) -> dict[str, object]:
     """Return the answers with the typed indexes. Servers are positions from 1 in ``labels``."""
     problem = answer.problem
     names = problem.names
-    can_win = _winners([one.wins.for_some for one in answer.prospects])
+    can_win = _winners([prospect.wins.for_some for prospect in answer.prospects])
     safe = answer.prospects[answer.newest - 1].safe if answer.prospects else _UNDECIDED
     commit = answer.commit or _UNDECIDED
     repairs = answer.repairs
@@ -145,12 +145,14 @@ def as_json(answer: LogsAnswer) -> dict[str, object]:
         "term": problem.term,
         "down": problem.down,
         "possible_with_servers": answer.larger and answer.larger.problem.servers,
-        "can_win_labels": None if can_win is None else [names.server(one) for one in can_win],
-        "can_win_for_all": _winners([one.wins.for_all for one in answer.prospects]),
+        "can_win_labels": None if can_win is None else [names.server(server) for server in can_win],
+        "can_win_for_all": _winners([prospect.wins.for_all for prospect in answer.prospects]),
         "safe_index_for_some": _last_index(safe.for_some, names),
         "commit_index": _last_index(commit.for_all, names),
         "commit_index_for_some": _last_index(commit.for_some, names),
-        "repairs": None if repairs is None else [_repair_json(one, names) for one in repairs],
+        "repairs": None
+        if repairs is None
+        else [_repair_json(log_repair, names) for log_repair in repairs],
     }
 
 
@@ -166,9 +168,9 @@ def _last_index(entries: int | None, names: Names) -> int | None:
     return names.index(entries) if entries else entries
 
 
-def _repair_json(one: Repair, names: Names) -> dict[str, object]:
-    requests = [_request_json(request, names) for request in one.requests]
-    return {"follower": one.follower, "requests": requests}
+def _repair_json(log_repair: Repair, names: Names) -> dict[str, object]:
+    requests = [_request_json(request, names) for request in log_repair.requests]
+    return {"follower": log_repair.follower, "requests": requests}
 
 
 def _request_json(request: Request, names: Names) -> dict[str, object]:

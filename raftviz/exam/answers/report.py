@@ -150,7 +150,7 @@ def _refusal_reason(log: Log, candidate: Log, names: Names) -> str:
 def _election(answer: LogsAnswer) -> Iterator[str]:
     """Yield the answer to who can win the next election, and each server's possible votes."""
     problem = answer.problem
-    wins = {server: one.wins for server, one in enumerate(answer.prospects, 1)}
+    wins = {server: prospect.wins for server, prospect in enumerate(answer.prospects, 1)}
     yield paragraph(
         f"{_winners_text(wins, problem)} A server votes only for a log that is at least as "
         f"up-to-date as its own (§5.4.1), and a candidate needs {majority(problem.servers)} of "

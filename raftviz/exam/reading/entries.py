@@ -117,7 +117,7 @@ def _with_pairs_resolved(
     if not pairs:
         return rows
     row, pair = pairs[0]
-    swapped = [replace(one, cells=tuple(map(_swapped, one.cells))) for one in rows]
+    swapped = [replace(other, cells=tuple(map(_swapped, other.cells))) for other in rows]
     readings = {"a term and an index": rows, "an index and a term": swapped}
     fitting = [order for order, reading in readings.items() if _is_consecutive(reading, indexes)]
     if not fitting or (len(fitting) > 1 and rows != swapped):

@@ -133,7 +133,7 @@ def _may_be_indexes(row: TextRow, others: list[TextRow]) -> bool:
     is_server = (
         number_in(name) is not None or leadership(name, row.aside) or len(name) <= len("(a)")
     )
-    return not is_server and all(one.names and number_in(one.names[0]) for one in others)
+    return not is_server and all(other.names and number_in(other.names[0]) for other in others)
 
 
 def _fits_as_log(row: TextRow, others: list[TextRow]) -> bool:

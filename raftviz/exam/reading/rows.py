@@ -55,7 +55,7 @@ def split_line(line: SourceLine, notes: list[str]) -> list[SourceLine]:
     text = line.text.strip()
     if text.startswith("|") or label_of(text):
         text = text.strip("|;")
-    separator = next((one for one in "|;/" if one in text), None)
+    separator = next((mark for mark in "|;/" if mark in text), None)
     parts = text.split(separator) if separator else _split_lists(line, notes)
     return [SourceLine(f"log {number}", part) for number, part in enumerate(parts, 1)]
 
@@ -130,7 +130,9 @@ def _next_label(text: str, label: RowLabel | None) -> re.Match[str] | None:
     arrow = _ARROW.search(text, label.end if label else 0)
     remark_start = arrow.start() if arrow else len(text)
     labels = later_labels(text, label)
-    return next((one for one in labels if one.start() < remark_start or ":" in one[0]), None)
+    return next(
+        (match for match in labels if match.start() < remark_start or ":" in match[0]), None
+    )
 
 
 def _split_remark(text: str) -> tuple[str, str]:
@@ -142,7 +144,7 @@ def _split_remark(text: str) -> tuple[str, str]:
 
 def holds_several_logs(line: SourceLine) -> bool:
     """Return whether a line has a column with several terms beside another column of terms."""
-    columns = [one for one in re.split(r"[|;]", line.text) if re.search(r"\b[0-9]", one)]
+    columns = [part for part in re.split(r"[|;]", line.text) if re.search(r"\b[0-9]", part)]
     return len(columns) > 1 and any(map(_SEVERAL_TERMS.search, columns))
 
 

@@ -130,7 +130,7 @@ func (c *clueFinder) recordReceived(p *packet) {
 func (c *clueFinder) takeMessages() (messages []message) {
 	c.log.endTurn()
 	shift := c.log.explainShift()
-	for _, one := range []struct{ property, clue string }{
+	for _, offer := range []struct{ property, clue string }{
 		{"Stable Storage", c.restart},
 		{"One Vote a Term", c.explainVote()},
 		{"Rising Terms", describeFall(c.term)},
@@ -138,9 +138,9 @@ func (c *clueFinder) takeMessages() (messages []message) {
 		{"Log Matching", shift},
 		{stateMachineSafety, shift},
 	} {
-		if one.clue != "" && one.clue != c.offered[one.property] {
-			c.offered[one.property] = one.clue
-			messages = append(messages, adviceMessage(one.property, c.named(one.clue)))
+		if offer.clue != "" && offer.clue != c.offered[offer.property] {
+			c.offered[offer.property] = offer.clue
+			messages = append(messages, adviceMessage(offer.property, c.named(offer.clue)))
 		}
 	}
 	if c.storage.snapshotLoss != "" && !c.hasWarned {

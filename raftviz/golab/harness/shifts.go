@@ -72,12 +72,12 @@ func (w *logWatch) notice() {
 		stack = currentStack()
 	}
 	for position := range lengthOf(slice) {
-		one := w.peekSlot(slice.Index(position))
-		one.arrival = stack
-		if old := next.first + position - w.reading.first; w.reading.has(old, one) {
-			one.arrival = w.reading.slots[old].arrival
+		entrySlot := w.peekSlot(slice.Index(position))
+		entrySlot.arrival = stack
+		if old := next.first + position - w.reading.first; w.reading.has(old, entrySlot) {
+			entrySlot.arrival = w.reading.slots[old].arrival
 		}
-		next.slots = append(next.slots, one)
+		next.slots = append(next.slots, entrySlot)
 	}
 	w.examine(next, stack)
 	w.reading = next
@@ -85,9 +85,9 @@ func (w *logWatch) notice() {
 }
 
 // has reports whether the same entry is at a position.
-func (r logReading) has(position int, one slot) bool {
+func (r logReading) has(position int, entrySlot slot) bool {
 	isInside := 0 <= position && position < len(r.slots)
-	return isInside && r.slots[position].op == one.op && r.slots[position].term == one.term
+	return isInside && r.slots[position].op == entrySlot.op && r.slots[position].term == entrySlot.term
 }
 
 // isUnchanged compares the ends of the log with the last reading, which is cheap enough for Unlock.
@@ -100,12 +100,12 @@ func (w *logWatch) isUnchanged(first int, slice reflect.Value) bool {
 }
 
 func (w *logWatch) peekSlot(element reflect.Value) slot {
-	one := slot{term: intOrZero(peek(element, w.layout.Term))}
-	if command := peek(element, w.layout.Command); command.IsValid() && command.Type() == reflect.TypeOf(one.op) {
+	entrySlot := slot{term: intOrZero(peek(element, w.layout.Term))}
+	if command := peek(element, w.layout.Command); command.IsValid() && command.Type() == reflect.TypeOf(entrySlot.op) {
 		number := func(name string) int { return intOrZero(command.FieldByName(name)) }
-		one.op = Op{ID: number("ID"), Index: number("Index"), Term: number("Term")}
+		entrySlot.op = Op{ID: number("ID"), Index: number("Index"), Term: number("Term")}
 	}
-	return one
+	return entrySlot
 }
 
 // examine records the first shift. It forgets one that its goroutine mends in the same turn: a Save
@@ -130,10 +130,10 @@ func (w *logWatch) endTurn() {
 // findMisplaced returns the position of the first element that is out of place, or -1, and the index
 // that Start returned for it.
 func (w *logWatch) findMisplaced(r logReading) (position, startIndex int) {
-	for position, one := range r.slots {
+	for position, entrySlot := range r.slots {
 		index := r.first + position
-		startIndex := w.node.service.indexFromStart(one.op)
-		isEmpty := position > 0 && index > 0 && one.term == 0 && one.op.ID == 0
+		startIndex := w.node.service.indexFromStart(entrySlot.op)
+		isEmpty := position > 0 && index > 0 && entrySlot.term == 0 && entrySlot.op.ID == 0
 		if isEmpty || (startIndex != 0 && startIndex != index) {
 			return position, startIndex
 		}
@@ -190,7 +190,7 @@ func (w *logWatch) explainShift() string {
 // describeArrival says where the log got the element at an index, if that holds op. Otherwise it
 // says where the log has op instead, or returns "".
 func (w *logWatch) describeArrival(index int, op Op) string {
-	holdsOp := func(one slot) bool { return one.op.ID == op.ID }
+	holdsOp := func(entrySlot slot) bool { return entrySlot.op.ID == op.ID }
 	position := slices.IndexFunc(w.reading.slots, holdsOp)
 	switch {
 	case position < 0 || op.ID == 0:

@@ -151,7 +151,7 @@ class Backend(ABC):
         ``peers`` are the servers that exist now. A founder also gets the founders that have since
         been removed: otherwise, after losing its disk, it could mistake itself for a majority.
         """
-        self._founders |= {one: at for one, at in peers.items() if one <= self._options.servers}
+        self._founders |= {peer: at for peer, at in peers.items() if peer <= self._options.servers}
         return {} if server in self.joining else dict(sorted(self._founders.items()))
 
 

@@ -296,7 +296,7 @@ class InProcessBackend(Backend):
             CLUSTER,
             self.secret,
             f"127.0.0.1:{port}",
-            {one: address for one, address in founders.items() if one != server},
+            {founder: address for founder, address in founders.items() if founder != server},
             self._seeds.draw(server),
             snapshots=SnapshotPolicy(options.snapshot_entries),
             held=True,

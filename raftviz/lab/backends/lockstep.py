@@ -99,7 +99,7 @@ class LockstepServer(ABC):
         participants = self._scheduler.participants
         self._scheduler.inner_loop.listeners[self._port] = self
         participants.append(self)
-        participants.sort(key=lambda one: one.server)
+        participants.sort(key=lambda participant: participant.server)
         if not await self.up:
             ended = await self.ended()
             raise ServerStartError(self.server, ended.text, ended.status, ended.hung)

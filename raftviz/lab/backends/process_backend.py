@@ -70,7 +70,7 @@ class ProcessBackend(Backend):
 
     def _check_open_files(self, server: ServerId, servers: Collection[ServerId]) -> None:
         """Raise ServerStartError unless the lab can open a socket for each end of a real link."""
-        programs = sum(bool(self._options.program_of(one)) for one in servers)
+        programs = sum(bool(self._options.program_of(server_id)) for server_id in servers)
         needed = 2 * programs * (len(servers) - 1) + 5 * len(servers) + 32  # and pipes, and its own
         if needed > self._max_files:
             cause = f"the lab needs {needed} open files, and the limit is {self._max_files}"

@@ -316,7 +316,7 @@ class Scheduler:
                 continue
             if self.is_suspended:
                 return False
-            due = [one for one in self.participants if one.due < now + CLOCK_RESOLUTION]
+            due = [member for member in self.participants if member.due < now + CLOCK_RESOLUTION]
             if not due:
                 if not self._outer_calls:
                     self.rounds += 1

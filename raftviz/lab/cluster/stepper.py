@@ -92,7 +92,11 @@ class Stepper:
         if due is not Due.TIMER and flight is not None:
             yield _Pending(flight.due, partial(self._deliver, flight))
         servers = sorted(self._stream.view.servers.values(), key=lambda server: server.id)
-        awake = [one for one in servers if one.is_running and (at is None or one.id in at)]
+        awake = [
+            candidate
+            for candidate in servers
+            if candidate.is_running and (at is None or candidate.id in at)
+        ]
         for server in awake:
             if due is Due.ANY and server.disk_busy_until:
                 yield _Pending(server.disk_busy_until, partial(self._end_sync, server))

@@ -153,7 +153,9 @@ class Cluster:
         failures: list[ServerStartError] = []
         has_programs = bool(self._stream.view.settings.programs)
         await _all(self._try(s, failures) if has_programs else self._start(s) for s in servers)
-        if fatal := [one for one in failures if one.server not in may_fail or not self._running]:
+        if fatal := [
+            failure for failure in failures if failure.server not in may_fail or not self._running
+        ]:
             raise min(fatal, key=lambda failure: failure.server)
         if not await _within(LINK_SECONDS, self._fabric.all_linked(self._members_awake())):
             self._stream.emit(Warned("not all servers are connected to each other yet"))

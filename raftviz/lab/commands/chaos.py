@@ -82,7 +82,7 @@ class Chaos:
         away = {fault.server for fault in self._faults if fault.server is not None}
         here = [server for server in self._servers if server not in away]
         server = self._rng.choice(here)
-        other = self._rng.choice([one for one in self._servers if one != server] or [server])
+        other = self._rng.choice([peer for peer in self._servers if peer != server] or [server])
         if kind in _DISABLES_SERVER and 2 * (len(away) + 1) >= len(self._servers):
             return None
         if kind in _NEEDS_TWO and other == server:

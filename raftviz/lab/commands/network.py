@@ -58,18 +58,18 @@ class NetworkHandler:
                 return self._isolate(set(resolve(servers, view)))
             case cmd.Ring(servers):
                 return self._ring(resolve(servers, view))
-            case cmd.Bridge(servers, one, other):
-                return self._bridge(*(resolve(who, view) for who in (servers, one, other)))
+            case cmd.Bridge(servers, side, other_side):
+                return self._bridge(*(resolve(who, view) for who in (servers, side, other_side)))
 
     def _rule(self, links: Links, what: str, **changes: Any) -> str:
         wanted = between(links, self._context.view)
-        changed = [one for one in wanted if self._fabric.rule(one, links.kind, **changes)]
+        changed = [link for link in wanted if self._fabric.rule(link, links.kind, **changes)]
         kind = f"{links.kind} " if links.kind else ""
         return f"{what}: {kind}{arrows(changed)}" if changed else f"already {what}"
 
     def _heal(self, links: Links) -> str:
         wanted = list(self._fabric.links) if links.everywhere else self._named(links)
-        changed = [one for one in wanted if self._fabric.heal(one, links.kind)]
+        changed = [link for link in wanted if self._fabric.heal(link, links.kind)]
         left = _faults_left(self._context.view) if links.everywhere else ""
         if not left:
             return f"healed: {arrows(changed)}" if changed else "there was nothing to heal"
@@ -82,7 +82,7 @@ class NetworkHandler:
         if links.b is not Selector.ALL or not links.both_ways:
             return found
         own = set(resolve(links.a, view))
-        to_client = (one for one in self._fabric.links if CLIENT in one and own & set(one))
+        to_client = (link for link in self._fabric.links if CLIENT in link and own & set(link))
         return sorted({*found, *to_client})
 
     def _delay(self, command: cmd.Delay) -> str:
@@ -132,15 +132,21 @@ class NetworkHandler:
         return f"each reaches its neighbours only: {ring}{self._untouched(order)}"
 
     def _bridge(
-        self, middle: tuple[ServerId, ...], one: tuple[ServerId, ...], other: tuple[ServerId, ...]
+        self,
+        middle: tuple[ServerId, ...],
+        side: tuple[ServerId, ...],
+        other_side: tuple[ServerId, ...],
     ) -> str:
-        both = {*one, *other}
-        if set(middle) & both or set(one) & set(other):
+        both = {*side, *other_side}
+        if set(middle) & both or set(side) & set(other_side):
             raise CommandRefused("the server between two sides, and the sides, share no server")
-        ends = (*middle, *one, *other)
-        self._connect(((*middle, *one), (*middle, *other)), ends)
+        ends = (*middle, *side, *other_side)
+        self._connect(((*middle, *side), (*middle, *other_side)), ends)
         untouched = self._untouched(ends)
-        return f"{names(one)} cannot reach {names(other)}; {names(middle)} reaches both{untouched}"
+        return (
+            f"{names(side)} cannot reach {names(other_side)}; "
+            f"{names(middle)} reaches both{untouched}"
+        )
 
     def _untouched(self, named: Iterable[ServerId]) -> str:
         """Return a remark for the answer that lists the servers not ``named``; "" if none."""
@@ -191,6 +197,6 @@ def show_links(fabric: Fabric) -> str:
         if not link.is_normal
         for kind, rules in (("", link.rules), *sorted(link.by_kind.items()))
     ]
-    normal = next((one.normal for ends, one in fabric.links.items() if CLIENT not in ends), None)
+    normal = next((link.normal for ends, link in fabric.links.items() if CLIENT not in ends), None)
     rest = "every link" if not lines else "every other link"
     return "\n".join([*lines, f"{rest}: {rules_text(normal)}"] if normal else lines)

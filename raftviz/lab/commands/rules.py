@@ -41,9 +41,11 @@ class RuleHandler:
         for server in chosen:
             host = self._cluster.host(server)
             mended = host.broken if rule is None else (rule,)
-            for one in mended:
-                self._context.stream.emit(RuleMended(server, one))
-            host.broken = tuple(one for one in host.broken if one not in mended)
+            for rule_name in mended:
+                self._context.stream.emit(RuleMended(server, rule_name))
+            host.broken = tuple(
+                broken_rule for broken_rule in host.broken if broken_rule not in mended
+            )
         await self._restart(chosen)
         keep = "keeps" if len(chosen) == 1 else "keep"
         return f"from now on {names(chosen)} {keep} {'all rules' if rule is None else rule}"

@@ -161,7 +161,7 @@ class RecordedLab:
             return plan.changed(fork)
         # Apply the change under the wider in-process limits: it may ask for more servers.
         plan = replace(plan, options=replace(plan.options, in_process=True)).changed(fork)
-        added = sum(isinstance(parse(one.text), Add) for one in plan.submissions)
+        added = sum(isinstance(parse(submission.text), Add) for submission in plan.submissions)
         in_process = self._in_process or plan.options.servers + added > MAX_SERVERS
         return replace(plan, options=replace(plan.options, in_process=in_process))
 
@@ -173,7 +173,7 @@ class RecordedLab:
         assert chapter is not None
         try:
             events = tuple(chapter.events())
-            size = sum(one.size for one in self._chapters)
+            size = sum(kept.size for kept in self._chapters)
             return Past(self._chapters[0].first, events, marks_of(self._chapters), size)
         except RecordingError as error:
             raise LabError(str(error)) from None

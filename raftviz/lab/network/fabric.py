@@ -81,8 +81,8 @@ class Fabric:
         self._add_links(server, CLIENT, LinkRules())
         self.servers.append(server)
 
-    def _add_links(self, one: ServerId, other: ServerId, normal: LinkRules) -> None:
-        for src, dst in ((one, other), (other, one)):
+    def _add_links(self, server: ServerId, peer: ServerId, normal: LinkRules) -> None:
+        for src, dst in ((server, peer), (peer, server)):
             self.links[src, dst] = Link(normal, f"{self._seed} {src}->{dst}")
 
     async def open(self) -> None:
@@ -300,7 +300,11 @@ class Fabric:
         """Release a held message. One that was set aside takes its link's present connection."""
         if flight.set_aside and flight.message is not None:
             link = flight.src, flight.dst
-            linked = (one for one in self._connections if one.is_linked and one.links == [link])
+            linked = (
+                connection
+                for connection in self._connections
+                if connection.is_linked and connection.links == [link]
+            )
             present = next(linked, flight.connection)
             present.add_in_flight(flight.raw)
             flight.connection.remove_in_flight(flight.raw)

@@ -124,7 +124,9 @@ class Condition:
             if name in extra:
                 values[name] = extra[name]
             elif name == "servers":
-                values[name] = [server_values(one, view, fields) for one in view.servers.values()]
+                values[name] = [
+                    server_values(server, view, fields) for server in view.servers.values()
+                ]
             elif name in VALUES:
                 values[name] = VALUES[name](view)
             elif name in NAMES:

@@ -40,4 +40,4 @@ def _spelling(name: str, bound: Collection[str]) -> str:
         return name
     if lower in _SPELLINGS or SERVER_NAME.fullmatch(lower):
         return _SPELLINGS.get(lower, lower)
-    return next((one for one in bound if one.lower() == lower), name)
+    return next((variable for variable in bound if variable.lower() == lower), name)

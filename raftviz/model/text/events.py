@@ -64,16 +64,16 @@ _NO_SERVER, _NO_CLUSTER = ServerView(ServerId(0)), ClusterView()
 def unused_programs(view: ClusterView) -> list[str]:
     """Return a warning for each ``--program`` whose server does not exist."""
     return [
-        f"there is no S{one.server}: its program starts with `add {one.server}`"
-        for one in view.settings.programs
-        if one.server and one.server not in view.servers
+        f"there is no S{program.server}: its program starts with `add {program.server}`"
+        for program in view.settings.programs
+        if program.server and program.server not in view.servers
     ]
 
 
 def program_warnings(view: ClusterView) -> list[str]:
     """Return warnings about ``--program`` commands that failed to start or match no server."""
-    dead = (one for one in view.servers.values() if one.exited_unexpectedly and not one.pid)
-    failed = [f"S{one.id} did not start: {printable(one.exit or '', LONG)}" for one in dead]
+    dead = (node for node in view.servers.values() if node.exited_unexpectedly and not node.pid)
+    failed = [f"S{node.id} did not start: {printable(node.exit or '', LONG)}" for node in dead]
     return failed + unused_programs(view)
 
 
@@ -111,8 +111,9 @@ def enabled_options(settings: ev.LabStarted) -> list[str]:
         "in real time: this run is not reproducible": settings.real_time,
     }
     programs = (
-        f"{f'S{one.server}' if one.server else 'all servers'}: {abridged(one.command, 2 * SHORT)}"
-        for one in settings.programs
+        f"{f'S{program.server}' if program.server else 'all servers'}: "
+        f"{abridged(program.command, 2 * SHORT)}"
+        for program in settings.programs
     )
     return [*(name for name, is_on in switches.items() if is_on), *programs]
 
@@ -470,7 +471,7 @@ def _of_append(what: core.EntriesAppended, at: _Context) -> Sentence:
 def _of_commit(what: core.CommitAdvanced, at: _Context) -> Sentence:
     """Describe a commit; a leader's with the servers whose copies allowed it."""
     server, reach = at.server, f"up to {what.index}"
-    followers = [one for one, known in server.progress.items() if known.match_index >= what.index]
+    followers = [peer for peer, known in server.progress.items() if known.match_index >= what.index]
     if server.role is not core.Role.LEADER or not followers:
         return at.says(f"commits {reach}", plural=f"commit {reach}")
     holders = tuple(sorted([server.id, *followers]))

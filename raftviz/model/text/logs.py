@@ -19,17 +19,23 @@ def log_table(view: ClusterView, newest: int, hidden: Collection[str] = ()) -> l
 
     ``hidden`` names the parts that a lesson hides. Without any log to show, there are no rows.
     """
-    servers = [one for one in view.servers.values() if not one.is_guessed]
-    last = max((one.last_index for one in servers), default=0)
+    servers = [server for server in view.servers.values() if not server.is_guessed]
+    last = max((server.last_index for server in servers), default=0)
     if not last or "logs" in hidden:
         return []
-    columns = {"server": [f"S{one.id}{' (a guess)' * one.is_log_guessed}" for one in servers]}
+    columns = {
+        "server": [f"S{server.id}{' (a guess)' * server.is_log_guessed}" for server in servers]
+    }
     for index in range(max(last - newest, 0) + 1, last + 1):
-        columns[f"index {index}"] = [_entry(one, index, hidden) for one in servers]
+        columns[f"index {index}"] = [_entry(server, index, hidden) for server in servers]
     if "commit" not in hidden:
-        columns["commitIndex"] = [str(one.commit_index) if one.alive else "down" for one in servers]
+        columns["commitIndex"] = [
+            str(server.commit_index) if server.alive else "down" for server in servers
+        ]
     if "state" not in hidden:
-        columns["state machine"] = [_machine(one) if one.alive else "down" for one in servers]
+        columns["state machine"] = [
+            _machine(server) if server.alive else "down" for server in servers
+        ]
     return [list(columns), *map(list, zip(*columns.values(), strict=True))]
 
 

@@ -46,12 +46,12 @@ class SheetView {
   // scrolls into view, unless only remarks were added.
   #scroll(added, isNewStep) {
     const root = this.#root;
-    const isNewQuestion = added.some((one) => one.matches("button.open"));
+    const isNewQuestion = added.some((block) => block.matches("button.open"));
     const scrollTo = (block) => (root.scrollTop = block ? block.offsetTop - SheetView.#MARGIN : 0);
-    if (!isNewStep && added.some((one) => one.matches(".guessed"))) return; // The choices stay under the finger.
+    if (!isNewStep && added.some((block) => block.matches(".guessed"))) return; // The choices stay under the finger.
     if (isNewQuestion) root.scrollTop = 0;
-    else if (isNewStep) scrollTo(added.find((one) => one.matches(".right, .wrong")));
-    else if (added.some((one) => !one.matches(".remark"))) scrollTo(added[0]);
+    else if (isNewStep) scrollTo(added.find((block) => block.matches(".right, .wrong")));
+    else if (added.some((block) => !block.matches(".remark"))) scrollTo(added[0]);
   }
 
   #block({ kind, nodes, letter, mark }, isOpen) {

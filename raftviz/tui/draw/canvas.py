@@ -241,6 +241,6 @@ def _changes(y: int, row: Row, old: Row) -> Iterator[Span]:
         yield Span(start, y, "".join(chars[start:end]), styles[start])
 
 
-def _is_alike(char: str, one: Style, other: Style) -> bool:
+def _is_alike(char: str, style: Style, other: Style) -> bool:
     """Return whether a character looks the same in both styles. A blank shows only background."""
-    return one is other or (char == " " and one.bgcolor == other.bgcolor)
+    return style is other or (char == " " and style.bgcolor == other.bgcolor)

@@ -162,7 +162,7 @@ def _named(theme: Theme) -> dict[str, str]:
 @cache
 def mix(ground: str, colour: str, share: float) -> str:
     """Return ``ground`` with ``share`` (0 to 1) of ``colour`` mixed in."""
-    start, end = (Color.parse(one).get_truecolor() for one in (ground, colour))
+    start, end = (Color.parse(shade).get_truecolor() for shade in (ground, colour))
     return blend_rgb(start, end, share).hex
 
 

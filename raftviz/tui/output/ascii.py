@@ -54,7 +54,7 @@ class _AsciiFilter(LineFilter):
 
 def uses_ascii(app: App[Any]) -> bool:
     """Return whether the app is restricted to ASCII."""
-    return any(isinstance(one, _AsciiFilter) for one in app._filters)
+    return any(isinstance(line_filter, _AsciiFilter) for line_filter in app._filters)
 
 
 def use_ascii(app: App[Any], is_on: bool = True) -> None:
@@ -64,7 +64,9 @@ def use_ascii(app: App[Any], is_on: bool = True) -> None:
     if is_on:
         app._filters.append(_AsciiFilter())
     else:
-        app._filters[:] = [one for one in app._filters if not isinstance(one, _AsciiFilter)]
+        app._filters[:] = [
+            line_filter for line_filter in app._filters if not isinstance(line_filter, _AsciiFilter)
+        ]
     for screen in app.screen_stack:
         for widget in screen.walk_children(Widget, with_self=True):
             widget.refresh()

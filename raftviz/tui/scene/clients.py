@@ -130,7 +130,11 @@ def _client(view: ClusterView, region: Region, name: str, requests: list[Operati
     """
     *earlier, latest = requests
     if not view.load:
-        earlier = [one for one in earlier if one.returned is None or one.returned > latest.invoked]
+        earlier = [
+            operation
+            for operation in earlier
+            if operation.returned is None or operation.returned > latest.invoked
+        ]
     shown = (*earlier, latest)[-_capacity(region) :]
     return Client(
         region=region,

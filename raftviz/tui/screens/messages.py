@@ -92,7 +92,9 @@ class MessagesScreen(Dialog):
 
         Those already delivered or dropped in this dialog are left out: the view lags a moment.
         """
-        flights = (one for one in self._state.pickable if one.message_id not in self._ended)
+        flights = (
+            flight for flight in self._state.pickable if flight.message_id not in self._ended
+        )
         return sorted(flights, key=lambda flight: (flight.held, arrival(flight)))
 
     def _line(self, flight: Flight) -> Text:

@@ -121,7 +121,7 @@ def _command_entries(
     def entry(name: str, summary: str, choose: Callable[[], object]) -> PaletteEntry:
         return PaletteEntry(topic, name, key="", summary=summary, choose=choose)
 
-    if spec.name in {one.name for one in screen.SPECS}:
+    if spec.name in {screen_spec.name for screen_spec in screen.SPECS}:
         for word in spec.words:
             text = f"{spec.name} {word}"
             summary = LAYOUTS[word] if spec.name == "layout" else spec.summary.partition(":")[0]

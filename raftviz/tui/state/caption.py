@@ -186,7 +186,9 @@ class Caption:
             return False
         new = (item for item in self._items.values() if item.seen == self._real)
         statements = (statement_of(item.news, view) for item in new)
-        return any(one is not None and one.weight is Weight.TURN for one in statements)
+        return any(
+            statement is not None and statement.weight is Weight.TURN for statement in statements
+        )
 
     def settle(self, view: ClusterView) -> None:
         """Choose the caption for the last step: in frozen time, in the past, and in slow motion.

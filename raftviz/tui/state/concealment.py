@@ -16,7 +16,9 @@ from raftviz.model.checkers.properties import SafetyProperty
 from raftviz.model.presentation import Concealment
 from raftviz.model.text.events import KINDS
 
-PUBLIC = frozenset({LINEARIZABILITY, *(one.value for one in SafetyProperty)})
+PUBLIC = frozenset(
+    {LINEARIZABILITY, *(safety_property.value for safety_property in SafetyProperty)}
+)
 """The properties that may be named during a lesson. Any other would give away a broken rule."""
 
 

@@ -110,7 +110,11 @@ class Round:
         message = self.message
         if isinstance(message, JsonMessage):
             return {"type": message.kind, **own_fields(message)}
-        names = (one.name for one in fields(message) if one.name not in _BOOKKEEPING)
+        names = (
+            message_field.name
+            for message_field in fields(message)
+            if message_field.name not in _BOOKKEEPING
+        )
         return {"type": type(message), **{name: getattr(message, name) for name in names}}
 
     def joins(self, other: Round) -> bool:

@@ -343,10 +343,14 @@ class MessageLooks:
         """
         shows_deliveries = not _is_slow_motion(rate)
         latest: dict[object, Ended] = {}
-        for one in reversed(self.ended):
-            if now - one.at < one.afterglow and (shows_deliveries or one.dropped is not None):
-                message = one.flight.message
-                latest.setdefault((message.src, message.dst, one.look.name, one.dropped), one)
+        for ending in reversed(self.ended):
+            if now - ending.at < ending.afterglow and (
+                shows_deliveries or ending.dropped is not None
+            ):
+                message = ending.flight.message
+                latest.setdefault(
+                    (message.src, message.dst, ending.look.name, ending.dropped), ending
+                )
         newest_first = list(latest.values())[:MAX_ENDED]
         return newest_first[::-1]
 
@@ -409,7 +413,9 @@ def next_due(view: ClusterView) -> NextDue | None:
     if moving := [flight for flight in flights if not flight.held]:
         message = min(moving, key=arrival)
         candidates.append(NextDue(message.due, message))
-    if armed := [one for one in view.servers.values() if one.is_running and one.is_armed]:
-        server = min(armed, key=lambda one: (one.timer_deadline, one.id))
+    if armed := [
+        member for member in view.servers.values() if member.is_running and member.is_armed
+    ]:
+        server = min(armed, key=lambda member: (member.timer_deadline, member.id))
         candidates.append(NextDue(server.timer_deadline, server.id))
     return min(candidates, key=lambda due: due.time, default=None)

@@ -270,12 +270,12 @@ class ScreenState:
     def is_guessed(self) -> bool:
         """Whether no server reports its state, so that all roles and terms are guesses."""
         servers = self.view.servers.values()
-        return bool(servers) and all(one.is_guessed for one in servers)
+        return bool(servers) and all(server.is_guessed for server in servers)
 
     @property
     def pickable(self) -> list[Flight]:
         """The messages that the user can pick. While time runs, only held ones wait for that."""
-        return [one for one in self.view.flights.values() if self.frozen or one.held]
+        return [flight for flight in self.view.flights.values() if self.frozen or flight.held]
 
     @property
     def refused_verbs(self) -> frozenset[str]:
@@ -412,7 +412,9 @@ class ScreenState:
         """Return the completions of a partial command, given the current servers and messages."""
         servers = tuple(self.view.servers) or language.DEFAULT_SERVERS
         found = language.complete(text, servers, tuple(self.view.flights), _lesson_names)
-        return [one for one in found if is_useful(one, self.view.settings.supports)]
+        return [
+            completion for completion in found if is_useful(completion, self.view.settings.supports)
+        ]
 
     @property
     def starting(self) -> bool:

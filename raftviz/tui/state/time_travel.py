@@ -106,14 +106,14 @@ class _Chapter:
         """Return the cluster's state just after an event, encoded as events."""
         if not self._snapshot or self._snapshot[0].sequence != event:
             view = ClusterView()
-            for one in self.events[: self._index_after(event)]:
-                view.apply(one)
+            for earlier in self.events[: self._index_after(event)]:
+                view.apply(earlier)
             self._snapshot = view.as_events(with_prints=True)
         return self._snapshot
 
     def _index_after(self, event: int) -> int:
         """Return the index in ``events`` of the first one with a higher sequence number."""
-        return bisect_right(self.events, event, key=lambda one: one.sequence)
+        return bisect_right(self.events, event, key=lambda recorded: recorded.sequence)
 
 
 class TimeTravel:
@@ -266,9 +266,11 @@ class TimeTravel:
         past = await self._recall(event)
         if past is None:
             return
-        later = [one for one in past.events if one.sequence >= event] or past.events[-1:]
+        later = [recorded for recorded in past.events if recorded.sequence >= event] or past.events[
+            -1:
+        ]
         instant = later[0].virtual_time
-        together = list(takewhile(lambda one: one.virtual_time == instant, later))
+        together = list(takewhile(lambda recorded: recorded.virtual_time == instant, later))
         await self.seek(min(together[-1].sequence, event + RUN_UP // 2))
 
     async def _extended(self, past: _Chapter) -> _Chapter | None:

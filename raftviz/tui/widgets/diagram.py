@@ -49,7 +49,7 @@ class _Lineage(NamedTuple):
 
     def numbers(self) -> set[int]:
         """Return the sequence numbers of all these events."""
-        return {one.event for one in (self.event, *self.causes, *self.effects)}
+        return {related.event for related in (self.event, *self.causes, *self.effects)}
 
 
 class Diagram(Panel):
@@ -139,7 +139,9 @@ class Diagram(Panel):
         if key == self._cache_key:
             return self._found
         if self._selected:
-            split = bisect_right(messages, self._selected, key=lambda one: one.sent)
+            split = bisect_right(
+                messages, self._selected, key=lambda transmission: transmission.sent
+            )
         else:
             split = len(messages)
         earlier = list(islice(filter(self._is_shown, reversed(messages[:split])), NEAR))
@@ -148,13 +150,17 @@ class Diagram(Panel):
         self._cache_key = key
         return self._found
 
-    def _is_shown(self, one: Transmission) -> bool:
+    def _is_shown(self, transmission: Transmission) -> bool:
         """Return whether a message passes the filters.
 
         Routine messages, such as heartbeats, pass only in verbose mode or when selected.
         """
-        is_listed = self.state.verbose or not one.routine or one.sent == self._selected
-        return is_listed and self._matches(one.text, one.message.src, one.message.dst)
+        is_listed = (
+            self.state.verbose or not transmission.routine or transmission.sent == self._selected
+        )
+        return is_listed and self._matches(
+            transmission.text, transmission.message.src, transmission.message.dst
+        )
 
     def _matches(self, text: str, *servers: ServerId) -> bool:
         """Return whether an event involves the chosen server and matches the search."""
@@ -303,9 +309,9 @@ def _timed_text(event: CausalEvent) -> str:
 def _fields(record: Any) -> str:
     """Return a message's fields under the paper's names, without its addresses and data."""
     return " · ".join(
-        f"{_paper_name(one.name)} {_value(getattr(record, one.name))}"
-        for one in fields(record)
-        if one.name not in ("src", "dst", "data")
+        f"{_paper_name(field.name)} {_value(getattr(record, field.name))}"
+        for field in fields(record)
+        if field.name not in ("src", "dst", "data")
     )
 
 
@@ -318,7 +324,9 @@ def _paper_name(name: str) -> str:
 def _value(value: Any) -> str:
     """Return a field's value as text: an entry as its command, a record as its name and fields."""
     if isinstance(value, tuple):
-        return ", ".join(command_text(one) if isinstance(one, Entry) else str(one) for one in value)
+        return ", ".join(
+            command_text(item) if isinstance(item, Entry) else str(item) for item in value
+        )
     if is_dataclass(value):
         return f"{type(value).__name__} {_fields(value).replace(' · ', ', ')}".strip()
     return printable(str(value))

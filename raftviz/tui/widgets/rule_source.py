@@ -30,7 +30,7 @@ class RuleText:
         List the values instead if the source has several lines, or a value contains a space.
         Return an empty string if the expression names none of them.
         """
-        known = {one.name: one.value for one in values}
+        known = {variable.name: variable.value for variable in values}
         if len(self.lines) != 1 or not known or any(" " in text for text in known.values()):
             return listed_values(values)
         longest_first = sorted(known, key=len, reverse=True)
@@ -43,7 +43,7 @@ class RuleText:
 
 def listed_values(values: Sequence[RuleValue]) -> str:
     """Return a rule's input values as a list: ``term = 3, current_term = 2``."""
-    return ", ".join(f"{one.name} = {one.value}" for one in values)
+    return ", ".join(f"{variable.name} = {variable.value}" for variable in values)
 
 
 @lru_cache(maxsize=256)

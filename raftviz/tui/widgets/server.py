@@ -357,14 +357,17 @@ class ServerPanel(Panel):
         followers = list(server.progress.values())
         if not followers:
             return
-        widest = max(max(len(str(one.next_index)), len(f"S{one.follower}")) for one in followers)
+        widest = max(
+            max(len(str(progress.next_index)), len(f"S{progress.follower}"))
+            for progress in followers
+        )
         pitch = widest + GAP
         per_table = max((width - LABEL + GAP) // pitch, 1)
         for start in range(0, len(followers), per_table):
             yield from self._progress_table(followers[start : start + per_table], pitch)
-        for one in followers:
-            if one.forgotten:
-                warning = f"S{one.follower} lost its state and does not count"
+        for record in followers:
+            if record.forgotten:
+                warning = f"S{record.follower} lost its state and does not count"
                 yield _plain(warning, self.state.palette.bad)
 
     def _progress_table(self, followers: Sequence[FollowerProgress], pitch: int) -> list[Row]:
@@ -373,12 +376,12 @@ class ServerPanel(Panel):
         names = _plain("follower", palette.dim)
         matches = _plain("matchIndex", palette.text)
         nexts = _plain("nextIndex", palette.text)
-        for column, one in enumerate(followers):
+        for column, progress in enumerate(followers):
             x = LABEL + column * pitch
-            name_style = palette.bad if one.forgotten else palette.dim
-            names.append(_Placed(x, f"S{one.follower}", name_style))
-            matches.append(_Placed(x, str(one.match_index), palette.strong))
-            nexts.append(_Placed(x, str(one.next_index), palette.strong))
+            name_style = palette.bad if progress.forgotten else palette.dim
+            names.append(_Placed(x, f"S{progress.follower}", name_style))
+            matches.append(_Placed(x, str(progress.match_index), palette.strong))
+            nexts.append(_Placed(x, str(progress.next_index), palette.strong))
         return [names, matches, nexts]
 
     def _pairs(self, server: ServerView) -> list[Item]:

@@ -147,14 +147,16 @@ class VotesPanel(Panel):
         if not candidates:
             return 0
         supports = self.state.view.settings.supports
-        if not (supports.full_state or all(one.votes for one in candidates)):
+        if not (supports.full_state or all(candidate.votes for candidate in candidates)):
             return 0  # the program does not report its votes
         title_and_heads = 2 if len(candidates) > 1 else 1
         return title_and_heads + min(len(self._voters(candidates)), MAX_VOTERS)
 
     def _voters(self, candidates: list[ServerView]) -> list[ServerId]:
         """Return the servers whose vote any of the candidates can count, in order."""
-        return sorted({voter for one in candidates for voter in voters_of(one, self.state.view)})
+        return sorted(
+            {voter for candidate in candidates for voter in voters_of(candidate, self.state.view)}
+        )
 
     def draw(self, canvas: Canvas) -> None:
         """Draw the title, and below it the ballots of as many candidates as fit side by side."""
@@ -209,7 +211,7 @@ class VotesPanel(Panel):
     def _draw_title(self, canvas: Canvas, candidates: list[ServerView], shown: int) -> None:
         """Draw the title. Its note is the quorum or, if only ``shown`` candidates fit, how many."""
         palette = self.state.palette
-        is_pre_vote = all(one.role is Role.PRE_CANDIDATE for one in candidates)
+        is_pre_vote = all(candidate.role is Role.PRE_CANDIDATE for candidate in candidates)
         title = "Pre-votes" if is_pre_vote else "Votes"
         if len(candidates) == 1:
             title += f" for S{candidates[0].id}"
@@ -274,12 +276,12 @@ def _column_head(candidate: ServerView, candidates: list[ServerView], *, is_titl
     ``is_title`` says whether the heads of the columns stand in for the panel's title.
     """
     term = election_term(candidate)
-    roles_differ = any(one.role is not candidate.role for one in candidates)
+    roles_differ = any(rival.role is not candidate.role for rival in candidates)
     if roles_differ and candidate.role is Role.PRE_CANDIDATE:
         name = f"S{candidate.id} pre"
     else:
         name = f"for S{candidate.id}"
-    if any(election_term(one) != term for one in candidates):
+    if any(election_term(rival) != term for rival in candidates):
         return f"{name} t{term}"
     if is_title and candidate.role is Role.CANDIDATE:
         return f"Votes: S{candidate.id}"

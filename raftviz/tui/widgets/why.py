@@ -73,7 +73,9 @@ class WhyPanel(Panel):
 
     def _index_of(self, shown: Sequence[Decision]) -> int:
         """Return the index of the decision that the user scrolled to if listed, else the last."""
-        return next((at for at, one in enumerate(shown) if one is self._pinned), len(shown) - 1)
+        return next(
+            (at for at, decision in enumerate(shown) if decision is self._pinned), len(shown) - 1
+        )
 
     def draw(self, canvas: Canvas) -> None:
         """Draw one decision. If it does not fit, the blank rows are dropped first."""

@@ -68,10 +68,10 @@ class TestMaking:
         assert (tmp_path / "c").stat().st_mode & 0o777 == 0o700
         assert {path.stat().st_mode & 0o777 for path in (tmp_path / "c").iterdir()} == {0o600}
 
-    def test_what_others_would_believe(self, made, tmp_path):
-        one = Certificate(tmp_path / "c" / "server-1.pem")
-        assert one.subject == Subject("demo", Holder.SERVER, "1")
-        assert one.subject.server == 1
+    def test_a_certificate_names_its_cluster_and_holder(self, made, tmp_path):
+        certificate = Certificate(tmp_path / "c" / "server-1.pem")
+        assert certificate.subject == Subject("demo", Holder.SERVER, "1")
+        assert certificate.subject.server == 1
         alice = Certificate(tmp_path / "c" / "client-alice.pem")
         assert (alice.subject.holder, alice.subject.name) == (Holder.CLIENT, "alice")
         assert abs(alice.until - now() - 365 * DAY) < DAY
@@ -143,7 +143,9 @@ class TestMaking:
             ),
         ],
     )
-    def test_what_cannot_be_done(self, made, raft, tmp_path, line, reason):
+    def test_an_impossible_certs_command_is_refused_with_the_reason(
+        self, made, raft, tmp_path, line, reason
+    ):
         (tmp_path / "open").mkdir(mode=0o755)
         (tmp_path / "junk").write_text("junk")
         (tmp_path / "bad").mkdir(mode=0o700)
@@ -215,17 +217,17 @@ class TestRenewing:
             assert (text == before[path]) == (path.name == "ca.pem")
             assert path.stat().st_mode & 0o777 == 0o600
         key = "-----END PRIVATE"
-        one = tmp_path / "c" / "server-1.pem"
-        assert before[one].split(key)[0] != after[one].split(key)[0]
-        assert Certificate(one).subject.server == 1
+        server_file = tmp_path / "c" / "server-1.pem"
+        assert before[server_file].split(key)[0] != after[server_file].split(key)[0]
+        assert Certificate(server_file).subject.server == 1
 
     def test_only_the_named_file_changes(self, made, raft, tmp_path):
-        one, two = (tmp_path / "c" / f"server-{number}.pem" for number in (1, 2))
+        renewed_file, other_file = (tmp_path / "c" / f"server-{number}.pem" for number in (1, 2))
         (tmp_path / "c" / ".server-1.pem.new").write_text("mine")
-        before = one.read_bytes(), two.read_bytes()
+        before = renewed_file.read_bytes(), other_file.read_bytes()
         assert raft("certs renew c c/server-1.pem")[0] == 0
-        assert one.read_bytes() != before[0]
-        assert two.read_bytes() == before[1]
+        assert renewed_file.read_bytes() != before[0]
+        assert other_file.read_bytes() == before[1]
         assert (tmp_path / "c" / ".server-1.pem.new").read_text() == "mine"
 
     def test_copies_links_and_other_files_in_the_directory_stay(self, made, raft, tmp_path):
@@ -247,13 +249,13 @@ class TestShowing:
     def test_subject_and_expiry(self, made, raft):
         status, out, _ = raft("certs show c/server-1.pem c/client-alice.pem c/ca.pem")
         assert status == 0
-        one, alice, authority = out.splitlines()
-        assert one.startswith("c/server-1.pem: server 1 of cluster 'demo', until 20")
+        server, alice, authority = out.splitlines()
+        assert server.startswith("c/server-1.pem: server 1 of cluster 'demo', until 20")
         assert alice.startswith("c/client-alice.pem: client alice of cluster 'demo', until 20")
         assert authority.startswith("c/ca.pem: ca ")
         assert authority.endswith("(3650 days)")
 
-    def test_what_is_wrong_with_it(self, raft, tmp_path):
+    def test_show_flags_expiring_expired_and_future_certificates(self, raft, tmp_path):
         certs = Certs(tmp_path / "c", "demo")
         certs.file(Holder.SERVER, 1, days=29)
         certs.file(Holder.SERVER, 2, days=1, begins=now() - 2 * DAY)
@@ -392,13 +394,13 @@ class TestWhichFilesAreTaken:
             certs.server(1, **kind)
 
     def test_none_of_another_cluster_server_or_role(self, certs):
-        one, alice = certs.server(1), certs.client()
-        assert Identity("test", 1, one).server == 1
-        assert Identity("test", None, one).server is None, "as a client"
+        server_file, alice = certs.server(1), certs.client()
+        assert Identity("test", 1, server_file).server == 1
+        assert Identity("test", None, server_file).server is None, "as a client"
         for cluster, server, certificate in [
-            ("other", 1, one),
-            ("test", 2, one),
-            ("other", None, one),
+            ("other", 1, server_file),
+            ("test", 2, server_file),
+            ("other", None, server_file),
             ("other", None, alice),
             ("test", 1, alice),
         ]:

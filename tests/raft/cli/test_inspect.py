@@ -236,7 +236,9 @@ def test_a_lost_disk_is_reported(wal: Wal, capsys: pytest.CaptureFixture[str]) -
     assert report.line("the server lost its disk").endswith("committed an entry without it")
 
 
-def test_what_was_set_aside_is_named(wal: Wal, capsys: pytest.CaptureFixture[str]) -> None:
+def test_inspect_names_files_that_were_set_aside(
+    wal: Wal, capsys: pytest.CaptureFixture[str]
+) -> None:
     directory = filled(wal)
     damage(newest(directory), 200)
     again = Wal(directory, "demo\x1b[2J", ONE, members=())
@@ -248,7 +250,7 @@ def test_what_was_set_aside_is_named(wal: Wal, capsys: pytest.CaptureFixture[str
 
 
 @pytest.mark.parametrize("what", ["nothing", "a file", "an empty directory", "another directory"])
-def test_what_is_no_data_directory(
+def test_inspect_rejects_a_path_that_is_not_a_data_directory(
     tmp_path: Path, capsys: pytest.CaptureFixture[str], what: str
 ) -> None:
     path = tmp_path / "data"
@@ -265,7 +267,7 @@ def test_what_is_no_data_directory(
 
 
 @pytest.mark.parametrize("name", ["log-1", "vote"])
-def test_what_cannot_be_read_is_named(
+def test_inspect_names_an_unreadable_file(
     wal: Wal, capsys: pytest.CaptureFixture[str], name: str
 ) -> None:
     wal.close()
@@ -290,7 +292,7 @@ def test_the_log_of_another_version(tmp_path: Path, capsys: pytest.CaptureFixtur
 # --- Beside a server that writes -----------------------------------------------------------------
 
 
-def test_what_only_looks_like_damage_is_read_again(
+def test_inspect_reads_again_when_files_change_under_it(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     """Files come and go between the list of their names and their reading."""

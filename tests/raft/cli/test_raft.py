@@ -671,15 +671,15 @@ def test_a_certificate_in_the_environment_counts_more_than_a_secret(
 
 
 async def test_secret_makes_a_private_random_file_and_replaces_none(tmp_path: Path) -> None:
-    one, other = tmp_path / "one", tmp_path / "other"
-    for path in (one, other):
+    secret_file, other_file = tmp_path / "one", tmp_path / "other"
+    for path in (secret_file, other_file):
         assert (await run("secret", str(path))).status == 0
         assert path.stat().st_mode & 0o777 == 0o600
-    assert one.read_text() != other.read_text()
-    before = one.read_text()
-    again = await run("secret", str(one))
-    assert (again.status, again.err) == (1, f"raft secret: {one}: File exists\n")
-    assert one.read_text() == before
+    assert secret_file.read_text() != other_file.read_text()
+    before = secret_file.read_text()
+    again = await run("secret", str(secret_file))
+    assert (again.status, again.err) == (1, f"raft secret: {secret_file}: File exists\n")
+    assert secret_file.read_text() == before
 
 
 @pytest.mark.parametrize("place", [".", "/"])

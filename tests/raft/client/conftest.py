@@ -14,7 +14,7 @@ from raft.client import routing
 @pytest.fixture
 def impatient(monkeypatch: pytest.MonkeyPatch) -> None:
     """Let a client give up a server quickly."""
-    monkeypatch.setattr(routing, "PATIENCE", 0.05)
+    monkeypatch.setattr(routing, "SERVER_TIMEOUT", 0.05)
 
 
 @pytest.fixture
@@ -25,8 +25,8 @@ def ends_in_a_pause(monkeypatch: pytest.MonkeyPatch) -> None:
     """
 
     def rounds() -> Iterator[tuple[float, float]]:
-        yield routing.PATIENCE, 0.0
-        yield from itertools.repeat((routing.PATIENCE, 0.4))
+        yield routing.SERVER_TIMEOUT, 0.0
+        yield from itertools.repeat((routing.SERVER_TIMEOUT, 0.4))
 
     monkeypatch.setattr(routing, "_rounds", rounds)
 

@@ -106,13 +106,13 @@ async def test_a_request_to_unreachable_servers_has_no_effect(call: str) -> None
 
 
 async def test_closing_ends_the_requests_in_flight(mute: str) -> None:
-    one = Scripted(ONE, silent)
-    async with cluster(one) as raft:
+    server = Scripted(ONE, silent)
+    async with cluster(server) as raft:
         command = asyncio.create_task(raft.propose(b"c", timeout=None))
         query = asyncio.create_task(raft.read(b"q", timeout=None))
         other = Raft({ONE: mute}, CLUSTER, SECRET, sessions=False)
         connecting = asyncio.create_task(other.propose(b"c", timeout=None))
-        await until(lambda: len(one.requests) == 2)
+        await until(lambda: len(server.requests) == 2)
         raft.close()
         other.close()
         with pytest.raises(OutcomeUnknownError):
@@ -124,10 +124,10 @@ async def test_closing_ends_the_requests_in_flight(mute: str) -> None:
 
 
 async def test_closing_ends_what_waits_on_a_connection_that_was_given_up(impatient: None) -> None:
-    one, two = Scripted(ONE, silent), Scripted(TWO, says(Result(b"two")))
-    async with cluster(one, two) as raft:
+    s1, s2 = Scripted(ONE, silent), Scripted(TWO, says(Result(b"two")))
+    async with cluster(s1, s2) as raft:
         command = asyncio.create_task(raft.propose(b"c", timeout=None))
-        await asyncio.wait_for(one.asked.wait(), 5)
+        await asyncio.wait_for(s1.asked.wait(), 5)
         assert await raft.read(b"q") == b"two"
         assert not command.done()
         raft.close()
@@ -150,33 +150,33 @@ async def read_all(events: AsyncIterator[Event]) -> list[Event]:
 
 
 async def test_closing_ends_the_events() -> None:
-    one, two = Scripted(ONE, silent), Scripted(TWO, silent)
-    async with cluster(one, two) as raft:
+    s1, s2 = Scripted(ONE, silent), Scripted(TWO, silent)
+    async with cluster(s1, s2) as raft:
         watching = [asyncio.create_task(read_all(raft.events(server))) for server in (ONE, TWO)]
         unread = raft.events(ONE)
         first = asyncio.create_task(anext(unread))
-        await until(lambda: len(one.observers) == 2 and len(two.observers) == 1)
-        for observer in one.observers:
+        await until(lambda: len(s1.observers) == 2 and len(s2.observers) == 1)
+        for observer in s1.observers:
             observer.send(Observation(0.0, 0.0, LeaderChanged(Term(2), None)))
         assert await first == LeaderChanged(Term(2), None)
         raft.close()
         ended = await asyncio.wait_for(asyncio.gather(*watching), 5)
         assert ended == [[LeaderChanged(Term(2), None)], []]
-        await until(lambda: not one.observers | two.observers)
+        await until(lambda: not s1.observers | s2.observers)
         assert await read_all(unread) == []
 
 
 @pytest.mark.parametrize("server", [None, ONE])
 async def test_a_closed_client_observes_no_server(server: ServerId | None) -> None:
-    one = Scripted(ONE, silent)
-    async with cluster(one) as raft:
+    s1 = Scripted(ONE, silent)
+    async with cluster(s1) as raft:
         connecting = asyncio.create_task(anext(raft.events(server)))
         await asyncio.sleep(0)
         raft.close()
         for asking in (connecting, anext(raft.events(server))):
             with pytest.raises(RaftError, match="the client is closed"):
                 await asyncio.wait_for(asking, 5)
-        await until(lambda: not one.observers)
+        await until(lambda: not s1.observers)
 
 
 @pytest.mark.parametrize("call", ["propose", "read"])

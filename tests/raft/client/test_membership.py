@@ -81,32 +81,32 @@ def declines(reason: Refusal, times: int, then: Reply) -> Script:
 
 
 @pytest.mark.parametrize("reason", [Refusal.BUSY, Refusal.TRANSFERRING])
-async def test_what_passes_is_waited_for(reason: Refusal) -> None:
+async def test_the_client_retries_after_a_temporary_refusal(reason: Refusal) -> None:
     """Back-pressure: the client slows down, and its command is applied once."""
-    one = Scripted(ONE, declines(reason, 3, Result(b"done")))
-    async with cluster(one) as raft:
+    server = Scripted(ONE, declines(reason, 3, Result(b"done")))
+    async with cluster(server) as raft:
         assert await raft.propose(b"c") == b"done"
-    assert one.bodies == [Propose(b"c")] * 4
+    assert server.bodies == [Propose(b"c")] * 4
 
 
 @pytest.mark.usefixtures("ends_in_a_pause")
 async def test_a_temporary_refusal_that_outlasts_the_timeout_has_reason_and_advice() -> None:
-    one = Scripted(ONE, says(Declined(Refusal.BUSY, "9 bytes wait to be committed")))
-    async with cluster(one) as raft:
+    server = Scripted(ONE, says(Declined(Refusal.BUSY, "9 bytes wait to be committed")))
+    async with cluster(server) as raft:
         with pytest.raises(BusyError, match=r"server 1: 9 bytes wait") as busy:
             await raft.propose(b"c", timeout=0.2)
         assert busy.value.__notes__ == ["send fewer requests at once, or try again later"]
-        asked = len(one.requests)
+        asked = len(server.requests)
         assert asked > 1
         with pytest.raises(BusyError):
             await raft.propose(b"c", timeout=5.0, server=ONE)
-        assert len(one.requests) == asked + 1
+        assert len(server.requests) == asked + 1
 
 
 @pytest.mark.usefixtures("ends_in_a_pause")
 async def test_a_refusal_that_has_passed_is_not_the_reason() -> None:
-    one = Scripted(ONE, declines(Refusal.BUSY, 1, NotLeader(None)))
-    async with cluster(one) as raft:
+    server = Scripted(ONE, declines(Refusal.BUSY, 1, NotLeader(None)))
+    async with cluster(server) as raft:
         with pytest.raises(NoLeaderError, match="server 1 does not lead"):
             await raft.propose(b"c", timeout=0.3)
 
@@ -122,12 +122,12 @@ async def test_a_refusal_that_has_passed_is_not_the_reason() -> None:
 async def test_a_permanent_refusal_is_raised_at_once(
     reason: Refusal, kind: type[DeclinedError]
 ) -> None:
-    one, two = Scripted(ONE, says(Declined(reason, "why"))), Scripted(TWO, says(members()))
-    async with cluster(one, two) as raft:
+    s1, s2 = Scripted(ONE, says(Declined(reason, "why"))), Scripted(TWO, says(members()))
+    async with cluster(s1, s2) as raft:
         with pytest.raises(kind, match="server 1: why") as caught:
             await raft.change_membership([Remove(TWO)])
     assert caught.value.reason is reason
-    assert two.requests == []
+    assert s2.requests == []
 
 
 # --- Servers that come and go ----------------------------------------------------------------
@@ -144,8 +144,8 @@ async def test_a_leader_that_joined_later_is_found_by_the_hint() -> None:
 
 @pytest.mark.parametrize("address", ["", "nowhere"])
 async def test_a_hint_that_leads_nowhere(address: str) -> None:
-    one, two = Scripted(ONE, says(NotLeader(THREE, address))), Scripted(TWO, says(Result(b"done")))
-    async with cluster(one, two) as raft:
+    s1, s2 = Scripted(ONE, says(NotLeader(THREE, address))), Scripted(TWO, says(Result(b"done")))
+    async with cluster(s1, s2) as raft:
         assert await raft.propose(b"c") == b"done"
         assert THREE not in raft.servers
 
@@ -159,13 +159,13 @@ async def test_members_are_fetched_when_a_reply_shows_a_newer_configuration() ->
         body = told if isinstance(request.body, MembersQuery) else Result(b"done")
         connection.send(ClientReply(request.id, body, configuration=Index(7)))
 
-    one = Scripted(ONE, tells)
-    async with cluster(one) as raft:
+    server = Scripted(ONE, tells)
+    async with cluster(server) as raft:
         assert await raft.propose(b"c") == b"done"
         await until(lambda: THREE in raft.servers)
         assert await raft.propose(b"d") == b"done"
-        assert one.bodies.count(MembersQuery()) == 1, "what is known is not asked again"
-        one.stop()
+        assert server.bodies.count(MembersQuery()) == 1, "what is known is not asked again"
+        server.stop()
         assert await raft.read(b"q") == b"from three"
     three.stop()
 
@@ -242,13 +242,13 @@ async def test_an_unanswered_change_has_an_unknown_outcome() -> None:
 
     def script(request: ClientRequest, connection: Connection) -> Reply | None:
         if isinstance(request.body, ChangeMembers):
-            one.script = silent
+            server.script = silent
             connection.close("crashed")
             return None
         return members(4)
 
-    one = Scripted(ONE, script)
-    async with cluster(one) as raft:
+    server = Scripted(ONE, script)
+    async with cluster(server) as raft:
         with pytest.raises(OutcomeUnknownError, match="the change may have been made; then: no le"):
             await raft.add_learner(THREE, "127.0.0.1:1", timeout=0.3)
 
@@ -318,23 +318,23 @@ async def test_a_learner_that_gets_no_further_is_one_all_the_same(
     learner = dataclasses.replace(members(4), learners=(THREE,), progress=progress)
 
     def script(request: ClientRequest, connection: Connection) -> Reply:
-        if len(one.requests) == looks:
-            one.script = then
+        if len(server.requests) == looks:
+            server.script = then
         return learner
 
-    one = Scripted(ONE, script)
-    async with cluster(one) as raft:
+    server = Scripted(ONE, script)
+    async with cluster(server) as raft:
         with pytest.raises(LaggingError, match=f"server 3 was added as a learner; then: {why}"):
             await raft.add(THREE, "127.0.0.1:1", timeout=0.5)
 
 
 async def test_unanswered_queries_about_a_voter_have_no_effect() -> None:
     def script(request: ClientRequest, connection: Connection) -> Reply:
-        one.script = silent
+        server.script = silent
         return members(4)
 
-    one = Scripted(ONE, script)
-    async with cluster(one) as raft:
+    server = Scripted(ONE, script)
+    async with cluster(server) as raft:
         with pytest.raises(NoLeaderError):
             await raft.add(TWO, "127.0.0.1:1", timeout=0.3)
 
@@ -403,15 +403,15 @@ async def test_requests_go_where_they_are_sent() -> None:
                 return Transferred(to or TWO)
         return members()
 
-    one, two = Scripted(ONE, says(NotLeader(TWO))), Scripted(TWO, script)
-    async with cluster(one, two) as raft:
+    s1, s2 = Scripted(ONE, says(NotLeader(TWO))), Scripted(TWO, script)
+    async with cluster(s1, s2) as raft:
         assert await raft.snapshot(TWO) == 7
-        assert one.requests == []
+        assert s1.requests == []
         assert await raft.snapshot() == 7, "without a name the leader is meant"
         assert await raft.forget_leader(TWO) == status(TWO)
         assert await raft.transfer_leadership() == TWO
         assert await raft.transfer_leadership(THREE) == THREE
-    assert one.bodies == [MembersQuery()]
+    assert s1.bodies == [MembersQuery()]
 
 
 async def test_the_leader_is_found_and_asked_within_one_limit() -> None:
@@ -432,14 +432,14 @@ async def test_a_caller_may_end_the_wait_for_the_leader_that_was_found() -> None
     def script(request: ClientRequest, connection: Connection) -> Reply | None:
         return members() if isinstance(request.body, MembersQuery) else None
 
-    one = Scripted(ONE, script)
+    server = Scripted(ONE, script)
     outcomes = ((Raft.status, NoLeaderError), (Raft.snapshot, OutcomeUnknownError))
-    async with cluster(one) as raft:
+    async with cluster(server) as raft:
         for ask, outcome in outcomes:
-            one.requests.clear()
+            server.requests.clear()
             limit = asyncio.timeout(None)
             asking = asyncio.create_task(ask(raft, None, limit))
-            await until(lambda: len(one.requests) == 2)
+            await until(lambda: len(server.requests) == 2)
             limit.reschedule(asyncio.get_running_loop().time())
             with pytest.raises(outcome, match=r"server 1.*no answer in time"):
                 await asking
@@ -451,9 +451,9 @@ async def test_a_transfer_without_an_answer_is_unknown() -> None:
             await raft.transfer_leadership()
 
 
-async def test_what_a_read_asks_for_is_what_is_sent() -> None:
-    one = Scripted(ONE, says(Result(b"v")))
-    async with cluster(one) as raft:
+async def test_a_read_is_sent_with_the_requested_consistency() -> None:
+    server = Scripted(ONE, says(Result(b"v")))
+    async with cluster(server) as raft:
         await raft.read(b"q", consistency=Consistency.LEASE)
         await raft.read(b"q", consistency=Consistency.STALE, server=ONE)
-    assert one.bodies == [Read(b"q", Consistency.LEASE), Read(b"q", Consistency.STALE)]
+    assert server.bodies == [Read(b"q", Consistency.LEASE), Read(b"q", Consistency.STALE)]

@@ -81,8 +81,8 @@ async def test_no_request_starves_however_many_there_are(
             answered[caller] += 1
 
     commands = ask is ASKS["propose"] and sessions
-    one = Scripted(ONE, machine.answers if commands else echo)
-    async with cluster(one, sessions=sessions) as raft:
+    server = Scripted(ONE, machine.answers if commands else echo)
+    async with cluster(server, sessions=sessions) as raft:
         await asyncio.gather(*(call(raft, caller) for caller in range(callers)))
     assert min(answered.values()) >= rounds - 1
     assert max(answered.values()) <= rounds + 1
@@ -91,15 +91,15 @@ async def test_no_request_starves_however_many_there_are(
 @BOTH
 async def test_requests_are_sent_in_order(ask: Ask, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(queue, "MAX_UNDER_WAY", 7)
-    one = Scripted(ONE, echo)
-    async with cluster(one) as raft:
+    server = Scripted(ONE, echo)
+    async with cluster(server) as raft:
         wanted = [b"%d" % number for number in range(100)]
         assert await asyncio.gather(*(ask(raft, data) for data in wanted)) == wanted
-    assert list(map(data_of, one.requests)) == wanted
+    assert list(map(data_of, server.requests)) == wanted
 
 
 @BOTH
-async def test_what_is_done_leaves_nothing_to_the_garbage_collector(ask: Ask) -> None:
+async def test_finished_requests_leave_no_reference_cycles(ask: Ask) -> None:
     """Else Python looks for cycles among thousands of requests, and all callers wait meanwhile."""
     machine = Machine()
     async with cluster(
@@ -110,7 +110,11 @@ async def test_what_is_done_leaves_nothing_to_the_garbage_collector(ask: Ask) ->
         gc.disable()
         try:
             await asyncio.gather(*(ask(raft, b"%d" % number) for number in range(10)))
-            left = [one for one in gc.get_objects() if isinstance(one, queue.Waiter | queue.Batch)]
+            left = [
+                tracked
+                for tracked in gc.get_objects()
+                if isinstance(tracked, queue.Waiter | queue.Batch)
+            ]
         finally:
             gc.enable()
     assert left == []
@@ -128,11 +132,11 @@ async def test_a_new_session_keeps_the_order_of_asking(monkeypatch: pytest.Monke
 
 
 async def test_a_large_command_lets_small_ones_go_first() -> None:
-    one = Scripted(ONE, echo)
-    async with cluster(one) as raft:
+    server = Scripted(ONE, echo)
+    async with cluster(server) as raft:
         large = bytes(queue.LARGE + 1)
         await asyncio.gather(*(raft.propose(data) for data in (b"a", large, b"b", large, b"c")))
-    assert list(map(data_of, one.requests)) == [b"a", b"b", b"c", large, large]
+    assert list(map(data_of, server.requests)) == [b"a", b"b", b"c", large, large]
 
 
 @pytest.mark.parametrize("sessions", [True, False])
@@ -162,12 +166,12 @@ async def test_large_commands_that_wait_end_with_their_handle(
 ) -> None:
     monkeypatch.setattr(queue, "MAX_LARGE_BYTES", queue.LARGE)
     machine = Machine()
-    one = Scripted(ONE, lambda *asked: None if machine.journal else machine.answers(*asked))
-    async with cluster(one, sessions=True) as raft:
+    server = Scripted(ONE, lambda *asked: None if machine.journal else machine.answers(*asked))
+    async with cluster(server, sessions=True) as raft:
         await raft.propose(b"first")
         large = bytes(queue.LARGE + 1)
         asked = asyncio.gather(*(in_vain(raft.propose(large, None)) for _ in range(3)))
-        await until(lambda: len(one.requests) == 3)
+        await until(lambda: len(server.requests) == 3)
     assert len(await asked) == 3
 
 
@@ -187,13 +191,13 @@ class UsedTimeout(asyncio.Timeout):
 
 
 async def test_a_command_whose_limit_is_in_use_is_not_sent() -> None:
-    one = Scripted(ONE, echo)
-    async with cluster(one) as raft:
+    server = Scripted(ONE, echo)
+    async with cluster(server) as raft:
         await raft.propose(b"first", asyncio.timeout(None))
         with pytest.raises(RuntimeError):
             await raft.propose(b"second", UsedTimeout(None))
         await raft.propose(b"third")
-    assert list(map(data_of, one.requests)) == [b"first", b"third"]
+    assert list(map(data_of, server.requests)) == [b"first", b"third"]
 
 
 # --- Each has its own outcome --------------------------------------------------------------------
@@ -226,14 +230,14 @@ async def test_only_what_got_no_answer_is_sent_again(sessions: bool) -> None:
         return machine.carry_out(request) if sessions else echo(request, connection)
 
     then = machine.answers if sessions else echo
-    one, two = Scripted(ONE, then), Scripted(TWO, then)
-    async with cluster(one, two, sessions=sessions) as raft:
+    s1, s2 = Scripted(ONE, then), Scripted(TWO, then)
+    async with cluster(s1, s2, sessions=sessions) as raft:
         await raft.propose(b"first")
-        one.script = script
+        s1.script = script
         asked = [b"%d" % number for number in range(10)]
         answers = await asyncio.gather(*map(raft.propose, asked))
     assert answers == [b"answer to " + data if sessions else data for data in asked]
-    assert len(two.requests) == 5
+    assert len(s2.requests) == 5
     if sessions:
         assert sorted(machine.journal) == sorted([b"first", *asked])
 
@@ -270,10 +274,10 @@ async def test_an_unknown_outcome_stays_unknown_after_later_refusals(
         "no session": machine.answers,
         "refused": says(Rejected("it exists")),
     }
-    one, two = Scripted(ONE, machine.answers), Scripted(TWO, scripts[then])
-    async with cluster(one, two, sessions=True) as raft:
+    s1, s2 = Scripted(ONE, machine.answers), Scripted(TWO, scripts[then])
+    async with cluster(s1, s2, sessions=True) as raft:
         await raft.propose(b"first")
-        one.script = falls
+        s1.script = falls
         asked = (raft.propose(command, 0.2) for command in commands)
         outcomes = await asyncio.gather(*asked, return_exceptions=True)
     assert isinstance(outcomes[commands.index(b"done")], OutcomeUnknownError)
@@ -327,7 +331,7 @@ def test_answers_that_keep_coming_are_waited_for() -> None:
 
         def one_after_the_other(request: ClientRequest, connection: Connection) -> None:
             reply = ClientReply(request.id, echo(request, connection))
-            loop.call_later(0.8 * routing.PATIENCE * request.id, connection.send, reply)
+            loop.call_later(0.8 * routing.SERVER_TIMEOUT * request.id, connection.send, reply)
 
         server = Scripted(ONE, one_after_the_other)
         async with cluster(server) as raft:
@@ -338,14 +342,14 @@ def test_answers_that_keep_coming_are_waited_for() -> None:
     simulate(main())
 
 
-# --- Each has its own patience -------------------------------------------------------------------
+# --- Each request has its own timeout ------------------------------------------------------------
 
 
 @BOTH
 async def test_a_caller_that_gives_up_does_not_affect_the_others(ask: Ask) -> None:
     held: list[tuple[ClientRequest, Connection]] = []
-    one = Scripted(ONE, lambda request, connection: held.append((request, connection)))
-    async with cluster(one) as raft:
+    server = Scripted(ONE, lambda request, connection: held.append((request, connection)))
+    async with cluster(server) as raft:
         waiting = [asyncio.create_task(ask(raft, b"%d" % number)) for number in range(3)]
         await until(lambda: len(held) == 3)
         waiting[1].cancel()
@@ -358,8 +362,8 @@ async def test_a_caller_that_gives_up_does_not_affect_the_others(ask: Ask) -> No
 
 async def test_short_timeouts_get_an_accurate_error_and_longer_ones_keep_waiting() -> None:
     held: list[tuple[ClientRequest, Connection]] = []
-    one = Scripted(ONE, lambda request, connection: held.append((request, connection)))
-    async with cluster(one) as raft:
+    server = Scripted(ONE, lambda request, connection: held.append((request, connection)))
+    async with cluster(server) as raft:
         patient = asyncio.create_task(raft.propose(b"a", timeout=None))
         error = await in_vain(raft.propose(b"b", timeout=0.1))
         assert isinstance(error, OutcomeUnknownError)
@@ -367,28 +371,28 @@ async def test_short_timeouts_get_an_accurate_error_and_longer_ones_keep_waiting
         for request, connection in held:
             connection.send(ClientReply(request.id, echo(request, connection)))
         assert await patient == b"a"
-    assert len(one.connections) == 1, "the server is not given up for one"
+    assert len(server.connections) == 1, "the server is not given up for one"
 
 
 @pytest.mark.parametrize("sessions", [True, False])
 @pytest.mark.usefixtures("ends_in_a_pause")
-async def test_what_was_given_up_before_it_was_sent_never_is(sessions: bool) -> None:
+async def test_a_request_abandoned_in_the_queue_is_never_sent(sessions: bool) -> None:
     """Its caller was told that nothing was done, and may have done it in another way."""
     machine = Machine()
-    one = Scripted(ONE, machine.answers if sessions else echo)
-    async with cluster(one, sessions=sessions) as raft:
+    server = Scripted(ONE, machine.answers if sessions else echo)
+    async with cluster(server, sessions=sessions) as raft:
         await raft.propose(b"first")
-        one.script = says(NotLeader(None))
+        server.script = says(NotLeader(None))
         patient = asyncio.create_task(raft.propose(b"a", timeout=None))
         error = await in_vain(raft.propose(b"b", timeout=0.1))
         assert isinstance(error, NoLeaderError)
         cancelled = asyncio.create_task(raft.propose(b"c", timeout=None))
         await asyncio.sleep(0)
         cancelled.cancel()
-        asked = len(one.requests)
-        one.script = machine.answers if sessions else echo
+        asked = len(server.requests)
+        server.script = machine.answers if sessions else echo
         assert await patient
-    carried_out = [data_of(request)[-1:] for request in one.requests[asked:]]
+    carried_out = [data_of(request)[-1:] for request in server.requests[asked:]]
     assert set(carried_out[:1]) == {b"a"}
 
 
@@ -398,8 +402,8 @@ async def test_a_request_that_times_out_in_the_queue_raises_busy(
     """It leads, and it answers others: that nobody leads would be a lie."""
     monkeypatch.setattr(queue, "MAX_UNDER_WAY", 1)
     held: list[tuple[ClientRequest, Connection]] = []
-    one = Scripted(ONE, lambda request, connection: held.append((request, connection)))
-    async with cluster(one) as raft:
+    server = Scripted(ONE, lambda request, connection: held.append((request, connection)))
+    async with cluster(server) as raft:
         served, ahead = (asyncio.create_task(raft.propose(data)) for data in (b"a", b"b"))
         await until(lambda: len(held) == 1)
         late = asyncio.create_task(in_vain(raft.propose(b"c", timeout=0.2)))
@@ -412,18 +416,18 @@ async def test_a_request_that_times_out_in_the_queue_raises_busy(
             connection.send(ClientReply(request.id, echo(request, connection)))
             await wanted
             await until(lambda: len(held) == 2)
-    assert list(map(data_of, one.requests)) == [b"a", b"b"], "nothing was done for it"
+    assert list(map(data_of, server.requests)) == [b"a", b"b"], "nothing was done for it"
 
 
 @pytest.mark.parametrize("sessions", [True, False])
 @BOTH
 async def test_no_work_continues_for_callers_that_are_gone(ask: Ask, sessions: bool) -> None:
-    one = Scripted(ONE, says(NotLeader(None)))
-    async with cluster(one, sessions=sessions) as raft:
+    server = Scripted(ONE, says(NotLeader(None)))
+    async with cluster(server, sessions=sessions) as raft:
         for _ in range(2):
-            asked = len(one.requests)
+            asked = len(server.requests)
             gone = [asyncio.create_task(ask(raft, b"x")) for _ in range(3)]
-            await until(lambda: len(one.requests) > asked)  # noqa: B023
+            await until(lambda: len(server.requests) > asked)  # noqa: B023
             for task in gone:
                 task.cancel()
             await asyncio.wait(gone)

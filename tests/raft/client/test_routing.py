@@ -60,54 +60,54 @@ BOTH = pytest.mark.parametrize(
 
 @BOTH
 async def test_a_hint_is_followed_by_id(ask: Ask) -> None:
-    one, two = Scripted(ONE, says(NotLeader(THREE))), Scripted(TWO, says(NotLeader(None)))
-    three = Scripted(THREE, says(Result(b"done")))
-    async with cluster(one, two, three) as raft:
+    s1, s2 = Scripted(ONE, says(NotLeader(THREE))), Scripted(TWO, says(NotLeader(None)))
+    s3 = Scripted(THREE, says(Result(b"done")))
+    async with cluster(s1, s2, s3) as raft:
         assert await ask(raft) == b"done"
-        assert len(one.requests) == 1
-        assert two.requests == []
+        assert len(s1.requests) == 1
+        assert s2.requests == []
         assert await ask(raft) == b"done"
-        assert len(one.requests) == 1, "the leader is remembered"
+        assert len(s1.requests) == 1, "the leader is remembered"
 
 
 @BOTH
 async def test_it_waits_while_there_is_no_leader(ask: Ask) -> None:
     def elected_at_last(request: ClientRequest, connection: Connection) -> Reply:
-        return NotLeader(None) if len(one.requests) < 4 else Result(b"done")
+        return NotLeader(None) if len(s1.requests) < 4 else Result(b"done")
 
-    one, two = Scripted(ONE, elected_at_last), Scripted(TWO, says(NotLeader(None)))
-    async with cluster(one, two) as raft:
+    s1, s2 = Scripted(ONE, elected_at_last), Scripted(TWO, says(NotLeader(None)))
+    async with cluster(s1, s2) as raft:
         assert await ask(raft) == b"done"
-        assert len(two.requests) == 3
+        assert len(s2.requests) == 3
 
 
 @BOTH
 async def test_a_hint_to_a_dead_or_unknown_leader_is_no_dead_end(ask: Ask) -> None:
     def elected_at_last(request: ClientRequest, connection: Connection) -> Reply:
-        hint = NotLeader(ONE if len(two.requests) % 2 else ServerId(9))
-        return hint if len(two.requests) < 4 else Result(b"done")
+        hint = NotLeader(ONE if len(s2.requests) % 2 else ServerId(9))
+        return hint if len(s2.requests) < 4 else Result(b"done")
 
-    one, two = Scripted(ONE, says(NotLeader(None))), Scripted(TWO, elected_at_last)
-    async with cluster(one, two) as raft:
-        one.stop()
+    s1, s2 = Scripted(ONE, says(NotLeader(None))), Scripted(TWO, elected_at_last)
+    async with cluster(s1, s2) as raft:
+        s1.stop()
         assert await ask(raft) == b"done"
 
 
 @BOTH
 async def test_two_servers_that_point_at_each_other_do_not_trap_it(ask: Ask) -> None:
-    one, two = Scripted(ONE, says(NotLeader(TWO))), Scripted(TWO, says(NotLeader(ONE)))
-    three = Scripted(THREE, says(Result(b"done")))
-    async with cluster(one, two, three) as raft:
+    s1, s2 = Scripted(ONE, says(NotLeader(TWO))), Scripted(TWO, says(NotLeader(ONE)))
+    s3 = Scripted(THREE, says(Result(b"done")))
+    async with cluster(s1, s2, s3) as raft:
         assert await ask(raft) == b"done"
-        assert len(one.requests) == len(two.requests) == 1
+        assert len(s1.requests) == len(s2.requests) == 1
 
 
 @BOTH
 async def test_a_deposed_leader_is_left(ask: Ask) -> None:
-    one, two = Scripted(ONE, says(Result(b"first"))), Scripted(TWO, says(NotLeader(ONE)))
-    async with cluster(one, two) as raft:
+    s1, s2 = Scripted(ONE, says(Result(b"first"))), Scripted(TWO, says(NotLeader(ONE)))
+    async with cluster(s1, s2) as raft:
         assert await ask(raft) == b"first"
-        one.script, two.script = says(NotLeader(TWO)), says(Result(b"second"))
+        s1.script, s2.script = says(NotLeader(TWO)), says(Result(b"second"))
         assert await ask(raft) == b"second"
 
 
@@ -137,24 +137,24 @@ async def test_between_two_pauses_a_server_is_asked_once(
         paused.set()
         await asyncio.get_running_loop().create_future()
 
-    one, two = Scripted(ONE, says(Result(b"led"))), Scripted(TWO, says(NotLeader(None)))
-    async with cluster(one, two) as raft:
+    s1, s2 = Scripted(ONE, says(Result(b"led"))), Scripted(TWO, says(NotLeader(None)))
+    async with cluster(s1, s2) as raft:
         if has_led:
             assert await ask(raft) == b"led"
-        one.script = says(answer)
-        one.requests.clear()
+        s1.script = says(answer)
+        s1.requests.clear()
         monkeypatch.setattr(routing.asyncio, "sleep", pause)
         asking = asyncio.create_task(ask(raft))
         await paused.wait()
         asking.cancel()
-    assert len(one.requests) == 1
-    assert len(two.requests) == isinstance(answer, NotLeader), "who declines leads"
+    assert len(s1.requests) == 1
+    assert len(s2.requests) == isinstance(answer, NotLeader), "who declines leads"
 
 
 @pytest.mark.usefixtures("ends_in_a_pause")
 async def test_without_a_leader_the_error_lists_each_servers_reply() -> None:
-    one, two = Scripted(ONE, says(NotLeader(None))), Scripted(TWO, says(NotLeader(ONE)))
-    async with cluster(one, two) as raft:
+    s1, s2 = Scripted(ONE, says(NotLeader(None))), Scripted(TWO, says(NotLeader(ONE)))
+    async with cluster(s1, s2) as raft:
         with pytest.raises(NoLeaderError) as caught:
             await raft.propose(b"c", timeout=0.3)
     assert "within 0.3 s" in str(caught.value)
@@ -163,9 +163,9 @@ async def test_without_a_leader_the_error_lists_each_servers_reply() -> None:
 
 
 async def test_without_any_server_nothing_was_done() -> None:
-    one = Scripted(ONE, says(Result(b"")))
-    address = await one.start()
-    one.stop()
+    server = Scripted(ONE, says(Result(b"")))
+    address = await server.start()
+    server.stop()
     async with Raft({ONE: address}, CLUSTER, SECRET, sessions=False) as raft:
         with pytest.raises(NoLeaderError, match=r"server 1: 127\.0\.0\.1:\d+: "):
             await raft.propose(b"c", timeout=0.3)
@@ -177,23 +177,23 @@ async def test_without_any_server_nothing_was_done() -> None:
 @pytest.mark.parametrize("script", [hangs_up, says(OutcomeUnknown("deposed")), says(status(ONE))])
 async def test_a_command_that_may_be_in_a_log_is_not_sent_again(script: Script) -> None:
     """A retry applied twice: the client is told, and the application decides."""
-    one, two = Scripted(ONE, script), Scripted(TWO, script)
-    async with cluster(one, two) as raft:
+    s1, s2 = Scripted(ONE, script), Scripted(TWO, script)
+    async with cluster(s1, s2) as raft:
         with pytest.raises(OutcomeUnknownError, match="server 1"):
             await raft.propose(b"c")
-    assert len(one.requests) + len(two.requests) == 1
+    assert len(s1.requests) + len(s2.requests) == 1
 
 
 async def test_a_command_without_an_answer_in_time_is_unknown_and_the_next_goes_elsewhere() -> None:
-    one, two = Scripted(ONE, says(Result(b"led"))), Scripted(TWO, says(Result(b"done")))
-    async with cluster(one, two) as raft:
+    s1, s2 = Scripted(ONE, says(Result(b"led"))), Scripted(TWO, says(Result(b"done")))
+    async with cluster(s1, s2) as raft:
         assert await raft.propose(b"b") == b"led"
-        one.script = silent
+        s1.script = silent
         with pytest.raises(OutcomeUnknownError, match=r"server 1 .*within 0.1 s"):
             await raft.propose(b"c", timeout=0.1)
-        assert two.requests == []
+        assert s2.requests == []
         assert await raft.propose(b"d") == b"done"
-    assert one.bodies == [Propose(b"b"), Propose(b"c")]
+    assert s1.bodies == [Propose(b"b"), Propose(b"c")]
 
 
 async def test_a_command_that_never_left_is_not_unknown(monkeypatch: pytest.MonkeyPatch) -> None:
@@ -206,23 +206,23 @@ async def test_a_command_that_never_left_is_not_unknown(monkeypatch: pytest.Monk
             not isinstance(frame, ClientRequest) and send(self, frame, **how)
         ),
     )
-    one = Scripted(ONE, says(Result(b"")))
-    async with cluster(one) as raft:
+    server = Scripted(ONE, says(Result(b"")))
+    async with cluster(server) as raft:
         with pytest.raises(NoLeaderError, match="it is not reading from the connection"):
             await raft.propose(b"c", timeout=0.2)
-    assert one.requests == []
+    assert server.requests == []
 
 
 async def test_a_query_is_asked_again_when_the_connection_breaks() -> None:
-    one, two = Scripted(ONE, hangs_up), Scripted(TWO, says(Result(b"done")))
-    async with cluster(one, two) as raft:
+    s1, s2 = Scripted(ONE, hangs_up), Scripted(TWO, says(Result(b"done")))
+    async with cluster(s1, s2) as raft:
         assert await raft.read(b"q") == b"done"
-    assert one.bodies == two.bodies == [Read(b"q")]
+    assert s1.bodies == s2.bodies == [Read(b"q")]
 
 
 async def test_a_query_without_an_answer_is_asked_elsewhere(impatient: None) -> None:
-    one, two = Scripted(ONE, silent), Scripted(TWO, says(Result(b"done")))
-    async with cluster(one, two) as raft:
+    s1, s2 = Scripted(ONE, silent), Scripted(TWO, says(Result(b"done")))
+    async with cluster(s1, s2) as raft:
         assert await raft.read(b"q") == b"done"
 
 
@@ -234,23 +234,23 @@ async def test_a_query_is_never_unknown(script: Script, impatient: None) -> None
 
 
 async def test_a_rejected_command_is_not_tried_elsewhere() -> None:
-    one, two = Scripted(ONE, says(Rejected("too long"))), Scripted(TWO, says(Result(b"")))
-    async with cluster(one, two) as raft:
+    s1, s2 = Scripted(ONE, says(Rejected("too long"))), Scripted(TWO, says(Result(b"")))
+    async with cluster(s1, s2) as raft:
         with pytest.raises(InvalidRequestError, match="too long"):
             await raft.propose(b"c")
-    assert two.requests == []
+    assert s2.requests == []
 
 
-async def test_what_is_too_long_is_refused_here() -> None:
-    one = Scripted(ONE, says(Result(b"")))
-    async with cluster(one) as raft:
+async def test_the_client_refuses_an_oversized_request_without_sending_it() -> None:
+    server = Scripted(ONE, says(Result(b"")))
+    async with cluster(server) as raft:
         with pytest.raises(
             InvalidRequestError, match="has 131073 bytes; at most 131072 are allowed"
         ):
             await raft.propose(bytes(MAX_COMMAND_BYTES + 1))
         with pytest.raises(InvalidRequestError, match="over the limit"):
             await raft.read(bytes(2 << 20))
-        assert not one.requests
+        assert not server.requests
         assert await raft.propose(bytes(MAX_COMMAND_BYTES)) == b"", "the connection stays usable"
 
 
@@ -258,16 +258,16 @@ async def test_what_is_too_long_is_refused_here() -> None:
 async def test_other_kinds_of_bytes_are_taken_as_they_are_when_asked(
     data: bytearray | memoryview,
 ) -> None:
-    one = Scripted(ONE, says(Result(b"done")))
-    async with cluster(one) as raft:
+    server = Scripted(ONE, says(Result(b"done")))
+    async with cluster(server) as raft:
         asked = (raft.propose(data), raft.propose(b"c"), raft.read(data), raft.read(b"c"))
         assert await asyncio.gather(*asked) == [b"done"] * 4
-    assert sorted(one.bodies, key=repr) == [Propose(b"c")] * 2 + [Read(b"c")] * 2
+    assert sorted(server.bodies, key=repr) == [Propose(b"c")] * 2 + [Read(b"c")] * 2
 
 
 @pytest.mark.parametrize("data", ["text", None, 5, [1]])
 @pytest.mark.parametrize("sessions", [False, True])
-async def test_what_is_no_bytes_fails_alone(sessions: bool, data: bytes) -> None:
+async def test_a_request_that_is_not_bytes_fails_alone(sessions: bool, data: bytes) -> None:
     async with cluster(Scripted(ONE, says(Result(b"done"))), sessions=sessions) as raft:
         asked = (raft.propose(data), raft.read(data), raft.read(b"q"))
         command, query, neighbour = await asyncio.gather(*asked, return_exceptions=True)
@@ -278,11 +278,11 @@ async def test_what_is_no_bytes_fails_alone(sessions: bool, data: bytes) -> None
 
 
 async def test_the_hinted_leader_is_asked_first() -> None:
-    one, two = Scripted(ONE, silent), Scripted(TWO, says(Result(b"done")))
-    async with cluster(one, two) as raft:
+    s1, s2 = Scripted(ONE, silent), Scripted(TWO, says(Result(b"done")))
+    async with cluster(s1, s2) as raft:
         raft.prefer(TWO)
         assert await raft.propose(b"c") == b"done"
-        assert not one.requests
+        assert not s1.requests
         with pytest.raises(UnknownServerError, match="no server 3"):
             raft.prefer(THREE)
 
@@ -292,16 +292,16 @@ async def test_the_hinted_leader_is_asked_first() -> None:
 
 @pytest.mark.parametrize("leader", [TWO, None])
 async def test_a_pinned_request_goes_nowhere_else(leader: ServerId | None) -> None:
-    one, two = Scripted(ONE, says(NotLeader(leader))), Scripted(TWO, says(Result(b"")))
-    async with cluster(one, two) as raft:
+    s1, s2 = Scripted(ONE, says(NotLeader(leader))), Scripted(TWO, says(Result(b"")))
+    async with cluster(s1, s2) as raft:
         with pytest.raises(NotLeaderError) as caught:
             await raft.propose(b"c", server=ONE)
         assert (caught.value.server, caught.value.leader) == (ONE, leader)
         with pytest.raises(NotLeaderError):
             await raft.read(b"q", server=ONE)
         assert await raft.propose(b"c", server=TWO) == b""
-    assert len(one.requests) == 2
-    assert len(two.requests) == 1
+    assert len(s1.requests) == 2
+    assert len(s2.requests) == 1
 
 
 async def test_a_pinned_request_out_of_time() -> None:
@@ -313,11 +313,11 @@ async def test_a_pinned_request_out_of_time() -> None:
 
 
 async def test_a_caller_may_end_the_wait_itself() -> None:
-    one = Scripted(ONE, silent)
-    async with cluster(one) as raft:
+    server = Scripted(ONE, silent)
+    async with cluster(server) as raft:
         limit = asyncio.timeout(None)
         command = asyncio.create_task(raft.propose(b"c", timeout=limit))
-        await asyncio.wait_for(one.asked.wait(), 5)
+        await asyncio.wait_for(server.asked.wait(), 5)
         limit.reschedule(asyncio.get_running_loop().time())
         with pytest.raises(OutcomeUnknownError, match="no answer in time"):
             await command
@@ -355,49 +355,47 @@ async def test_a_server_that_moves_while_it_is_called_is_called_at_its_new_addre
 @pytest.mark.parametrize("silent", [False, True])
 async def test_a_leader_that_has_moved_is_found_through_a_hint(silent: bool, mute: str) -> None:
     """Whether nobody listens where it was, or nobody answers there."""
-    one = Scripted(ONE, says(Result(b"led")))
-    address = await one.start()
-    two = Scripted(TWO, says(NotLeader(ONE, address)))
+    s1 = Scripted(ONE, says(Result(b"led")))
+    address = await s1.start()
+    s2 = Scripted(TWO, says(NotLeader(ONE, address)))
     old = mute if silent else "127.0.0.1:9"
-    async with Raft({ONE: old, TWO: await two.start()}, CLUSTER, SECRET, sessions=False) as raft:
+    async with Raft({ONE: old, TWO: await s2.start()}, CLUSTER, SECRET, sessions=False) as raft:
         assert await raft.propose(b"c") == b"led"
         assert raft.servers[ONE] == address
-    one.stop()
-    two.stop()
+    s1.stop()
+    s2.stop()
 
 
 async def test_an_address_that_works_is_kept_despite_hints() -> None:
     """The client may have a way of its own to a server, as through a tunnel."""
-    one = Scripted(ONE, says(Result(b"led")))
-    address = await one.start()
-    two = Scripted(TWO, says(NotLeader(ONE, "127.0.0.1:9")))
-    async with Raft(
-        {TWO: await two.start(), ONE: address}, CLUSTER, SECRET, sessions=False
-    ) as raft:
+    s1 = Scripted(ONE, says(Result(b"led")))
+    address = await s1.start()
+    s2 = Scripted(TWO, says(NotLeader(ONE, "127.0.0.1:9")))
+    async with Raft({TWO: await s2.start(), ONE: address}, CLUSTER, SECRET, sessions=False) as raft:
         assert await raft.propose(b"c") == b"led"
         assert raft.servers[ONE] == address
-    one.stop()
-    two.stop()
+    s1.stop()
+    s2.stop()
 
 
 async def test_a_pinned_request_to_a_dead_server_fails_at_once() -> None:
-    one = Scripted(ONE, silent)
-    async with cluster(one) as raft:
-        one.stop()
+    server = Scripted(ONE, silent)
+    async with cluster(server) as raft:
+        server.stop()
         with pytest.raises(UnreachableError):
             await raft.propose(b"c", timeout=None, server=ONE)
 
 
 async def test_status_is_every_servers_own() -> None:
-    one, two = Scripted(ONE, says(status(ONE))), Scripted(TWO, silent)
-    async with cluster(one, two) as raft:
+    s1, s2 = Scripted(ONE, says(status(ONE))), Scripted(TWO, silent)
+    async with cluster(s1, s2) as raft:
         assert await raft.status(ONE) == status(ONE)
         with pytest.raises(UnreachableError, match=r"server 2: no answer within 0.1 s"):
             await raft.status(TWO, timeout=0.1)
-        two.script = hangs_up
+        s2.script = hangs_up
         with pytest.raises(UnreachableError, match="server 2: "):
             await raft.status(TWO)
-        two.script = says(Result(b""))
+        s2.script = says(Result(b""))
         with pytest.raises(UnreachableError, match="answered with Result"):
             await raft.status(TWO)
 
@@ -416,7 +414,7 @@ async def test_a_server_that_does_not_exist() -> None:
 
 
 @pytest.mark.parametrize("number", [0, -4, 2**63, "1"])
-async def test_what_is_no_servers_number(number: int) -> None:
+async def test_the_client_rejects_an_invalid_server_id(number: int) -> None:
     server = ServerId(number)
     with pytest.raises(ValueError, match=f"{number!r} is not a server id; expected"):
         Raft({server: "127.0.0.1:1"}, CLUSTER, SECRET)
@@ -451,8 +449,8 @@ async def test_without_a_certificate_no_remote_host_is_dialed() -> None:
 @BOTH
 async def test_another_secret_or_cluster_is_refused_with_the_reason(ask: Ask) -> None:
     """Two clusters talk: neither the secret nor the name fits."""
-    one = Scripted(ONE, says(Result(b"")))
-    async with cluster(one, secret=b"x" * 32) as raft:
+    server = Scripted(ONE, says(Result(b"")))
+    async with cluster(server, secret=b"x" * 32) as raft:
         with pytest.raises(AccessDeniedError, match="could not prove that it knows the secret"):
             await ask(raft)
         address = raft.servers[ONE]
@@ -462,7 +460,7 @@ async def test_another_secret_or_cluster_is_refused_with_the_reason(ask: Ask) ->
         async with Raft({TWO: address}, CLUSTER, SECRET, sessions=False) as other:
             with pytest.raises(AccessDeniedError, match="this is server 1, the caller wants 2"):
                 await ask(other)
-    assert one.requests == []
+    assert server.requests == []
 
 
 @BOTH
@@ -484,7 +482,9 @@ async def test_one_foreign_server_among_the_addresses_does_not_stop_it(ask: Ask)
         ({1: "127.0.0.1:1"}, CLUSTER, b"short"),
     ],
 )
-def test_what_cannot_be_a_cluster(servers: dict[int, str], name: str, secret: bytes) -> None:
+def test_the_client_rejects_an_invalid_cluster(
+    servers: dict[int, str], name: str, secret: bytes
+) -> None:
     with pytest.raises(ValueError):
         Raft({ServerId(server): address for server, address in servers.items()}, name, secret)
 
@@ -502,27 +502,27 @@ async def test_requests_share_a_connection_and_replies_come_in_any_order() -> No
                 assert isinstance(request.body, Propose)
                 connection.send(ClientReply(request.id, Result(b"re " + request.body.data)))
 
-    one = Scripted(ONE, hold)
-    async with cluster(one) as raft:
+    server = Scripted(ONE, hold)
+    async with cluster(server) as raft:
         answers = await asyncio.gather(*(raft.propose(b"%d" % n) for n in range(50)))
     assert answers == [b"re %d" % n for n in range(50)]
-    assert len(one.connections) == 1
+    assert len(server.connections) == 1
 
 
 async def test_a_cancelled_request_leaves_the_others_alone() -> None:
-    one = Scripted(ONE, silent)
-    async with cluster(one) as raft:
+    server = Scripted(ONE, silent)
+    async with cluster(server) as raft:
         given_up = asyncio.create_task(raft.propose(b"a"))
-        await asyncio.wait_for(one.asked.wait(), 5)
+        await asyncio.wait_for(server.asked.wait(), 5)
         given_up.cancel()
         with pytest.raises(asyncio.CancelledError):
             await given_up
         # Its reply comes after all, and is nobody's.
-        (connection,), (late,) = one.connections, one.requests
+        (connection,), (late,) = server.connections, server.requests
         connection.send(ClientReply(late.id, Result(b"late")))
-        one.script = says(Result(b"mine"))
+        server.script = says(Result(b"mine"))
         assert await raft.propose(b"b") == b"mine"
-        assert len(one.connections) == 1
+        assert len(server.connections) == 1
 
 
 async def test_a_duplicate_reply_is_ignored() -> None:
@@ -530,21 +530,21 @@ async def test_a_duplicate_reply_is_ignored() -> None:
         connection.send(ClientReply(request.id, Result(b"first")))
         return Result(b"second")
 
-    one = Scripted(ONE, twice)
-    async with cluster(one) as raft:
+    server = Scripted(ONE, twice)
+    async with cluster(server) as raft:
         assert [await raft.propose(b"c") for _ in range(3)] == [b"first"] * 3
-    assert len(one.connections) == 1
+    assert len(server.connections) == 1
 
 
 async def test_after_a_silence_the_server_is_asked_over_a_new_connection() -> None:
     """If it is paused it cannot open one, and nothing is entrusted to it."""
-    one = Scripted(ONE, silent)
-    async with cluster(one) as raft:
+    server = Scripted(ONE, silent)
+    async with cluster(server) as raft:
         with pytest.raises(OutcomeUnknownError):
             await raft.propose(b"c", timeout=0.1)
-        one.script = says(Result(b"done"))
+        server.script = says(Result(b"done"))
         assert await raft.propose(b"d") == b"done"
-    assert len(one.connections) == 2
+    assert len(server.connections) == 2
 
 
 async def test_a_silent_server_does_not_block_its_callers(
@@ -556,11 +556,13 @@ async def test_a_silent_server_does_not_block_its_callers(
     def hold(request: ClientRequest, connection: Connection) -> None:
         held.append((request, connection))
 
-    one, two = Scripted(ONE, hold), Scripted(TWO, says(Result(b"two")))
-    async with cluster(one, two) as raft:
+    s1, s2 = Scripted(ONE, hold), Scripted(TWO, says(Result(b"two")))
+    async with cluster(s1, s2) as raft:
         command = asyncio.create_task(raft.propose(b"c"))
-        await one.asked.wait()
-        monkeypatch.setattr(routing, "PATIENCE", 0.05)  # not earlier: the command would go to two
+        await s1.asked.wait()
+        monkeypatch.setattr(
+            routing, "SERVER_TIMEOUT", 0.05
+        )  # not earlier: the command would go to two
         assert await raft.read(b"q") == b"two"
         request, connection = held[0]
         connection.send(ClientReply(request.id, Result(b"one")))
@@ -568,12 +570,12 @@ async def test_a_silent_server_does_not_block_its_callers(
 
 
 async def test_a_cancelled_caller_leaves_the_connection_attempt_to_the_others() -> None:
-    one = Scripted(ONE, says(Result(b"done")))
-    async with cluster(one) as raft:
+    server = Scripted(ONE, says(Result(b"done")))
+    async with cluster(server) as raft:
         given_up, waiting = (asyncio.create_task(raft.read(b"q")) for _ in range(2))
         await asyncio.sleep(0)
         given_up.cancel()
         with pytest.raises(asyncio.CancelledError):
             await given_up
         assert await waiting == b"done"
-    assert len(one.connections) == 1
+    assert len(server.connections) == 1

@@ -65,13 +65,13 @@ class Machine:
 async def test_a_command_whose_answer_is_lost_is_retried_and_applied_once() -> None:
     """Retry applied twice; without sessions the client does not retry at all."""
     machine = Machine()
-    one, two = Scripted(ONE, machine.answers), Scripted(TWO, machine.answers)
-    async with cluster(one, two, sessions=True) as raft:
+    s1, s2 = Scripted(ONE, machine.answers), Scripted(TWO, machine.answers)
+    async with cluster(s1, s2, sessions=True) as raft:
         assert await raft.propose(b"a") == b"answer to a"
-        one.script = machine.answer_is_lost
+        s1.script = machine.answer_is_lost
         assert await raft.propose(b"b") == b"answer to b"
     assert machine.journal == [b"a", b"b"]
-    assert one.bodies[-1] == two.bodies[-1], "it is the very same request"
+    assert s1.bodies[-1] == s2.bodies[-1], "it is the very same request"
 
 
 @pytest.mark.parametrize("reply", [OutcomeUnknown("deposed"), NotLeader(TWO), None])
@@ -79,10 +79,10 @@ async def test_any_failure_sends_the_command_to_the_next_server(
     reply: Reply | None, impatient: None
 ) -> None:
     machine = Machine()
-    one, two = Scripted(ONE, machine.answers), Scripted(TWO, machine.answers)
-    async with cluster(one, two, sessions=True) as raft:
+    s1, s2 = Scripted(ONE, machine.answers), Scripted(TWO, machine.answers)
+    async with cluster(s1, s2, sessions=True) as raft:
         await raft.propose(b"a")
-        one.script = says(reply) if reply else silent
+        s1.script = says(reply) if reply else silent
         assert await raft.propose(b"b") == b"answer to b"
     assert machine.journal == [b"a", b"b"]
 
@@ -98,25 +98,25 @@ async def test_one_session_serves_all_commands() -> None:
 
 async def test_a_session_is_closed_with_the_handle() -> None:
     machine = Machine()
-    one = Scripted(ONE, machine.answers)
-    async with cluster(one, sessions=True) as raft:
+    server = Scripted(ONE, machine.answers)
+    async with cluster(server, sessions=True) as raft:
         await raft.propose(b"a")
         raft.close()
         await until(lambda: machine.sessions.open_sessions == 0)
         raft.close()
-    assert len(one.requests) == 3, "once"
+    assert len(server.requests) == 3, "once"
 
 
 async def test_closing_does_not_wait_and_opens_nothing() -> None:
     machine = Machine()
-    one = Scripted(ONE, machine.answers)
-    async with cluster(one, sessions=True) as raft:
+    server = Scripted(ONE, machine.answers)
+    async with cluster(server, sessions=True) as raft:
         await raft.propose(b"a", server=ONE)
-    assert len(one.requests) == 1
-    one = Scripted(ONE, machine.answers)
-    async with cluster(one, sessions=True) as raft:
+    assert len(server.requests) == 1
+    server = Scripted(ONE, machine.answers)
+    async with cluster(server, sessions=True) as raft:
         await raft.propose(b"a")
-        one.script = hangs_up
+        server.script = hangs_up
         with pytest.raises(OutcomeUnknownError):
             await raft.propose(b"b", timeout=0.2)
     assert machine.sessions.open_sessions == 1, "nobody leads who could be told: it expires"
@@ -150,13 +150,13 @@ async def test_a_cancelled_command_leaves_room_for_others(
 ) -> None:
     monkeypatch.setattr("raft.client.session.MAX_UNANSWERED", 1)
     machine = Machine()
-    one = Scripted(ONE, machine.answers)
-    async with cluster(one, sessions=True) as raft:
+    server = Scripted(ONE, machine.answers)
+    async with cluster(server, sessions=True) as raft:
         await raft.propose(b"a")
-        one.script = silent
+        server.script = silent
         given_up = asyncio.create_task(raft.propose(b"b"))
-        await until(lambda: len(one.requests) == 3)
-        one.script = machine.answers
+        await until(lambda: len(server.requests) == 3)
+        server.script = machine.answers
         waiting = asyncio.create_task(raft.propose(b"c"))
         given_up.cancel()
         assert await waiting == b"answer to c"
@@ -177,15 +177,15 @@ async def test_a_queued_command_moves_to_a_new_session_when_one_expires(
     monkeypatch.setattr("raft.client.session.MAX_UNANSWERED", 1)
     machine = Machine(max_sessions=1)
     held: list[tuple[ClientRequest, Connection]] = []
-    one = Scripted(ONE, machine.answers)
-    async with cluster(one, sessions=True) as raft:
+    server = Scripted(ONE, machine.answers)
+    async with cluster(server, sessions=True) as raft:
         await raft.propose(b"a")
         machine.open_another()
-        one.script = lambda request, connection: held.append((request, connection))
+        server.script = lambda request, connection: held.append((request, connection))
         expiring = asyncio.create_task(raft.propose(b"b"))
         waiting = asyncio.create_task(raft.propose(b"c"))
         await until(lambda: bool(held))
-        one.script = machine.answers
+        server.script = machine.answers
         (request, connection), *none = held
         connection.send(ClientReply(request.id, machine.carry_out(request)))
         assert await waiting == b"answer to c"
@@ -199,13 +199,13 @@ async def test_a_queued_command_fails_when_the_client_is_closed(
 ) -> None:
     monkeypatch.setattr("raft.client.session.MAX_UNANSWERED", 1)
     machine = Machine()
-    one = Scripted(ONE, machine.answers)
-    async with cluster(one, sessions=True) as raft:
+    server = Scripted(ONE, machine.answers)
+    async with cluster(server, sessions=True) as raft:
         await raft.propose(b"a")
-        one.script = silent
+        server.script = silent
         sent = asyncio.create_task(raft.propose(b"b", timeout=None))
         waiting = asyncio.create_task(raft.propose(b"c", timeout=None))
-        await until(lambda: len(one.requests) == 3)
+        await until(lambda: len(server.requests) == 3)
         raft.close()
         with pytest.raises(RaftError, match="the client is closed") as failure:
             await waiting
@@ -217,16 +217,16 @@ async def test_a_queued_command_fails_when_the_client_is_closed(
 
 async def test_a_session_that_expired_with_the_answer_leaves_the_outcome_unknown() -> None:
     machine = Machine(max_sessions=1)
-    one = Scripted(ONE, machine.answers)
+    server = Scripted(ONE, machine.answers)
 
     def expires(request: ClientRequest, connection: Connection) -> None:
         machine.answer_is_lost(request, connection)
         machine.open_another()
-        one.script = machine.answers
+        server.script = machine.answers
 
-    async with cluster(one, sessions=True) as raft:
+    async with cluster(server, sessions=True) as raft:
         await raft.propose(b"a")
-        one.script = expires
+        server.script = expires
         with pytest.raises(OutcomeUnknownError, match="the session has expired"):
             await raft.propose(b"b")
         assert await raft.propose(b"c") == b"answer to c"
@@ -236,25 +236,25 @@ async def test_a_session_that_expired_with_the_answer_leaves_the_outcome_unknown
 @pytest.mark.usefixtures("ends_in_a_pause")
 async def test_out_of_time_it_is_unknown_only_if_it_was_sent() -> None:
     machine = Machine()
-    one = Scripted(ONE, machine.answers)
-    async with cluster(one, sessions=True) as raft:
+    server = Scripted(ONE, machine.answers)
+    async with cluster(server, sessions=True) as raft:
         await raft.propose(b"a")
-        one.script = says(NotLeader(None))
+        server.script = says(NotLeader(None))
         with pytest.raises(NoLeaderError):
             await raft.propose(b"b", timeout=0.2)
-        one.script = hangs_up
+        server.script = hangs_up
         with pytest.raises(OutcomeUnknownError, match=r"may have been applied; within 0.2 s"):
             await raft.propose(b"c", timeout=0.2)
 
 
-async def test_what_is_certain_when_the_client_is_closed() -> None:
+async def test_closing_the_client_leaves_a_sent_commands_outcome_unknown() -> None:
     machine = Machine()
-    one = Scripted(ONE, machine.answers)
-    async with cluster(one, sessions=True) as raft:
+    server = Scripted(ONE, machine.answers)
+    async with cluster(server, sessions=True) as raft:
         await raft.propose(b"a")
-        one.script = silent
+        server.script = silent
         asking = asyncio.create_task(raft.propose(b"b", timeout=None))
-        await until(lambda: len(one.requests) == 3)
+        await until(lambda: len(server.requests) == 3)
         raft.close()
         with pytest.raises(OutcomeUnknownError, match="the client is closed"):
             await asking
@@ -262,11 +262,11 @@ async def test_what_is_certain_when_the_client_is_closed() -> None:
 
 async def test_a_session_is_opened_again_after_no_server_answered() -> None:
     machine = Machine()
-    one = Scripted(ONE, machine.answer_is_lost)
-    async with cluster(one, sessions=True) as raft:
+    server = Scripted(ONE, machine.answer_is_lost)
+    async with cluster(server, sessions=True) as raft:
         with pytest.raises(NoLeaderError, match="server 1: "):
             await raft.propose(b"a", timeout=0.2)
-        one.script = machine.answers
+        server.script = machine.answers
         assert await raft.propose(b"a") == b"answer to a"
     assert machine.journal == [b"a"]
 

@@ -76,7 +76,7 @@ def test_a_ready_hands_out_every_committed_entry_once():
     assert (ready.first_committed, ready.committed_entries) == (2, entries_of([1, 1]))
 
 
-def test_what_is_applied_lies_between_what_was_applied_and_what_is_committed():
+def test_the_applied_index_must_lie_between_last_applied_and_the_commit_index():
     core = server(term=1, log=(1, 1, 1))
     core.step(AppendEntries(2, 1, 1, 3, 1, (), 2), 0.0)
     core.applied(2)

@@ -70,7 +70,10 @@ def test_figure_7_every_entry_is_sent_and_removed_once(rules: Rules) -> None:
             isinstance(message, AppendEntriesReply) and not isinstance(message.outcome, Mismatch)
             for message in network.each(lambda message, f=follower: f in (message.src, message.dst))
         )
-        common = sum(one == other for one, other in zip(LEADER, log, strict=False))
+        common = sum(
+            leader_term == follower_term
+            for leader_term, follower_term in zip(LEADER, log, strict=False)
+        )
         assert appended == len(LEADER) + 1 - common, name
         assert network.core(1).progress[follower].match_index == len(LEADER) + 1
     assert network.core(1).commit_index == len(LEADER) + 1

@@ -39,7 +39,7 @@ TERM_LISTS = st.lists(st.integers(1, 5), max_size=12).map(sorted)
 def test_any_two_majorities_share_a_server_and_no_smaller_number_would_do(size: int) -> None:
     def always_meet(quorum: int) -> bool:
         groups = [set(group) for group in combinations(range(size), quorum)]
-        return all(one & other for one in groups for other in groups)
+        return all(group & other for group in groups for other in groups)
 
     assert always_meet(majority(size))
     assert not always_meet(majority(size) - 1)
@@ -119,8 +119,8 @@ def reachable(rules: Rules, changes: list[list[Change]]) -> list[Configuration]:
 @settings(derandomize=True, database=None, report_multiple_bugs=False)
 @given(st.lists(CHANGES, max_size=6))
 def check_neighbours(rules: Rules, changes: list[list[Change]]) -> None:
-    for one, other in pairwise(reachable(rules, changes)):
-        assert majorities_overlap(one, other), f"{one} → {other}"
+    for before, after in pairwise(reachable(rules, changes)):
+        assert majorities_overlap(before, after), f"{before} → {after}"
 
 
 @pytest.mark.thorough
@@ -239,7 +239,7 @@ def test_runs_of_equal_terms_are_found(terms: list[int], term: int, not_after: i
 def test_a_slice_is_sound_if_terms_never_fall_and_no_entry_is_newer_than_its_leader(
     prev_index: int, prev_term: int, terms: list[int], leader_term: int
 ) -> None:
-    in_order = all(one <= other for one, other in pairwise([prev_term, *terms]))
+    in_order = all(earlier <= later for earlier, later in pairwise([prev_term, *terms]))
     sound = (
         in_order
         and (prev_index == 0) == (prev_term == 0)
@@ -314,7 +314,11 @@ class SavesOfALog(RuleBasedStateMachine):
         assert self.saves.stable_hard_state == stored
         if len(self.reported) == len(self.handed_out):
             first_unsaved = next(
-                (i for i, (one, other) in enumerate(zip_longest(self.log, disk)) if one != other),
+                (
+                    i
+                    for i, (in_memory, on_disk) in enumerate(zip_longest(self.log, disk))
+                    if in_memory != on_disk
+                ),
                 len(self.log),
             )
             assert stable <= first_unsaved
@@ -466,7 +470,11 @@ def check_round_trips(rules: Rules, logs: tuple[list[int], list[int]]) -> None:
         for message in network.each()
         if isinstance(message, AppendEntriesReply) and isinstance(message.outcome, Mismatch)
     ]
-    common = sum(1 for one, other in zip(leader_log, follower_log, strict=False) if one == other)
+    common = sum(
+        1
+        for leader_entry, follower_entry in zip(leader_log, follower_log, strict=False)
+        if leader_entry == follower_entry
+    )
     too_short = len(follower_log) < len(leader_log)
     assert len(refusals) <= len(set(follower_log[common:])) + too_short
     log = network.core(1).log

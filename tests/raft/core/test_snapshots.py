@@ -317,7 +317,7 @@ def test_a_follower_installs_a_snapshot_while_entries_wait_to_be_applied() -> No
     assert core.last_applied == 5
 
 
-def test_what_follows_the_snapshot_in_the_log_is_kept() -> None:
+def test_entries_after_a_matching_snapshot_are_kept() -> None:
     """InstallSnapshot 6: an entry with the snapshot's last index and term is there."""
     network = led(commands=0)
     network.propose(1, b"x=1")
@@ -349,7 +349,7 @@ def test_a_new_server_learns_the_first_members_from_a_snapshot_that_keeps_its_lo
     assert core.configuration == members
 
 
-def test_what_a_snapshot_stands_for_is_not_stored_a_second_time() -> None:
+def test_entries_covered_by_a_snapshot_are_not_stored_again() -> None:
     """Entries 1 to 5 are not handed out yet when a snapshot up to 3 comes."""
     core = Core(Config(2, (1, 2, 3)), HardState(), (), Random(1), 0.0)
     entries = entries_of([1] * 5)

@@ -40,8 +40,10 @@ def idle(**options):
 
 def appends(messages, to=2):
     """Return the prevLogIndex and the number of entries of each AppendEntries to a server."""
-    sent = (one for one in messages if isinstance(one, AppendEntries) and one.dst == to)
-    return [(one.prev_log_index, len(one.entries)) for one in sent]
+    sent = (
+        message for message in messages if isinstance(message, AppendEntries) and message.dst == to
+    )
+    return [(request.prev_log_index, len(request.entries)) for request in sent]
 
 
 def in_flight(network):
@@ -53,7 +55,7 @@ def kinds(core):
 
 
 def answered_reads(network):
-    return [one.what for one in network.take_trace() if isinstance(one.what, ReadState)]
+    return [event.what for event in network.take_trace() if isinstance(event.what, ReadState)]
 
 
 # --- Replication ---------------------------------------------------------------------------------
@@ -63,7 +65,7 @@ def test_a_new_leader_sends_empty_heartbeats_and_commits_nothing():
     network = elected([1, 1], [1, 1], [1, 1])
     assert in_flight(network) == [(2, 0)]
     network.run(2)
-    assert [(one.log.last_index, one.commit_index) for one in network.cores.values()] == [
+    assert [(core.log.last_index, core.commit_index) for core in network.cores.values()] == [
         (2, 0)
     ] * 3
 

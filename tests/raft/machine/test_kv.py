@@ -171,10 +171,10 @@ def test_a_snapshot_is_all_of_it(commands: list[Command]) -> None:
 
 
 def test_equal_states_give_equal_snapshots() -> None:
-    one, other = KeyValue(), KeyValue()
-    apply(one, Put(b"a", b"1"), Put(b"b", b"2"))
+    machine, other = KeyValue(), KeyValue()
+    apply(machine, Put(b"a", b"1"), Put(b"b", b"2"))
     apply(other, Put(b"b", b"2"), Put(b"c", b"3"), Put(b"a", b"1"), Delete(b"c"))
-    assert one.snapshot() == other.snapshot()
+    assert machine.snapshot() == other.snapshot()
 
 
 @given(COMMANDS)

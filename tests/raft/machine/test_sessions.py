@@ -103,11 +103,11 @@ def test_a_retry_is_answered_and_not_applied_again() -> None:
 
 def test_equal_sequence_numbers_of_two_sessions_are_distinct() -> None:
     log = Log()
-    one, other = log.open(), log.open()
-    assert one != other
-    assert log.perform(one, 1) == Performed(b"1")
+    session, other = log.open(), log.open()
+    assert session != other
+    assert log.perform(session, 1) == Performed(b"1")
     assert log.perform(other, 1) == Performed(b"2")
-    assert log.perform(one, 1) == Performed(b"1")
+    assert log.perform(session, 1) == Performed(b"1")
 
 
 def test_a_retry_after_a_failover_is_not_applied_again() -> None:
@@ -171,7 +171,7 @@ def test_answers_that_the_client_has_are_forgotten() -> None:
     ]
 
 
-def test_what_was_forgotten_stays_so() -> None:
+def test_a_late_retry_does_not_restore_forgotten_results() -> None:
     """An old retry, from before the client had its answers, is late: it brings nothing back."""
     log = Log()
     session = log.open()
@@ -431,16 +431,16 @@ def test_a_malformed_snapshot_is_refused_and_the_state_kept() -> None:
 
 def test_a_client_numbers_its_commands_and_acknowledges_answers() -> None:
     numbering = Numbering(17)
-    one, two, three = (numbering.number(b"%d" % n) for n in (1, 2, 3))
-    assert (one, two) == (Perform(17, 1, 1, b"1"), Perform(17, 2, 1, b"2"))
+    first, second, third = (numbering.number(b"%d" % n) for n in (1, 2, 3))
+    assert (first, second) == (Perform(17, 1, 1, b"1"), Perform(17, 2, 1, b"2"))
     assert (numbering.unanswered, numbering.first_unanswered) == (3, 1)
-    numbering.answered(two)
+    numbering.answered(second)
     assert numbering.number(b"4") == Perform(17, 4, 1, b"4"), "the first has no answer yet"
-    numbering.answered(one)
-    numbering.answered(one)
+    numbering.answered(first)
+    numbering.answered(first)
     assert numbering.first_unanswered == 3
     assert numbering.number(b"5") == Perform(17, 5, 3, b"5")
-    numbering.answered(three)
+    numbering.answered(third)
     assert (numbering.unanswered, numbering.first_unanswered) == (2, 4)
     for sequence in (4, 5):
         numbering.answered(Perform(17, sequence, 1, b""))

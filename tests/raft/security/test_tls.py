@@ -424,7 +424,7 @@ SILENT = [0, 1, 5, 100]
 """Bytes of a caller's first flight, after which it says nothing."""
 
 
-class TestPatience:
+class TestHandshakeLimits:
     """The deadline and the limits count from the moment that a connection is accepted."""
 
     @pytest.fixture
@@ -551,7 +551,7 @@ class TestHostileBytes:
         await self.gone(site, certs, end, log, f"over the limit of {limit}")
 
     @pytest.mark.parametrize("flipped", [0, 3, 7, -1])
-    async def test_what_is_changed_on_the_way(self, site, certs, dial, log, flipped):
+    async def test_a_tampered_record_is_not_delivered(self, site, certs, dial, log, flipped):
         end = await (await dial(site, calling(certs.file(Holder.SERVER, 2)))).established()
         end.say(PREAMBLE)
         await site.until(lambda: site.attached == [2])
@@ -589,7 +589,7 @@ class TestManyBytes:
                 await asyncio.sleep(0)
         return peer
 
-    async def test_what_is_sent_in_one_turn_leaves_in_one_record(self, site, peer):
+    async def test_frames_sent_in_one_turn_leave_in_one_record(self, site, peer):
         transport = peer._connection._transport
         pieces, write = [], transport.write
 

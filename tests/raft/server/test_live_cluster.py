@@ -355,9 +355,9 @@ async def test_a_server_that_was_cut_off_does_not_unseat_the_leader(
     """With pre-votes; without them it comes back with a term that ends the leader's."""
     careless = ["--no-pre-vote", "--no-check-quorum"]
     cluster = SteadyCluster(tmp_path) if careful else RealCluster(tmp_path, 3, careless)
-    far, one, two = cluster.founders
+    far, near, other_near = cluster.founders
     relays = {}
-    for src, dst in [(one, far), (two, far), (far, one), (far, two)]:
+    for src, dst in [(near, far), (other_near, far), (far, near), (far, other_near)]:
         relays[src, dst] = Relay(cluster.addresses[dst])
         cluster.ways[src, dst] = await relays[src, dst].start()
     async with cluster:
@@ -366,19 +366,19 @@ async def test_a_server_that_was_cut_off_does_not_unseat_the_leader(
             for relay in relays.values():
                 relay.heal()
             with suppress(GivenUpError):  # on a busy machine another one may be elected
-                await cluster.raft.transfer_leadership(one, timeout=TIMEOUT)
+                await cluster.raft.transfer_leadership(near, timeout=TIMEOUT)
             before = await cluster.leader()
             for relay in relays.values():
                 relay.cut()
             role = (await cluster.raft.status(far, timeout=TIMEOUT)).role
 
-        async def has_lost_patience() -> bool:
+        async def has_timed_out() -> bool:
             status = await cluster.status(far)
             return status is not None and (
                 status.role is Role.PRE_CANDIDATE if careful else status.term >= before.term + 3
             )
 
-        await eventually(has_lost_patience, "the server that is cut off wants to be elected")
+        await eventually(has_timed_out, "the server that is cut off wants to be elected")
         await cluster.put(b"x", b"1")
         for relay in relays.values():
             relay.heal()

@@ -191,7 +191,7 @@ async def test_an_empty_command_is_accepted() -> None:
         assert await raft.read(b"") == b",x"
 
 
-async def test_what_may_not_enter_the_log_is_refused_before() -> None:
+async def test_an_invalid_command_is_refused_before_it_enters_the_log() -> None:
     async with alone() as raft:
         assert await raft.propose(bytes(MAX_COMMAND_BYTES), TIMEOUT) == b"1"
         before = (await raft.status()).last_index
@@ -389,7 +389,7 @@ async def test_a_leader_that_leaves_hands_its_leadership_over() -> None:
             await cluster[leader].status()
 
 
-async def test_what_the_block_raises_is_raised() -> None:
+async def test_an_exception_in_the_members_block_propagates() -> None:
     with pytest.raises(KeyError):
         async with alone():
             raise KeyError("x")
@@ -496,7 +496,7 @@ def test_names_in_the_configuration_stay_names() -> None:
             await member.propose(b"x")
             await asyncio.sleep(10 * core.heartbeat_interval)
             members = await member.members()
-        assert {one.server: one.address for one in members.addresses} == dict(addresses)
+        assert {peer.server: peer.address for peer in members.addresses} == dict(addresses)
 
     simulate(main())
 

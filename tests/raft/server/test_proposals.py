@@ -20,19 +20,19 @@ from tests.raft.server.test_member import ONE, THREE, applied, members
 from tests.raft.server.test_server import Journal, Seat, is_leader, seat
 
 
-def appended(one: Seat) -> list[Entry]:
+def appended(node: Seat) -> list[Entry]:
     """Return the entries that clients' commands became."""
     entries = [
-        each for event in one.seen if isinstance(event, EntriesAppended) for each in event.entries
+        each for event in node.seen if isinstance(event, EntriesAppended) for each in event.entries
     ]
     return [entry for entry in entries if entry.kind is not EntryKind.NOOP]
 
 
-async def test_what_comes_together_is_one_entry() -> None:
-    async with seat() as one:
-        await one.until(is_leader)
-        await one.ask_many(Proposals((1, 2, 3), (b"a", b"b", b"c")))
-        (entry,) = appended(one)
+async def test_commands_proposed_together_share_one_entry() -> None:
+    async with seat() as node:
+        await node.until(is_leader)
+        await node.ask_many(Proposals((1, 2, 3), (b"a", b"b", b"c")))
+        (entry,) = appended(node)
     assert (entry.kind, decode_batch(entry.data)) == (EntryKind.BATCH, [b"a", b"b", b"c"])
 
 
@@ -42,10 +42,10 @@ async def test_entries_are_bounded_and_a_large_command_has_its_own(
     monkeypatch.setattr(proposals, "MAX_BATCH", 4)
     monkeypatch.setattr(proposals, "MAX_BATCH_BYTES", 20)
     commands = (*[b"x"] * 9, bytes(21), b"12345678901", b"1234567890", b"a", b"b")
-    async with seat() as one:
-        await one.until(is_leader)
-        answers = await one.ask_many(Proposals(tuple(range(len(commands))), commands))
-        entries = appended(one)
+    async with seat() as node:
+        await node.until(is_leader)
+        answers = await node.ask_many(Proposals(tuple(range(len(commands))), commands))
+        entries = appended(node)
     assert answers == {number: Result(b"%d" % (number + 2)) for number in range(len(commands))}
     sizes = [
         len(decode_batch(entry.data)) if entry.kind is EntryKind.BATCH else 1 for entry in entries
@@ -58,10 +58,10 @@ async def test_a_command_that_is_refused_leaves_the_others_together() -> None:
         def check(self, data: bytes) -> str | None:
             return "bad" if data == b"bad" else None
 
-    async with seat(machine=Picky()) as one:
-        await one.until(is_leader)
-        answers = await one.ask_many(Proposals((1, 2, 3), (b"a", b"bad", b"c")))
-        (entry,) = appended(one)
+    async with seat(machine=Picky()) as node:
+        await node.until(is_leader)
+        answers = await node.ask_many(Proposals((1, 2, 3), (b"a", b"bad", b"c")))
+        (entry,) = appended(node)
     assert answers == {1: Result(b"2"), 2: Rejected("bad"), 3: Result(b"3")}
     assert decode_batch(entry.data) == [b"a", b"c"]
 
@@ -72,10 +72,10 @@ async def test_an_answer_that_is_too_long_is_that_of_one_command() -> None:
             answer = super().apply(index, data)
             return bytes(MAX_ANSWER_BYTES + 1) if data == b"tell all" else answer
 
-    async with seat(machine=Talkative()) as one:
-        await one.until(is_leader)
-        answers = await one.ask_many(Proposals((1, 2, 3), (b"a", b"tell all", b"c")))
-        assert len(appended(one)) == 1
+    async with seat(machine=Talkative()) as node:
+        await node.until(is_leader)
+        answers = await node.ask_many(Proposals((1, 2, 3), (b"a", b"tell all", b"c")))
+        assert len(appended(node)) == 1
     assert answers == {1: Result(b"2"), 2: AnswerTooLong(MAX_ANSWER_BYTES + 1), 3: Result(b"4")}
 
 

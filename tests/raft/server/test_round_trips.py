@@ -85,8 +85,8 @@ def test_learners_and_removed_servers_do_not_count() -> None:
 
 def test_of_a_joint_configuration_both_majorities_count() -> None:
     trips = RoundTrips(CONFIG)
-    one, two, three = CONFIG.members
-    joint = Configuration((one, two), outgoing=(one, three))
+    staying, joining, leaving = CONFIG.members
+    joint = Configuration((staying, joining), outgoing=(staying, leaving))
     assert talk(trips, 2, 0.001, members=joint) == []
     assert len(talk(trips, 3, 0.050, members=joint)) == 1
 

@@ -77,7 +77,7 @@ def test_saves_that_are_stored_together_mean_the_same(saves: list[Save]) -> None
     assert stored(together) == stored(saves)
 
 
-def test_what_has_nothing_to_store_joins_anything() -> None:
+def test_an_empty_save_merges_with_any_other() -> None:
     save = Save(HardState(Term(2)), Index(3), (entry(1),), at(2))
     assert NOTHING.then(save) == save
     assert save.then(NOTHING) == save
@@ -126,7 +126,7 @@ class Told:
         self._happened = asyncio.Event()
 
     def _saved(self, readys: list[Ready]) -> None:
-        self.saved.append([one.number for one in readys])
+        self.saved.append([output.number for output in readys])
         self._happened.set()
 
     def _failed(self, error: BaseException) -> None:
@@ -140,7 +140,7 @@ class Told:
                 await self._happened.wait()
 
 
-async def test_what_comes_up_during_a_save_is_stored_together_after_it() -> None:
+async def test_changes_during_a_save_are_stored_together_after_it() -> None:
     store = SlowStore()
     told = Told(store)
     told.saver.save(ready(1, 1, entry(1)))

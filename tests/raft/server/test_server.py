@@ -221,44 +221,44 @@ async def test_heartbeats_that_are_too_rare_are_logged(
 
 
 async def test_a_server_alone_elects_itself_and_serves() -> None:
-    async with seat() as one:
-        await one.until(is_leader)
-        assert await one.ask(Propose(b"a")) == Result(b"2")
-        assert await one.ask(Read(b"")) == Result(b"a")
-        status = await one.ask(StatusQuery())
+    async with seat() as node:
+        await node.until(is_leader)
+        assert await node.ask(Propose(b"a")) == Result(b"2")
+        assert await node.ask(Read(b"")) == Result(b"a")
+        status = await node.ask(StatusQuery())
         assert isinstance(status, Status)
         assert (status.role, status.leader, status.last_index) == (Role.LEADER, 1, 2)
 
 
 async def test_an_empty_command_is_accepted() -> None:
-    async with seat() as one:
-        await one.until(is_leader)
-        assert await one.ask(Propose(b"")) == Result(b"2")
-        assert await one.ask(Propose(b"b")) == Result(b"3")
+    async with seat() as node:
+        await node.until(is_leader)
+        assert await node.ask(Propose(b"")) == Result(b"2")
+        assert await node.ask(Propose(b"b")) == Result(b"3")
 
 
 async def test_an_error_of_the_state_machine_ends_the_server_visibly() -> None:
-    async with seat() as one:
-        await one.until(is_leader)
-        asking = asyncio.ensure_future(one.ask(Propose(b"poison")))
+    async with seat() as node:
+        await node.until(is_leader)
+        asking = asyncio.ensure_future(node.ask(Propose(b"poison")))
         with pytest.raises(StateMachineError) as failure:
-            await one.running
+            await node.running
         assert (failure.value.index, failure.value.size) == (2, 6)
         assert str(failure.value).startswith(
             "the state machine failed on entry 2, a command of 6 bytes: "
             "RuntimeError: the state machine cannot go on; the entry is committed"
         )
-        assert one.server.core.last_applied == 1
+        assert node.server.core.last_applied == 1
         asking.cancel()
 
 
 async def test_a_command_over_the_limit_is_refused_before_it_enters_the_log() -> None:
-    async with seat() as one:
-        await one.until(is_leader)
-        reply = await one.ask(Propose(bytes(MAX_COMMAND_BYTES + 1)))
+    async with seat() as node:
+        await node.until(is_leader)
+        reply = await node.ask(Propose(bytes(MAX_COMMAND_BYTES + 1)))
         assert isinstance(reply, Rejected)
         assert str(MAX_COMMAND_BYTES) in reply.detail
-        assert one.server.core.log.last_index == 1
+        assert node.server.core.log.last_index == 1
 
 
 @pytest.mark.parametrize(
@@ -274,15 +274,15 @@ async def test_a_command_over_the_limit_is_refused_before_it_enters_the_log() ->
     ids=["host", "no port", "many"],
 )
 async def test_an_oversized_entry_never_enters_the_log(changes: list[AddLearner], why: str) -> None:
-    async with seat() as one:
-        await one.until(is_leader)
-        await one.until(lambda e: isinstance(e, CommitAdvanced))
-        reply = await one.ask(ChangeMembers(tuple(changes), False, Index(0)))
+    async with seat() as node:
+        await node.until(is_leader)
+        await node.until(lambda e: isinstance(e, CommitAdvanced))
+        reply = await node.ask(ChangeMembers(tuple(changes), False, Index(0)))
         assert isinstance(reply, Declined)
         assert reply.reason is Refusal.IMPOSSIBLE
         assert why in reply.detail
         assert len(reply.detail) < 1000
-        assert one.server.core.log.last_index == 1
+        assert node.server.core.log.last_index == 1
 
 
 def test_the_longest_configuration_fits_into_a_message_with_a_piece_of_a_snapshot() -> None:
@@ -299,22 +299,22 @@ def test_a_server_refuses_settings_that_allow_oversized_messages() -> None:
 
 
 async def test_many_commands_are_appended_together_and_answered_together() -> None:
-    async with seat() as one:
-        await one.until(is_leader)
+    async with seat() as node:
+        await node.until(is_leader)
         ids = tuple(range(100, 200))
         commands = tuple(b"%d" % number for number in ids)
-        (reply,) = await one.send(Proposals(ids, commands))
+        (reply,) = await node.send(Proposals(ids, commands))
         assert reply == Results(ids, tuple(b"%d" % index for index in range(2, 102)))
-        appended = [e for e in one.seen if isinstance(e, EntriesAppended)]
+        appended = [e for e in node.seen if isinstance(e, EntriesAppended)]
         assert [len(each.entries) for each in appended] == [1, 1]
-        (reply,) = await one.send(Queries((7, 8), (b"", b"")))
+        (reply,) = await node.send(Queries((7, 8), (b"", b"")))
         assert reply == Results((7, 8), (b",".join(commands),) * 2)
 
 
 async def test_of_many_commands_those_that_make_no_sense_are_refused_alone() -> None:
-    async with seat() as one:
-        await one.until(is_leader)
-        answers = await one.ask_many(
+    async with seat() as node:
+        await node.until(is_leader)
+        answers = await node.ask_many(
             Proposals((5, 6, 7), (b"a", bytes(MAX_COMMAND_BYTES + 1), b"c"))
         )
         assert (answers[5], answers[7]) == (Result(b"2"), Result(b"3"))
@@ -322,27 +322,27 @@ async def test_of_many_commands_those_that_make_no_sense_are_refused_alone() -> 
 
 
 async def test_many_results_that_do_not_fit_in_a_frame_come_in_several() -> None:
-    async with seat() as one:
-        await one.until(is_leader)
-        await one.ask(Propose(bytes(100_000)))
-        frames = await one.send(Queries(tuple(range(20)), (b"",) * 20))
+    async with seat() as node:
+        await node.until(is_leader)
+        await node.ask(Propose(bytes(100_000)))
+        frames = await node.send(Queries(tuple(range(20)), (b"",) * 20))
         results = [frame for frame in frames if isinstance(frame, Results)]
         assert [id_ for frame in results for id_ in frame.ids] == list(range(20))
         assert {data for frame in results for data in frame.datas} == {bytes(100_000)}
 
 
 async def test_many_requests_to_a_server_that_does_not_lead() -> None:
-    async with seat(held=True, members=(1, 2, 3)) as one:
+    async with seat(held=True, members=(1, 2, 3)) as node:
         nobody = {3: NotLeader(None), 4: NotLeader(None)}
-        assert await one.ask_many(Proposals((3, 4), (b"a", b"b"))) == nobody
-        assert await one.ask_many(Queries((3, 4), (b"", b""))) == nobody
+        assert await node.ask_many(Proposals((3, 4), (b"a", b"b"))) == nobody
+        assert await node.ask_many(Queries((3, 4), (b"", b""))) == nobody
 
 
 async def test_no_requests_are_no_error() -> None:
-    async with seat() as one:
-        await one.until(is_leader)
-        assert await one.send(Proposals((), ())) == await one.send(Queries((), ())) == []
-        assert await one.ask(Propose(b"a")) == Result(b"2")
+    async with seat() as node:
+        await node.until(is_leader)
+        assert await node.send(Proposals((), ())) == await node.send(Queries((), ())) == []
+        assert await node.ask(Propose(b"a")) == Result(b"2")
 
 
 @pytest.mark.parametrize(("room", "first"), [(9999, 1), (284, 9), (283, 10), (9, 11)])
@@ -360,71 +360,71 @@ def test_of_a_log_that_does_not_fit_in_a_frame_an_observer_is_shown_the_end(
 
 
 async def test_a_follower_sends_clients_to_the_leader_it_knows() -> None:
-    async with seat(held=True, members=(1, 2, 3)) as one:
-        assert await one.ask(Propose(b"a")) == NotLeader(None)
-        assert await one.ask(Read(b"")) == NotLeader(None)
+    async with seat(held=True, members=(1, 2, 3)) as node:
+        assert await node.ask(Propose(b"a")) == NotLeader(None)
+        assert await node.ask(Read(b"")) == NotLeader(None)
 
 
 async def test_a_held_server_is_frozen_until_its_clock_is_set() -> None:
-    async with seat(held=True) as one:
-        state = await one.until(lambda e: isinstance(e, ServerState))
+    async with seat(held=True) as node:
+        state = await node.until(lambda e: isinstance(e, ServerState))
         assert isinstance(state, ServerState)
         assert (state.role, state.term) == (Role.FOLLOWER, 0)
-        assert one.server.clock.now() == 0
-        assert one.server._timer is None, "no timer is armed while time is frozen"
+        assert node.server.clock.now() == 0
+        assert node.server._timer is None, "no timer is armed while time is frozen"
         loop = asyncio.get_running_loop()
-        assert one.observer is not None
-        one.observer.send(SetClock(0.0, loop.time(), 10.0))
-        await one.until(is_leader)
+        assert node.observer is not None
+        node.observer.send(SetClock(0.0, loop.time(), 10.0))
+        await node.until(is_leader)
 
 
 async def test_a_server_that_is_not_held_takes_no_controls() -> None:
-    async with seat(members=(1, 2, 3)) as one:
-        assert one.observer is not None
-        one.observer.send(SetClock(0.0, 0.0, 0.0))
+    async with seat(members=(1, 2, 3)) as node:
+        assert node.observer is not None
+        node.observer.send(SetClock(0.0, 0.0, 0.0))
         async with asyncio.timeout(20):
-            await one.gone.wait()
-        assert one.server.clock.rate == 1.0
+            await node.gone.wait()
+        assert node.server.clock.rate == 1.0
 
 
 async def test_a_fired_timer_and_an_asked_election_need_no_time() -> None:
-    async with seat(held=True, members=(1, 2, 3)) as one:
-        assert one.observer is not None
-        one.observer.send(FireTimer())
-        await one.until(lambda e: isinstance(e, RoleChanged) and e.term == 1)
-        one.observer.send(Campaign())
-        await one.until(lambda e: isinstance(e, RoleChanged) and e.term == 2)
+    async with seat(held=True, members=(1, 2, 3)) as node:
+        assert node.observer is not None
+        node.observer.send(FireTimer())
+        await node.until(lambda e: isinstance(e, RoleChanged) and e.term == 1)
+        node.observer.send(Campaign())
+        await node.until(lambda e: isinstance(e, RoleChanged) and e.term == 2)
 
 
 async def test_an_observer_that_reads_too_slowly_gets_the_whole_state_again(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
-    async with seat(held=True, members=(1, 2, 3)) as one:
-        await one.until(lambda e: isinstance(e, ServerState))
-        (serving,) = one.server._observers._lost
+    async with seat(held=True, members=(1, 2, 3)) as node:
+        await node.until(lambda e: isinstance(e, ServerState))
+        (serving,) = node.server._observers._lost
         with monkeypatch.context() as full:
             full.setattr(type(serving), "send", lambda self, frame: False)
-            one.server._guarded(lambda: one.server.core.campaign(one.server.clock.now()))
-            one.server._turn()
-        one.seen.clear()
-        one.server._guarded(lambda: one.server.core.campaign(one.server.clock.now()))
-        one.server._turn()
-        lost = await one.until(lambda e: isinstance(e, ObservationsLost))
+            node.server._guarded(lambda: node.server.core.campaign(node.server.clock.now()))
+            node.server._turn()
+        node.seen.clear()
+        node.server._guarded(lambda: node.server.core.campaign(node.server.clock.now()))
+        node.server._turn()
+        lost = await node.until(lambda e: isinstance(e, ObservationsLost))
         assert isinstance(lost, ObservationsLost)
         assert lost.count > 0
-        state = await one.until(lambda e: isinstance(e, ServerState))
+        state = await node.until(lambda e: isinstance(e, ServerState))
         assert isinstance(state, ServerState)
         assert state.term == 2
-        one.server._guarded(lambda: one.server.core.campaign(one.server.clock.now()))
-        one.server._turn()
-        await one.until(lambda e: isinstance(e, RoleChanged) and e.term == 3)
+        node.server._guarded(lambda: node.server.core.campaign(node.server.clock.now()))
+        node.server._turn()
+        await node.until(lambda e: isinstance(e, RoleChanged) and e.term == 3)
 
 
 async def test_recovered_entries_are_applied_once_the_no_op_of_a_new_term_commits() -> None:
     entries = (Entry(Term(1), data=b"x"),)
-    async with seat(entries=entries) as one:
-        await one.until(is_leader)
-        assert await one.ask(Read(b"")) == Result(b"x")
+    async with seat(entries=entries) as node:
+        await node.until(is_leader)
+        assert await node.ask(Read(b"")) == Result(b"x")
 
 
 async def test_an_impossible_state_ends_the_server_with_a_dump() -> None:
@@ -432,16 +432,16 @@ async def test_an_impossible_state_ends_the_server_with_a_dump() -> None:
         def next_term(self, current_term: Term) -> Term:
             return current_term
 
-    async with seat(rules=CommitNothing()) as one:
+    async with seat(rules=CommitNothing()) as node:
         with pytest.raises(InvariantViolation, match="terms only grow"):
-            await one.running
+            await node.running
 
 
-async def said_by_a_peer(one: Seat, message: Message) -> str:
+async def said_by_a_peer(node: Seat, message: Message) -> str:
     """Send a message as server 2, and return why the connection is lost."""
     lost: asyncio.Future[str] = asyncio.get_running_loop().create_future()
     me = Identity(CLUSTER, TWO, SECRET)
-    peer = await connect(one.address, me, Caller.PEER, ONE, lambda frame: None, lost.set_result)
+    peer = await connect(node.address, me, Caller.PEER, ONE, lambda frame: None, lost.set_result)
     peer.send(message)
     async with asyncio.timeout(20):
         return await lost
@@ -470,12 +470,12 @@ async def test_an_impossible_message_closes_the_connection_and_changes_nothing(
     message: Message, reason: str, caplog: pytest.LogCaptureFixture
 ) -> None:
     caplog.set_level("INFO")
-    async with seat() as one:
-        await one.until(is_leader)
-        await said_by_a_peer(one, message)
+    async with seat() as node:
+        await node.until(is_leader)
+        await said_by_a_peer(node, message)
         assert reason in caplog.text
-        assert await one.ask(Propose(b"a")) == Result(b"2")
-        assert one.server.core.term == 1
+        assert await node.ask(Propose(b"a")) == Result(b"2")
+        assert node.server.core.term == 1
 
 
 @pytest.mark.parametrize(
@@ -490,24 +490,24 @@ async def test_an_impossible_message_closes_the_connection_and_changes_nothing(
     ],
 )
 async def test_times_that_cannot_be_meant_cost_an_observer_its_connection(control: Control) -> None:
-    async with seat(held=True) as one:
-        assert one.observer is not None
-        one.observer.send(control)
+    async with seat(held=True) as node:
+        assert node.observer is not None
+        node.observer.send(control)
         async with asyncio.timeout(20):
-            await one.gone.wait()
-        assert isinstance(await one.ask(StatusQuery()), Status)
-        assert one.server.clock.rate == 0
+            await node.gone.wait()
+        assert isinstance(await node.ask(StatusQuery()), Status)
+        assert node.server.clock.rate == 0
 
 
 async def test_a_server_that_stored_an_impossible_term_continues_in_a_valid_one(
     caplog: pytest.LogCaptureFixture,
 ) -> None:
     store = MemoryStore(HardState(Term(2**64 - 1), TWO), (Entry(Term(3), data=b"x"),))
-    async with seat(store=store) as one:
-        await one.until(is_leader)
-        assert await one.ask(Read(b"")) == Result(b"x")
-        assert 3 < one.server.core.term < highest(0) + 1_000
-        assert store.load().hard_state.term == one.server.core.term
+    async with seat(store=store) as node:
+        await node.until(is_leader)
+        assert await node.ask(Read(b"")) == Result(b"x")
+        assert 3 < node.server.core.term < highest(0) + 1_000
+        assert store.load().hard_state.term == node.server.core.term
     assert "the stored term 18446744073709551615" in caplog.text
 
 
@@ -521,11 +521,11 @@ async def test_a_log_that_no_cluster_can_have_is_refused_with_what_to_do() -> No
 
 
 async def test_every_append_is_observed_with_its_contents() -> None:
-    async with seat() as one:
-        await one.until(is_leader)
-        await one.ask(Propose(b"seen"))
-        await one.until(lambda e: isinstance(e, EntriesAppended) and e.entries[0].data == b"seen")
-        armed = await one.until(lambda e: isinstance(e, TimerArmed))
+    async with seat() as node:
+        await node.until(is_leader)
+        await node.ask(Propose(b"seen"))
+        await node.until(lambda e: isinstance(e, EntriesAppended) and e.entries[0].data == b"seen")
+        armed = await node.until(lambda e: isinstance(e, TimerArmed))
         assert isinstance(armed, TimerArmed)
         assert armed.deadline > 0
-        assert one.server.core.log.entry(Index(2)).data == b"seen"
+        assert node.server.core.log.entry(Index(2)).data == b"seen"

@@ -334,7 +334,7 @@ async def test_a_snapshot_is_taken_beside_appends_and_no_trigger_is_lost() -> No
         assert core.log.first_index > 1
 
 
-async def test_what_is_due_by_bytes() -> None:
+async def test_the_byte_limit_triggers_a_snapshot() -> None:
     async with small(1, snapshots=SnapshotPolicy(entries=0, bytes=1000)) as cluster:
         core = cluster.seats[ONE].server.core
         for _ in range(9):

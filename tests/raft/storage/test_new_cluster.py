@@ -159,7 +159,7 @@ def test_a_directory_without_a_log_is_refused(tmp_path: Path) -> None:
         read_remains(tmp_path / "none")
 
 
-def test_what_comes_before_damage_is_saved(old: Path, tmp_path: Path) -> None:
+def test_a_new_cluster_keeps_the_entries_before_the_damage(old: Path, tmp_path: Path) -> None:
     with closing(Wal(old, "old", ONE)) as wal:
         wal.load()
         for index, data in enumerate((b"fine", b"spoilt", b"behind it"), 4):

@@ -54,7 +54,7 @@ def test_a_new_store_is_empty(stores: tuple[LogStore, Reopen]) -> None:
     assert store.load() == Recovered(HardState(), ())
 
 
-def test_what_was_saved_is_there_after_a_restart(stores: tuple[LogStore, Reopen]) -> None:
+def test_saved_state_survives_a_restart(stores: tuple[LogStore, Reopen]) -> None:
     store, reopen = stores
     store.load()
     log = (entry(1, b"", EntryKind.NOOP), entry(1, b"a" * 100), entry(2, b""))

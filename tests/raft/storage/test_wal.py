@@ -158,7 +158,7 @@ def test_a_torn_batch_of_any_size_is_no_damage() -> None:
     assert recover(disk)[0].entries == (entry(1, b"kept"),)
 
 
-def test_what_only_looks_like_a_flipped_bit_is_no_damage() -> None:
+def test_a_record_that_only_resembles_a_bit_flip_is_not_damage() -> None:
     """The chain says that one bit is wrong; the other checksum knows that more are."""
     disk = SimulatedDisk()
     opened(disk).save(HardState(Term(1)), Index(1), [entry(1, b"x" * 40)])
@@ -461,7 +461,7 @@ def test_a_log_that_is_not_there_is_damage() -> None:
 
 
 @pytest.mark.parametrize("name", ["log-3.tmp", "snapshot-9.tmp", "snapshot-9", "snapshot-1"])
-def test_what_a_crash_left_behind_is_removed(name: str) -> None:
+def test_files_left_by_a_crash_are_removed(name: str) -> None:
     disk = with_snapshot()
     files = {path: disk.content(path) for path in disk.paths()}
     left = b"rubbish"
@@ -579,9 +579,9 @@ def test_no_flipped_bit_in_a_sealed_segment_is_accepted() -> None:
 def test_a_segment_in_the_place_of_another_is_damage() -> None:
     disk, _ = filled()
     files = {path: disk.content(path) for path in disk.paths()}
-    one, other = HOME / logs(disk)[1], HOME / logs(disk)[2]
+    overwritten, copied = HOME / logs(disk)[1], HOME / logs(disk)[2]
     with pytest.raises(StorageDamaged, match="log-2: damaged at byte 0: this is segment 3"):
-        recover(SimulatedDisk(files={**files, one: files[other]}))
+        recover(SimulatedDisk(files={**files, overwritten: files[copied]}))
 
 
 def test_a_sealed_segment_that_ends_too_early_is_damage() -> None:
@@ -668,7 +668,7 @@ def test_an_fsync_error_is_final() -> None:
     assert disk.calls["sync"] == syncs
 
 
-def test_what_an_fsync_left_in_the_cache_is_written_again_at_open() -> None:
+def test_data_that_an_fsync_left_in_the_cache_is_rewritten_at_open() -> None:
     """The next process reads it from the cache and acknowledges it; no fsync would write it."""
     for seed in range(20):
         disk = SimulatedDisk(seed)

@@ -58,7 +58,7 @@ def logs(disk: SimulatedDisk) -> list[Path]:
 FRESH = HardState(Term(4), None, Term(4))
 
 
-def test_what_can_be_read_before_the_damage_is_kept() -> None:
+def test_records_before_the_damage_are_kept() -> None:
     disk = filled()
     before = files(disk)
     number = 3

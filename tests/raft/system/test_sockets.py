@@ -26,8 +26,8 @@ async def listening(tmp_path):
     server = await sockets.listen(path, lambda: Echo(accepted), over_tcp=True)
     yield path, accepted
     server.close()
-    for one in accepted:
-        one.transport.abort()
+    for connection in accepted:
+        connection.transport.abort()
     await asyncio.sleep(0)
 
 

@@ -45,13 +45,13 @@ def test_several_rules_are_broken_together_and_the_others_kept() -> None:
     assert sound.store._sync is Wal._sync
 
 
-def test_what_cannot_be_broken_is_named() -> None:
+def test_unknown_and_conflicting_broken_rules_are_rejected_by_name() -> None:
     with pytest.raises(ValueError, match="no rule 'gravity'"):
         broken(["gravity"])
     with pytest.raises(ValueError, match="vote-twice and repeated-vote-refused break the same"):
         broken(["vote-twice", "repeated-vote-refused"])
 
 
-def test_what_a_broken_rule_does_reads_as_a_sentence_without_its_section() -> None:
-    for one in catalogue().values():
-        assert not re.search(r"  | [.,:]|[()]$", one.what), one.what
+def test_a_broken_rules_description_reads_as_a_sentence_without_its_section() -> None:
+    for rule in catalogue().values():
+        assert not re.search(r"  | [.,:]|[()]$", rule.what), rule.what

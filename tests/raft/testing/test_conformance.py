@@ -359,16 +359,16 @@ def broken(suite: Suite) -> dict[str, Exception]:
     """Play all rules as a test runner does; return those that fail, with what they say."""
     failures: dict[str, Exception] = {}
     for rule in rules(suite):
-        one = suite()
-        one.setup_method()
+        instance = suite()
+        instance.setup_method()
         try:
-            getattr(one, rule)()
+            getattr(instance, rule)()
         except Exception as error:
             failures[rule] = error
         finally:
             with suppress(AssertionError):
-                one.teardown_method()
-            assert not getattr(one, "directory", Path("none")).exists(), "nothing is left"
+                instance.teardown_method()
+            assert not getattr(instance, "directory", Path("none")).exists(), "nothing is left"
     return failures
 
 
@@ -553,7 +553,7 @@ class UpdatesWhatItRestores(KeepsTheLatest):
         self.counts.update(pickle.loads(snapshot))
 
 
-def test_what_later_commands_cover_up_is_caught() -> None:
+def test_the_suite_catches_a_faulty_restore_that_later_commands_hide() -> None:
     assert broken(suite_of(KeepsTheLatest)) == {}
     assert {*broken(suite_of(UpdatesWhatItRestores))} == {
         "test_restoring_replaces_the_whole_state",

@@ -62,7 +62,7 @@ def test_a_file_in_place_of_another(place: tuple[Disk, Path]) -> None:
     assert disk.names(home) == ["it"]
 
 
-def test_what_is_not_there_and_what_is(place: tuple[Disk, Path]) -> None:
+def test_a_disk_raises_for_missing_and_existing_paths(place: tuple[Disk, Path]) -> None:
     disk, home = place
     with pytest.raises(FileNotFoundError):
         disk.open(home / "none")
@@ -142,7 +142,7 @@ def test_short_writes_into_one_sector_reach_the_disk_in_their_order() -> None:
     assert all((b"abcdefgh" * 100).startswith(content) for content in left)
 
 
-def test_what_is_synced_survives_anything() -> None:
+def test_synced_data_survives_every_crash() -> None:
     for seed in range(50):
         disk = SimulatedDisk(seed)
         disk.make_directory(HOME)

@@ -139,7 +139,7 @@ def test_a_conflict_on_a_slow_disk_is_saved_in_its_order() -> None:
     assert network.disks[1].entries == entries_of([1, 3, 3, 3])
 
 
-def test_what_cannot_be_done_is_refused_with_the_reason() -> None:
+def test_the_network_refuses_an_impossible_request_with_the_reason() -> None:
     network = Network(2)
     network.crash(2)
     with pytest.raises(ImpossibleRequest, match="there is no S5, only S1, S2"):
@@ -301,7 +301,7 @@ def test_a_pre_vote_changes_nothing() -> None:
         network.safety.pre_voted(network.core(2), HardState(0, None))
 
 
-def test_what_is_committed_is_on_a_majority_of_disks() -> None:
+def test_a_committed_entry_must_be_on_a_majority_of_disks() -> None:
     network = Network(3)
     network.install(1, HardState(1), entries_of([1]))
     with pytest.raises(SafetyViolation, match=r"1/1, which is on the disks of \[1\] among S1"):

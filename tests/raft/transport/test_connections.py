@@ -905,7 +905,7 @@ class TestPeerLink:
         await (await dial(site)).prove(src=3)
         await site.until(lambda: site.attached == [2, 3, 3])
 
-    async def test_what_is_sent_in_one_turn_leaves_in_one_piece(self, site, link, monkeypatch):
+    async def test_frames_sent_in_one_turn_leave_in_one_write(self, site, link, monkeypatch):
         pieces = []
         write = Connection.write
 
@@ -921,7 +921,7 @@ class TestPeerLink:
         await site.until(lambda: len(site.messages) == 10)
         assert pieces == [[encode(HEARTBEAT)] * 10]
 
-    async def test_what_is_urgent_is_written_at_once_with_all_before_it(
+    async def test_an_urgent_frame_is_written_at_once_with_all_before_it(
         self, site, link, monkeypatch
     ):
         two = link(site)

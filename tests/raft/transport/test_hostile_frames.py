@@ -49,7 +49,7 @@ SCHEMAS = ROOT / "schemas"
 SECRET = b"hostile frames know this secret!"
 CLUSTER = "hostile"
 ONE = Subject(CLUSTER, Holder.SERVER, "1")
-PATIENCE = 20.0
+WAIT_TIMEOUT = 20.0
 """Real seconds after which a server that says nothing counts as hanging."""
 
 
@@ -197,7 +197,7 @@ class Served:
         """It lives, and serves a well-formed caller."""
         assert self.process.poll() is None, "the server died"
         replies: asyncio.Queue = asyncio.Queue()
-        async with asyncio.timeout(PATIENCE):
+        async with asyncio.timeout(WAIT_TIMEOUT):
             connection = await connect(
                 self.address,
                 self.identity(Caller.CLIENT),
@@ -229,7 +229,7 @@ class Hostile:
     """One connection that ends in a frame after which a server must close it."""
 
     def __init__(self, served: Served, caller: Caller | None, frames: list[bytes]) -> None:
-        self.socket = socket.create_connection(parse_address(served.address), timeout=PATIENCE)
+        self.socket = socket.create_connection(parse_address(served.address), timeout=WAIT_TIMEOUT)
         self.frames = frames
         self.handshake: CallerHandshake | None = None
         if served.certs is not None:
@@ -326,7 +326,7 @@ async def test_hostile_bytes_in_the_place_of_tls(encrypted, count):
         hello = bytearray(Tls(context, server_side=False).outgoing())
         for _ in range(rng.randint(1, 4)):
             hello[rng.randrange(len(hello))] ^= 1 << rng.randrange(8)
-        with socket.create_connection(parse_address(encrypted.address), PATIENCE) as caller:
+        with socket.create_connection(parse_address(encrypted.address), WAIT_TIMEOUT) as caller:
             caller.sendall(hello if number % 2 else next(hostile(rng)))
             caller.shutdown(socket.SHUT_WR)
             with contextlib.suppress(ConnectionResetError):

@@ -29,8 +29,12 @@ def layouts() -> dict[str, Any]:
     files = {}
     for path in sorted(schema_folder().glob("*.capnp")):
         module = load_schema(path.stem)
-        roots = {name: one for name, one in vars(module).items() if hasattr(one, "new_message")}
-        files[path.stem] = {name: _describe(one.schema, structs) for name, one in roots.items()}
+        roots = {
+            name: struct for name, struct in vars(module).items() if hasattr(struct, "new_message")
+        }
+        files[path.stem] = {
+            name: _describe(struct.schema, structs) for name, struct in roots.items()
+        }
     return {"files": files, "structs": structs}
 
 

@@ -134,7 +134,7 @@ class TestGolden:
     def test_every_frame_type_has_samples(self):
         assert {type(sample) for sample in SAMPLES} == set(typing.get_args(Frame))
 
-    def test_what_older_servers_wrote_means_what_it_meant(self):
+    def test_frames_of_older_servers_keep_their_meaning(self):
         """Before these frames had their newest fields; their absence is the default."""
         lines = (GOLDEN / "older.hex").read_text().splitlines()
         meanings = [f"# {decode(bytes.fromhex(written))!r}" for written in lines[1::2]]

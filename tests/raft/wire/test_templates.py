@@ -59,7 +59,7 @@ def filled(form, rng: random.Random):
     if isinstance(form, tuple):
         return tuple(filled(item, rng) for item in form)
     if is_dataclass(form):
-        return type(form)(*(filled(getattr(form, one.name), rng) for one in fields(form)))
+        return type(form)(*(filled(getattr(form, field.name), rng) for field in fields(form)))
     return form
 
 
@@ -117,7 +117,7 @@ def test_corrupted_frames_are_read_as_the_codec_reads_them(form, codec) -> None:
 @pytest.mark.parametrize(
     "value", [Turn(math.nan), Turn(math.inf), Carried(-1, 1), Carried(1, 2**32)]
 )
-def test_what_the_codec_refuses_no_template_writes(value: Frame) -> None:
+def test_templates_refuse_the_values_that_the_codec_refuses(value: Frame) -> None:
     with pytest.raises((ValueError, KjException)):
         encode(value)
 

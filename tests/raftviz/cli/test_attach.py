@@ -40,20 +40,20 @@ def name(lab):
 @pytest.mark.thorough
 async def test_the_one_that_runs_is_found_and_of_several_the_one_that_is_named(apart, start_lab):
     assert await raftviz("do", "kill", "1") == (2, "no lab is running; start one with raftviz")
-    one = await start_lab(servers=3, rate=0)
+    lab = await start_lab(servers=3, rate=0)
     assert await raftviz("do", "cut", "1", "->", "2") == (0, "cut: S1 → S2")
     assert await raftviz("do", "kill 3") == (0, "S3 killed")
     assert await raftviz("do", "kill", "3") == (1, "S3 is dead")
     other = await start_lab(servers=1, rate=0)
-    listed = f"running labs: {', '.join(sorted([name(one), name(other)]))}"
+    listed = f"running labs: {', '.join(sorted([name(lab), name(other)]))}"
     assert await raftviz("do", "kill", "1") == (2, f"{listed}; choose one with --lab NAME")
     status, text = await raftviz("do", "--lab", "xyz", "kill", "1")
     assert (status, text) == (2, f"there is no lab 'xyz'; {listed}")
     assert await raftviz("do", "--lab", name(other), "kill", "1") == (0, "S1 killed")
     await other.close()
-    one.process.kill()
-    await one.until_ended()
-    await one.client._process.process.wait()  # its socket listens until it has exited
+    lab.process.kill()
+    await lab.until_ended()
+    await lab.client._process.process.wait()  # its socket listens until it has exited
     assert await raftviz("do", "kill", "1") == (2, "no lab is running; start one with raftviz")
 
 

@@ -33,7 +33,7 @@ def bank(*arguments):
 )
 def test_each_chosen_kind_gets_a_category(arguments, categories):
     assert bank(*arguments, "--variants", "1").exit_code == 0
-    assert [one.category for one in read_bank(Path(arguments[0]).read_bytes())] == categories
+    assert [item.category for item in read_bank(Path(arguments[0]).read_bytes())] == categories
 
 
 @both_formats

@@ -22,7 +22,7 @@ def raftviz(tmp_path, monkeypatch):
 
     def run(command, events):
         (tmp_path / "A").write_bytes(file_of(records_of(events)))
-        (tmp_path / "A.jsonl").write_text("".join(f"{event_json(one, {})}\n" for one in events))
+        (tmp_path / "A.jsonl").write_text("".join(f"{event_json(event, {})}\n" for event in events))
         result = CliRunner().invoke(main, command.split(), color=True, catch_exceptions=False)
         assert result.output.replace("\n", "").isprintable()
         return result
@@ -45,7 +45,9 @@ def with_escapes(value, but=None):
 @pytest.mark.parametrize("events", [all_events, program_run])
 def test_every_text_is_escaped(raftviz, events, but):
     one_of_each = {type(event.what): event for event in reversed(events())}.values()
-    spoilt = [with_escapes(one, but) for one in sorted(one_of_each, key=lambda one: one.sequence)]
+    spoilt = [
+        with_escapes(event, but) for event in sorted(one_of_each, key=lambda event: event.sequence)
+    ]
     assert raftviz("compare A B", spoilt).exit_code in (0, 1)
     assert raftviz("compare A.jsonl B", spoilt).exit_code in (0, 1)
     for target in ("json", "shiviz", "perfetto"):

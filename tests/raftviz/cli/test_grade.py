@@ -26,8 +26,8 @@ def _inbox(tmp_path, monkeypatch):
 def hand_in(name, student, right, wrong=0, assignment=WEEK, **fields):
     blank = HandIn(assignment, student)
     answers = {
-        index: one.answer if index < right else int(not one.answer)
-        for index, one in enumerate(blank.questions[: right + wrong])
+        index: question.answer if index < right else int(not question.answer)
+        for index, question in enumerate(blank.questions[: right + wrong])
     }
     document = json.loads(replace(blank, answers=answers).serialize()) | fields
     Path("in", name).write_text(json.dumps(document))
@@ -54,7 +54,7 @@ def test_each_question_has_a_column_for_its_point_and_one_for_its_kind():
     Path("in/notes.txt").write_text("")
     bob, notes = (list(row.items())[7:] for row in graded("in", status=1))
     questions = HandIn(WEEK, "bob").questions
-    kinds = [(f"q{number} kind", one.kind) for number, one in enumerate(questions, 1)]
+    kinds = [(f"q{number} kind", question.kind) for number, question in enumerate(questions, 1)]
     assert bob == [("q1", "1"), ("q2", "0"), ("q3", ""), *kinds, ("copies", "")]
     assert notes == [(name, "") for name, _ in bob]
 

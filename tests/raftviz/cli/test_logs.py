@@ -156,7 +156,7 @@ def test_logs_come_from_arguments_a_file_or_standard_input(tmp_path):
     text, file = "S1: 1, 1\r\nS2: 1\r\nS3: -\r\n", tmp_path / "exam.txt"
     file.write_text(text, encoding="utf-16")
     results = logs(str(file)), logs(stdin=text), logs("-", stdin=text), logs("1 1", "1", "-")
-    assert {prose(one) for one in results} == {prose(logs("1 1 | 1 | -"))}
+    assert {prose(result) for result in results} == {prose(logs("1 1 | 1 | -"))}
 
 
 @pytest.mark.parametrize(
@@ -236,7 +236,7 @@ async def test_the_command_line_opens_logs_in_a_running_explorer():
                 pilot.app.actions.run(f"logs {text}")
                 await settle(pilot)
             servers = pilot.app.state.view.servers.values()
-            assert [[entry.term for entry in one.log] for one in servers] == [[1, 2], [1], []]
+            assert [[entry.term for entry in server.log] for server in servers] == [[1, 2], [1], []]
             assert "These are your logs: S1 and S2 can win" in text_of(pilot)
             assert pilot.app.panels.lesson.scenes_bar.is_attached
             pilot.app.actions.run("timeout 2")

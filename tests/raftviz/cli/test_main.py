@@ -80,7 +80,7 @@ def test_the_appearance_can_be_chosen_before_or_after_a_subcommand(screen, comma
     assert screen.overrides == Preferences()
 
 
-def test_what_a_killed_lab_left_is_removed_when_the_explorer_ends(
+def test_a_killed_labs_files_are_removed_when_the_explorer_ends(
     screen: Screen, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     shown: list[int] = []
@@ -171,7 +171,7 @@ def test_lessons_are_listed_in_their_order(command: str, monkeypatch: pytest.Mon
     assert path.pop(0) == "Core path, about 90 minutes"
     assert [row.split()[1] for row in path] == list(PARTS)
     assert [" 2/11 " in row for row in path[:3]] == [False, True, False]
-    others = [one.name for one in outlines() if one.name not in PARTS]
+    others = [outline.name for outline in outlines() if outline.name not in PARTS]
     assert [row.split()[1] for row in electives] == others
 
 

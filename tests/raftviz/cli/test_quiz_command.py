@@ -28,7 +28,7 @@ def shown(monkeypatch, tmp_path):
 @pytest.fixture
 def progress(monkeypatch):
     """A student who has finished the tour and figure-8, and all but one step of elections."""
-    ids = {one.name: one.ids for one in outlines()}
+    ids = {outline.name: outline.ids for outline in outlines()}
     done = {"tour": ids["tour"], "figure-8": ids["figure-8"], "elections": ids["elections"][1:]}
     saved = {name: LessonProgress(done=frozenset(steps)) for name, steps in done.items()}
     monkeypatch.setattr(ProgressStore, "load", lambda _, name: saved.get(name, LessonProgress()))
@@ -59,10 +59,10 @@ def test_the_key_of_a_sheet_on_finished_lessons_does_not_depend_on_progress(prog
     sheet = raftviz("quiz", "--sheet", "--seed", "7", "--questions", "2", "--finished")
     assert sheet.stderr.endswith("raftviz quiz --seed 7 --questions 2 --about figure-8 --key\n")
     key = raftviz(*sheet.stderr.partition("raftviz ")[2].split()).stdout
-    for one in generate("7", 6):
-        is_chosen = one.kind in ("safe", "commit")
-        assert (one.text in " ".join(sheet.stdout.split())) is is_chosen
-        assert (one.why in " ".join(key.split())) is is_chosen
+    for question in generate("7", 6):
+        is_chosen = question.kind in ("safe", "commit")
+        assert (question.text in " ".join(sheet.stdout.split())) is is_chosen
+        assert (question.why in " ".join(key.split())) is is_chosen
 
 
 @pytest.mark.thorough
@@ -78,11 +78,11 @@ def test_a_sheet_has_no_answers_and_names_the_command_for_its_key(monkeypatch):
     sheet = raftviz("quiz", "--sheet", "--questions", "6")
     key = raftviz(*sheet.stderr.partition("raftviz ")[2].split()).stdout
     questions, text = generate("7", 6), " ".join(sheet.stdout.split())
-    for one in questions:
-        assert one.text in text
-        assert one.why[:40] not in text
-        assert one.why[:40] in key
-    letters = [ascii_uppercase[one.answer] for one in questions]
+    for question in questions:
+        assert question.text in text
+        assert question.why[:40] not in text
+        assert question.why[:40] in key
+    letters = [ascii_uppercase[asked.answer] for asked in questions]
     assert re.findall(r"^\d\. +([A-E]) ", key, re.MULTILINE) == letters
     assert max(map(len, (sheet.stdout + key).splitlines())) <= 80
 
@@ -106,9 +106,9 @@ def test_a_sheet_of_chosen_kinds_names_them_for_its_key(monkeypatch):
     sheet = raftviz("quiz", "--sheet", "--questions", "3", "--kinds", "commit,vote")
     key = raftviz(*sheet.stderr.partition("raftviz ")[2].split()).stdout
     assert "Kinds: vote, commit" in sheet.stdout
-    for one in generate("7", 3, kinds=("vote", "commit")):
-        assert one.text in " ".join(sheet.stdout.split())
-        assert one.why in " ".join(key.split())
+    for question in generate("7", 3, kinds=("vote", "commit")):
+        assert question.text in " ".join(sheet.stdout.split())
+        assert question.why in " ".join(key.split())
 
 
 def test_homework_of_chosen_kinds_states_them_in_its_code(shown):
@@ -116,7 +116,7 @@ def test_homework_of_chosen_kinds_states_them_in_its_code(shown):
     printed = raftviz("quiz", "--assign", "a", "--questions", "4", "--kinds", "commit,vote").stdout
     assert f"?homework={code}\n" in printed
     assert raftviz("quiz", "--homework", code, "--student", "alice").exit_code == 0
-    kinds = sorted(one.kind for one in shown[0].answers.hand_in.questions)
+    kinds = sorted(question.kind for question in shown[0].answers.hand_in.questions)
     assert kinds == ["commit", "commit", "vote", "vote"]
 
 

@@ -256,7 +256,7 @@ os.execv(sys.executable, [sys.executable, "-m", "raft", "serve", *sys.argv[1:]])
 
 @pytest.mark.thorough
 @linux_only("macOS hides the environment of `sleep`, by which the test finds it")
-def test_what_a_program_has_started_ends_when_the_lab_is_killed(tmp_path: Path) -> None:
+def test_a_programs_children_end_when_the_lab_is_killed(tmp_path: Path) -> None:
     program = "1=" + shlex.join([sys.executable, "-c", WITH_A_CHILD])
     with start("--servers", "1", "--program", program, "-", TMPDIR=str(tmp_path)) as process:
         assert process.stdin is not None
@@ -264,7 +264,7 @@ def test_what_a_program_has_started_ends_when_the_lab_is_killed(tmp_path: Path) 
         process.stdin.write("wait leader != 0\nwait 3600s\n")
         process.stdin.close()
         assert any("line 1" in row for row in process.stdout)
-        assert "sleep" in [one.name() for one in of_run(tmp_path)]
+        assert "sleep" in [child.name() for child in of_run(tmp_path)]
         process.kill()
     assert_all_exit(tmp_path)
 

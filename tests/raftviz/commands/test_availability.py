@@ -8,7 +8,9 @@ from raftviz.model.capabilities import BUILT_IN, MAELSTROM
 
 
 def offered(text, supports):
-    return {one.split()[-1] for one in complete(text) if is_useful(one, supports)}
+    return {
+        completion.split()[-1] for completion in complete(text) if is_useful(completion, supports)
+    }
 
 
 @pytest.mark.parametrize(

@@ -517,7 +517,7 @@ any_command = st.one_of(
 @given(any_command)
 @example(Cut(everywhere()))
 @example(Stall(everywhere("AppendEntries")))
-def test_what_is_written_is_read_back(command: cmd.Command) -> None:
+def test_a_formatted_command_parses_back_to_itself(command: cmd.Command) -> None:
     text = str(command)
     assert parse(text) == command
     assert printable(text) == text

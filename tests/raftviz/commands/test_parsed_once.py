@@ -64,4 +64,4 @@ async def test_the_lab_parses_a_command_once(parses, text, lines):
     assert answer.ok
     assert parses == dict.fromkeys(lines, 1)
     for kind in CommandBegun, CommandGiven:
-        assert [one.what.text for one in events if isinstance(one.what, kind)] == lines
+        assert [event.what.text for event in events if isinstance(event.what, kind)] == lines

@@ -63,15 +63,15 @@ def check_obstacle(logs, obstacle):
         assert before > term
     elif "Log Matching" in obstacle:
         first, second, term, index, differing = numbers
-        one, other = logs[first - 1], logs[second - 1]
-        assert one[index - 1] == other[index - 1] == term
+        first_log, second_log = logs[first - 1], logs[second - 1]
+        assert first_log[index - 1] == second_log[index - 1] == term
         assert differing < index
-        assert one[differing - 1] != other[differing - 1]
+        assert first_log[differing - 1] != second_log[differing - 1]
     elif "A term has one leader" in obstacle:
         first, second, term, differing = numbers
-        one, other = logs[first - 1], logs[second - 1]
-        assert one[: one.index(term)] != other[: other.index(term)]
-        assert one[differing - 1] != other[differing - 1]
+        first_log, second_log = logs[first - 1], logs[second - 1]
+        assert first_log[: first_log.index(term)] != second_log[: second_log.index(term)]
+        assert first_log[differing - 1] != second_log[differing - 1]
     else:
         assert obstacle.startswith("no majority could have elected")
         term, *elected_with, votes, servers = numbers
@@ -135,7 +135,7 @@ def reached_after_a_forced_election(servers, top, room, term, elected_with, vote
     """
     states = set()
     for start in brute.every_state(servers, term - 1, room):
-        starts = {log[: log.index(one) + 1] for log in start for one in log}
+        starts = {log[: log.index(entry_term) + 1] for log in start for entry_term in log}
         matching = len(starts) == len({log[-1] for log in starts})
         granting = sum(brute.grants(log, elected_with) for log in start)
         if matching and elected_with in start and granting > votes:

@@ -88,7 +88,7 @@ def test_an_empty_long_or_invisible_id_is_refused(typed):
 
 def test_the_student_and_the_assignment_select_the_questions():
     hand_ins = ALICE, HandIn(WEEK, "bob"), HandIn(Assignment("week4", 2, 1), "alice")
-    assert len({repr(one.questions) for one in hand_ins}) == 3
+    assert len({repr(hand_in.questions) for hand_in in hand_ins}) == 3
 
 
 @pytest.mark.parametrize(("student", "label"), [("a.b@c", "a.b@c"), ("a b", "a_b+c8687a08")])
@@ -98,7 +98,7 @@ def test_a_file_name_has_a_hash_only_if_the_id_was_changed(student, label):
 
 def test_each_id_gives_its_own_plain_file_name():
     ids = ["../../x", "/etc/x", "a\\b", "c:x", "..", "a b", "a_b", "a/b", "李", "王", "a王" * 50]
-    names = {HandIn(Assignment("con" + "x" * 37, 50), one).file_name for one in ids}
+    names = {HandIn(Assignment("con" + "x" * 37, 50), student).file_name for student in ids}
     assert len(names) == len(ids)
     for name in names:
         assert not set(name) & set("/\\: ")

@@ -61,7 +61,7 @@ FIGURE_7 = """
 """
 
 
-def test_who_can_win_in_figure_7_of_the_paper():
+def test_the_analysis_finds_the_possible_winners_in_figure_7_of_the_paper():
     logs = read_logs(FIGURE_7).logs
     leader, a, b, c, d, e, f = range(1, 8)
     analysis = analyse(logs)

@@ -79,7 +79,7 @@ def test_seeds_give_different_questions(kind):
         return tuple(sorted(tuple(map(terms.index, log)) for log in question.logs))
 
     questions = many(kind)
-    assert len({(one.logs, one.text) for one in questions}) > 0.9 * len(questions)
+    assert len({(question.logs, question.text) for question in questions}) > 0.9 * len(questions)
     shapes = Counter(map(shape, questions))
     assert len(shapes) > 0.3 * len(questions)
     assert max(shapes.values()) < 0.1 * len(questions)
@@ -127,10 +127,15 @@ def learned(questions, features):
     right, seen = Counter(), Counter()
     for question in questions:
         right.update(features(question, question.choices[question.answer]))
-        seen.update(one for choice in question.choices for one in features(question, choice))
+        seen.update(
+            feature for choice in question.choices for feature in features(question, choice)
+        )
 
     def value(question, choice):
-        rates = [(right[one] + 1) / (seen[one] + CHOICES) for one in features(question, choice)]
+        rates = [
+            (right[feature] + 1) / (seen[feature] + CHOICES)
+            for feature in features(question, choice)
+        ]
         return sum(sorted(rates)) / len(rates)
 
     return value
@@ -154,4 +159,4 @@ def strategies(questions):
 @pytest.mark.parametrize("kind", KINDS)
 def test_position_length_and_wording_do_not_predict_the_answer(kind):
     scores = strategies(many(kind))
-    assert {name: one for name, one in scores.items() if one > CHANCE + MARGIN} == {}
+    assert {name: rate for name, rate in scores.items() if rate > CHANCE + MARGIN} == {}

@@ -264,7 +264,7 @@ REFUSALS = [
 
 
 @pytest.mark.parametrize(
-    ("text", "message", "remedied"), REFUSALS, ids=[ascii(one[0][:20]) for one in REFUSALS]
+    ("text", "message", "remedied"), REFUSALS, ids=[ascii(refusal[0][:20]) for refusal in REFUSALS]
 )
 def test_refusal_says_where_and_why_and_its_remedy_works(text, message, remedied):
     with pytest.raises(LogsError, match=re.escape(message)):

@@ -40,7 +40,7 @@ def check(text):
     async def play(lab):
         await send(lab, lines[: walkthrough.opens_at])
         assert terms_of(view)[: len(problem.logs)] == problem.logs
-        assert tuple(n for n, one in view.servers.items() if not one.alive) == problem.down
+        assert tuple(n for n, server in view.servers.items() if not server.alive) == problem.down
         leader = view.servers[problem.leader]
         assert (leader.role, leader.term) == (Role.LEADER, problem.term)
         for line in lines[walkthrough.opens_at :]:
@@ -58,7 +58,9 @@ def check(text):
         assert not view.verdicts
 
     asyncio.run(run_batch(LabOptions(servers=1, seed=1, in_process=True), play))
-    listed = [(one.follower, *request[:5]) for one in answer.repairs for request in one.requests]
+    listed = [
+        (repair.follower, *request[:5]) for repair in answer.repairs for request in repair.requests
+    ]
     assert seen == listed, text
 
 

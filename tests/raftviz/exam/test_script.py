@@ -35,7 +35,7 @@ def random_logs(seed):
 
 
 def terms_of(view):
-    return tuple(tuple(entry.term for entry in one.log) for one in view.servers.values())
+    return tuple(tuple(entry.term for entry in server.log) for server in view.servers.values())
 
 
 def check(text):
@@ -54,7 +54,9 @@ def check(text):
         await send(lab, lines[: walkthrough.opens_at])
         analysis = analyse(terms_of(view))
         assert format_logs(analysis.logs) == text
-        assert {(one.alive, one.role) for one in view.servers.values()} == {(True, Role.FOLLOWER)}
+        assert {(server.alive, server.role) for server in view.servers.values()} == {
+            (True, Role.FOLLOWER)
+        }
         assert not view.flights
         await send(lab, [*lines[walkthrough.opens_at :], "thaw"])
         lost = analysis.newest[: analysis.safe_index + 1]

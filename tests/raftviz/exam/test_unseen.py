@@ -141,10 +141,12 @@ def test_term_and_leader_agree_with_the_brute_force(servers, shown, term, length
 
 def test_a_small_budget_leaves_answers_undecided_but_never_changes_one(monkeypatch):
     problem = read_problem("1 2 | 1 2 | 1; servers 5; term 4")
-    full = [value for one in solve(problem).prospects for pair in one for value in pair]
+    full = [value for prospect in solve(problem).prospects for pair in prospect for value in pair]
     assert None not in full
     for budget in (0, 500, 2_000, 10_000):
         monkeypatch.setattr(search, "BUDGET", budget)
-        limited = [value for one in solve(problem).prospects for pair in one for value in pair]
+        limited = [
+            value for prospect in solve(problem).prospects for pair in prospect for value in pair
+        ]
         assert None in limited
         assert all(value in (None, exact) for value, exact in zip(limited, full, strict=True))

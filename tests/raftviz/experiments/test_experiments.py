@@ -70,7 +70,7 @@ def test_the_experiments_that_ship_can_be_read():
 def test_split_votes_are_as_likely_as_the_dissertation_says():
     known = {("3 servers", 0.1): 19, ("5 servers", 0.1): 5.2, ("5 servers", 0.2): 18.1}
     known |= {("5 servers, 2 down", 0.2): 48.8, ("7 servers", 0.1): 1.6}
-    expected = {(one.line, one.x): one.expected for one in load("split-votes").series}
+    expected = {(series.line, series.x): series.expected for series in load("split-votes").series}
     assert {place: expected[place] for place in known} == pytest.approx(known, abs=0.06)
 
 

@@ -29,7 +29,10 @@ def order_of(*lines):
 ORDER = order_of("150–300 ms", "café, lent")
 VALUES = (174.779665, 1037.5, 200.0, math.inf)
 FIRST, SECOND = (
-    [Trial(one.name, n, value) for one, value in zip(ORDER.experiment.series, VALUES, strict=True)]
+    [
+        Trial(series.name, n, value)
+        for series, value in zip(ORDER.experiment.series, VALUES, strict=True)
+    ]
     for n in (1, 2)
 )
 

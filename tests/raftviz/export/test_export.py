@@ -64,7 +64,7 @@ def test_all_that_happened_is_a_line_of_json_each(recording):
     events = [json.loads(line) for line in export(recording, "json").splitlines()]
     assert [event["sequence"] for event in events] == list(range(1, len(events) + 1))
     began = [event["event"] for event in events if event["event"]["type"] == "LabStarted"]
-    assert [len(one["servers"]) for one in began] == [3, 4]
+    assert [len(started["servers"]) for started in began] == [3, 4]
 
 
 def test_shiviz_reads_the_log_by_its_first_line_and_the_clocks_fit(recording, tmp_path):
@@ -89,19 +89,21 @@ def test_a_trace_has_slices_that_do_not_overlap_and_arrows_between_them(recordin
     # The trace processor of Perfetto is no package: it took such a file without complaint.
     trace = json.loads(export(recording, "perfetto"))["traceEvents"]
     threads, sent, arrived = defaultdict(list), set(), set()
-    for one in trace:
-        assert one.keys() >= {"name", "ph", "pid", "tid"}
-        if one["ph"] == "X":
-            threads[one["pid"], one["tid"]].append((one["ts"], round(one["ts"] + one["dur"], 3)))
-            sent |= {one["bind_id"]} if one.get("flow_out") else set()
-            arrived |= {one["bind_id"]} if one.get("flow_in") else set()
+    for event in trace:
+        assert event.keys() >= {"name", "ph", "pid", "tid"}
+        if event["ph"] == "X":
+            threads[event["pid"], event["tid"]].append(
+                (event["ts"], round(event["ts"] + event["dur"], 3))
+            )
+            sent |= {event["bind_id"]} if event.get("flow_out") else set()
+            arrived |= {event["bind_id"]} if event.get("flow_in") else set()
     assert arrived
     assert arrived <= sent
     assert len(threads) == 8
     for slices in threads.values():
         slices.sort()
         assert all(end <= begin for (_, end), (begin, _) in pairwise(slices))
-    names = {one["name"] for one in trace}
+    names = {traced["name"] for traced in trace}
     assert "dead" in names
     for begun in ("leader, term ", "» kill leader: S"):
         assert any(name.startswith(begun) for name in names)
@@ -181,9 +183,9 @@ def test_a_session_can_be_played_again_as_a_scenario(tmp_path):
 # --- Comparing -------------------------------------------------------------------------------
 
 
-def compare(one, other):
+def compare(first, second):
     """Return the exit status and what is said."""
-    result = raftviz("compare", str(one), str(other))
+    result = raftviz("compare", str(first), str(second))
     return result.exit_code, result.stdout + result.stderr
 
 
@@ -290,8 +292,11 @@ def test_a_lesson_opens_exactly_as_it_was(tmp_path, script, at, options):
         await setting
 
     def state(view):
-        servers = [(one.alive, one.role, one.term, one.voted_for) for one in view.servers.values()]
-        return round(view.time, 9), servers, [one.message for one in view.flights.values()]
+        servers = [
+            (server.alive, server.role, server.term, server.voted_for)
+            for server in view.servers.values()
+        ]
+        return round(view.time, 9), servers, [flight.message for flight in view.flights.values()]
 
     file, view, was = tmp_path / "mine.md", ClusterView(), ClusterView()
     recording = record(tmp_path / "run.raftviz", f"begin\n{script}", **options)

@@ -13,11 +13,11 @@ class Run:
     transcript: str
 
     def of_type(self, kind):
-        return [one for one in self.events if one["event"]["type"] == kind]
+        return [record for record in self.events if record["event"]["type"] == kind]
 
     def printed(self, server=None):
         prints = self.of_type("Printed")
-        return [one["event"]["text"] for one in prints if server in (None, one["source"])]
+        return [record["event"]["text"] for record in prints if server in (None, record["source"])]
 
     def values(self, subject):
         """Return what the servers have printed about a subject."""

@@ -36,7 +36,7 @@ def test_a_lost_term_is_traced_to_saving_or_to_reading(bug, clue, lab):
 
 def clues(result):
     """Return the advice that names a server. The general advice names none."""
-    advice = (one["event"]["text"] for one in result.of_type("AdviceOffered"))
+    advice = (record["event"]["text"] for record in result.of_type("AdviceOffered"))
     return [text for text in advice if text.startswith("in S")]
 
 

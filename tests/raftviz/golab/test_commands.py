@@ -6,7 +6,7 @@ import pytest
 
 from raftviz.api.client import LabClient
 from tests.raftviz.cli.test_main import raftviz
-from tests.raftviz.conftest import PATIENCE
+from tests.raftviz.conftest import WAIT_TIMEOUT
 from tests.raftviz.golab.runs import findings, passes
 from tests.raftviz.tui.harness import explorer, show, text_of
 
@@ -26,7 +26,7 @@ FAULTS = """
 
 def test_a_seed_repeats_exactly_even_with_a_print_that_ranges_over_a_map(lab):
     def messages(result):
-        return [(one["time"], one["event"]) for one in result.of_type("MessageSent")]
+        return [(record["time"], record["event"]) for record in result.of_type("MessageSent")]
 
     option = lab()
     first, again, other = (passes(option, FAULTS, seed=seed) for seed in (1, 1, 2))
@@ -151,7 +151,7 @@ def test_the_explorer_shows_the_lab(lab, monkeypatch):
     async def first_screen_with_a_leader(options):
         running = await LabClient.spawn(options)
         try:
-            async with explorer(running) as pilot, asyncio.timeout(PATIENCE):
+            async with explorer(running) as pilot, asyncio.timeout(WAIT_TIMEOUT):
                 assert (await running.command("advance 50ms")).ok
                 while "LEADER" not in text_of(pilot):
                     await show(pilot)

@@ -61,7 +61,7 @@ def test_a_holder_that_sleeps_is_named_after_ten_seconds(lab):
 def test_a_holder_may_wait_for_a_goroutine_that_sleeps(lab):
     """The server's clock must not be run ahead meanwhile, which would change the run."""
     prints = passes(lab("locker meets"), "wait 12s", servers=2).of_type("Printed")
-    time = next(one["time"] for one in prints if one["event"]["text"] == "received")
+    time = next(record["time"] for record in prints if record["event"]["text"] == "received")
     assert time == pytest.approx(ACTS_AT + 1, abs=0.06)
 
 
@@ -100,7 +100,7 @@ def test_a_follower_that_does_not_apply_a_committed_entry_is_named(variant, lab)
     result = run(lab(f"dictator {variant} applies-alone"), "wait 100ms\nput x 1\nwait 3s")
     assert result.status == 1
     assert "S2 does not apply a committed entry: it has had entry 1 for 2s" in result.transcript
-    assert 1 not in [one["event"]["server"] for one in result.of_type("ServerExited")]
+    assert 1 not in [record["event"]["server"] for record in result.of_type("ServerExited")]
 
 
 def test_a_slow_applier_is_timed_by_its_own_clock(lab):
@@ -160,7 +160,9 @@ def test_a_lock_across_a_call_is_named_in_a_failure_of_progress(lab):
 def test_a_leader_that_stepped_down_while_get_state_blocked_was_a_follower(lab):
     """Otherwise a report would ask whether the leader's election timer still ran."""
     result = passes(lab("beats-locked"), "timeout 1\nwait 100ms\nkill 3\nwait 6s")
-    roles = [one["event"]["role"] for one in result.of_type("RoleChanged") if one["source"] == 1]
+    roles = [
+        record["event"]["role"] for record in result.of_type("RoleChanged") if record["source"] == 1
+    ]
     assert roles.count("leader") > 1
     assert ("leader", "candidate") not in pairwise(roles)
 

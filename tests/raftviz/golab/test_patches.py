@@ -54,7 +54,7 @@ def flaws(option, monkeypatch):
     again, printing, threaded = probe(), probe("prints"), probe("starts-thread")
     monkeypatch.setenv("VARIANT", "locker spins")
     spinning = run(option, "wait 200ms", servers=2)
-    interruptions = {one for result in (first, again) for one in result.values("interrupted")}
+    interruptions = {value for result in (first, again) for value in result.values("interrupted")}
     expected = {
         "goroutines run at the same time": interruptions == {"false"},
         "a panic does not name its line": f"panic at {place('refusal')}" in first.transcript,

@@ -29,7 +29,9 @@ def test_a_measured_timeout_applies_unless_it_is_stated(stated, election_timeout
 @pytest.mark.parametrize("seed", [1, 2], ids=["with-preempt", "without-preempt"])
 def test_only_a_program_without_threads_must_keep_its_last_leader(seed):
     settings = {"programs": Trusted((Program(0, "./raft"),)), "maelstrom": True}
-    plain, threaded = (SeedJob(settings=settings, stalls=one).plan(seed) for one in (False, True))
+    plain, threaded = (
+        SeedJob(settings=settings, stalls=stalls).plan(seed) for stalls in (False, True)
+    )
     put_succeeds, get_succeeds, leader_lasts, *_of_go_labs = plain.expectations
 
     def demands(plan):

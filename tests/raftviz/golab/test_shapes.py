@@ -76,7 +76,7 @@ def test_a_misread_log_is_drawn_as_a_guess(shape, status, lab):
 def test_a_log_is_trusted_until_it_contradicts_the_interface(lab):
     option = lab("dictator shifted-by-restart")
     result = passes(option, "put x 1\nput x 2\nexpect s2.last_index == 2\nkill 2\nrestart 2\nget x")
-    assert [one["event"]["server"] for one in result.of_type("LogGuessed")] == [2]
+    assert [record["event"]["server"] for record in result.of_type("LogGuessed")] == [2]
     assert "no longer trusts its reading of this log" in result.printed(2)[0]
 
 
@@ -84,7 +84,7 @@ def test_a_log_is_trusted_until_it_contradicts_the_interface(lab):
 def test_a_log_that_the_study_misread_after_snapshots_is_a_guess_from_the_first(puts, lab):
     """The snapshot leaves the log empty, so nothing in this run contradicts the reading."""
     result = passes(lab("dictator no-base"), "put x 1\n" * puts + "wait 600ms", SNAPSHOTS)
-    guessed = {one["event"]["server"] for one in result.of_type("LogGuessed")}
+    guessed = {record["event"]["server"] for record in result.of_type("LogGuessed")}
     assert guessed == ({1, 2, 3} if puts == 3 else set())
 
 

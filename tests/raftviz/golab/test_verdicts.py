@@ -34,7 +34,7 @@ VOTES_ARE_CHECKED = "from the replies to RequestVote"
 
 def votes(result, server):
     """Return the term and the candidate of each vote that a server was seen to grant."""
-    cast = (one["event"] for one in result.of_type("VoteCast") if one["source"] == server)
+    cast = (record["event"] for record in result.of_type("VoteCast") if record["source"] == server)
     return [(vote["term"], vote["candidate"]) for vote in cast]
 
 

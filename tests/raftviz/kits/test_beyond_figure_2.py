@@ -46,7 +46,9 @@ def test_every_bug_has_a_seed():
         return re.findall(r'^    "([a-z-]+)": [A-Z]', (FOLDER / program).read_text("utf-8"), re.M)
 
     programs = ("snapshots.py", "forwarding.py", "sessions.py")
-    assert list(FAILING_SEEDS) == [(one, bug) for one in programs for bug in bugs_of(one)]
+    assert list(FAILING_SEEDS) == [
+        (program, bug) for program in programs for bug in bugs_of(program)
+    ]
 
 
 @pytest.mark.thorough
@@ -58,7 +60,9 @@ def test_a_correct_program_passes_although_its_own_messages_are_late(seed):
     held = {command.split()[2] for command in commands if command.startswith("hold sent")}
     assert held & {"'relay'", "'relayed'"}
     assert held & {"InstallSnapshot", "InstallSnapshotReply"}
-    assert {one.split()[1] for one in commands if one.startswith("duplicate")} <= RAFT_RPCS
+    assert {
+        command.split()[1] for command in commands if command.startswith("duplicate")
+    } <= RAFT_RPCS
 
 
 @pytest.mark.thorough

@@ -46,7 +46,7 @@ def run(command, script, *options):
 
 
 def printed(events):
-    return [one["event"]["text"] for one in events if one["event"]["type"] == "Printed"]
+    return [record["event"]["text"] for record in events if record["event"]["type"] == "Printed"]
 
 
 def test_the_skeleton_runs_and_its_prints_are_events(built):
@@ -76,7 +76,9 @@ def test_raft_replicates_survives_restarts_and_repeats_by_its_seed(built):
         get y
     """
     first, again, other = (run(built("raft"), script, f"--seed={seed}") for seed in (1, 1, 2))
-    answers = [one["event"]["answer"] for one in first if one["event"]["type"] == "CommandGiven"]
+    answers = [
+        record["event"]["answer"] for record in first if record["event"]["type"] == "CommandGiven"
+    ]
     assert [answer[:6] for answer in answers[-2:]] == ["x is 1", "y is 2"]
     assert len(printed(first)) >= 3
     assert first == again
@@ -90,7 +92,7 @@ def test_raft_runs_in_real_time(built):
 
 def test_only_changes_are_reported_and_before_the_messages(built, tmp_path):
     def append(term, previous, *terms):
-        entries = [{"term": one} for one in terms]
+        entries = [{"term": number} for number in terms]
         fields = {"prev_log_index": previous, "prev_log_term": min(previous, 1)}
         state, reply = node.turn("n2", "append_entries", term=term, entries=entries, **fields)
         assert (state.pop("type"), reply["success"]) == ("state", True)

@@ -23,9 +23,9 @@ async def test_a_vote_is_reported_with_its_reason(start_lab, broken):
     ):
         await lab.do(command)
     told = [event.what for event in lab.events if event.source == 2]
-    answer = next(one for one in told if isinstance(one, VoteCast) and one.candidate == 3)
+    answer = next(event for event in told if isinstance(event, VoteCast) and event.candidate == 3)
     reason = next(
-        one for one in reversed(told[: told.index(answer)]) if isinstance(one, RuleApplied)
+        event for event in reversed(told[: told.index(answer)]) if isinstance(event, RuleApplied)
     )
     names = ("last_term", "last_index", "own_last_term", "own_last_index")
     values = tuple(map(RuleValue, names, "0011"))

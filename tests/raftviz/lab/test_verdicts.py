@@ -179,8 +179,10 @@ def found(settings, scene):
                 timeout=0.001 if re.search("@|force", line) else 1,
             )
         told = [event.what for event in await lab.next_events()]
-        stops = [STOPS for one in told if isinstance(one, ServerExited) and "status 1" in one.how]
-        return [one.promise for one in told if isinstance(one, Verdict)] + stops
+        stops = [
+            STOPS for event in told if isinstance(event, ServerExited) and "status 1" in event.how
+        ]
+        return [event.promise for event in told if isinstance(event, Verdict)] + stops
 
     return asyncio.run(run_batch(LabOptions(servers=3, seed=1, in_process=True), main))
 
@@ -249,7 +251,9 @@ def test_a_server_that_stops_says_why_in_one_line(in_process):
     async def main(lab):
         await lab.command("timeout 1\nwait alive == 0")
         return [
-            one.what.how for one in await lab.next_events() if isinstance(one.what, ServerExited)
+            event.what.how
+            for event in await lab.next_events()
+            if isinstance(event.what, ServerExited)
         ]
 
     options = LabOptions(servers=1, broken=("term-not-raised",), in_process=in_process)

@@ -52,7 +52,7 @@ def seen(view):
 def true(core):
     leads = core.role is Role.LEADER
     known = core.progress.items() if leads else ()
-    progress = {peer: one.match_index for peer, one in known if peer != core.config.server}
+    progress = {peer: record.match_index for peer, record in known if peer != core.config.server}
     mine = core.term, core.voted_for, core.role, core.leader, core.commit_index
     log = core.log
     return *mine, log.last_index, log.last_term, core.configuration.voters, progress

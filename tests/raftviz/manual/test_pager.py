@@ -27,8 +27,8 @@ def test_a_page_loses_nothing_at_80_columns_and_its_links_lead_somewhere(name):
     page = MANUAL.pages[name]
     result = typeset(MANUAL, page, WIDTH)
     shown = "\n".join(line.text for line in result.lines)
-    tokens = [one for block in Markdown(page.text).parsed for one in block.children or [block]]
-    written = "".join(one.content for one in tokens if not one.type.startswith("html"))
+    tokens = [token for block in Markdown(page.text).parsed for token in block.children or [block]]
+    written = "".join(token.content for token in tokens if not token.type.startswith("html"))
     assert not letters(written) - letters(shown)
     assert max(line.cell_length for line in result.lines) <= WIDTH
     assert shown.count("<!--") == written.count("<!--")

@@ -57,7 +57,9 @@ def program_run():
         [(3, ev.RoleGuessed(Role.FOLLOWER, 1))],
     ]
     events = stream.events(*opening())
-    for number, (turn, one) in enumerate(zip(turns, sent, strict=True), 1):
+    for number, (turn, outgoing) in enumerate(zip(turns, sent, strict=True), 1):
         arrival = [ev.MessageDelivered(number - 1)] if number > 1 else []
-        events += stream.events(*arrival, *turn, ev.MessageSent(number, one, number + 1), at=number)
+        events += stream.events(
+            *arrival, *turn, ev.MessageSent(number, outgoing, number + 1), at=number
+        )
     return events

@@ -100,9 +100,9 @@ def test_a_message_has_the_kind_that_its_body_states(kind, fields, expected):
 
 
 def test_a_message_is_named_by_its_own_type_and_fields():
-    one = message(1, 2, "append", msg_id=7, entries=[1, 2], leader="n1", term=2)
-    assert message_text(one) == "S1 → S2  append  term=2 entries=[2 items] leader=n1"
-    assert message_name(one) == "S1's append with 2 entries"
+    request = message(1, 2, "append", msg_id=7, entries=[1, 2], leader="n1", term=2)
+    assert message_text(request) == "S1 → S2  append  term=2 entries=[2 items] leader=n1"
+    assert message_name(request) == "S1's append with 2 entries"
 
 
 @pytest.mark.parametrize("kind", ["append_entries", "append_entries_ok", "gossip"])
@@ -116,10 +116,10 @@ def test_messages_that_may_repeat_forever_are_routine(kind):
 def test_malformed_json_gives_one_printable_line(text):
     write = f'{{"type":"write","key":{text},"value":{text}}}'
     for value in (text, write):
-        one = JsonMessage(1, 2, 0, "append\n", f'{{"body":{{"entries":{value},"a":{value}}}}}')
+        request = JsonMessage(1, 2, 0, "append\n", f'{{"body":{{"entries":{value},"a":{value}}}}}')
         entry = Entry(1, EntryKind.COMMAND, OP_PREFIX + value.encode() + b"}")
         KnownMachine().apply(1, entry)
-        for line in (message_text(one), message_name(one), command_text(entry)):
+        for line in (message_text(request), message_name(request), command_text(entry)):
             assert line.isprintable()
 
 
@@ -253,7 +253,7 @@ def test_ballots_are_read_from_the_messages(fields, stage):
         ev.MessageSent(2, message(2, 1, "vote_ok", term=1, **fields), 1.0),
         ev.MessageDelivered(2),
     )
-    stages = {one.voter: one.stage for one in ballots_of(view.servers[1], view)}
+    stages = {ballot.voter: ballot.stage for ballot in ballots_of(view.servers[1], view)}
     assert stages == {2: stage, 3: BallotStage.REQUEST_IN_FLIGHT}
 
 
@@ -272,7 +272,7 @@ def test_prints_and_state_changes_are_linked_to_their_messages():
         *election,
     ]
     assert why("S1 commits up to 2")[0] == "S2 → S1  append_entries_ok"
-    assert [one.routine for one in causes.messages] == [False] * 4 + [True] * 2
+    assert [transmission.routine for transmission in causes.messages] == [False] * 4 + [True] * 2
 
 
 def test_a_request_that_arrives_during_a_timeout_is_not_its_cause():

@@ -89,7 +89,9 @@ def test_a_hop_takes_the_same_real_time_at_any_delay(delay):
 def test_a_heartbeat_is_slow_only_while_nothing_is_awaited():
     run = timed(f"{ELECTED}; wait 1s", servers=3)
     assert hops(run)[MessageKind.HEARTBEAT][-1] < 0.05
-    unawaited = [(real, one) for real, one in run if not isinstance(one.what, ev.CommandBegun)]
+    unawaited = [
+        (real, emitted) for real, emitted in run if not isinstance(emitted.what, ev.CommandBegun)
+    ]
     view, pacer = ClusterView(), Pacer()
     for _, event in unawaited:
         pacer.apply(event, view)
@@ -151,7 +153,7 @@ def test_load_and_chaos_are_not_watched_hop_by_hop(activity):
 def test_a_write_to_an_isolated_leader_times_out_within_15_seconds(seed):
     run = timed(f"{ELECTED}; isolate 1; put x 1 @1", seed=seed)
     assert last(run, ev.OperationReturned) - last(run, ev.OperationInvoked) <= 15
-    assert any(one.source > 1 and one.what == won(one.what) for _, one in run)
+    assert any(event.source > 1 and event.what == won(event.what) for _, event in run)
 
 
 def won(what):
@@ -175,14 +177,19 @@ async def test_a_lab_at_the_automatic_rate_emits_the_same_events(monkeypatch):
             runs.append(await collected(lab, "run until term > 0 && settled"))
         finally:
             await lab.close()
-    auto, fixed = ([(one.virtual_time, one.what) for one in run if one.source] for run in runs)
+    auto, fixed = (
+        [(event.virtual_time, event.what) for event in run if event.source] for run in runs
+    )
     assert auto == fixed
     assert len(rates) > 1
-    clocks = [one.what for one in runs[0] if isinstance(one.what, ev.ClockChanged)]
-    assert [(one.rate, one.auto_rate) for one in clocks] == [(NOMINAL_RATE, True), (0.0, True)]
+    clocks = [event.what for event in runs[0] if isinstance(event.what, ev.ClockChanged)]
+    assert [(clock.rate, clock.auto_rate) for clock in clocks] == [
+        (NOMINAL_RATE, True),
+        (0.0, True),
+    ]
 
 
 def test_a_thaw_returns_to_the_rate_that_was_chosen_last():
     run = timed("rate auto; freeze; thaw; rate 1/2; rate 0; thaw")
-    answers = [one.what.answer for _, one in run if isinstance(one.what, ev.CommandGiven)]
+    answers = [event.what.answer for _, event in run if isinstance(event.what, ev.CommandGiven)]
     assert (answers[2], answers[5]) == ("time runs at the automatic rate", "time runs at ×1/2")

@@ -22,7 +22,7 @@ def test_a_trace_omits_wording_reasons_and_sequence_numbers():
 
 def test_entries_differ_by_term_kind_and_data():
     entries = [Entry(1), Entry(2), Entry(1, EntryKind.NOOP), Entry(1, data=b"x")]
-    events = [Event(1, 0.0, 0.0, 1, EntriesAppended(1, (one, Entry(2)))) for one in entries]
+    events = [Event(1, 0.0, 0.0, 1, EntriesAppended(1, (entry, Entry(2)))) for entry in entries]
     assert len(set(trace_of(events))) == len(entries)
 
 

@@ -403,7 +403,7 @@ def test_the_machine_is_the_fold_of_what_is_applied() -> None:
     assert view.servers[S1].entry(0) is view.servers[S1].entry(7) is None
 
 
-def test_what_is_remembered_of_a_long_load_has_a_bound_and_all_keys_are_known() -> None:
+def test_the_view_stays_bounded_under_a_long_load_and_knows_all_keys() -> None:
     """Also to a viewer that comes late, and of a server that gets the state as a snapshot."""
     emitted: list[Emitted] = [*cluster(3, leader=1, term=1)]
     for first in range(1, 501, 10):
@@ -530,7 +530,7 @@ def test_messages_fly_land_and_get_lost() -> None:
     view.apply(stream.event(MessageDropped(2, DropReason.LINK_CUT), 1.6))
     view.apply(stream.event(MessageDelivered(99), 1.6))
     assert list(view.flights) == [3]
-    assert [(one.flight.message_id, one.at, one.lost) for one in view.recent] == [
+    assert [(landed.flight.message_id, landed.at, landed.lost) for landed in view.recent] == [
         (1, 1.5, None),
         (2, 1.6, DropReason.LINK_CUT),
     ]
@@ -547,9 +547,14 @@ def test_messages_are_held_released_and_duplicated() -> None:
             *stream.events(MessageDuplicated(1, 2, 9.5), MessageHeld(1), MessageHeld(77), at=2.0),
         ]
     )
-    one, two = view.flights.values()
-    assert (one.held, one.sent, one.due) == (True, 1.0, 9.0)
-    assert (two.message, two.held, two.sent, two.due) == (one.message, False, 2.0, 9.5)
+    original, duplicate = view.flights.values()
+    assert (original.held, original.sent, original.due) == (True, 1.0, 9.0)
+    assert (duplicate.message, duplicate.held, duplicate.sent, duplicate.due) == (
+        original.message,
+        False,
+        2.0,
+        9.5,
+    )
     assert fold(view.as_events()) == view
     view.apply(stream.event(MessageRescheduled(1, 2.5), 2.5))
     assert (view.flights[1].held, view.flights[1].due) == (False, 2.5)
@@ -557,7 +562,7 @@ def test_messages_are_held_released_and_duplicated() -> None:
     assert 78 not in view.flights, "a copy of something unknown is unknown"
 
 
-def test_what_is_between_client_and_servers_is_seen_where_that_link_has_rules() -> None:
+def test_client_traffic_is_visible_on_links_that_have_rules() -> None:
     client = ServerId(0)
     stream = Stream()
     view = fold(
@@ -585,7 +590,7 @@ def test_what_is_between_client_and_servers_is_seen_where_that_link_has_rules() 
     assert view.client_links == {}
 
 
-def test_what_has_landed_is_not_kept_for_ever() -> None:
+def test_the_view_keeps_a_bounded_number_of_delivered_messages() -> None:
     emitted = [w for n in range(300) for w in (MessageSent(n, heartbeat(), 1), MessageDelivered(n))]
     assert len(folded(*cluster(3), *emitted).recent) == LANDED_KEPT
 

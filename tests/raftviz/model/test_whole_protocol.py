@@ -228,7 +228,7 @@ def test_entries_after_an_installed_snapshot_are_checked() -> None:
     [violation] = checked(*THREE, behind, installed(3, 3), bad)
     assert violation.property is SafetyProperty.LOG_MATCHING
     machine = checked(*THREE, behind, installed(3, 3), bad, (3, CommitAdvanced(Index(4))), apply4())
-    assert SafetyProperty.STATE_MACHINE_SAFETY in {one.property for one in machine}
+    assert SafetyProperty.STATE_MACHINE_SAFETY in {found.property for found in machine}
 
 
 def apply4() -> tuple[int, Applied]:

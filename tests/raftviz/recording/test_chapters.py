@@ -148,7 +148,7 @@ def test_a_file_from_before_the_checksums_can_be_read(recorded):
     chapter = open_recording(recorded[0])[0]
     packed = b"".join(chapter.pieces)
     old = WITHOUT_CHECKSUMS + HEAD.pack(BEGINS, len(packed), 0, 0.0) + packed
-    assert [list(one.events()) for one in read(io.BytesIO(old))] == [list(chapter.events())]
+    assert [list(stored.events()) for stored in read(io.BytesIO(old))] == [list(chapter.events())]
 
 
 @pytest.mark.thorough
@@ -175,8 +175,15 @@ def test_long_logs_are_kept_once_and_every_chapter_begins_exactly(tmp_path, monk
     for chapter, after in pairwise(chapters):
         for event in recorded_events([chapter]):
             view.apply(event)
-        assert folded(one for one in after.events() if one.sequence == after.first) == view
-    told = sum(len(part.packed) * len(part.servers) for one in chapters for part in one.logs)
+        assert (
+            folded(
+                stored_event
+                for stored_event in after.events()
+                if stored_event.sequence == after.first
+            )
+            == view
+        )
+    told = sum(len(part.packed) * len(part.servers) for stored in chapters for part in stored.logs)
     assert 0 < sum(chapter.logs_size for chapter in chapters) < told / 5
 
 
@@ -324,6 +331,8 @@ def test_a_recorder_can_take_over_the_file_of_another(recorded, tmp_path):
     second.take_over(first)
     second.close()
     chapters = open_recording(path)
-    assert [chapter.pieces for chapter in chapters] == [one.pieces for one in second.chapters]
+    assert [chapter.pieces for chapter in chapters] == [
+        chapter.pieces for chapter in second.chapters
+    ]
     assert len(last_cluster(chapters)) == len(chapters) // 2
     assert sum(chapter.size for chapter in chapters) == second._size

@@ -31,7 +31,7 @@ def chapter(*happenings):
 
 
 def events_in(records):
-    return [event for one in read(io.BytesIO(MAGIC + records)) for event in one.events()]
+    return [event for stored in read(io.BytesIO(MAGIC + records)) for event in stored.events()]
 
 
 def test_a_2_gib_file_is_refused_before_it_is_read(tmp_path):

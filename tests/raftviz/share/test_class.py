@@ -81,9 +81,9 @@ def in_firefox(link: str, profile: Path) -> tuple[str, list[str]]:
         return take_part(page)
 
 
-async def listen(one: Guest) -> None:
+async def listen(student: Guest) -> None:
     while True:
-        await one.hear()
+        await student.hear()
 
 
 @pytest.mark.slow
@@ -105,23 +105,23 @@ async def test_a_class_votes_on_a_cluster_of_five_processes(tmp_path: Path) -> N
             for visit, profile in zip((in_chromium, in_firefox), profiles, strict=True)
         ]
         guests = [await stack.enter_async_context(guest(place)) for _ in range(GUESTS)]
-        listening = [tasks.create_task(listen(one)) for one in guests]
+        listening = [tasks.create_task(listen(student)) for student in guests]
         explorer.press("q")
         await until(lambda: f"{GUESTS + 2} watching" in explorer.shown)
 
         explorer.press(NEXT)
         await until(lambda: QUESTION.text[:20] in guests[0].text)
         explorer.press(NEXT)
-        await until(lambda: all(one.ask for one in guests))
+        await until(lambda: all(student.ask for student in guests))
         wrong = (QUESTION.answer + 1) % len(QUESTION.choices)
-        for number, one in enumerate(guests):
-            await one.vote(QUESTION.answer if number % 2 else wrong)
+        for number, voter in enumerate(guests):
+            await voter.vote(QUESTION.answer if number % 2 else wrong)
         await until(lambda: f"{GUESTS + 2} of {GUESTS + 2} have voted" in explorer.shown)
         assert "answer" not in guests[0].ask
         explorer.press(NEXT)
         await until(lambda: "██" in guests[0].text)
         explorer.press(NEXT)
-        await until(lambda: all("answer" in one.ask for one in guests))
+        await until(lambda: all("answer" in student.ask for student in guests))
         assert guests[0].ask["answer"] == QUESTION.answer
         votes = {wrong: GUESTS // 2, QUESTION.answer: GUESTS // 2 + 2}
         assert guests[0].ask["votes"] == [votes.get(n, 0) for n in range(len(QUESTION.choices))]

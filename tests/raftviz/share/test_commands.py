@@ -70,8 +70,8 @@ async def test_without_tls_a_command_ends_the_connection(room):
 async def test_a_room_gives_one_command_at_a_time(encrypted, monkeypatch):
     monkeypatch.setattr(commands, "MIN_INTERVAL", 3600)
     encrypted.commands.handler = FakeLab().command
-    async with line_to(encrypted.endpoint) as one, line_to(encrypted.endpoint) as other:
-        assert await give(one, "kill 1") == "done"
+    async with line_to(encrypted.endpoint) as student, line_to(encrypted.endpoint) as other:
+        assert await give(student, "kill 1") == "done"
         assert "another guest was faster" in await give(other, "kill 2")
 
 

@@ -53,12 +53,16 @@ async def test_each_guest_has_one_vote_and_sees_how_the_room_voted(room: ShareSe
         ]
         await until(lambda: room.guests == 4)
         room.send_screen(lambda: picture("abcd"), None)
-        for one in guests:
-            await one.hear()
-            await one.hear()
-            assert one.ask == {"number": 1, "text": POLL.question, "choices": list(POLL.choices)}
-        for one, choice in zip(guests, (1, 1, 0, 1), strict=True):
-            await one.vote(choice)
+        for student in guests:
+            await student.hear()
+            await student.hear()
+            assert student.ask == {
+                "number": 1,
+                "text": POLL.question,
+                "choices": list(POLL.choices),
+            }
+        for student, choice in zip(guests, (1, 1, 0, 1), strict=True):
+            await student.vote(choice)
         await until(lambda: room.ballot.votes == (1, 2, 0))
         await guests[1].vote(2)  # who changes his mind has still one vote
         await until(lambda: room.ballot.votes == (1, 1, 1))
@@ -80,10 +84,10 @@ async def test_a_class_of_two_hundred_votes(room: ShareServer) -> None:
         guests = [await stack.enter_async_context(guest(room.endpoint)) for _ in range(200)]
         await until(lambda: room.guests == 200)
         room.send_screen(lambda: picture("abcd"), None)
-        for number, one in enumerate(guests):
-            await one.hear()
-            await one.hear()
-            await one.vote(number % 3)
+        for number, student in enumerate(guests):
+            await student.hear()
+            await student.hear()
+            await student.vote(number % 3)
         await until(lambda: room.ballot.votes == (67, 67, 66))
 
 
@@ -192,9 +196,9 @@ GARBAGE = (
 )
 
 
-async def hear_until(one: Guest, text: str) -> None:
-    while one.text != text:
-        await one.hear()
+async def hear_until(student: Guest, text: str) -> None:
+    while student.text != text:
+        await student.hear()
 
 
 async def send(place: ShareEndpoint, garbage: bytes) -> None:

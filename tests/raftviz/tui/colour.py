@@ -33,7 +33,7 @@ def contrast(style):
     return (high + 0.05) / (low + 0.05)
 
 
-def difference(one, other, deficiency):
+def difference(first, other, deficiency):
     """Return the CIE76 difference of two colours. About 2 is just noticeable."""
 
     def lab(colour):
@@ -41,4 +41,4 @@ def difference(one, other, deficiency):
         x, y, z = (t ** (1 / 3) if t > 0.008856 else 7.787 * t + 16 / 116 for t in seen)
         return 116 * y - 16, 500 * (x - y), 200 * (y - z)
 
-    return math.dist(lab(one), lab(other))
+    return math.dist(lab(first), lab(other))

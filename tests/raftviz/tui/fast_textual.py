@@ -38,7 +38,7 @@ async def _worked_off(*_: float) -> None:
         await asyncio.sleep(0)
         if loop._ready:
             continue
-        if not (working := [one for one in _in_threads if one.get_loop() is loop]):
+        if not (working := [future for future in _in_threads if future.get_loop() is loop]):
             return
         await asyncio.wait(working)
 
@@ -51,13 +51,13 @@ async def _drawn(*_: float) -> None:
         shown._check_resize()
         await _worked_off()
     while shown.is_running and (due := [*filter(_waits_for_its_timer, shown.screen_stack)]):
-        for one in due:
-            one._on_timer_update()
+        for pending_screen in due:
+            pending_screen._on_timer_update()
         await _worked_off()
 
 
-def _waits_for_its_timer(one: screen.Screen[object]) -> bool:
-    return one._update_timer._active.is_set()
+def _waits_for_its_timer(pending_screen: screen.Screen[object]) -> bool:
+    return pending_screen._update_timer._active.is_set()
 
 
 async def _pressed_and_drawn(someone: pilot.Pilot[object], *keys: str) -> None:

@@ -173,7 +173,7 @@ Moment = tuple[float, Emitted]
 
 
 def _at(told: Iterable[Emitted], at: float = AT) -> list[Moment]:
-    return [(at, one) for one in told]
+    return [(at, payload) for payload in told]
 
 
 def replication(rate: float = 0.05) -> list[Moment]:
@@ -244,11 +244,11 @@ def partition(rate: float = 1.0) -> list[Moment]:
         *leading(4, term=4, matches={1: 0, 2: 0, 3: 6, 5: 6}, length=6),
         follower(5, length=6, term=4, voted=4, leader=4),
     ]
-    for one in (1, 2):
-        for two in (3, 4, 5):
+    for member in (1, 2):
+        for peer in (3, 4, 5):
             begin += [
-                LinkChanged(ServerId(one), ServerId(two), True, 0.010),
-                LinkChanged(ServerId(two), ServerId(one), True, 0.010),
+                LinkChanged(ServerId(member), ServerId(peer), True, 0.010),
+                LinkChanged(ServerId(peer), ServerId(member), True, 0.010),
             ]
     begin += [timer(server, 0.15, 0.2) for server in (2, 3, 5)]
     begin += [timer(server, 0.025, 0.05, TimerKind.HEARTBEAT) for server in (1, 4)]

@@ -109,7 +109,7 @@ async def test_answers_are_letters(evil: bytes) -> None:
 
 
 @each
-async def test_what_is_pasted_into_the_command_line_is_letters(evil: bytes) -> None:
+async def test_the_command_line_treats_pasted_bytes_as_plain_text(evil: bytes) -> None:
     words = evil.decode("utf-8", "surrogateescape")
     async with explorer(lab_of(replication())) as pilot:
         await pilot.press("colon")

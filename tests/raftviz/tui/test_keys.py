@@ -65,7 +65,7 @@ def test_every_key_that_gives_a_command_is_tested() -> None:
 
 
 @pytest.mark.parametrize("command", PLAIN.values())
-def test_what_keys_give_is_in_the_language(command: str) -> None:
+def test_commands_bound_to_keys_are_in_the_language(command: str) -> None:
     assert str(language.parse(command)) == command
 
 
@@ -161,7 +161,7 @@ async def test_writing_and_reading_begin_a_command(key: str, text: str, command:
 
 
 @pytest.mark.parametrize("size", [WIDE, NARROW])
-async def test_who_only_watches_is_offered_no_commands(size: tuple[int, int]) -> None:
+async def test_a_read_only_viewer_is_offered_no_commands(size: tuple[int, int]) -> None:
     lab = lab_of(frozen())
     lab.watching = True
     async with explorer(lab, size) as pilot:
@@ -225,7 +225,7 @@ async def test_arrows_look_at_older_entries_and_come_back() -> None:
         assert "3 z=7" in text_of(pilot)
 
 
-async def test_what_happened_scrolls_back_and_says_what_is_newer() -> None:
+async def test_the_feed_scrolls_back_and_announces_newer_lines() -> None:
     lab = lab_of(replication())
     lab.feed(*(ServerPaused(ServerId(1 + n % 5)) for n in range(60)))
     async with explorer(lab) as pilot:

@@ -128,7 +128,7 @@ def test_a_stalled_terminal_blocks_nothing(tmp_path: Path, way: str) -> None:
     os.close(explorer.terminal)
 
 
-def test_what_a_terminal_missed_is_drawn_when_it_reads_again(
+def test_a_stalled_terminal_is_redrawn_when_it_reads_again(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
     monkeypatch.setattr(terminal, "STALL_TIMEOUT", 0.0)

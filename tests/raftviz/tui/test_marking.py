@@ -47,7 +47,7 @@ async def copied(pilot: Pilot[None]) -> str:
         ("[t3 colour", "]", "[t3 colour=blue]"),
     ],
 )
-async def test_what_is_marked_is_copied(first: str, last: str, text: str) -> None:
+async def test_marked_text_is_copied(first: str, last: str, text: str) -> None:
     lab = lab_of(replication())
     async with explorer(lab) as pilot:
         await drag(pilot, first, last)

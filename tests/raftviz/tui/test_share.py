@@ -16,13 +16,13 @@ from tests.raftviz.tui.teaching.test_class import TAUGHT
 from tests.raftviz.tui.teaching.test_lesson_panel import QUESTION, press, settle, whole_cluster
 
 
-async def until(pilot: Pilot[None], one: Guest, holds: Callable[[], object]) -> None:
+async def until(pilot: Pilot[None], student: Guest, holds: Callable[[], object]) -> None:
     """Draw, and let a guest hear, until something holds."""
     async with asyncio.timeout(30):
         while not holds():
             await show(pilot)
             with suppress(TimeoutError):
-                await asyncio.wait_for(one.hear(), 0.1)
+                await asyncio.wait_for(student.hear(), 0.1)
 
 
 async def test_a_guest_sees_the_screen_and_all_that_changes_on_it() -> None:
@@ -35,19 +35,27 @@ async def test_a_guest_sees_the_screen_and_all_that_changes_on_it() -> None:
         while "http://" not in text_of(pilot):
             await pilot.pause()
         assert sharing.server.endpoint.link in text_of(pilot)
-        async with guest(sharing.server.endpoint) as one:
+        async with guest(sharing.server.endpoint) as student:
             # The link, too: who sits far behind can scan it from a neighbour's screen.
-            await until(pilot, one, lambda: one.text == text_of(pilot) and "http://" in one.text)
+            await until(
+                pilot, student, lambda: student.text == text_of(pilot) and "http://" in student.text
+            )
             await pilot.press("escape")
-            await until(pilot, one, lambda: one.text == text_of(pilot) and "leader S2" in one.text)
-            whole = one.pictures
+            await until(
+                pilot,
+                student,
+                lambda: student.text == text_of(pilot) and "leader S2" in student.text,
+            )
+            whole = student.pictures
             lab.feed((4, RoleChanged(Role.CANDIDATE, Term(4), RoleReason.ELECTION_TIMEOUT)))
             lab.feed((4, RoleChanged(Role.LEADER, Term(4), RoleReason.WON_ELECTION)))
             await until(
-                pilot, one, lambda: one.text == text_of(pilot) and "two leaders" in one.text
+                pilot,
+                student,
+                lambda: student.text == text_of(pilot) and "two leaders" in student.text,
             )
-            assert one.pictures == whole
-            assert "Let them guess." not in one.text
+            assert student.pictures == whole
+            assert "Let them guess." not in student.text
         await pilot.press(*":share off", "enter")
         while "the screen is not shared" not in text_of(pilot):
             await show(pilot)
@@ -59,32 +67,32 @@ async def test_a_phone_gets_narrow_pictures_of_a_wide_screen() -> None:
     lab = FakeLab(*cluster(5, leader=2, term=3))
     async with explorer(lab, size=WIDE) as pilot:
         server = await pilot.app.sharing.start("127.0.0.1:0")
-        async with guest(server.endpoint) as one:
-            await until(pilot, one, lambda: "LEADER" in "".join(one.part("cluster")))
+        async with guest(server.endpoint) as student:
+            await until(pilot, student, lambda: "LEADER" in "".join(student.part("cluster")))
             for name in ("cluster", "logs"):
-                assert {len(row) for row in one.part(name)} == {54}
-                assert all(f"S{n}" in "".join(one.part(name)) for n in range(1, 6))
+                assert {len(row) for row in student.part(name)} == {54}
+                assert all(f"S{n}" in "".join(student.part(name)) for n in range(1, 6))
             lab.feed((4, RoleChanged(Role.CANDIDATE, Term(4), RoleReason.ELECTION_TIMEOUT)))
-            await until(pilot, one, lambda: "CANDIDATE" in "".join(one.part("cluster")))
+            await until(pilot, student, lambda: "CANDIDATE" in "".join(student.part("cluster")))
 
 
 async def test_guests_vote_before_the_answer_is_revealed() -> None:
     async with explorer(whole_cluster(), WIDE, TAUGHT, in_class=True) as pilot:
         room = await pilot.app.sharing.start("127.0.0.1")
         await settle(pilot)
-        async with guest(room.endpoint) as one, guest(room.endpoint) as other:
+        async with guest(room.endpoint) as student, guest(room.endpoint) as other:
             await press(pilot, "n")
-            await until(pilot, one, lambda: QUESTION.text in one.text)
-            assert one.ask is None, "the choices are not there yet"
+            await until(pilot, student, lambda: QUESTION.text in student.text)
+            assert student.ask is None, "the choices are not there yet"
             await press(pilot, "n")
-            await until(pilot, one, lambda: one.ask)
-            assert "answer" not in one.ask
-            await one.vote(0)
-            await until(pilot, one, lambda: "1 of 2 have voted." in one.text)
-            assert "██" not in one.text.split(QUESTION.text)[1]
+            await until(pilot, student, lambda: student.ask)
+            assert "answer" not in student.ask
+            await student.vote(0)
+            await until(pilot, student, lambda: "1 of 2 have voted." in student.text)
+            assert "██" not in student.text.split(QUESTION.text)[1]
             await press(pilot, "n")
-            await until(pilot, one, lambda: "██" in one.text.split(QUESTION.text)[1])
-            assert "✓" not in one.text.split(QUESTION.text)[1]
+            await until(pilot, student, lambda: "██" in student.text.split(QUESTION.text)[1])
+            assert "✓" not in student.text.split(QUESTION.text)[1]
             await press(pilot, "n")
             await until(pilot, other, lambda: other.ask and "answer" in other.ask)
             assert (other.ask["answer"], other.ask["votes"]) == (1, [1, 0, 0])

@@ -54,9 +54,9 @@ def lines_in(app, region=None):
 def check_cells(app, lines):
     assert [cell_len(line) for line in lines] == [app.size.width] * app.size.height
     characters = set("".join(lines))
-    assert not {one for one in characters if not ALLOWED.match(one)}
+    assert not {character for character in characters if not ALLOWED.match(character)}
     if app.appearance.is_ascii:
-        assert not {one for one in characters if not one.isascii()}
+        assert not {character for character in characters if not character.isascii()}
     arrowhead = "v" if app.appearance.is_ascii else ""
     faint = {
         (text, round(cached_contrast(style), 1))
@@ -69,11 +69,11 @@ def check_cells(app, lines):
 
 def check_header(header, view):
     servers = view.servers.values()
-    assert f" {sum(one.alive for one in servers)} of {len(servers)} up" in header
+    assert f" {sum(server.alive for server in servers)} of {len(servers)} up" in header
     if paused := re.search(r"(\d+) paused", header):
-        assert int(paused[1]) == sum(one.paused for one in servers)
+        assert int(paused[1]) == sum(server.paused for server in servers)
     assert re.search(rf" (term |t){view.term} ", header)
-    leaders = {one.id for one in servers if one.role is Role.LEADER}
+    leaders = {server.id for server in servers if server.role is Role.LEADER}
     if counted := re.search(r"(\d+) leaders(?!:)", header):
         assert int(counted[1]) == len(leaders)
     else:

@@ -122,7 +122,7 @@ class Face:
 def faces_of(view: ClusterView, subjects: Collection[ServerId]) -> list[Face]:
     """Return what each server's card says. The servers in ``subjects`` are highlighted."""
     latest = view.configuration
-    return [_face(one, view, latest, one.id in subjects) for one in view.servers.values()]
+    return [_face(server, view, latest, server.id in subjects) for server in view.servers.values()]
 
 
 def face_of(server: ServerView, view: ClusterView, *, is_subject: bool = False) -> Face:

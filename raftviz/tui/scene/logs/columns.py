@@ -332,7 +332,9 @@ class ColumnChooser:
         if not (is_long or logs.is_figure):
             return []
         densities = (NORMAL, BRIEF, _BARE) if logs.is_figure else (NORMAL, BRIEF)
-        possible = (one for one in densities if _may_fit(logs.everything, self._room, one))
+        possible = (
+            density for density in densities if _may_fit(logs.everything, self._room, density)
+        )
         return [self._shrunk(logs.everything, density) for density in possible]
 
     def _span(self, newest: range) -> range:
@@ -440,11 +442,15 @@ class ColumnChooser:
 def _first_conflict(servers: Sequence[ServerView]) -> int | None:
     """Return the first index at which any two logs hold different entries, or None."""
     # Logs with the same extent and the same last entry are equal (Log Matching, §5.3).
-    distinct = {(one.first_index, one.last_index, one.log[-1]): one for one in servers if one.log}
+    distinct = {
+        (server.first_index, server.last_index, server.log[-1]): server
+        for server in servers
+        if server.log
+    }
     # A conflict with a log is also a conflict with any log that contains it.
     uncontained = _covering_logs(distinct.values())
     pairs = product(distinct.values(), uncontained)
-    conflicts = (_conflict_between(one, other) for one, other in pairs)
+    conflicts = (_conflict_between(server, other) for server, other in pairs)
     return min((index for index in conflicts if index is not None), default=None)
 
 
@@ -455,7 +461,7 @@ def _covering_logs(servers: Iterable[ServerView]) -> list[ServerView]:
     contains the shorter, unless it has compacted more entries.
     """
     covering: list[ServerView] = []
-    longest_first = sorted(servers, key=lambda one: (-one.last_index, one.first_index))
+    longest_first = sorted(servers, key=lambda holder: (-holder.last_index, holder.first_index))
     for server in longest_first:
         is_contained = any(
             longer.last_term == server.last_term and longer.first_index <= server.first_index
@@ -466,17 +472,17 @@ def _covering_logs(servers: Iterable[ServerView]) -> list[ServerView]:
     return covering
 
 
-def _conflict_between(one: ServerView, other: ServerView) -> int | None:
+def _conflict_between(server: ServerView, other: ServerView) -> int | None:
     """Return the first index at which two logs hold different entries, or None.
 
     Logs that agree at an index agree at all earlier ones (Log Matching, §5.3), so this bisects.
     """
 
     def differs(index: int) -> bool:
-        return one.entry(index) != other.entry(index)
+        return server.entry(index) != other.entry(index)
 
-    first = max(one.first_index, other.first_index)
-    last = min(one.last_index, other.last_index)
+    first = max(server.first_index, other.first_index)
+    last = min(server.last_index, other.last_index)
     if first > last or not differs(last):
         return None
     return first + bisect_left(range(first, last), True, key=differs)

@@ -68,7 +68,7 @@ def _commands_to_spell_out(table: LogTable, section: Section, subject: Subject) 
     if not section.rows:
         return []
     servers = (row.server for row in section.rows)
-    server = max(servers, key=lambda one: (one.alive, one.recency))
+    server = max(servers, key=lambda holder: (holder.alive, holder.recency))
     in_view = []
     for column in table.columns:
         entry = server.entry(column.log_index)

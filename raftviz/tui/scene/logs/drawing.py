@@ -238,7 +238,9 @@ class _Painter:
         """Draw one grey cell across the columns that the server has compacted."""
         server = row.server
         palette = self._palette
-        compacted = [one for one in self._table.columns if one.log_index < server.first_index]
+        compacted = [
+            column for column in self._table.columns if column.log_index < server.first_index
+        ]
         if not compacted:
             return
         width = compacted[-1].right - compacted[0].x

@@ -81,7 +81,7 @@ def _draw_below_logs(canvas: Canvas, state: ScreenState, table: LogTable) -> Non
     It ends before anything else on that line, such as the mark of an AppendEntries, and is left out
     if not even one pair would be whole.
     """
-    if not any(one.kv or one.unknown_through for one in state.view.servers.values()):
+    if not any(server.kv or server.unknown_through for server in state.view.servers.values()):
         return
     left = table.head.width
     for row in table.rows.shown:

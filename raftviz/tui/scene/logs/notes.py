@@ -211,7 +211,7 @@ def _draw_progress(canvas: Canvas, state: ScreenState, below: range) -> None:
     subject = state.subject
     highlighted = {*subject.servers, *(server for server, _ in subject.entries)}
     records = view.servers[view.leader].progress.values()
-    shown = [one for one in records if one.follower in highlighted or None in highlighted]
+    shown = [record for record in records if record.follower in highlighted or None in highlighted]
     y = below[:_LEGEND_REACH][-1]
     if shown and canvas.is_free(0, y, canvas.width):
         text = first_that_fits(_progress_wordings(view.leader, shown), canvas.width - GUTTER)
@@ -221,10 +221,12 @@ def _draw_progress(canvas: Canvas, state: ScreenState, below: range) -> None:
 def _progress_wordings(leader: ServerId, records: Sequence[FollowerProgress]) -> Sequence[str]:
     """Return ways to state a leader's records of some followers, the longest first."""
     in_full = "; ".join(
-        f"for S{one.follower}: matchIndex {one.match_index}, nextIndex {one.next_index}"
-        for one in records
+        f"for S{record.follower}: matchIndex {record.match_index}, nextIndex {record.next_index}"
+        for record in records
     )
-    pairs = "  ".join(f"S{one.follower} {one.match_index}/{one.next_index}" for one in records)
+    pairs = "  ".join(
+        f"S{record.follower} {record.match_index}/{record.next_index}" for record in records
+    )
     return f"S{leader} keeps {in_full}", f"matchIndex/nextIndex  {pairs}", f"match/next  {pairs}"
 
 

@@ -74,7 +74,7 @@ def remark_on(moment: Moment, side: Sequence[ServerView], subject: Subject) -> R
     The remark is on the first highlighted entry that a server of the side holds. Without one, it is
     on the most up-to-date log (§5.4.1) of a live server.
     """
-    most_up_to_date_first = sorted(side, key=lambda one: one.recency, reverse=True)
+    most_up_to_date_first = sorted(side, key=lambda member: member.recency, reverse=True)
     live = [server for server in most_up_to_date_first if server.alive]
     down = [server for server in most_up_to_date_first if not server.alive]
     for index in sorted({index for _, index in subject.entries}):
@@ -95,7 +95,7 @@ def _remark_on_log(moment: Moment, server: ServerView) -> Remark | None:
     last entry is committed and every voter stores it, there is nothing to remark.
     """
     # Only the indexes at which logs end are tried, because the number of copies changes there.
-    log_ends = {min(one.last_index, server.last_index) for one in moment.view.servers.values()}
+    log_ends = {min(peer.last_index, server.last_index) for peer in moment.view.servers.values()}
     for index in sorted(log_ends, reverse=True):
         if index > moment.committed.last and server.has(index):
             remark = _remark_on_entry(moment, server, index)

@@ -55,7 +55,7 @@ class LogRow(NamedTuple):
     @property
     def server(self) -> ServerView:
         """The server that stands for the row. The others have at least its entries."""
-        return min(self.servers, key=lambda one: (one.last_index, one.commit_index))
+        return min(self.servers, key=lambda server: (server.last_index, server.commit_index))
 
 
 class Section(NamedTuple):
@@ -300,7 +300,7 @@ def _most_remarkable_first(
     the longest log of each last term.
     """
     longest_by_term: dict[Term, ServerId] = {}
-    for server in sorted(servers, key=lambda one: -one.last_index):
+    for server in sorted(servers, key=lambda holder: -holder.last_index):
         longest_by_term.setdefault(server.last_term, server.id)
 
     def rank(server: ServerView) -> tuple[bool, bool, bool, int]:

@@ -126,7 +126,7 @@ class LogTable(NamedTuple):
 
     def column(self, index: int) -> Column | None:
         """Return the column of a log index, if it is in view."""
-        return next((one for one in self.columns if one.log_index == index), None)
+        return next((column for column in self.columns if column.log_index == index), None)
 
 
 class _Margins(NamedTuple):

@@ -53,9 +53,9 @@ def faults_of(view: ClusterView, wiring: Wiring) -> LinkFaults:
     """Return the faults of a view's links, except the cuts that a partition's line shows."""
     usual = view.usual_link
     shown: dict[Hashable, LinkFault] = {}
-    for one, two in combinations(view.servers, 2):
-        for fault in _faults_between(view, one, two, usual):
-            if not wiring.is_across(one, two):
+    for server, peer in combinations(view.servers, 2):
+        for fault in _faults_between(view, server, peer, usual):
+            if not wiring.is_across(server, peer):
                 shown[fault.src, fault.dst] = fault
             elif fault.labels != CUT_LABELS:
                 # Links across a boundary share a wire, which needs each label only once.
@@ -67,18 +67,18 @@ def faults_of(view: ClusterView, wiring: Wiring) -> LinkFaults:
 
 
 def _faults_between(
-    view: ClusterView, one: ServerId, two: ServerId, usual: LinkView
+    view: ClusterView, server: ServerId, peer: ServerId, usual: LinkView
 ) -> Iterator[LinkFault]:
     """Yield the fault of each direction of a link, or one mutual fault if their labels agree."""
-    forward = view.links.get((one, two), usual)
-    backward = view.links.get((two, one), usual)
+    forward = view.links.get((server, peer), usual)
+    backward = view.links.get((peer, server), usual)
     forward_labels = _labels(forward, usual)
     backward_labels = _labels(backward, usual)
     is_mutual = forward_labels == backward_labels
     if forward_labels:
-        yield LinkFault(one, two, forward_labels, forward.blocked, is_mutual)
+        yield LinkFault(server, peer, forward_labels, forward.blocked, is_mutual)
     if backward_labels and not is_mutual:
-        yield LinkFault(two, one, backward_labels, backward.blocked, is_mutual)
+        yield LinkFault(peer, server, backward_labels, backward.blocked, is_mutual)
 
 
 def _general_faults(usual: LinkView) -> tuple[str, ...]:

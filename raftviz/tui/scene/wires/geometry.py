@@ -19,17 +19,17 @@ ROW_HEIGHT = 2
 """A row is about as tall as this many columns are wide."""
 
 
-def distance(one: tuple[float, float], other: tuple[float, float]) -> float:
+def distance(start: tuple[float, float], end: tuple[float, float]) -> float:
     """Return how long a right-angled line between two points looks, in columns."""
-    x1, y1 = one
-    x2, y2 = other
+    x1, y1 = start
+    x2, y2 = end
     return abs(x2 - x1) + ROW_HEIGHT * abs(y2 - y1)
 
 
-def steps_between(one: Cell, other: Cell) -> int:
+def steps_between(start: Cell, end: Cell) -> int:
     """Return the number of horizontal and vertical steps from one cell to another."""
-    x1, y1 = one
-    x2, y2 = other
+    x1, y1 = start
+    x2, y2 = end
     return abs(x2 - x1) + abs(y2 - y1)
 
 

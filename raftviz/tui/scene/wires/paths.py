@@ -61,8 +61,8 @@ class PathFinder:
         self._laid = {pair: self._router.footprint(path.corners) for pair, path in paths.items()}
         for pair in self._routing_order([pair for pair in pairs if pair not in paths]):
             self._laid.pop(pair, None)  # a pair that is routed again need not avoid itself
-            one, other = pair
-            if path := self._join(pair, self._cards[one], self._cards[other], has_chips=True):
+            server, peer = pair
+            if path := self._join(pair, self._cards[server], self._cards[peer], has_chips=True):
                 paths[pair] = path
                 self._laid[pair] = self._router.footprint(path.corners)
         self._reserved = Footprint()
@@ -116,8 +116,8 @@ class PathFinder:
 
     def _distance(self, pair: Pair) -> float:
         """Return the distance between the centres of two servers' cards."""
-        one, other = pair
-        return distance(self._cards[one].center, self._cards[other].center)
+        server, peer = pair
+        return distance(self._cards[server].center, self._cards[peer].center)
 
     def _paths_to_top_neighbours(self) -> dict[Pair, Path]:
         """Return mirrored paths from the sides of a ring's top card to its two neighbours.
@@ -163,11 +163,11 @@ class PathFinder:
         )
 
     def _join(
-        self, servers: Sequence[ServerId], one: Region, other: Region, *, has_chips: bool
+        self, servers: Sequence[ServerId], card: Region, other_card: Region, *, has_chips: bool
     ) -> Path | None:
         """Return the best path between two regions for a wire of ``servers``, or None."""
-        starts = self._router.ports(one, other)
-        ends = self._router.ports(other, one)
+        starts = self._router.ports(card, other_card)
+        ends = self._router.ports(other_card, card)
         return self._find(servers, starts, ends, has_chips=has_chips)
 
     def _find(
@@ -181,8 +181,8 @@ class PathFinder:
         """
         related = self._reserved
         laid = Footprint()
-        for (one, other), footprint in self._laid.items():
+        for (server, peer), footprint in self._laid.items():
             laid = laid.union(footprint)
-            if one in servers or other in servers:
+            if server in servers or peer in servers:
                 related = related.union(footprint)
         return self._router.best(starts, ends, related, laid, has_chips=has_chips)

@@ -345,11 +345,11 @@ def _edge_port_costs(region: Region, towards: Region) -> dict[int, float]:
     return costs
 
 
-def _conflict(one: Footprint, other: Footprint) -> float:
+def _conflict(footprint: Footprint, other: Footprint) -> float:
     """Return the cost of the cells in which two sets of paths overlap or cross."""
-    shared_across = (one.across & other.across).bit_count()
-    shared_down = (one.down & other.down).bit_count()
-    crossings = ((one.across & other.down) | (one.down & other.across)).bit_count()
+    shared_across = (footprint.across & other.across).bit_count()
+    shared_down = (footprint.down & other.down).bit_count()
+    crossings = ((footprint.across & other.down) | (footprint.down & other.across)).bit_count()
     cost = crossings * CROSSING_COST
     if shared_across or shared_down:
         cost += OVERLAP_COST + shared_across + shared_down * ROW_HEIGHT

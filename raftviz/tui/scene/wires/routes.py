@@ -120,9 +120,9 @@ class Wiring:
         self._to_boundaries: dict[tuple[ServerId, int], Route | None] = {}
         self._to_clients: dict[tuple[ServerId, Region], _ClientWire | None] = {}
         pairs = [pair for pair in combinations(self._wired, 2) if not self.is_across(*pair)]
-        for (one, other), path in self._finder.connect(pairs).items():
-            self._between_cards[one, other] = Route.along(path)
-            self._between_cards[other, one] = Route.along(path.backwards())
+        for (src, dst), path in self._finder.connect(pairs).items():
+            self._between_cards[src, dst] = Route.along(path)
+            self._between_cards[dst, src] = Route.along(path.backwards())
 
     def is_across(self, src: ServerId, dst: ServerId) -> bool:
         """Return whether a partition's line is drawn between two servers."""

@@ -30,6 +30,6 @@ def test_the_seeds_of_questions_differ_between_kinds_and_banks():
 @pytest.mark.parametrize("kind", KINDS)
 def test_the_largest_category_has_distinct_questions_and_no_favourite_answer(kind):
     questions = [item.question for item in draw_items("seed", kind, MAX_VARIANTS)]
-    assert len({(one.logs, one.text) for one in questions}) == MAX_VARIANTS
-    answers = Counter(one.answer for one in questions)
+    assert len({(question.logs, question.text) for question in questions}) == MAX_VARIANTS
+    answers = Counter(question.answer for question in questions)
     assert max(answers.values()) < 0.42 * MAX_VARIANTS

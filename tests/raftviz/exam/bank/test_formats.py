@@ -57,12 +57,12 @@ def test_only_teachers_see_the_seed_and_only_feedback_has_the_link(bank, encode)
 
 @both_formats
 def test_a_bank_without_a_site_has_no_links(bank, encode):
-    assert {one.link for one in read_bank(encode(replace(bank, site=None)))} == {None}
+    assert {item.link for item in read_bank(encode(replace(bank, site=None)))} == {None}
 
 
 def test_canvas_can_tell_all_banks_and_questions_apart(bank):
     banks = (bank, replace(bank, name="Exam"), replace(bank, seed="other"))
-    categories = [category for one in banks for category in object_banks(qti_package(one))]
+    categories = [category for variant in banks for category in object_banks(qti_package(variant))]
     items = [item for category in categories for item in category.iterfind("{*}item")]
     identifiers = [element.get("ident") for element in categories + items]
     assert len(set(identifiers)) == len(identifiers) == 3 * (6 + 12)

@@ -79,19 +79,21 @@ def test_a_scenario_fails_without_the_rule_that_it_shows(name):
     status, out, _ = play("-", "--seed", "1", text=f"{first}\nbreak {rule}\n{rest}")
     assert status == 1, out
     failed = [line for line in out.splitlines() if re.search("FAILED|REFUSED|violated", line)]
-    causes = "|".join(re.escape(one.value) for one in ProtocolProperty)  # they come before the harm
+    causes = "|".join(
+        re.escape(protocol_property.value) for protocol_property in ProtocolProperty
+    )  # they come before the harm
     assert failure in next(line for line in failed if not re.search(causes, line))
 
 
 @pytest.mark.slow
 def test_the_same_seed_gives_the_same_events_whatever_happens():
-    one, other, another = (
+    first, same_seed, other_seed = (
         play("-", "--json", "--seed", seed, text=CHAOTIC) for seed in ("7", "7", "8")
     )
-    assert one[0] == 0, one[2]
-    assert one == other
-    assert one != another
-    assert len(one[1].splitlines()) > 3000, "a good deal happened"
+    assert first[0] == 0, first[2]
+    assert first == same_seed
+    assert first != other_seed
+    assert len(first[1].splitlines()) > 3000, "a good deal happened"
 
 
 def test_a_client_asks_no_other_server_because_time_is_frozen():

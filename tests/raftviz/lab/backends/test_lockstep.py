@@ -16,10 +16,10 @@ from click.testing import CliRunner
 from raft.deterministic.loop import DeterministicLoop
 from raftviz import lesson, scenarios
 from raftviz.cli.main import main
+from raftviz.diagnosis.checker import Checker
 from raftviz.lab.backends import process
 from raftviz.lab.clock.scheduler import Scheduler
 from raftviz.lesson.rehearsal import rehearse
-from raftviz.model.checkers.checker import Checker
 from raftviz.model.events import Warned
 from raftviz.model.text.json import event_json
 
@@ -53,8 +53,8 @@ def story(seed, *options):
     return played.stdout.splitlines()
 
 
-def first_difference(one, other):
-    return next((pair for pair in zip_longest(one, other) if pair[0] != pair[1]), None)
+def first_difference(lines, other_lines):
+    return next((pair for pair in zip_longest(lines, other_lines) if pair[0] != pair[1]), None)
 
 
 @pytest.mark.thorough
@@ -82,7 +82,7 @@ def test_seldom_things_are_the_same_on_processes_and_without(options, script):
     assert first_difference(there.stdout.splitlines(), here.stdout.splitlines()) is None
 
 
-async def test_what_is_done_outside_comes_back_in_the_order_in_which_it_was_asked():
+async def test_results_of_outside_work_return_in_request_order():
     """Else servers would start in the order in which the system happens to make processes."""
     scheduler, second_done, back = Scheduler(DeterministicLoop(), paced=False), asyncio.Event(), []
 

@@ -104,7 +104,7 @@ def test_raft_serve_as_a_program_of_its_own_gives_the_same_trace():
 
 
 @pytest.mark.thorough
-def test_what_wrong_programs_do_is_reported_and_the_cluster_continues(tmp_path):
+def test_a_misbehaving_program_is_reported_and_the_cluster_continues(tmp_path):
     def says(*frames):
         """Return a program that answers its first turn like this."""
         path = tmp_path / f"said-{len(list(tmp_path.iterdir()))}"

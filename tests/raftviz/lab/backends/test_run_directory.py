@@ -64,7 +64,7 @@ def test_a_file_that_cannot_be_written_leaves_no_run_behind(temp, bytes_of_files
     assert list(temp.iterdir()) == []
 
 
-def test_what_could_not_be_removed_is_removed_later(temp, monkeypatch):
+def test_a_run_directory_whose_removal_failed_is_removed_later(temp, monkeypatch):
     run = RunDirectory()
     (run.server_directory(1) / "data").write_text("written by a server that was just killed")
     with monkeypatch.context() as patch:
@@ -83,7 +83,7 @@ def test_data_that_was_asked_for_is_kept(temp):
     assert [path.name for path in temp.iterdir()] == ["kept"]
 
 
-def test_what_a_killed_run_left_is_removed_by_the_next_and_a_live_run_is_not(temp):
+def test_the_next_run_removes_a_killed_runs_directory_but_not_a_live_one(temp):
     code = (
         "import os, signal;"
         "from raftviz.lab.backends.run_directory import RunDirectory; run = RunDirectory();"
@@ -101,7 +101,7 @@ def test_what_a_killed_run_left_is_removed_by_the_next_and_a_live_run_is_not(tem
     live.remove()
 
 
-def test_what_is_no_run_is_not_touched(temp):
+def test_cleanup_leaves_unrelated_paths_alone(temp):
     (temp / "raftviz-notes").mkdir()
     (temp / "raftviz-file").write_text("mine")
     (temp / "elsewhere").mkdir()

@@ -87,7 +87,7 @@ async def test_a_server_that_never_sends_its_state_is_killed(observing, monkeypa
         await observing(Rogue())
 
 
-async def test_what_no_server_may_send_ends_the_connection_with_the_reason(observing):
+async def test_a_forbidden_frame_ends_the_connection_with_the_reason(observing):
     rogue = Rogue(STATE)
     observer, _, _ = await observing(rogue)
     (connection,) = rogue.connections

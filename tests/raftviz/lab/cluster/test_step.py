@@ -74,7 +74,7 @@ async def test_each_step_is_the_next_due_thing_and_its_consequences_come_with_th
 @pytest.mark.parametrize(
     "backend", ["in-process", pytest.param("processes", marks=pytest.mark.processes)]
 )
-async def test_what_waits_for_a_slow_disk_comes_so_much_later(start_lab, backend):
+async def test_a_slow_disks_sync_finishes_in_a_later_step(start_lab, backend):
     lab = await start_lab(seed=1, servers=3, rate=0)
     await lab.until(lambda view: view.sequence > 0)
     first = min(lab.view.servers.values(), key=lambda server: server.timer_deadline)

@@ -196,7 +196,7 @@ async def test_of_servers_named_by_number_each_must_be_fit(still):
 
 
 @shared
-async def test_what_is_cut(still):
+async def test_network_commands_cut_exactly_the_expected_links(still):
     everything = set(itertools.permutations((1, 2, 3), 2))
     for command, cut in (
         ("cut 1 -> 2", {(1, 2)}),
@@ -315,7 +315,7 @@ async def test_a_write_that_is_sent_again_takes_effect_once(unborn):
     commands = [command_text(entry) for entry in unborn.view.servers[2].log]
     assert commands[3:] == ["x=1", "no-op", "x=2", "x=1"]
     assert await unborn.do("get x") == "x is 2"
-    assert [one.outcome for one in unborn.view.operations] == [Outcome.OK] * 4
+    assert [operation.outcome for operation in unborn.view.operations] == [Outcome.OK] * 4
 
 
 @shared

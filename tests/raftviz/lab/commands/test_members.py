@@ -80,7 +80,7 @@ async def test_the_leader_is_replaced(lab):
     assert await lab.do("get x") == "x is 1"
 
 
-async def test_what_is_refused_changes_nothing(lab):
+async def test_a_refused_membership_command_changes_nothing(lab):
     leader = await lab.leader()
     assert await lab.refused("add 3") == "there is an S3 already"
     assert await lab.refused("remove 9") == "there is no S9; the servers are S1, S2 and S3"

@@ -97,7 +97,7 @@ async def test_settings_are_chosen_anew(start_lab):
     )
 
 
-async def test_what_cannot_begin_is_refused_and_the_cluster_stays(start_lab):
+async def test_an_invalid_begin_is_refused_and_the_cluster_stays(start_lab):
     lab = await start_lab(seed=1, servers=3)
     await lab.do("put x 1")
     assert "do not fit" in await lab.refused("begin heartbeat 1s")
@@ -143,7 +143,9 @@ def test_an_unchanged_fork_continues_like_the_original(seed):
         for script in CHAOS:
             await lab.command(script.format(seed))  # may be refused: no leader, or link is cut
         events = await lab.next_events()
-        moment = random.Random(seed).choice([one for one in events if 1.1 < one.virtual_time < 1.5])
+        moment = random.Random(seed).choice(
+            [event for event in events if 1.1 < event.virtual_time < 1.5]
+        )
         after = [event for event in events if event.virtual_time > moment.virtual_time]
         forked = await lab.command(f"fork event {moment.sequence}")
         assert forked.ok, forked.text
@@ -166,7 +168,7 @@ async def test_one_can_go_back_to_the_run_before_a_fork(start_lab, _):
     lab = await start_lab(seed=1, servers=3, rate=0.0)
     waits = "wait 10ms\n" * 20  # which are not given again, and make events
     await lab.do(f"thaw\nwait settled\n{waits}kill 2\nwait 30ms\nput x 1\nwait 100ms\nfreeze")
-    (moment,) = (one for one in lab.events if isinstance(one.what, OperationReturned))
+    (moment,) = (event for event in lab.events if isinstance(event.what, OperationReturned))
     await lab.do("fork now without kill 2")
     assert lab.view.servers[2].alive
     await lab.do(f"fork event {moment.sequence}")
@@ -185,7 +187,7 @@ async def test_of_equal_commands_the_one_that_is_meant_is_left_out(
     for text in ["\n".join(puts)] if as_script else puts:
         await lab.do(text)
     await lab.do("advance 100ms")
-    numbers = [one.number for one in lab.events_of(CommandBegun) if one.text in puts]
+    numbers = [begun.number for begun in lab.events_of(CommandBegun) if begun.text in puts]
     await lab.do(f"fork now without {numbers[place]}")
     assert lab.view.servers[lab.view.leader].kv == {b"x": left}
 
@@ -332,7 +334,10 @@ async def test_a_lab_can_end_while_a_fork_is_being_stopped():
     await lab.close()
     await stopped
     assert not (await forked).ok
-    assert [one.scheduler.inner_loop.is_closed() for one in environments] == [True, True]
+    assert [environment.scheduler.inner_loop.is_closed() for environment in environments] == [
+        True,
+        True,
+    ]
 
 
 async def test_a_lab_can_end_while_a_script_runs_after_a_fork(long_lab):

@@ -61,7 +61,7 @@ async def after(*scripts, servers=3, seed=5, **options):
 
 async def kept(lab):
     await lab._switchover.checkpoints.caught_up.wait()
-    return [one.lab for one in lab._switchover.checkpoints._all]
+    return [checkpoint.lab for checkpoint in lab._switchover.checkpoints._all]
 
 
 @pytest.mark.thorough
@@ -81,7 +81,7 @@ async def test_a_fork_takes_the_nearest_checkpoint_and_records_the_whole_run():
         assert lab._current is states[0]
         before, again = await clusters_of(lab)
         assert cluster_events(before) == cluster_events(again)
-        assert [one.sequence for one in before + again] == [*range(1, again[-1].sequence + 1)]
+        assert [event.sequence for event in before + again] == [*range(1, again[-1].sequence + 1)]
         nearest, _ = await kept(lab)
         assert nearest is states[1], "the other one moves up, and a new one comes behind it"
 
@@ -136,7 +136,9 @@ async def test_a_fork_of_chaos_continues_like_the_original_for_ten_seconds(
         assert len(states) > 0
         monkeypatch.setattr(checkpoints, "MAX_WITH_PROCESSES", 0)  # they stay where they are
         (events,) = await clusters_of(lab)
-        moment = random.Random(seed).choice([one for one in events if 0 < one.virtual_time < 3])
+        moment = random.Random(seed).choice(
+            [event for event in events if 0 < event.virtual_time < 3]
+        )
         await lab.command("thaw\nwait 10100ms\nfreeze")
         assert (await lab.command(f"fork event {moment.sequence}")).ok
         await lab.command("thaw\nwait 10s\nfreeze")
@@ -196,7 +198,9 @@ async def test_warnings_of_the_lab_do_not_count_as_events_of_the_run():
 async def test_a_fork_can_begin_between_two_lines_of_a_script():
     async with after("freeze\nkill 1\nrestart 1\nkill 1\nkill 2") as (lab, _):
         (events,) = await clusters_of(lab)
-        restarted = next(one for one in events if getattr(one.what, "answer", "") == "S1 restarted")
+        restarted = next(
+            event for event in events if getattr(event.what, "answer", "") == "S1 restarted"
+        )
         assert (await lab.command(f"fork event {restarted.sequence}")).ok
         assert all(server.alive for server in lab._current.handle.stream.view.servers.values())
 

@@ -103,8 +103,8 @@ async def open_with(recording, tmp_path):
 
 
 def test_frozen_time_steps_through_an_election(events):
-    given = [one for one in events if isinstance(one.what, CommandGiven)][1:5]
-    assert [(one.virtual_time, one.what.answer) for one in given] == [
+    given = [event for event in events if isinstance(event.what, CommandGiven)][1:5]
+    assert [(event.virtual_time, event.what.answer) for event in given] == [
         (0.0, "S2 timed out"),
         (0.01, "S2's request_vote reached S1"),
         (0.01, "S2's request_vote reached S3"),
@@ -125,7 +125,7 @@ def test_a_live_run_rewinds_and_answers_a_what_if(tmp_path):
         end = await lab.command("kill 2\nwait 1s")
         forked = await lab.command(f"fork event {end.sequence} without kill 2")
         assert forked.ok, forked.text
-        return [await leader_at(lab, one.sequence) == 2 for one in (stored, end, forked)]
+        return [await leader_at(lab, event.sequence) == 2 for event in (stored, end, forked)]
 
     programs = Trusted((Program(0, kv_raft()),))
     assert record(tmp_path / "run", programs, main) == [True, False, True]
@@ -137,7 +137,7 @@ def test_a_live_run_rewinds_and_answers_a_what_if(tmp_path):
 def test_a_live_fork_continues_like_the_original_whatever_it_prints(tmp_path, before, after):
     def compared(events):
         return cluster_events(
-            one for one in events if before == after or not isinstance(one.what, Printed)
+            event for event in events if before == after or not isinstance(event.what, Printed)
         )
 
     async def main(lab):
@@ -149,7 +149,7 @@ def test_a_live_fork_continues_like_the_original_whatever_it_prints(tmp_path, be
         assert forked.ok, forked.text
         assert (await lab.next_events())[0].virtual_time == pytest.approx(moment.virtual_time)
         await lab.command("thaw\nwait 1s")
-        original = compared(one for one in events if one.virtual_time > moment.virtual_time)
+        original = compared(event for event in events if event.virtual_time > moment.virtual_time)
         assert compared(await lab.next_events())[: len(original)] == original
         assert len(original) > 100
 
@@ -158,7 +158,9 @@ def test_a_live_fork_continues_like_the_original_whatever_it_prints(tmp_path, be
 
 async def test_a_recording_forks_at_its_moment_without_its_prints_and_again(open_with, events):
     lab = await open_with(QUIET)
-    printed = next(one for one in events if isinstance(one.what, Printed) and one.virtual_time)
+    printed = next(
+        event for event in events if isinstance(event.what, Printed) and event.virtual_time
+    )
     for moment in (second_candidacy(events), printed):
         answer = await lab.command(f"fork event {moment.sequence}")
         assert answer.text == f"forked at {clock_text(moment.virtual_time)}; time is frozen"

@@ -183,7 +183,7 @@ async def test_a_message_is_announced_when_sent_and_arrives_when_due(net):
     assert net.clock.now() >= 0.010
 
 
-async def test_what_can_be_read_together_with_a_message_is_reported_before_it(net):
+async def test_events_readable_together_with_a_message_are_reported_before_it(net):
     caller, _ = await net.link(1, 2, await net.server(2))
     server, lab = socket.socketpair()
     loop = asyncio.get_running_loop()
@@ -247,7 +247,7 @@ async def test_a_longer_delay_leaves_what_is_on_the_link_as_it_was(net):
 
 async def test_a_cut_loses_what_is_on_the_link_and_what_comes_later_in_one_direction(net):
     there, _ = await net.link(1, 2, await net.server(2))
-    back, one = await net.link(2, 1, await net.server(1))
+    back, back_callee = await net.link(2, 1, await net.server(1))
     there.say(vote(1, 2, term=1))
     await net.sent(1)
     assert net.fabric.rule((1, 2), cut=True)
@@ -255,7 +255,7 @@ async def test_a_cut_loses_what_is_on_the_link_and_what_comes_later_in_one_direc
     back.say(vote(2, 1, term=3))
     await net.sent(3)
     net.run_from(0.0, rate=1.0)
-    assert (await one.take()).term == 3
+    assert (await back_callee.take()).term == 3
     lost = {sent.message_id for sent in net.of(MessageSent) if sent.message.src == 1}
     assert {dropped.message_id for dropped in net.of(MessageDropped)} == lost
     assert {dropped.reason for dropped in net.of(MessageDropped)} == {DropReason.LINK_CUT}
@@ -276,10 +276,10 @@ async def test_a_healed_link_carries_again_and_an_unchanged_rule_is_no_news(net)
 async def test_messages_due_together_go_by_source_however_they_came_in(net):
     accepted = await net.server(2)
     three, _ = await net.link(3, 2, accepted)
-    one, _ = await net.link(1, 2, accepted)
+    caller, _ = await net.link(1, 2, accepted)
     three.say(vote(3, 2, term=1))
     await net.sent(1)
-    one.say(vote(1, 2, term=1))
+    caller.say(vote(1, 2, term=1))
     await net.sent(2)
     due = net.fabric.traffic.next_due()
     assert (due.src, due.message_id) == (1, 2)
@@ -330,7 +330,7 @@ async def test_a_server_that_does_not_come_up_sends_its_callers_away(net):
     assert await caller.take() is None
 
 
-async def test_what_a_dead_source_sent_still_arrives(net):
+async def test_a_message_still_arrives_after_its_sender_dies(net):
     caller, callee = await net.link(1, 2, await net.server(2))
     caller.say(vote(1, 2, term=5))
     caller.transport.close()
@@ -355,7 +355,7 @@ async def test_a_server_that_reads_nothing_loses_messages_and_blocks_no_other(ne
     assert (await two.take()).term == 1
 
 
-async def test_what_is_in_flight_is_bounded_by_reading_no_further(net):
+async def test_back_pressure_bounds_the_bytes_in_flight(net):
     caller, callee = await net.link(1, 2, await net.server(2))
     message = AppendEntries(1, 2, 1, 0, 0, (Entry(1, data=b"x" * 900_000),), 0)
     for _ in range(60):

@@ -124,12 +124,12 @@ async def test_a_held_kind_waits_until_that_is_over(net, ends):
 
 
 async def test_rules_of_one_direction_leave_the_other_alone(net, ends):
-    back, one = await net.link(2, 1, await net.server(1))
+    back, back_callee = await net.link(2, 1, await net.server(1))
     for rules in ({"stalled": True}, {"reset": True}, {"loss": 1.0}):
         net.fabric.rule(LINK, **rules)
     net.run_from(0.0, rate=10.0)
     back.say(vote(2, 1, term=3))
-    assert (await one.take()).term == 3
+    assert (await back_callee.take()).term == 3
 
 
 async def test_only_a_faster_link_hastens_what_is_on_it(net, ends):
@@ -240,7 +240,7 @@ async def client(net, accepted):
 ASKS, ANSWERS = ClientRequest(1, StatusQuery()), ClientReply(1, Result(b"done"))
 
 
-async def test_what_a_client_asks_takes_no_time_though_time_is_frozen(net):
+async def test_a_client_request_arrives_while_time_is_frozen(net):
     caller, callee = await client(net, await net.server(2))
     caller.say(ASKS)
     assert await callee.take() == ASKS

@@ -95,7 +95,7 @@ def test_bandwidth_is_shared_by_what_is_sent_together():
     ("rule", "reason"),
     [("cut", DropReason.LINK_CUT), ("reset", DropReason.LINK_RESET)],
 )
-def test_what_lets_nothing_through_says_why(rule, reason):
+def test_a_link_that_lets_nothing_through_gives_the_reason(rule, reason):
     assert link(**{rule: True}).arrivals("AppendEntries", 100, 1.0) is reason
 
 

@@ -137,7 +137,7 @@ def test_holds(text: str) -> None:
         "int(s2.role) == 1",
     ],
 )
-def test_what_is_not_there_does_not_hold(text: str) -> None:
+def test_a_condition_on_a_missing_value_does_not_hold(text: str) -> None:
     assert not Condition(text).holds(VIEW)
 
 

@@ -340,7 +340,7 @@ FIVE = cluster(5, leader=2, term=3)
         ),
         ([*FIVE, (3, CANDIDATE)], WINS, "S3 wins term 4 with the votes of S2 S3 S5"),
         (
-            [*FIVE, *((2, ProgressChanged(one, Index(5), Index(4))) for one in (S1, S3))],
+            [*FIVE, *((2, ProgressChanged(follower, Index(5), Index(4))) for follower in (S1, S3))],
             (2, CommitAdvanced(Index(4))),
             "S2 commits up to 4: S1 S2 S3 have it",
         ),

@@ -52,10 +52,10 @@ def after_start(kind):
 
 def test_every_event_class_is_a_payload():
     defined = {
-        one
+        kind
         for module in (ev, faults, core)
-        for one in vars(module).values()
-        if is_dataclass(one) and one.__module__ == module.__name__
+        for kind in vars(module).values()
+        if is_dataclass(kind) and kind.__module__ == module.__name__
     }
     assert defined - {ev.Event, ev.Program, ev.Variable, core.RuleValue} - set(PAYLOADS) == set()
 
@@ -91,6 +91,6 @@ def test_a_viewer_that_attaches_late_gets_what_a_kind_changed(kind):
     view, event = after_start(kind)
     view.apply(event)
     late = ClusterView()
-    for one in view.as_events():
-        late.apply(one)
+    for replayed in view.as_events():
+        late.apply(replayed)
     assert late == view

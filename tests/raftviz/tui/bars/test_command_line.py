@@ -111,7 +111,7 @@ async def test_pasted_lines_wait_behind_a_mistake_until_it_is_corrected() -> Non
     assert lab.commands == ["cut 1 4", "kill leader", "heal all"]
 
 
-async def test_what_is_pasted_over_help_is_not_typed() -> None:
+async def test_text_pasted_over_help_is_not_typed() -> None:
     lab = lab_of(replication())
     async with explorer(lab) as pilot:
         await pilot.press("question_mark")

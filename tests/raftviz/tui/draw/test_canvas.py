@@ -28,7 +28,7 @@ def test_any_text_anywhere_keeps_the_canvas_whole(text: str, x: int, y: int) -> 
 
 
 @given(st.text(), st.integers(0, 30))
-def test_what_is_clipped_fits(text: str, width: int) -> None:
+def test_clipped_text_fits_its_width(text: str, width: int) -> None:
     assert width_of(clip(text, width)) <= width
     assert clip(text, width_of(text)) == text
 

@@ -71,7 +71,7 @@ def check(size, situation, rows):
     found = arrange(*size, situation, rows)
     placed = found.regions
     assert sum(region.area for region in placed.values()) == size[0] * size[1]
-    assert not any(one.overlaps(two) for one, two in combinations(placed.values(), 2))
+    assert not any(area.overlaps(other) for area, other in combinations(placed.values(), 2))
     for name, region in placed.items():
         assert Region(0, 0, *size).contains_region(region)
         assert region.height > {"boxed": 2, "ruled": 1, None: 0}[found.frames.get(name)], name

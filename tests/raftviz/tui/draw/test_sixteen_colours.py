@@ -29,7 +29,9 @@ async def test_every_theme_adapts_to_sixteen_colours(monkeypatch, scene):
             app.theme = theme
             await pilot.pause()
             await show(pilot)
-            segments = [one for row in app.screen._compositor.render_strips() for one in row]
+            segments = [
+                segment for row in app.screen._compositor.render_strips() for segment in row
+            ]
             drawn = [(text, style) for text, style, _ in segments if text.strip()]
             assert len(drawn) > 100
             assert [text for text, s in drawn if number(s.color) == number(s.bgcolor)] == []
@@ -37,12 +39,12 @@ async def test_every_theme_adapts_to_sixteen_colours(monkeypatch, scene):
             palette = app.state.palette
             assert number(palette.bad.color) in REDS
             terms = [palette.colours(term) for term in range(1, 9)]
-            for one, following in pairwise(terms):
-                assert number(one.full) != number(following.full)
-                assert number(one.committed) != number(following.committed)
-            for one in terms:
-                assert not REDS & {number(one.full), number(one.committed)}
-                for fill in (one.committed, one.faded):
+            for term_colours, following in pairwise(terms):
+                assert number(term_colours.full) != number(following.full)
+                assert number(term_colours.committed) != number(following.committed)
+            for term_colours in terms:
+                assert not REDS & {number(term_colours.full), number(term_colours.committed)}
+                for fill in (term_colours.committed, term_colours.faded):
                     entry = palette.style("foreground", on=fill)
                     assert number(entry.bgcolor) != number(palette.text.bgcolor)
 

@@ -44,9 +44,11 @@ def test_text_has_enough_contrast(theme):
 def test_eight_consecutive_terms_differ_from_each_other_and_from_errors(theme):
     palette = Palette.of(theme)
     colours = [theme.error, *(palette.colours(term).full for term in TERMS)]
-    for one, other in combinations(colours, 2):
-        assert difference(one, other, "none") > DISTINCT
-    assert len({Color.parse(one).downgrade(ColorSystem.EIGHT_BIT).number for one in colours}) == 9
+    for colour, other in combinations(colours, 2):
+        assert difference(colour, other, "none") > DISTINCT
+    assert (
+        len({Color.parse(shade).downgrade(ColorSystem.EIGHT_BIT).number for shade in colours}) == 9
+    )
     assert palette.colours(1) is palette.colours(1 + TERM_COLOURS)
 
 
@@ -54,8 +56,8 @@ def test_eight_consecutive_terms_differ_from_each_other_and_from_errors(theme):
 def test_the_colour_blind_theme_keeps_terms_and_outcomes_apart(deficiency):
     palette = Palette.of(COLOUR_BLIND)
     pairs = combinations([COLOUR_BLIND.error, *(palette.colours(term).full for term in TERMS)], 2)
-    for one, other in [*pairs, (COLOUR_BLIND.success, COLOUR_BLIND.error)]:
-        assert difference(one, other, deficiency) > DISTINCT
+    for colour, other in [*pairs, (COLOUR_BLIND.success, COLOUR_BLIND.error)]:
+        assert difference(colour, other, deficiency) > DISTINCT
 
 
 @each_theme

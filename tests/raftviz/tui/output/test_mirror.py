@@ -30,6 +30,6 @@ def test_a_colour_first_sent_to_a_new_guest_reaches_the_others_too() -> None:
     draw(0, "漢c", GREEN)
     change = mirror.next(PARTS)
     assert change
-    for one in (early, late):
-        one.take(change)
-        assert one.text == "漢c   "
+    for viewer in (early, late):
+        viewer.take(change)
+        assert viewer.text == "漢c   "

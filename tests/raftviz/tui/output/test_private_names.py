@@ -51,7 +51,9 @@ def violations(tree, namespace):
                 if ast.unparse(owner) not in ("self", "cls", "super()"):
                     yield ast.unparse(node)
             case ast.ClassDef(name=class_name) if class_name in namespace:
-                bases = [one for one in namespace[class_name].__mro__ if is_textual(one.__module__)]
+                bases = [
+                    base for base in namespace[class_name].__mro__ if is_textual(base.__module__)
+                ]
                 used = {getattr(n, "attr", None) or getattr(n, "name", "") for n in ast.walk(node)}
                 for inherited in used & set().union(*map(private_names, bases)):
                     yield f"{class_name}.{inherited}"
@@ -64,7 +66,7 @@ def test_only_the_output_package_uses_private_names_of_textual():
         for path in MODULES
         if name(path).startswith(("raftviz.tui", "raftviz.web"))
         and not name(path).startswith(OUTPUT)
-        and any(one.startswith(("textual", "raftviz.tui")) for one in imports(path))
+        and any(module.startswith(("textual", "raftviz.tui")) for module in imports(path))
         for use in violations(nodes(path)[0], vars(import_module(name(path))))
     ]
     assert found == []
@@ -87,6 +89,10 @@ def test_each_kind_of_private_use_is_detected(source):
 
 def test_textual_is_pinned_to_the_minor_version_under_test():
     project = tomllib.loads((Path(__file__).parents[4] / "pyproject.toml").read_text("utf-8"))
-    [wanted] = [one for one in project["project"]["dependencies"] if one.startswith("textual")]
+    [wanted] = [
+        requirement
+        for requirement in project["project"]["dependencies"]
+        if requirement.startswith("textual")
+    ]
     major, minor = map(int, version("textual").split(".")[:2])
     assert re.fullmatch(rf"textual>={major}\.{minor}\.\d+,<{major}\.{minor + 1}", wanted)

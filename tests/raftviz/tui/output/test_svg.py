@@ -21,7 +21,9 @@ def drawn(text, style=INK):
 
 def test_text_keeps_its_column_after_wide_characters_and_is_escaped():
     picture = ElementTree.fromstring(encode([[Segment("漢★ <a&b>", INK)]], BLACK))
-    columns = {one.text: (int(one.get("x")) - MARGIN) // WIDTH for one in picture.iter(TEXT)}
+    columns = {
+        element.text: (int(element.get("x")) - MARGIN) // WIDTH for element in picture.iter(TEXT)
+    }
     assert columns == {"漢": 0, "★": 2, "<a&b>": 4}
 
 
@@ -47,6 +49,6 @@ async def test_a_screenshot_of_one_panel_has_nothing_else(part, tmp_path, monkey
     picture = ElementTree.parse(next(tmp_path.glob("*.svg"))).getroot()
     assert int(picture.get("width")) == size.width * WIDTH + 2 * MARGIN
     assert int(picture.get("height")) == size.height * HEIGHT + 2 * MARGIN
-    text = " ".join(one.text for one in picture.iter(TEXT))
+    text = " ".join(element.text for element in picture.iter(TEXT))
     assert ("LEADER" in text, "x=9" in text) == (part == "cluster", part == "logs")
     assert "help" not in text

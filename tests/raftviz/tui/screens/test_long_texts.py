@@ -80,7 +80,7 @@ def test_help_fits_into_its_width_and_leaves_nothing_out(width: int) -> None:
     assert {row for row in rows - syntax if width_of(row) > width} == set()
 
 
-async def test_what_a_command_says_while_it_is_typed_is_not_cut_off() -> None:
+async def test_the_hint_for_a_command_being_typed_is_not_cut_off() -> None:
     async with explorer(lab_of(replication()), NARROW) as pilot:
         await type_in(pilot, "partition ")
         words = " ".join(text_of(pilot).split())

@@ -64,7 +64,7 @@ async def test_one_message_after_the_other_is_picked() -> None:
         assert lab.commands[2:] == ["kill 5"]
 
 
-async def test_what_is_held_stands_last_and_can_be_released() -> None:
+async def test_held_messages_are_listed_last_and_can_be_released() -> None:
     lab = lab_of(scenes.frozen())
     async with explorer(lab) as pilot:
         app = pilot.app

@@ -140,8 +140,8 @@ def asking(view, names, is_trial):
 
 @claim(r"^(.+) grant (S\d+) their votes")
 def votes(view, names, candidate):
-    ballots = {one.id: (one.term, one.voted_for) for one in view.servers.values()}
-    voters = {one for one in ballots if ballots[one] == (candidate.term, candidate.id)}
+    ballots = {server.id: (server.term, server.voted_for) for server in view.servers.values()}
+    voters = {voter for voter in ballots if ballots[voter] == (candidate.term, candidate.id)}
     return candidate.role is Role.CANDIDATE and names == names_of(voters - {candidate.id})
 
 
@@ -184,7 +184,9 @@ def leaderless(view, words):
 @claim(r"^Only (S\d+) can commit")
 def only_one_commits(view, server):
     leaders = _with_role(view, Role.LEADER)
-    return len(leaders) > 1 and [one for one in leaders if _can_lead(one, view)] == [server]
+    return len(leaders) > 1 and [leader for leader in leaders if _can_lead(leader, view)] == [
+        server
+    ]
 
 
 @claim(rf"^{NAMES} (?:act as leaders|lead term)")
@@ -215,14 +217,18 @@ def deposed(view, server, other):
 
 @claim(rf"^(S\d+) sends entries to {NAMES}:")
 def sends_entries(view, server, names):
-    sent = (one for one in view.flights.values() if one.src == server.id)
-    carrying = {one.dst for one in sent if getattr(one.message, "entries", ())}
-    return server.role is Role.LEADER and _are(names, (view.servers[one] for one in carrying))
+    sent = (flight for flight in view.flights.values() if flight.src == server.id)
+    carrying = {flight.dst for flight in sent if getattr(flight.message, "entries", ())}
+    return server.role is Role.LEADER and _are(
+        names, (view.servers[receiver] for receiver in carrying)
+    )
 
 
 @claim(r"^(S\d+)'s reply is in flight")
 def replies(view, server):
-    return any((one.src, one.dst) == (server.id, view.leader) for one in view.flights.values())
+    return any(
+        (flight.src, flight.dst) == (server.id, view.leader) for flight in view.flights.values()
+    )
 
 
 @claim(r"^(S\d+) (sends heartbeats|serves the load|leads with|leads alone|is in joint consensus)")
@@ -257,15 +263,18 @@ def stores(view, names, index):
         return [server.known_entry(i) for i in range(max(view.known_from, index - 5), index + 1)]
 
     return index is None or any(
-        _are(names, [s for s in view.servers.values() if s is not one and prefix(s) == prefix(one)])
-        for one in _with_role(view, Role.LEADER)
+        _are(
+            names,
+            [s for s in view.servers.values() if s is not leader and prefix(s) == prefix(leader)],
+        )
+        for leader in _with_role(view, Role.LEADER)
     )
 
 
 @claim(r"^(S\d+) commits index (\d+)(: a majority stores it)?")
 def commits(view, server, index, by_majority):
     entry = server.known_entry(index)
-    holders = [one.id for one in view.servers.values() if one.known_entry(index) == entry]
+    holders = [holder.id for holder in view.servers.values() if holder.known_entry(index) == entry]
     is_right = not by_majority or (_majority(holders, server, view) and entry.term == server.term)
     return server.commit_index == index and is_right
 
@@ -273,7 +282,7 @@ def commits(view, server, index, by_majority):
 @claim(r"^(S\d+) must not commit index (\d+) yet")
 def old_term(view, server, index):
     entry = server.entry(index)
-    holders = [one.id for one in view.servers.values() if one.known_entry(index) == entry]
+    holders = [holder.id for holder in view.servers.values() if holder.known_entry(index) == entry]
     is_waiting = server.commit_index < index and entry.term < server.term
     return is_waiting and _majority(holders, server, view)
 
@@ -309,16 +318,18 @@ def healed(view):
 
 
 @claim(r"^(S\d+) (?:cannot reach (S\d+)|and (S\d+) cannot reach each other)")
-def cut(view, one, receiver, peer):
+def cut(view, sender, receiver, peer):
     other = receiver or peer
-    there, back = view.links[one.id, other.id], view.links[other.id, one.id]
+    there, back = view.links[sender.id, other.id], view.links[other.id, sender.id]
     return there.blocked and back.blocked == bool(peer)
 
 
 @claim(r"^(put|get|delete) (\w+)\S* (?:failed|has an unknown outcome|returned)")
 def operation(view, kind, key):
-    ended = (one for one in view.operations if one.outcome is not None)
-    return any((one.kind.name.lower(), one.key.decode()) == (kind, key) for one in ended)
+    ended = (finished for finished in view.operations if finished.outcome is not None)
+    return any(
+        (finished.kind.name.lower(), finished.key.decode()) == (kind, key) for finished in ended
+    )
 
 
 @claim(r"^(.*) was violated")

@@ -70,13 +70,15 @@ async def test_the_keypad_works_like_the_main_keyboard(modifiers, monkeypatch):
             patch.setattr(app, "action_press", lambda name: pressed.append(name))
             await send(pilot, *"+-*/.,=")
             expected, pressed[:] = pressed[:], []
-            await send(pilot, *(kitty(KEYPAD[one], modifiers, one) for one in "+-*/.,="))
+            await send(
+                pilot, *(kitty(KEYPAD[character], modifiers, character) for character in "+-*/.,=")
+            )
         assert pressed == expected
         assert pressed[:2] == ["faster", "slower"]
         await send(pilot, kitty(KEYPAD["3"], modifiers, "3"))
         assert app.state.selected == 3
 
-        await send(pilot, ":", *(kitty(KEYPAD[one], modifiers) for one in "09./*-+=,"))
+        await send(pilot, ":", *(kitty(KEYPAD[character], modifiers) for character in "09./*-+=,"))
         await send(pilot, kitty(LEFT, modifiers), kitty(KEYPAD["5"], modifiers, "5"))
         await send(pilot, kitty(HOME, modifiers), kitty(DELETE, modifiers))
         await send(pilot, kitty(KEYPAD["."], modifiers, ","), kitty(KEYPAD["+"], SHIFT))
@@ -130,7 +132,10 @@ def test_the_rest_of_a_split_escape_sequence_is_no_shortcut(monkeypatch, parts, 
 
 def typed(text):
     """Return the keys of a text that is typed quickly."""
-    keys = [Key("escape" if one == "\x1b" else key_name(one), one) for one in text]
+    keys = [
+        Key("escape" if character == "\x1b" else key_name(character), character)
+        for character in text
+    ]
     for number, key in enumerate(keys):
         key.time = 0.15 * number
     return keys

@@ -69,7 +69,7 @@ def test_the_lag_is_that_of_the_slowest_follower_and_unknown_without_a_leader():
     leader = server_state(1, role=Role.LEADER, term=2, log=entries(2), peers=(2, 3))
     longer = server_state(1, role=Role.LEADER, term=2, log=entries(2, 2, 2, 2))
     moment = fold(fold(running(), (0.0, LoadChanged("load 9/s"))), (0.0, (1, longer)))
-    moment.view.servers[1].progress = {one.follower: one for one in leader.progress}
+    moment.view.servers[1].progress = {progress.follower: progress for progress in leader.progress}
     assert lag_of(moment.view) == (3, 2)
     fold(moment, (0.3, (1, server_state(1, term=3))), (0.5, TICK))
     assert lag_of(moment.view) == (None, None)

@@ -39,7 +39,7 @@ from tests.raftviz.tui.scenes import LOG, append, ask, beat, replication, stored
 
 def watched(*told: Emitted, at: float = scenes.AT) -> ScreenState:
     state, stream = ScreenState(), Stream()
-    events = [stream.event(one, moment) for moment, one in replication()]
+    events = [stream.event(payload, moment) for moment, payload in replication()]
     state.fold([*events, *stream.events(*told, at=at)], 0.0)
     return state
 
@@ -80,7 +80,7 @@ def test_messages_are_counted_per_second_and_repeats_are_kept_once() -> None:
         lost = MessageDropped(100 + number, DropReason.LOSS)
         state.fold(stream.events(sent, lost, at=scenes.AT), number / 20)
     assert state.shown.traffic.rates == {"heartbeat": 20, LOST: 20}
-    assert [one.flight.message_id for one in state.shown.traffic.ended] == [120]
+    assert [ending.flight.message_id for ending in state.shown.traffic.ended] == [120]
 
 
 def test_a_message_moves_with_the_clusters_time() -> None:
@@ -90,7 +90,7 @@ def test_a_message_moves_with_the_clusters_time() -> None:
     )
 
 
-def test_what_ended_is_seen_for_a_moment_and_then_forgotten() -> None:
+def test_a_delivered_message_is_shown_briefly_and_then_forgotten() -> None:
     sent = MessageSent(50, append(2, 3, 3, 6, LOG[6:7]), 12.35)
     state = watched(ClockChanged(scenes.AT, 0.0, 1.0), sent)
     state.fold(Stream().events(MessageDelivered(50), at=12.35), 1.0)
@@ -109,7 +109,7 @@ def test_in_slow_motion_a_delivered_message_is_gone_at_once() -> None:
     ).shown.traffic.ended
 
 
-def test_what_ended_at_full_speed_is_gone_when_time_slows() -> None:
+def test_a_message_delivered_at_full_speed_is_gone_when_time_slows() -> None:
     ended = MessageSent(50, ask(3, 2, 4), scenes.AT), MessageDelivered(50)
     fast, frozen = (ClockChanged(scenes.AT, 0.0, rate) for rate in (float("inf"), 0.0))
     assert not watched(fast, *ended, frozen).shown.traffic.ended
@@ -126,7 +126,7 @@ def test_a_lost_message_dies_where_it_was() -> None:
     assert ended.share == pytest.approx(0.4)
 
 
-def test_what_a_step_would_do() -> None:
+def test_next_due_finds_the_earliest_message_or_running_timer() -> None:
     state = watched()
     due = next_due(state.view)
     assert due is not None

@@ -16,7 +16,7 @@ FRAME = 1 / 30
 def played(script, skip_at=None):
     """Yield the real time and the state of each frame, as the explorer animates the events."""
     state, queue, frame = ScreenState(), list(events_of(script, servers=3, rate=0.0)), 0
-    start = next(n for n, one in enumerate(queue) if isinstance(one.what, CommandBegun))
+    start = next(n for n, event in enumerate(queue) if isinstance(event.what, CommandBegun))
     state.fold(queue[:start], 0.0)
     del queue[:start]
     while queue:
@@ -73,13 +73,15 @@ def test_the_steps_of_a_new_cluster_are_not_held_back_in_later_batches():
 
 
 def kinds(events):
-    return [type(one.what) for one in events]
+    return [type(event.what) for event in events]
 
 
 def test_the_last_action_is_an_election_with_its_no_op():
     events = events_of("timeout 1; wait 200ms; kill 1; timeout 2; wait 200ms", servers=3)
     action = last_action(events, events[-1].sequence)
-    roles = [(one.source, one.what.role) for one in action if isinstance(one.what, RoleChanged)]
+    roles = [
+        (event.source, event.what.role) for event in action if isinstance(event.what, RoleChanged)
+    ]
     assert roles == [(2, Role.CANDIDATE), (2, Role.LEADER)]
     assert action[-1].virtual_time - action[0].virtual_time == pytest.approx(0.04)
 
@@ -97,7 +99,9 @@ def test_elections_in_one_instant_are_told_apart():
     script = f"{election.format(1)}; deliver AppendEntries 1 -> all; {election.format(2)}; kill 2"
     events = events_of(script, servers=3, rate=0.0)
     action = last_action(events, events[-1].sequence)
-    roles = [(one.source, one.what.role) for one in action if isinstance(one.what, RoleChanged)]
+    roles = [
+        (event.source, event.what.role) for event in action if isinstance(event.what, RoleChanged)
+    ]
     assert roles == [(2, Role.CANDIDATE), (1, Role.FOLLOWER), (2, Role.LEADER)]
     assert ServerExited not in kinds(action)
 

@@ -81,7 +81,7 @@ async def test_dead_and_paused_servers_count_for_no_majority() -> None:
 @pytest.mark.parametrize(
     ("scene", "reason"), [(split_vote, "no leader: the client"), (frozen, "time is frozen: Space")]
 )
-async def test_who_waits_for_an_answer_reads_why(scene, reason) -> None:
+async def test_a_pending_command_shows_why_it_waits(scene, reason) -> None:
     async with explorer(lab := lab_of(scene())) as pilot:
         lab.feed(OperationInvoked(1, OperationKind.PUT, b"x", b"1", ServerId(0)))
         pilot.app.state.last_command = CommandStatus("put x 1", None)
@@ -89,7 +89,7 @@ async def test_who_waits_for_an_answer_reads_why(scene, reason) -> None:
         assert f"put x 1  … {reason}" in text_of(pilot)
 
 
-async def test_who_writes_without_a_majority_reads_that_there_is_none() -> None:
+async def test_a_pending_write_shows_that_there_is_no_majority() -> None:
     async with explorer(lab := lab_of(replication())) as pilot:
         lab.feed(OperationInvoked(1, OperationKind.PUT, b"x", b"1", ServerId(0)))
         pilot.app.state.last_command = CommandStatus("put x 1", None)
@@ -124,7 +124,7 @@ def load(entries: int) -> Iterator[list[Event]]:
         )
 
 
-def test_what_is_remembered_does_not_grow_with_the_load() -> None:
+def test_the_screens_state_does_not_grow_with_the_load() -> None:
     limits = (server_view, "KEPT_ENTRIES"), (safety, "KEPT_PREFIXES"), (view, "OPERATIONS_KEPT")
     with ExitStack() as patched:
         for module, name in limits:

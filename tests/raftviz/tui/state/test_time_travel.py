@@ -129,7 +129,11 @@ async def caught_up(pilot):
     app = pilot.app
     while True:
         await show(pilot)
-        busy = [one for one in app.workers if one.name != "_receive_events" and not one.is_finished]
+        busy = [
+            worker
+            for worker in app.workers
+            if worker.name != "_receive_events" and not worker.is_finished
+        ]
         if not busy and not app._unread:
             return
         await asyncio.gather(*(worker.wait() for worker in busy))
@@ -156,7 +160,7 @@ async def test_conditions_are_evaluated_on_complete_views_in_any_chapter(long_ru
 
 
 @pytest.mark.thorough
-async def test_what_if_finds_its_command_in_an_earlier_chapter_and_an_earlier_run(long_run):
+async def test_a_what_if_finds_its_command_in_an_earlier_chapter_and_an_earlier_run(long_run):
     app, state = long_run.app, long_run.app.state
     for _ in range(2):  # the second time, that moment is of the run before
         await app.travel.seek(700)
@@ -260,7 +264,7 @@ def test_a_moment_deep_in_a_long_chapter_is_exact_without_words_for_all(tmp_path
     asyncio.run(main())
 
 
-async def test_who_comes_back_is_not_sent_to_the_past_by_a_late_answer():
+async def test_a_late_recall_does_not_send_a_returned_viewer_to_the_past():
     lab = lab_of(scenes.replication())
     recall, answered = lab.recall, asyncio.Event()
 
@@ -333,7 +337,7 @@ def test_the_end_of_a_recording_shows_only_the_messages_of_its_last_moment(tmp_p
         run_batch(LabOptions(servers=3, seed=1, in_process=True, record=Trusted(path)), record)
     )
     end = asyncio.run(watch())
-    assert all(end.view.time - one.flight.due < LINGER for one in end.traffic.ended)
+    assert all(end.view.time - ending.flight.due < LINGER for ending in end.traffic.ended)
 
 
 async def test_the_end_of_a_recording_can_be_forked():

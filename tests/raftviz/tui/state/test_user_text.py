@@ -83,7 +83,7 @@ def decisions(key, value, printed):
     }
     return {
         "lines": lines,
-        "causes": [(one.event, one.cause) for one in moment.causes.events],
+        "causes": [(node.event, node.cause) for node in moment.causes.events],
         "marks": [mark_of(event) for event in events],
         "lanes": [labels_for(step, moment.view.settings)[-1:] for step in moment.causes.steps],
         "is hex": command.hex() in entry_text(single, False),

@@ -141,7 +141,7 @@ def random_cluster(count, seed):
     view, ids = cluster(count), list(range(1, count + 1))
     home = {server: rng.randrange(side_count) for server in ids}
     view.links.update({link: CUT for link in view.links if home[link[0]] != home[link[1]]})
-    groups = sorted({tuple(one for one in ids if home[one] == home[server]) for server in ids})
+    groups = sorted({tuple(peer for peer in ids if home[peer] == home[server]) for server in ids})
     sides = {group: random_configuration(rng, ids, group[0]) for group in groups}
     for group, configuration in sides.items():
         for server in group:
@@ -208,7 +208,11 @@ def check_tally(text, region, server):
 
 
 def check_label(canvas, region, servers, configuration, palette):
-    able = [one.id for one in servers if one.alive and not one.paused and not one.forgotten]
+    able = [
+        server.id
+        for server in servers
+        if server.alive and not server.paused and not server.forgotten
+    ]
     halves, text = counted(able, configuration), text_in(canvas, region)
     numbers = re.findall(r"(\d+)(?:/| of )(\d+)", text)
     assert [tuple(map(int, pair)) for pair in numbers] == halves, text

@@ -41,7 +41,7 @@ def test_the_state_has_the_names_of_figure_2():
     ]
 
 
-async def test_what_does_not_fit_is_announced_and_can_be_scrolled_to() -> None:
+async def test_overflowing_rows_are_announced_and_can_be_scrolled_to() -> None:
     async with explorer(lab_of(replication()), (60, 12)) as pilot:
         await pilot.press("tab", "tab", "tab")
         await show(pilot)

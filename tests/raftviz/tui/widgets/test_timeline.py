@@ -69,17 +69,17 @@ def go_back(state, time):
 
 
 def test_each_server_has_a_lane_with_its_terms_elections_and_crashes(timeline):
-    _, one, two, three, axis = lines(timeline, 100, 5)
-    assert one.index("★ term 1") < one.index("×") < one.index("╌") < one.index("▲")
-    assert not set("★◇×") & set(two)
-    assert one.index("×") - 1 <= three.index("◇") < three.index("★ term 2")
+    _, s1_row, s2_row, s3_row, axis = lines(timeline, 100, 5)
+    assert s1_row.index("★ term 1") < s1_row.index("×") < s1_row.index("╌") < s1_row.index("▲")
+    assert not set("★◇×") & set(s2_row)
+    assert s1_row.index("×") - 1 <= s3_row.index("◇") < s3_row.index("★ term 2")
     assert "now" in axis
 
 
 def test_a_click_travels_to_the_sign_or_else_to_the_time(timeline):
-    _, one, _, three, axis = lines(timeline, 100, 5)
-    assert isinstance(clicked(timeline, (100, 5), one.index("×"), 1).what, ServerExited)
-    election = clicked(timeline, (100, 5), three.index("◇"), 3)
+    _, s1_row, _, s3_row, axis = lines(timeline, 100, 5)
+    assert isinstance(clicked(timeline, (100, 5), s1_row.index("×"), 1).what, ServerExited)
+    election = clicked(timeline, (100, 5), s3_row.index("◇"), 3)
     assert (election.source, election.what.role) == (3, Role.CANDIDATE)
     at_label = clicked(timeline, (100, 5), axis.index(" 1 s ") + 1, 2)
     assert at_label.virtual_time == pytest.approx(1, abs=0.05)
@@ -89,9 +89,9 @@ def test_a_cursor_marks_the_past_and_covers_no_label(timeline, state):
     go_back(state, 0.12)
     canvas = drawn(timeline, 100, 5)
     columns = {styles.index(state.palette.fill_frozen) for _, styles in canvas.rows[1:4]}
-    one = canvas.read(1, 0, 100)
+    s1_row = canvas.read(1, 0, 100)
     assert len(columns) == 1
-    assert columns.pop() - one.index("★ term 1") in range(8)
+    assert columns.pop() - s1_row.index("★ term 1") in range(8)
 
 
 def test_a_long_run_of_elections_ends_with_its_last_leader(timeline, state):
@@ -125,7 +125,9 @@ def test_the_graphs_of_the_past_are_those_that_were_shown_then(state):
     then = ScreenState()
     then.fold([event for event in events() if event.virtual_time <= 1.1], 0.0, is_past=True)
     state.past = Moment.after(then.view.as_events())  # as a seek does: without the history
-    now, before = (lines(GraphsPanel(one, id="graphs"), 52, 13) for one in (state, then))
+    now, before = (
+        lines(GraphsPanel(shown_state, id="graphs"), 52, 13) for shown_state in (state, then)
+    )
     assert now == before
     assert "█" in "".join(now)
 

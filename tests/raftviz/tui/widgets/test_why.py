@@ -15,7 +15,7 @@ VALUES = tuple(
 
 
 def told(*happened: tuple[int, object]) -> FakeLab:
-    return lab_of((1.0, one) for one in [*cluster(3, leader=1, term=2), *happened])
+    return lab_of((1.0, payload) for payload in [*cluster(3, leader=1, term=2), *happened])
 
 
 @pytest.mark.parametrize("size", [WIDE, MIDDLE, NARROW])
@@ -45,7 +45,7 @@ async def test_a_refused_vote_and_one_by_a_broken_rule(size: tuple[int, int]) ->
         assert "S3 has decided nothing" not in text_of(pilot)
 
 
-async def test_who_wins_by_a_broken_rule_is_not_explained_by_one_that_trusted_it() -> None:
+async def test_a_win_by_a_broken_rule_is_not_explained_by_a_rule_that_trusted_it() -> None:
     half = RuleApplied("quorum", (RuleValue("cluster_size", "3"),), "1", "HalfIsAQuorum", "2")
     enough = RuleApplied("is_quorum", (RuleValue("agreeing", "S3"),), "True")
     won = RoleChanged(Role.LEADER, Term(3), RoleReason.WON_ELECTION)

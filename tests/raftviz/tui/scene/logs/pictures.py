@@ -31,7 +31,7 @@ def state_of(logs, *, commits=(), leader=None, sides=None):
             configuration=ConfigurationChanged(0, ids, (), ()),
         )
     for side in sides or [ids]:
-        view.links |= {(one, other): LinkView() for one in side for other in side[:2]}
+        view.links |= {(src, dst): LinkView() for src in side for dst in side[:2]}
     if commits and (last := max(commits)):
         for entry in logs[commits.index(last)][:last]:
             state.shown.committed.add(entry.term)

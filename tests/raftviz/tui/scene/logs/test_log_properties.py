@@ -93,8 +93,12 @@ def check_cells(state, table, canvas):
             title, _, label = text[1:-1].strip().partition(" ")
             assert title == f"t{entry.term}"
             if column.is_shrunk:
-                held = {one.server.entry(column.log_index) for one in table.rows.shown} - {None}
-                assert len({one.term for one in held}) == len(held), "terms tell the entries apart"
+                held = {
+                    shown_row.server.entry(column.log_index) for shown_row in table.rows.shown
+                } - {None}
+                assert len({held_entry.term for held_entry in held}) == len(held), (
+                    "terms tell the entries apart"
+                )
             else:
                 assert label
                 assert values.setdefault(label, entry.data) == entry.data

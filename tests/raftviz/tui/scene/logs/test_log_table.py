@@ -33,7 +33,7 @@ def writes(count, term=1):
 
 
 def line(lines, name):
-    return next(one for one in lines if name in one)
+    return next(row for row in lines if name in row)
 
 
 @pytest.mark.parametrize("width", [80, 100, 120])
@@ -204,7 +204,7 @@ def test_remark_counts_both_halves_of_a_joint_configuration():
 def test_identical_logs_share_a_row():
     state = state_of([writes(2)] * 101, leader=1)
     state.chosen = 101
-    names = [one.split()[0] for one in lines_of(state, 41, 8)[1:] if "S" in one]
+    names = [row.split()[0] for row in lines_of(state, 41, 8)[1:] if "S" in row]
     assert names == ["S1", "S2–100", "►S101"]
 
 

@@ -75,8 +75,8 @@ def cut(*links, **rules):
     return [LinkChanged(*link, **{"cut": not rules, "delay": 0.0, **rules}) for link in links]
 
 
-def between(one, other):
-    return [link for a in one for b in other for link in ((a, b), (b, a))]
+def between(side, other_side):
+    return [link for a in side for b in other_side for link in ((a, b), (b, a))]
 
 
 def lines_of(frame):
@@ -116,17 +116,17 @@ def test_a_row_below_a_boundary_keeps_the_order_of_the_ring():
 
 
 def test_the_ring_runs_clockwise_from_the_top():
-    one, two, three, four, five = seating(FIVE, 77, 25).cards.values()
-    assert one.y < two.y == five.y < three.y == four.y
-    assert five.x < four.x < one.x < three.x < two.x
+    s1, s2, s3, s4, s5 = seating(FIVE, 77, 25).cards.values()
+    assert s1.y < s2.y == s5.y < s3.y == s4.y
+    assert s5.x < s4.x < s1.x < s3.x < s2.x
 
 
 @pytest.mark.parametrize("size", SIZES)
 def test_the_four_wires_of_a_server_have_their_own_lanes_and_ports(size):
     for server in FIVE[0]:
-        for one, two in combinations(wiring(seating(FIVE, *size)).routes_of(server), 2):
-            assert one.cells[0] != two.cells[0]
-            assert set(pairwise(one.cells)).isdisjoint(pairwise(two.cells))
+        for route, other in combinations(wiring(seating(FIVE, *size)).routes_of(server), 2):
+            assert route.cells[0] != other.cells[0]
+            assert set(pairwise(route.cells)).isdisjoint(pairwise(other.cells))
 
 
 @pytest.mark.parametrize("size", [(62, 15), (64, 16)])
@@ -139,8 +139,8 @@ def test_a_lesson_on_a_projector_has_block_digits_and_full_labels(size):
 
 def test_a_panel_too_narrow_for_wires_keeps_the_ring():
     seats = seating(FIVE, 40, 19)
-    one, two, three, four, five = seats.cards.values()
-    assert one.y < two.y == five.y < three.y == four.y
+    s1, s2, s3, s4, s5 = seats.cards.values()
+    assert s1.y < s2.y == s5.y < s3.y == s4.y
     assert not seats.has_wires
 
 
@@ -207,7 +207,9 @@ def test_the_heartbeats_of_the_first_screen_never_touch():
     for step in range(24):
         chips = traffic_of(replace(frame, virtual=DELAY * step / 23)).chips
         boxes = [Region(chip.place.x, chip.place.y, len(chip.place.text), 1) for chip in chips]
-        assert not any(one.grow((1, 1, 1, 1)).overlaps(two) for one, two in combinations(boxes, 2))
+        assert not any(
+            box.grow((1, 1, 1, 1)).overlaps(other) for box, other in combinations(boxes, 2)
+        )
 
 
 def test_under_load_chips_have_no_details():
@@ -240,11 +242,11 @@ def test_the_rate_of_a_kind_of_message_that_has_stopped_is_removed():
 def test_a_chip_moves_forward_in_small_steps():
     frame = frame_of(*sent(beat(1, 4, 1)))
     frames = (replace(frame, virtual=DELAY * step / 60) for step in range(61))
-    places = [traffic_of(one).chips[0].place for one in frames]
+    places = [traffic_of(frame_state).chips[0].place for frame_state in frames]
     assert places[-1].y - places[0].y > 8
-    for one, two in pairwise(places):
-        assert one.step <= two.step
-        assert abs(one.y - two.y) <= 1
+    for earlier, later in pairwise(places):
+        assert earlier.step <= later.step
+        assert abs(earlier.y - later.y) <= 1
 
 
 def test_without_animation_a_chip_stands_still():
@@ -390,7 +392,7 @@ def cells_of(region):
 
 def check_nothing_is_covered(frame):
     seats, traffic = frame.seating, traffic_of(frame)
-    places = [one.place for one in (*traffic.chips, *traffic.broken)]
+    places = [chip.place for chip in (*traffic.chips, *traffic.broken)]
     places = [place for place in places + [loss.mark for loss in traffic.losses] if place]
     labels = [Region(place.x, place.y, len(place.text), 1) for place in places]
     cells = [cell for region in (*seats.regions, *labels) for cell in cells_of(region)]
@@ -405,7 +407,7 @@ def check_nothing_is_covered(frame):
 def check_nothing_is_dropped(frame):
     seats, traffic = frame.seating, traffic_of(frame)
     drawn = [flight.message_id for chip in traffic.chips for flight in chip.stands_for]
-    counted = [one.flight.message_id for one in traffic.counted]
+    counted = [chip.flight.message_id for chip in traffic.counted]
     assert sorted(drawn + counted) == sorted(frame.view.flights)
     if seats.size.width >= 54 and seats.size.height >= 13:
         assert seats.cards.keys() == frame.view.servers.keys()
@@ -417,9 +419,9 @@ def check_routes_depend_on_the_seats_alone(frame):
     used, fresh = wiring(frame.seating), Wiring(frame.seating)
     links = [*permutations(frame.seating.cards, 2)] if frame.seating.has_wires else []
     for link in reversed(links):
-        one, two = used.route(*link), fresh.route(*link)
-        assert (one and one.cells) == (two and two.cells)
-        assert one or used.is_across(*link)
+        used_route, fresh_route = used.route(*link), fresh.route(*link)
+        assert (used_route and used_route.cells) == (fresh_route and fresh_route.cells)
+        assert used_route or used.is_across(*link)
 
 
 def check_directions_are_plain(frame):
