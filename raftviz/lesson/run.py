@@ -79,6 +79,7 @@ class LessonRun:
         usual: LabStarted | None = None,
         reach_scene: ReachScene = on_new_cluster,
         rules: MoveRules | None = None,
+        quiz_answers: dict[int, int | None] | None = None,
     ) -> None:
         """Prepare the lesson without sending any command.
 
@@ -87,18 +88,22 @@ class LessonRun:
         break in every step. ``usual`` holds the lab's initial settings; pass it if the view already
         shows a later cluster. ``reach_scene`` brings the cluster to each step's scene, and
         ``rules`` restricts the reader's moves.
+
+        A quiz passes ``quiz_answers``, which the run then uses as its ``answers``. Such an answer
+        does not begin the step's task: the caller does that with ``pass_by``, to play the proof.
         """
         self.lesson = lesson
         self.index = 0
         self.done: set[int] = set()
         """The indexes of completed steps: the goal was reached or, without one, the step read."""
-        self.answers: dict[int, int] = {}
-        """The index of the reader's choice, by the index of the step."""
+        self.answers: dict[int, int | None] = {} if quiz_answers is None else quiz_answers
+        """The index of the reader's choice, by the index of the step; None if a quiz skipped it."""
+        self._is_quiz = quiz_answers is not None
         self.revisits = False
         """Whether the caller wants the explanation shown at once, for a step that is done."""
         self._lab = lab
         self._view = view
-        self._patience = patience
+        self._settle_timeout = patience
         self._without = without
         self._usual = usual
         """The lab's initial settings. A step's cluster inherits those that the step omits."""
@@ -144,18 +149,50 @@ class LessonRun:
 
     @property
     def reading(self) -> LessonProgress:
-        """The reader's progress, as it is saved. After a solved step, it resumes at the next."""
-        is_solved = self.goal_met and not self.asks
+        """The reader's progress, as it is saved.
+
+        After a solved step, a lesson resumes at the next. A question that a quiz skipped is not
+        done, and is asked on resuming.
+        """
+        is_solved = self.goal_met and not self.asks and not self._is_quiz
         is_last = self.index == len(self.lesson.steps) - 1
         at = self.index + 1 if is_solved and not is_last else self.index
-        return LessonProgress.of(self.lesson, Position(at, self.done, self.answers))
+        given = {index: choice for index, choice in self.answers.items() if choice is not None}
+        skipped = self.answers.keys() - given.keys()
+        return LessonProgress.of(self.lesson, Position(at, self.done - skipped, given))
 
     def resume(self, reading: LessonProgress) -> int:
         """Restore saved progress, and return the index of the step to continue with."""
         position = reading.position_in(self.lesson)
         self.done |= position.done
-        self.answers |= position.answers
+        self.answers.update(position.answers)
         return position.at
+
+    def start_at(self, index: int) -> None:
+        """Make a step the current one, before the first ``go`` sets its scene."""
+        self.index = index
+
+    def revisit_if_done(self, index: int) -> None:
+        """Before going to a step, have its explanation shown at once if the step is done."""
+        step = self.lesson.steps[index]
+        is_done = index in self.done and (step.question is None or index in self.answers)
+        self.revisits = is_done and bool(step.goal and step.explanation)
+
+    def end_revisit(self) -> None:
+        """Show the step's task, also if the step is done."""
+        self.revisits = False
+
+    def complete_step(self) -> None:
+        """Count the current step as done, whether or not its goal is reached."""
+        self.done.add(self.index)
+
+    def set_done(self, indexes: Iterable[int]) -> None:
+        """Count exactly these steps as done."""
+        self.done = set(indexes)
+
+    def lose(self, reason: str) -> None:
+        """Report in ``notice`` that the attempt is lost, for a reason outside the cluster."""
+        self.lost = reason
 
     async def next(self) -> None:
         """Go to the next step; on the last one do nothing."""
@@ -220,7 +257,7 @@ class LessonRun:
             if self.goal_met:
                 return self.step.solution[index:]
             await self._play_to_goal(line)
-        end = self._view.time + self._patience
+        end = self._view.time + self._settle_timeout
         while self._goal is not None and not self.goal_met:
             if self._view.clock.rate == 0 or self._view.time >= end:
                 problem = f"{_quoted(self._goal.text)} still does not hold after the solution"
@@ -429,7 +466,7 @@ class LessonRun:
     @property
     def asks(self) -> bool:
         """Whether the step's question is open. The task is shown only after it."""
-        is_closed = self._skipped_question or self.index in self.answers
+        is_closed = self._skipped_question or self.is_past_question(self.index)
         return self.step.question is not None and not is_closed
 
     @property
@@ -437,6 +474,14 @@ class LessonRun:
         """Whether to show the explanation: the question and the goal are completed or skipped."""
         is_over = self.goal_met or self._skipped_task or self.revisits
         return not self.asks and (self.step.goal is None or is_over)
+
+    def is_past_question(self, index: int) -> bool:
+        """Return whether an answer has led on to a step's task, which it never does in a quiz."""
+        return index in self.answers and not self._is_quiz
+
+    def close_question(self, choice: int | None) -> None:
+        """Record a quiz's final answer, or None for a skipped question. Ignore a second answer."""
+        self.answers.setdefault(self.index, choice)
 
     def answer(self, choice: int) -> None:
         """Record the index of the reader's choice. Ignore a second answer or an invalid index."""
@@ -486,7 +531,7 @@ class LessonRun:
             return
         if step.leader is not None:
             yield f"timeout {step.leader}"
-        yield f"wait {_settled(step, self._usual)} within {format_duration(self._patience)}"
+        yield f"wait {_settled(step, self._usual)} within {format_duration(self._settle_timeout)}"
 
     def _error(self, problem: str, kind: type[SceneError] = SceneError) -> SceneError:
         error = kind(f"{self.progress}: {problem}")

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Iterable
+from functools import partial
 from typing import TYPE_CHECKING
 
 from textual.geometry import Region, Size
@@ -40,7 +41,6 @@ from raftviz.tui.widgets.why import WhyPanel
 
 if TYPE_CHECKING:
     from raftviz.lesson import Lesson
-    from raftviz.lesson.quiz.questions import Quiz
     from raftviz.lesson.saved_progress import ProgressStore
     from raftviz.script.walkthrough import Walkthrough
     from raftviz.tui.teaching.lesson import LessonPanel
@@ -168,33 +168,11 @@ class Panels:
             self._scenes_bar = panel.scenes_bar
             return panel
         # The Markdown parser is slow to import, and only lessons need it.
-        from raftviz.lesson.quiz.questions import Quiz
+        from raftviz.tui.teaching.guides.selection import guide_for
         from raftviz.tui.teaching.lesson import LessonPanel
 
-        if isinstance(lesson, Quiz):
-            return self._quiz_panel(lesson)
-        if lesson.steps[0].plays:  # only a tour's steps play by themselves
-            from raftviz.tui.teaching.tour_panel import TourPanel
-
-            return TourPanel(self.state, lesson, self.progress, id="lesson")
-        if self.state.in_class:
-            from raftviz.tui.teaching.class_panel import ClassPanel
-
-            return ClassPanel(self.state, lesson, None, id="lesson")
-        return LessonPanel(self.state, lesson, self.progress, id="lesson")
-
-    def _quiz_panel(self, quiz: Quiz) -> LessonPanel:
-        """Create the panel for a quiz, or for homework if the answers are saved to be handed in."""
-        from raftviz.lesson.homework import SavedAnswers
-        from raftviz.tui.teaching.homework_panels import ChallengesPanel, HomeworkPanel
-        from raftviz.tui.teaching.quiz_panel import QuizPanel
-
-        if not isinstance(quiz.answers, SavedAnswers):
-            progress = None if self.state.in_class else self.progress
-            return QuizPanel(self.state, quiz, progress, id="lesson")
-        if quiz.answers.hand_in.assignment.of_challenges:
-            return ChallengesPanel(self.state, quiz, quiz.answers, id="lesson")
-        return HomeworkPanel(self.state, quiz, quiz.answers, id="lesson")
+        make_guide = partial(guide_for, progress=self.progress)
+        return LessonPanel(self.state, lesson, make_guide, id="lesson")
 
     def repaint(self) -> None:
         """Redraw every panel."""

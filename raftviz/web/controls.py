@@ -94,9 +94,9 @@ class Controls:
             case "class":
                 self._state.in_class = argument == "on"
                 if lesson is not None and (name := lesson.position[0]):
-                    actions.run(f"lesson {name}")  # class mode has a panel of its own
+                    actions.run(f"lesson {name}")  # class mode has a guide of its own
             case "download" if self.homework is not None:
-                from raftviz.tui.teaching.homework_panels import deliver
+                from raftviz.tui.teaching.guides.homework import deliver
 
                 self._state.notice = deliver(self.homework)[0].text.replace("`", "")
             case "quit":

@@ -23,10 +23,10 @@ from raftviz.lesson.library import TOUR
 from raftviz.tui.output.mirror import Mirror
 from raftviz.tui.output.page import replaced_clock
 from raftviz.tui.state.messages import LINGER
+from raftviz.tui.teaching.guides.tour import HEAD_START
 from raftviz.tui.teaching.sheet import Kind, LessonSheet
 from raftviz.tui.teaching.sheet_json import encode_sheet
 from raftviz.tui.teaching.stages import Parts, Reading, Stage, block, for_reader
-from raftviz.tui.teaching.tour_panel import HEAD_START
 from raftviz.web.start import Page
 
 Scene = dict[str, Any]

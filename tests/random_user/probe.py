@@ -146,7 +146,7 @@ def watch_lab():
 
 
 def place_of(app):
-    """Return what receives the user's input now. Dialogs and guides are named by their class."""
+    """Return what receives the user's input now. A guide is named by its kind, or its panel."""
     if len(app.screen_stack) > 1:
         return f"dialog {type(app.screen).__name__}"
     if app.state.typing:
@@ -155,6 +155,8 @@ def place_of(app):
         return "preview of a partition"
     if app.state.past is not None:
         return "past"
+    if hasattr(app.panels.lesson, "guide"):
+        return app.panels.lesson.guide.name
     if app.panels.lesson is not None:
         return type(app.panels.lesson).__name__
     return "free play"

@@ -99,6 +99,12 @@ class ChallengeRules:
             end = (view.monotonic, "freeze")  # a replay runs until its last command
             self.solution = Solution(self._challenge.revision, (*self._log.values(), end))
 
+    def take_solution(self) -> Solution | None:
+        """Return the attempt's solution, if it has one, and forget it."""
+        solution = self.solution
+        self.solution = None
+        return solution
+
     def flaw_of_solution(self) -> str | None:
         """Return a complaint if the attempt took more commands than the challenge's target (par).
 

@@ -1,26 +1,20 @@
 """The panel that shows a lesson beside the live cluster.
 
-It presents the lesson to a single reader. The panels for a class, a tour and a quiz override its
-public methods, and no others.
+A ``LessonGuide`` supplies all that differs between a lesson, a class, a tour, a quiz and homework.
 """
 
 from __future__ import annotations
 
-import enum
-from collections.abc import Awaitable, Sequence
+from collections.abc import Awaitable, Callable, Sequence
 from functools import lru_cache, partial
 
 from raft.printable import printable
 from raftviz.api.lab import Lab
 from raftviz.commands.clients import ClientCommand
 from raftviz.commands.language import Command, try_parse
-from raftviz.lesson import Lesson, LessonRun, Outline, SceneError, Step
-from raftviz.lesson.challenge.rules import ChallengeRules
+from raftviz.lesson import Lesson, LessonRun, Outline, SceneError
 from raftviz.lesson.curriculum.listing import following
-from raftviz.lesson.notices import NoticeKind
 from raftviz.lesson.referee.moves import ANY
-from raftviz.lesson.saved_progress import LessonProgress, ProgressStore
-from raftviz.lesson.variations import ReachScene, on_new_cluster
 from raftviz.model.events import Event
 from raftviz.script.subject import NO_SUBJECT, resolve_subject
 from raftviz.share.poll import Poll
@@ -41,34 +35,21 @@ from raftviz.tui.teaching.buttons import (
     page_buttons,
     task_time_buttons,
 )
+from raftviz.tui.teaching.guides.guide import LessonGuide
+from raftviz.tui.teaching.guides.reader import NOT_YET
+from raftviz.tui.teaching.guides.roles import GuideHost, PollState
 from raftviz.tui.teaching.notes import poll_of, teach_command
 from raftviz.tui.teaching.pages.box import Box, rows_needed
 from raftviz.tui.teaching.sheet import Blocks, Kind, LessonSheet, next_button
 from raftviz.tui.teaching.sheet_panel import SheetPanel
-from raftviz.tui.teaching.stages import Parts, Reading, Stage, block, closing, for_reader
+from raftviz.tui.teaching.stages import Parts, Reading, Stage, block
 
-NOT_YET = block(Kind.REMARK, "goal: not yet")
-SETTING_SCENE = block(Kind.REMARK, "setting the scene …")
 UNANSWERED = "choose an answer, or press n again to skip the question"
 BEFORE_THE_ANSWER = Stage.TEXT, Stage.QUESTION, Stage.CHOICES, Stage.VOTES
 VERDICTS = frozenset({"safety", "broken", "sides"})
 """The parts of the screen that judge the cluster, and so could answer an open question."""
-NOTICE_LOOKS = {
-    NoticeKind.OFF_PATH: Kind.BAD,
-    NoticeKind.SPOILED: Kind.BAD,
-    NoticeKind.LOST: Kind.BAD,
-    NoticeKind.OUTDATED: Kind.REMARK,
-    NoticeKind.SKIPPED: Kind.REMARK,
-}
-"""The look of the notices that are not drawn as warnings."""
-
-
-class PollState(enum.Enum):
-    """What guests see of a step's question."""
-
-    HIDDEN = enum.auto()
-    OPEN = enum.auto()
-    REVEALED = enum.auto()
+HIDDEN_IN_TOUR = frozenset({"rate", "safety"})
+"""The rate would say "frozen" above a moving picture, and no scene explains the verdict."""
 
 
 class LessonPanel(SheetPanel):
@@ -76,12 +57,6 @@ class LessonPanel(SheetPanel):
 
     MOVES = True
     """The panel is redrawn as time passes, because a step's setup can finish without an event."""
-    REVISITS = True
-    """Whether a step that is done opens at its explanation."""
-    NEXT_LABEL = "next step"
-    """The label of the button that leaves a step."""
-    LAST_LABEL = "finish"
-    """The label of the button that leaves the last step."""
     opens_at = 0
     """The step to open at, counted from 1. With 0, the saved progress decides."""
 
@@ -89,24 +64,18 @@ class LessonPanel(SheetPanel):
         self,
         state: ScreenState,
         lesson: Lesson,
-        progress: ProgressStore | None,
+        make_guide: Callable[[GuideHost], LessonGuide],
         *,
         id: str,
-        reach_scene: ReachScene = on_new_cluster,
     ) -> None:
-        """Without ``progress``, nothing is saved. ``reach_scene`` is passed to the run."""
         super().__init__(state, id=id)
         self.lesson = lesson
         self.run: LessonRun | None = None
         """The player; None until the lab has started."""
-        self.rules = ChallengeRules()
         self.error: str | None = None
         """Why the current step cannot be played, or None if it can."""
         self.is_finished = False
         """Whether the reader has advanced past the last step."""
-        self._reach_scene = reach_scene
-        self._progress = progress
-        self._saved: LessonProgress | None = None
         self._earlier_layout = state.layout
         """The layout to return to when the lesson closes."""
         self._hint: str | None = None
@@ -117,8 +86,9 @@ class LessonPanel(SheetPanel):
         """Whether the lab was last told that the reader waits for the goal."""
         self._is_skip_requested = False
         """Whether the reader has pressed next once at the open question."""
-        self.measured_rows: dict[tuple[int | None, int], int] = {}
+        self._measured_rows: dict[tuple[int | None, int], int] = {}
         """The results of ``rows_wanted``, by step index (None after the last step) and width."""
+        self.guide = make_guide(self)
 
     @property
     def step_index(self) -> int:
@@ -147,14 +117,13 @@ class LessonPanel(SheetPanel):
             lab,
             self.state.live.view,
             usual=self.state.initial_settings,
-            reach_scene=self._reach_scene,
-            rules=self.rules,
+            reach_scene=self.guide.reach_scene,
+            rules=self.guide.rules,
+            quiz_answers=self.guide.quiz_answers,
         )
-        saved = self._progress.load(self.lesson.name) if self._progress else LessonProgress()
-        first = self.run.resume(saved)
-        if self.opens_at:
-            first = min(self.opens_at, len(self.lesson.steps)) - 1
-        self.run.index = first  # otherwise step 1 would be shown and read out meanwhile
+        requested = min(self.opens_at, len(self.lesson.steps)) - 1 if self.opens_at else None
+        first = self.guide.record.resume(self.run, requested)
+        self.run.start_at(first)  # otherwise step 1 would be shown and read out meanwhile
         self.open_step(first)
 
     def stop(self) -> None:
@@ -162,6 +131,8 @@ class LessonPanel(SheetPanel):
         self.workers.cancel_node(self)
         if self.run is not None:
             self.run.stop()
+        if self.guide.playback is not None:
+            self.guide.playback.close()
 
     def continue_in(self, lab: Lab) -> None:
         """Set the current step again in a new lab. The reader's answers are kept."""
@@ -182,6 +153,8 @@ class LessonPanel(SheetPanel):
         self.state.layout = self._earlier_layout if chosen == AUTO else chosen
         self.state.conceal_faults(on=False)
         self.state.set_up(on=False)
+        if self.guide.is_tour:
+            self.state.is_touring = False
 
     def view_changed(self, events: Sequence[Event]) -> None:
         """Check the goal after these events, and hide a hint that no longer applies."""
@@ -202,9 +175,11 @@ class LessonPanel(SheetPanel):
         goal.
         """
         self.direct_screen()
-        self.save_progress()
         run = self.run
-        if run and run.ready and not self.state.frozen and run.is_waiting != self._is_waiting:
+        if run is None:
+            return
+        self.guide.record.save(run, is_finished=self.is_finished)
+        if run.ready and not self.state.frozen and run.is_waiting != self._is_waiting:
             self.run_worker(self._announce(run), group="announcement")
 
     def _announce(self, run: LessonRun) -> Awaitable[object]:
@@ -217,48 +192,42 @@ class LessonPanel(SheetPanel):
         run = self.run
         if run is None or not self.is_attached:
             return
-        self.state.set_up(on=self.is_unwatched(run))
+        self.state.set_up(on=self._is_unwatched(run))
         subject = run.step.subject if run.ready and not self.is_finished else ""
         self.state.subject = resolve_subject(subject, self.state.live.view.leader)
-        self.state.conceal_faults(on=not self.is_finished and self.conceals(run))
-        self.state.asks_prediction = self.awaits_answer(run)
+        self.state.conceal_faults(on=not self.is_finished and self.guide.flow.view(run).conceals)
+        self.state.asks_prediction = self._awaits_answer(run)
         self.state.hidden = frozenset() if self.is_finished else run.step.hidden
         if self.state.asks_prediction and not run.step.conceal:  # a diagnosis needs its symptoms
             self.state.hidden |= VERDICTS
+        if self.guide.is_tour:
+            self.state.is_touring = not self.is_finished
+            if self.state.hidden:
+                self.state.hidden |= HIDDEN_IN_TOUR
 
-    def awaits_answer(self, run: LessonRun) -> bool:
-        """Return whether the step has a question whose answer is still to come."""
-        has_question = run.step.question is not None and not self.is_finished
-        return has_question and self.stage(run) in BEFORE_THE_ANSWER
-
-    def is_unwatched(self, run: LessonRun) -> bool:
-        """Return whether the lab is still preparing the step, which the screen does not animate."""
+    def _is_unwatched(self, run: LessonRun) -> bool:
+        """Return whether the lab prepares the step or hurries through it, without animation."""
+        playback = self.guide.playback
+        if playback is not None and playback.is_hurried:
+            return True
         return not (run.ready or self.error)
 
-    def conceals(self, run: LessonRun) -> bool:
-        """Return whether the screen hides the step's injected faults."""
-        return run.conceals
+    def _stage(self, run: LessonRun) -> Stage:
+        return self.guide.flow.view(run).stage
+
+    def _awaits_answer(self, run: LessonRun) -> bool:
+        """Return whether the step has a question whose answer is still to come."""
+        has_question = run.step.question is not None and not self.is_finished
+        return has_question and self._stage(run) in BEFORE_THE_ANSWER
 
     def refusal(self, command: Command) -> str:
         """Return why the reader must not give the lab a command now; empty if they may."""
+        run = None if self.is_finished else self.run
+        if run is not None and (refusal := self.guide.flow.view(run).refusal):
+            return refusal
         if self.state.is_setting_up:
             return SETTING_UP
-        return "" if self.run is None or self.is_finished else self.run.refusal(command)
-
-    def save_progress(self) -> None:
-        """Save the progress if it has changed. A finished lesson keeps only its done steps."""
-        if self._progress is None or self.run is None:
-            return
-        progress = self.progress_of(self.run)
-        if self.is_finished:
-            progress = LessonProgress(done=progress.done)
-        if progress != self._saved:
-            self._saved = progress
-            self._progress.save(self.lesson.name, progress)
-
-    def progress_of(self, run: LessonRun) -> LessonProgress:
-        """Return the progress to save while the lesson is open."""
-        return run.reading
+        return "" if run is None else run.refusal(command)
 
     def show_error(self, error: SceneError) -> None:
         """Show the error in the panel too, since the next command overwrites the status line."""
@@ -283,19 +252,21 @@ class LessonPanel(SheetPanel):
         elif self.is_finished:
             if self.next_lesson is not None:
                 self.post_message(self.Commanded(f"lesson {self.next_lesson.name}"))
-        elif self.would_skip_question(run) and not may_skip:
+        elif self._would_skip_question(run) and not may_skip:
             self._request_skip()
-        elif not self.error and self.advance(run):
+        elif not self.error and self.guide.flow.advance(run):
             self.pager.reset()
         elif run.index + 1 < len(self.lesson.steps):
             self.open_step(run.index + 1)
         else:
-            self.finish(run)
+            self._finish(run)
         self.after_change()
 
-    def would_skip_question(self, run: LessonRun) -> bool:
+    def _would_skip_question(self, run: LessonRun) -> bool:
         """Return whether advancing skips a question. In a class, it reveals the answer instead."""
-        return self.stage(run) is Stage.CHOICES and not (self.error or self.state.in_class)
+        view = self.guide.flow.view(run)
+        is_unanswered = view.stage is Stage.CHOICES and not view.needs_confirmation
+        return is_unanswered and not (self.error or self.state.in_class)
 
     def _request_skip(self) -> None:
         """Warn that the question is unanswered, and let the next press skip it."""
@@ -312,31 +283,30 @@ class LessonPanel(SheetPanel):
         return was_requested
 
     def back(self) -> None:
-        """Go to the previous page, stage or step."""
-        if self.run is None:
+        """Go to the previous page, stage or step. At either end, a tour plays its step again."""
+        run = self.run
+        if run is None:
+            return
+        if self.guide.is_tour and (self.is_finished or run.index == 0):
+            self.again()
             return
         self._withdraw_skip()
         page = self.current_page(self.sheet)
         if page.number > page.pages.first:
             self.turn_to(page.number - 1)
-        elif self.is_finished or self.retreat(self.run):
+        elif self.is_finished or self.guide.flow.view(run).can_retreat:
+            if not self.is_finished:
+                self.guide.flow.retreat(run)
             self.is_finished = False
             self.pager.reset()
             self.after_change()
-        elif self.run.index > 0:
-            self.open_step(self.run.index - 1)
+        elif run.index > 0:
+            self.open_step(run.index - 1)
 
     def again(self) -> None:
-        """Restart the step. Forget the answer too, unless a warning about the cluster is shown."""
-        run = self.run
-        if run is None:
-            return
-        if self.notice(run) and not self.is_finished:
-            self.reset_step(run.index)
-        else:
-            run.ask_again()
-            self.open_step(run.index)
-        run.revisits = False
+        """Restart the step."""
+        if self.run is not None:
+            self.guide.restart(self, self.run)
 
     def jump(self) -> None:
         """Let the user choose a step."""
@@ -345,6 +315,9 @@ class LessonPanel(SheetPanel):
 
     def hint(self) -> None:
         """Cycle through the hints that currently apply."""
+        if self.guide.hint_refusal:
+            self.state.notice = self.guide.hint_refusal
+            return
         if self.run is None:
             return
         if self.run.asks:
@@ -371,25 +344,33 @@ class LessonPanel(SheetPanel):
             return
         self._withdraw_skip()
         page = self.current_page(self.sheet)
-        if self.stage(self.run) is Stage.CHOICES and page.precedes_prompt:
+        precedes_choices = self._stage(self.run) is Stage.CHOICES and page.precedes_prompt
+        if precedes_choices and self.guide.turns_to_choices:
             self.turn_to_prompt()
         else:
-            self.choose(self.run, choice)
+            self.guide.flow.choose(self.run, choice)
             self.after_change()
+
+    def point_at(self, choice: int) -> None:
+        """Take a clicked choice. A double click or a double tap does not confirm it."""
+        if self.run is None:
+            return
+        view = self.guide.flow.view(self.run)
+        if not (view.needs_confirmation and choice == view.answer):
+            self.answer(choice)
 
     # --- Steps -------------------------------------------------------------------------------
 
     def open_step(self, index: int) -> None:
-        """Open a step at its first stage or, if it is done, at its explanation."""
-        run = self.run
-        if self.REVISITS and run is not None:
-            step = self.lesson.steps[index]
-            is_done = index in run.done and (step.question is None or index in run.answers)
-            run.revisits = is_done and bool(step.goal and step.explanation)
+        """Open a step, at the stage with which the guide begins it."""
+        if self.run is not None:
+            self.guide.flow.enter(self.run, index)
         self.reset_step(index)
 
     def reset_step(self, index: int) -> None:
         """Clear what the screen shows of the last attempt, and start preparing a step's cluster."""
+        if self.guide.playback is not None:
+            self.guide.playback.interrupt()
         self.state.last_command = None
         self.state.notice = ""
         self.state.layout = self.state.step_layout
@@ -412,39 +393,24 @@ class LessonPanel(SheetPanel):
         announcement = self._announce(self.run)
         self.after_change()
         await announcement
+        if self.run.index == index:  # the reader may have moved on meanwhile
+            self.guide.after_scene(self.run)
 
-    def finish(self, run: LessonRun) -> None:
+    def _finish(self, run: LessonRun) -> None:
         """Leave the last step for the lesson's ending."""
         self.is_finished = True
         self.next_lesson = following(self.lesson.name)
+        if self.guide.remeasures_ending:
+            self._measured_rows.clear()
+        self.guide.after_last_step(run)
 
-    # --- The stages of a step ----------------------------------------------------------------
+    def start_work(self, group: str, work: Callable[[], Awaitable[None]]) -> None:
+        """Run a guide's work in the background, in place of the group's earlier work."""
+        self.run_worker(work, group=group, exclusive=True)  # type: ignore[arg-type]
 
-    def stages(self, step: Step) -> list[Stage]:
-        """Return the stages in which a step may be shown, in order."""
-        return [Stage.CHOICES, Stage.TASK, Stage.EXPLANATION]
-
-    def stage(self, run: LessonRun) -> Stage:
-        """Return the stage that is shown."""
-        if run.asks:
-            return Stage.CHOICES
-        return Stage.EXPLANATION if run.explains else Stage.TASK
-
-    def advance(self, run: LessonRun) -> bool:
-        """Go to the next stage of the step. Return False if there is none."""
-        return run.pass_by()
-
-    def retreat(self, run: LessonRun) -> bool:
-        """Go to the previous stage of the step. Return False if there is none to return to."""
-        return False
-
-    def is_at_start(self, run: LessonRun) -> bool:
-        """Return whether there is no earlier step or stage to go back to."""
-        return run.index == 0
-
-    def choose(self, run: LessonRun, choice: int) -> None:
-        """Take the choice with this index as the reader's answer."""
-        run.answer(choice)
+    def cancel_work(self, group: str) -> None:
+        """Cancel the work that ``start_work`` has started in a group."""
+        self.workers.cancel_group(self, group)
 
     # --- Guests ------------------------------------------------------------------------------
 
@@ -454,16 +420,10 @@ class LessonPanel(SheetPanel):
         run = self.run
         if run is None or run.step.question is None or self.error or self.is_finished:
             return None
-        state = self.poll_state(run)
+        state = self.guide.flow.view(run).poll
         if state is PollState.HIDDEN:
             return None
         return poll_of(run.step.question, is_revealed=state is PollState.REVEALED)
-
-    def poll_state(self, run: LessonRun) -> PollState:
-        """Return what guests see of the step's question."""
-        if run.index in run.answers:
-            return PollState.REVEALED
-        return PollState.OPEN if run.asks else PollState.HIDDEN
 
     def _turnout(self) -> Blocks:
         """Return a remark on how many guests have voted, without revealing for what."""
@@ -482,11 +442,11 @@ class LessonPanel(SheetPanel):
         if run is None:
             return LessonSheet(title, premise=block(Kind.REMARK, "starting the servers …"))
         if self.is_finished:
-            heading, parts = self.ending(run)
+            heading, parts = self.guide.ending(run, self.next_lesson)
         else:
             heading = self._heading(run)
             parts = self._current_parts(run)
-        return LessonSheet(
+        sheet = LessonSheet(
             printable(heading),
             step=run.index + 1,
             steps=len(self.lesson.steps),
@@ -499,6 +459,9 @@ class LessonPanel(SheetPanel):
             needs=self._needs(run),
             variables=_keys_of_store((*run.step.scene, *run.step.solution)),
         )
+        if self.guide.playback is None or self.is_finished or self.error:
+            return sheet
+        return self.guide.playback.adapt(sheet, run)
 
     @property
     def spoken_lines(self) -> list[str]:
@@ -509,70 +472,45 @@ class LessonPanel(SheetPanel):
         """Return the step's title, unless its question is open: the title could answer that."""
         if self._is_skip_requested:
             return "Not answered yet"
-        if self.awaits_answer(run) and not (run.ready or self.error):
+        if self._awaits_answer(run) and not (run.ready or self.error):
             return "Setting the scene …"  # the picture does not yet show what the text says
-        return "Question" if self.awaits_answer(run) else run.step.title
+        return "Question" if self._awaits_answer(run) else run.step.title
 
     def _current_parts(self, run: LessonRun) -> Parts:
         """Return the text of the step's stage (question, task or explanation), or its error."""
         if self.error:
             remedy = block(Kind.REMARK, "Press `s` to reset the step.")
             return Parts(prompt=(*block(Kind.BAD, self.error), *remedy))
+        view = self.guide.flow.view(run)
+        feedback = self.guide.feedback(run, view.stage, self._hint)
         reading = Reading(
-            answer=run.answers.get(run.index),
+            answer=view.answer,
             votes=self.state.votes,
             turnout=self._turnout(),
-            status=(*self.status(run), *self._standing()),
-            notice=self.notice(run),
+            status=(*feedback.status, *self._standing()),
+            notice=feedback.notice,
         )
-        return self.parts(run.step, self.stage(run), reading)
-
-    def parts(self, step: Step, stage: Stage, reading: Reading) -> Parts:
-        """Return the blocks that show one stage of a step."""
-        return for_reader(step, stage, reading)
-
-    def ending(self, run: LessonRun) -> tuple[str, Parts]:
-        """Return the title and the blocks that follow the last step."""
-        title = "Summary" if self.lesson.summary else run.step.title
-        return title, closing(self.lesson, run.done, self.next_lesson)
-
-    def notice(self, run: LessonRun) -> Blocks:
-        """Return how the cluster disagrees with the step's text, if it does."""
-        notice = run.notice
-        if notice is None:
-            return ()
-        return block(NOTICE_LOOKS.get(notice.kind, Kind.HINT), notice.text)
-
-    def status(self, run: LessonRun) -> Blocks:
-        """Return the state of the goal, or a hint while the reader works on it."""
-        if run.goal_met:
-            return block(Kind.GOOD, "goal reached")
-        if self.stage(run) is Stage.EXPLANATION and run.step.goal is not None:
-            return ()
-        if self._hint is not None:
-            return block(Kind.HINT, f"Hint: {self._hint}")
-        if run.step.goal is None:
-            return ()
-        return NOT_YET if run.ready else SETTING_SCENE
+        return self.guide.parts(run.step, view.stage, reading)
 
     def _standing(self) -> Blocks:
         """Return a challenge's rules and its count of commands; nothing in any other step."""
         if self.run is None:
             return ()
-        return block(Kind.REMARK, self.rules.standing(self.run.step, is_solved=self.run.goal_met))
+        standing = self.guide.rules.standing(self.run.step, is_solved=self.run.goal_met)
+        return block(Kind.REMARK, standing)
 
     def _needs(self, run: LessonRun) -> tuple[str, ...]:
         """Return the task's next command and the key that advances frozen time, for web controls.
 
         The command is left out if finding it is the task.
         """
-        if self.is_finished or not run.ready or self.stage(run) is not Stage.TASK or run.notice:
+        if self.is_finished or not run.ready or self._stage(run) is not Stage.TASK or run.notice:
             return ()
         needs = []
         if not run.step.conceal:
             needs += [move for move in run.pending_moves[:1] if move != ANY]
         if self.state.frozen:
-            needs += [button.name for button in self.time_buttons()[:1]]
+            needs += [button.name for button in self._time_buttons()[:1]]
         return tuple(needs)
 
     # --- Buttons -----------------------------------------------------------------------------
@@ -582,32 +520,24 @@ class LessonPanel(SheetPanel):
         if self.is_finished:
             onward = next_button("next lesson") if self.next_lesson else LESSONS
             return onward, BACK, STEPS
-        label = self.onward_label(run) if self.error else self.next_label(run)
+        view = self.guide.flow.view(run)
+        label = self._onward_label(run) if self.error or view.is_last else view.next_label
         onward = SKIP_ANYWAY if self._is_skip_requested else next_button(label)
-        back = [] if self.is_at_start(run) else [BACK]
-        return onward, *self.help_buttons(run), *back, STEPS
-
-    def next_label(self, run: LessonRun) -> str | None:
-        """Return the label of the next button, or None if it would skip a question or a task."""
-        return self.onward_label(run) if run.explains else None
-
-    def onward_label(self, run: LessonRun) -> str:
-        """Return the label of the button that leaves the current step."""
-        return self.NEXT_LABEL if run.index + 1 < len(self.lesson.steps) else self.LAST_LABEL
-
-    def help_buttons(self, run: LessonRun) -> list[Button]:
-        """Return the buttons that reset the step or show a hint, where they are of use."""
+        back = [BACK] if run.index > 0 or view.can_retreat else []
         if self.error:
-            return [AGAIN]
-        buttons = [AGAIN] if self.notice(run) else []
-        if self.stage(run) is Stage.TASK and run.step.hints and not run.goal_met:
-            buttons.append(HINT)
-        return buttons
+            return onward, AGAIN, *back, STEPS
+        feedback = self.guide.feedback(run, view.stage, self._hint)
+        return onward, *feedback.buttons, *back, STEPS
 
-    def time_buttons(self) -> list[Button]:
+    def _onward_label(self, run: LessonRun) -> str:
+        """Return the label of the button that leaves the current step."""
+        is_last = run.index == len(self.lesson.steps) - 1
+        return self.guide.last_label if is_last else self.guide.next_label
+
+    def _time_buttons(self) -> list[Button]:
         """Return the buttons that step, freeze or resume time, if the open task needs them."""
         run = self.run
-        if run is None or self.is_finished or self.stage(run) is not Stage.TASK:
+        if run is None or self.is_finished or self._stage(run) is not Stage.TASK:
             return []
         return task_time_buttons(run, frozen=self.state.frozen)
 
@@ -617,6 +547,8 @@ class LessonPanel(SheetPanel):
         If the panel has its own row of buttons, the footer repeats only those for hint and reset.
         """
         sheet = self.sheet
+        if self.guide.is_tour and "keys" in self.state.hidden:
+            return list(sheet.buttons)
         page = self.current_page(sheet)
         buttons = page_buttons(sheet, page)
         answer = [] if page.precedes_prompt else answer_buttons(sheet)
@@ -625,7 +557,7 @@ class LessonPanel(SheetPanel):
             buttons = [*answer, *repeated]
         else:
             buttons = [*buttons[:1], *answer, *buttons[1:]]  # the next button stays first
-        buttons += [*self.time_buttons(), GLOSSARY]
+        buttons += [*self._time_buttons(), GLOSSARY]
         backward_last = sorted(buttons, key=lambda one: one in (BACK, EARLIER))
         return [*backward_last, STEPS]
 
@@ -633,14 +565,16 @@ class LessonPanel(SheetPanel):
 
     def rows_wanted(self, width: int) -> int:
         """Return the number of rows that show each stage of the step without paging."""
+        if self.guide.fixed_rows is not None and not self.is_finished:
+            return self.guide.fixed_rows(width)
         key = (None if self.is_finished else self.step_index, width)
-        if key not in self.measured_rows:
+        if key not in self._measured_rows:
             sheets = (
                 LessonSheet("", premise=parts.premise, prompt=parts.prompt)
                 for parts in self._longest_parts()
             )
-            self.measured_rows[key] = max(rows_needed(sheet, width) for sheet in sheets)
-        return self.measured_rows[key]
+            self._measured_rows[key] = max(rows_needed(sheet, width) for sheet in sheets)
+        return self._measured_rows[key]
 
     def _longest_parts(self) -> list[Parts]:
         """Return the texts that decide the panel's height.
@@ -648,7 +582,7 @@ class LessonPanel(SheetPanel):
         They are the lesson's ending, or each stage of the step as it is after a wrong answer.
         """
         if self.is_finished and self.run is not None:
-            _, ending = self.ending(self.run)
+            _, ending = self.guide.ending(self.run, self.next_lesson)
             return [ending]
         step = self.lesson.steps[self.step_index]
         wrong_answer = None
@@ -657,8 +591,8 @@ class LessonPanel(SheetPanel):
         status = (*NOT_YET, *self._standing()) if step.goal else ()
         answered = Reading(answer=wrong_answer, status=status)
         return [
-            self.parts(step, stage, Reading() if stage is Stage.CHOICES else answered)
-            for stage in self.stages(step)
+            self.guide.parts(step, stage, Reading() if stage is Stage.CHOICES else answered)
+            for stage in self.guide.flow.stages(step)
         ]
 
 

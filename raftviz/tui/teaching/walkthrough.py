@@ -17,7 +17,7 @@ from raftviz.api.lab import Answer, Lab
 from raftviz.commands.language import Command
 from raftviz.commands.scripts import Until
 from raftviz.commands.time import RunUntil, StepUntil
-from raftviz.diagnosis.standstill.activity import Origin
+from raftviz.diagnosis.origin import Origin
 from raftviz.model.events import Event, LabStarted
 from raftviz.model.view import ClusterView
 from raftviz.script.subject import NO_SUBJECT, Subject

@@ -112,7 +112,7 @@ async def test_a_lesson_continues_at_its_step_with_its_answers(name, monkeypatch
         panel.open_step(index)
         await until(pilot, lambda: panel.run.index == index and panel.run.ready)
         await pilot.press("b", "b")
-        before = panel.progress_of(panel.run)
+        before = panel.run.reading
         settings = pilot.app.state.view.settings
         assert before.answers or name == "tour"
         await crash(pilot)
@@ -121,7 +121,7 @@ async def test_a_lesson_continues_at_its_step_with_its_answers(name, monkeypatch
         await pilot.press("s")  # a repeat, which must not reset the step
         await until(pilot, lambda: panel.run.ready)
         assert (panel.run.index, panel.error) == (index, None)
-        assert panel.progress_of(panel.run).answers == before.answers
+        assert panel.run.reading.answers == before.answers
         assert pilot.app.state.view.settings == settings
 
 

@@ -10,7 +10,6 @@ from raftviz import scenarios
 from raftviz.exam.homework import Assignment, HandIn
 from raftviz.lesson import library
 from raftviz.lesson.curriculum.listing import following
-from raftviz.tui.teaching.class_panel import ClassPanel
 from raftviz.web.address import parse_link
 from raftviz.web.start import Page
 
@@ -148,9 +147,9 @@ def test_q_asks_before_it_quits():
 @pytest.mark.thorough
 def test_a_link_turns_class_mode_on_and_the_list_turns_it_off(course):
     with Visit("?lesson=ours&class") as visit:
-        assert isinstance(visit.panel, ClassPanel)
+        assert visit.panel.guide.name == "class"
         visit.page.act("class", "off")
-        visit.until(lambda: not isinstance(visit.panel, ClassPanel))
+        visit.until(lambda: visit.panel.guide.name == "lesson")
         assert visit.panel.position[0] == "ours"
 
 

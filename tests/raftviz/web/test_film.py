@@ -10,7 +10,7 @@ import pytest
 
 from raftviz import lesson
 from raftviz.lesson.curriculum.core_path import COMPOSED
-from raftviz.tui.teaching.tour_panel import HEAD_START
+from raftviz.tui.teaching.guides.tour import HEAD_START
 
 # In a process of its own, because recording replaces the clock.
 RECORD = """

@@ -9,7 +9,7 @@ from raftviz.lesson.quiz.questions import compose, eligible
 from raftviz.lesson.run import LessonRun
 from raftviz.model.events import Verdict
 from raftviz.tui.state.concealment import concealed
-from raftviz.tui.teaching.quiz_panel import QuizPanel
+from raftviz.tui.teaching.guides.proofs import ProofPlayback
 from tests.cases import slow
 from tests.fake_lab import Stream
 from tests.gallery.student import student_of
@@ -118,7 +118,7 @@ def is_proved(student):
 
 @pytest.mark.thorough
 async def test_the_verdict_does_not_wait_for_the_proof_and_n_moves_on(monkeypatch):
-    monkeypatch.setattr(QuizPanel, "pause", 60.0)
+    monkeypatch.setattr(ProofPlayback, "pause", 60.0)
     quiz = compose(eligible([LESSON, replace(LESSON, name="y")]))
     async with student_of(quiz, NARROW) as student:
         await student.press("a")
@@ -136,7 +136,7 @@ async def test_the_verdict_does_not_wait_for_the_proof_and_n_moves_on(monkeypatc
 @pytest.mark.thorough
 @pytest.mark.parametrize("in_class", [False, slow(True)])
 async def test_a_quiz_judges_each_answer_and_then_proves_it(in_class, monkeypatch):
-    monkeypatch.setattr(QuizPanel, "pause", 0.0)
+    monkeypatch.setattr(ProofPlayback, "pause", 0.0)
     quiz = compose(eligible([LESSON, replace(LESSON, name="y", topic="Disk")]), "Quiz, seed 7")
     async with student_of(quiz, NARROW, in_class=in_class) as student:
         assert "seed 7" in student.text()
@@ -160,7 +160,7 @@ async def test_a_quiz_judges_each_answer_and_then_proves_it(in_class, monkeypatc
 
 @pytest.mark.thorough
 async def test_a_disturbed_proof_jumps_to_its_end(monkeypatch):
-    monkeypatch.setattr(QuizPanel, "pause", 0.0)
+    monkeypatch.setattr(ProofPlayback, "pause", 0.0)
     step = replace(STEP, scene=("rate 1/1000",), goal="leader > 1", solution=("kill 1",))
     quiz = compose(eligible([replace(LESSON, steps=(step,))]), "Quiz, seed 123456")
     solve, is_unwatched = LessonRun.solve, []

@@ -7,7 +7,7 @@ import pytest
 from raftviz.exam.homework import Assignment, HandIn
 from raftviz.lesson import LessonRun
 from raftviz.lesson.homework import SavedAnswers, read_hand_in
-from raftviz.tui.teaching.quiz_panel import QuizPanel
+from raftviz.tui.teaching.guides.proofs import ProofPlayback
 from tests.gallery.student import student_of
 from tests.raftviz.tui.harness import WIDE
 
@@ -17,7 +17,7 @@ pytestmark = pytest.mark.thorough
 
 @pytest.fixture
 def answers(tmp_path, monkeypatch):
-    monkeypatch.setattr(QuizPanel, "pause", 60.0)
+    monkeypatch.setattr(ProofPlayback, "pause", 60.0)
     return SavedAnswers(HandIn(WEEK, "alice"), tmp_path)
 
 

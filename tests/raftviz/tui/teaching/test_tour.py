@@ -163,7 +163,7 @@ async def test_the_scenes_do_not_depend_on_the_seed_of_a_link():
 async def test_a_scene_says_whether_it_is_playing_and_one_key_plays_it_again(monkeypatch):
     async with touring("failure") as (pilot, _):
         assert ("■ ended" in text_of(pilot), moment(pilot)["alive"]) == (True, 4)
-        monkeypatch.setattr("raftviz.tui.teaching.tour_panel.HEAD_START", 3600)
+        monkeypatch.setattr("raftviz.tui.teaching.guides.tour.HEAD_START", 3600)
         pilot.app.state.animates_steps = True
         await pilot.press("s")
         while "► playing" not in text_of(pilot):
@@ -173,7 +173,7 @@ async def test_a_scene_says_whether_it_is_playing_and_one_key_plays_it_again(mon
 
 @pytest.mark.thorough
 async def test_after_an_early_press_the_next_sentence_appears_with_its_own_picture(monkeypatch):
-    monkeypatch.setattr("raftviz.tui.teaching.tour_panel.HEAD_START", 3600)
+    monkeypatch.setattr("raftviz.tui.teaching.guides.tour.HEAD_START", 3600)
     async with touring("heartbeats") as (pilot, _):
         pilot.app.state.animates_steps = True
         for key, sentence in (("next", "the heartbeats stop"), ("next", "random length")):

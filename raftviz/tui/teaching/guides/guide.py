@@ -1,0 +1,74 @@
+"""Everything in which a lesson, class, tour, quiz and homework differ, as one value."""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+from dataclasses import dataclass, field
+
+from raftviz.lesson import LessonRun, Outline, Step
+from raftviz.lesson.challenge.rules import ChallengeRules
+from raftviz.lesson.variations import ReachScene, on_new_cluster
+from raftviz.tui.teaching.guides.reader import (
+    ProgressRecord,
+    ReaderFlow,
+    restart_step,
+    summary,
+    task_feedback,
+)
+from raftviz.tui.teaching.guides.roles import (
+    Feedback,
+    GuideHost,
+    Playback,
+    StepFlow,
+    WorkRecord,
+)
+from raftviz.tui.teaching.stages import (
+    Parts,
+    Reading,
+    Stage,
+    for_reader,
+)
+
+
+def _do_nothing(run: LessonRun) -> None:
+    """Ignore a moment of the run."""
+
+
+@dataclass(frozen=True, slots=True)
+class LessonGuide:
+    """What ``LessonPanel`` shows. The defaults make a lesson for a single reader."""
+
+    name: str
+    """The kind of guide, for diagnostics. Nothing decides by it."""
+
+    # What happens:
+    flow: StepFlow = field(default_factory=ReaderFlow)
+    record: WorkRecord = field(default_factory=ProgressRecord)
+    playback: Playback | None = None
+    restart: Callable[[GuideHost, LessonRun], None] = restart_step
+    after_scene: Callable[[LessonRun], None] = _do_nothing
+    after_last_step: Callable[[LessonRun], None] = _do_nothing
+
+    # The arguments of ``LessonRun``:
+    reach_scene: ReachScene = on_new_cluster
+    rules: ChallengeRules = field(default_factory=ChallengeRules)
+    quiz_answers: dict[int, int | None] | None = None
+
+    # What is shown:
+    parts: Callable[[Step, Stage, Reading], Parts] = for_reader
+    feedback: Callable[[LessonRun, Stage, str | None], Feedback] = task_feedback
+    ending: Callable[[LessonRun, Outline | None], tuple[str, Parts]] = summary
+    next_label: str = "next step"
+    """The label of the button that leaves a step."""
+    last_label: str = "finish"
+    """The label of the button that leaves the last step."""
+    hint_refusal: str = ""
+    """Why the guide gives no hints; empty if it does."""
+    turns_to_choices: bool = True
+    """Whether a letter only turns to the choices while they are on a later page."""
+    remeasures_ending: bool = False
+    """Whether the ending's height is measured each time that the reader reaches it."""
+    fixed_rows: Callable[[int], int] | None = None
+    """Returns the rows of every step for a width. Without it, each step is measured."""
+    is_tour: bool = False
+    """Whether the screen has a tour's look, and going back always plays a step."""

@@ -1,0 +1,153 @@
+"""Presents a homework of questions or of challenges, and saves the student's hand-in."""
+
+from __future__ import annotations
+
+from dataclasses import replace
+
+from raftviz.exam.homework import HomeworkError
+from raftviz.lesson import LessonRun, Outline
+from raftviz.lesson.challenge.rules import ChallengeRules
+from raftviz.lesson.homework import SavedAnswers
+from raftviz.lesson.quiz.questions import Quiz
+from raftviz.lesson.quiz.score import Score
+from raftviz.tui.state.screen import ScreenState
+from raftviz.tui.teaching.guides.guide import LessonGuide
+from raftviz.tui.teaching.guides.quiz import quiz_guide
+from raftviz.tui.teaching.guides.roles import (
+    GuideHost,
+)
+from raftviz.tui.teaching.sheet import Blocks, Kind
+from raftviz.tui.teaching.stages import (
+    Parts,
+    block,
+)
+
+
+def homework_guide(host: GuideHost, quiz: Quiz, answers: SavedAnswers) -> LessonGuide:
+    """Return the guide of a homework of questions: a quiz whose answers are handed in."""
+    record = AnswersRecord(host.state, quiz, answers)
+    guide = quiz_guide(host, quiz, hand_in=record.add)
+
+    def finish(run: LessonRun) -> None:
+        guide.after_last_step(run)
+        record.deliver()
+
+    return replace(
+        guide,
+        name="homework",
+        record=record,
+        after_last_step=finish,
+        ending=record.ending,
+        last_label="hand in",
+        remeasures_ending=True,
+    )
+
+
+def challenges_guide(quiz: Quiz, answers: SavedAnswers) -> LessonGuide:
+    """Return the guide of a homework of challenges: a lesson whose solutions are handed in."""
+    rules = ChallengeRules()
+    record = SolutionsRecord(quiz, answers, rules)
+    return LessonGuide("challenges", record=record, rules=rules, ending=record.ending)
+
+
+class AnswersRecord:
+    """Keeps the answers to a homework's questions in the hand-in."""
+
+    def __init__(self, state: ScreenState, quiz: Quiz, answers: SavedAnswers) -> None:
+        self._state = state
+        self._quiz = quiz
+        self._answers = answers
+        self._whereabouts: Blocks = ()
+        """Where the student finds the hand-in, or why it is missing."""
+
+    @property
+    def _unanswered(self) -> list[int]:
+        """The numbers of the questions without an answer, from 1."""
+        return [index + 1 for index in range(len(self._quiz.steps)) if index not in self._answers]
+
+    def resume(self, run: LessonRun, requested: int | None) -> int:
+        """Return the index of the first unanswered question, or else of the last."""
+        return min(self._unanswered, default=len(self._quiz.steps)) - 1
+
+    def add(self, index: int, choice: int) -> bool:
+        """Save an answer, and return whether that succeeded. A failure is a notice."""
+        try:
+            self._answers.save({index: choice})
+        except HomeworkError as error:
+            self._state.notice = str(error)
+            return False
+        return True
+
+    def save(self, run: LessonRun, *, is_finished: bool) -> None:
+        """Do nothing: an answer counts only once ``add`` has saved it."""
+
+    def deliver(self) -> None:
+        """Give the student the file to hand in."""
+        self._whereabouts = deliver(self._answers)
+
+    def ending(self, run: LessonRun, next_lesson: Outline | None) -> tuple[str, Parts]:
+        """Return the score, the questions that are still open, and where the hand-in is."""
+        prompt = block(Kind.QUESTION, Score.of(self._quiz).total)
+        if self._unanswered:
+            numbers = ", ".join(map(str, self._unanswered))
+            prompt += block(Kind.HINT, f"Not answered yet: {numbers}. `j` goes there.")
+        return self._quiz.title, Parts(prompt=(*prompt, *self._whereabouts))
+
+
+class SolutionsRecord:
+    """Keeps the solutions of a homework's challenges in the hand-in."""
+
+    def __init__(self, quiz: Quiz, answers: SavedAnswers, rules: ChallengeRules) -> None:
+        self._rules = rules
+        self._answers = answers
+        self._challenges = [item.step for item in quiz.items]
+        self._whereabouts: Blocks = ()
+        """Where the student finds the hand-in, or why it is missing; nothing before the ending."""
+
+    def resume(self, run: LessonRun, requested: int | None) -> int:
+        return 0 if requested is None else requested
+
+    def save(self, run: LessonRun, *, is_finished: bool) -> None:
+        """Save a new solution, and mark as done exactly what the hand-in has solved.
+
+        The hand-in is the file that the student submits. The closing page says where it is.
+        """
+        self._save_new_solution(run)
+        run.set_done(self._solved())
+        if not is_finished:
+            self._whereabouts = ()
+        elif not self._whereabouts:
+            self._whereabouts = deliver(self._answers)
+
+    def _save_new_solution(self, run: LessonRun) -> None:
+        """Move the attempt's solution, if it has one, into the hand-in. A failure is a notice."""
+        solution = self._rules.take_solution()
+        if solution is None:
+            return
+        try:
+            self._answers.save(solved=(self._challenges[run.index].id, solution))
+        except HomeworkError as error:
+            run.lose(f"{error}.")
+
+    def _solved(self) -> set[int]:
+        """Return the indexes of the challenges whose current revision the hand-in solves."""
+        solutions = self._answers.hand_in.solutions
+        return {
+            index
+            for index, challenge in enumerate(self._challenges)
+            if challenge.id in solutions and solutions[challenge.id].revision == challenge.revision
+        }
+
+    def ending(self, run: LessonRun, next_lesson: Outline | None) -> tuple[str, Parts]:
+        """Return the number of solved challenges, and where the hand-in is."""
+        score = block(Kind.QUESTION, f"{len(run.done)} of {len(self._challenges)} solved")
+        return run.lesson.title, Parts(prompt=(*score, *self._whereabouts))
+
+
+def deliver(answers: SavedAnswers) -> Blocks:
+    """Save the file that the student hands in. Return where it is, or why it is missing."""
+    try:
+        answers.save()
+        return block(Kind.GOOD, f"Hand in this file: `{answers.deliver(answers.path)}`")
+    except HomeworkError as error:
+        return block(Kind.BAD, str(error))

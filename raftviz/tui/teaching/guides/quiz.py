@@ -1,0 +1,164 @@
+"""Presents a quiz: each question, its verdict and reason beside the proof, and then the score."""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+from functools import partial
+from string import ascii_lowercase, ascii_uppercase
+
+from raftviz.lesson import LessonRun, Outline, Step
+from raftviz.lesson.quiz.questions import Quiz
+from raftviz.lesson.quiz.score import Score
+from raftviz.lesson.saved_progress import ProgressStore
+from raftviz.tui.teaching.guides.guide import LessonGuide
+from raftviz.tui.teaching.guides.proofs import ProofPlayback
+from raftviz.tui.teaching.guides.reader import (
+    ProgressRecord,
+)
+from raftviz.tui.teaching.guides.roles import (
+    GuideHost,
+    PollState,
+    StageView,
+)
+from raftviz.tui.teaching.sheet import Kind
+from raftviz.tui.teaching.stages import (
+    Parts,
+    Stage,
+    block,
+    for_quiz,
+    onward,
+)
+
+
+def quiz_guide(
+    host: GuideHost,
+    quiz: Quiz,
+    progress: ProgressStore | None = None,
+    hand_in: Callable[[int, int], bool] | None = None,
+) -> LessonGuide:
+    """Return the guide of a quiz. ``hand_in`` is an argument of ``QuizFlow``.
+
+    Only a quiz that has a name, as that of the core path does, saves its ``progress``.
+    """
+    proofs = ProofPlayback(host, quiz)
+    return LessonGuide(
+        "quiz",
+        flow=QuizFlow(host, proofs, hand_in),
+        record=ProgressRecord(progress if quiz.name else None),
+        playback=proofs,
+        restart=proofs.restart,
+        after_last_step=lambda run: proofs.interrupt(),
+        quiz_answers=quiz.answers,
+        parts=for_quiz,
+        feedback=proofs.feedback,
+        ending=partial(_score, quiz),
+        next_label="next question",
+        last_label="score",
+        hint_refusal="a quiz has no hints",
+    )
+
+
+class QuizFlow:
+    """Judges an answer at once, and then starts its proof. The first answer is final.
+
+    In a class, a letter only marks a guess, and the teacher advances to reveal the answer. In
+    homework, the student confirms a guess, and a skipped question stays open.
+    """
+
+    def __init__(
+        self, host: GuideHost, proofs: ProofPlayback, hand_in: Callable[[int, int], bool] | None
+    ) -> None:
+        """Homework passes ``hand_in``, which saves a step's choice and returns whether it could."""
+        self._host = host
+        self._state = host.state
+        self._proofs = proofs
+        self._hand_in = hand_in
+        self._guess: int | None = None
+        """The index of the choice that the reader or the class has marked."""
+
+    def stages(self, step: Step) -> list[Stage]:
+        return [Stage.CHOICES, Stage.EXPLANATION]
+
+    def view(self, run: LessonRun) -> StageView:
+        if run.index in run.answers:
+            answer = run.answers[run.index]
+            return StageView(
+                Stage.EXPLANATION, answer, PollState.REVEALED, conceals=False, is_last=True
+            )
+        asking = StageView(
+            Stage.CHOICES,
+            self._guess,
+            PollState.OPEN,
+            conceals=run.step.conceal,
+            is_last=False,
+            next_label="reveal" if self._state.in_class else None,
+            refusal="answer first: the cluster then shows why",
+        )
+        if self._hand_in is None or self._guess is None:
+            return asking
+        label = f"confirm {ascii_uppercase[self._guess]}"
+        return asking._replace(next_label=label, needs_confirmation=True)
+
+    def enter(self, run: LessonRun, index: int) -> None:
+        self._guess = None
+
+    def choose(self, run: LessonRun, choice: int) -> None:
+        """Mark a choice of the open question, and make it the answer if nothing else is awaited."""
+        if not self._can_choose(run, choice):
+            return
+        is_repeated = choice == self._guess
+        self._guess = choice
+        if self._hand_in is None:
+            if not self._state.in_class:
+                self.advance(run)
+        elif is_repeated:
+            self.advance(run)
+        else:
+            self._ask_to_confirm(choice)
+
+    def advance(self, run: LessonRun) -> bool:
+        """Record the answer and start its proof. Return False to leave the question."""
+        if run.index in run.answers:
+            return False
+        if self._hand_in is None:
+            run.close_question(self._most_voted() if self._guess is None else self._guess)
+        elif self._guess is None:
+            return False
+        elif not self._hand_in(run.index, self._guess):
+            self._guess = None
+            return True
+        self._proofs.start(run)
+        return True
+
+    def retreat(self, run: LessonRun) -> None:
+        """Do nothing: an answer is final."""
+
+    def _can_choose(self, run: LessonRun, choice: int) -> bool:
+        """Return whether an open question is on the screen, and has a choice with this index."""
+        question = run.step.question
+        is_open = run.ready and run.index not in run.answers and not self._host.is_finished
+        return question is not None and is_open and 0 <= choice < len(question.choices)
+
+    def _ask_to_confirm(self, choice: int) -> None:
+        letter = ascii_lowercase[choice]
+        how = f"press {letter} again" if self._state.has_keyboard else "use the button"
+        self._state.notice = f"{how} to confirm; the answer is then final"
+
+    def _most_voted(self) -> int | None:
+        """Return the choice with the most votes from guests; None without votes, or for a tie."""
+        votes = self._state.votes
+        most = max(votes, default=0)
+        return votes.index(most) if most > 0 and votes.count(most) == 1 else None
+
+
+def _score(quiz: Quiz, run: LessonRun, next_lesson: Outline | None) -> tuple[str, Parts]:
+    """Return the score by topic and in total, the lessons to revisit, and what follows."""
+    score = Score.of(quiz)
+    topics = block(Kind.TEXT, "\n".join(f"- {line}" for line in score.by_topic))
+    prompt = block(Kind.QUESTION, score.total)
+    if score.revisit:
+        names = ", ".join(f"`{name}`" for name in score.revisit)
+        prompt += block(Kind.TASK, f"Lessons to revisit: {names}. `L` lists them.")
+    if next_lesson is not None:
+        prompt += onward(quiz, next_lesson)
+    return quiz.title, Parts(premise=topics, prompt=prompt)

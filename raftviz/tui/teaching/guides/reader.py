@@ -1,0 +1,131 @@
+"""The parts of a lesson for a single reader, which the other guides reuse."""
+
+from __future__ import annotations
+
+from raftviz.lesson import LessonRun, Outline, Step
+from raftviz.lesson.notices import NoticeKind
+from raftviz.lesson.saved_progress import LessonProgress, ProgressStore
+from raftviz.tui.teaching.buttons import AGAIN, HINT
+from raftviz.tui.teaching.guides.roles import (
+    Feedback,
+    GuideHost,
+    PollState,
+    StageView,
+)
+from raftviz.tui.teaching.sheet import Blocks, Kind
+from raftviz.tui.teaching.stages import (
+    Parts,
+    Stage,
+    block,
+    closing,
+)
+
+NOT_YET = block(Kind.REMARK, "goal: not yet")
+SETTING_SCENE = block(Kind.REMARK, "setting the scene …")
+NOTICE_LOOKS = {
+    NoticeKind.OFF_PATH: Kind.BAD,
+    NoticeKind.SPOILED: Kind.BAD,
+    NoticeKind.LOST: Kind.BAD,
+    NoticeKind.OUTDATED: Kind.REMARK,
+    NoticeKind.SKIPPED: Kind.REMARK,
+}
+"""The look of the notices that are not drawn as warnings."""
+
+
+class ReaderFlow:
+    """Shows the question, the task and the explanation, as the run reaches them."""
+
+    def stages(self, step: Step) -> list[Stage]:
+        return [Stage.CHOICES, Stage.TASK, Stage.EXPLANATION]
+
+    def view(self, run: LessonRun) -> StageView:
+        if run.asks:
+            stage = Stage.CHOICES
+            poll = PollState.OPEN
+        else:
+            stage = Stage.EXPLANATION if run.explains else Stage.TASK
+            poll = PollState.REVEALED if run.index in run.answers else PollState.HIDDEN
+        answer = run.answers.get(run.index)
+        return StageView(stage, answer, poll, conceals=run.conceals, is_last=run.explains)
+
+    def enter(self, run: LessonRun, index: int) -> None:
+        run.revisit_if_done(index)
+
+    def choose(self, run: LessonRun, choice: int) -> None:
+        run.answer(choice)
+
+    def advance(self, run: LessonRun) -> bool:
+        return run.pass_by()
+
+    def retreat(self, run: LessonRun) -> None:
+        """Do nothing: a reader goes back by whole steps."""
+
+
+class ProgressRecord:
+    """Keeps the reader's progress in a store. Without a store, it keeps nothing."""
+
+    def __init__(self, store: ProgressStore | None = None) -> None:
+        self._store = store
+        self._saved: LessonProgress | None = None
+
+    def resume(self, run: LessonRun, requested: int | None) -> int:
+        saved = self._store.load(run.lesson.name) if self._store else LessonProgress()
+        left_at = run.resume(saved)
+        return left_at if requested is None else requested
+
+    def save(self, run: LessonRun, *, is_finished: bool) -> None:
+        """Save the progress if it has changed. A finished lesson keeps only its done steps."""
+        if self._store is None:
+            return
+        progress = run.reading
+        if is_finished:
+            progress = LessonProgress(done=progress.done)
+        if progress != self._saved:
+            self._saved = progress
+            self._store.save(run.lesson.name, progress)
+
+
+def task_feedback(run: LessonRun, stage: Stage, hint: str | None) -> Feedback:
+    """Return the feedback on a task that the reader performs, with the hint that they asked for."""
+    notice = notice_of(run)
+    buttons = [AGAIN] if notice else []
+    if stage is Stage.TASK and run.step.hints and not run.goal_met:
+        buttons.append(HINT)
+    return Feedback(notice, _status(run, stage, hint), buttons)
+
+
+def notice_of(run: LessonRun) -> Blocks:
+    """Return how the cluster disagrees with the step's text, if it does."""
+    notice = run.notice
+    if notice is None:
+        return ()
+    return block(NOTICE_LOOKS.get(notice.kind, Kind.HINT), notice.text)
+
+
+def _status(run: LessonRun, stage: Stage, hint: str | None) -> Blocks:
+    """Return the state of the goal, or a hint while the reader works on it."""
+    if run.goal_met:
+        return block(Kind.GOOD, "goal reached")
+    if stage is Stage.EXPLANATION and run.step.goal is not None:
+        return ()
+    if hint is not None:
+        return block(Kind.HINT, f"Hint: {hint}")
+    if run.step.goal is None:
+        return ()
+    return NOT_YET if run.ready else SETTING_SCENE
+
+
+def restart_step(host: GuideHost, run: LessonRun) -> None:
+    """Restart the step. Forget the answer too, unless a warning about the cluster is shown."""
+    if notice_of(run) and not host.is_finished:
+        host.reset_step(run.index)
+    else:
+        run.ask_again()
+        host.open_step(run.index)
+    run.end_revisit()
+
+
+def summary(run: LessonRun, next_lesson: Outline | None) -> tuple[str, Parts]:
+    """Return the title and the blocks that follow a lesson's last step."""
+    title = "Summary" if run.lesson.summary else run.step.title
+    return title, closing(run.lesson, run.done, next_lesson)

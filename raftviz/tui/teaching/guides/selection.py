@@ -1,0 +1,36 @@
+"""Chooses the guide for a lesson."""
+
+from __future__ import annotations
+
+from raftviz.lesson.quiz.questions import Quiz
+from raftviz.lesson.saved_progress import ProgressStore
+from raftviz.tui.teaching.guides.guide import LessonGuide
+from raftviz.tui.teaching.guides.reader import ProgressRecord
+from raftviz.tui.teaching.guides.roles import GuideHost
+from raftviz.tui.teaching.guides.slides import class_guide
+from raftviz.tui.teaching.guides.tour import tour_guide
+
+
+def guide_for(host: GuideHost, progress: ProgressStore | None) -> LessonGuide:
+    """Return the guide for the host's lesson. Without ``progress``, no progress is saved."""
+    lesson = host.lesson
+    if isinstance(lesson, Quiz):
+        return _guide_for_quiz(host, lesson, progress)
+    if lesson.steps[0].plays:  # only a tour's steps play by themselves
+        return tour_guide(host, progress)
+    if host.state.in_class:
+        return class_guide(host.state)
+    return LessonGuide("lesson", record=ProgressRecord(progress))
+
+
+def _guide_for_quiz(host: GuideHost, quiz: Quiz, progress: ProgressStore | None) -> LessonGuide:
+    """Return the guide of a quiz, or of homework if the answers are saved to be handed in."""
+    from raftviz.lesson.homework import SavedAnswers  # slow to import
+    from raftviz.tui.teaching.guides.homework import challenges_guide, homework_guide
+    from raftviz.tui.teaching.guides.quiz import quiz_guide
+
+    if not isinstance(quiz.answers, SavedAnswers):
+        return quiz_guide(host, quiz, None if host.state.in_class else progress)
+    if quiz.answers.hand_in.assignment.of_challenges:
+        return challenges_guide(quiz, quiz.answers)
+    return homework_guide(host, quiz, quiz.answers)
