@@ -89,7 +89,7 @@ def _logical(decisive: bool, *operands: Evaluation) -> Evaluation:
 
     def evaluate(scope: Activation) -> bool:
         error: Exception | None = None
-        fits = True
+        are_booleans = True
         for operand in operands:
             try:
                 value: object = operand(scope)
@@ -100,22 +100,27 @@ def _logical(decisive: bool, *operands: Evaluation) -> Evaluation:
                 continue
             if value is decisive:
                 return decisive
-            fits = fits and isinstance(value, bool)
+            are_booleans = are_booleans and isinstance(value, bool)
         if error is not None:
             raise error
-        return not decisive if fits else mismatch()
+        return not decisive if are_booleans else mismatch()
 
     return evaluate
 
 
 def field(owner: Evaluation, name: str) -> Evaluation:
     """Compile ``owner.name``."""
-    return lambda scope: found[name] if isinstance(found := owner(scope), dict) else mismatch()
+    return lambda scope: _as_map(owner(scope))[name]
 
 
 def has_field(owner: Evaluation, name: str) -> Evaluation:
     """Compile ``has(owner.name)``."""
-    return lambda scope: name in found if isinstance(found := owner(scope), dict) else mismatch()
+    return lambda scope: name in _as_map(owner(scope))
+
+
+def _as_map(value: object) -> dict[Any, Any]:
+    """Return ``value``, which must be a map."""
+    return value if isinstance(value, dict) else mismatch()
 
 
 def indexed(owner: Evaluation, index: Evaluation) -> Evaluation:
@@ -130,7 +135,13 @@ def indexed(owner: Evaluation, index: Evaluation) -> Evaluation:
 
 def called(name: str, function: Function | None, arguments: Sequence[Evaluation]) -> Evaluation:
     """Compile ``name(a, b)`` or ``a.name(b)``. The last argument is evaluated first."""
-    return lambda scope: call(scope, name, function, [one(scope) for one in arguments[::-1]][::-1])
+
+    def evaluate(scope: Activation) -> Any:
+        values = [argument(scope) for argument in reversed(arguments)]
+        values.reverse()
+        return call(scope, name, function, values)
+
+    return evaluate
 
 
 def tolerant(test: Evaluation) -> Evaluation:
@@ -152,7 +163,8 @@ def macro(
 
     Each element or key of ``owner`` costs ``cost`` steps of the evaluation's budget.
     """
-    test, result = body[0], body[-1]
+    test = body[0]
+    result = body[-1]
     if kind == "map" and len(body) == 1:
         test = constant(True)
 
@@ -161,7 +173,8 @@ def macro(
         if not isinstance(found, list | dict):
             mismatch()
         values = scope.values = dict(scope.values)
-        for values[name] in found:
+        for item in found:
+            values[name] = item
             scope.spend(cost)
             yield truth(test(scope))
 

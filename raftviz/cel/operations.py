@@ -95,52 +95,55 @@ _COMPARED_AT_ONCE = 256
 """The number of characters that can be compared for one step of the evaluation's budget."""
 
 
-def _equal(budget: Budget, one: Any, other: Any) -> bool:
+def _equal(budget: Budget, left: Any, right: Any) -> bool:
     """Compare as CEL does: true is not 1, but 1 is 1.0."""
-    if isinstance(one, list) and isinstance(other, list) and len(one) == len(other):
-        pairs = zip(one, other, strict=True)
-    elif isinstance(one, dict) and isinstance(other, dict) and one.keys() == other.keys():
-        pairs = zip(one.values(), map(other.get, one), strict=True)
-    elif type(one) in _STRINGS:
-        budget.spend(len(one) // _COMPARED_AT_ONCE)
-        return bool(one == other)
+    if isinstance(left, list) and isinstance(right, list) and len(left) == len(right):
+        pairs = zip(left, right, strict=True)
+    elif isinstance(left, dict) and isinstance(right, dict) and left.keys() == right.keys():
+        pairs = zip(left.values(), map(right.get, left), strict=True)
+    elif type(left) in _STRINGS:
+        budget.spend(len(left) // _COMPARED_AT_ONCE)
+        return bool(left == right)
     else:
-        return isinstance(one, bool) == isinstance(other, bool) and bool(one == other)
-    budget.spend(ELEMENT * len(one))
-    for left, right in pairs:  # noqa: SIM110 - a generator doubles the depth of the recursion
-        if not _equal(budget, left, right):
+        return isinstance(left, bool) == isinstance(right, bool) and bool(left == right)
+    budget.spend(ELEMENT * len(left))
+    for ours, theirs in pairs:  # noqa: SIM110 - a generator doubles the depth of the recursion
+        if not _equal(budget, ours, theirs):
             return False
     return True
 
 
-def _is_in(budget: Budget, one: Any, other: Any) -> bool:
-    if isinstance(other, dict):
-        return map_key(one) in other
-    if not isinstance(other, list):
+def _is_in(budget: Budget, left: Any, right: Any) -> bool:
+    if isinstance(right, dict):
+        return map_key(left) in right
+    if not isinstance(right, list):
         mismatch()
-    budget.spend(ELEMENT * len(other))
-    return any(_equal(budget, one, each) for each in other)
+    budget.spend(ELEMENT * len(right))
+    return any(_equal(budget, left, item) for item in right)
 
 
 def _comparison(compare: Callable[[Any, Any], bool]) -> Operator:
-    def apply(budget: Budget, one: Any, other: Any) -> bool:
-        left, right = type(one), type(other)
-        if left in _STRINGS:
-            budget.spend(len(one) // _COMPARED_AT_ONCE)
-        fits = (left in _NUMBERS and right in _NUMBERS) or (left is right and left in _ORDERED)
-        if fits and float in (left, right):
-            return compare(float(one), float(other))
-        return compare(one, other) if fits else mismatch()
+    def apply(budget: Budget, left: Any, right: Any) -> bool:
+        left_type = type(left)
+        right_type = type(right)
+        if left_type in _STRINGS:
+            budget.spend(len(left) // _COMPARED_AT_ONCE)
+        are_numbers = left_type in _NUMBERS and right_type in _NUMBERS
+        if are_numbers and float in (left_type, right_type):
+            return compare(float(left), float(right))
+        if are_numbers or (left_type is right_type and left_type in _ORDERED):
+            return compare(left, right)
+        mismatch()
 
     return apply
 
 
 def _arithmetic(calculate: Callable[[Any, Any], Any]) -> Operator:
-    def apply(_: Budget, one: Any, other: Any) -> Any:
-        if type(one) is not type(other) or type(one) not in _NUMBERS:
+    def apply(_: Budget, left: Any, right: Any) -> Any:
+        if type(left) is not type(right) or type(left) not in _NUMBERS:
             mismatch()
-        result = calculate(one, other)
-        return result if isinstance(one, float) else integer(result, type(one))
+        result = calculate(left, right)
+        return result if isinstance(left, float) else integer(result, type(left))
 
     return apply
 
@@ -149,40 +152,40 @@ _add_numbers = _arithmetic(operator.add)
 _subtract_numbers = _arithmetic(operator.sub)
 
 
-def _add(budget: Budget, one: Any, other: Any) -> Any:
-    if type(one) is type(other) and isinstance(one, str | bytes | list):
-        return budget.built(one + other)
-    time, span = (other, one) if isinstance(other, Timestamp) else (one, other)
+def _add(budget: Budget, left: Any, right: Any) -> Any:
+    if type(left) is type(right) and isinstance(left, str | bytes | list):
+        return budget.built(left + right)
+    time, span = (right, left) if isinstance(right, Timestamp) else (left, right)
     if isinstance(time, Duration | Timestamp) and isinstance(span, Duration):
         return replace(time, nanoseconds=time.nanoseconds + span.nanoseconds)
-    return _add_numbers(budget, one, other)
+    return _add_numbers(budget, left, right)
 
 
-def _subtract(budget: Budget, one: Any, other: Any) -> Any:
-    match one, other:
+def _subtract(budget: Budget, left: Any, right: Any) -> Any:
+    match left, right:
         case Duration() | Timestamp(), Duration():
-            return replace(one, nanoseconds=one.nanoseconds - other.nanoseconds)
+            return replace(left, nanoseconds=left.nanoseconds - right.nanoseconds)
         case Timestamp(), Timestamp():
-            return Duration(one.nanoseconds - other.nanoseconds)
-    return _subtract_numbers(budget, one, other)
+            return Duration(left.nanoseconds - right.nanoseconds)
+    return _subtract_numbers(budget, left, right)
 
 
-def _quotient(one: Any, other: Any) -> Any:
+def _quotient(left: Any, right: Any) -> Any:
     """Divide integers towards zero, and doubles as IEEE 754 does."""
-    if isinstance(one, int):
-        return (abs(one) // abs(other)) * (1 if (one < 0) == (other < 0) else -1)
-    return one / other if other else one * math.copysign(math.inf, other)
+    if isinstance(left, int):
+        return (abs(left) // abs(right)) * (1 if (left < 0) == (right < 0) else -1)
+    return left / right if right else left * math.copysign(math.inf, right)
 
 
-def _remainder(one: Any, other: Any) -> Any:
-    if isinstance(one, float):
+def _remainder(left: Any, right: Any) -> Any:
+    if isinstance(left, float):
         mismatch()
-    return one - other * integer(_quotient(one, other), type(one))
+    return left - right * integer(_quotient(left, right), type(left))
 
 
 OPERATORS: dict[str, Operator] = {
     "==": _equal,
-    "!=": lambda budget, one, other: not _equal(budget, one, other),
+    "!=": lambda budget, left, right: not _equal(budget, left, right),
     "<": _comparison(operator.lt),
     "<=": _comparison(operator.le),
     ">": _comparison(operator.gt),
@@ -243,6 +246,13 @@ class Function:
     parameters: tuple[set[type] | None, ...]
     takes_budget: bool = False
 
+    def accepts(self, arguments: list[Any]) -> bool:
+        """Return whether the arguments have the right number and types."""
+        if len(arguments) != len(self.parameters):
+            return False
+        pairs = zip(arguments, self.parameters, strict=True)
+        return all(kinds is None or type(argument) in kinds for argument, kinds in pairs)
+
 
 _SCALAR: set[type] = {*_NUMBERS, str}
 FUNCTIONS = {
@@ -268,17 +278,13 @@ METHODS = {
 
 def call(budget: Budget, name: str, function: Function | None, arguments: list[Any]) -> Any:
     """Return a function's result. Raises RuntimeError for arguments that it does not accept."""
-    if (
-        function is None
-        or len(arguments) != len(function.parameters)
-        or any(
-            kinds and type(argument) not in kinds
-            for argument, kinds in zip(arguments, function.parameters, strict=True)
-        )
-    ):
+    if function is None or not function.accepts(arguments):
         raise RuntimeError(f"{name} cannot be called with these arguments")
-    budget.spend(ELEMENT + sum(len(one) for one in arguments if isinstance(one, str | bytes)))
+    characters = sum(len(text) for text in arguments if isinstance(text, str | bytes))
+    budget.spend(ELEMENT + characters)
+    if function.takes_budget:
+        arguments = [budget, *arguments]
     try:
-        return function.apply(*([budget, *arguments] if function.takes_budget else arguments))
+        return function.apply(*arguments)
     except ValueError as error:
         raise RuntimeError(f"{name}: {error}") from None

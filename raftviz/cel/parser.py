@@ -46,6 +46,8 @@ _PRECEDENCE = {
     **dict.fromkeys("+-", 4),
     **dict.fromkeys("*/%", 5),
 }
+_LOWEST_PRECEDENCE = min(_PRECEDENCE.values())
+_TOLERANT_MACROS = ("exists", "exists_one", "filter")
 CONSTANTS = {"true": True, "false": False, "null": None}
 
 
@@ -69,9 +71,15 @@ class Parser:
         self.functions: dict[str, None] = {}
         self._text = text
         self._tolerant = tolerant
-        self._kind = self._word = ""
-        self._begin = self._end = self._tokens = self._depth = 0
+        self._kind = ""
+        """The kind of the current token: the name of a group of ``_TOKEN``."""
+        self._word = ""
+        """The current token, which spans the text from ``_begin`` to ``_end``."""
+        self._begin = self._end = 0
+        self._tokens_read = 0
+        self._depth = 0
         self._bound: list[str] = []
+        """The variables of the macros around the current token."""
         self._fields: dict[Evaluation, tuple[Evaluation, str]] = {}
         """Maps the closure of each field access ``owner.name`` to its owner and name.
 
@@ -92,9 +100,10 @@ class Parser:
         blank = _BLANK.match(self._text, self._end)
         token = blank and _TOKEN.match(self._text, blank.end())
         assert token is not None  # both patterns match the empty string
-        self._kind, self._word = str(token.lastgroup), _SYMBOLS.get(token[0], token[0])
+        self._kind = str(token.lastgroup)
+        self._word = _SYMBOLS.get(token[0], token[0])
         self._begin, self._end = token.span()
-        self._tokens += 1
+        self._tokens_read += 1
 
     def _fail(self, reason: str, at: int | None = None) -> NoReturn:
         raise ParseError((self._begin if at is None else at) + 1, reason)
@@ -108,12 +117,18 @@ class Parser:
             self._fail(f"this {self._word} is never closed")
         self._fail(f"{printable(self._word, 80)} does not belong here")
 
-    def _take(self, *signs: str) -> str:
-        """Consume and return the next token if it is one of ``signs``; otherwise return ""."""
-        word = self._word if self._word in signs else ""
-        if word:
-            self._next()
+    def _consume(self) -> str:
+        """Return the current token, and move on to the next."""
+        word = self._word
+        self._next()
         return word
+
+    def _take(self, sign: str) -> bool:
+        """Consume the current token if it is ``sign``, and return whether it was."""
+        if self._word != sign:
+            return False
+        self._next()
+        return True
 
     def _need(self, sign: str) -> None:
         if self._take(sign):
@@ -125,7 +140,7 @@ class Parser:
     def _name(self) -> str:
         if self._kind != "name":
             self._unexpected()
-        return self._take(self._word)
+        return self._consume()
 
     def _list(self, end: str, read: Callable[[], _T]) -> list[_T]:
         """Read comma-separated items up to and including ``end``."""
@@ -140,10 +155,10 @@ class Parser:
     # --- The grammar, from the lowest precedence to the highest --------------------------------
 
     def _expression(self) -> Evaluation:
-        test = self._binary(1)
+        test = self._binary(_LOWEST_PRECEDENCE)
         if not self._take("?"):
             return test
-        yes = self._binary(1)
+        yes = self._binary(_LOWEST_PRECEDENCE)
         self._need(":")
         return build.conditional(test, yes, self._expression())
 
@@ -152,33 +167,36 @@ class Parser:
         if self._depth > MAX_DEPTH:
             self._fail(f"too many brackets are nested: the limit is {MAX_DEPTH}")
         left = self._operand()
-        while _PRECEDENCE.get(self._word, 0) >= precedence:
-            sign = self._take(self._word)
+        while self._word in _PRECEDENCE and _PRECEDENCE[self._word] >= precedence:
+            sign = self._consume()
             left = build.binary(sign, left, self._binary(_PRECEDENCE[sign] + 1))
         self._depth -= 1
         return left
 
     def _operand(self) -> Evaluation:
+        """Read a value with its prefixes and suffixes, such as ``!servers[0].alive``."""
         signs = []
-        while sign := self._take("!", "-"):
-            signs.append(sign)
+        while self._word in ("!", "-"):
+            signs.append(self._consume())
         is_tolerant = self._word in self._tolerant
-        if self._kind == "int" and signs[-1:] == ["-"]:  # the lowest integer has no positive twin
-            value = self._integer(signs.pop())
+        if self._kind == "int" and signs and signs[-1] == "-":
+            signs.pop()  # it belongs to the literal, because 2**63 overflows and -2**63 does not
+            value = self._integer(is_negative=True)
         else:
             value = self._primary()
+        if is_tolerant and self._word == ".":  # only a macro on the variable itself is tolerant
+            value = self._member(value, is_tolerant=True)
         while self._word in (".", "["):
             if self._take("["):
                 value = build.indexed(value, self._expression())
                 self._need("]")
             else:
-                value = self._member(value, is_tolerant=is_tolerant)
-            is_tolerant = False
+                value = self._member(value, is_tolerant=False)
         return build.unary(signs, value)
 
     def _primary(self) -> Evaluation:
         if self._kind == "int":
-            return self._integer("")
+            return self._integer(is_negative=False)
         if self._kind in ("float", "string", "raw"):
             literal = self._double() if self._kind == "float" else self._string()
             self._next()
@@ -208,13 +226,20 @@ class Parser:
             if name not in self._bound:
                 self.variables[name] = None
             return build.variable(name)
-        begin, arguments = self._begin, self._list(")", self._expression)
-        if name != "has":
-            self.functions[name] = None
-            return build.called(name, FUNCTIONS.get(name), arguments)
+        if name == "has":
+            return self._has()
+        arguments = self._list(")", self._expression)
+        self.functions[name] = None
+        return build.called(name, FUNCTIONS.get(name), arguments)
+
+    def _has(self) -> Evaluation:
+        """Read the rest of ``has(owner.name)``, after the opening bracket."""
+        begin = self._begin
+        arguments = self._list(")", self._expression)
         if len(arguments) != 1 or arguments[0] not in self._fields:
             self._fail("has takes one field, as in has(s1.kv.x)", begin)
-        return build.has_field(*self._fields[arguments[0]])
+        owner, name = self._fields[arguments[0]]
+        return build.has_field(owner, name)
 
     def _member(self, owner: Evaluation, *, is_tolerant: bool) -> Evaluation:
         dot = self._begin
@@ -230,26 +255,31 @@ class Parser:
             return build.called(name, METHODS.get(name), arguments)
         if len(self._bound) == MAX_MACROS:
             self._fail(f"at most {MAX_MACROS} of all, exists, map … can be nested", dot)
-        return self._macro(name, owner, is_tolerant=is_tolerant and name not in ("all", "map"))
+        return self._macro(name, owner, is_tolerant=is_tolerant and name in _TOLERANT_MACROS)
 
     def _macro(self, kind: str, owner: Evaluation, *, is_tolerant: bool) -> Evaluation:
-        begin, tokens = self._begin, self._tokens
+        """Read the rest of a macro such as ``owner.all(name, body)``, after the opening bracket."""
+        begin = self._begin
+        tokens_before = self._tokens_read
         usage = f"{kind} takes a name and an expression, as in servers.{kind}(s, s.alive)"
         self._bound.append(self._name())
         if not self._take(","):
             self._fail(usage, begin)
         body = self._list(")", self._expression)
-        if not 1 <= len(body) <= (2 if kind == "map" else 1):
+        is_filtered_map = kind == "map" and len(body) == 2
+        if len(body) != 1 and not is_filtered_map:
             self._fail(usage, begin)
         if is_tolerant:
             body = [build.tolerant(body[0])]
-        return build.macro(kind, owner, self._bound.pop(), body, self._tokens - tokens)
+        variable = self._bound.pop()
+        return build.macro(kind, owner, variable, body, cost=self._tokens_read - tokens_before)
 
     # --- Literals ------------------------------------------------------------------------------
 
-    def _integer(self, sign: str) -> Evaluation:
+    def _integer(self, *, is_negative: bool) -> Evaluation:
         digits = self._word.lower()
-        number = int(sign + digits.removesuffix("u"), 16 if "x" in digits else 10)
+        magnitude = int(digits.removesuffix("u"), 16 if "x" in digits else 10)
+        number = -magnitude if is_negative else magnitude
         try:
             value = integer(number, UInt if "u" in digits else int)
         except OverflowError:

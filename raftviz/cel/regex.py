@@ -170,11 +170,7 @@ class _Parser:
     def _repeated(self, part: _Builder) -> _Builder:
         if (match := self._read(_REPETITION)) is None:
             return part
-        if match[1]:
-            least, most = {"*": (0, None), "+": (1, None), "?": (0, 1)}[match[1]]
-        else:
-            least = int(match[2])
-            most = None if match[3] == "," else int(match[4] or least)
+        least, most = _bounds(match)
         if most is not None and most < least:
             raise ValueError(f"{match[0]} is an empty range")
 
@@ -182,8 +178,9 @@ class _Parser:
             first = self._state([after])
             if most is None:
                 first.following.append(part(first))
-            for _ in range(least, most or 0):
-                first = self._state([part(first), after])
+            else:
+                for _ in range(least, most):
+                    first = self._state([part(first), after])
             for _ in range(least):
                 first = part(first)
             return first
@@ -230,9 +227,20 @@ class _Parser:
         return ValueError(f"unexpected {rest}" if rest else "a [ is never closed")
 
 
+def _bounds(repetition: re.Match[str]) -> tuple[int, int | None]:
+    """Return how often a part occurs at least and at most. None means that there is no limit."""
+    sign, least, from_comma, most = repetition.groups()
+    if sign:
+        return {"*": (0, None), "+": (1, None), "?": (0, 1)}[sign]
+    if from_comma is None:
+        return int(least), int(least)
+    return int(least), int(most) if most else None
+
+
 def _changed(flags: str, group: re.Match[str]) -> str:
     """Return the flags after a group such as ``(?i-s)``. The ungreedy flag U is ignored."""
-    enabled, disabled = flags + (group[1] or ""), group[2] or ""
+    enabled = flags + (group[1] or "")
+    disabled = group[2] or ""
     return "".join(flag for flag in "ims" if flag in enabled and flag not in disabled)
 
 
@@ -253,7 +261,8 @@ def _perl_class(letter: str, flags: str) -> _Test:
 
 
 def _category(match: re.Match[str]) -> _Test:
-    name, wanted = match[2] or match[3], match[1] == "p"
+    name = match[2] or match[3]
+    wanted = match[1] == "p"
     return lambda text, index: (
         index < len(text) and unicodedata.category(text[index]).startswith(name) == wanted
     )

@@ -40,13 +40,19 @@ class Duration:
         return cls(-total if text[0] == "-" else total)
 
     def __str__(self) -> str:
-        sign, rest = "-" * (self.nanoseconds < 0), abs(self.nanoseconds)
+        sign = "-" if self.nanoseconds < 0 else ""
+        rest = abs(self.nanoseconds)
         if 0 < rest < _SECOND:
             unit = next(unit for unit in ("ms", "µs", "ns") if rest >= _UNITS[unit])
             return sign + _decimal(rest, unit)
+        hours, rest = divmod(rest, _UNITS["h"])
         minutes, rest = divmod(rest, _UNITS["m"])
-        larger = f"{minutes // 60}h" * (minutes >= 60) + f"{minutes % 60}m" * (minutes > 0)
-        return sign + larger + _decimal(rest, "s")
+        seconds = _decimal(rest, "s")
+        if hours:
+            return f"{sign}{hours}h{minutes}m{seconds}"
+        if minutes:
+            return f"{sign}{minutes}m{seconds}"
+        return sign + seconds
 
 
 @dataclass(frozen=True, order=True)

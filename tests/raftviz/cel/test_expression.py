@@ -76,20 +76,20 @@ def generated(random, forms, atom, depth, avoid=lambda form, parts: False):
 
 def is_wrong_in_reference(form, parts):
     """Return whether the package departs from CEL's definition here."""
-    one, other = (value_of(parts[name]) for name in "AB")
-    if form.startswith("string(") and converts_invalid_utf8(form, one, other):
+    left, right = (value_of(parts[name]) for name in "AB")
+    if form.startswith("string(") and converts_invalid_utf8(form, left, right):
         return True  # it replaces the invalid bytes
     if "A + B" in form:  # it refuses the first sum and accepts the second
-        return (type(one), type(other)) in ((Duration, Timestamp), (list, dict))
+        return (type(left), type(right)) in ((Duration, Timestamp), (list, dict))
     if "A - B" in form:  # it cannot print a negative duration
-        return type(one) is type(other) and isinstance(one, Duration | Timestamp) and one < other
+        return type(left) is type(right) and isinstance(left, Duration | Timestamp) and left < right
     if "size" in form:  # it counts a string's bytes
-        return isinstance(one, str) and not one.isascii()
-    return "-(A)" in form and one == -(2**63)  # it misses the overflow
+        return isinstance(left, str) and not left.isascii()
+    return "-(A)" in form and left == -(2**63)  # it misses the overflow
 
 
-def converts_invalid_utf8(form, one, other):
-    operands = (one, other) if "B" in form else (one,)
+def converts_invalid_utf8(form, left, right):
+    operands = (left, right) if "B" in form else (left,)
     return all(isinstance(each, bytes) for each in operands) and b"\xff" in b"".join(operands)
 
 
@@ -172,7 +172,7 @@ def test_a_wrong_pattern_is_refused(pattern):
         r"'é\u0663\u00a0'.matches(r'^\W[\D]\S$') && 'aé'.matches(r'a\b') && 'é'.matches(r'^\B')",
     ],
 )
-def test_what_the_comparison_does_not_cover(text):
+def test_expressions_outside_the_comparison_with_the_reference_hold(text):
     assert Expression(text).execute(VALUES) is True
 
 
