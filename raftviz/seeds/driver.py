@@ -194,18 +194,27 @@ class Driver:
         It ends with a check that the cluster recovers while a minority is down.
         """
         self._view = view
-        may_stay_down = self._servers
-        for number in range(1, self._episode_count + 1):
-            is_last = number == self._episode_count
+        for _ in range(self._episode_count - 1):
             self._workload.key = self._rng.choice(KEYS)
-            yield from self._play(self._last_episodes() if is_last else self._draw_episode())
-            if not is_last or self._rng.random() < AFTERMATH_SHARE:
-                yield from self._play(iter(AFTERMATH.split(";")))
-                if is_last and len(self._servers) >= MIN_SERVERS:
-                    self._episode += 1
-                    yield from self._play(self._closing_episode())
-                    may_stay_down = [server for server in self._servers if server != view.leader]
+            yield from self._play(self._draw_episode())
+            yield from self._play(iter(AFTERMATH.split(";")))
             self._episode += 1
+        if self._episode_count > 0:
+            yield from self._ending()
+        else:
+            yield self._recovery(self._servers)
+
+    def _ending(self) -> _Batches:
+        """Yield the lines of the last episodes, and of the check that the cluster recovers."""
+        self._workload.key = self._rng.choice(KEYS)
+        yield from self._play(self._last_episodes())
+        may_stay_down = self._servers
+        if self._rng.random() < AFTERMATH_SHARE:
+            yield from self._play(iter(AFTERMATH.split(";")))
+            if len(self._servers) >= MIN_SERVERS:
+                self._episode += 1
+                yield from self._play(self._closing_episode())
+                may_stay_down = [server for server in self._servers if server != self._view.leader]
         yield self._recovery(may_stay_down)
 
     def _recovery(self, may_stay_down: list[ServerId]) -> list[Line]:
@@ -393,7 +402,7 @@ def _is_pause(step: str) -> bool:
 def _draw_pause(step: str, rng: random.Random) -> Await:
     """Return the unconditional pause for a step such as ``3`` or ``2..5``."""
     low, _, high = step.strip().partition("..")
-    return Await(lambda: False, rng.uniform(float(low), float(high or low)))
+    return Await.fixed(rng.uniform(float(low), float(high or low)))
 
 
 def _variant_of(episode: str, rng: random.Random) -> Iterator[str]:

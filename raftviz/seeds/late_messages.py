@@ -186,10 +186,12 @@ class LateMessages:
     def _draw_round(self, exchange: _Exchange) -> _Round:
         """Draw the follower, the direction of the held message, and the changes."""
         favoured = _FAVOURED_CHANGES[exchange]
-        weights = [_FAVOURED_WEIGHT if one in favoured else _USUAL_WEIGHT for one in _Change]
+        weights = [_FAVOURED_WEIGHT if change in favoured else _USUAL_WEIGHT for change in _Change]
         changes = self._rng.choices(list(_Change), weights)
         if self._chance(SECOND_CHANGE_SHARE):
-            changes.append(self._rng.choice([one for one in _Change if one not in changes]))
+            changes.append(
+                self._rng.choice([change for change in _Change if change not in changes])
+            )
         from_follower = self._chance(_FROM_FOLLOWER_SHARES[exchange])
         if exchange is _Exchange.FORWARD and not self._relayed_types:
             from_follower = True
@@ -302,7 +304,7 @@ class LateMessages:
             case _Change.REELECTION:
                 yield from self._reelect(this)
             case _Change.SILENCE:
-                yield Await(lambda: False, self._timeout * self._rng.uniform(*SILENCE_TIMEOUTS))
+                yield Await.fixed(self._timeout * self._rng.uniform(*SILENCE_TIMEOUTS))
             case _:
                 assert_never(change)
 
@@ -424,7 +426,7 @@ class LateMessages:
         """
 
         def requests() -> list[Flight]:
-            return [one for one in self._flights(besides=RAFT_RPCS) if one.src == follower]
+            return [flight for flight in self._flights(besides=RAFT_RPCS) if flight.src == follower]
 
         yield Await(requests, HEARTBEAT_DELAYS)
         if not requests():
@@ -433,7 +435,9 @@ class LateMessages:
         held = _link(type_name(first.message), [follower], [first.dst])
 
         def is_retried() -> bool:
-            return any(one.held and one.src == follower for one in self._view.flights.values())
+            return any(
+                flight.held and flight.src == follower for flight in self._view.flights.values()
+            )
 
         yield Await(lambda: not requests(), HEARTBEAT_DELAYS)
         yield f"hold {held}"
@@ -456,7 +460,7 @@ class LateMessages:
                 yield from self._terms.elect([leader, *self._others(leader)])
             case _Retry.AT_NEW_LEADER:
                 yield from self._elect_other_than(leader)
-                yield Await(lambda: False, self._timeout)  # for a retry to the new leader
+                yield Await.fixed(self._timeout)  # for a retry to the new leader
             case _:
                 assert_never(moment)
         yield f"release {held}"

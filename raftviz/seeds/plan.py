@@ -222,7 +222,9 @@ def _faults(rng: random.Random, servers: int, end: int) -> tuple[PlannedFault, .
         begun, healed = chaos.turn()
         if begun is not None:
             faults.append(PlannedFault(begun, begin=now))
-        faults = [replace(one, end=now) if one.fault is healed else one for one in faults]
+        for position, earlier in enumerate(faults):
+            if earlier.fault is healed:
+                faults[position] = replace(earlier, end=now)
 
 
 def _membership_changes(rng: random.Random, founders: list[ServerId]) -> Iterator[str]:

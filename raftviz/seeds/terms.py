@@ -49,6 +49,11 @@ class Await:
     condition: Callable[[], object]
     delays: float
 
+    @classmethod
+    def fixed(cls, delays: float) -> Await:
+        """Return a pause that no condition ends early."""
+        return cls(lambda: False, delays)
+
 
 Steps = Iterator[str | Await]
 
@@ -143,10 +148,14 @@ class Terms:
         old_term = max(servers[server].term for server in majority)
 
         def winners() -> list[ServerId]:
-            return [one for one in majority if self._leads(one) and servers[one].term > old_term]
+            return [
+                member
+                for member in majority
+                if self._leads(member) and servers[member].term > old_term
+            ]
 
         most_up_to_date = max(
-            majority, key=lambda one: (servers[one].last_term, servers[one].last_index)
+            majority, key=lambda member: (servers[member].last_term, servers[member].last_index)
         )
         for server in (candidate, most_up_to_date, first_voter):
             if not winners():
@@ -192,7 +201,9 @@ class Terms:
 
         def busy_links() -> list[_Link]:
             flights = self._view.flights.values()
-            return sorted({_Link(one.src, one.dst) for one in flights if one.dst == leader})
+            return sorted(
+                {_Link(flight.src, flight.dst) for flight in flights if flight.dst == leader}
+            )
 
         yield f"{{put}} @{leader}"
         yield Await(busy_links, REPLY_DELAYS)

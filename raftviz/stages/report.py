@@ -17,16 +17,18 @@ _WIDTH = max(map(len, STAGES))
 
 def stage_line(result: StageResult) -> str:
     """Return the one line that reports a stage."""
-    run, start = result.decisive, f"{result.name:<{_WIDTH}}"
+    run = result.decisive
+    start = f"{result.name:<{_WIDTH}}"
     if run.failure:
         return f"{start}  FAILED   {_kind_of(run.failure)}, in {run.scenario}"
-    if not run.applies:
-        return f"{start}  not applicable: {run.skipped}"
-    if not run.skipped:
+    if run.status is StageStatus.NOT_APPLICABLE:
+        return f"{start}  not applicable: {run.skip_reason}"
+    if run.status is StageStatus.PASSED:
         return f"{start}  passed"
-    passed = {one.scenario: 1 for one in result.runs if one.status is StageStatus.PASSED}
+    passed_runs = [other for other in result.runs if other.status is StageStatus.PASSED]
+    passed = dict.fromkeys(other.scenario for other in passed_runs)
     part = f"in part (only {' and '.join(passed)} ran, and passed): " if passed else ""
-    return f"{start}  skipped  {part}{run.skipped}"
+    return f"{start}  skipped  {part}{run.skip_reason}"
 
 
 def _kind_of(failure: Failure) -> str:
@@ -60,11 +62,11 @@ def unchecked_line(results: Sequence[StageResult], named: Sequence[str]) -> str:
     return f"not checked: {'; '.join(groups)}" if groups else ""
 
 
-def _why_unchecked(result: StageResult) -> str:
-    """Return why a stage that was played has no verdict, or "" if it has one."""
+def _why_unchecked(result: StageResult) -> str | None:
+    """Return why a stage that was played has no verdict, or None if it has one."""
     match result.decisive.status:
         case StageStatus.PASSED | StageStatus.FAILED:
-            return ""
+            return None
         case StageStatus.NOT_APPLICABLE:
             return "not applicable"
         case StageStatus.SKIPPED:
@@ -99,12 +101,18 @@ def json_report(results: Sequence[StageResult], *, passed: bool) -> str:
 
 
 def _run_fields(run: StageRun) -> dict[str, object]:
-    fields = {"scenario": run.scenario, "seed": run.options.seed, "status": run.status.value}
+    fields: dict[str, object] = {
+        "scenario": run.scenario,
+        "seed": run.options.seed,
+        "status": run.status.value,
+    }
     if failure := run.failure:
         proof = [line.strip().removeprefix("│ ") for line in failure.proof]
         details = {"time": failure.time, "proof": proof, "command": _command(run)}
         return {**fields, "reason": failure.what, "text": failure.text, **details}
-    return {**fields, **({"reason": run.skipped} if run.skipped else {})}
+    if run.skip_reason is not None:
+        return {**fields, "reason": run.skip_reason}
+    return fields
 
 
 def _command(run: StageRun) -> str:

@@ -5,7 +5,7 @@ from __future__ import annotations
 import enum
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, replace
-from typing import Any
+from typing import Any, NamedTuple
 
 from raft.core.events import Role
 from raft.printable import printable
@@ -15,7 +15,7 @@ from raftviz.api.options import LabOptions
 from raftviz.commands.scripts import Expect
 from raftviz.lab.maelstrom.probe import can_run_in_lockstep
 from raftviz.script.loader import Script, load_script
-from raftviz.script.parser import read_script
+from raftviz.script.parser import Line, read_script
 from raftviz.script.runner import SERVER_EXITED, Failure
 from raftviz.script.walkthrough import parse_walkthrough
 from raftviz.seeds.run import ignores_timeout, is_deterministic, play
@@ -46,15 +46,14 @@ class StageStatus(enum.Enum):
 
 @dataclass(frozen=True, slots=True)
 class StageRun:
-    """One scenario with one seed. If it could not judge the program, ``skipped`` says why."""
+    """One scenario with one seed."""
 
     scenario: str
     options: LabOptions
     failure: Failure | None = None
-    skipped: str = ""
+    skip_reason: str | None = None
+    """Why the run could not judge the program; None if it passed or failed."""
     applies: bool = True
-    wasted_events: int = 0
-    """The number of the run's events if it did not set up its situation, otherwise 0."""
 
     @property
     def status(self) -> StageStatus:
@@ -62,7 +61,21 @@ class StageRun:
             return StageStatus.FAILED
         if not self.applies:
             return StageStatus.NOT_APPLICABLE
-        return StageStatus.SKIPPED if self.skipped else StageStatus.PASSED
+        return StageStatus.PASSED if self.skip_reason is None else StageStatus.SKIPPED
+
+
+class _MissedSetUp(NamedTuple):
+    """A skipped run whose situation did not arise, and its length. Another seed may do better."""
+
+    run: StageRun
+    event_count: int
+
+
+class _Probe(NamedTuple):
+    """What a first election shows about a program."""
+
+    lacking: set[Need]
+    hangs: bool
 
 
 @dataclass(frozen=True, slots=True)
@@ -95,8 +108,8 @@ def check_stages(
     settings = {"in_process": "programs" not in settings, **settings}
     try:
         options = _load(STAGES["election"][0], settings, seed=1).options
-        lacking, hangs = _probe(options)
-        should_repeat = options.maelstrom and not hangs and Need.LOCKSTEP not in lacking
+        probe = _probe(options)
+        should_repeat = options.maelstrom and not probe.hangs and Need.LOCKSTEP not in probe.lacking
         if should_repeat and not is_deterministic(options):
             on_nondeterminism()
     except LabError as error:
@@ -104,16 +117,17 @@ def check_stages(
             run = replace(_unplayed(name, settings), failure=_not_started(error))
             yield StageResult(name, (run,))
         return
-    settings["real_time"] = Need.LOCKSTEP in lacking
-    gives_up = False
-    for name in names:
-        if gives_up:  # each further hang would take as long to detect
-            run = replace(_unplayed(name, settings), skipped=NOT_RUN)
-            yield StageResult(name, (run,))
-        else:
-            result = StageResult(name, tuple(_runs(name, settings, lacking, is_named)))
-            yield result
-            gives_up = hangs and _is_hang(result.decisive.failure)
+    settings["real_time"] = Need.LOCKSTEP in probe.lacking
+    remaining = list(names)
+    while remaining:
+        name = remaining.pop(0)
+        result = StageResult(name, tuple(_runs(name, settings, probe.lacking, is_named)))
+        yield result
+        if probe.hangs and _is_hang(result.decisive.failure):
+            break  # each further hang would take as long to detect
+    for name in remaining:
+        run = replace(_unplayed(name, settings), skip_reason=NOT_RUN)
+        yield StageResult(name, (run,))
 
 
 def _unplayed(stage: str, settings: Mapping[str, Any]) -> StageRun:
@@ -127,7 +141,7 @@ def _load(scenario: StageScenario, settings: Mapping[str, Any], seed: int) -> Sc
     return load_script(str(scenarios.path(scenario.name)), {**settings, "seed": seed})
 
 
-def _probe(options: LabOptions) -> tuple[set[Need], bool]:
+def _probe(options: LabOptions) -> _Probe:
     """Return what the program lacks, and whether it hangs. Raises LabError if it cannot start."""
     if options.maelstrom and not can_run_in_lockstep(options):
         options = replace(options, real_time=True)
@@ -135,7 +149,7 @@ def _probe(options: LabOptions) -> tuple[set[Need], bool]:
     if options.maelstrom:
         runner = play(options, read_script(_FIRST_ELECTION, options.servers))
         if _is_hang(runner.failure):
-            return lacking, True
+            return _Probe(lacking, hangs=True)
         servers = runner.view.servers.values()
         # A program that crashes or sends nothing is not excused from the election.
         is_active = runner.view.recent and all(server.alive for server in servers)
@@ -145,7 +159,7 @@ def _probe(options: LabOptions) -> tuple[set[Need], bool]:
             lacking.add(Need.ROLES)
         if not options.real_time and ignores_timeout(options):
             lacking.add(Need.TIMEOUT)
-    return lacking, False
+    return _Probe(lacking, hangs=False)
 
 
 def _why_skipped(need: Need, options: LabOptions) -> str:
@@ -160,16 +174,21 @@ def _is_hang(failure: Failure | None) -> bool:
 def _runs(
     stage: str, settings: Mapping[str, Any], lacking: set[Need], is_named: bool
 ) -> Iterator[StageRun]:
+    """Yield the runs of a stage's scenarios, up to the first that fails."""
     for scenario in STAGES[stage]:
-        options = _load(scenario, settings, 1).options
+        options = _load(scenario, settings, seed=1).options
+        unmet_needs = [need for need in scenario.needs if need in lacking]
         if Need.SNAPSHOTS in scenario.needs and (Need.ROLES in lacking or not _compacts(options)):
             reason = _why_skipped(Need.SNAPSHOTS, options)
-            yield StageRun(scenario.name, options, skipped=reason, applies=is_named)
-        elif lacks := next((need for need in scenario.needs if need in lacking), None):
-            yield StageRun(scenario.name, options, skipped=_why_skipped(lacks, options))
+            yield StageRun(scenario.name, options, skip_reason=reason, applies=is_named)
+        elif unmet_needs:
+            reason = _why_skipped(unmet_needs[0], options)
+            yield StageRun(scenario.name, options, skip_reason=reason)
         else:
-            for seed in range(1, (1 if settings["real_time"] else scenario.seeds) + 1):
-                yield (run := _first_set_up(scenario, settings, seed))
+            last_seed = 1 if settings["real_time"] else scenario.seeds
+            for seed in range(1, last_seed + 1):
+                run = _first_set_up(scenario, settings, seed)
+                yield run
                 if run.failure:
                     return
 
@@ -180,9 +199,16 @@ def _compacts(options: LabOptions) -> bool:
         runner = play(options, read_script(_FIRST_SNAPSHOT, options.servers))
     except LabError:
         return False
-    failure, line, servers = runner.failure, runner.at, runner.view.confirmed().servers.values()
-    breaks = failure and line and failure.what != line.text and runner.histories.answered
-    return bool(breaks) or any(server.snapshot for server in servers)
+    failure = runner.failure
+    line = runner.at
+    if failure and line and not _is_failure_of(line, failure) and runner.histories.answered:
+        return True
+    return any(server.snapshot for server in runner.view.confirmed().servers.values())
+
+
+def _is_failure_of(line: Line, failure: Failure) -> bool:
+    """Return whether the script's line itself failed, rather than a server or an invariant."""
+    return failure.what == line.text
 
 
 def _first_set_up(scenario: StageScenario, settings: Mapping[str, Any], seed: int) -> StageRun:
@@ -190,19 +216,23 @@ def _first_set_up(scenario: StageScenario, settings: Mapping[str, Any], seed: in
 
     If none does, a run of the scenario's substitute counts, provided that it is not skipped too.
     """
-    wasted = 0
+    wasted_events = 0
     for attempt in range(1 if settings["real_time"] else ATTEMPTS):
-        run = _play(scenario, _load(scenario, settings, seed + attempt * scenario.seeds))
-        wasted += run.wasted_events
-        if not run.wasted_events or wasted > MAX_WASTED_EVENTS:
+        played = _play(scenario, _load(scenario, settings, seed + attempt * scenario.seeds))
+        if isinstance(played, StageRun):
+            return played
+        last_run = played.run
+        wasted_events += played.event_count
+        if wasted_events > MAX_WASTED_EVENTS:
             break
-    if run.wasted_events and scenario.substitute:
+    if scenario.substitute:
         substitute = _play(scenario.substitute, _load(scenario.substitute, settings, seed))
-        return run if substitute.skipped else substitute
-    return run
+        if isinstance(substitute, StageRun) and substitute.status is not StageStatus.SKIPPED:
+            return substitute
+    return last_run
 
 
-def _play(scenario: StageScenario, script: Script) -> StageRun:
+def _play(scenario: StageScenario, script: Script) -> StageRun | _MissedSetUp:
     """Play a scenario. A condition that was not met is described by the comment above it."""
     run = StageRun(scenario.name, script.options)
     try:
@@ -212,18 +242,22 @@ def _play(scenario: StageScenario, script: Script) -> StageRun:
     failure = runner.failure
     line = runner.at
     if failure is None and Need.LOGS in scenario.needs and not runner.view.confirmed().commit_index:
-        return replace(run, skipped=_why_skipped(Need.LOGS, script.options))
-    if failure is None or line is None or failure.what != line.text:
+        return replace(run, skip_reason=_why_skipped(Need.LOGS, script.options))
+    if failure is None or line is None or not _is_failure_of(line, failure):
         return replace(run, failure=failure)
     scenes = parse_walkthrough(script.text, script.lines).scenes
     caption = next(scene.caption for scene in scenes if line in scene.lines)
     if isinstance(line.command, Expect) and line.command.is_set_up:
         unseen = f"line {line.number} of {scenario.name} waited in vain to see this: {caption}"
-        return replace(run, skipped=unseen, wasted_events=runner.view.sequence)
+        return _MissedSetUp(replace(run, skip_reason=unseen), event_count=runner.view.sequence)
+    return replace(run, failure=_unmet(failure, line, caption))
+
+
+def _unmet(failure: Failure, line: Line, caption: str) -> Failure:
+    """Reword a line's failure: its caption says what was expected, and the proof what was seen."""
     seen = failure.text.removeprefix(f"{line.text}: ")
     proof = map(printable, (f"  line {line.number}: {line.text}", f"  seen: {seen}"))
-    unmet = replace(failure, what=UNMET, text=caption, proof=(*proof, *failure.proof))
-    return replace(run, failure=unmet)
+    return replace(failure, what=UNMET, text=caption, proof=(*proof, *failure.proof))
 
 
 def _not_started(error: LabError) -> Failure:

@@ -233,7 +233,7 @@ def test_a_verdict_names_the_mistake(bug, name, text):
         ("NoTimerAfterStepDown", "an unmet expectation, in check/deposed-leader"),
     ],
 )
-def test_what_a_former_leader_must_reset_is_checked(name, reason):
+def test_a_former_leader_that_does_not_reset_its_state_fails(name, reason):
     assert f"FAILED   {reason}" in judge(variant(f"{name} DelaysErrors Slow"), "partitions").stdout
 
 
