@@ -62,7 +62,7 @@ def candidates_of(view: ClusterView) -> list[ServerView]:
     """Return the candidates and pre-candidates, those of the highest term first."""
     roles = Role.CANDIDATE, Role.PRE_CANDIDATE
     running = (server for server in view.servers.values() if server.role in roles)
-    return sorted(running, key=lambda one: (-election_term(one), one.role, one.id))
+    return sorted(running, key=lambda server: (-election_term(server), server.role, server.id))
 
 
 def election_term(candidate: ServerView) -> Term:
@@ -92,7 +92,10 @@ def ballots_of(candidate: ServerView, view: ClusterView) -> list[BallotState]:
         ballot = _carried_by(flight.message, candidate)
         if ballot is not None and (ballot.outcome is not None or ballot.voter not in in_flight):
             in_flight[ballot.voter] = ballot
-    return [_ballot(one, candidate, view, in_flight.get(one)) for one in voters_of(candidate, view)]
+    return [
+        _ballot(voter, candidate, view, in_flight.get(voter))
+        for voter in voters_of(candidate, view)
+    ]
 
 
 def _program_ballots(candidate: ServerView, view: ClusterView) -> list[BallotState]:
@@ -139,15 +142,15 @@ def _carried_by(message: PeerMessage, candidate: ServerView) -> BallotState | No
     """Return the ballot that a message stands for, if it belongs to the candidate's election."""
     me = candidate.id
     term = election_term(candidate)
-    is_trial = candidate.role is Role.PRE_CANDIDATE
+    is_pre_vote = candidate.role is Role.PRE_CANDIDATE
     match message:
         case RequestVote() | RequestPreVote() if (message.src, message.term) == (me, term):
-            if isinstance(message, RequestPreVote) == is_trial:
+            if isinstance(message, RequestPreVote) == is_pre_vote:
                 return BallotState(message.dst, BallotStage.REQUEST_IN_FLIGHT)
-        case RequestVoteReply() if message.dst == me and message.term >= term and not is_trial:
+        case RequestVoteReply() if message.dst == me and message.term >= term and not is_pre_vote:
             return BallotState(message.src, BallotStage.REPLY_IN_FLIGHT, message.outcome)
         case RequestPreVoteReply() if (message.dst, message.election_term) == (me, term):
-            if is_trial:
+            if is_pre_vote:
                 return BallotState(message.src, BallotStage.REPLY_IN_FLIGHT, message.outcome)
     return None
 
@@ -174,9 +177,9 @@ def _ballot(
     return in_flight or BallotState(voter, BallotStage.SILENT)
 
 
-def is_connected(view: ClusterView, one: ServerId, other: ServerId) -> bool:
+def is_connected(view: ClusterView, server: ServerId, other: ServerId) -> bool:
     """Return whether a request and its reply can pass. A link that holds messages counts."""
-    links = view.links.get((one, other)), view.links.get((other, one))
+    links = view.links.get((server, other)), view.links.get((other, server))
     return not any(
         link is not None and (link.cut or link.reset or link.stalled or link.loss >= 1)
         for link in links

@@ -20,9 +20,12 @@ from raft.wire.frames import JsonMessage, PeerMessage, ServerState
 from raftviz.model import events as ev
 from raftviz.model.key_value import commands_of
 from raftviz.model.maelstrom import CACHED, body_of, is_reply_to, paper_name_of
+from raftviz.model.server_view import LAB
 from raftviz.model.text.messages import MessageKind, kind_of
 from raftviz.model.view import ClusterView
 
+NO_EVENT = 0
+"""Stands for an event that is unknown or has not happened. Sequence numbers start at 1."""
 KEPT_CAUSES = 10_000
 """The number of recent events whose causes are always kept. Older ones are dropped in batches."""
 KEPT_MESSAGES = 3000
@@ -60,11 +63,16 @@ class Transmission:
     """The sequence number of the event that sent the message."""
     left: float
     due: float
-    ended: int = 0
+    ended: int = NO_EVENT
     """The sequence number of the delivery or drop; 0 while the message is in flight."""
     at: float = 0.0
     """The simulated time, in seconds, at which the message was delivered or dropped."""
     lost: ev.DropReason | None = None
+
+    @property
+    def is_delivered(self) -> bool:
+        """Whether the message has reached its receiver."""
+        return self.ended != NO_EVENT and self.lost is None
 
 
 @dataclass(slots=True)
@@ -74,31 +82,31 @@ class _Instant:
     ``latest_cause`` is the sequence number of the presumed cause of the server's next event.
     """
 
-    at: float = -1.0
+    at: float
     arrived: list[Transmission] = field(default_factory=list)
-    latest_cause: int = 0
+    latest_cause: int = NO_EVENT
 
     @property
     def only_arrival(self) -> int:
         """The event that sent the message that arrived; 0 if none or several arrived."""
-        return self.arrived[0].sent if len(self.arrived) == 1 else 0
+        return self.arrived[0].sent if len(self.arrived) == 1 else NO_EVENT
 
 
 _FROM_LEADER = (msg.AppendEntries, msg.InstallSnapshot)
-_TRIGGERS: dict[type, tuple[str, tuple[type, ...]]] = {
+_TRIGGERS: dict[type, tuple[str | None, tuple[type, ...]]] = {
     core.VoteCast: ("candidate", (msg.RequestVote,)),
     core.PreVoteCast: ("candidate", (msg.RequestPreVote,)),
     core.VoteReceived: ("voter", (msg.RequestVoteReply,)),
     core.PreVoteReceived: ("voter", (msg.RequestPreVoteReply,)),
     core.ProgressChanged: ("follower", (msg.AppendEntriesReply, msg.InstallSnapshotReply)),
-    core.EntriesAppended: ("", _FROM_LEADER),
-    core.EntriesTruncated: ("", _FROM_LEADER),
-    core.SnapshotInstalled: ("", _FROM_LEADER),
-    core.CommitAdvanced: ("", _FROM_LEADER),
+    core.EntriesAppended: (None, _FROM_LEADER),
+    core.EntriesTruncated: (None, _FROM_LEADER),
+    core.SnapshotInstalled: (None, _FROM_LEADER),
+    core.CommitAdvanced: (None, _FROM_LEADER),
 }
 """Maps a type of server event to the message types that can cause it.
 
-Each value is (the event's field that names the message's sender, the message types).
+Each value is (the event's field that names the message's sender or None, the message types).
 """
 _CHAINED = (
     core.RoleChanged,
@@ -189,21 +197,25 @@ class Causes:
     """The sequence numbers of clients' writes, by their commands."""
     _operations: dict[int, tuple[int, bool]] = field(default_factory=dict)
     """For each pending operation, the sequence number of its invocation and whether it writes."""
-    _committed: int = 0
+    _committed: int = NO_EVENT
     """The sequence number of the latest commit by a leader."""
     _leaders: dict[ServerId, ServerId] = field(default_factory=dict)
     """The latest leader that each server followed."""
     _elections: dict[ServerId, int] = field(default_factory=dict)
     """The sequence number at which each server last started an election."""
-    _silence: dict[tuple[ServerId, ServerId], int] = field(default_factory=dict)
-    """By (sender, receiver), the event that interrupted their traffic; receiver 0 means all."""
+    _silenced: dict[ServerId, int] = field(default_factory=dict)
+    """By server, the event in which it exited, was paused or stepped down."""
+    _first_drops: dict[tuple[ServerId, ServerId], int] = field(default_factory=dict)
+    """By (sender, receiver), the first event since their last delivery that dropped a message."""
 
     def apply(self, event: ev.Event, view: ClusterView, text: str) -> None:
         """Record an event with its description ``text``; ``view`` is the cluster just before it."""
-        what, server = event.what, event.source
+        what = event.what
+        server = event.source
         match what:
             case ev.MessageSent(number, message, due):
-                cause, server = self._send_cause(message, event.virtual_time, view), message.src
+                cause = self._send_cause(message, event.virtual_time, view)
+                server = message.src
                 self._send(number, message, event, due, text, cause)
             case ev.MessageDelivered(number) | ev.MessageDropped(number):
                 cause, server = self._end(number, event)
@@ -216,7 +228,8 @@ class Causes:
             case _ if server:
                 cause = self._server_cause(server, event, view)
             case _:
-                cause, server = 0, self._record_lab_event(event)
+                cause = NO_EVENT
+                server = self._record_lab_event(event)
         node = CausalEvent(event.sequence, event.virtual_time, server, what, text, cause)
         # The events that rebuild a view share one number, so that number identifies no crash.
         if isinstance(what, ev.ServerExited) and not (what.expected or self.find(node.event)):
@@ -231,8 +244,10 @@ class Causes:
 
     def _is_leader_step(self, node: CausalEvent) -> bool:
         """Return whether the event is an append or a commit by a leader."""
-        leads = node.event in (self._committed, self._appended.get(node.server, (0, 0))[1])
-        return leads and self._leaders.get(node.server) == node.server
+        if self._leaders.get(node.server) != node.server:
+            return False
+        _, latest_append = self._appended.get(node.server, (None, NO_EVENT))
+        return node.event in (self._committed, latest_append)
 
     # --- Queries -----------------------------------------------------------------------------
 
@@ -289,14 +304,15 @@ class Causes:
         """Record a delivery or drop. Return the event that sent the message, and the receiver."""
         transmission = self._in_flight.pop(number, None)
         if transmission is None:
-            return 0, ServerId(0)
-        transmission.ended, transmission.at = event.sequence, event.virtual_time
+            return NO_EVENT, LAB
+        transmission.ended = event.sequence
+        transmission.at = event.virtual_time
         src, dst = transmission.message.src, transmission.message.dst
         if isinstance(event.what, ev.MessageDropped):
             transmission.lost = event.what.reason
-            self._silence.setdefault((src, dst), event.sequence)
+            self._first_drops.setdefault((src, dst), event.sequence)
             return transmission.sent, dst
-        self._silence.pop((src, dst), None)
+        self._first_drops.pop((src, dst), None)
         self._delivered[dst] = transmission
         self._instant(dst, event.virtual_time).arrived.append(transmission)
         if _type_of(transmission.message) not in _REPLIES:
@@ -313,27 +329,28 @@ class Causes:
         if view.settings.real_time and (request := self._request_named_by(message)):
             return request
         if _type_of(message) in _REPLIES:
-            return self._answers.get((message.src, message.dst), 0)
-        if isinstance(message, msg.AppendEntries) and message.entries:
-            first, event = self._appended.get(message.src, (0, 0))
+            return self._answers.get((message.src, message.dst), NO_EVENT)
+        latest_append = self._appended.get(message.src)
+        if isinstance(message, msg.AppendEntries) and message.entries and latest_append:
+            first, event = latest_append
             if message.prev_log_index < first + len(message.entries) and event:
                 return event
         instant = self._instants.get(message.src)
         if instant is None or not instant.at <= at <= instant.at + _slack(view):
-            return 0
-        return instant.latest_cause or (
-            instant.only_arrival if _type_of(message) is JsonMessage else 0
-        )
+            return NO_EVENT
+        if instant.latest_cause:
+            return instant.latest_cause
+        return instant.only_arrival if _type_of(message) is JsonMessage else NO_EVENT
 
     def _request_named_by(self, reply: PeerMessage) -> int:
         """Return the event that sent the request in a program's ``in_reply_to``; 0 if unknown."""
         if not isinstance(reply, JsonMessage) or "in_reply_to" not in body_of(reply):
-            return 0
-        for one in reversed(self.messages[-CACHED:]):  # older ones would be parsed again
-            request = one.message
+            return NO_EVENT
+        for transmission in reversed(self.messages[-CACHED:]):  # older ones would be parsed again
+            request = transmission.message
             if isinstance(request, JsonMessage) and is_reply_to(request, reply):
-                return one.sent
-        return 0
+                return transmission.sent
+        return NO_EVENT
 
     # --- Servers -----------------------------------------------------------------------------
 
@@ -351,8 +368,8 @@ class Causes:
         if view.settings.real_time and not instant.arrived and server in self._delivered:
             trigger = _find_trigger(what, [self._delivered[server]])  # a slow program
         if isinstance(what, core.MessageIgnored):
-            return trigger.sent if trigger else 0
-        first_arrival = instant.arrived[0].sent if instant.arrived else 0
+            return trigger.sent if trigger else NO_EVENT
+        first_arrival = instant.arrived[0].sent if instant.arrived else NO_EVENT
         cause = trigger.sent if trigger else (instant.latest_cause or first_arrival)
         if isinstance(what, core.RoleChanged | ev.RoleGuessed):
             if (reason := _reason_of(what, instant)) in _SPONTANEOUS:
@@ -385,7 +402,7 @@ class Causes:
     def _adopt(self, server: ServerId, event: ev.Event) -> None:
         """Make an election the cause of the events that just preceded it, such as the new term."""
         for node in self.events[-_ELECTION_PRELUDE:]:
-            if (node.server, node.at, node.cause) == (server, event.virtual_time, 0):
+            if (node.server, node.at, node.cause) == (server, event.virtual_time, NO_EVENT):
                 node.cause = event.sequence
 
     def _record_role(self, server: ServerId, role: core.Role, event: int) -> None:
@@ -394,9 +411,9 @@ class Causes:
             self._elections[server] = event
         elif role is core.Role.LEADER:
             self._leaders[server] = server
-            self._silence.pop((server, ServerId(0)), None)
+            self._silenced.pop(server, None)
         elif self._leaders.get(server) == server:
-            self._silence[server, ServerId(0)] = event
+            self._silenced[server] = event
 
     def _timeout_cause(self, server: ServerId, reason: core.RoleReason, view: ClusterView) -> int:
         """Return the sequence number of the event that caused an election timeout; 0 if unknown.
@@ -405,18 +422,23 @@ class Causes:
         leader.
         """
         if reason is not core.RoleReason.ELECTION_TIMEOUT:
-            return 0
+            return NO_EVENT
         known = view.servers.get(server)
         if known is not None and known.role in (core.Role.CANDIDATE, core.Role.PRE_CANDIDATE):
-            return self._elections.get(server, 0)
-        leader = self._leaders.get(server, ServerId(0))
-        ways = (leader, ServerId(0)), (leader, server)
-        return next((self._silence[way] for way in ways if way in self._silence), 0)
+            return self._elections.get(server, NO_EVENT)
+        leader = self._leaders.get(server)
+        if leader is None:
+            return NO_EVENT
+        if leader in self._silenced:
+            return self._silenced[leader]
+        return self._first_drops.get((leader, server), NO_EVENT)
 
     def _write_in(self, what: core.EntriesAppended) -> int:
         """Return the event in which a client asked for the first of these commands; 0 if none."""
         commands = (command for entry in what.entries for command in commands_of(entry))
-        return next((self._writes[one] for one in commands if one in self._writes), 0)
+        return next(
+            (self._writes[command] for command in commands if command in self._writes), NO_EVENT
+        )
 
     # --- Clients and the lab -----------------------------------------------------------------
 
@@ -424,7 +446,7 @@ class Causes:
         self, what: ev.OperationInvoked | ev.OperationReturned, event: ev.Event
     ) -> int:
         if isinstance(what, ev.OperationReturned):
-            invoked, is_write = self._operations.pop(what.operation_id, (0, False))
+            invoked, is_write = self._operations.pop(what.operation_id, (NO_EVENT, False))
             is_done = is_write and what.outcome is ev.Outcome.OK
             return self._committed if is_done and self._committed > invoked else invoked
         is_write = what.kind is not ev.OperationKind.GET
@@ -432,25 +454,30 @@ class Causes:
         if len(self._operations) > KEPT_REQUESTS:
             del self._operations[next(iter(self._operations))]
         if is_write:
-            is_put = what.kind is ev.OperationKind.PUT
-            command: Command = Put(what.key, what.value) if is_put else Delete(what.key)
-            if what.kind is ev.OperationKind.CAS:
-                command = Cas(what.key, Value(True, what.expected), what.value)
-            self._writes[command] = event.sequence
+            self._writes[_command_of(what)] = event.sequence
             if len(self._writes) > KEPT_REQUESTS:
                 del self._writes[next(iter(self._writes))]
-        return 0
+        return NO_EVENT
 
     def _record_lab_event(self, event: ev.Event) -> ServerId:
-        """Record that a server stopped or resumed sending. Return that server, or else 0."""
+        """Record that a server stopped or resumed sending. Return that server, or else ``LAB``."""
         match event.what:
             case ev.ServerExited(server) | ev.ServerPaused(server):
-                self._silence[server, ServerId(0)] = event.sequence
+                self._silenced[server] = event.sequence
                 return server
             case ev.ServerSpawned(server) | ev.ServerResumed(server):
-                self._silence.pop((server, ServerId(0)), None)
+                self._silenced.pop(server, None)
                 return server
-        return ServerId(0)
+        return LAB
+
+
+def _command_of(write: ev.OperationInvoked) -> Command:
+    """Return the command that a client's write adds to the log."""
+    if write.kind is ev.OperationKind.PUT:
+        return Put(write.key, write.value)
+    if write.kind is ev.OperationKind.CAS:
+        return Cas(write.key, Value(True, write.expected), write.value)
+    return Delete(write.key)
 
 
 def _slack(view: ClusterView) -> float:
@@ -481,14 +508,14 @@ def _reason_of(what: core.RoleChanged | ev.RoleGuessed, instant: _Instant) -> co
     """Return why a role changed. A program campaigns on a timeout, unless it was prompted."""
     if isinstance(what, core.RoleChanged) and what.reason is not core.RoleReason.REPORTED:
         return what.reason
-    is_prompted = any(_type_of(one.message) in _PROMPTS for one in instant.arrived)
+    is_prompted = any(_type_of(arrival.message) in _PROMPTS for arrival in instant.arrived)
     is_timeout = what.role is core.Role.CANDIDATE and not is_prompted
     return core.RoleReason.ELECTION_TIMEOUT if is_timeout else core.RoleReason.REPORTED
 
 
 def _find_trigger(what: ev.Payload, arrived: list[Transmission]) -> Transmission | None:
     """Return the message in ``arrived`` that caused the event, if any."""
-    return next((one for one in arrived if _triggers(one.message, what)), None)
+    return next((arrival for arrival in arrived if _triggers(arrival.message, what)), None)
 
 
 def _triggers(message: PeerMessage, what: ev.Payload) -> bool:
@@ -497,5 +524,5 @@ def _triggers(message: PeerMessage, what: ev.Payload) -> bool:
             return (message.src, type(message).__name__) == (src, kind)
         case core.TermChanged(term) | core.RoleChanged(core.Role.FOLLOWER, term):
             return message.term == term
-    sender, kinds = _TRIGGERS.get(type(what), ("", ()))
-    return _type_of(message) in kinds and (not sender or getattr(what, sender) == message.src)
+    sender, kinds = _TRIGGERS.get(type(what), (None, ()))
+    return _type_of(message) in kinds and (sender is None or getattr(what, sender) == message.src)

@@ -159,4 +159,4 @@ class Decisions:
 
     def of(self, server: ServerId | None) -> Sequence[Decision]:
         """Return the decisions of ``server``, or of all servers if it is None."""
-        return [one for one in self.all if server in (None, one.server)]
+        return [decision for decision in self.all if server in (None, decision.server)]

@@ -35,6 +35,18 @@ class _Sentence:
     text: str
 
 
+def _spoken_logs(view: ClusterView) -> str:
+    """Return a line for each distinct log, which starts with the servers that have it."""
+    table = log_table(view, NEWEST)
+    servers_by_log = defaultdict(list)
+    for name, *cells in table[1:]:
+        _, *headings = table[0]
+        columns = zip(headings, cells, strict=True)
+        log = "; ".join(f"{heading}: {cell}" for heading, cell in columns)
+        servers_by_log[log].append(name)
+    return "\n".join(f"{', '.join(names)}. {log}" for log, names in servers_by_log.items())
+
+
 class Narrator:
     """Selects the events to narrate, so that the narration keeps up with the cluster."""
 
@@ -54,15 +66,19 @@ class Narrator:
         """Queue a sentence for the event if it is important enough."""
         weight = _WEIGHTS.get(type(event.what)) or weight_of(event, self._view)
         is_told = weight >= Weight.EVENT or isinstance(event.what, Printed)
-        is_start, in_lesson = isinstance(event.what, LabStarted), self._view.lesson_step is not None
+        is_start = isinstance(event.what, LabStarted)
+        in_lesson = self._view.lesson_step is not None
         if is_start or (isinstance(event.what, StepTaught) and not in_lesson):
-            self._start_sequence, self._is_introduced = event.sequence, False
-            self._waiting, self._skipped, self._told_logs = [], 0, None
+            self._start_sequence = event.sequence
+            self._is_introduced = False
+            self._waiting = []
+            self._skipped = 0
+            self._told_logs = None
             self._is_setting_up = is_start and in_lesson and event.virtual_time == 0
         elif is_told and event.sequence != self._start_sequence:
             self._waiting.append(_Sentence(weight, describe(event, self._view)))
             if len(self._waiting) > MAX_WAITING:
-                self._waiting.remove(min(self._waiting, key=lambda one: one.weight))
+                self._waiting.remove(min(self._waiting, key=lambda sentence: sentence.weight))
                 self._skipped += 1
         self._view.apply(event)
 
@@ -82,10 +98,7 @@ class Narrator:
         """Return a line for each distinct log, at the start and after a change in frozen time."""
         if self._told_logs is not None and self._view.clock.rate:
             return None
-        table, servers = log_table(self._view, NEWEST), defaultdict(list)
-        for name, *cells in table[1:]:
-            servers["; ".join(map(": ".join, zip(table[0][1:], cells, strict=True)))].append(name)
-        text = "\n".join(f"{', '.join(names)}. {row}" for row, names in servers.items())
+        text = _spoken_logs(self._view)
         told, self._told_logs = self._told_logs, text
         return text if text and text != told else None
 
@@ -98,7 +111,9 @@ class Narrator:
             leader = f"{f'S{view.leader}' if view.leader else 'no server'} appears to lead"
             term = f"the term appears to be {view.term}"
         violated = (
-            f"; {name} is violated" for name, (_, one) in view.verdicts.items() if one.violated
+            f"; {name} is violated"
+            for name, (_, verdict) in view.verdicts.items()
+            if verdict.violated
         )
         frozen = "" if view.clock.rate else "; time is frozen"
         state = f"{alive} of {len(view.servers)} servers are alive, and {leader}"

@@ -124,7 +124,9 @@ class _Context(NamedTuple):
         """The server that this one follows, if that still leads this server's term."""
         if self.server.role is Role.LEADER:
             return self.server
-        leader = self.view.servers.get(self.server.leader or ServerId(0))
+        if not self.server.leader:
+            return None
+        leader = self.view.servers.get(self.server.leader)
         is_current = leader and (leader.role, leader.term) == (Role.LEADER, self.server.term)
         return leader if is_current else None
 
@@ -150,7 +152,7 @@ def _exited(what: ev.ServerExited, at: _Context) -> Statement | None:
     if not what.expected:
         details = printable(what.details, LONG)
         return at.says(what.unexpected_verb, details, Weight.TURN, is_bad=True)
-    running = {one.id for one in at.view.servers.values() if one.is_running}
+    running = {server.id for server in at.view.servers.values() if server.is_running}
     share = share_text(running, at.server, at.view)
     if not is_quorum(running, at.server, at.view):
         reason = f"that leaves {share} voters running, which is not a majority"
@@ -360,8 +362,12 @@ def _votes_granted(candidate: ServerView, at: _Context) -> Statement:
 
 def _voters_for(candidate: ServerView, view: ClusterView) -> list[ServerId]:
     """Return the other servers that have voted for a candidate in its term."""
-    others = (one for one in view.servers.values() if one is not candidate)
-    return [one.id for one in others if (one.term, one.voted_for) == (candidate.term, candidate.id)]
+    others = (server for server in view.servers.values() if server is not candidate)
+    return [
+        server.id
+        for server in others
+        if (server.term, server.voted_for) == (candidate.term, candidate.id)
+    ]
 
 
 def _vote_received(what: core.VoteReceived, at: _Context) -> Statement | None:
@@ -411,8 +417,8 @@ def _name_of(entry: Entry) -> str:
 
 def _replicated(entry: Entry, index: int, leader: ServerView, at: _Context) -> Statement:
     """State which followers store the leader's entry at ``index``."""
-    followers = (one for one in at.view.servers.values() if one is not leader)
-    holders = [one.id for one in followers if one.known_entry(index) == entry]
+    followers = (server for server in at.view.servers.values() if server is not leader)
+    holders = [server.id for server in followers if server.known_entry(index) == entry]
     verb = "stores" if len(holders) == 1 else "store"
     logs = "its log matches" if len(holders) == 1 else "their logs match"
     statement = Statement(

@@ -29,7 +29,8 @@ def situation_of(view: ClusterView) -> Statement:
             return Statement("The servers are starting")
         stored = "their terms, votes and logs" if known_rules else "their data directories"
         return _stuck("Every server is down", f"only {stored} survive, on disk")
-    leaders = sorted((one for one in servers if one.role is Role.LEADER), key=lambda one: one.term)
+    leaders = [server for server in servers if server.role is Role.LEADER]
+    leaders.sort(key=lambda leader: leader.term)
     if not known_rules:
         return _of_programs(leaders, view)
     if len(leaders) > 1:
@@ -42,13 +43,17 @@ def split_vote(view: ClusterView) -> Statement | None:
     if not view.settings.supports.known_rules:  # a program may hide its vote, or vote twice
         return None
     term = view.term
-    rivals = [one for one in candidates_of(view) if (one.role, one.term) == (Role.CANDIDATE, term)]
+    rivals = [
+        server
+        for server in candidates_of(view)
+        if (server.role, server.term) == (Role.CANDIDATE, term)
+    ]
     if len(rivals) < 2 or (view.leader and view.servers[view.leader].term == term):
         return None
-    votes = {one.id: one.voted_for for one in view.servers.values() if one.term == term}
+    votes = {server.id: server.voted_for for server in view.servers.values() if server.term == term}
     for rival in rivals:
-        undecided = {one for one in reached_by(rival, view) if votes.get(one) is None}
-        granted = {one for one, choice in votes.items() if choice == rival.id}
+        undecided = {voter for voter in reached_by(rival, view) if votes.get(voter) is None}
+        granted = {voter for voter, choice in votes.items() if choice == rival.id}
         if rival.broken or is_quorum({*undecided, *granted, *rival.granted}, rival, view):
             return None
     reason = "no candidate can get a majority before a timeout"
@@ -67,9 +72,9 @@ def _of_programs(leaders: list[ServerView], view: ClusterView) -> Statement:
             return _stuck(headline, "no server reaches a majority of the voters")
         return Statement(headline, GUESSED if has_guesses(view) else "")
     newest = leaders[-1]
-    is_guessed = any(one.is_guessed for one in leaders)
+    is_guessed = any(leader.is_guessed for leader in leaders)
     if len(leaders) > 1:
-        names = names_of(one.id for one in leaders)
+        names = names_of(leader.id for leader in leaders)
         if is_guessed:
             return Statement(f"{names} appear to lead", GUESSED, Weight.TURN, newest.term)
         # Whether equal terms violate Election Safety is for the checker to say: a leader that
@@ -91,15 +96,15 @@ def _of_rivals(leaders: list[ServerView], view: ClusterView) -> Statement:
     """State the situation of several leaders, which are sorted by term."""
     *older, newest = leaders
     if older[-1].term == newest.term:
-        names = names_of(one.id for one in leaders if one.term == newest.term)
+        names = names_of(leader.id for leader in leaders if leader.term == newest.term)
         return _stuck(f"{names} lead term {newest.term}", "that violates Election Safety (§5.2)")
     verb = "has" if len(older) == 1 else "have"
-    unaware = f"{names_of(one.id for one in older)} {verb} not heard of term {newest.term}"
-    able_to_commit = [one.id for one in leaders if reaches_quorum(one, view)]
+    unaware = f"{names_of(leader.id for leader in older)} {verb} not heard of term {newest.term}"
+    able_to_commit = [leader.id for leader in leaders if reaches_quorum(leader, view)]
     if able_to_commit == [newest.id]:
         headline = f"Only S{newest.id} can commit"
         return Statement(headline, f"it has a majority. {unaware}", Weight.TURN, newest.term)
-    headline = f"{names_of(one.id for one in leaders)} act as leaders"
+    headline = f"{names_of(leader.id for leader in leaders)} act as leaders"
     return Statement(headline, unaware, Weight.TURN, newest.term)
 
 
@@ -114,7 +119,7 @@ def _of_leader(leader: ServerView, view: ClusterView) -> Statement:
     if not is_quorum(reached, leader, view):
         stuck = _stuck(f"{me} cannot commit", f"it reaches only {share} voters, not a majority")
         return stuck.or_briefly(f"it reaches only {share} voters")
-    if newer := [one for one in reached if view.servers[one].term > term]:
+    if newer := [server for server in reached if view.servers[server].term > term]:
         reason = f"it steps down when it hears from S{min(newer)}, whose term is higher"
         return Statement(f"{me}'s term is over", reason, term=term)
     if (old := uncommittable(leader, view)) is not None:
@@ -124,7 +129,7 @@ def _of_leader(leader: ServerView, view: ClusterView) -> Statement:
         return Statement(f"{me} is in joint consensus", reason, term=term)
     if missing := set(voters_of(leader, view)) - reached:
         reason = "a majority is enough to commit entries"
-        if cut_off := [one for one in missing if not is_connected(view, leader.id, one)]:
+        if cut_off := [voter for voter in missing if not is_connected(view, leader.id, voter)]:
             verb = "is" if len(cut_off) == 1 else "are"
             reason = f"{names_of(cut_off)} {verb} cut off; a majority suffices"
         return Statement(f"{me} leads with {share} voters", reason, term=term)
@@ -146,9 +151,16 @@ def _of_healthy_leader(leader: ServerView, view: ClusterView) -> Statement:
 
 def uncommittable(leader: ServerView, view: ClusterView) -> Statement | None:
     """Return a statement if the newest entry on a majority is of an older term (Figure 8)."""
-    matches = {one.match_index for one in leader.progress.values()}
+    matches = {progress.match_index for progress in leader.progress.values()}
     waiting = sorted((index for index in matches if index > leader.commit_index), reverse=True)
-    index = next((i for i in waiting if is_quorum(known_holders(leader, i), leader, view)), 0)
+    for index in waiting:
+        if is_quorum(known_holders(leader, index), leader, view):
+            return _of_old_entry(leader, index)
+    return None
+
+
+def _of_old_entry(leader: ServerView, index: int) -> Statement | None:
+    """State that the leader must not commit the entry at ``index``, if its term is an older one."""
     entry = leader.entry(index)
     if entry is None or entry.term == leader.term or leader.broken:
         return None
@@ -166,12 +178,14 @@ def _without_leader(view: ClusterView) -> Statement:
         return _stuck("No leader can be elected", "no server reaches a majority of the voters")
     if (split := split_vote(view)) is not None:
         return split
-    hopeful = [one for one in candidates_of(view) if reaches_quorum(one, view)]
+    hopeful = [server for server in candidates_of(view) if reaches_quorum(server, view)]
     if not hopeful:
         return Statement("There is no leader", "the first server to time out starts an election")
     first = hopeful[0]
     term = election_term(first)
-    rivals = [one.id for one in hopeful if (one.role, one.term) == (first.role, first.term)]
+    rivals = [
+        server.id for server in hopeful if (server.role, server.term) == (first.role, first.term)
+    ]
     kind = "votes" if first.role is Role.CANDIDATE else "pre-votes"
     headline = f"{names_of(rivals)} {'asks' if len(rivals) == 1 else 'ask'} for {kind}"
     return Statement(headline, f"it takes a majority to lead term {term}", term=term)

@@ -65,16 +65,16 @@ def has_guesses(view: ClusterView) -> bool:
     return any(server.is_guessed for server in alive or view.servers.values())
 
 
-def is_quorum(servers: Collection[ServerId], judge: ServerView, view: ClusterView) -> bool:
-    """Return whether the servers are a majority in the configuration of ``judge``."""
-    halves = electorates(judge, view)
-    return all(2 * sum(one in servers for one in half) > len(half) for half in halves)
+def is_quorum(servers: Collection[ServerId], observer: ServerView, view: ClusterView) -> bool:
+    """Return whether the servers are a majority in the configuration of ``observer``."""
+    halves = electorates(observer, view)
+    return all(2 * sum(voter in servers for voter in half) > len(half) for half in halves)
 
 
-def share_text(servers: Collection[ServerId], judge: ServerView, view: ClusterView) -> str:
+def share_text(servers: Collection[ServerId], observer: ServerView, view: ClusterView) -> str:
     """Return ``3 of 5``, or in a joint configuration ``2 of 3 old and 1 of 3 new``."""
-    halves = electorates(judge, view)
-    shares = [f"{sum(one in servers for one in half)} of {len(half)}" for half in halves]
+    halves = electorates(observer, view)
+    shares = [f"{sum(voter in servers for voter in half)} of {len(half)}" for half in halves]
     return shares[0] if len(shares) == 1 else f"{shares[0]} old and {shares[1]} new"
 
 
@@ -94,5 +94,5 @@ def reaches_quorum(server: ServerView, view: ClusterView) -> bool:
 
 def known_holders(leader: ServerView, index: int) -> set[ServerId]:
     """Return the servers of which a leader knows that they store its entry at ``index``."""
-    matching = (one for one in leader.progress.values() if one.match_index >= index)
-    return {leader.id, *(one.follower for one in matching if not one.forgotten)}
+    matching = (progress for progress in leader.progress.values() if progress.match_index >= index)
+    return {leader.id, *(progress.follower for progress in matching if not progress.forgotten)}

@@ -66,16 +66,18 @@ class RunSummary:
         last = min(server.commit_index, server.last_index)
         for index in range(max(first, server.known_from), last + 1):
             entry = server.known_entry(index)
-            known = self._committed.setdefault(index, entry) if entry is not None else None
-            if known != entry and known is not None and known.kind in _WRITES:
+            if entry is None:
+                continue
+            known = self._committed.setdefault(index, entry)
+            if known != entry and known.kind in _WRITES:
                 self.lost.add(index)
 
     def rows(self) -> dict[str, str]:
         """Return the statistics as text, by label."""
         led = [f"S{server} ({term})" for server, term in self.leaders]
         more = [f"and {len(led) - MAX_LEADERS} more"] if len(led) > MAX_LEADERS else []
-        violated = [name for name, (_, one) in self.view.verdicts.items() if one.violated]
-        others = f" and {len(violated) - 1} more" if violated[1:] else ""
+        violated = [name for name, (_, verdict) in self.view.verdicts.items() if verdict.violated]
+        others = f" and {len(violated) - 1} more" if len(violated) > 1 else ""
         guessed = " (guessed)" if has_guesses(self.view) else ""
         knows_logs = not (guessed or self.view.has_guessed_logs)
         return {

@@ -47,7 +47,11 @@ def cause_of(causes: Causes, origin: CausalEvent, view: ClusterView) -> tuple[Se
         return server, turn
     summary = [f"► {origin.text}"]
     if isinstance(origin.what, ev.MessageDelivered):
-        delivered = (one.message for one in causes.messages if one.ended == origin.event)
+        delivered = (
+            transmission.message
+            for transmission in causes.messages
+            if transmission.ended == origin.event
+        )
         summary += [f"  {message_text(message)}" for message in delivered]
     else:
         summary += _suspect_lines(_suspects(causes, origin, server, view))
@@ -78,10 +82,10 @@ def _start_of_turn(at: float, view: ClusterView) -> float:
 def _arrivals(causes: Causes, server: ServerId, since: float, until: float) -> list[str]:
     """Return the lines for the programs' messages that reached a server between two times."""
     lines = []
-    for one in causes.messages:
-        is_delivered = one.ended and one.lost is None
-        if is_delivered and one.message.dst == server and since <= one.at <= until:
-            lines += _received(one.message)
+    for transmission in causes.messages:
+        is_in_turn = transmission.message.dst == server and since <= transmission.at <= until
+        if transmission.is_delivered and is_in_turn:
+            lines += _received(transmission.message)
     return lines
 
 
@@ -90,7 +94,9 @@ def _actor(causes: Causes, origin: CausalEvent) -> tuple[ServerId, float]:
     if origin.server:
         return origin.server, origin.at
     delivered = None
-    for node in (one for one in reversed(causes.events) if one.event < origin.event):
+    for node in reversed(causes.events):
+        if node.event >= origin.event:
+            continue
         match node.what:
             case ev.RequestSent(number, src) if number == delivered and src:
                 return src, node.at  # the answer was in flight on a client's slow link
@@ -135,11 +141,11 @@ def _suspects(
     """Return the messages that ``server`` had just received, and that can explain ``origin``."""
     since = _start_of_turn(origin.at, view)
     suspects = []
-    for one in sorted(causes.messages, key=lambda one: one.ended):
-        was_delivered = 0 < one.ended < origin.event and one.lost is None
-        is_in_turn = one.message.dst == server and one.at >= since
-        if was_delivered and is_in_turn and _can_cause(one.message, origin.what):
-            suspects.append(one.message)
+    for transmission in sorted(causes.messages, key=lambda transmission: transmission.ended):
+        was_delivered = transmission.is_delivered and transmission.ended < origin.event
+        is_in_turn = transmission.message.dst == server and transmission.at >= since
+        if was_delivered and is_in_turn and _can_cause(transmission.message, origin.what):
+            suspects.append(transmission.message)
     return suspects
 
 

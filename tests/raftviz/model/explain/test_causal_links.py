@@ -15,7 +15,7 @@ LED = cluster(3, leader=1, term=1, log=entries(1), commit=0)
 def cause_of_last(*emitted):
     """Return what caused the last event, or None. The events are 10 ms apart."""
     stream = Stream()
-    events = stream.events(*LED) + [stream.event(one, stream.time + 0.01) for one in emitted]
+    events = stream.events(*LED) + [stream.event(what, stream.time + 0.01) for what in emitted]
     causes = Moment.after(events).causes
     return next((cause.what for cause in causes.ancestors(stream.sequence)), None)
 

@@ -31,8 +31,13 @@ def test_a_link_that_is_cut_in_either_direction_cuts_a_follower_off(links):
 )
 def test_a_vote_is_not_split_while_an_undecided_voter_can_decide_it(candidates, headline):
     campaigns = [
-        (one, server_state(one, role=Role.CANDIDATE, term=1, voted_for=one, votes=[one]))
-        for one in candidates
+        (
+            candidate,
+            server_state(
+                candidate, role=Role.CANDIDATE, term=1, voted_for=candidate, votes=[candidate]
+            ),
+        )
+        for candidate in candidates
     ]
     assert situation_of(folded(*cluster(3), *campaigns)).headline == headline
 

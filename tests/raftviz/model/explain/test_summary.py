@@ -21,5 +21,5 @@ def test_puts_and_deletes_count_as_writes_and_gets_do_not(outcome):
         emitted.append(OperationReturned(number, outcome, False, b"", ""))
     for event in Stream().events(*emitted):
         summary.apply(event)
-    counts = {one: summary.rows()[label] for one, label in ROWS.items()}
+    counts = {outcome: summary.rows()[label] for outcome, label in ROWS.items()}
     assert counts == dict.fromkeys(Outcome, "0") | {outcome: "2"}
