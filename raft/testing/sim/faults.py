@@ -52,7 +52,7 @@ class Fault:
     amount: float = 0.0
 
     def __str__(self) -> str:
-        names = [f"S{s}" if s else "the leader" for s in self.servers]
+        names = ["the leader" if server == LEADER else f"S{server}" for server in self.servers]
         what = KINDS[self.kind].template.format(
             *names, all=", ".join(names), amount=self.amount, percent=round(self.amount * 100)
         )
@@ -98,7 +98,7 @@ def _one(draw: Random, scenario: Scenario) -> ServerId:
 
 def _all(draw: Random, scenario: Scenario) -> tuple[ServerId, ...]:
     """Return all initial servers, in random order."""
-    all_servers = [ServerId(s) for s in range(1, scenario.size + 1)]
+    all_servers = [ServerId(number) for number in range(1, scenario.size + 1)]
     draw.shuffle(all_servers)
     return tuple(all_servers)
 

@@ -375,7 +375,7 @@ class Nemesis:
     def _power_again(self, fault: Fault, node: Node) -> None:
         if node.core is not None:
             self._count(fault)
-            node.lose_power(0)
+            node.lose_power(kept=0)
             node.disk.cut_opening(int(fault.amount * 10))
             self._later(fault.lasts, partial(self.start, node))
             self._later(2 * fault.lasts, partial(self.start, node))
@@ -426,7 +426,7 @@ class Nemesis:
 
     def _survives(self, configuration: Configuration, lost: ServerId | None = None) -> bool:
         for half in (configuration.voters, configuration.outgoing):
-            gone = [s for s in half if s == lost or self._is_gone(s)]
+            gone = [server for server in half if server == lost or self._is_gone(server)]
             if half and 2 * (len(half) - len(gone)) <= len(half):
                 return False
         return True
@@ -464,7 +464,7 @@ class Nemesis:
         _, committed = self._world.invariants.configurations[-1]
         for server in committed.removed[:-SPARES]:
             node = self._world.nodes[server]
-            node.kill(0)
+            node.kill(kept=0)
             node.gone = True
 
     def change(self, leader: Node, changes: list[Change], *, force: bool = True) -> bool:
@@ -503,22 +503,22 @@ class Nemesis:
                 f"S{leader.server} goes from {before} to {after}, and only {alive} answer",
             )
 
-    def _choose_changes(self, fault: Fault, now: Configuration) -> list[Change]:
+    def _choose_changes(self, fault: Fault, current: Configuration) -> list[Change]:
         draw = self._world.streams.stream("members", fault.number)
-        taken = {*now.members, *now.removed}
-        outside = self._spare_ids(lambda s: s not in taken and not self._is_gone(s))
+        taken = {*current.members, *current.removed}
+        outside = self._spare_ids(lambda server: server not in taken and not self._is_gone(server))
         changes: list[Change] = []
         wanted = draw.sample(("add", "remove", "learner", "promote", "demote"), 2)
         for what in wanted[: draw.randint(1, 2)]:
-            if what == "add" and outside and len(now.voters) < MOST_SERVERS:
+            if what == "add" and outside and len(current.voters) < MOST_SERVERS:
                 changes.append(AddVoter(outside.pop(draw.randrange(len(outside)))))
             elif what == "learner" and outside:
                 changes.append(AddLearner(outside.pop(draw.randrange(len(outside)))))
-            elif what == "promote" and now.learners:
-                changes.append(AddVoter(draw.choice(now.learners)))
-            elif what in ("remove", "demote") and len(now.voters) > 1:
+            elif what == "promote" and current.learners:
+                changes.append(AddVoter(draw.choice(current.learners)))
+            elif what in ("remove", "demote") and len(current.voters) > 1:
                 kind = Remove if what == "remove" else Demote
-                changes.append(kind(draw.choice(now.voters)))
+                changes.append(kind(draw.choice(current.voters)))
         are_distinct = len({change.server for change in changes}) == len(changes)
         return changes if are_distinct else changes[:1]
 
@@ -530,7 +530,7 @@ class Nemesis:
         """
         if not node.gone and self._can_lose(node.server):
             self._count(fault)
-            node.kill(0)
+            node.kill(kept=0)
             node.gone = True
             self._later(fault.lasts, partial(self._propose_replacement, node, fault.lasts))
 
@@ -540,21 +540,26 @@ class Nemesis:
         leader = self._world.leader()
         if leader is None or leader.core is None:
             return
-        now = leader.core.configuration
-        changes: list[Change] = [Remove(node.server)] if node.server in now.members else []
-        if changes and len(now.voters) <= MOST_SERVERS:
-            changes.append(AddVoter(self._spare_ids(lambda s: s not in self._world.nodes)[0]))
-        if changes and self.change(leader, changes):
+        current = leader.core.configuration
+        if node.server not in current.members:
+            return
+        changes: list[Change] = [Remove(node.server)]
+        if len(current.voters) <= MOST_SERVERS:
+            unused = self._spare_ids(lambda server: server not in self._world.nodes)
+            changes.append(AddVoter(unused[0]))
+        if self.change(leader, changes):
             self._world.invariants.coverage["server replaced"] += 1
 
     def _lose_disk(self, fault: Fault, node: Node) -> None:
         """Restart a server with an empty disk under its old ID, if all peers know its disk ID."""
-        others = [n for n in self._world.nodes.values() if n is not node and not n.gone]
+        others = [
+            other for other in self._world.nodes.values() if other is not node and not other.gone
+        ]
         known = all(node.server in other.disk.known.others for other in others)
         if node.gone or not known or not self._can_lose(node.server):
             return
         self._count(fault)
-        node.kill(0)
+        node.kill(kept=0)
         node.disk.lose()
         self._world.invariants.facts[node.server].damaged = True
         for link in self._into(node):
@@ -573,9 +578,9 @@ class Nemesis:
 
     def _lag(self, fault: Fault, node: Node) -> None:
         self._cut(fault, self._around([node]))
-        others = [n for n in self._world.nodes.values() if n is not node]
+        others = [other for other in self._world.nodes.values() if other is not node]
         for other in others:
-            self._later(fault.lasts * 0.9, partial(other.compact, 0))
+            self._later(fault.lasts * 0.9, partial(other.compact, keep_entries=0))
 
     def _backlog(self, fault: Fault, node: Node) -> None:
         """Isolate and pause a server, so that it gets a new leader's entries and snapshot at once.
@@ -597,7 +602,7 @@ class Nemesis:
         self._later_unless_restarted(node, fault.lasts, node.pause)
         for other in self._world.nodes.values():
             if other is not node:
-                self._later(fault.lasts * 1.5, partial(other.compact, 0))
+                self._later(fault.lasts * 1.5, partial(other.compact, keep_entries=0))
         self._later_unless_restarted(node, fault.lasts * 2, resume_and_kill)
 
     def _transfer(self, fault: Fault, node: Node) -> None:

@@ -36,6 +36,13 @@ from raft.testing.sim.randomness import RandomStreams
 from raft.testing.sim.scenario import Scenario
 
 _KINDS = {kind: number for number, kind in enumerate(Message.__args__, 1)}
+"""The number of each type of message in the trace hash. The other kinds of events follow."""
+_ACTION = 20
+_FAULT = 21
+_TIMER = 22
+_SAVE = 23
+_REQUEST = 24
+_RESPONSE = 26
 
 
 def _format_response(operation: Operation, result: bytes, index: Index) -> str:
@@ -133,11 +140,11 @@ class World:
         node.take(message)
 
     def _do(self, action: Callable[[], object]) -> None:
-        self._note(20, 0, 0)
+        self._note(_ACTION, 0, 0)
         action()
 
     def _begin(self, fault: Fault) -> None:
-        self._note(21, 0, fault.number)
+        self._note(_FAULT, 0, fault.number)
         if self.watch is not None:
             self.watch(self.now, ServerId(0), fault)
         self.nemesis.begin(fault)
@@ -150,7 +157,7 @@ class World:
     def _wake(self, what: tuple[Node, int]) -> None:
         node, incarnation = what
         if node.incarnation == incarnation and node.wake():
-            self._note(22, node.server, 0)
+            self._note(_TIMER, node.server, 0)
 
     def saved_at(self, node: Node, when: float) -> None:
         """Call ``node.save_done`` at time ``when``, unless the node crashes first."""
@@ -159,7 +166,7 @@ class World:
     def _saved(self, what: tuple[Node, int]) -> None:
         node, incarnation = what
         if node.incarnation == incarnation:
-            self._note(23, node.server, 0)
+            self._note(_SAVE, node.server, 0)
             node.save_done()
 
     def send(self, node: Node, message: Message) -> None:
@@ -188,7 +195,11 @@ class World:
         """
         self.invariants.lease_used(node.server, index)
         assert node.core is not None
-        free = [s for s, n in self.nodes.items() if not (n is node or n.is_loyal_to(node.server))]
+        free = [
+            server
+            for server, other in self.nodes.items()
+            if not (other is node or other.is_loyal_to(node.server))
+        ]
         if node.core.configuration.is_quorum(free, majority):
             raise Violation(
                 "28 leases",
@@ -198,7 +209,7 @@ class World:
     def failed(self, node: Node) -> None:
         """Stop a server whose disk failed, as a real server would, and schedule its restart."""
         self.invariants.coverage["stopped by its disk"] += 1
-        node.kill(0)
+        node.kill(kept=0)
         self.nemesis.start_soon(node)
 
     # --- Clients -------------------------------------------------------------------------------
@@ -209,7 +220,7 @@ class World:
 
     def _request(self, what: tuple[Node, Operation]) -> None:
         node, operation = what
-        self._note(24, node.server, operation.number)
+        self._note(_REQUEST, node.server, operation.number)
         if self.watch is not None:
             down = ": it is down" if node.core is None else ""
             since = f", invoked at {operation.invoked:.4f}"
@@ -231,7 +242,7 @@ class World:
     def _answer(self, what: tuple[ServerId, Answer]) -> None:
         server, answer = what
         operation, accepted, result, index, _ = answer
-        self._note(26, 0, operation.number)
+        self._note(_RESPONSE, 0, operation.number)
         if self.watch is not None:
             response = _format_response(operation, result, index) if accepted else "refused"
             line = f"S{server} → client {operation.client}  {operation.description}: {response}"

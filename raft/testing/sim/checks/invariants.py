@@ -116,7 +116,8 @@ class Invariants(Checker[NodeFacts]):
 
     def _acknowledged(self, facts: NodeFacts, message: AppendEntriesReply) -> None:
         super()._acknowledged(facts, message)
-        outcome, leader = message.outcome, self.facts[message.dst]
+        outcome = message.outcome
+        leader = self.facts[message.dst]
         if type(outcome) is Appended and leader.term == message.term and leader.role is Role.LEADER:
             self._check_match(facts, leader, outcome.match_index)
 
@@ -140,13 +141,14 @@ class Invariants(Checker[NodeFacts]):
         leader, follower = self.facts[refusal.dst], self.facts[refusal.src]
         key = (refusal.src, refusal.term)
         leader.backed_up[key] += 1
-        terms = [{self.chains.terms[p] for p in one.chain} for one in (leader, follower)]
-        if leader.backed_up[key] > len(terms[0]) + len(terms[1]) + 1:
+        leader_terms = len({self.chains.terms[prefix] for prefix in leader.chain})
+        follower_terms = len({self.chains.terms[prefix] for prefix in follower.chain})
+        if leader.backed_up[key] > leader_terms + follower_terms + 1:
             raise Violation(
                 "29 conflicts",
                 f"S{leader.server} leads term {leader.term} and is rejected by "
                 f"S{follower.server} {leader.backed_up[key]} times, in logs of "
-                f"{len(terms[0])} and {len(terms[1])} terms",
+                f"{leader_terms} and {follower_terms} terms",
             )
 
     def _timeout_now_sent(self, facts: NodeFacts, message: TimeoutNow) -> None:
@@ -156,7 +158,8 @@ class Invariants(Checker[NodeFacts]):
         If the leader aborted the transfer within that batch, the check uses its log as of the
         abort, because a leader appends nothing during a transfer.
         """
-        target, ended_at = self.facts[message.dst], facts.transfer_ended_at
+        target = self.facts[message.dst]
+        ended_at = facts.transfer_ended_at
         index = len(facts.chain) - 1 if ended_at is None else ended_at
         newer = target.hard_state.term > facts.term
         has_all = index < len(target.durable) and target.durable[index] == facts.chain[index]
@@ -296,7 +299,8 @@ class Invariants(Checker[NodeFacts]):
     def _recovers(self, facts: NodeFacts, found: HardState, allowed: Sequence[HardState]) -> bool:
         """Return whether a server starts to recover from new disk damage; check invariant 31."""
         damaged, facts.damaged = facts.damaged, False
-        if found.recovering in (0, *(state.recovering for state in allowed)):
+        is_continued = any(state.recovering == found.recovering for state in allowed)
+        if not found.recovering or is_continued:
             return False
         begins = f"S{facts.server} begins to recover as {found}"
         if not damaged:
@@ -324,7 +328,8 @@ class Invariants(Checker[NodeFacts]):
                     )
         self.coverage["recovery over"] += 1
         self.coverage["counts again after its disk was lost"] += facts.forgotten
-        facts.lost, facts.forgotten = [], False
+        facts.lost = []
+        facts.forgotten = False
 
     def _after_save(self, durable: list[Prefix], save: Ready) -> HardState | None:
         if save.snapshot is not None:

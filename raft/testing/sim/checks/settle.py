@@ -54,7 +54,7 @@ def _heal(world: World) -> None:
         node.disk_slowness = node.turn_time = 0.0
         node.power_fails = False
         node.set_clock_rate(1.0)
-        if node.stopped:
+        if node.suspended:
             node.resume()
         # A pending fsync fault may fail this start; ``_Settling.wait`` retries it.
         world.nemesis.start(node)
@@ -110,7 +110,7 @@ class _Settling:
             return
         for node in self._world.nodes.values():
             if node.core is not None and node.server not in core.configuration.members:
-                node.kill(0)
+                node.kill(kept=0)
                 node.gone = True
                 # Its messages could stay in flight for a long time and still disrupt.
                 for (src, _), link in self._world.network.links.items():
@@ -126,7 +126,7 @@ class _Settling:
         configuration = core.configuration
         if configuration.is_joint or core.configuration_index > core.commit_index:
             return False
-        damaged = [s for s in configuration.members if nodes[s].gone]
+        damaged = [server for server in configuration.members if nodes[server].gone]
         if not damaged:
             self._stop_removed(leader)
             return True
@@ -140,7 +140,7 @@ class _Settling:
         if leader is None or leader.core is None:
             return False
         written, nodes = leader.core.configuration, self._world.nodes
-        return all(written.address(s) == nodes[s].address for s in written.members)
+        return all(written.address(server) == nodes[server].address for server in written.members)
 
     def has_written(self) -> bool:
         """Return whether a probe write was acknowledged. If not, send a new one when it is due."""

@@ -18,7 +18,7 @@ from raft.machine.sessions import (
 )
 from raft.testing.sim.checks.invariants import Invariants
 from raft.testing.sim.cluster.node import Node, Watch
-from raft.testing.sim.cluster.operations import Operation
+from raft.testing.sim.cluster.operations import OPEN_SESSION, Operation
 from raft.testing.sim.randomness import RandomStreams
 from raft.testing.sim.scenario import Scenario
 
@@ -36,6 +36,13 @@ OPERATIONS_PER_KEY = 60
 
 It keeps each key's history short, because checking linearizability takes superlinear time.
 """
+
+ANY_SERVER_SHARE = 0.3
+"""The fraction of reads that go to a random server, although the client knows a leader."""
+READ_SHARE = 0.6
+"""The fraction of operations that are reads."""
+LEASE_READ_SHARE = 0.3
+"""The fraction of all operations that are lease reads, in a run that has leases."""
 
 Answer = tuple[Operation, bool, bytes, Index, ServerId | None]
 """A response: its operation, whether it was accepted, its result and index, and the leader."""
@@ -71,7 +78,8 @@ class Client:
         self._deadline = 0.0
         self._retries = 0
         self._numbering: Numbering | None = None
-        self._perform = Perform(0, 0, 0, b"")
+        self._perform: Perform | None = None
+        """The latest command that the client sent within a session."""
 
     def turn(self) -> None:
         """Start a new operation, or retry or abandon one that has timed out."""
@@ -86,19 +94,28 @@ class Client:
                 self._wait(self.current)
                 return
             self._give_up()
-        if self.current is None:
-            if not self._clients.open:
-                return
-            if world.scenario.sessions and self._numbering is None:
-                self.current = Operation(self.number, -1, b"", True, False, world.now)
-                self.current.in_session = encode_request(OpenSession())
-            else:
-                self.current = self._clients.new_operation(self, self._draw.random())
-                if self._numbering is not None and self.current.is_write:
-                    self._perform = self._numbering.number(self.current.command)
-                    self.current.in_session = encode_request(self._perform)
+        if self.current is None and self._clients.open:
+            self.current = self._next_operation()
             self._retries = RETRIES
             self._wait(self.current)
+
+    def _next_operation(self) -> Operation:
+        """Return a request for a session if the client needs one, or else a read or a write."""
+        if self._world.scenario.sessions and self._numbering is None:
+            return Operation(
+                self.number,
+                OPEN_SESSION,
+                key=b"",
+                is_write=True,
+                by_lease=False,
+                invoked=self._world.now,
+                session_request=encode_request(OpenSession()),
+            )
+        operation = self._clients.new_operation(self, self._draw.random())
+        if self._numbering is not None and operation.is_write:
+            self._perform = self._numbering.number(operation.command)
+            operation.session_request = encode_request(self._perform)
+        return operation
 
     def _wait(self, operation: Operation) -> None:
         timeout = CLIENT_TIMEOUT * self._world.scenario.election_timeout
@@ -116,7 +133,8 @@ class Client:
 
     def _send(self, operation: Operation) -> None:
         servers = sorted(self._world.nodes)
-        if self._server is None or (not operation.is_write and self._draw.random() < 0.3):
+        is_read = not operation.is_write
+        if self._server is None or (is_read and self._draw.random() < ANY_SERVER_SHARE):
             self._server = servers[int(self._draw.random() * len(servers))]
         delay = self._world.scenario.delay * (1 + self._draw.random())
         self._world.request_at(delay, self._world.nodes[self._server], operation)
@@ -145,6 +163,7 @@ class Client:
             case SessionOpened(session):
                 self._numbering = Numbering(session)
             case Performed() if self._numbering is not None:
+                assert self._perform is not None
                 self._numbering.answered(self._perform)
                 operation.returned = self._world.now
                 operation.position = self._world.invariants.effects[operation.command]
@@ -170,6 +189,8 @@ class Clients:
         self._most = most
         self._keys = world.scenario.keys
         self.clients = [Client(number, self) for number in range(world.scenario.clients)]
+        self._no_client = len(self.clients)
+        """The client number of a ``fresh_write``."""
 
     def start(self) -> None:
         for client in self.clients:
@@ -183,8 +204,15 @@ class Clients:
         number = len(self.history)
         epoch = number // (OPERATIONS_PER_KEY * self._keys)
         key = b"k%d" % (epoch * self._keys + number % self._keys)
-        leases = self.world.scenario.leases and drawn < 0.3
-        operation = Operation(client.number, number, key, drawn > 0.6, leases, self.world.now)
+        by_lease = self.world.scenario.leases and drawn < LEASE_READ_SHARE
+        operation = Operation(
+            client.number,
+            number,
+            key,
+            is_write=drawn > READ_SHARE,
+            by_lease=by_lease,
+            invoked=self.world.now,
+        )
         self.history.append(operation)
         if self._most is not None and len(self.history) >= self._most:
             self.open = False
@@ -193,14 +221,16 @@ class Clients:
     def fresh_write(self) -> Operation:
         """Create a write that belongs to no client. The caller sends it and handles retries."""
         number = len(self.history)
-        operation = Operation(len(self.clients), number, b"last", True, False, self.world.now)
+        operation = Operation(
+            self._no_client, number, b"last", is_write=True, by_lease=False, invoked=self.world.now
+        )
         self.history.append(operation)
         return operation
 
     def answered(self, answer: Answer) -> None:
         """Route a response to its client."""
         operation, accepted, _, index, _ = answer
-        if operation.client == len(self.clients):
+        if operation.client == self._no_client:
             if accepted:
                 operation.returned, operation.position = self.world.now, index
             return

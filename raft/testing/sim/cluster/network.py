@@ -47,8 +47,8 @@ class Link:
         """
         self.corrupt = 0.0
         """The probability, from 0 to 1, that a message on this link is corrupted."""
-        self.rate = 0
-        """The bandwidth in bytes per second, or 0 for unlimited."""
+        self.rate: int | None = None
+        """The bandwidth in bytes per second, or None for unlimited."""
         self.queue: deque[tuple[Message, int]] = deque()
         """The messages waiting for bandwidth, with their sizes. The first is being transmitted."""
         self.resets = 0
@@ -121,7 +121,7 @@ class Network:
         if link.stalls:
             link.held.append(message)
             return
-        if link.rate:
+        if link.rate is not None:
             self._queue(link, message)
             return
         self._put(link, message)
@@ -157,17 +157,19 @@ class Network:
             link.broken = False
             link.loss = link.duplicate = link.slow = link.corrupt = 0.0
             self.widen(link)
-            if link.stalls:
-                link.stalls = 1
-                self.release(link)
+            link.stalls = 0
+            self._send_held(link)
 
     def release(self, link: Link) -> None:
         """End one fault that stalls a link. If it was the last, send the messages that waited."""
         link.stalls -= 1
         if not link.stalls:
-            held, link.held = link.held, []
-            for message in held:
-                self._put(link, message)
+            self._send_held(link)
+
+    def _send_held(self, link: Link) -> None:
+        held, link.held = link.held, []
+        for message in held:
+            self._put(link, message)
 
     # --- Rate-limited links --------------------------------------------------------------------
 
@@ -175,10 +177,16 @@ class Network:
         """Queue a message for a rate-limited link, as ``raft.transport.PeerLink`` does."""
         link.queue.append((message, len(encode(message))))
         if len(link.queue) == 1:
-            self._schedule(link.queue[0][1] / link.rate, self._pass, link)
+            self._begin_transmission(link)
         elif sum(size for _, size in link.queue) > MAX_QUEUED_BYTES:
             self.counts["dropped from a full queue"] += 1
             del link.queue[1]
+
+    def _begin_transmission(self, link: Link) -> None:
+        """Schedule the moment at which the first queued message has passed the link."""
+        assert link.rate is not None
+        _, size = link.queue[0]
+        self._schedule(size / link.rate, self._pass, link)
 
     def _pass(self, link: Link) -> None:
         """Finish transmitting the first queued message, and start on the next."""
@@ -187,11 +195,11 @@ class Network:
         self.counts["passed a narrow link"] += 1
         self._put(link, link.queue.popleft()[0])
         if link.queue:
-            self._schedule(link.queue[0][1] / link.rate, self._pass, link)
+            self._begin_transmission(link)
 
     def widen(self, link: Link) -> None:
         """Remove a link's rate limit and send its queued messages."""
-        link.rate = 0
+        link.rate = None
         while link.queue:
             self._put(link, link.queue.popleft()[0])
 

@@ -116,9 +116,10 @@ class Node:
 
         Callbacks that were scheduled under an earlier value are ignored.
         """
-        self.paused = False
+        self._queues_inputs = False
         """Whether inputs are queued, because the server is suspended or its CPU is busy."""
-        self.stopped = False
+        self.suspended = False
+        """Whether the process is suspended by ``pause``, as by SIGSTOP."""
         self.turn_time = 0.0
         """The seconds for which the server is busy after handling input, to simulate a slow CPU."""
         self.connected: dict[ServerId, int] = {}
@@ -162,7 +163,7 @@ class Node:
     @property
     def running(self) -> bool:
         """Whether the server is up and not paused by ``pause`` (SIGSTOP)."""
-        return self.core is not None and not self.stopped
+        return self.core is not None and not self.suspended
 
     @property
     def now(self) -> float:
@@ -191,7 +192,8 @@ class Node:
             raise StorageDamaged("the disk holds an older state, which no store can detect")
         self.disk.harm = Harm.NONE
         self.incarnation += 1
-        self.heard, self.heard_at = None, self.now
+        self.heard = None
+        self.heard_at = self.now
         self._new_machine()
         if found.snapshot is not None:
             self._restore(found.snapshot)
@@ -236,7 +238,7 @@ class Node:
     def _end(self) -> None:
         self.core = None
         self.incarnation += 1
-        self.paused = self.stopped = self._save_waits = False
+        self._queues_inputs = self.suspended = self._save_waits = False
         self.wake_due = math.inf
         self.inbox.clear()
         self.pending.clear()
@@ -248,20 +250,20 @@ class Node:
 
     def pause(self) -> None:
         """Stop the process, as SIGSTOP does. Inputs queue up in ``inbox``."""
-        self.stopped = self.paused = True
+        self.suspended = self._queues_inputs = True
 
     def resume(self) -> None:
         """Continue the process, handling all queued inputs at once."""
-        self.stopped = self.paused = False
+        self.suspended = self._queues_inputs = False
         # A wake-up that came due during the pause was dropped.
         self.wake_due = math.inf
         self._catching_up = True
         self._take_waiting()
         self._catching_up = False
-        if self._save_waits and not self.paused:
+        if self._save_waits and not self._queues_inputs:
             self._save_waits = False
             self.save_done()
-        if self.core is not None and not self.paused:
+        if self.core is not None and not self._queues_inputs:
             self.core.tick(self.clock.at(self._world.now))
             self.turn()
 
@@ -271,7 +273,7 @@ class Node:
             core = self.core
             if core is None:
                 return  # Its disk failed.
-            if self.paused:
+            if self._queues_inputs:
                 self.inbox[:0] = inbox[number:]
                 return
             if isinstance(what, Operation):
@@ -295,7 +297,7 @@ class Node:
         moves = [
             Move(server, known[server])
             for server in written.members
-            if known.get(server, "") != written.address(server) and known.get(server)
+            if known.get(server) and known[server] != written.address(server)
         ]
         if moves:
             core.propose_change(moves, now)
@@ -316,7 +318,7 @@ class Node:
         core = self.core
         if core is None:
             return
-        if self.paused:
+        if self._queues_inputs:
             self.inbox.append(message)
             return
         now = self.clock.at(self._world.now)
@@ -334,7 +336,8 @@ class Node:
             self._world.invariants.pre_vote_taken(before, core)
         elif isinstance(message, RequestVote):
             voted = core.voted_for if core.term == message.term else None
-            led, deadline = core.role is Role.LEADER, core.deadline
+            led = core.role is Role.LEADER
+            deadline = core.deadline
             self._note_live_leader(core, message, now)
             core.step(message, now)
             self._world.invariants.vote_asked(message, core, voted)
@@ -348,7 +351,8 @@ class Node:
         else:
             core.step(message, now)
             if (kind is AppendEntries or kind is InstallSnapshot) and core.term == message.term:
-                self.heard, self.heard_at = message.src, now
+                self.heard = message.src
+                self.heard_at = now
 
     def _note_live_leader(self, core: Core, request: Message, now: float) -> None:
         """Record whether a vote request arrives while a leader is alive (thesis §4.2.3)."""
@@ -377,16 +381,19 @@ class Node:
 
     def _step_rejection(self, core: Core, reply: AppendEntriesReply, now: float) -> None:
         progress = core.progress.get(reply.src)
-        before = progress.next_index if progress is not None else 0
+        if progress is None:
+            core.step(reply, now)
+            return
+        before = progress.next_index
         core.step(reply, now)
-        lowered = progress is not None and progress.next_index < before and not progress.match_index
+        lowered = progress.next_index < before and not progress.match_index
         if lowered and core.config.conflict_hints:
             self._world.invariants.backed_up(reply)
 
     def wake(self) -> bool:
         """Fire the timer if it is due, and return whether it fired."""
         core, world = self.core, self._world
-        if core is None or self.paused or world.now != self.wake_due:
+        if core is None or self._queues_inputs or world.now != self.wake_due:
             return False
         self.wake_due = math.inf
         if self.clock.when(core.deadline) > world.now:
@@ -404,14 +411,14 @@ class Node:
         core, world = self.core, self._world
         if core is None:
             return
-        if self.paused:
+        if self._queues_inputs:
             self.inbox.append(operation)
             return
         now = self.clock.at(world.now)
         if operation.is_write:
             index = core.propose(operation.proposal)
             if isinstance(index, Declined):
-                world.reply(self, operation, False, b"", Index(0))
+                self._refuse(operation)
             else:
                 self._proposals[index] = core.term, operation
         elif operation.by_lease and (lease := core.lease_read(now)) is not None:
@@ -423,8 +430,11 @@ class Node:
             if core.read_index(context):
                 self._reads[context] = operation
             else:
-                world.reply(self, operation, False, b"", Index(0))
+                self._refuse(operation)
         self.turn()
+
+    def _refuse(self, operation: Operation) -> None:
+        self._world.reply(self, operation, accepted=False, result=b"", index=Index(0))
 
     # --- The turn ------------------------------------------------------------------------------
 
@@ -460,12 +470,12 @@ class Node:
 
         Messages that the server has just produced are sent without delay.
         """
-        if not self.paused:
-            self.paused = True
+        if not self._queues_inputs:
+            self._queues_inputs = True
             self._world.after(self.turn_time, partial(self._turn_over, self.incarnation))
 
     def _turn_over(self, incarnation: int) -> None:
-        if self.incarnation == incarnation and not self.stopped:
+        if self.incarnation == incarnation and not self.suspended:
             if self.inbox:
                 self._world.invariants.coverage["slow server: work waits"] += 1
             self.resume()
@@ -584,7 +594,7 @@ class Node:
         """Complete the oldest pending save, and sometimes the next one too."""
         if self.core is None or not self.pending:
             return
-        if self.paused:
+        if self._queues_inputs:
             self._save_waits = True
             return
         done = [self.pending.popleft()]

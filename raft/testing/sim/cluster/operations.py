@@ -5,6 +5,9 @@ from __future__ import annotations
 import math
 from dataclasses import dataclass
 
+OPEN_SESSION = -1
+"""The ``number`` of a request that opens a session. Such a request is not in the history."""
+
 
 @dataclass(eq=False, slots=True)
 class Operation:
@@ -31,8 +34,13 @@ class Operation:
     For a write, it is the index at which the write took effect. For a read, it is the last index
     that the server had applied.
     """
-    in_session: bytes = b""
-    """The encoded client-session request that wraps the command, or empty without a session."""
+    session_request: bytes | None = None
+    """The encoded client-session request that wraps the command, or None without a session."""
+
+    @property
+    def in_session(self) -> bool:
+        """Whether the operation opens a client session, or is a command within one."""
+        return self.session_request is not None
 
     @property
     def value(self) -> bytes:
@@ -47,12 +55,12 @@ class Operation:
     @property
     def proposal(self) -> bytes:
         """The data that is proposed to the server."""
-        return self.in_session or self.command
+        return self.session_request or self.command
 
     @property
     def description(self) -> str:
         """The request as text for a trace, such as ``write k1=7`` or ``read k1``."""
-        if self.number < 0:
+        if self.number == OPEN_SESSION:
             return "open a session"
         key = self.key.decode()
         what = f"write {key}={self.number}" if self.is_write else f"read {key}"

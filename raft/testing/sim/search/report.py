@@ -108,7 +108,7 @@ def command(outcome: Outcome) -> str:
         words.append(f"--mutant {plan.scenario.mutant}")
     if plan.kinds is not None:
         words.append("--faults " + ",".join(plan.kinds))
-    kept = [str(f.number) for f in plan.faults if f.at < plan.end]
+    kept = [str(fault.number) for fault in plan.faults if fault.at < plan.end]
     words.append("--keep " + (",".join(kept) or "none"))
     if plan.until is not None:
         words.append(f"--until {plan.until:.3f}")

@@ -7,6 +7,7 @@ time, and client operations.
 
 from __future__ import annotations
 
+import math
 from collections.abc import Callable, Sequence
 from dataclasses import replace
 from typing import TypeVar
@@ -25,13 +26,15 @@ def drop_needless(parts: Sequence[_Part], still_fails: Callable[[Sequence[_Part]
 
     ``still_fails`` tests a subset. It must record each failing one, since nothing is returned.
     """
-    kept, pieces = parts, 2
+    kept = parts
+    pieces = 2
     while kept:
-        size = -(-len(kept) // pieces)
+        size = math.ceil(len(kept) / pieces)
         for start in range(0, len(kept), size):
             without = (*kept[:start], *kept[start + size :])
             if still_fails(without):
-                kept, pieces = without, max(2, pieces - 1)
+                kept = without
+                pieces = max(2, pieces - 1)
                 break
         else:
             if size == 1:
@@ -87,7 +90,7 @@ class _Shrinker:
                 step /= 2
 
     def _drop_faults(self) -> None:
-        faults = [f for f in self._best.plan.faults if f.at < self._best.plan.end]
+        faults = [fault for fault in self._best.plan.faults if fault.at < self._best.plan.end]
         drop_needless(
             faults, lambda kept: self._fails(replace(self._best.plan, faults=tuple(kept)))
         )
