@@ -28,6 +28,13 @@ LAYERS = {
         "model",
         "cel environment",
     ],
+    "raftviz.diagnosis": [
+        "checker",
+        "native programs",
+        "rpcs standstill",
+        "deliveries verdicts",
+        "origin",
+    ],
     "raftviz.lab": [
         "__main__",
         "launch",
@@ -68,7 +75,10 @@ PATHS = {name(path): path for path in MODULES}
 @cache
 def dependencies(module):
     """Return the modules of this project that a module imports."""
-    found = {one if one in PATHS else one.rpartition(".")[0] for one in imports(PATHS[module])}
+    found = {
+        imported if imported in PATHS else imported.rpartition(".")[0]
+        for imported in imports(PATHS[module])
+    }
     return (found & PATHS.keys()) - {module}
 
 
@@ -119,4 +129,4 @@ def test_a_public_class_name_is_used_once():
         for node in nodes(path)[0].body
         if isinstance(node, ast.ClassDef) and not node.name.startswith("_")
     )
-    assert [one for one, count in classes.items() if count > 1] == []
+    assert [class_name for class_name, count in classes.items() if count > 1] == []

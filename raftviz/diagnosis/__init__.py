@@ -1,1 +1,6 @@
-"""What went wrong, and why?"""
+"""What went wrong, and why?
+
+``checker`` turns violations into verdicts. It leaves their explanation to ``native`` or to
+``programs``, depending on the kind of server. ``rpcs`` explains a violation by messages alone, and
+``standstill`` a lack of progress. ``deliveries`` records the messages for all that need them.
+"""

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import json
 import re
-from collections.abc import Mapping, Sequence
+from collections.abc import Container, Iterator, Mapping, Sequence
 from functools import lru_cache
 from typing import Any, NamedTuple
 
@@ -35,7 +35,7 @@ _ENTRIES = "entries", "logentries", "suffix"
 
 @lru_cache(maxsize=256)
 def _letters(name: str) -> str:
-    """Return what ``vote_granted``, ``voteGranted`` and ``VoteGranted`` have in common."""
+    """Return what ``vote_granted``, ``vote-granted`` and ``VoteGranted`` have in common."""
     return re.sub(r"[^a-z]", "", name.lower())
 
 
@@ -79,8 +79,10 @@ def is_shallow(value: Any) -> bool:
     """Return whether a JSON value is nested at most ``MAX_DEPTH`` levels deep."""
     level = [value]
     for _ in range(MAX_DEPTH):
-        parts = (one.values() if isinstance(one, dict) else one for one in level)
-        level = [one for part in parts for one in part if isinstance(one, (dict, list))]
+        parts = (
+            container.values() if isinstance(container, dict) else container for container in level
+        )
+        level = [child for part in parts for child in part if isinstance(child, (dict, list))]
         if not level:
             return True
     return False
@@ -99,6 +101,11 @@ def shown_line(message: JsonMessage) -> str:
     if members.keys() <= {*shown}:
         return message.line
     return json.dumps({name: members.get(name) for name in shown}, ensure_ascii=False)
+
+
+def values_named(fields: Mapping[str, Any], names: Container[str]) -> Iterator[Any]:
+    """Yield the value of each field whose letters, in lower case, are one of ``names``."""
+    return (value for name, value in fields.items() if _letters(name) in names)
 
 
 def _field(message: JsonMessage, *names: str) -> Any:
@@ -126,7 +133,7 @@ def entry_count(request: JsonMessage) -> int | None:
     if isinstance(entries, list):
         return len(entries)
     # Go omits an empty slice or writes it as null, but the entries may also have another name.
-    others = (one for one in body_of(request).values() if isinstance(one, (dict, list)))
+    others = (value for value in body_of(request).values() if isinstance(value, (dict, list)))
     return None if entries or any(others) else 0
 
 
@@ -135,7 +142,7 @@ def certain_entry_count(request: JsonMessage) -> int | None:
     body = body_of(request)
     others = [value for name, value in body.items() if _letters(name) not in _ENTRIES]
     has_entries_field = len(others) < len(body)
-    has_other_payload = any(one for one in others if isinstance(one, (dict, list)))
+    has_other_payload = any(value for value in others if isinstance(value, (dict, list)))
     return entry_count(request) if has_entries_field and not has_other_payload else None
 
 
@@ -175,8 +182,8 @@ def request_log_end(request: JsonMessage) -> LogEnd | None:
         return None
     if count:
         last = _field(request, *_ENTRIES)[-1]
-        fields = last.items() if isinstance(last, dict) else ()
-        term = next((value for name, value in fields if _letters(name) == "term"), None)
+        fields = last if isinstance(last, dict) else {}
+        term = next(values_named(fields, ("term",)), None)
     return LogEnd(term, index + count) if type(term) is int else None
 
 
@@ -193,12 +200,17 @@ def reported_entry(term: Term, op: object) -> Entry:
     return Entry(term, EntryKind.COMMAND, data.encode())
 
 
-def changed_index(old: Sequence[Entry], old_first: int, new: Sequence[Entry], first: int) -> int:
-    """Return the first index at which two logs have the same term but another op, or else 0."""
+def changed_index(
+    old: Sequence[Entry], old_first: int, new: Sequence[Entry], first: int
+) -> int | None:
+    """Return the first index at which two logs have the same term but another op, if any."""
     start = max(old_first, first)
     old, new = tuple(old[start - old_first :]), new[start - first :]
     pairs = zip(old, new, strict=False) if new[: len(old)] != old else ()
-    return next((at for at, (a, b) in enumerate(pairs, start) if a.term == b.term and a != b), 0)
+    for index, (before, after) in enumerate(pairs, start):
+        if before.term == after.term and before != after:
+            return index
+    return None
 
 
 def change_text(old: Entry, new: Entry) -> str:
@@ -206,7 +218,8 @@ def change_text(old: Entry, new: Entry) -> str:
     ops = [json.dumps(reported_op(entry), separators=(",", ":")) for entry in (old, new)]
     differs = next((at for at, (a, b) in enumerate(zip(*ops, strict=False)) if a != b), 0)
     start = max(differs - 50, 0)
-    return "from " + " to ".join(printable("…" * bool(start) + op[start:], 100) for op in ops)
+    ellipsis = "…" if start else ""
+    return "from " + " to ".join(printable(ellipsis + op[start:], 100) for op in ops)
 
 
 def to_json_value(text: bytes) -> int | str:

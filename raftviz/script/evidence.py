@@ -31,10 +31,14 @@ def quoted(events: Iterable[Event]) -> list[str]:
 def last_output(prints: Sequence[Event], server: int) -> list[str]:
     """Quote the end of what a server printed before it exited, and mark a cut."""
     events = [event for event in prints if event.source == server]
-    at_once = sum(events[-1].virtual_time - one.virtual_time < TRACEBACK_SECONDS for one in events)
+    at_once = sum(
+        events[-1].virtual_time - event.virtual_time < TRACEBACK_SECONDS for event in events
+    )
     count = min(max(at_once, QUOTED_AT_EXIT), QUOTED_OF_TRACEBACK)
     start = max(len(events) - count, 0)
-    tops = (i for i, one in enumerate(events) if i >= len(events) - at_once and _is_headline(one))
+    tops = (
+        i for i, event in enumerate(events) if i >= len(events) - at_once and _is_headline(event)
+    )
     start = min(start, max(tops, default=start))  # a stack trace matters most at its error
     return [
         *["  │ … (earlier lines are left out)"] * (start > 0),
@@ -87,7 +91,9 @@ class Evidence:
         """Return the latest printed lines, except those that only repeat a quoted warning."""
         warnings = self._latest_warnings
         prints = self._view.last_prints
-        return [one for one in prints if not any(_repeats(one, text) for text in warnings)]
+        return [
+            printed for printed in prints if not any(_repeats(printed, text) for text in warnings)
+        ]
 
     def lines(self, now: float, *, knows_timers: bool) -> list[str]:
         """Return the indented, printable lines that describe the cluster at the time ``now``.
@@ -95,11 +101,11 @@ class Evidence:
         ``knows_timers`` says whether a server that reports no timer has none.
         """
         view, lines = self._view, []
-        ended = [one for one in view.operations if one.outcome is not None]
+        ended = [operation for operation in view.operations if operation.outcome is not None]
         if ended and (last := ended[-1]).detail:
             lines.append(f"the last operation that ended, {operation_text(last)}: {last.detail}")
         servers = view.servers.values()
-        lines += (f"S{one.id}: {self._state(one, now, knows_timers)}" for one in servers)
+        lines += (f"S{server.id}: {self._state(server, now, knows_timers)}" for server in servers)
         state = [printable(f"  {line}") for line in lines]
         return [*state, *self.warnings(), *quoted(_distinct(self.prints()))]
 

@@ -16,10 +16,11 @@ from raftviz.api.lab import Lab
 from raftviz.commands.clients import ClientCommand
 from raftviz.commands.scripts import Expect, Until, Wait
 from raftviz.commands.syntax.reader import MAX_ECHO, format_duration
-from raftviz.diagnosis.standstill.activity import Activity, Origin, Standstill
+from raftviz.diagnosis.origin import Origin
+from raftviz.diagnosis.standstill.activity import Activity, Standstill
 from raftviz.diagnosis.standstill.watch import HopelessWait, standstills
+from raftviz.diagnosis.verdicts import linearizability_verdict
 from raftviz.environment.exit_status import FAILED, PASSED
-from raftviz.model.checkers.checker import linearizability_verdict
 from raftviz.model.checkers.linearizability import LINEARIZABILITY, Histories
 from raftviz.model.checkers.properties import SafetyProperty
 from raftviz.model.events import (
@@ -101,7 +102,7 @@ class Failure:
     @property
     def origins(self) -> tuple[Origin, ...]:
         """The turns in which the standstills began."""
-        return tuple(origin for one in self.standstills for origin in one.origins)
+        return tuple(origin for standstill in self.standstills for origin in standstill.origins)
 
 
 class ScriptRunner:
@@ -177,7 +178,9 @@ class ScriptRunner:
             is_violated = self.histories.violation() is not None
             mark = "✗" if is_violated else "?" if is_undecided else "✓"
             return f"{mark} linearizability · safety not checked: the program reports no state"
-        text = "safety " + " ".join(f"{self._mark(one)} {one.word}" for one in SafetyProperty)
+        text = "safety " + " ".join(
+            f"{self._mark(property_)} {property_.word}" for property_ in SafetyProperty
+        )
         if is_undecided:
             text += " ? linearizability"
         if self.view.has_guessed_logs:
@@ -359,7 +362,7 @@ class ScriptRunner:
         assert line.condition is not None
         seen = line.condition.explain(self.view)
         found = tuple(standstills(self._activity, self._now()))
-        reasons = [one.line for one in found]
+        reasons = [standstill.line for standstill in found]
         if has_given_up:
             reasons.append(f"  the wait ended after {duration_text(waited)}, as nothing changes")
 

@@ -25,7 +25,7 @@ from raftviz.api.lab import Answer, Lab
 from raftviz.commands.begin import Begin, BeginCommand
 from raftviz.commands.language import is_blank
 from raftviz.commands.scripts import Expect
-from raftviz.diagnosis.standstill.activity import Origin
+from raftviz.diagnosis.origin import Origin
 from raftviz.model.text.typography import visible
 from raftviz.model.view import ClusterView
 from raftviz.script.parser import Line

@@ -62,8 +62,10 @@ class ProgramPlan(BasePlan):
     """The time in milliseconds at which all faults are healed."""
     down: tuple[ServerId, ...] = ()
     """A minority that is killed at the end, so that recovery needs all other servers."""
-    patience: float = RECOVERY_TIMEOUTS
-    """As ``RECOVERY_TIMEOUTS``. With 0, the run ends at ``end``."""
+    recovers: bool = True
+    """Whether the run goes on after ``end``, to check that the cluster recovers."""
+    recovery_timeouts: float = RECOVERY_TIMEOUTS
+    """The number of election timeouts that each step of that recovery may take."""
     episodes: int = 0
     """The number of episodes that a ``Driver`` has yet to draw, while the plan runs."""
     extras: tuple[str, ...] = ()
@@ -95,7 +97,7 @@ class ProgramPlan(BasePlan):
             yield step.command
         if self.end > now:
             yield wait_until(self.end)
-        if self.patience:
+        if self.recovers:
             yield from self._recovery()
 
     def _recovery(self) -> Iterator[str]:
@@ -146,7 +148,8 @@ class ProgramPlan(BasePlan):
 
     def _expect(self, condition: str) -> str:
         _, timeout = self.options.election_timeout
-        return f"expect {condition} within {format_duration(round(self.patience * timeout, 3))}"
+        seconds = round(self.recovery_timeouts * timeout, 3)
+        return f"expect {condition} within {format_duration(seconds)}"
 
     @property
     def expectations(self) -> dict[str, str]:
@@ -167,7 +170,7 @@ class ProgramPlan(BasePlan):
     def until(self, end: int) -> ProgramPlan:
         """Return the plan up to ``end``, without the check of recovery."""
         steps = tuple(step for step in self.steps if step.time < end)
-        return replace(self, steps=steps, end=end, patience=0)
+        return replace(self, steps=steps, end=end, recovers=False)
 
     def with_pause(self, start: int, end: int, pause: int) -> ProgramPlan:
         """Return the plan with a pause in place of an interval and its steps. Later steps move."""

@@ -68,7 +68,7 @@ def cause_hint(failure: Failure | None, options: LabOptions) -> list[str]:
     """Return the line that names the explorer's key for the cause, if that key applies."""
     if failure and failure.origins and not options.real_time:
         return ["to find its cause: press y there, for the moment at which this began"]
-    has_cause = failure and failure.what in (SERVER_EXITED, *(one.value for one in LESSONS))
+    has_cause = failure and failure.what in (SERVER_EXITED, *(broken.value for broken in LESSONS))
     hint = "to find its cause: press y there, for the delivery at which the offending state arose"
     return [hint] if has_cause and options.maelstrom else []
 

@@ -137,7 +137,9 @@ def is_deterministic(options: LabOptions) -> bool:
 def slowness(options: LabOptions) -> int:
     """Return how many of the lab's election timeouts pass before a program's first message."""
     runner = play(options, read_script(b"expect size(messages) > 0 within 30s", options.servers))
-    silence = 0 if runner.failure else runner.view.time
+    if runner.failure:
+        return 1  # a program that never sends is not known to be slow
+    silence = runner.view.time
     _, longest_timeout = options.election_timeout
     return max(math.ceil(silence / longest_timeout), 1)
 
@@ -165,7 +167,7 @@ wait {format_duration(round(timeout, 3))}"""
     view = play(options, read_script(script.encode(), options.servers)).view
     ops = (reported_op(entry) for server in view.servers.values() for entry in server.log)
     messages = (landed.flight.message for landed in view.recent)
-    bodies = (body_of(one) for one in messages if isinstance(one, JsonMessage))
+    bodies = (body_of(message) for message in messages if isinstance(message, JsonMessage))
     return _contains_write([*ops, *bodies])
 
 
@@ -310,7 +312,7 @@ class SeedTotals:
         if self.undecided:
             lines.append(f"histories too long or too concurrent to check: {self.undecided:,}")
         shown = sorted(self.warnings.values())[:MAX_SHOWN_WARNINGS]
-        lines += (printable(f"warning in seed {one.seed}: {one.text}") for one in shown)
+        lines += (printable(f"warning in seed {warning.seed}: {warning.text}") for warning in shown)
         return lines
 
 
@@ -359,12 +361,13 @@ class SeedJob:
             settings.setdefault("snapshot_entries", interval)
         options = LabOptions(**settings)
         _, timeout = options.election_timeout
-        patience = max(RECOVERY_TIMEOUTS * self.slowness, ANSWER_SECONDS / timeout)
+        recovery_timeouts = max(RECOVERY_TIMEOUTS * self.slowness, ANSWER_SECONDS / timeout)
         return ProgramPlan(
             options=options,
             steps=(),
             end=0,
-            patience=patience if self.recovers else 0,
+            recovers=self.recovers,
+            recovery_timeouts=recovery_timeouts,
             episodes=EPISODES_PER_RUN,
             extras=self.extras if options.maelstrom else (),
             stalls=self.stalls and seed % 2 == 1,

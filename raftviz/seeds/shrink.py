@@ -30,8 +30,8 @@ MAX_SECONDS = 40.0
 """The limit on the real time spent on a program's failure. A run that hangs has few events."""
 MIN_STEP_MS = 50
 """The smallest amount, in milliseconds, by which the shrinker tries to shorten a failing run."""
-SHORT_PATIENCE = 10
-"""The patience of trial runs that do not recover. Only the last one has the full patience."""
+TRIAL_RECOVERY_TIMEOUTS = 10
+"""The election timeouts for which trial runs wait for a recovery. The last run waits in full."""
 ELECTION_DELAYS = 6
 """The network delays after ``timeout`` by which a new leader has committed its first entry."""
 NO_EPISODE = -1
@@ -165,9 +165,9 @@ class _ProgramShrinker(_Shrinker[ProgramPlan]):
     def shrink(self) -> SeedResult:
         """Remove episodes, and then steps and pauses for as long as that removes a step."""
         original = self._best
-        patience = self._plan.patience
+        full_timeouts = self._plan.recovery_timeouts
         if self._what == NO_RECOVERY:
-            self._plan = replace(self._plan, patience=SHORT_PATIENCE)
+            self._plan = replace(self._plan, recovery_timeouts=TRIAL_RECOVERY_TIMEOUTS)
         self._cut_at_failure()
         self._drop_episodes()
         size = math.inf
@@ -177,7 +177,8 @@ class _ProgramShrinker(_Shrinker[ProgramPlan]):
             self._drop_pauses()
         if self._what != NO_RECOVERY:
             return self._best
-        confirmed = self._run_plan(replace(self._plan, patience=patience))
+        full_plan = replace(self._plan, recovers=True, recovery_timeouts=full_timeouts)
+        confirmed = self._run_plan(full_plan)
         return confirmed if confirmed.failure and confirmed.failure.what == self._what else original
 
     def _cut_at_failure(self) -> None:
@@ -188,7 +189,7 @@ class _ProgramShrinker(_Shrinker[ProgramPlan]):
         if end <= self._plan.end:
             self._plan = self._plan.until(end)
             self._best = replace(self._best, plan=self._plan)
-        elif self._plan.patience and self._what != NO_RECOVERY:  # the repairs alone may suffice
+        elif self._plan.recovers and self._what != NO_RECOVERY:  # the repairs alone may suffice
             repairs = (TimedStep(self._plan.end, command, NO_EPISODE) for command in REPAIRS)
             self._fails(replace(self._plan, steps=(*self._plan.steps, *repairs)).until(end))
 
@@ -227,7 +228,7 @@ class _ProgramShrinker(_Shrinker[ProgramPlan]):
 
     def _drop_steps(self) -> None:
         """Try the plan without its final crashes, without any operation, and without each step."""
-        if self._plan.patience and self._plan.down:
+        if self._plan.recovers and self._plan.down:
             self._fails(replace(self._plan, down=()))
         self._fails_without({step for step in self._plan.steps if step.is_operation})
         for step in reversed(self._plan.steps):  # an episode is too short to gain from ddmin

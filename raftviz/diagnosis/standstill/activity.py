@@ -4,26 +4,24 @@ from __future__ import annotations
 
 import math
 from collections import deque
+from collections.abc import Sequence
 from dataclasses import dataclass
 from typing import NamedTuple
 
 from raft.core.events import EntriesAppended, Role, TimerArmed
 from raft.core.messages import Index, ServerId, Term
-from raft.wire.frames import JsonMessage
 from raftviz.commands.clients import ClientCommand
 from raftviz.commands.language import try_parse
 from raftviz.commands.load import LoadCommand
+from raftviz.diagnosis.deliveries import DeliveryRecord, MessageStep
+from raftviz.diagnosis.origin import Origin
 from raftviz.model import events as ev
-from raftviz.model.explain.causes import CausalEvent
 from raftviz.model.faults import ServerClockChanged
-from raftviz.model.maelstrom import paper_name_of
 from raftviz.model.server_view import ServerView
 from raftviz.model.view import ClusterView
 
 KEPT = 20_000
 """The number of deliveries, and of changes of state, that are kept."""
-SAME_INSTANT = 1e-6
-"""The seconds by which rounding may shift an event between two runs."""
 _FAULTS = frozenset(
     (
         *(ev.LinkChanged, ev.MessageHeld, ServerClockChanged),
@@ -31,20 +29,6 @@ _FAULTS = frozenset(
     )
 )
 """The events in which a fault begins or ends."""
-
-
-class Origin(NamedTuple):
-    """The turn of a server in which a failure of progress began.
-
-    It is named by its time, because a run in the explorer numbers its events differently.
-    """
-
-    time: float
-    server: ServerId
-
-    def includes(self, event: CausalEvent) -> bool:
-        """Return whether an event is part of this turn."""
-        return event.server == self.server and abs(event.at - self.time) < SAME_INSTANT
 
 
 @dataclass(frozen=True, slots=True)
@@ -66,27 +50,6 @@ class Standstill:
     def line(self) -> str:
         """The indented line of a report."""
         return f"  no progress: {self.text}"
-
-
-class DeliveredMessage(NamedTuple):
-    """A program's message, which was ``sent`` and which ``arrived`` at these times."""
-
-    message: JsonMessage
-    sent: float
-    arrived: float
-
-    @property
-    def kind(self) -> str | None:
-        """The paper's name for the message; None if it is not recognised."""
-        return paper_name_of(self.message)
-
-    @property
-    def sending(self) -> Origin:
-        return Origin(self.sent, self.message.src)
-
-    @property
-    def arrival(self) -> Origin:
-        return Origin(self.arrived, self.message.dst)
 
 
 class RaftState(NamedTuple):
@@ -140,7 +103,7 @@ class Activity:
     def __init__(self, view: ClusterView) -> None:
         self.view = view
         self.calm_since = 0.0
-        self.deliveries: deque[DeliveredMessage] = deque(maxlen=KEPT)
+        self._record = DeliveryRecord(max_steps=KEPT, max_inbox=0)
         self.transitions: deque[Transition] = deque(maxlen=KEPT)
         self.first_sent: Origin | None = None
         """The sending of the run's first message."""
@@ -167,26 +130,27 @@ class Activity:
             self.last_sent = Origin(event.virtual_time, what.message.src)
             self.first_sent = self.first_sent or self.last_sent
         elif type(what) is ev.MessageDelivered:
-            self._note_delivery(what.message_id)
+            self._note_delivery(event, what.message_id)
         elif type(what) is ev.OperationReturned and what.outcome is ev.Outcome.OK:
             self.last_success = event.virtual_time
         elif type(what) is TimerArmed:
             self.reports_timers |= what.interval > 0
         elif _is_disturbance(what):
             self.calm_since = event.virtual_time
-            self.deliveries.clear()
+            self._record.clear()
             self.transitions.clear()
-            self._states = {one.id: RaftState.of(one) for one in self.view.servers.values()}
+            self._states = {
+                server.id: RaftState.of(server) for server in self.view.servers.values()
+            }
         elif event.source in self.view.servers:
             self._note_state(self.view.servers[event.source], event.virtual_time)
 
-    def _note_delivery(self, message_id: int) -> None:
+    def _note_delivery(self, event: ev.Event, message_id: int) -> None:
         if not self.view.recent:
             return
-        landed = self.view.recent[-1]
-        flight = landed.flight
-        if flight.message_id == message_id and isinstance(flight.message, JsonMessage):
-            self.deliveries.append(DeliveredMessage(flight.message, flight.sent, landed.at))
+        flight = self.view.recent[-1].flight
+        if flight.message_id == message_id:
+            self._record.add_arrival(event, flight, self.view)
 
     def _note_state(self, server: ServerView, time: float) -> None:
         """Record a change of state. The events of one report make a single transition."""
@@ -202,6 +166,11 @@ class Activity:
         if self.transitions and self.transitions[-1].origin == (time, server.id):
             old = self.transitions.pop().old
         self.transitions.append(Transition(time, server.id, old, new))
+
+    @property
+    def deliveries(self) -> Sequence[MessageStep]:
+        """The arrivals of messages, oldest first."""
+        return self._record.steps
 
     @property
     def running(self) -> list[ServerView]:
@@ -244,10 +213,14 @@ class Activity:
         has_skew = any(server.clock != 1 for server in self.running)
         return len(running) >= self.majority and not has_faults and not has_skew
 
-    def between(self, src: ServerId, dst: ServerId, since: float) -> list[DeliveredMessage]:
+    def between(self, src: ServerId, dst: ServerId, since: float) -> list[MessageStep]:
         """Return the delivered messages that one server has sent another since a time."""
-        on_link = (one for one in self.deliveries if one.message.src == src)
-        return [one for one in on_link if one.message.dst == dst and one.sent >= since]
+        on_link = (delivery for delivery in self.deliveries if delivery.message.src == src)
+        return [
+            delivery
+            for delivery in on_link
+            if delivery.message.dst == dst and delivery.sent >= since
+        ]
 
 
 def _is_disturbance(what: ev.Payload) -> bool:

@@ -10,7 +10,8 @@ from raft.core.events import Role
 from raft.core.messages import ServerId
 from raft.core.words import role_name
 from raftviz.commands.targets import names
-from raftviz.diagnosis.standstill.activity import Activity, DeliveredMessage, Standstill, Transition
+from raftviz.diagnosis.deliveries import MessageStep
+from raftviz.diagnosis.standstill.activity import Activity, Standstill, Transition
 from raftviz.model.maelstrom import is_accepted
 from raftviz.model.server_view import ServerView
 from raftviz.model.text.events import clock_text, duration_text
@@ -68,10 +69,12 @@ def _interruptions(activity: Activity) -> list[_Interruption]:
             led_since.setdefault((change.server, change.old.term), activity.calm_since)
         if change.enters(Role.LEADER):
             led_since[change.server, change.new.term] = change.time
-    campaigns = [one for one in activity.transitions if one.enters(Role.CANDIDATE)]
+    campaigns = [
+        transition for transition in activity.transitions if transition.enters(Role.CANDIDATE)
+    ]
     found = []
     for (leader, term), since in led_since.items():
-        campaign = next((one for one in campaigns if one.new.term > term), None)
+        campaign = next((election for election in campaigns if election.new.term > term), None)
         if campaign and campaign.old.term == term and campaign.time > max(since, settled):
             found.append(_Interruption(campaign, leader, since))
     return found
@@ -84,7 +87,7 @@ def _describe_interruption(activity: Activity, interruption: _Interruption) -> s
     if campaign.server == leader:
         return f"{start}, although it is the leader"
     sent = activity.between(leader, campaign.server, led_since)
-    heard = [one.arrived for one in sent if one.arrived < campaign.time]
+    heard = [delivery.time for delivery in sent if delivery.time < campaign.time]
     silence = campaign.time - max(heard, default=led_since)
     shortest_timeout = activity.view.settings.election_timeout_min
     if heard and silence < shortest_timeout:
@@ -99,21 +102,29 @@ def _describe_interruption(activity: Activity, interruption: _Interruption) -> s
 def failed_elections(activity: Activity) -> Standstill | None:
     """Describe the elections since there last was a leader, if there were several."""
     changes = activity.transitions
-    with_leader = (one for one in changes if Role.LEADER in (one.old.role, one.new.role))
-    since = max((one.time for one in with_leader), default=activity.calm_since)
-    later = (one for one in changes if one.time > since)
-    campaigns = [one for one in later if one.enters(Role.CANDIDATE)]
-    candidates = Counter(one.new.term for one in campaigns)
-    replies = [one for one in activity.deliveries if one.sent > since and one.kind in _VOTE_REPLIES]
+    with_leader = (
+        change for change in changes if Role.LEADER in (change.old.role, change.new.role)
+    )
+    since = max((change.time for change in with_leader), default=activity.calm_since)
+    later = (change for change in changes if change.time > since)
+    campaigns = [change for change in later if change.enters(Role.CANDIDATE)]
+    candidates = Counter(campaign.new.term for campaign in campaigns)
+    replies = [
+        delivery
+        for delivery in activity.deliveries
+        if delivery.sent > since and delivery.kind in _VOTE_REPLIES
+    ]
     if outdated := _outdated_requests(activity, since):
         return outdated
     if len(candidates) < NOTABLE_ROUNDS:
         return _refused_pre_votes(replies)
     if ignored := _ignored_majorities(activity, replies):
         return ignored
-    lone = [one for one in campaigns if candidates[one.new.term] == 1]
+    lone = [campaign for campaign in campaigns if candidates[campaign.new.term] == 1]
     if len(lone) < len(candidates) / 2:
-        return _split_votes([one for one in campaigns if candidates[one.new.term] > 1])
+        return _split_votes(
+            [campaign for campaign in campaigns if candidates[campaign.new.term] > 1]
+        )
     text = f"{len(candidates)} elections in a row have produced no leader"
     origins = [lone[0].origin]
     if groundless := _groundless_refusals(activity, replies):
@@ -126,23 +137,21 @@ def failed_elections(activity: Activity) -> Standstill | None:
         origins.insert(0, refusals[0].sending)
     elif not activity.deliveries:
         text += ": the candidates send no message"
-    elif not replies and any(one.kind == "RequestVote" for one in activity.deliveries):
+    elif not replies and any(delivery.kind == "RequestVote" for delivery in activity.deliveries):
         text += ": the requests for votes arrive, but no reply to them"
     return Standstill(text, lone[0].time, tuple(origins), len(lone) >= CONCLUSIVE_DEFEATS)
 
 
-def _groundless_refusals(
-    activity: Activity, replies: list[DeliveredMessage]
-) -> list[DeliveredMessage]:
+def _groundless_refusals(activity: Activity, replies: list[MessageStep]) -> list[MessageStep]:
     """Return a voter's refusals of a candidate that neither an earlier vote nor the logs explain.
 
     A voter that enters a term because of a request has not voted in it. Two servers cannot each
     have the better log, so mutual refusals are groundless even if the logs are unknown.
     """
-    new_terms = {one.origin for one in activity.transitions if one.enters(Role.FOLLOWER)}
-    refusals = (one for one in replies if is_accepted(one.message) is False)
-    unbound = [one for one in refusals if one.sending in new_terms]
-    pairs = {(one.message.src, one.message.dst) for one in unbound}
+    new_terms = {change.origin for change in activity.transitions if change.enters(Role.FOLLOWER)}
+    refusals = (reply for reply in replies if is_accepted(reply.message) is False)
+    unbound = [refusal for refusal in refusals if refusal.sending in new_terms]
+    pairs = {(refusal.message.src, refusal.message.dst) for refusal in unbound}
     servers = activity.view.servers
 
     def is_groundless(voter: ServerId, candidate: ServerId) -> bool:
@@ -150,11 +159,13 @@ def _groundless_refusals(
             return servers[candidate].recency >= servers[voter].recency
         return (candidate, voter) in pairs
 
-    found = _refusals([one for one in unbound if is_groundless(one.message.src, one.message.dst)])
+    found = _refusals(
+        [refusal for refusal in unbound if is_groundless(refusal.message.src, refusal.message.dst)]
+    )
     return found if len(found) >= NOTABLE_ROUNDS else []
 
 
-def _describe_groundless(activity: Activity, refusals: list[DeliveredMessage]) -> str:
+def _describe_groundless(activity: Activity, refusals: list[MessageStep]) -> str:
     return (
         f"{_describe_refusals(refusals)} in a term that was new to it, and the logs do not explain "
         f"that{_describe_logs(activity, refusals[0])}; does it clear votedFor when its term rises, "
@@ -163,7 +174,7 @@ def _describe_groundless(activity: Activity, refusals: list[DeliveredMessage]) -
     )
 
 
-def _describe_logs(activity: Activity, refusal: DeliveredMessage) -> str:
+def _describe_logs(activity: Activity, refusal: MessageStep) -> str:
     """Return a parenthesis on where the logs of a candidate and a voter end, if they are known."""
     if not activity.knows_logs:
         return ""
@@ -177,7 +188,7 @@ def _describe_logs(activity: Activity, refusal: DeliveredMessage) -> str:
 
 def _passive_voter(activity: Activity, voter: ServerId, campaigns: list[Transition]) -> str:
     """Return a clause about a server that refuses its vote, if it never campaigns itself."""
-    if any(one.server == voter for one in campaigns):
+    if any(campaign.server == voter for campaign in campaigns):
         return ""
     text = ", but starts no election itself"
     deposed_at = activity.deposed_at.get(voter)
@@ -203,8 +214,12 @@ def idle_servers(activity: Activity, absence: Standstill) -> list[Standstill]:
         idle = [server.id for server in activity.running if server.role is role]
         if not idle:
             continue
-        changes = (one for one in activity.transitions if one.server in idle and one.enters(role))
-        last_changes = {one.server: one.origin for one in changes}
+        changes = (
+            change
+            for change in activity.transitions
+            if change.server in idle and change.enters(role)
+        )
+        last_changes = {change.server: change.origin for change in changes}
         origins = tuple(sorted(last_changes.values()))
         subject = f"stays a {role_name(role)}" if len(idle) == 1 else f"stay {role_name(role)}s"
         text = f"{names(idle)} {subject} without a leader, and without a new election; {question}"
@@ -215,7 +230,7 @@ def idle_servers(activity: Activity, absence: Standstill) -> list[Standstill]:
 def ignored_term(activity: Activity) -> Standstill | None:
     """Describe a server that keeps its term, although messages keep showing it a higher one."""
     for server in activity.running:
-        ignored = [one for one in activity.deliveries if _outdates(one, server)]
+        ignored = [delivery for delivery in activity.deliveries if _outdates(delivery, server)]
         if len(ignored) >= NOTABLE_ROUNDS:
             first = ignored[0]
             text = (
@@ -224,11 +239,11 @@ def ignored_term(activity: Activity) -> Standstill | None:
                 f"term {first.message.term} from S{first.message.src}; a higher term in any "
                 "request or reply must make it a follower in that term (§5.1)"
             )
-            return Standstill(text, first.arrived, (first.arrival,))
+            return Standstill(text, first.time, (first.arrival,))
     return None
 
 
-def _outdates(delivery: DeliveredMessage, server: ServerView) -> bool:
+def _outdates(delivery: MessageStep, server: ServerView) -> bool:
     """Return whether a message to a server has a term that the server must adopt.
 
     Pre-Vote's messages need not be adopted, and they may look like a request or a granted vote.
@@ -241,10 +256,10 @@ def _outdates(delivery: DeliveredMessage, server: ServerView) -> bool:
     return delivery.kind in _REPLICATION
 
 
-def _ignored_majorities(activity: Activity, replies: list[DeliveredMessage]) -> Standstill | None:
+def _ignored_majorities(activity: Activity, replies: list[MessageStep]) -> Standstill | None:
     """Describe candidates that received the votes of a majority, and yet did not lead."""
     voters: defaultdict[tuple[ServerId, int], set[ServerId]] = defaultdict(set)
-    deciding: dict[tuple[ServerId, int], DeliveredMessage] = {}
+    deciding: dict[tuple[ServerId, int], MessageStep] = {}
     for reply in replies:
         vote = reply.message
         if reply.kind == "RequestVoteReply" and is_accepted(vote):
@@ -256,19 +271,19 @@ def _ignored_majorities(activity: Activity, replies: list[DeliveredMessage]) -> 
         return None
     first = next(iter(deciding.values()))
     text = (
-        f"S{first.message.dst} has the votes of a majority at {clock_text(first.arrived)}, but "
+        f"S{first.message.dst} has the votes of a majority at {clock_text(first.time)}, but "
         f"does not become the leader; {len(deciding)} elections have ended like that"
     )
-    return Standstill(text, first.arrived, (first.arrival,), len(deciding) >= CONCLUSIVE_DEFEATS)
+    return Standstill(text, first.time, (first.arrival,), len(deciding) >= CONCLUSIVE_DEFEATS)
 
 
 def _split_votes(campaigns: list[Transition]) -> Standstill:
     """Describe elections with several candidates. Only equal timeouts keep them in step forever."""
-    rivals = sorted({one.server for one in campaigns})
-    rounds = len({one.new.term for one in campaigns})
+    rivals = sorted({campaign.server for campaign in campaigns})
+    rounds = len({campaign.new.term for campaign in campaigns})
     timeouts = []
     for rival in rivals:
-        starts = (one.time for one in campaigns if one.server == rival)
+        starts = (campaign.time for campaign in campaigns if campaign.server == rival)
         timeouts += [later - earlier for earlier, later in pairwise(starts)]
     text = f"{names(rivals)} have split the vote in {rounds} elections"
     are_equal = bool(timeouts) and max(timeouts) - min(timeouts) < SAME_TIMEOUT
@@ -281,13 +296,17 @@ def _split_votes(campaigns: list[Transition]) -> Standstill:
 def _outdated_requests(activity: Activity, since: float) -> Standstill | None:
     """Describe candidates whose RequestVote states a term that they have already left."""
 
-    def is_outdated(request: DeliveredMessage) -> bool:
-        own = (one for one in reversed(activity.transitions) if one.server == request.message.src)
-        term = next((one.new.term for one in own if one.time <= request.sent), 0)
+    def is_outdated(request: MessageStep) -> bool:
+        own = (
+            change
+            for change in reversed(activity.transitions)
+            if change.server == request.message.src
+        )
+        term = next((change.new.term for change in own if change.time <= request.sent), 0)
         return 0 < request.message.term < term
 
-    recent = (one for one in activity.deliveries if one.sent > since)
-    requests = [one for one in recent if one.kind == "RequestVote"]
+    recent = (delivery for delivery in activity.deliveries if delivery.sent > since)
+    requests = [delivery for delivery in recent if delivery.kind == "RequestVote"]
     latest = requests[-CONCLUSIVE_ROUNDS:]
     if len(latest) < CONCLUSIVE_ROUNDS or not all(map(is_outdated, latest)):
         return None
@@ -299,7 +318,7 @@ def _outdated_requests(activity: Activity, since: float) -> Standstill | None:
     return Standstill(text, first.sent, (first.sending,))
 
 
-def _refused_pre_votes(replies: list[DeliveredMessage]) -> Standstill | None:
+def _refused_pre_votes(replies: list[MessageStep]) -> Standstill | None:
     """Describe requests for votes that are refused again and again, while no term rises."""
     refusals = _refusals(replies)
     if len(refusals) < CONCLUSIVE_ROUNDS:
@@ -308,16 +327,16 @@ def _refused_pre_votes(replies: list[DeliveredMessage]) -> Standstill | None:
     return Standstill(text, refusals[0].sent, (refusals[0].sending,))
 
 
-def _refusals(replies: list[DeliveredMessage]) -> list[DeliveredMessage]:
+def _refusals(replies: list[MessageStep]) -> list[MessageStep]:
     """Return the refusals of the pair of a voter and a candidate that has the most of them."""
-    by_pair: defaultdict[tuple[ServerId, ServerId], list[DeliveredMessage]] = defaultdict(list)
+    by_pair: defaultdict[tuple[ServerId, ServerId], list[MessageStep]] = defaultdict(list)
     for reply in replies:
         if is_accepted(reply.message) is False:
             by_pair[reply.message.src, reply.message.dst].append(reply)
     return max(by_pair.values(), key=len, default=[])
 
 
-def _describe_refusals(refusals: list[DeliveredMessage]) -> str:
+def _describe_refusals(refusals: list[MessageStep]) -> str:
     refusal = refusals[0].message
     times = "once" if len(refusals) == 1 else f"{len(refusals)} times"
     return f"S{refusal.src} has refused S{refusal.dst} its vote {times}"

@@ -9,8 +9,9 @@ from dataclasses import dataclass
 
 from raft.printable import printable
 from raft.wire.frames import JsonMessage
-from raftviz.diagnosis.standstill.activity import DeliveredMessage, Standstill
-from raftviz.model.maelstrom import body_of, entry_count, is_accepted, previous_index
+from raftviz.diagnosis.deliveries import MessageStep
+from raftviz.diagnosis.standstill.activity import Standstill
+from raftviz.model.maelstrom import body_of, entry_count, is_accepted, previous_index, values_named
 from raftviz.model.text.messages import own_fields
 
 NOTABLE_REPEATS = 5
@@ -20,7 +21,7 @@ CONCLUSIVE_REPEATS = 20
 _MESSAGE_NUMBERS = frozenset(("msg_id", "in_reply_to"))
 _CLIENT_DATA = frozenset(("key", "value", "from", "to"))
 _LEADER_COMMIT = "leadercommit", "leadercommitindex", "commitindex", "commit"
-"""The usual names of leaderCommit, in lower case and without underscores."""
+"""The usual names of leaderCommit, reduced to their letters in lower case."""
 _MATCH_INDEX = "matchindex", "match", "index", "lastindex", "lastlogindex"
 """The same for the index that a successful reply acknowledges."""
 _HINT = re.compile(r"index|idx|len|hint|match|conflict|next|xterm", re.IGNORECASE)
@@ -34,25 +35,25 @@ class Exchange:
     """The delivered messages of a leader to a follower, and back, that were sent since a time."""
 
     since: float
-    requests: list[DeliveredMessage]
-    replies: list[DeliveredMessage]
+    requests: list[MessageStep]
+    replies: list[MessageStep]
 
     @property
     def has_accepted_entries(self) -> bool:
         """Whether the follower has reported a success after it was sent entries."""
-        first = next((one for one in self.requests if entry_count(one.message)), None)
-        return first is not None and any(is_accepted(one.message) for one in self._after(first))
+        first = next((request for request in self.requests if entry_count(request.message)), None)
+        return first is not None and any(is_accepted(reply.message) for reply in self._after(first))
 
-    def with_leader_commit(self) -> list[tuple[DeliveredMessage, int]]:
+    def with_leader_commit(self) -> list[tuple[MessageStep, int]]:
         """Return the AppendEntries that state a leaderCommit, each with its value."""
-        appends = (one for one in self.requests if one.kind == "AppendEntries")
-        pairs = ((one, _number(one.message, _LEADER_COMMIT)) for one in appends)
+        appends = (request for request in self.requests if request.kind == "AppendEntries")
+        pairs = ((request, _number(request.message, _LEADER_COMMIT)) for request in appends)
         return [(request, commit) for request, commit in pairs if commit is not None]
 
     def repeated_snapshot(self) -> Standstill | None:
         """Describe a snapshot that is sent again and again, while no message says anything new."""
         repeated = _since_last_news(self.requests)
-        snapshots = [one for one in repeated if one.kind == "InstallSnapshot"]
+        snapshots = [request for request in repeated if request.kind == "InstallSnapshot"]
         if len(snapshots) < NOTABLE_REPEATS:
             return None
         first = snapshots[0]
@@ -75,7 +76,9 @@ class Exchange:
         repeated = _since_lowest_index(self._since_last_success())
         if not repeated:
             return None
-        rejections = [one for one in self._after(repeated[0]) if one.kind == "AppendEntriesReply"]
+        rejections = [
+            reply for reply in self._after(repeated[0]) if reply.kind == "AppendEntriesReply"
+        ]
         if len(rejections) < NOTABLE_REPEATS:
             return None
         first = rejections[0]
@@ -94,7 +97,7 @@ class Exchange:
         if len(repeated) < NOTABLE_REPEATS:
             return None
         first = repeated[0]
-        if all(_is_heartbeat(one) for one in repeated):
+        if all(_is_heartbeat(request) for request in repeated):
             text = f"{lack}, which has sent it {len(repeated)} AppendEntries without any entries"
         elif not self._after(first):
             text = f"{lack}, and has answered none of its last {len(repeated)} messages"
@@ -103,27 +106,27 @@ class Exchange:
         is_conclusive = may_be_conclusive and _keeps_resending(repeated)
         return Standstill(text, first.sent, (first.sending, first.arrival), is_conclusive)
 
-    def success_up_to(self, index: int) -> DeliveredMessage | None:
+    def success_up_to(self, index: int) -> MessageStep | None:
         """Return the first reply whose own field reports a match up to an index, or beyond."""
-        answers = (one for one in self.replies if one.kind == "AppendEntriesReply")
-        return next((one for one in answers if _acknowledges(one.message, index)), None)
+        answers = (reply for reply in self.replies if reply.kind == "AppendEntriesReply")
+        return next((reply for reply in answers if _acknowledges(reply.message, index)), None)
 
-    def _after(self, request: DeliveredMessage) -> list[DeliveredMessage]:
+    def _after(self, request: MessageStep) -> list[MessageStep]:
         """Return the replies that the follower has sent since a request arrived."""
-        return [one for one in self.replies if one.sent >= request.arrived]
+        return [reply for reply in self.replies if reply.sent >= request.time]
 
-    def _since_last_success(self) -> list[DeliveredMessage]:
+    def _since_last_success(self) -> list[MessageStep]:
         """Return the requests after the last AppendEntries that the follower did not reject."""
-        answers = (one for one in self.replies if one.kind == "AppendEntriesReply")
-        successes = (one.sent for one in answers if is_accepted(one.message) is not False)
+        answers = (reply for reply in self.replies if reply.kind == "AppendEntriesReply")
+        successes = (reply.sent for reply in answers if is_accepted(reply.message) is not False)
         last_success = max(successes, default=-math.inf)
-        return [one for one in self.requests if one.arrived > last_success]
+        return [request for request in self.requests if request.time > last_success]
 
 
 def _number(message: JsonMessage, names: tuple[str, ...]) -> int | None:
     """Return the whole number that a message has under one of these names, if it has one."""
-    for name, value in body_of(message).items():
-        if name.replace("_", "").lower() in names and type(value) is int:
+    for value in values_named(body_of(message), names):
+        if type(value) is int:
             return value
     return None
 
@@ -142,14 +145,14 @@ def hint_text(reply: JsonMessage) -> str:
     return printable(" ".join(hints), MAX_HINT)
 
 
-def _previous_indexes(requests: list[DeliveredMessage]) -> list[int]:
+def _previous_indexes(requests: list[MessageStep]) -> list[int]:
     """Return the prevLogIndex of each request, or nothing unless all of them state one."""
-    indexes = [previous_index(one.message) for one in requests]
+    indexes = [previous_index(request.message) for request in requests]
     stated = [index for index in indexes if index is not None]
     return stated if len(stated) == len(requests) else []
 
 
-def _since_lowest_index(requests: list[DeliveredMessage]) -> list[DeliveredMessage]:
+def _since_lowest_index(requests: list[MessageStep]) -> list[MessageStep]:
     """Return the requests since the leader last backed up further than before."""
     indexes = _previous_indexes(requests)
     if not indexes:
@@ -157,7 +160,7 @@ def _since_lowest_index(requests: list[DeliveredMessage]) -> list[DeliveredMessa
     return requests[indexes.index(min(indexes)) :]
 
 
-def _common_part(requests: list[DeliveredMessage]) -> str:
+def _common_part(requests: list[MessageStep]) -> str:
     """Return the words for what some repeated AppendEntries have in common."""
     indexes = set(_previous_indexes(requests))
     if not indexes:
@@ -167,20 +170,20 @@ def _common_part(requests: list[DeliveredMessage]) -> str:
     return f"a prevLogIndex no lower than {min(indexes)}"
 
 
-def _keeps_resending(requests: list[DeliveredMessage]) -> bool:
+def _keeps_resending(requests: list[MessageStep]) -> bool:
     """Return whether enough of some repeated requests carry entries to prove a loop.
 
     Heartbeats prove nothing: a leader may ignore their replies while it waits to resend entries.
     """
-    with_entries = [one for one in requests if entry_count(one.message)]
+    with_entries = [request for request in requests if entry_count(request.message)]
     return len(with_entries) >= CONCLUSIVE_REPEATS
 
 
-def _is_heartbeat(request: DeliveredMessage) -> bool:
+def _is_heartbeat(request: MessageStep) -> bool:
     return request.kind == "AppendEntries" and entry_count(request.message) == 0
 
 
-def _since_last_news(messages: list[DeliveredMessage]) -> list[DeliveredMessage]:
+def _since_last_news(messages: list[MessageStep]) -> list[MessageStep]:
     """Return the messages from the last one that is unlike all before it.
 
     A leader that is getting anywhere, however slowly, sends some number that it has not sent yet.

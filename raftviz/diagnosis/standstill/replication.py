@@ -28,7 +28,7 @@ class Replication:
         self._activity = activity
         self._leader = leader
         self._followers = [server for server in activity.running if server is not leader]
-        wins = (one.time for one in activity.transitions if one.enters(Role.LEADER))
+        wins = (change.time for change in activity.transitions if change.enters(Role.LEADER))
         self._since = max(wins, default=activity.calm_since)
         view = activity.view
         self._knows_logs = not view.has_guessed_logs and leader.last_index > 0
@@ -36,12 +36,12 @@ class Replication:
     def standstills(self) -> Iterator[Standstill]:
         """Yield what keeps entries from their next stage, the earliest stage first."""
         stuck = list(filter(None, map(self._stuck_follower, self._followers)))
-        others = len(self._activity.running) - sum(one.is_conclusive for one in stuck)
+        others = len(self._activity.running) - sum(standstill.is_conclusive for standstill in stuck)
         if others < self._activity.majority:
-            since = max(one.since for one in stuck)
-            yield from (replace(one, since=since) for one in stuck)
+            since = max(standstill.since for standstill in stuck)
+            yield from (replace(standstill, since=since) for standstill in stuck)
         else:  # the leader can do without these followers
-            yield from (replace(one, is_conclusive=False) for one in stuck)
+            yield from (replace(standstill, is_conclusive=False) for standstill in stuck)
         if self._knows_logs:
             yield from filter(None, (self._uncommitted(), self._unapplied(), self._unanswered()))
             yield from filter(None, map(self._unlearned_commit, self._followers))
@@ -49,19 +49,21 @@ class Replication:
             yield from filter(None, [self._without_logs()])
 
     def _changes(self, server: ServerView) -> list[Transition]:
-        changes = (one for one in self._activity.transitions if one.server == server.id)
-        return [one for one in changes if one.time >= self._since]
+        changes = (change for change in self._activity.transitions if change.server == server.id)
+        return [change for change in changes if change.time >= self._since]
 
     def _reached(self, server: ServerView, holds: Callable[[RaftState], bool]) -> Transition | None:
         """Return the change that last made a condition true of a server, if it is on record."""
         changes = reversed(self._changes(server))
-        return next((one for one in changes if holds(one.new) and not holds(one.old)), None)
+        return next(
+            (change for change in changes if holds(change.new) and not holds(change.old)), None
+        )
 
     # --- From the leader to a follower -----------------------------------------------------------
 
     def _stuck_follower(self, follower: ServerView) -> Standstill | None:
         """Describe the exchange that has gone on since a follower's log last changed."""
-        changes = (one.time for one in self._changes(follower) if one.changes_log)
+        changes = (change.time for change in self._changes(follower) if change.changes_log)
         exchange = self._exchange(follower, max(changes, default=self._since))
         snapshot = exchange.repeated_snapshot()
         rejection = exchange.repeated_rejection(partial(self._rejection_cause, follower))
@@ -145,7 +147,7 @@ class Replication:
             return None
         committed = self._reached(leader, lambda state: state.commit_index >= index)
         stored = self._reached(follower, lambda state: state.last_index >= index)
-        since = max((one.time for one in (committed, stored) if one), default=self._since)
+        since = max((change.time for change in (committed, stored) if change), default=self._since)
         requests = self._exchange(follower, since).with_leader_commit()
         if len(requests) < NOTABLE_REPEATS:
             return None
@@ -163,11 +165,13 @@ class Replication:
 
     def _without_logs(self) -> Standstill | None:
         """Describe by the messages alone how far entries get, if no client is answered."""
-        is_asked = any(one.invoked >= self._since for one in self._activity.view.operations)
+        is_asked = any(
+            operation.invoked >= self._since for operation in self._activity.view.operations
+        )
         if not is_asked or self._has_answered(self._since):
             return None
-        exchanges = [self._exchange(one, self._since) for one in self._followers]
-        accepted = [one for one in exchanges if one.has_accepted_entries]
+        exchanges = [self._exchange(follower, self._since) for follower in self._followers]
+        accepted = [exchange for exchange in exchanges if exchange.has_accepted_entries]
         if not accepted or 1 + len(accepted) < self._activity.majority:
             return None
         requests = accepted[0].with_leader_commit()
@@ -195,35 +199,37 @@ class Replication:
         """Describe the first entry of the leader's term that a majority has, but is uncommitted."""
         leader = self._leader
         pending = map(Index, range(leader.commit_index + 1, leader.last_index + 1))
-        index = next((one for one in pending if _term_at(leader, one) == leader.term), None)
-        shows_commits = any(one.commit_index for one in self._activity.view.servers.values())
+        index = next(
+            (candidate for candidate in pending if _term_at(leader, candidate) == leader.term), None
+        )
+        shows_commits = any(server.commit_index for server in self._activity.view.servers.values())
         hides_commits = not shows_commits and self._has_answered(0.0)
         if index is None or hides_commits:
             return None
-        holders = [one for one in self._followers if _has_entry(one, leader, index)]
+        holders = [follower for follower in self._followers if _has_entry(follower, leader, index)]
         if 1 + len(holders) < self._activity.majority:
             return None
 
         def has_it(state: RaftState) -> bool:
             return state.last_index >= index and state.last_term == leader.term
 
-        copies = filter(None, (self._reached(one, has_it) for one in (leader, *holders)))
-        since = max((one.time for one in copies), default=self._since)
-        replies = [self._activity.between(one.id, leader.id, since) for one in holders]
-        servers = names(sorted(one.id for one in (leader, *holders)))
+        copies = filter(None, (self._reached(server, has_it) for server in (leader, *holders)))
+        since = max((copy.time for copy in copies), default=self._since)
+        replies = [self._activity.between(holder.id, leader.id, since) for holder in holders]
+        servers = names(sorted(server.id for server in (leader, *holders)))
         text = (
             f"entry {index} is of the leader's term and has been on {servers} since "
             f"{clock_text(since)}, but the leader S{leader.id} leaves its commit index at "
             f"{leader.commit_index}"
         )
-        origins = tuple(sorted(each[0].arrival for each in replies if each))
+        origins = tuple(sorted(answers[0].arrival for answers in replies if answers))
         return Standstill(text, since, origins)
 
     def _unapplied(self) -> Standstill | None:
         """Describe a leader that commits entries, but applies none and answers no client."""
         leader = self._leader
         commits = self._prompt(lambda state: state.commit_index)
-        unapplied = [one for one in commits if one.new.last_applied == leader.last_applied]
+        unapplied = [commit for commit in commits if commit.new.last_applied == leader.last_applied]
         if leader.last_applied >= leader.commit_index or not unapplied:
             return None
         first = unapplied[0]

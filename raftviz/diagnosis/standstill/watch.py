@@ -8,7 +8,8 @@ from itertools import dropwhile
 
 from raftviz.commands.clients import OPERATION_SECONDS
 from raftviz.commands.targets import names
-from raftviz.diagnosis.standstill.activity import Activity, Origin, Standstill
+from raftviz.diagnosis.origin import Origin
+from raftviz.diagnosis.standstill.activity import Activity, Standstill
 from raftviz.diagnosis.standstill.elections import (
     failed_elections,
     idle_servers,
@@ -87,7 +88,9 @@ def standstills(activity: Activity, now: float) -> list[Standstill]:
         lasting = [ignored_term(activity), *_elections(activity)]
     else:
         lasting = [*Replication(activity, activity.leader).standstills(), *_refusals(activity)]
-    return found + [one for one in lasting if one and now - one.since >= notable]
+    return found + [
+        standstill for standstill in lasting if standstill and now - standstill.since >= notable
+    ]
 
 
 def _silence(activity: Activity) -> Standstill | None:
@@ -133,18 +136,20 @@ def _stopped_timers(activity: Activity) -> str:
 
 def _refusals(activity: Activity) -> Iterator[Standstill]:
     """Yield each kind of operation that has never succeeded since the cluster began to answer."""
-    ended = [one for one in activity.view.operations if one.outcome is not None]
-    calm = [one for one in ended if one.invoked > activity.calm_since]
-    served = list(dropwhile(lambda one: one.outcome is not Outcome.OK, calm))
+    ended = [operation for operation in activity.view.operations if operation.outcome is not None]
+    calm = [operation for operation in ended if operation.invoked > activity.calm_since]
+    served = list(dropwhile(lambda operation: operation.outcome is not Outcome.OK, calm))
     for kind in (OperationKind.PUT, OperationKind.GET):
-        failed = [one for one in served if one.kind is kind]
-        if len(failed) < NOTABLE_FAILURES or any(one.outcome is Outcome.OK for one in failed):
+        failed = [operation for operation in served if operation.kind is kind]
+        if len(failed) < NOTABLE_FAILURES or any(
+            operation.outcome is Outcome.OK for operation in failed
+        ):
             continue
         since = failed[0].invoked
         if activity.last_success > since:
             name = kind.name.lower()
             text = f"other operations succeed, but none of the last {len(failed)} {name}s"
-            are_refused = all(one.outcome is Outcome.FAILED for one in failed)
+            are_refused = all(operation.outcome is Outcome.FAILED for operation in failed)
             yield Standstill(text, since, (Origin(since, LAB),), are_refused)
 
 
@@ -176,7 +181,7 @@ class HopelessWait:
 
     def _is_hopeless(self, now: float) -> bool:
         activity = self._activity
-        latest_start = now - self._patience()
+        latest_start = now - self._conclusive_seconds()
         if self._start > latest_start or activity.view.settings.real_time:
             return False
         if self._demand is None:
@@ -184,7 +189,9 @@ class HopelessWait:
         if self._demand is not _Demand.ANSWER and not self._lacks_its_leader(now):
             return False
         found = standstills(activity, now)
-        return any(one.is_conclusive and one.since <= latest_start for one in found)
+        return any(
+            standstill.is_conclusive and standstill.since <= latest_start for standstill in found
+        )
 
     def _lacks_its_leader(self, now: float) -> bool:
         """Return whether elections are the obstacle. Replication does not matter to a leader."""
@@ -194,7 +201,7 @@ class HopelessWait:
         interrupted = interrupted_leaders(activity, now)
         return self._demand is _Demand.LASTING_LEADER and interrupted is not None
 
-    def _patience(self) -> float:
+    def _conclusive_seconds(self) -> float:
         """Return the seconds for which a standstill must last, however slow the program is."""
         activity = self._activity
         intervals = [server.timer_interval for server in activity.running]

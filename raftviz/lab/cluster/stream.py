@@ -8,8 +8,8 @@ from typing import TYPE_CHECKING
 
 from raft.clock import VirtualClock
 from raft.core.messages import ServerId
+from raftviz.diagnosis.checker import Checker
 from raftviz.lab.clock.scheduler import Speed
-from raftviz.model.checkers.checker import Checker
 from raftviz.model.events import Event, LabStarted, Payload
 from raftviz.model.pace import Pacer
 from raftviz.model.server_view import LAB

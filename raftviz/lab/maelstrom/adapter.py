@@ -146,7 +146,8 @@ class Adapter:
 
         Changes of state go first, so that viewers see a cause before the messages that it caused.
         """
-        idle, findings = None, self._shared.findings
+        findings = self._shared.findings
+        idle = None
         for line in lines:
             if (line.dest, line.kind) == (INIT_CLIENT, "init_ok"):
                 self.stalls = line.body.get("stalls") is True
@@ -201,7 +202,7 @@ class Adapter:
 
     def _on_idle(self, wake_at: float | None) -> None:
         state = self._state or ReportedState(self._guess.role)
-        if self.program_clock.on_idle(wake_at, state.election_at, state.role is Role.LEADER):
+        if self.program_clock.on_idle(wake_at, state):
             self._observers.publish([self.program_clock.timer], self._clock.now())
 
     def _route(self, line: OutputLine) -> None:

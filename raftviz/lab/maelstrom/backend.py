@@ -46,7 +46,8 @@ class MaelstromBackend(ProcessBackend):
         options, scheduler = self._options, self._scheduler
         port, seed = scheduler.inner_loop.new_port(), self._seeds.draw(server)
         # In lockstep, the lab sets the clock once the server is up.
-        clock = VirtualClock(float(options.real_time), scheduler.inner_loop.time)
+        rate = 1.0 if options.real_time else 0.0
+        clock = VirtualClock(rate, scheduler.inner_loop.time)
         clock.virtual = now
         identity = Identity(CLUSTER, server, self._run.secret)
         adapter = self.threads[server] = Adapter(identity, peers, clock, self._shared)

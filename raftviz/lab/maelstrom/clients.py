@@ -85,7 +85,9 @@ class LinKvClients:
     def abandon(self, connection: object) -> None:
         """Forget the requests that arrived on a connection that has closed."""
         pending = self._pending.items()
-        self._pending = {key: one for key, one in pending if one.connection is not connection}
+        self._pending = {
+            key: request for key, request in pending if request.connection is not connection
+        }
 
     def _body(self, request: frames.Request) -> dict[str, object] | None:
         match request:

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Mapping, Sequence
+from typing import NamedTuple
 
 from raftviz.lab.backends.process import MisbehavedError
 from raftviz.lab.maelstrom.dialect import Dialect
@@ -10,6 +11,13 @@ from raftviz.lab.maelstrom.lines import LAB, OutputLine, OutputLines, format_lin
 from raftviz.lab.maelstrom.ticks import ProgramClock
 
 INIT_CLIENT = "c0"
+
+
+class SentLine(NamedTuple):
+    """A line of a program's input, and when the lab sent it."""
+
+    time: float
+    text: str
 
 
 class Conversation:
@@ -23,8 +31,8 @@ class Conversation:
         """Whether the program has asked for ticks in its ``init_ok``."""
         self.lines: list[OutputLine] = []
         """The output that the caller has not taken yet."""
-        self.unanswered: tuple[float, str] | None = None
-        """The time and text of the first input after the latest output, if not in lockstep."""
+        self.unanswered: SentLine | None = None
+        """The first input after the latest output, if not in lockstep."""
         self._node = node
         self._clock = clock
         self._dialect = dialect
@@ -47,7 +55,8 @@ class Conversation:
 
     def take_input(self) -> bytes:
         """Return the bytes that are to be written to the program."""
-        lines, self._input = [self._dialect.input_line(self._node, one) for one in self._input], []
+        lines = [self._dialect.input_line(self._node, line) for line in self._input]
+        self._input = []
         return "\n".join((*lines, "")).encode()
 
     def take_lines(self) -> list[OutputLine]:
@@ -61,7 +70,7 @@ class Conversation:
             self._tick_around(lines)
         elif lines:
             self._input += lines
-            self.unanswered = self.unanswered or (now, lines[0])
+            self.unanswered = self.unanswered or SentLine(now, lines[0])
 
     def _tick_around(self, lines: Sequence[str]) -> None:
         """Queue a tick that sets the clock, the lines, and a tick that ends their work."""
@@ -69,7 +78,7 @@ class Conversation:
         tick = format_line(LAB, self._node, {"type": "tick", "now": self._clock.advance()})
         sets_clock = bool(lines) and self._clock.now > before
         self._input += [tick, *lines, tick] if sets_clock else [*lines, tick]
-        self._ticks = 1 + sets_clock
+        self._ticks = 2 if sets_clock else 1
         self._last_input = lines[-1] if lines else tick
 
     def receive(self, data: bytes, now: float) -> None:

@@ -74,17 +74,17 @@ class Findings:
 
     def advice(self, line: OutputLine) -> Iterator[AdviceOffered]:
         """Yield the advice in an ``init_ok`` that no earlier one had."""
-        for one in _advice_in(line):
-            if one not in self._advised:
-                self._advised.add(one)
-                yield one
+        for advice in _advice_in(line):
+            if advice not in self._advised:
+                self._advised.add(advice)
+                yield advice
 
     def new_advice(self, server: ServerId, line: OutputLine) -> Iterator[AdviceOffered]:
         """Yield all advice in a line, which replaces earlier advice on the same properties."""
-        for one in _advice_in(line):
-            if one.promise == _SAME_OPS:
-                self._clues[server] = one
-            yield one
+        for advice in _advice_in(line):
+            if advice.promise == _SAME_OPS:
+                self._clues[server] = advice
+            yield advice
 
     def warning(self, server: ServerId, line: OutputLine) -> Iterator[Warned]:
         """Yield the warning in a line, unless a server has given the same one."""

@@ -14,15 +14,15 @@ from raft.core.messages import Term
 from raft.wire.frames import JsonMessage
 from raftviz.lab.maelstrom.lines import is_count
 from raftviz.model.events import RoleGuessed
-from raftviz.model.maelstrom import paper_name_of
+from raftviz.model.maelstrom import paper_name_of, values_named
 
 _TERM_FIELDS = ("term", "currentterm", "leaderterm", "candidateterm", "cterm")
 
 
 def term_of(body: Mapping[str, Any]) -> Term:
     """Return the sender's term, if the body of a message seems to state it, or else 0."""
-    for name, value in body.items():
-        if name.replace("_", "").lower() in _TERM_FIELDS and is_count(value):
+    for value in values_named(body, _TERM_FIELDS):
+        if is_count(value):
             return Term(value)
     return Term(0)
 

@@ -71,7 +71,7 @@ async def _try_each(options: LabOptions, backend: MaelstromBackend) -> bool:
     Raises LabError if no program starts.
     """
     peers = {ServerId(number): _NO_PEER for number in range(1, options.servers + 1)}
-    first_servers = {tuple(options.program_of(one)): one for one in reversed(peers)}
+    first_servers = {tuple(options.program_of(member)): member for member in reversed(peers)}
     printed: deque[str] = deque(maxlen=QUOTED_LINES)
     failures: list[LabError] = []
 

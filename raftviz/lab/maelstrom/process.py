@@ -222,9 +222,10 @@ class MaelstromProcess(ServerProcess):
             self._scheduler.inner_loop.call_soon(self._warn, text)
 
     def _check_for_silence(self, now: float) -> None:
-        if (unanswered := self._conversation.unanswered) and now - unanswered[0] > SILENT_SECONDS:
+        unanswered = self._conversation.unanswered
+        if unanswered and now - unanswered.time > SILENT_SECONDS:
             silence = f"has written nothing for {SILENT_SECONDS:g} s, since it received"
-            self._warn_once(silence, unanswered[1])
+            self._warn_once(silence, unanswered.text)
 
     def _kill_for(self, violation: str, *, hung: bool = False) -> None:
         self._conversation.take_lines()  # a flood must not reach the network

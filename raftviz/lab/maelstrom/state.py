@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import json
-import math
 from collections.abc import Callable, Iterator, Mapping
 from dataclasses import dataclass, field, replace
 from difflib import get_close_matches
@@ -55,7 +54,9 @@ class ReportedState:
     commit: Index = Index(0)
     applied: Index | None = None
     election_at: float | None = None
-    """The deadline of the election timer; infinite if the program polls and cannot say."""
+    """The deadline of the election timer, if the program has stated one."""
+    polls: bool = False
+    """Whether the program polls its election timer, and so cannot state a deadline."""
     variables: Mapping[str, str] = field(default_factory=dict)
     """The program's own variables, as text."""
     named: frozenset[str] = field(default=frozenset(), compare=False)
@@ -154,9 +155,10 @@ class ReportedState:
                 voters = _checked(value or [], _is_list, "a list of node ids")
                 return {name: tuple(sorted({_one_of(servers, voter) for voter in voters}))}
             case "election_at" if value == "unknown":
-                return {name: math.inf}
+                return {name: None, "polls": True}
             case "election_at":
-                return {name: None if value is None else _checked(value, is_time, _DEADLINE)}
+                deadline = None if value is None else _checked(value, is_time, _DEADLINE)
+                return {name: deadline, "polls": False}
             case "from":
                 last = self.last_index + 1
                 if not (is_count(value) and 1 <= value <= last):
@@ -173,8 +175,8 @@ def _field_like(name: str) -> str | None:
     """Return the standard field of which ``name`` may be a misspelling. A path is none."""
     if "." in name:
         return None
-    fields = {one: one for one in sorted(_FIELDS.difference(_ENVELOPE))} | _OTHER_NAMES
-    return next((fields[one] for one in get_close_matches(name.lower(), fields, 1, 0.75)), None)
+    fields = {known: known for known in sorted(_FIELDS.difference(_ENVELOPE))} | _OTHER_NAMES
+    return next((fields[match] for match in get_close_matches(name.lower(), fields, 1, 0.75)), None)
 
 
 class _ExpectedError(Exception):
@@ -214,7 +216,7 @@ def has_events(old: ReportedState, new: ReportedState) -> bool:
     if withdraws_vote or new.snapshot_index < old.snapshot_index:
         return False
     kept = old.log_after(new.snapshot_index, new.snapshot_term)
-    return kept is new.log or not changed_index(kept, 1, new.log, 1)
+    return kept is new.log or changed_index(kept, 1, new.log, 1) is None
 
 
 class _LogChange(NamedTuple):
@@ -304,7 +306,7 @@ def _log_changes(start: int, old: tuple[Entry, ...], new: tuple[Entry, ...]) -> 
     common = len(old)
     if new[:common] != old:
         pairs = enumerate(zip(old, new, strict=False))
-        common = next((at for at, (one, other) in pairs if one != other), len(new))
+        common = next((at for at, (entry, other) in pairs if entry != other), len(new))
         yield core.EntriesTruncated(Index(start + common + 1))
     if len(new) > common:
         yield core.EntriesAppended(Index(start + common + 1), new[common:])

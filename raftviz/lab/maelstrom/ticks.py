@@ -3,10 +3,10 @@
 from __future__ import annotations
 
 import asyncio
-import math
 
 from raft.clock import VirtualClock
-from raft.core.events import TimerArmed, TimerKind
+from raft.core.events import Role, TimerArmed, TimerKind
+from raftviz.lab.maelstrom.state import ReportedState
 
 MARGIN = 1e-6
 """The seconds by which a program's clock stays behind a timer that must not fire yet."""
@@ -41,21 +41,32 @@ class ProgramClock:
         self.now, self.due = max(now, self.now, self.due or 0.0), None
         return self.now
 
-    def on_idle(self, wake_at: float | None, election_at: float | None, leads: bool) -> bool:
+    def on_idle(self, wake_at: float | None, state: ReportedState) -> bool:
         """Record the program's deadlines. Return whether ``timer`` has changed."""
         if wake_at != self._next or self._alarm is None:
             self._next = wake_at
             self.reschedule()
-        self.poll_at = None
-        if election_at == math.inf:
-            self.poll_at, wake_at, election_at, leads = wake_at, None, None, False
-        kind = TimerKind.HEARTBEAT if leads else TimerKind.ELECTION
-        is_election = not leads and election_at is not None and election_at > self.now
-        deadline = float((election_at if is_election else wake_at) or 0)
-        if (kind, deadline) == (self.timer.kind, self.timer.deadline):
+        self.poll_at = wake_at if state.polls else None
+        timer = self._shown_timer(wake_at, state)
+        if (timer.kind, timer.deadline) == (self.timer.kind, self.timer.deadline):
             return False
-        self.timer = TimerArmed(kind, deadline, deadline - self.now if deadline else 0.0)
+        self.timer = timer
         return True
+
+    def _shown_timer(self, wake_at: float | None, state: ReportedState) -> TimerArmed:
+        """Return the timer that viewers see of a program that sleeps until ``wake_at``."""
+        if state.polls:
+            return self._timer_until(TimerKind.ELECTION, None)
+        if state.role is Role.LEADER:
+            return self._timer_until(TimerKind.HEARTBEAT, wake_at)
+        if state.election_at is not None and state.election_at > self.now:
+            return self._timer_until(TimerKind.ELECTION, state.election_at)
+        return self._timer_until(TimerKind.ELECTION, wake_at)
+
+    def _timer_until(self, kind: TimerKind, deadline: float | None) -> TimerArmed:
+        if deadline is None:
+            return TimerArmed(kind, deadline=0.0, interval=0.0)
+        return TimerArmed(kind, deadline=float(deadline), interval=float(deadline) - self.now)
 
     def reschedule(self) -> None:
         """Set the alarm for the program's next deadline. Call this after the clock was set."""

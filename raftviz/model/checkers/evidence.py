@@ -2,9 +2,8 @@
 
 from __future__ import annotations
 
-from collections import defaultdict, deque
+from collections import deque
 from collections.abc import Iterable, Iterator, Mapping, Sequence
-from typing import NamedTuple
 
 from raft.core.events import (
     CommitAdvanced,
@@ -14,22 +13,12 @@ from raft.core.events import (
     RoleChanged,
     VoteCast,
 )
-from raft.core.messages import Entry, Granted, ServerId
-from raft.wire.frames import JsonMessage, PeerMessage, ServerState
-from raftviz.model.checkers.properties import Property, SafetyProperty
+from raft.core.messages import Granted, ServerId
+from raft.wire.frames import ServerState
+from raftviz.model.checkers.properties import SafetyProperty
 from raftviz.model.checkers.safety import Violation
 from raftviz.model.events import Event
-from raftviz.model.maelstrom import (
-    certain_entry_count,
-    entry_count,
-    is_accepted,
-    previous_index,
-    previous_term,
-    type_name,
-)
-from raftviz.model.server_view import ServerView
 from raftviz.model.text.events import clock_text, describe
-from raftviz.model.text.messages import message_sentence
 from raftviz.model.view import ClusterView
 
 KEPT_EVENTS = 2000
@@ -38,10 +27,6 @@ MAX_QUOTED = 6
 """The most events that are quoted, one per line, as evidence of a violation."""
 MAX_PROGRAM_QUOTED = 20
 """The same for Maelstrom programs, whose proofs also have messages, deletions and restarts."""
-KEPT_LOSSES = 100
-"""The number of recent deletions and restarts of Maelstrom programs that are kept."""
-KEPT_DELIVERIES = 500
-"""The number of recent messages that are kept for each Maelstrom program that received them."""
 
 _LOG_EVENTS = EntriesAppended, EntriesTruncated, CommitAdvanced
 _LEADER_PROPERTIES = (
@@ -49,49 +34,6 @@ _LEADER_PROPERTIES = (
     SafetyProperty.LEADER_APPEND_ONLY,
     SafetyProperty.LEADER_COMPLETENESS,
 )
-_NOT_FROM_LEADERS = (
-    "RequestPreVote",
-    "RequestPreVoteReply",
-    "RequestVote",
-    "RequestVoteReply",
-    "AppendEntriesReply",
-    "InstallSnapshotReply",
-)
-"""The types of message that change no log."""
-
-
-class _Loss(NamedTuple):
-    """A deletion or a restart that has changed a program's log."""
-
-    event: Event
-    entries: dict[int, Entry | None]
-    """What the log had before at each changed index."""
-
-    def removes(self, index: int, term: int) -> bool:
-        entry = self.entries.get(index)
-        return entry is not None and entry.term == term
-
-
-class ProgramAdvice:
-    """The sentences with which programs want the verdicts on each property to end."""
-
-    def __init__(self) -> None:
-        self._by_property: defaultdict[str, dict[ServerId, str]] = defaultdict(dict)
-        """The latest sentence of each server, with the latest of all last."""
-
-    def record(self, server: ServerId, name: str, text: str) -> None:
-        """Replace a server's advice on the property ``name``."""
-        sentences = self._by_property[name]
-        sentences.pop(server, None)
-        sentences[server] = text
-
-    def ending(self, property_: Property, usual: str = "", server: ServerId | None = None) -> str:
-        """Return the end of a verdict on a server: its advice, the latest of any, or ``usual``."""
-        sentences = self._by_property[property_.value]
-        latest = next(reversed(sentences.values()), "")
-        own = sentences.get(server) if server else None
-        advice = own or latest or usual
-        return f": {advice}" if advice else ""
 
 
 class EvidenceLog:
@@ -103,7 +45,6 @@ class EvidenceLog:
         self._votes: dict[ServerId, Event] = {}
         """The event in which each server last granted or denied a vote."""
         self._log_events: deque[Event] = deque(maxlen=KEPT_EVENTS)
-        self._losses: deque[_Loss] = deque(maxlen=KEPT_LOSSES)
 
     def record(self, event: Event) -> None:
         """Keep the event if it is a change of a log, a won election or a vote."""
@@ -146,43 +87,6 @@ class EvidenceLog:
         }
         return list(last.values())
 
-    def record_deletion(self, event: Event, first: int, before: ServerView) -> None:
-        """Keep the event in which a program deletes its entries from the index ``first``."""
-        indexes = range(max(first, before.first_index), before.last_index + 1)
-        deleted = {index: before.entry(index) for index in indexes}
-        self._losses.append(_Loss(event, deleted))
-
-    def record_restart(self, event: Event, state: ServerState, before: ServerView) -> None:
-        """Keep the first state of a program's new process if its log is not the one from before."""
-        entries = dict(enumerate(state.entries, state.first_index))
-        kept = range(max(before.first_index, state.first_index), before.last_index + 1)
-        indexes = (index for index in (*kept, *entries) if index >= before.first_index)
-        old = {index: before.entry(index) for index in indexes}
-        if changed := {index: entry for index, entry in old.items() if entry != entries.get(index)}:
-            self._losses.append(_Loss(event, changed))
-
-    def losses(self, violation: Violation) -> list[Event]:
-        """Return the deletions and restarts of programs on which a violation rests, oldest first.
-
-        A committed entry may have been lost by any server. Otherwise only those involved count.
-        """
-        index = violation.index
-        losses = [one for one in self._losses if index in one.entries]
-        if violation.property is SafetyProperty.LEADER_COMPLETENESS:
-            return [one.event for one in losses if one.removes(index, violation.term)]
-        return [one.event for one in losses if one.event.source in violation.servers]
-
-    def restart_texts(self) -> dict[int, str]:
-        """Return the description of each restart that has changed a log, by its sequence number."""
-        texts = {}
-        for event, entries in self._losses:
-            if isinstance(state := event.what, ServerState):
-                first = min(entries)
-                is_shorter = first >= state.first_index + len(state.entries)
-                change = "without its entries" if is_shorter else "with other entries on its disk"
-                texts[event.sequence] = f"S{event.source} restarts {change} from index {first}"
-        return texts
-
     def faulty_votes(self, leader_id: ServerId, view: ClusterView) -> Iterator[Event]:
         """Yield the votes that elected a leader although the voters' logs are newer (§5.4.1)."""
         leader = view.servers.get(leader_id)
@@ -196,136 +100,6 @@ class EvidenceLog:
                 yield vote
 
 
-class _Delivery(NamedTuple):
-    """The event in which a message arrived, and that message."""
-
-    event: Event
-    message: PeerMessage
-
-    @property
-    def text(self) -> str:
-        return f"arrived: {message_sentence(self.message, (self.message.dst,)).text}"
-
-
-class Deliveries:
-    """The latest messages that each Maelstrom program has received.
-
-    The lab sees these for itself, however late a program reports.
-    """
-
-    def __init__(self) -> None:
-        self._inboxes: defaultdict[ServerId, deque[_Delivery]] = defaultdict(
-            lambda: deque(maxlen=KEPT_DELIVERIES)
-        )
-        self._first_indexes: set[int] = set()
-        """The indexes, 0 or 1, that requests have implied for the first entry of a log."""
-
-    def record(self, event: Event, message: PeerMessage, sender: ServerView | None) -> None:
-        """Keep a message, and learn from it how the programs number their entries."""
-        self._inboxes[message.dst].append(_Delivery(event, message))
-        if sender and (first_index := _implied_first_index(message, sender)) is not None:
-            self._first_indexes.add(first_index)
-
-    def causing(self, report: Event) -> list[Event]:
-        """Return the arrivals at a server that precede its report at the same instant."""
-        return [
-            one.event
-            for one in self._inboxes.get(report.source, ())
-            if one.event.virtual_time == report.virtual_time
-            and one.event.sequence < report.sequence
-        ]
-
-    def last_acknowledgements(self, commit: Event, senders: Iterable[ServerId]) -> list[Event]:
-        """Return the arrival of each sender's last successful reply before a leader's commit."""
-        last = {
-            message.src: event
-            for event, message in self._inboxes[commit.source]
-            if event.sequence < commit.sequence
-            and type_name(message) == "AppendEntriesReply"
-            and not is_rejection(message)
-        }
-        return [last[sender] for sender in senders if sender in last]
-
-    def texts(self, events: Iterable[Event]) -> dict[int, str]:
-        """Return the description of each kept arrival among ``events``, by its sequence number."""
-        wanted = {event.sequence for event in events}
-        kept = (one for inbox in self._inboxes.values() for one in inbox)
-        return {one.event.sequence: one.text for one in kept if one.event.sequence in wanted}
-
-    def may_have_later_term(self, server: ServerId, term: int) -> bool:
-        """Return whether a kept message may have moved a server to a term after ``term``."""
-        messages = (one.message for one in self._inboxes[server])
-        return any(one.term > term or _may_be_from_later_leader(one, term) for one in messages)
-
-    def is_complete(self, server: ServerId) -> bool:
-        """Return whether all messages that a server has received are still kept."""
-        return len(self._inboxes[server]) < KEPT_DELIVERIES
-
-    def may_have_brought(self, server: ServerId, index: int, term: int) -> bool:
-        """Return whether a kept message may have brought a server the entry of this term."""
-        counts_from_one = self._first_indexes == {1}
-        stated_index = index if counts_from_one else index - 1
-        messages = (one.message for one in reversed(self._inboxes[server]))
-        return any(_may_carry(one, stated_index, term) for one in messages)
-
-    def may_have_later_leader(self, server: ServerId, term: int) -> bool:
-        """Return whether a leader of a term after ``term`` may have reached a server."""
-        messages = (one.message for one in self._inboxes[server])
-        has_heard = any(_may_be_from_later_leader(one, term) for one in messages)
-        return has_heard or not self.is_complete(server)
-
-
-def is_rejection(message: PeerMessage) -> bool:
-    """Return whether a program's message says that it refuses a request."""
-    return isinstance(message, JsonMessage) and is_accepted(message) is False
-
-
-def _may_be_from_later_leader(message: PeerMessage, term: int) -> bool:
-    """Return whether a leader of a term after ``term`` may have sent a message."""
-    may_be_later = message.term > term or not message.term
-    return may_be_later and type_name(message) not in _NOT_FROM_LEADERS
-
-
-def _may_carry(message: PeerMessage, index: int, term: int) -> bool:
-    """Return whether a message may carry the entry of ``term`` at ``index``, or a later one.
-
-    An unknown type may. So may an InstallSnapshot, to which some programs add the rest of the log.
-    """
-    name = type_name(message)
-    if name in _NOT_FROM_LEADERS:
-        return False
-    if name not in ("AppendEntries", "InstallSnapshot") or not message.term:
-        return True
-    if message.term < term:
-        return False
-    if name == "InstallSnapshot" or not isinstance(message, JsonMessage):
-        return True
-    previous = previous_index(message)
-    count = certain_entry_count(message)
-    if previous is None or count is None:
-        return True
-    return count > 0 and index <= previous + count
-
-
-def _implied_first_index(message: PeerMessage, sender: ServerView) -> int | None:
-    """Return the index of a log's first entry, 0 or 1, if an AppendEntries request implies it."""
-    if not isinstance(message, JsonMessage) or type_name(message) != "AppendEntries":
-        return None
-    index = previous_index(message)
-    if index is None or index > 0:
-        return None
-    if index < 0:
-        return 0
-    term = previous_term(message)
-    if term is None:
-        return None
-    if term > 0:
-        return 0  # there is an entry at index 0
-    # A reported entry without a term may be the program's placeholder at index 0.
-    first = sender.entry(1)
-    return 1 if entry_count(message) and first and first.term else None
-
-
 def origins_of(earlier: Sequence[Event], last: Event) -> tuple[int, ...]:
     """Return the sequence numbers of the events in which a violation arose, latest first.
 
@@ -334,7 +108,7 @@ def origins_of(earlier: Sequence[Event], last: Event) -> tuple[int, ...]:
     """
     only_reveals_loss = earlier and isinstance(last.what, ServerState)  # a restart
     events = earlier if only_reveals_loss else (*earlier, last)
-    turns = {(one.source, one.virtual_time): one.sequence for one in events if one.source}
+    turns = {(event.source, event.virtual_time): event.sequence for event in events if event.source}
     if not turns:
         return (last.sequence,)
     return tuple(sorted(turns.values(), reverse=True)[:MAX_QUOTED])

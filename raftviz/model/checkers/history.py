@@ -108,13 +108,13 @@ class _SearchState:
         writes that may or may not have taken effect, such as those without a response.
         """
         first_response = min(map(_RETURNED, self.left))
-        for at, one in enumerate(self.left):
-            if one.invoked <= first_response and self._admits(one):
+        for at, operation in enumerate(self.left):
+            if operation.invoked <= first_response and self._admits(operation):
                 rest = self.left[:at] + self.left[at + 1 :]
-                yield _SearchState(rest, one.value_after(self.value), None, self.used)
-        for one in reversed(optional):
-            if one.invoked <= first_response and one not in self.used and self._admits(one):
-                yield _SearchState(self.left, one.stores, self.value, self.used | {one})
+                yield _SearchState(rest, operation.value_after(self.value), None, self.used)
+        for write in reversed(optional):
+            if write.invoked <= first_response and write not in self.used and self._admits(write):
+                yield _SearchState(self.left, write.stores, self.value, self.used | {write})
 
     def _admits(self, operation: ClientOperation) -> bool:
         """Return whether the operation fits the value and leaves no optional write needless.
@@ -142,7 +142,10 @@ class KeyHistory:
     @property
     def has_cas(self) -> bool:
         """Whether one of the operations both compares and writes."""
-        return any(one.seen is not None and one.value is not None for one in self.operations)
+        return any(
+            operation.seen is not None and operation.value is not None
+            for operation in self.operations
+        )
 
     def add(self, operation: ClientOperation) -> None:
         """Record an invocation, and now and then forget old operations."""
@@ -157,15 +160,17 @@ class KeyHistory:
         ``_since`` becomes the position before which writes are forgotten, so that a search assumes
         nothing about the value there.
         """
-        ended = [one for one in self.operations if one.has_returned]
-        writes = [one for one in ended if one.stores is not None]
-        reads = [one for one in ended if one.is_read]
-        failed_writes = [one for one in ended if not one.is_read and one.stores is None]
+        ended = [operation for operation in self.operations if operation.has_returned]
+        writes = [operation for operation in ended if operation.stores is not None]
+        reads = [operation for operation in ended if operation.is_read]
+        failed_writes = [
+            operation for operation in ended if not operation.is_read and operation.stores is None
+        ]
         if len(writes) > KEPT:
             self._since = max(self._since, writes[-KEPT].invoked)
-        old = {one for one in writes if one.returned < self._since}
+        old = {write for write in writes if write.returned < self._since}
         old.update(reads[:-KEPT], failed_writes[:-KEPT])
-        self.operations = [one for one in self.operations if one not in old]
+        self.operations = [operation for operation in self.operations if operation not in old]
 
     def is_linearizable(self) -> bool:
         """Return whether some order explains the operations. Raises Undecided."""
@@ -197,8 +202,8 @@ class KeyHistory:
         yield proof
         # Two passes, because dropping a read may make the write that it saw dispensable.
         for candidate in (*proof, *proof):
-            rest = [one for one in proof if one is not candidate]
-            if candidate is culprit or any(_is_source(candidate, one, rest) for one in rest):
+            rest = [operation for operation in proof if operation is not candidate]
+            if candidate is culprit or any(_is_source(candidate, reader, rest) for reader in rest):
                 continue
             if not self._search(rest):
                 proof = rest
@@ -220,7 +225,7 @@ class KeyHistory:
             for write in self.operations:
                 if _is_source(write, reader, self.operations) and write not in found:
                     found.append(write)
-        return sorted(set(found), key=lambda one: one.invoked)
+        return sorted(set(found), key=lambda operation: operation.invoked)
 
     def _search(self, operations: Sequence[ClientOperation]) -> bool:
         """Return whether the operations have a linearization. Raises Undecided if out of steps.
@@ -258,12 +263,12 @@ class KeyHistory:
         """
         required = []
         optional = []
-        for one in operations:
-            if one.has_returned and one.invoked >= self._since:
-                if one.seen is not None or one.stores is not None:
-                    required.append(one)
-            elif one.stores is not None:
-                optional.append(one)
+        for operation in operations:
+            if operation.has_returned and operation.invoked >= self._since:
+                if operation.seen is not None or operation.stores is not None:
+                    required.append(operation)
+            elif operation.stores is not None:
+                optional.append(operation)
         return required, optional
 
 

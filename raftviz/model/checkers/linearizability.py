@@ -238,7 +238,11 @@ class Histories:
 
         The copy no longer waits for those results, so its deferred responses can be checked now.
         """
-        reads = [one for one in self._pending.values() if one.is_read and one.request.key == name]
+        reads = [
+            operation
+            for operation in self._pending.values()
+            if operation.is_read and operation.request.key == name
+        ]
         # One deepcopy, so that the copied reads are the ones that the copied key refers to.
         key, reads = deepcopy((key, reads))
         for read in reads:

@@ -112,11 +112,11 @@ class Prefixes:
             prefix = self._known[prefix].before
         return prefix == beginning or prefix not in self._known
 
-    def same_entry(self, one: Prefix, other: Prefix) -> bool:
+    def same_entry(self, prefix: Prefix, other: Prefix) -> bool:
         """Return whether two prefixes end with the same entry; True if either entry is unknown."""
-        entry = self._known[one].entry
+        entry = self._known[prefix].entry
         other_entry = self._known[other].entry
-        return one == other or entry is None or other_entry is None or entry == other_entry
+        return prefix == other or entry is None or other_entry is None or entry == other_entry
 
     def entry(self, prefix: Prefix) -> str:
         """Return the last entry of a prefix as ``4 (t3) x=9``."""

@@ -41,7 +41,7 @@ class SafetyProperty(Property):
 
 
 class ProtocolProperty(Property):
-    """The rules that each server must follow, verified by ``protocol`` or ``reports``."""
+    """The rules that each server must follow, verified by ``protocol`` or from its reports."""
 
     ORDER = "Order of Indexes", "Figure 2"
     """lastApplied ≤ commitIndex ≤ the last log index, and commitIndex never decreases."""
@@ -77,6 +77,6 @@ class ClientProperty(Property):
 
 
 PROPERTIES: dict[str, Property] = {
-    one.value: one for one in (*SafetyProperty, *ProtocolProperty, *ClientProperty)
+    member.value: member for member in (*SafetyProperty, *ProtocolProperty, *ClientProperty)
 }
 """All properties, by name."""

@@ -179,7 +179,9 @@ class SafetyChecker:
         # A server that lost its term may win it again, and must have what it committed in it.
         wins_again = election is not None and not still_leads
         last_binding_term = term if wins_again else term - 1
-        binding_terms = [one for one in self._committed if one <= last_binding_term]
+        binding_terms = [
+            commit_term for commit_term in self._committed if commit_term <= last_binding_term
+        ]
         if binding_terms:
             self._check_completeness(term, self._longest(binding_terms))
 

@@ -59,11 +59,11 @@ def draw_proof(history: KeyHistory, culprit: ClientOperation) -> list[str]:
 
 def _measure(operations: list[ClientOperation]) -> _Layout:
     """Give each call and return at least one column, and the labels as much as they need."""
-    calls = [one.invoked for one in operations]
-    returns = [one.returned for one in operations if one.has_returned]
+    calls = [operation.invoked for operation in operations]
+    returns = [operation.returned for operation in operations if operation.has_returned]
     positions = sorted([*calls, *returns])
     room = WIDTH - _RESERVED
-    longest_label = max(len(_label(one)) for one in operations)
+    longest_label = max(len(_label(operation)) for operation in operations)
     label_width = min(longest_label, room - len(positions))
     step = min(_MAX_STEP, (room - label_width) // len(positions))
     columns = {position: rank * step for rank, position in enumerate([*positions, math.inf])}

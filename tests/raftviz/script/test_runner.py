@@ -187,7 +187,7 @@ async def test_an_expectation_waits_no_longer_than_its_time() -> None:
     assert play.rows[1:3] == ["  expected within 20ms: leader == 4", "  seen: leader = 2"]
 
 
-async def test_what_held_for_one_event_only_was_seen() -> None:
+async def test_expect_sees_a_condition_that_holds_for_one_event() -> None:
     """Events come in batches; a condition is judged after each single one."""
     play = Play("expect leader == 4 within 60s")
     playing = asyncio.create_task(play.run())
@@ -229,7 +229,7 @@ async def test_broken_safety_fails_a_script_whose_expectations_hold() -> None:
     assert play.rows[-1].startswith("FAILED · safety ✗ election ✓ append-only")
 
 
-async def test_what_is_wrong_with_the_lab_is_reported() -> None:
+async def test_runner_reports_warnings_and_unexpected_exits() -> None:
     crash = ServerExited(ServerId(3), 83, "exit status 3: the disk is full", expected=False)
     play = Play("expect alive == 4", *FIVE, Warned("a viewer was let go"), crash, killed(5))
     assert await play.run() == FAILED

@@ -14,7 +14,7 @@ from raftviz.seeds.report import LESSONS, OTHER_LESSON, failure_lines, opening_c
 
 
 def test_every_property_has_a_lesson_that_exists():
-    assert set(LESSONS) == {one for kind in Property.__subclasses__() for one in kind}
+    assert set(LESSONS) == {member for kind in Property.__subclasses__() for member in kind}
     assert {*LESSONS.values(), OTHER_LESSON} <= set(library.names())
 
 

@@ -78,20 +78,20 @@ def test_shrinker_keeps_a_step_at_the_instant_of_the_failure():
 
 
 @pytest.mark.parametrize("needed", [["kill 2"], list(KILLS.values())], ids=["stuck", "only-slow"])
-def test_a_shrunk_failure_to_recover_is_confirmed_with_the_full_patience(needed):
+def test_a_shrunk_failure_to_recover_is_confirmed_with_the_full_timeout(needed):
     def failure_of(plan):
         is_stuck = set(needed) <= set(plan.fault_commands)
-        is_slow = "kill 2" in plan.fault_commands and plan.patience < RECOVERY_TIMEOUTS
+        is_slow = "kill 2" in plan.fault_commands and plan.recovery_timeouts < RECOVERY_TIMEOUTS
         return Failure(NO_RECOVERY, "", plan.end / 1000 + 1) if is_stuck or is_slow else None
 
     smallest = shrunk(PROGRAM, failure_of).plan
-    assert (smallest.fault_commands, smallest.patience) == (needed, RECOVERY_TIMEOUTS)
+    assert (smallest.fault_commands, smallest.recovery_timeouts) == (needed, RECOVERY_TIMEOUTS)
 
 
 def test_shrinker_keeps_only_the_restart_of_a_recovery_that_reveals_a_violation():
     def failure_of(plan):
         if {"kill 2", "restart all"} <= set(plan.commands()):
-            return Failure("Stable Storage", "", max(plan.end - (not plan.patience), 0) / 1000)
+            return Failure("Stable Storage", "", max(plan.end - (not plan.recovers), 0) / 1000)
         return None
 
     smallest = shrunk(PROGRAM, failure_of).plan

@@ -13,9 +13,9 @@ from raft.core.events import (
     VoteReceived,
 )
 from raft.core.messages import Granted
-from raftviz.diagnosis.standstill.activity import Origin
+from raftviz.diagnosis.checker import Checker
+from raftviz.diagnosis.origin import Origin
 from raftviz.model import events as ev
-from raftviz.model.checkers.checker import Checker
 from raftviz.model.explain.causes import KEPT_STEPS, Causes
 from raftviz.model.explain.turns import cause_of, earlier_answers, turn_of
 from raftviz.model.maelstrom import reported_entry

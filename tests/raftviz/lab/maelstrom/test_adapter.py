@@ -179,7 +179,7 @@ async def test_chaos_repeats_by_its_seed_with_either_launcher(monkeypatch):
         run = await play(kv_raft(), *lines, servers=3)
         runs.append([(e.virtual_time, e.source, e.what) for e in run.events if _is_portable(e)])
         assert not run.view.verdicts
-        assert not [one for one in run.of(ev.CommandGiven) if "Maelstrom" in one.answer]
+        assert not [command for command in run.of(ev.CommandGiven) if "Maelstrom" in command.answer]
     assert runs[0] == runs[1]
 
 

@@ -35,7 +35,7 @@ async def test_a_cas_tells_a_missing_key_from_another_value():
         "0 = 0 is stored",
         "0 is 0",
     ]
-    mismatches = [one.mismatch for one in run.of(OperationReturned) if one.mismatch]
+    mismatches = [response.mismatch for response in run.of(OperationReturned) if response.mismatch]
     assert mismatches == [Mismatch.REPORTED, Mismatch.UNREPORTED]
     assert not run.of(Verdict)
 

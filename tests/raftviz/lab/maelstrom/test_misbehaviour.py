@@ -141,7 +141,7 @@ async def test_a_silent_program_in_real_time_is_reported(monkeypatch):
         return lambda run: len(run.printed(2)) == count
 
     def is_reported(run):
-        return any("S2 has written nothing" in one.text for one in run.of(ev.Warned))
+        return any("S2 has written nothing" in warning.text for warning in run.of(ev.Warned))
 
     run = await play(puppet("real-time"), ping, printed(1), ping, is_reported, real_time=True)
     assert run.view.servers[2].alive

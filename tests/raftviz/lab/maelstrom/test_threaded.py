@@ -13,10 +13,10 @@ from raftviz.commands.groups import COMMAND_GROUPS
 from raftviz.commands.language import parse
 from raftviz.commands.servers import Preempt
 from raftviz.commands.syntax.reader import CommandError
+from raftviz.diagnosis.programs.reports import ADVICE
 from raftviz.lab.maelstrom import findings
 from raftviz.model.capabilities import BUILT_IN, MAELSTROM
 from raftviz.model.checkers.properties import PROPERTIES
-from raftviz.model.checkers.reports import ADVICE
 from raftviz.model.events import LogGuessed, MessageSent, Verdict, ViolationReported, Warned
 from raftviz.model.text.events import describe, verdict_text
 from raftviz.model.text.json import message_json
@@ -39,7 +39,7 @@ def tell(kind, server=1, **fields):
 
 
 def verdicts(played):
-    return {one.promise: one.text for one in played.of(Verdict)}
+    return {verdict.promise: verdict.text for verdict in played.of(Verdict)}
 
 
 # --- Stalls ------------------------------------------------------------------------------------
@@ -137,7 +137,7 @@ async def test_a_second_vote_is_seen_although_a_guessed_entry_changes_with_it():
 
 async def test_a_guess_is_announced_once_and_reaches_a_late_viewer():
     played = await play(threaded(), "kill 1", "restart 1", "kill 1")
-    first, _ = (one for one in played.events if isinstance(one.what, LogGuessed))
+    first, _ = (emitted for emitted in played.events if isinstance(emitted.what, LogGuessed))
     assert describe(first) == "S1 only guesses its log (?): logs are not checked"
     late = ClusterView()
     for event in played.view.as_events():
@@ -171,7 +171,7 @@ async def test_a_reported_violation_is_a_verdict_that_leads_to_its_turn():
     lines = (tell("violation", 2, property="Order of Indexes", text=t) for t in ("\x1b" * 99, "b"))
     played = await play(puppet(), *lines)
     (verdict,) = played.of(Verdict)
-    (cause,) = (one for one in played.events if isinstance(one.what, ViolationReported))
+    (cause,) = (event for event in played.events if isinstance(event.what, ViolationReported))
     assert verdict.text.startswith(r"S2 \x1b")
     assert len(verdict.text) <= 3 + findings.MAX_TEXT
     assert (verdict.violated, verdict.origins, cause.source) == (True, (cause.sequence,), 2)
@@ -197,7 +197,7 @@ async def test_warnings_are_distinct_printable_and_limited(monkeypatch):
     monkeypatch.setattr(findings, "MAX_WARNINGS", 2)
     lines = (tell("warning", 2, text=text) for text in ("waits", "waits", "\x1b", "too many"))
     played = await play(puppet(), *lines)
-    assert [one.text for one in played.of(Warned)] == ["S2 waits", r"S2 \x1b"]
+    assert [warning.text for warning in played.of(Warned)] == ["S2 waits", r"S2 \x1b"]
 
 
 @pytest.mark.parametrize("advice", [[], {"Storage": "save"}, {"Stable Storage": 1}])
@@ -230,7 +230,7 @@ async def test_other_members_of_a_line_are_delivered_but_not_shown():
     line = json.dumps({**shown, "gob": "AAEC"})
     played = await play(puppet(), say(line), lambda played: played.printed(2))
     assert played.printed(2) == [line]
-    (sent,) = (one for one in played.events if isinstance(one.what, MessageSent))
+    (sent,) = (event for event in played.events if isinstance(event.what, MessageSent))
     assert json.loads(message_json(sent.what.message)) == shown
     assert "AAEC" not in describe(sent)
 

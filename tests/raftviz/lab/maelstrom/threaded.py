@@ -69,7 +69,7 @@ for line in sys.stdin:
     match body["type"]:
         case "init":
             me, now, role, votes = body["node_id"], body["now"], "follower", set()
-            peers, wake_at = [one for one in body["node_ids"] if one != me], now
+            peers, wake_at = [node for node in body["node_ids"] if node != me], now
             saved, dice = Path(body["data"], "state"), random.Random(body["seed"] + 1)
             term, voted_for = json.loads(saved.read_text()) if saved.exists() else (0, None)
             random.seed(body["seed"])

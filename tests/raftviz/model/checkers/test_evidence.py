@@ -46,7 +46,7 @@ def test_the_evidence_is_what_the_server_did_with_the_entry(property_, index, em
 
 def test_each_server_contributes_its_last_deletion_of_the_entry():
     deletes = [(1, 1), (1, 2), (1, 3), (2, 1), (3, 3)]
-    log = recorded(*((one, core.EntriesTruncated(at)) for one, at in deletes), commits(1, 1))
+    log = recorded(*((server, core.EntriesTruncated(at)) for server, at in deletes), commits(1, 1))
     assert numbers(log.deletions(Violation(MATCHING, 0.0, (1,), 2, ""))) == [2, 4]
 
 

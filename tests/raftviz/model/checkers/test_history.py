@@ -186,7 +186,7 @@ def test_verdicts_and_proofs_agree_with_a_search_of_every_order(seeds, monkeypat
     proofs = []
 
     def keep(known, culprit):
-        proofs.append({one.request.operation_id for one in known.proof(culprit)})
+        proofs.append({step.request.operation_id for step in known.proof(culprit)})
         return []
 
     monkeypatch.setattr(linearizability, "draw_proof", keep)
@@ -220,8 +220,8 @@ def done(invoked, returned, value=None, seen=None, outcome=OK, differs=False):
 
 def history_of(*operations):
     known = KeyHistory()
-    for one in operations:
-        known.add(one)
+    for added in operations:
+        known.add(added)
     return known
 
 
@@ -238,7 +238,7 @@ def test_old_operations_of_each_kind_are_forgotten_in_batches(fields, monkeypatc
         known.add(done(2 * number, 2 * number + 1, **fields))
         sizes.append(len(known.operations))
     assert sizes == [2, 3, 3, 4, 3, 4, 3]
-    assert [one.invoked for one in known.operations] == [1, 12, 14]
+    assert [kept.invoked for kept in known.operations] == [1, 12, 14]
 
 
 def test_each_kind_of_operation_is_kept_whatever_the_others_do(monkeypatch):
@@ -300,7 +300,7 @@ def test_only_an_operation_that_compares_and_writes_is_a_cas(fields, has_cas):
 def test_the_sources_of_a_read_are_the_latest_writes_that_fit_it(others, differs, sources):
     reader = done(10, 12, seen=b"=a", differs=differs)
     found = history_of(*others, reader).with_sources(reader)
-    assert [one.invoked for one in found if one is not reader] == sources
+    assert [source.invoked for source in found if source is not reader] == sources
 
 
 @pytest.mark.parametrize(("steps", "undecided"), [(2, 0), (1, 1)])

@@ -258,7 +258,7 @@ def test_a_late_put_is_not_forgotten_because_another_one_put_the_same():
     assert live((*late, *same, *other))[1] == []
 
 
-def test_what_is_certain_is_forgotten():
+def test_checker_forgets_completed_operations():
     happened = [asked(1, GET), told(1)]  # the key is still absent
     for number in range(2, 5000, 2):
         value = b"%d" % number

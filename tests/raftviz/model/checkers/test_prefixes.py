@@ -22,7 +22,7 @@ def test_equal_prefixes_and_no_others_share_a_number():
     first, rival = numbered(prefixes, ONE, TWO), numbered(prefixes, OTHER_ONE, TWO)
     assert numbered(prefixes, ONE, TWO) == first == [0, 1, 2]
     assert numbered(prefixes, OTHER_ONE, TWO) == rival == [0, 3, 4]
-    assert [prefixes.first_like(one) for one in rival[1:]] == first[1:]
+    assert [prefixes.first_like(prefix) for prefix in rival[1:]] == first[1:]
     assert prefixes.same_entry(first[2], rival[2])
     assert not prefixes.same_entry(first[1], rival[1])
 

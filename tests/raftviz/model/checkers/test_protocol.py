@@ -11,7 +11,7 @@ from raftviz.model import events as ev
 from raftviz.model.checkers import protocol
 from raftviz.model.faults import DiskDamaged, ServerClockChanged
 from tests.fake_lab import cluster, entries, server_state, spawned
-from tests.raftviz.model.checkers.test_checker import verdicts
+from tests.raftviz.diagnosis.test_checker import verdicts
 
 
 def found(*emitted):

@@ -82,7 +82,7 @@ def remembering(prefixes: int) -> AbstractContextManager[object]:
     st.integers(0, 10_000), st.integers(3, 5), st.booleans(), st.sampled_from([0, KEPT_PREFIXES])
 )
 @settings(max_examples=60)
-def test_what_servers_do_breaks_nothing(seed: int, size: int, view_first: bool, kept: int) -> None:
+def test_correct_servers_violate_nothing(seed: int, size: int, view_first: bool, kept: int) -> None:
     with remembering(kept):
         assert check(SimulatedLab(size, seed).run(300), view_first=view_first) == []
 
@@ -204,7 +204,7 @@ def test_a_server_that_wins_its_old_term_without_what_it_committed_breaks_comple
     assert "S1 leads term 1 without the entry 2 (t1) x=1" in violation.text
 
 
-def test_what_is_committed_and_in_no_log_any_more_breaks_completeness() -> None:
+def test_losing_every_copy_of_a_committed_entry_breaks_completeness() -> None:
     """With any leader or none. An entry is not lost while one server has it."""
     emitted = cluster(3, leader=1, term=1, log=entries(1, 1, data=X), commit=2)
     assert checked(*emitted, *wiped(1), *wiped(2)) == []
@@ -396,7 +396,9 @@ CASES = {
 @pytest.mark.parametrize(("emitted", "expected"), CASES.values(), ids=CASES)
 def test_a_violation_is_found_at_its_index_however_little_is_kept(emitted, expected, kept):
     with remembering(kept):
-        found = [(one.property, one.index) for one in checked(*cluster(3), *emitted)]
+        found = [
+            (violation.property, violation.index) for violation in checked(*cluster(3), *emitted)
+        ]
     assert found == ([expected] if expected else [])
 
 

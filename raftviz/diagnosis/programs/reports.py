@@ -17,9 +17,16 @@ from typing import NamedTuple, assert_never
 from raft.core import events as core
 from raft.core.messages import Entry, ServerId
 from raft.wire.frames import PeerMessage, ServerState
+from raftviz.diagnosis.deliveries import DeliveryRecord
+from raftviz.diagnosis.programs.advice import ProgramAdvice
+from raftviz.diagnosis.programs.deletions import (
+    ONLY_CONFLICTS,
+    Deletions,
+    check_kept_suffix,
+    leader_of,
+)
+from raftviz.diagnosis.programs.inboxes import Inboxes, is_rejection
 from raftviz.model import events as ev
-from raftviz.model.checkers.deletions import ONLY_CONFLICTS, Deletions, check_kept_suffix, leader_of
-from raftviz.model.checkers.evidence import Deliveries, ProgramAdvice, is_rejection
 from raftviz.model.checkers.properties import ClientProperty, SafetyProperty
 from raftviz.model.checkers.properties import ProtocolProperty as Rule
 from raftviz.model.checkers.protocol import (
@@ -103,8 +110,8 @@ class _Reporter:
     started_at: float = 0.0
     is_starting: bool = False
     """Whether the process has not sent a message yet."""
-    reported_at: float = -1.0
-    """The time of the last report; negative before the first."""
+    reported_at: float | None = None
+    """The time of the last report, if there was one."""
     covered: int = 0
     """The number of messages that arrived between the last two instants with a report."""
     unreported: int = 0
@@ -152,7 +159,8 @@ class _Reporter:
 class ReportChecker:
     """Checks the protocol properties in a lab of Maelstrom programs."""
 
-    def __init__(self) -> None:
+    def __init__(self, deliveries: DeliveryRecord) -> None:
+        """``deliveries`` must get each arrival from the caller."""
         self._records: defaultdict[ServerId, _Reporter] = defaultdict(_Reporter)
         self._view = ClusterView()
         self._committed = 0
@@ -163,7 +171,8 @@ class ReportChecker:
         """The latest commits that only late reports could justify, by index, with the holders."""
         self._backed: deque[tuple[_Commit, set[ServerId]]] = deque(maxlen=KEPT_COMMITS)
         """The latest commits, each with the servers on whose copies it relied."""
-        self.deliveries = Deliveries()
+        self._deliveries = deliveries
+        self._inboxes = Inboxes(deliveries)
         self._knows_logs = True
         """False once a program has declared its log a guess."""
         self.advice = ProgramAdvice()
@@ -179,7 +188,7 @@ class ReportChecker:
                 self._sent(event, message)
             case ev.MessageDelivered(number) if flight := view.flights.get(number):
                 if flight.dst in view.servers:
-                    self.deliveries.record(event, flight.message, view.servers.get(flight.src))
+                    self._inboxes.learn_numbering(flight.message, view.servers.get(flight.src))
                     return self._delivered(view.servers[flight.dst])
             case ev.ServerSpawned(server_id):
                 known = self._records[server_id]
@@ -229,7 +238,10 @@ class ReportChecker:
     def undermines_commit(self, loss: ev.Event, index: int) -> bool:
         """Return whether a commit before a server's loss of an entry relied on that copy."""
         commits = (commit for commit, backers in self._backed if loss.source in backers)
-        return any(one.log_index >= index and one.event.sequence < loss.sequence for one in commits)
+        return any(
+            commit.log_index >= index and commit.event.sequence < loss.sequence
+            for commit in commits
+        )
 
     def explain_loss(self) -> str:
         """Return the likely reason for wrong answers if a program without reports was restarted."""
@@ -367,7 +379,9 @@ class ReportChecker:
             if loss is None:
                 continue
             changes = known.proof(_CHANGED_BY[saved])
-            proof = tuple(one for one in changes if one.sequence < obligation.event.sequence)
+            proof = tuple(
+                change for change in changes if change.sequence < obligation.event.sequence
+            )
             lacks_vote = saved is _Saved.VOTE and state.term == obligation.term
             if lacks_vote and known.cleared_at is not None:  # the disk is not to blame
                 text = _cleared_vote_text(server, obligation, known.cleared_at)
@@ -418,7 +432,7 @@ class ReportChecker:
         """
         if saved is not _Saved.ENTRY:
             return saved is _Saved.COMMIT
-        return not self.deliveries.may_have_later_leader(server.id, term)
+        return not self._inboxes.may_have_later_leader(server.id, term)
 
     # --- Elections ---------------------------------------------------------------------------
 
@@ -461,7 +475,7 @@ class ReportChecker:
             if known.vote and (known.vote.term, known.vote.candidate) == (term, server.id)
         }
         # A server in a later term may have voted in this one without reporting it.
-        moved_on = {one.id for one in self._view.servers.values() if one.term > term}
+        moved_on = {other.id for other in self._view.servers.values() if other.term > term}
         tally = self._short_of_majority(Rule.ELECTED, {server.id, *voters}, moved_on)
         if tally is None:
             return None
@@ -549,8 +563,10 @@ class ReportChecker:
             return False
         reached = set(holders)
         for server in self._view.servers.keys() - holders:
-            is_known = self.deliveries.is_complete(server) or self._records[server].is_trusted()
-            brought = self.deliveries.may_have_brought(server, commit.log_index, commit.entry.term)
+            is_known = (
+                self._deliveries.has_whole_inbox(server) or self._records[server].is_trusted()
+            )
+            brought = self._inboxes.may_have_brought(server, commit.log_index, commit.entry.term)
             if brought or not is_known:
                 reached.add(server)
         return not self._is_majority(reached)
@@ -561,9 +577,9 @@ class ReportChecker:
         tally = f"{len(holders)} of {len(self._view.servers)} servers"
         text = f"{act} when it is stored on only {tally}"
         appends = self._proof(holders, core.EntriesAppended)
-        proof = tuple(one for one in appends if one.sequence < commit.event.sequence)
+        proof = tuple(append for append in appends if append.sequence < commit.event.sequence)
         others = self._view.servers.keys() - holders
-        replies = self.deliveries.last_acknowledgements(commit.event, others)
+        replies = self._inboxes.last_acknowledgements(commit.event, others)
         return ProtocolViolation(Rule.REPLICATED, text, (*proof, *replies))
 
     def _may_commit_own_entry(self, leader: ServerView) -> bool:
@@ -577,7 +593,7 @@ class ReportChecker:
     def _deletes(self, server: ServerView, first: int, event: ev.Event) -> ProtocolViolation | None:
         """Check a deletion, unless the server may have entered a later term without a report."""
         violation = self._records[server.id].deletions.check_deletion(server, first, event)
-        if violation and self.deliveries.may_have_later_term(server.id, server.term):
+        if violation and self._inboxes.may_have_later_term(server.id, server.term):
             return None
         return violation
 
@@ -635,12 +651,18 @@ class ReportChecker:
         message alone.
         """
         records = ((server, self._records[server]) for server in self._view.servers)
-        return {one for one, known in records if not (known.is_trusted(rule) and known.is_current)}
+        return {
+            server for server, known in records if not (known.is_trusted(rule) and known.is_current)
+        }
 
     def _holders(self, index: int, entry: Entry) -> set[ServerId]:
         """Return the servers that have reported this entry, or a snapshot that covers its index."""
         servers = self._view.servers.values()
-        return {one.id for one in servers if index < one.first_index or one.entry(index) == entry}
+        return {
+            server.id
+            for server in servers
+            if index < server.first_index or server.entry(index) == entry
+        }
 
     def _is_majority(self, servers: Collection[ServerId]) -> bool:
         return 2 * len(servers) > len(self._view.servers)
@@ -659,7 +681,7 @@ class ReportChecker:
 def _changed_entry(server: ServerView, state: ServerState) -> ProtocolViolation | None:
     """Check that a server's new ``state`` has no other command at an index and term of its log."""
     index = changed_index(server.log, server.first_index, state.entries, state.first_index)
-    if not index:
+    if index is None:
         return None
     old = server.log[index - server.first_index]
     new = state.entries[index - state.first_index]

@@ -5,9 +5,10 @@ from __future__ import annotations
 from typing import NamedTuple
 
 from raft.core.messages import ServerId
+from raftviz.diagnosis.deliveries import MessageStep
+from raftviz.diagnosis.rpcs.history import FROM_LEADERS, RpcHistory
 from raftviz.model.checkers.properties import ProtocolProperty
 from raftviz.model.checkers.protocol import Act, ProtocolViolation
-from raftviz.model.checkers.rpcs.record import FROM_LEADERS, RpcRecord, RpcStep
 from raftviz.model.maelstrom import LogEnd, candidate_log_end, entry_count, request_log_end
 
 COMPARE_LOGS = (
@@ -20,14 +21,14 @@ class _Shown(NamedTuple):
     """An entry that a server's log has, and the step of that server which shows it."""
 
     end: LogEnd
-    step: RpcStep
+    step: MessageStep
 
 
-def outdated_vote(record: RpcRecord) -> Act | None:
+def outdated_vote(history: RpcHistory) -> Act | None:
     """Return the latest vote for a later leader whose log was older than the voter's."""
     shown: dict[ServerId, _Shown] = {}
     found = None
-    for step in record.steps:
+    for step in history.steps:
         if step.is_arrival:
             if step.server in shown and _may_delete(step, shown[step.server].end):
                 del shown[step.server]
@@ -36,11 +37,11 @@ def outdated_vote(record: RpcRecord) -> Act | None:
             if not known or known.end <= end or step.kind == "RequestVote":
                 shown[step.server] = _Shown(end, step)
         elif step.kind == "RequestVoteReply" and step.is_success and step.server in shown:
-            found = _check_vote(record, step, shown[step.server]) or found
+            found = _check_vote(history, step, shown[step.server]) or found
     return found
 
 
-def _may_delete(arrival: RpcStep, entry: LogEnd) -> bool:
+def _may_delete(arrival: MessageStep, entry: LogEnd) -> bool:
     """Return whether a request may make its receiver delete an entry."""
     if arrival.kind not in FROM_LEADERS or arrival.is_stale:
         return False
@@ -50,7 +51,7 @@ def _may_delete(arrival: RpcStep, entry: LogEnd) -> bool:
     return previous != entry and previous.last_index <= entry.last_index
 
 
-def _end_shown_by(sent: RpcStep) -> LogEnd | None:
+def _end_shown_by(sent: MessageStep) -> LogEnd | None:
     """Return the last entry that a message shows its sender to have.
 
     The success of a heartbeat shows none, because a faulty follower may not have checked it.
@@ -67,15 +68,15 @@ def _end_shown_by(sent: RpcStep) -> LogEnd | None:
     return None
 
 
-def _check_vote(record: RpcRecord, vote: RpcStep, own: _Shown) -> Act | None:
+def _check_vote(history: RpcHistory, vote: MessageStep, own: _Shown) -> Act | None:
     """Compare a vote's request with the voter's log, unless a restart may have changed that."""
-    if vote.request is None or record.restart_between(vote.server, own.step, vote):
+    if vote.request is None or history.restart_between(vote.server, own.step, vote):
         return None
     if own.step.event.sequence > vote.request.event.sequence:
         return None  # the voter may have decided before it had that entry
     candidate = vote.message.dst
     theirs = candidate_log_end(vote.request.message)
-    win = record.win(candidate, vote.call_term)
+    win = history.win(candidate, vote.call_term)
     if not win or not theirs or theirs >= own.end or own.end.term <= 0:
         return None
     text = (
@@ -84,7 +85,7 @@ def _check_vote(record: RpcRecord, vote: RpcStep, own: _Shown) -> Act | None:
         f"of term {own.end.term}"
     )
     steps = filter(None, (own.step.request, own.step, vote.request))
-    proof = (*(one.event for one in steps), win)
+    proof = (*(step.event for step in steps), win)
     broken = ProtocolViolation(
         ProtocolProperty.RESTRICTION, text, proof, COMPARE_LOGS, overrides_advice=True
     )

@@ -5,18 +5,18 @@ from __future__ import annotations
 from dataclasses import replace
 
 from raft.core.events import CommitAdvanced, EntriesTruncated
+from raftviz.diagnosis.rpcs.history import FROM_LEADERS, RpcHistory
 from raftviz.model.checkers.properties import ProtocolProperty
 from raftviz.model.checkers.protocol import Act, ProtocolViolation
-from raftviz.model.checkers.rpcs.record import FROM_LEADERS, RpcRecord
 from raftviz.model.maelstrom import entry_count
 
 REJECT_STALE = "a server in any role must reject a request whose term is lower than its own"
 IGNORE_STALE = "a leader must ignore the reply to a request of an earlier term"
 
 
-def accepted_stale_request(record: RpcRecord) -> Act | None:
+def accepted_stale_request(history: RpcHistory) -> Act | None:
     """Return the latest reply that accepts entries from the leader of an earlier term."""
-    for reply in reversed(record.steps):
+    for reply in reversed(history.steps):
         request = reply.request
         if reply.is_arrival or not request or request.kind != "AppendEntries":
             continue
@@ -36,21 +36,23 @@ def accepted_stale_request(record: RpcRecord) -> Act | None:
     return None
 
 
-def with_stale_cause(act: Act, record: RpcRecord) -> ProtocolViolation:
+def with_stale_cause(act: Act, history: RpcHistory) -> ProtocolViolation:
     """Return the violation of a deletion or a commit, with any stale message that led to it."""
     if isinstance(act.event.what, EntriesTruncated):
-        return _with_stale_request(act, record)
+        return _with_stale_request(act, history)
     is_commit = isinstance(act.event.what, CommitAdvanced)
     if is_commit and act.violation.property is ProtocolProperty.REPLICATED:
-        return _with_stale_reply(act, record)
+        return _with_stale_reply(act, history)
     return act.violation
 
 
-def _with_stale_request(deletion: Act, record: RpcRecord) -> ProtocolViolation:
+def _with_stale_request(deletion: Act, history: RpcHistory) -> ProtocolViolation:
     """Name the request at which a server deleted entries, if no current one arrived with it."""
     broken = deletion.violation
-    requests = [one for one in record.arrivals_before(deletion.event) if one.kind in FROM_LEADERS]
-    if not requests or not all(one.is_stale for one in requests):
+    requests = [
+        step for step in history.arrivals_before(deletion.event) if step.kind in FROM_LEADERS
+    ]
+    if not requests or not all(request.is_stale for request in requests):
         return broken
     last = requests[-1]
     cause = f"at an {last.kind} of term {last.call_term}, although it is in term {last.server_term}"
@@ -58,16 +60,16 @@ def _with_stale_request(deletion: Act, record: RpcRecord) -> ProtocolViolation:
     return replace(broken, text=text, advice=REJECT_STALE, overrides_advice=True)
 
 
-def _with_stale_reply(commit: Act, record: RpcRecord) -> ProtocolViolation:
+def _with_stale_reply(commit: Act, history: RpcHistory) -> ProtocolViolation:
     """Name a stale success that is the last word of a follower without the committed entry.
 
     The violation's proof has the last success of each such follower.
     """
     broken = commit.violation
     quoted = {event.sequence for event in broken.proof}
-    won = record.last_win_before(commit.event)
-    in_office = (one for one in record.steps if won and one.event.sequence > won.sequence)
-    stale = [one for one in in_office if one.event.sequence in quoted and one.is_stale]
+    won = history.last_win_before(commit.event)
+    in_office = (step for step in history.steps if won and step.event.sequence > won.sequence)
+    stale = [step for step in in_office if step.event.sequence in quoted and step.is_stale]
     if not stale:
         return broken
     last = stale[-1]

@@ -9,7 +9,7 @@ from raft.wire.frames import JsonMessage
 from raftviz.model import events as ev
 from raftviz.model.faults import DiskDamaged
 from tests.fake_lab import entries, server_state
-from tests.raftviz.model.checkers.test_reports import (
+from tests.raftviz.diagnosis.test_reports import (
     Programs,
     commits_alone,
     commits_an_old_entry,

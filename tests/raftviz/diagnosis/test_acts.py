@@ -7,10 +7,9 @@ import pytest
 from raft.core import events as core
 from raft.wire.frames import JsonMessage
 from raftviz.model import events as ev
-from raftviz.model.checkers import evidence
 from tests.fake_lab import entries
-from tests.raftviz.model.checkers.test_reports import Programs, working
-from tests.raftviz.model.checkers.test_trust import LOG, names
+from tests.raftviz.diagnosis.test_reports import Programs, working
+from tests.raftviz.diagnosis.test_trust import LOG, names
 
 
 class Exchanges(Programs):
@@ -111,7 +110,7 @@ def test_a_snapshot_of_an_earlier_term_brings_no_entry_of_a_later_one():
 
 
 def test_a_forgotten_message_may_have_brought_the_entry(monkeypatch):
-    monkeypatch.setattr(evidence, "KEPT_DELIVERIES", 2)
+    monkeypatch.setattr("raftviz.diagnosis.programs.servers.KEPT_DELIVERIES", 2)
     programs = elected()
     programs.append(1)
     for carried in (["a"], [], []):
@@ -252,7 +251,7 @@ def test_the_proof_of_an_incomplete_leader_has_the_deletion_of_that_entry_only()
     programs.verdicts.clear()
     programs.elect(2, 3, 3)
     assert names(programs) == ["Leader Completeness"]
-    assert [one for one in steps(programs) if "deletes" in one] == [
+    assert [step for step in steps(programs) if "deletes" in step] == [
         "S2 deletes its entries from index 4"
     ]
 

@@ -11,11 +11,12 @@ from typing import NamedTuple
 from raft.core import events as core
 from raft.core.messages import ServerId
 from raft.wire.frames import ServerState
-from raftviz.model.checkers.deletions import ONLY_CONFLICTS, leader_of
+from raftviz.diagnosis.programs.deletions import ONLY_CONFLICTS, leader_of
+from raftviz.diagnosis.programs.losses import LossLog
+from raftviz.diagnosis.programs.reports import ADVICE, KEPT_COMMITS, ReportChecker
 from raftviz.model.checkers.evidence import EvidenceLog
 from raftviz.model.checkers.properties import ProtocolProperty, SafetyProperty
 from raftviz.model.checkers.protocol import Act, ProtocolViolation, outdated_vote_text
-from raftviz.model.checkers.reports import ADVICE, KEPT_COMMITS, ReportChecker
 from raftviz.model.checkers.safety import Violation
 from raftviz.model.events import Event
 from raftviz.model.server_view import ServerView
@@ -83,6 +84,7 @@ def find_act(
     event: Event,
     view: ClusterView,
     evidence: EvidenceLog,
+    loss_log: LossLog,
     reports: ReportChecker,
     commits: UnconfirmedCommits,
 ) -> Act | None:
@@ -99,7 +101,7 @@ def find_act(
                 return vote
             if commit := reports.doubtful_commit(violation.index, violation.term):
                 return Act(*commit)
-            return _loss_after_commit(violation, event, evidence, reports)
+            return _loss_after_commit(violation, event, loss_log, reports)
     return None
 
 
@@ -143,14 +145,14 @@ def _outdated_vote(event: Event, view: ClusterView, evidence: EvidenceLog) -> Ac
 
 
 def _loss_after_commit(
-    violation: Violation, event: Event, evidence: EvidenceLog, reports: ReportChecker
+    violation: Violation, event: Event, loss_log: LossLog, reports: ReportChecker
 ) -> Act | None:
     """Find the last restart or deletion before ``event`` that removed a copy behind the commit.
 
     A server that had not acknowledged the entry by the time of the commit may lose it legally.
     """
-    earlier = (one for one in evidence.losses(violation) if one is not event)
-    losses = [one for one in earlier if reports.undermines_commit(one, violation.index)]
+    earlier = (removal for removal in loss_log.behind(violation) if removal is not event)
+    losses = [removal for removal in earlier if reports.undermines_commit(removal, violation.index)]
     if not losses:
         return None
     loss = losses[-1]

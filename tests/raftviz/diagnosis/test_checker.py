@@ -3,8 +3,8 @@
 import pytest
 
 from raft.core.events import Applied, CommitAdvanced, TermChanged
+from raftviz.diagnosis.checker import Checker
 from raftviz.model.checkers import linearizability
-from raftviz.model.checkers.checker import Checker
 from raftviz.model.events import OperationInvoked, OperationKind, OperationReturned, Outcome
 from raftviz.model.text.events import verdict_text
 from raftviz.model.view import ClusterView
@@ -21,11 +21,11 @@ def verdicts(*emitted):
     """Return the verdicts on a stream. A float among its events sets the time of the later ones."""
     checker, view, found = Checker(), ClusterView(), []
     stream = Stream()
-    for one in emitted:
-        if isinstance(one, float):
-            stream.time = one
+    for emission in emitted:
+        if isinstance(emission, float):
+            stream.time = emission
             continue
-        event = stream.event(one)
+        event = stream.event(emission)
         found += checker.apply(event, view)
         view.apply(event)
     return found
@@ -84,4 +84,6 @@ def test_a_key_is_checked_again_after_its_budget_was_exceeded(monkeypatch):
 def test_no_read_is_checked_after_a_write_exceeded_the_memory_limit(monkeypatch):
     monkeypatch.setattr(linearizability, "MAX_KEPT", 1)
     asked, answered = read(b"1")
-    assert [one.violated for one in verdicts(*cluster(3), asked, *WRITE, answered)] == [False]
+    assert [verdict.violated for verdict in verdicts(*cluster(3), asked, *WRITE, answered)] == [
+        False
+    ]

@@ -3,10 +3,10 @@
 import pytest
 
 from raft.core import events as core
+from raftviz.diagnosis.rpcs import stale, tally
 from raftviz.model import events as ev
-from raftviz.model.checkers.rpcs import stale, tally
-from tests.raftviz.model.checkers.test_acts import deliver, steps
-from tests.raftviz.model.checkers.test_reports import Programs, working
+from tests.raftviz.diagnosis.test_acts import deliver, steps
+from tests.raftviz.diagnosis.test_reports import Programs, working
 
 
 def ask(programs, candidate, voter, **body):
@@ -106,7 +106,7 @@ def lose_an_entry(programs):
 
 
 def append(programs, leader, follower, term, previous, *terms, success=True):
-    entries = [{"term": one} for one in terms]
+    entries = [{"term": entry_term} for entry_term in terms]
     body = {"prev_log_index": previous, "prev_log_term": 1, "entries": entries}
     number = programs.stream.sequence
     deliver(programs, leader, follower, term=term, msg_id=number, **body)

@@ -7,7 +7,8 @@ from dataclasses import dataclass
 from typing import NamedTuple
 
 from raft.core.messages import ServerId
-from raftviz.model.checkers.rpcs.record import RpcRecord, RpcStep
+from raftviz.diagnosis.deliveries import MessageStep
+from raftviz.diagnosis.rpcs.history import RpcHistory
 from raftviz.model.events import Event
 from raftviz.model.maelstrom import is_accepted
 
@@ -34,9 +35,9 @@ class _Tally:
 
     term: int
     win: Event
-    request: RpcStep | None
+    request: MessageStep | None
     """Its first RequestVote of the term; None if it sent none."""
-    replies: list[RpcStep]
+    replies: list[MessageStep]
     """The replies to any of its RequestVotes that have arrived since that one."""
 
     @property
@@ -44,10 +45,12 @@ class _Tally:
         return self.win.source
 
     @property
-    def votes(self) -> dict[ServerId, RpcStep]:
+    def votes(self) -> dict[ServerId, MessageStep]:
         """The first vote of this term from each other server."""
-        valid = (one for one in self.replies if one.is_success and one.call_term == self.term)
-        return {one.message.src: one for one in reversed(list(valid))}
+        valid = (
+            reply for reply in self.replies if reply.is_success and reply.call_term == self.term
+        )
+        return {vote.message.src: vote for vote in reversed(list(valid))}
 
     @property
     def voters(self) -> set[ServerId]:
@@ -55,37 +58,37 @@ class _Tally:
 
 
 def election_fault(
-    record: RpcRecord, leaders: Sequence[ServerId], term: int, size: int
+    history: RpcHistory, leaders: Sequence[ServerId], term: int, size: int
 ) -> ElectionFault | None:
     """Return why one of the ``leaders`` of a term, among ``size`` servers, had no right to it.
 
     Return None if the messages do not show that.
     """
-    if not _has_readable_votes(record) or not record.covers(term):
+    if not _has_readable_votes(history) or not history.deliveries.covers(term):
         return None
-    wins = filter(None, (record.win(leader, term) for leader in leaders))
-    tallies = [_count(record, term, win) for win in wins]
+    wins = filter(None, (history.win(leader, term) for leader in leaders))
+    tallies = [_count(history, term, win) for win in wins]
     for tally in tallies:
         if tally.request is None:
-            return _never_stood(record, tally)
+            return _never_stood(history, tally)
         if 2 * len(tally.voters) <= size:
             return _short_of_votes(tally, size)
-    return _double_vote(record, tallies) if len(tallies) == 2 else None
+    return _double_vote(history, tallies) if len(tallies) == 2 else None
 
 
-def _has_readable_votes(record: RpcRecord) -> bool:
+def _has_readable_votes(history: RpcHistory) -> bool:
     """Return whether requests for votes state their terms, and replies their decisions."""
-    requests = [one for one in record.steps if one.kind == "RequestVote"]
-    replies = [one for one in record.steps if one.kind == "RequestVoteReply"]
-    has_terms = bool(requests) and all(one.message.term for one in requests)
-    decisions = (is_accepted(one.message) is not None and one.call_term for one in replies)
+    requests = [step for step in history.steps if step.kind == "RequestVote"]
+    replies = [step for step in history.steps if step.kind == "RequestVoteReply"]
+    has_terms = bool(requests) and all(request.message.term for request in requests)
+    decisions = (is_accepted(reply.message) is not None and reply.call_term for reply in replies)
     return has_terms and bool(replies) and all(decisions)
 
 
-def _count(record: RpcRecord, term: int, win: Event) -> _Tally:
+def _count(history: RpcHistory, term: int, win: Event) -> _Tally:
     request = None
     replies = []
-    for step in record.steps:
+    for step in history.steps:
         if step.server != win.source or step.event.sequence > win.sequence:
             continue
         if request and step.is_arrival and step.kind == "RequestVoteReply":
@@ -95,15 +98,15 @@ def _count(record: RpcRecord, term: int, win: Event) -> _Tally:
     return _Tally(term, win, request, replies)
 
 
-def _never_stood(record: RpcRecord, tally: _Tally) -> ElectionFault:
+def _never_stood(history: RpcHistory, tally: _Tally) -> ElectionFault:
     """Describe a leader that asked for no vote in its term, by the message that made it one."""
     text = f"S{tally.leader} had asked for no vote in term {tally.term}"
-    arrivals = record.arrivals_before(tally.win)
-    proof = (tally.win, *(one.event for one in arrivals))
+    arrivals = history.arrivals_before(tally.win)
+    proof = (tally.win, *(arrival.event for arrival in arrivals))
     for step in reversed(arrivals):
         message = f"the {step.kind or 'message'} from S{step.message.src}"
         raises_term = step.server_term < step.message.term == tally.term
-        if raises_term and (earlier := record.win(tally.leader, step.server_term)):
+        if raises_term and (earlier := history.win(tally.leader, step.server_term)):
             text += f": it led term {step.server_term}, and kept its role at {message}"
             return ElectionFault(text, STEP_DOWN, (*proof, earlier))
         if step.kind == "RequestVoteReply" and step.is_success:
@@ -116,10 +119,10 @@ def _short_of_votes(tally: _Tally, size: int) -> ElectionFault:
     """Describe a leader without a majority, and the reply that it has taken for a vote."""
     text = f"S{tally.leader} had the votes of only {len(tally.voters)} of {size} servers"
     steps = filter(None, (tally.request, *tally.replies))
-    proof = (tally.win, *(one.event for one in steps))
+    proof = (tally.win, *(step.event for step in steps))
     votes = tally.votes.values()
-    others = [one for one in tally.replies if one not in votes]
-    if false_votes := [one for one in others if one.is_success]:
+    others = [reply for reply in tally.replies if reply not in votes]
+    if false_votes := [reply for reply in others if reply.is_success]:
         last = false_votes[-1]
         voter = f"S{last.message.src}"
         if last.call_term == tally.term:
@@ -134,27 +137,29 @@ def _short_of_votes(tally: _Tally, size: int) -> ElectionFault:
     return ElectionFault(text, COUNT_AFRESH, proof)
 
 
-def _double_vote(record: RpcRecord, tallies: list[_Tally]) -> ElectionFault | None:
+def _double_vote(history: RpcHistory, tallies: list[_Tally]) -> ElectionFault | None:
     """Describe a server that is in the majorities of two leaders."""
     common = set.intersection(*(tally.voters for tally in tallies))
     if not common:
         return None  # a damaged recording has votes from servers that its cluster lacks
     voter = min(common)
-    ballots = [_ballot(record, tally, voter) for tally in tallies]
+    ballots = [_ballot(history, tally, voter) for tally in tallies]
     steps = sorted(filter(None, ballots), key=lambda step: step.event.sequence)
     if len(steps) < len(tallies):
         return None
     first, second = steps
     text = f"S{voter} voted for both in that term"
     proof = (second.event, first.event)
-    if restart := record.restart_between(voter, first, second):
+    if restart := history.restart_between(voter, first, second):
         return ElectionFault(f"{text}, before and after a restart", SAVE_VOTE, (*proof, restart))
     return ElectionFault(text, VOTE_ONCE, proof)
 
 
-def _ballot(record: RpcRecord, tally: _Tally, voter: ServerId) -> RpcStep | None:
+def _ballot(history: RpcHistory, tally: _Tally, voter: ServerId) -> MessageStep | None:
     """Return the sending of a vote. A candidate's request is its vote for itself."""
     if voter == tally.leader:
         return tally.request
     vote = tally.votes[voter].message
-    return next((one for one in record.steps if one.message == vote and not one.is_arrival), None)
+    return next(
+        (step for step in history.steps if step.message == vote and not step.is_arrival), None
+    )

@@ -96,7 +96,7 @@ class Deletions:
         Its report then reads as a deletion, and an append of the kept entries at the same instant.
         """
         index = self._first_misplaced(added.first_index, added.entries)
-        if not index or self._deleted[index].event.virtual_time != now:
+        if index is None or self._deleted[index].event.virtual_time != now:
             return None
         kept = f"entry {index} of term {self._deleted[index].term}"
         text = f"S{server.id} replaces entry {index - 1}, but keeps the {kept} that followed it"
@@ -105,7 +105,7 @@ class Deletions:
     def check_restart(self, server: ServerView, state: ServerState) -> ProtocolViolation | None:
         """Check that no deleted entry returns from the disk behind the entries that replaced it."""
         index = self._first_misplaced(state.first_index, state.entries)
-        if not index or _term_at(server, index) == self._deleted[index].term:
+        if index is None or _term_at(server, index) == self._deleted[index].term:
             return None
         deleted = self._deleted[index]
         entry = f"entry {index} of term {deleted.term}"
@@ -113,8 +113,8 @@ class Deletions:
         proof = (deleted.event, *(self._acknowledged.proof if self._acknowledged else ()))
         return ProtocolViolation(ProtocolProperty.DURABILITY, text, proof, SAVE_DELETION)
 
-    def _first_misplaced(self, first: int, entries: Sequence[Entry]) -> int:
-        """Return the index of the first deleted entry that now follows another entry, or else 0.
+    def _first_misplaced(self, first: int, entries: Sequence[Entry]) -> int | None:
+        """Return the index of the first deleted entry that now follows another entry, if any.
 
         ``entries`` start at the index ``first``. A term of 0 is unknown, and proves nothing.
         """
@@ -126,7 +126,7 @@ class Deletions:
             is_known = deleted.term and deleted.previous_term and previous_term
             if is_known and previous_term != deleted.previous_term:
                 return first + position
-        return 0
+        return None
 
 
 def check_kept_suffix(
@@ -155,8 +155,10 @@ def check_kept_suffix(
 
 def leader_of(term: Term, view: ClusterView) -> ServerView | None:
     """Return the server that leads ``term`` by its own report, if any."""
-    leaders = (one for one in view.servers.values() if one.role is core.Role.LEADER)
-    return next((one for one in leaders if one.term == term and not one.is_guessed), None)
+    leaders = (server for server in view.servers.values() if server.role is core.Role.LEADER)
+    return next(
+        (leader for leader in leaders if leader.term == term and not leader.is_guessed), None
+    )
 
 
 def _term_at(server: ServerView, index: int) -> Term:

@@ -1,0 +1,136 @@
+"""Checks every event of a lab, and reports its verdicts as further events.
+
+Because verdicts are in the stream, every viewer and every recording has the same ones, also after a
+late attach or a rewind. ``Checker`` checks Figure 3 and the clients' history alike for all servers.
+A ``ServerKind`` checks Figure 2, and explains the violations.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+from dataclasses import replace
+from typing import Protocol
+
+from raftviz.diagnosis.native import NativeServers
+from raftviz.diagnosis.verdicts import linearizability_verdict, verdict_on
+from raftviz.model.checkers.linearizability import LINEARIZABILITY, Histories
+from raftviz.model.checkers.properties import (
+    PROPERTIES,
+    ClientProperty,
+    Property,
+)
+from raftviz.model.checkers.protocol import ProtocolViolation
+from raftviz.model.checkers.safety import SafetyChecker, Violation
+from raftviz.model.events import Event, LabStarted, OperationReturned, Verdict, ViolationReported
+from raftviz.model.view import ClusterView
+
+
+class ServerKind(Protocol):
+    """The checks and explanations that depend on the kind of a cluster's servers.
+
+    Each ``view`` is the cluster just before the latest event.
+    """
+
+    def check_rules(self, event: Event, view: ClusterView) -> ProtocolViolation | None:
+        """Record the next event, and check it against Figure 2."""
+
+    def rule_verdict(
+        self, violation: ProtocolViolation, event: Event, view: ClusterView
+    ) -> Verdict:
+        """Return the verdict on a rule of Figure 2 that ``event`` has broken."""
+
+    def safety_verdicts(
+        self, violation: Violation, event: Event, view: ClusterView
+    ) -> list[Verdict]:
+        """Return the verdicts on a property of Figure 3 that ``event`` has violated."""
+
+    def causes_of(self, verdict: Verdict, view: ClusterView) -> list[Verdict]:
+        """Return the verdicts on earlier acts that led up to a run's first violation."""
+
+    def advice(self, property_: Property, act: Event) -> str:
+        """Return the end of the verdict on a violation that a server has found by itself."""
+
+    def explain_wrong_answers(self) -> str:
+        """Return the end of the verdict on a history that is not linearizable."""
+
+
+def server_kind(settings: LabStarted) -> ServerKind:
+    """Return a new ``ServerKind`` for the servers of a cluster."""
+    if settings.supports.raft_messages:
+        return NativeServers()
+    # A lab of built-in servers starts sooner without these modules.
+    from raftviz.diagnosis.programs.servers import ProgramServers
+
+    return ProgramServers(real_time=settings.real_time)
+
+
+class Checker:
+    """The combination of all checkers, which reports the first violation of each property.
+
+    A ``LabStarted`` event resets it.
+    """
+
+    def __init__(self, kind_of: Callable[[LabStarted], ServerKind] = server_kind) -> None:
+        """``kind_of`` supplies the ``ServerKind`` of each new cluster."""
+        self._kind_of = kind_of
+        self._reset(NativeServers())
+
+    def _reset(self, kind: ServerKind) -> None:
+        """Start all checkers afresh, for a cluster of this kind of server."""
+        self._kind = kind
+        self._safety = SafetyChecker()
+        self._histories = Histories()
+        self._violated: set[str] = set()
+        """The names of the properties that were reported as violated."""
+        self._undecided: set[str] = set()
+        """The names of the properties that were reported as undecided."""
+
+    def apply(self, event: Event, view: ClusterView) -> list[Verdict]:
+        """Return the verdicts on the next event; ``view`` is the cluster just before it."""
+        what = event.what
+        found = []
+        if isinstance(what, LabStarted):
+            self._reset(self._kind_of(what))
+        elif isinstance(what, ViolationReported):
+            found.append(self._reported_verdict(what, event))
+        broken_rule = self._kind.check_rules(event, view)
+        if broken_rule and broken_rule.property.value not in self._violated:
+            found.append(self._kind.rule_verdict(broken_rule, event, view))
+        for violation in self._safety.apply(event, view):
+            found += self._kind.safety_verdicts(violation, event, view)
+        self._histories.apply(event)
+        if isinstance(what, OperationReturned) and (verdict := self._history_verdict()):
+            found.append(replace(verdict, origins=(event.sequence,)))
+        if not found:
+            return found
+        is_first_violation = found[0].violated and not self._violated
+        causes = self._kind.causes_of(found[0], view) if is_first_violation else []
+        return self._keep_new([*causes, *found])
+
+    def _keep_new(self, verdicts: list[Verdict]) -> list[Verdict]:
+        """Return the verdicts whose finding has not been reported yet, and record them."""
+        new = []
+        for verdict in verdicts:
+            reported = self._violated if verdict.violated else self._undecided
+            if verdict.promise not in reported:
+                reported.add(verdict.promise)
+                new.append(verdict)
+        return new
+
+    def _reported_verdict(self, report: ViolationReported, event: Event) -> Verdict:
+        """Return the verdict on a violation that a program has found by itself."""
+        property_ = PROPERTIES[report.promise]
+        text = report.text + self._kind.advice(property_, event)
+        return verdict_on(property_, text, origins=(event.sequence,))
+
+    def _history_verdict(self) -> Verdict | None:
+        """Return a verdict if the clients' history has become non-linearizable, or is undecided."""
+        if LINEARIZABILITY in self._violated:
+            return None
+        if (text := self._histories.judge_next()) is not None:
+            reason = self._kind.explain_wrong_answers()
+            return linearizability_verdict(text + reason, self._histories)
+        if self._histories.undecided:
+            text = "too many concurrent operations on one key to check"
+            return replace(verdict_on(ClientProperty.LINEARIZABILITY, text), violated=False)
+        return None

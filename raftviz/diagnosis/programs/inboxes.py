@@ -1,0 +1,128 @@
+"""What a Maelstrom program may know, judging by the messages that it has received."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable
+
+from raft.core.messages import ServerId
+from raft.wire.frames import JsonMessage, PeerMessage
+from raftviz.diagnosis.deliveries import DeliveryRecord
+from raftviz.model.events import Event
+from raftviz.model.maelstrom import (
+    certain_entry_count,
+    entry_count,
+    is_accepted,
+    previous_index,
+    previous_term,
+    type_name,
+)
+from raftviz.model.server_view import ServerView
+
+_NOT_FROM_LEADERS = (
+    "RequestPreVote",
+    "RequestPreVoteReply",
+    "RequestVote",
+    "RequestVoteReply",
+    "AppendEntriesReply",
+    "InstallSnapshotReply",
+)
+"""The types of message that change no log."""
+
+
+class Inboxes:
+    """Draws conclusions from the inboxes of a ``DeliveryRecord``.
+
+    The lab sees these for itself, however late a program reports.
+    """
+
+    def __init__(self, deliveries: DeliveryRecord) -> None:
+        self._deliveries = deliveries
+        self._first_indexes: set[int] = set()
+        """The indexes, 0 or 1, that requests have implied for the first entry of a log."""
+
+    def learn_numbering(self, message: PeerMessage, sender: ServerView | None) -> None:
+        """Learn from a delivered message how the programs number their entries."""
+        if sender and (first_index := _implied_first_index(message, sender)) is not None:
+            self._first_indexes.add(first_index)
+
+    def last_acknowledgements(self, commit: Event, senders: Iterable[ServerId]) -> list[Event]:
+        """Return the arrival of each sender's last successful reply before a leader's commit."""
+        last = {
+            step.message.src: step.event
+            for step in self._deliveries.inbox(commit.source)
+            if step.event.sequence < commit.sequence
+            and step.kind == "AppendEntriesReply"
+            and not is_rejection(step.message)
+        }
+        return [last[sender] for sender in senders if sender in last]
+
+    def may_have_later_term(self, server: ServerId, term: int) -> bool:
+        """Return whether a kept message may have moved a server to a term after ``term``."""
+        messages = (step.message for step in self._deliveries.inbox(server))
+        return any(
+            message.term > term or _may_be_from_later_leader(message, term) for message in messages
+        )
+
+    def may_have_brought(self, server: ServerId, index: int, term: int) -> bool:
+        """Return whether a kept message may have brought a server the entry of this term."""
+        counts_from_one = self._first_indexes == {1}
+        stated_index = index if counts_from_one else index - 1
+        messages = (step.message for step in reversed(self._deliveries.inbox(server)))
+        return any(_may_carry(message, stated_index, term) for message in messages)
+
+    def may_have_later_leader(self, server: ServerId, term: int) -> bool:
+        """Return whether a leader of a term after ``term`` may have reached a server."""
+        messages = (step.message for step in self._deliveries.inbox(server))
+        has_heard = any(_may_be_from_later_leader(message, term) for message in messages)
+        return has_heard or not self._deliveries.has_whole_inbox(server)
+
+
+def is_rejection(message: PeerMessage) -> bool:
+    """Return whether a program's message says that it refuses a request."""
+    return isinstance(message, JsonMessage) and is_accepted(message) is False
+
+
+def _may_be_from_later_leader(message: PeerMessage, term: int) -> bool:
+    """Return whether a leader of a term after ``term`` may have sent a message."""
+    may_be_later = message.term > term or not message.term
+    return may_be_later and type_name(message) not in _NOT_FROM_LEADERS
+
+
+def _may_carry(message: PeerMessage, index: int, term: int) -> bool:
+    """Return whether a message may carry the entry of ``term`` at ``index``, or a later one.
+
+    An unknown type may. So may an InstallSnapshot, to which some programs add the rest of the log.
+    """
+    name = type_name(message)
+    if name in _NOT_FROM_LEADERS:
+        return False
+    if name not in ("AppendEntries", "InstallSnapshot") or not message.term:
+        return True
+    if message.term < term:
+        return False
+    if name == "InstallSnapshot" or not isinstance(message, JsonMessage):
+        return True
+    previous = previous_index(message)
+    count = certain_entry_count(message)
+    if previous is None or count is None:
+        return True
+    return count > 0 and index <= previous + count
+
+
+def _implied_first_index(message: PeerMessage, sender: ServerView) -> int | None:
+    """Return the index of a log's first entry, 0 or 1, if an AppendEntries request implies it."""
+    if not isinstance(message, JsonMessage) or type_name(message) != "AppendEntries":
+        return None
+    index = previous_index(message)
+    if index is None or index > 0:
+        return None
+    if index < 0:
+        return 0
+    term = previous_term(message)
+    if term is None:
+        return None
+    if term > 0:
+        return 0  # there is an entry at index 0
+    # A reported entry without a term may be the program's placeholder at index 0.
+    first = sender.entry(1)
+    return 1 if entry_count(message) and first and first.term else None

@@ -1,0 +1,214 @@
+"""The verdicts on Maelstrom programs, with the acts and the messages that led to them."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from dataclasses import replace
+
+from raft.core.events import CommitAdvanced, EntriesTruncated, RoleChanged, VoteCast
+from raft.core.messages import ServerId
+from raft.wire.frames import ServerState
+from raftviz.diagnosis.deliveries import DeliveryRecord
+from raftviz.diagnosis.programs.acts import UnconfirmedCommits, find_act
+from raftviz.diagnosis.programs.losses import LossLog
+from raftviz.diagnosis.programs.reports import ReportChecker
+from raftviz.diagnosis.rpcs.history import RpcHistory
+from raftviz.diagnosis.rpcs.restriction import outdated_vote
+from raftviz.diagnosis.rpcs.stale import accepted_stale_request, with_stale_cause
+from raftviz.diagnosis.rpcs.tally import ElectionFault, election_fault
+from raftviz.diagnosis.verdicts import verdict_on
+from raftviz.model.checkers.evidence import EvidenceLog, origins_of, quote_events
+from raftviz.model.checkers.linearizability import LINEARIZABILITY
+from raftviz.model.checkers.properties import (
+    Property,
+    ProtocolProperty,
+    SafetyProperty,
+)
+from raftviz.model.checkers.protocol import Act, ProtocolViolation
+from raftviz.model.checkers.safety import Violation
+from raftviz.model.events import (
+    Event,
+    MessageDelivered,
+    MessageSent,
+    Verdict,
+)
+from raftviz.model.view import ClusterView
+
+KEPT_STEPS = 6000
+"""The number of recent sendings and arrivals that are kept."""
+KEPT_DELIVERIES = 500
+"""The number of recent messages that are kept for each Maelstrom program that received them."""
+_ACTS = EntriesTruncated, CommitAdvanced, VoteCast
+"""The events in the proof against a program that are quoted with the messages that caused them."""
+_LOSSES = (
+    SafetyProperty.LEADER_COMPLETENESS.value,
+    SafetyProperty.STATE_MACHINE_SAFETY.value,
+    LINEARIZABILITY,
+)
+"""The names of the properties that the loss of a committed entry violates."""
+
+
+class ProgramServers:
+    """The ``ServerKind`` whose messages the lab does not interpret. It checks their reports."""
+
+    def __init__(self, *, real_time: bool) -> None:
+        # In real time, the events of two servers may arrive out of order. Only inboxes are certain.
+        max_steps = 0 if real_time else KEPT_STEPS
+        self._deliveries = DeliveryRecord(max_steps=max_steps, max_inbox=KEPT_DELIVERIES)
+        self._reports = ReportChecker(self._deliveries)
+        self._rpcs = RpcHistory(self._deliveries)
+        self._evidence = EvidenceLog()
+        self._losses = LossLog()
+        self._unconfirmed = UnconfirmedCommits()
+
+    def check_rules(self, event: Event, view: ClusterView) -> ProtocolViolation | None:
+        self._record(event, view)
+        return self._reports.apply(event, view)
+
+    def _record(self, event: Event, view: ClusterView) -> None:
+        """Keep an event if a later verdict may rest on it."""
+        self._evidence.record(event)
+        self._rpcs.record(event)
+        server = view.servers.get(event.source)
+        match event.what:
+            case MessageSent(message=message):
+                self._deliveries.add_sending(event, message, view)
+            case MessageDelivered(number) if flight := view.flights.get(number):
+                self._deliveries.add_arrival(event, flight, view)
+            case EntriesTruncated(from_index=index) if server:
+                self._losses.record_deletion(event, index, server)
+            case ServerState() as state if server and self._reports.restarts(event):
+                self._losses.record_restart(event, state, server)
+            case CommitAdvanced(index=index) if server:
+                self._unconfirmed.record(event, index, view)
+
+    def causes_of(self, verdict: Verdict, view: ClusterView) -> list[Verdict]:
+        """Return a verdict on an RPC that led up to a run's first violation, if that is a loss."""
+        if verdict.promise not in _LOSSES:
+            return []
+        act = outdated_vote(self._rpcs) or accepted_stale_request(self._rpcs)
+        if act is None:
+            return []
+        broken = act.violation
+        text = f"{broken.text}, and later {verdict.promise} is violated: {broken.advice}"
+        steps = [*broken.proof, act.event]
+        proof = quote_events(steps, act.event, view, self._deliveries.texts(steps))
+        origins = (act.event.sequence, *verdict.origins)
+        return [verdict_on(broken.property, text, proof=proof, origins=origins)]
+
+    def rule_verdict(
+        self, violation: ProtocolViolation, event: Event, view: ClusterView
+    ) -> Verdict:
+        """Return the verdict on a rule of Figure 2 that ``event`` has broken."""
+        violation = with_stale_cause(Act(event, violation), self._rpcs)
+        is_unelected = violation.property is ProtocolProperty.ELECTED
+        if is_unelected and (fault := self._election_fault([event.source], event, view)):
+            proof = (*violation.proof, *fault.proof)
+            violation = replace(violation, proof=proof, advice=fault.advice)
+        return verdict_on(
+            violation.property,
+            violation.text + self._advice_on(violation, event),
+            proof=self._quote(violation.proof, event, view, [event], violation.last_step),
+            origins=origins_of(violation.proof, event),
+        )
+
+    def _election_fault(
+        self, leaders: Sequence[ServerId], win: Event, view: ClusterView
+    ) -> ElectionFault | None:
+        """Return why one of the ``leaders`` had no right to the term that ``win`` has won."""
+        if not isinstance(win.what, RoleChanged):
+            return None
+        return election_fault(self._rpcs, leaders, win.what.term, len(view.servers))
+
+    def safety_verdicts(
+        self, violation: Violation, event: Event, view: ClusterView
+    ) -> list[Verdict]:
+        """Return the verdicts on a property of Figure 3 that a Maelstrom program has violated.
+
+        If a program's wrong act has led to the violation, the verdict on that act comes first.
+        """
+        if not self._reports.confirms(violation):
+            return []
+        text = violation.text
+        evidence = [*self._evidence.leading_to(violation), *self._losses.behind(violation)]
+        if violation.property is SafetyProperty.ELECTION_SAFETY:
+            if fault := self._election_fault(violation.servers, event, view):
+                return [self._two_leaders_verdict(violation, fault, evidence, event, view)]
+            text += self._reports.list_votes()
+        if violation.property is SafetyProperty.LEADER_COMPLETENESS:
+            evidence += self._evidence.faulty_votes(violation.servers[0], view)
+        acts = [
+            step for step in (*evidence, event) if step is event or isinstance(step.what, _ACTS)
+        ]
+        verdict = verdict_on(
+            violation.property,
+            text + self.advice(violation.property, event),
+            proof=self._quote(evidence, event, view, acts),
+            origins=origins_of(evidence, event),
+        )
+        act = find_act(
+            violation, event, view, self._evidence, self._losses, self._reports, self._unconfirmed
+        )
+        if act is None:
+            return [verdict]
+        broken = with_stale_cause(act, self._rpcs)
+        verdict_on_act = verdict_on(
+            broken.property,
+            f"{broken.text}; so {text}{self._advice_on(broken, act.event)}",
+            proof=self._quote([*evidence, *broken.proof, act.event], event, view, [act.event]),
+            origins=tuple(dict.fromkeys((act.event.sequence, *verdict.origins))),
+        )
+        return [verdict_on_act, verdict]
+
+    def _two_leaders_verdict(
+        self,
+        violation: Violation,
+        fault: ElectionFault,
+        wins: list[Event],
+        event: Event,
+        view: ClusterView,
+    ) -> Verdict:
+        """Return the verdict on Election Safety, with the tally of the server that is at fault."""
+        act = fault.proof[0]
+        advice = self.advice(violation.property, act, fault.advice)
+        return verdict_on(
+            violation.property,
+            f"{violation.text}; {fault.text}{advice}",
+            proof=self._quote([*wins, *fault.proof], event, view, acts=()),
+            origins=tuple(dict.fromkeys((act.sequence, *origins_of(wins, event)))),
+        )
+
+    def _quote(
+        self,
+        earlier: Sequence[Event],
+        last: Event,
+        view: ClusterView,
+        acts: Sequence[Event],
+        last_step: str = "",
+    ) -> str:
+        """Return a proof that also has the messages that caused the ``acts``.
+
+        ``last_step``, if given, replaces the description of the ``last`` event.
+        """
+        events = list(earlier)
+        for act in acts:
+            if not isinstance(act.what, ServerState):  # no message causes a restart
+                inbox = self._deliveries.inbox(act.source)
+                events += (step.event for step in inbox if step.leads_to(act))
+        wording = self._losses.restart_texts() | self._deliveries.texts(events)
+        if last_step:
+            wording[last.sequence] = last_step
+        return quote_events(events, last, view, wording)
+
+    def _advice_on(self, violation: ProtocolViolation, act: Event) -> str:
+        """Return the advice that ends the verdict on a rule that ``act`` has broken."""
+        if violation.overrides_advice:
+            return f": {violation.advice}"
+        return self.advice(violation.property, act, violation.advice)
+
+    def advice(self, property_: Property, act: Event, usual: str = "") -> str:
+        """Return the end of a verdict: the program's own advice, or else ``usual``."""
+        return self._reports.advice.ending(property_, usual, act.source)
+
+    def explain_wrong_answers(self) -> str:
+        return self._reports.explain_loss()
