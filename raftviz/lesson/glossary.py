@@ -23,7 +23,7 @@ class Definition:
     @property
     def spellings(self) -> tuple[str, ...]:
         """The term and its other spellings, in lower case."""
-        return tuple(one.lower() for one in (self.term, *self.also))
+        return tuple(spelling.lower() for spelling in (self.term, *self.also))
 
 
 @cache
@@ -34,12 +34,14 @@ def definitions() -> tuple[Definition, ...]:
         Definition(term, table["text"], table["section"], tuple(table.get("also", ())))
         for term, table in tables.items()
     )
-    return tuple(sorted(found, key=lambda one: one.term.lower()))
+    return tuple(sorted(found, key=lambda definition: definition.term.lower()))
 
 
 def mentioned_in(text: str) -> list[Definition]:
     """Return the entries that a Markdown text mentions: bold ones first, then in reading order."""
-    by_spelling = {spelling: one for one in definitions() for spelling in one.spellings}
+    by_spelling = {
+        spelling: definition for definition in definitions() for spelling in definition.spellings
+    }
     longest_first = "|".join(map(re.escape, sorted(by_spelling, key=len, reverse=True)))
     text = " ".join(text.lower().split())
     bold = re.findall(r"\*\*(.+?)\*\*", text)
@@ -54,7 +56,15 @@ def search(query: str) -> list[Definition]:
     def has_words(*texts: str) -> bool:
         return all(word in " ".join(texts).lower() for word in words)
 
-    found = (one for one in definitions() if has_words(*one.spellings, one.text, one.section))
+    found = (
+        definition
+        for definition in definitions()
+        if has_words(*definition.spellings, definition.text, definition.section)
+    )
     return sorted(
-        found, key=lambda one: (" ".join(words) not in one.spellings, not has_words(*one.spellings))
+        found,
+        key=lambda definition: (
+            " ".join(words) not in definition.spellings,
+            not has_words(*definition.spellings),
+        ),
     )

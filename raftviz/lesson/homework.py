@@ -59,7 +59,9 @@ def merge(first: HandIn, second: HandIn) -> HandIn:
     solutions = dict(second.solutions)
     for name, solution in first.solutions.items():
         other = solutions.get(name, solution)
-        solutions[name] = max(solution, other, key=lambda one: (one.revision, -count(one)))
+        solutions[name] = max(
+            solution, other, key=lambda candidate: (candidate.revision, -count(candidate))
+        )
     return replace(first, answers={**second.answers, **first.answers}, solutions=solutions)
 
 

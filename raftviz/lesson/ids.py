@@ -24,7 +24,7 @@ def derive_ids(titles: Iterable[str]) -> list[str]:
         if not stem[:1].isalpha():
             stem = f"step-{stem}".rstrip("-")
         candidates = (stem if n == 1 else f"{stem}-{n}" for n in count(1))
-        ids.append(next(one for one in candidates if one not in ids))
+        ids.append(next(candidate for candidate in candidates if candidate not in ids))
     return ids
 
 

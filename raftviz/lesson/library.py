@@ -45,7 +45,9 @@ def outlines() -> list[Outline]:
         for name in names()
     ]
     ranks = dict.fromkeys(course(), 1) | {TOUR: 0}  # these precede the numbered lessons
-    return sorted(found, key=lambda one: (ranks.get(one.name, 2), one.place or MAX_PLACE, one.name))
+    return sorted(
+        found, key=lambda entry: (ranks.get(entry.name, 2), entry.place or MAX_PLACE, entry.name)
+    )
 
 
 def after(name: str) -> Outline | None:
@@ -54,7 +56,7 @@ def after(name: str) -> Outline | None:
     The end of a lesson offers the next in the list, which puts the core path first.
     """
     ordered = outlines()
-    index = next((n for n, one in enumerate(ordered) if one.name == name), len(ordered))
+    index = next((n for n, entry in enumerate(ordered) if entry.name == name), len(ordered))
     return ordered[index + 1] if index + 1 < len(ordered) else None
 
 

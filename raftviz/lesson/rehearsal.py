@@ -87,18 +87,18 @@ async def headless(
     on: LessonLab,
     *,
     observe: Callable[[Event], object] = lambda event: None,
-    patience: float = SETTLE_WITHIN,
+    settle_timeout: float = SETTLE_WITHIN,
     without: str = "",
 ) -> AsyncIterator[RunAndProblems]:
     """Yield a run, and pass it the lab's events meanwhile. ``observe`` also receives each event.
 
-    ``patience`` and ``without`` are arguments of ``LessonRun``.
+    ``LessonRun`` receives ``without``, and ``settle_timeout`` as its ``patience``.
     """
     run = LessonRun(
         on.lesson,
         on.lab,
         on.view,
-        patience=patience,
+        patience=settle_timeout,
         without=without,
         usual=on.usual,
         rules=ChallengeRules(),
@@ -166,7 +166,9 @@ async def _problem_with_broken_rule(on: LessonLab, index: int) -> str | None:
         if isinstance(event.what, CommandGiven) and event.what.ok:
             is_broken |= isinstance(try_parse(event.what.text), Break)
 
-    without_rule = headless(on, observe=note_break, patience=BROKEN_RULE_TIMEOUT, without=rule)
+    without_rule = headless(
+        on, observe=note_break, settle_timeout=BROKEN_RULE_TIMEOUT, without=rule
+    )
     async with without_rule as (run, _):
         try:
             await run.go(index)
@@ -174,7 +176,7 @@ async def _problem_with_broken_rule(on: LessonLab, index: int) -> str | None:
         except SceneError as error:
             # The step is expected to fail, but only after the rule was really broken.
             return None if is_broken else error.problem
-    if any(one.value in on.view.verdicts for one in SafetyProperty):
+    if any(safety.value in on.view.verdicts for safety in SafetyProperty):
         return None
     return f"it ends the same without the rule that it shows, `break {rule}`"
 

@@ -402,7 +402,7 @@ class LessonRun:
         """Return whether the reader removed a server, which a valid condition may name."""
         assert self._start is not None
         ids = (server["id"] for server in self._start["servers"])
-        return self._referee is not None and any(one not in view.servers for one in ids)
+        return self._referee is not None and any(server_id not in view.servers for server_id in ids)
 
     # --- Agreement between text and cluster ---------------------------------------------------
 
@@ -577,4 +577,4 @@ def _quoted(condition: str) -> str:
 
 
 def _compile(advice: tuple[Advice, ...]) -> list[tuple[Condition, str]]:
-    return [(Condition(one.condition or "true"), one.text) for one in advice]
+    return [(Condition(piece.condition or "true"), piece.text) for piece in advice]

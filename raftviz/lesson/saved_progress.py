@@ -88,8 +88,12 @@ def _indexes_by_name(lesson: Lesson) -> dict[str, list[int]]:
     ids, titles = [step.id for step in lesson.steps], [step.title for step in lesson.steps]
     former = former_steps(lesson.name)
     found: dict[str, list[int]] = {}
-    for names in (derive_ids(titles), titles, [former.get(one, "") for one in ids], ids):
-        found |= {name: [n for n, one in enumerate(names) if one == name] for name in names if name}
+    for names in (derive_ids(titles), titles, [former.get(step_id, "") for step_id in ids], ids):
+        found |= {
+            name: [n for n, candidate in enumerate(names) if candidate == name]
+            for name in names
+            if name
+        }
     return found
 
 

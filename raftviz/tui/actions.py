@@ -521,7 +521,7 @@ class Actions:
 
     def point_at_message(self, flight: Flight) -> None:
         """Let the user choose what happens to a message. Of a moving one, only show the text."""
-        if any(one.message_id == flight.message_id for one in self._state.pickable):
+        if any(pickable.message_id == flight.message_id for pickable in self._state.pickable):
             self._pick_message(flight.message_id)
         else:
             self._state.notice = message_text(flight.message)
@@ -546,8 +546,8 @@ class Actions:
         state = self._state
         if state.view.settings.supports.prints:
             if state.chosen is None:
-                down = (one for one in state.view.servers.values() if not one.alive)
-                failed = (one.id for one in down if one.exited_unexpectedly)
+                down = (server for server in state.view.servers.values() if not server.alive)
+                failed = (server.id for server in down if server.exited_unexpectedly)
                 state.chosen = next(failed, state.selected)
             self._panels.toggle_stderr()
 

@@ -144,7 +144,7 @@ class Panels:
     @property
     def guide_widgets(self) -> list[Panel]:
         """The widgets of the lesson or the walkthrough, which come and go with it."""
-        return [one for one in (self._scenes_bar, self.lesson) if one is not None]
+        return [widget for widget in (self._scenes_bar, self.lesson) if widget is not None]
 
     def set_lesson(self, lesson: Lesson | Walkthrough | None) -> None:
         """Replace the lesson or walkthrough. The caller mounts its ``guide_widgets``."""

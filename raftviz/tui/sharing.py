@@ -254,4 +254,6 @@ def _tls(address: str, file: str) -> SSLContext:
 
 def _frames(events: Iterable[Event]) -> bytes:
     """Encode events as the lab does for its viewers, omitting the teacher's notes."""
-    return b"".join(encode_event(one) for one in events if not isinstance(one.what, StepTaught))
+    return b"".join(
+        encode_event(event) for event in events if not isinstance(event.what, StepTaught)
+    )

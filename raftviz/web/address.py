@@ -182,7 +182,7 @@ def _lesson_step(lesson: Lesson, step: str) -> int:
     """Return the position, from 1, of the step that a link names by id or by former number."""
     from raftviz.lesson.ids import former_steps
 
-    ids = [one.id for one in lesson.steps]
+    ids = [lesson_step.id for lesson_step in lesson.steps]
     if STEP.fullmatch(step):
         number, former = int(step), list(former_steps(lesson.name))
         if number == 0 or not former:

@@ -117,10 +117,13 @@ class Controls:
 
         lesson = self._explorer.panels.lesson
         current = [] if query or lesson is None else glossary.mentioned_in(lesson.sheet.text)
-        others = [one for one in glossary.search(query) if one not in current]
+        others = [entry for entry in glossary.search(query) if entry not in current]
         groups = {"In this step": current, "Other terms" if current else "": others}
         listing = [
-            {"heading": heading, "entries": [(one.term, one.text, one.section) for one in group]}
+            {
+                "heading": heading,
+                "entries": [(entry.term, entry.text, entry.section) for entry in group],
+            }
             for heading, group in groups.items()
             if group
         ]
@@ -144,7 +147,7 @@ class Controls:
         from raftviz import scenarios
 
         groups: dict[str, list[dict[str, object]]] = {
-            heading: [self._lesson_row(one) for one in outlines]
+            heading: [self._lesson_row(outline) for outline in outlines]
             for heading, outlines in sections().items()
         }
         groups["Walkthroughs"] = [
@@ -170,7 +173,7 @@ class Controls:
     def update(self) -> None:
         """Send what has changed since the last call. Call this after each frame."""
         text = self._state.palette.text
-        colours = [one.get_truecolor().hex for one in (text.color, text.bgcolor) if one]
+        colours = [colour.get_truecolor().hex for colour in (text.color, text.bgcolor) if colour]
         now: dict[str, object] = {"colours": colours, "homework": self.homework is not None}
         lesson = self._explorer.panels.lesson
         is_presented = self._state.in_class or self._state.in_walkthrough
@@ -302,7 +305,10 @@ def _key_for(verb: str, target: str, controls: Sequence[Control]) -> Control | N
     acts_on_all = name == "heal" and target == "all"
     if target and not (acts_on_selection or acts_on_all):
         return None
-    return next((one for one in controls if (one.action, one.argument) == ("press", name)), None)
+    return next(
+        (control for control in controls if (control.action, control.argument) == ("press", name)),
+        None,
+    )
 
 
 def _select(server: str) -> Control:
@@ -336,8 +342,10 @@ def name_buttons(
 
     def named(blocks: Iterable[Block]) -> tuple[Block, ...]:
         return tuple(
-            replace(one, text=CODE.sub(label, one.text)) if one.kind in INSTRUCTIONS else one
-            for one in blocks
+            replace(block, text=CODE.sub(label, block.text))
+            if block.kind in INSTRUCTIONS
+            else block
+            for block in blocks
         )
 
     return replace(sheet, premise=named(sheet.premise), prompt=named(sheet.prompt)), found

@@ -176,7 +176,7 @@ class _Camera:
         """Wait until the messages that have ended so far are no longer drawn."""
         moment = self.explorer.state.shown
         leftovers = list(moment.traffic.ended)
-        while any(one in leftovers for one in moment.traffic.ended):
+        while any(flight in leftovers for flight in moment.traffic.ended):
             self.turn(LINGER)
 
     def turn(self, seconds: float = FRAME) -> bool:

@@ -36,7 +36,7 @@ class PageLab(EmbeddedLab):
         assert recorder is not None
         last = until or self._current.handle.stream.sequence
         recorder.chapter(last)  # flushes the newest events
-        chapters = last_cluster([one for one in recorder.chapters if one.first < last])
+        chapters = last_cluster([chapter for chapter in recorder.chapters if chapter.first < last])
         events = [event for event in recorded_events(chapters) if event.sequence <= last]
         if not events or not isinstance(events[0].what, LabStarted):
             raise LabError("no link leads here: the start of the run is no longer in memory")

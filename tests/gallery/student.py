@@ -17,7 +17,7 @@ from tests.gallery.stage import WITHIN, settle
 from tests.raftviz.tui.fast_textual import speed_up
 from tests.raftviz.tui.harness import promise, show
 
-PATIENCE = 12.0
+WAIT_SECONDS = 12.0
 """The simulated seconds that the student waits for an answer or a goal."""
 SCRIPT_ONLY = ("wait", "expect", "until")
 """The commands of a solution that stand for watching. The command line refuses them."""
@@ -65,7 +65,9 @@ class Student:
     async def press(self, *keys):
         for key in keys:
             await self.pilot.press(key)
-            await self.until(lambda: not any(one.group == "scene" for one in self.app.workers))
+            await self.until(
+                lambda: not any(worker.group == "scene" for worker in self.app.workers)
+            )
             await show(self.pilot)
 
     async def pages(self):
@@ -101,7 +103,7 @@ class Student:
     async def wait(self, is_over):
         """Let simulated time pass at full speed until ``is_over``, unless time is frozen."""
         view = self.app.state.live.view
-        end = view.time + PATIENCE
+        end = view.time + WAIT_SECONDS
         await self._fold()
         while not is_over() and view.clock.rate and view.time < end:
             await self._lab.command("wait 10ms\n")

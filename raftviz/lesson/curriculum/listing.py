@@ -19,12 +19,12 @@ def sections() -> dict[str, list[Outline]]:
     A teacher's course comes between the tour and the rest of the path. An outline's ``place`` is
     its number in the path or the course. Electives have none.
     """
-    outlines = {one.name: one for one in (*core_path.COMPOSED, *library.outlines())}
+    outlines = {outline.name: outline for outline in (*core_path.COMPOSED, *library.outlines())}
     own = library.course()
     course = [outlines.pop(name) for name in list(outlines) if name in own]
     parts = [outlines.pop(name) for name in core_path.PARTS if name in outlines]
     path = [replace(part, place=number) for number, part in enumerate(parts, 1)]
-    electives = [replace(one, place=0) for one in outlines.values()]
+    electives = [replace(outline, place=0) for outline in outlines.values()]
     minutes = ROUNDED_TO * round(sum(part.minutes for part in path) / ROUNDED_TO)
     heading = f"Core path, about {minutes} minutes"
     if not course:
@@ -35,7 +35,7 @@ def sections() -> dict[str, list[Outline]]:
 
 def listed() -> list[Outline]:
     """Return the outlines of all that opens by name, in the order of the list."""
-    return [one for section in sections().values() for one in section]
+    return [outline for section in sections().values() for outline in section]
 
 
 def listed_names() -> list[str]:
@@ -45,4 +45,4 @@ def listed_names() -> list[str]:
 
 def following(name: str) -> Outline | None:
     """Return what the end of a lesson offers; None after the last one and after a user's file."""
-    return next((later for one, later in pairwise(listed()) if one.name == name), None)
+    return next((later for outline, later in pairwise(listed()) if outline.name == name), None)

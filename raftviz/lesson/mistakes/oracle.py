@@ -34,8 +34,8 @@ def missing_move(step: Step, given: Sequence[str]) -> str | None:
     if solution and not actions:
         return solution[0].text
     for move in solution if step.moves is None else map(Pattern.parse, step.moves):
-        alike = [one for one in actions if _kind(move.verb) in (ANY, _kind(verb(one)))]
-        named = [_servers(one) for one in alike]
+        alike = [action for action in actions if _kind(move.verb) in (ANY, _kind(verb(action)))]
+        named = [_servers(action) for action in alike]
         if not alike or (all(named) and not _servers(move.command) <= set().union(*named)):
             return move.text
     return None

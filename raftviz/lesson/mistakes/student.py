@@ -208,7 +208,9 @@ def _plans(step: Step, servers: Sequence[ServerId], seeds: int | None) -> Iterat
     for seed in range(1 if seeds is None else seeds):
         random = Random(f"{step.id or step.title} {seed}")  # noqa: S311 (a simulation, not a secret)
         yield plans.slow(step.solution, random.uniform(0.05, 1) if seed else 1.0)
-        mistakes = [Approach(tuple(one)) for one in plans.mistakes(step.solution, servers, random)]
+        mistakes = [
+            Approach(tuple(plan)) for plan in plans.mistakes(step.solution, servers, random)
+        ]
         if not step.par:  # a challenge has no wrong moves
             yield from random.sample(mistakes, 1) if seeds is None else mistakes
 

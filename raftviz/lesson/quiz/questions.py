@@ -35,7 +35,7 @@ class Quiz(Lesson):
 def eligible(lessons: Iterable[Lesson] | None = None) -> list[QuizItem]:
     """Return the questions that stand alone and have a proof; by default, the built-in ones."""
     if lessons is None:  # a teacher's course must not change the questions of a seed
-        lessons = (load(one.name) for one in outlines() if one.name not in course())
+        lessons = (load(outline.name) for outline in outlines() if outline.name not in course())
     return [
         QuizItem(lesson, step)
         for lesson in lessons

@@ -32,12 +32,16 @@ def chosen_lessons(
         return None
     lessons = outlines()
     chosen = _of_topics(topics, lessons)
-    chosen |= _known_names(about, [one.name for one in lessons], "lesson")
+    chosen |= _known_names(about, [outline.name for outline in lessons], "lesson")
     if finished_in is not None:
-        chosen |= {one.name for one in lessons if finished_in.load(one.name).done >= set(one.ids)}
+        chosen |= {
+            outline.name
+            for outline in lessons
+            if finished_in.load(outline.name).done >= set(outline.ids)
+        }
     if not chosen:
         raise ScopeError("no lesson has all its steps done yet; choose topics or lessons instead")
-    in_order = [one.name for one in lessons if one.name in chosen]
+    in_order = [outline.name for outline in lessons if outline.name in chosen]
     with_questions = tuple(name for name in in_order if eligible([load(name)]))
     if not with_questions:
         raise ScopeError(
@@ -50,7 +54,9 @@ def chosen_lessons(
 def _of_topics(topics: Sequence[str], lessons: Iterable[Outline]) -> set[str]:
     """Return the names of the built-in lessons that have one of these topics."""
     own = course()  # a teacher's course must not change the questions of a seed
-    topic_of = {one.name: one.topic.lower() for one in lessons if one.name not in own}
+    topic_of = {
+        outline.name: outline.topic.lower() for outline in lessons if outline.name not in own
+    }
     wanted = _known_names(topics, sorted(set(topic_of.values())), "topic")
     return {name for name, topic in topic_of.items() if topic in wanted}
 

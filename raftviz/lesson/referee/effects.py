@@ -90,14 +90,22 @@ def _effects(command: cmd.Command, view: ClusterView) -> Iterable[Effect]:
             return _each(command, "server", resolve(Selector.LEADER, view))
         case Fire(servers):
             chosen = resolve(servers, view)
-            return [Fire((one,)) if one == view.leader else Timeout((one,)) for one in chosen]
+            return [
+                Fire((server_id,)) if server_id == view.leader else Timeout((server_id,))
+                for server_id in chosen
+            ]
         case Isolate() | Partition() | Bridge():
             return _cuts(command, view)
         case OnMessages():
-            return [replace(command, messages=one) for one in _messages(command.messages, view)]
+            return [
+                replace(command, messages=selection)
+                for selection in _messages(command.messages, view)
+            ]
         case OnServers(servers=Selector() as role) if type(command) in _APPLIES:
             applies = _APPLIES[type(command)]
-            fit = [one for one in resolve(role, view) if applies(view.servers[one])]
+            fit = [
+                server_id for server_id in resolve(role, view) if applies(view.servers[server_id])
+            ]
             return _each(command, "servers", fit)
     if isinstance(links := getattr(command, "links", None), Links):
         return _on_links(command, links, view)
@@ -148,11 +156,11 @@ def _groups(command: Isolate | Partition | Bridge, view: ClusterView) -> list[tu
         return [resolve(command.one, view), resolve(command.other, view)]
     groups: list[tuple[ServerId, ...]]
     if isinstance(command, Isolate):
-        groups = [(one,) for one in resolve(command.servers, view)]
+        groups = [(server_id,) for server_id in resolve(command.servers, view)]
     else:
         groups = [resolve(group, view) for group in command.groups]
-    named = {one for group in groups for one in group}
-    return [*groups, tuple(one for one in view.servers if one not in named)]
+    named = {server_id for group in groups for server_id in group}
+    return [*groups, tuple(server_id for server_id in view.servers if server_id not in named)]
 
 
 def _messages(selected: Messages, view: ClusterView) -> Iterator[Links]:

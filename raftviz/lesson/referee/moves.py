@@ -134,7 +134,7 @@ class Task:
         if not strict:
             self._allow += [*self.moves, Pattern.parse("get")]
         quoted = map(parse_action, _QUOTED_COMMAND.findall(step.task or ""))
-        self._quoted = [one for one in quoted if one is not None]
+        self._quoted = [command for command in quoted if command is not None]
         """The actions that the task's text spells out."""
 
     def resolve(self, command: cmd.Command, view: ClusterView) -> Action:
@@ -147,7 +147,7 @@ class Task:
             Begin() if isinstance(command, Begin) else command,
             effects(command, view),
             tuple(move.wanted(command, view) for move in self.moves),
-            frozenset().union(*(one.wanted(command, view) for one in self._allow)),
+            frozenset().union(*(allowed.wanted(command, view) for allowed in self._allow)),
             LeaderAndTerm.of(view),
         )
 
@@ -174,7 +174,7 @@ class Task:
         """
         for index in tally.pending:
             move = self.moves[index]
-            later = {self.moves[one].verb for one in tally.remaining if one > index}
+            later = {self.moves[position].verb for position in tally.remaining if position > index}
             command = next(filter(move.matches, self._quoted), None)
             if later - {move.verb} and command is not None:
                 rest = tally.remaining.get(index, frozenset())

@@ -25,9 +25,11 @@ def is_about_logs(step: Step, scene: ClusterView) -> bool:
     """Return whether the scene has entries, the solution adds any, or a condition reads any."""
     has_entries = any(server.last_index > 0 for server in scene.servers.values())
     solution = map(cmd.parse, step.solution)
-    adds_entries = any(isinstance(one, ClientCommand | MemberCommand) for one in solution)
-    conditions = [step.goal, step.holds, step.premise, *(one.condition for one in step.lost)]
-    reads_entries = any(_LOG_VARIABLES & Condition(one).identifiers for one in conditions if one)
+    adds_entries = any(isinstance(command, ClientCommand | MemberCommand) for command in solution)
+    conditions = [step.goal, step.holds, step.premise, *(advice.condition for advice in step.lost)]
+    reads_entries = any(
+        _LOG_VARIABLES & Condition(condition).identifiers for condition in conditions if condition
+    )
     return has_entries or adds_entries or reads_entries
 
 
@@ -44,12 +46,12 @@ def may_change_logs(read: Get, view: ClusterView) -> bool:
     """Return whether a read may append a no-op, or replicate entries while time is frozen."""
     if read.consistency is Consistency.STALE:
         return False
-    alive = [one for one in view.servers.values() if one.alive]
-    leaders = [one for one in alive if one.role is Role.LEADER]
+    alive = [server for server in view.servers.values() if server.alive]
+    leaders = [server for server in alive if server.role is Role.LEADER]
     has_own_entry = leaders and all(leader.last_term == leader.term for leader in leaders)
     if view.settings.textbook and not has_own_entry:
         return True
-    logs_differ = len({(one.last_index, one.last_term) for one in alive}) > 1
+    logs_differ = len({(server.last_index, server.last_term) for server in alive}) > 1
     return logs_differ and _has_frozen_leader(view)
 
 

@@ -132,7 +132,7 @@ class Referee:
     @property
     def needs_only_time(self) -> bool:
         """Whether the student has nothing left to do or to work out, and need not step."""
-        is_stepped = any(isinstance(one, StepCommand | StepUntil) for one in self._solution)
+        is_stepped = any(isinstance(command, StepCommand | StepUntil) for command in self._solution)
         return not (self._tally.pending or self._task.has_unnamed_moves or is_stepped)
 
     def refusal(self, read: Get) -> str:
@@ -250,7 +250,9 @@ class Referee:
         seen.
         """
         pending = self._tally.pending
-        self._tally = self._task.tally([one.action for one in self._history if one.confirmed])
+        self._tally = self._task.tally(
+            [record.action for record in self._history if record.confirmed]
+        )
         if self._tally.pending != pending:
             self._awaited_seen = False
 
@@ -319,7 +321,11 @@ class Referee:
             return False
         if self._has_unconfirmed_action:
             return False
-        return all(self._evaluate(one, {}) for one in (self._goal, self._holds) if one is not None)
+        return all(
+            self._evaluate(condition, {})
+            for condition in (self._goal, self._holds)
+            if condition is not None
+        )
 
     def goal_reached(self) -> None:
         """Remember the current state as the one that the explanation describes."""
@@ -463,8 +469,8 @@ class Referee:
         if self._may_need_action_or_freeze() and not stopped:
             return None
         last_action = self._history[-1].time if self._history else self._start_time
-        patience = max(wait.seconds, OVERDUE_TIMEOUTS * view.settings.election_timeout_max)
-        if view.time - last_action <= patience:
+        overdue_after = max(wait.seconds, OVERDUE_TIMEOUTS * view.settings.election_timeout_max)
+        if view.time - last_action <= overdue_after:
             return None
         if stopped:
             problem = f"The goal is overdue, and S{stopped[0]} is still down."
@@ -490,7 +496,7 @@ class Referee:
 
     def _awaits_client(self) -> bool:
         """Return whether a client has yet to get an answer or give up. A load does not count."""
-        is_client_waiting = any(one.outcome is None for one in self._view.operations)
+        is_client_waiting = any(operation.outcome is None for operation in self._view.operations)
         return is_client_waiting and not self._view.load
 
     def _stopped_servers(self) -> list[int]:
@@ -502,7 +508,11 @@ class Referee:
             for effect in action.effects.difference(*action.wanted)
         }
         down = (server.id for server in self._view.servers.values() if not server.alive)
-        return [one for one in down if extra & {Kill((one,)), Stop((one,)), Power((one,))}]
+        return [
+            server_id
+            for server_id in down
+            if extra & {Kill((server_id,)), Stop((server_id,)), Power((server_id,))}
+        ]
 
 
 def _compile(condition: str | None) -> Condition | None:
@@ -532,7 +542,7 @@ def _fingerprint(view: ClusterView) -> object:
 
     It distinguishes the moments between commands that were given at one simulated time.
     """
-    hosts = [(one.clock, one.broken, one.disk) for one in view.servers.values()]
+    hosts = [(server.clock, server.broken, server.disk) for server in view.servers.values()]
     return state_of(view), hosts, dict(view.links), dict(view.flights), len(view.operations)
 
 

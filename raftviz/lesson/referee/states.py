@@ -44,18 +44,21 @@ def _role_of(server: ServerView) -> str:
 
 def change_of_roles(before: State, now: State) -> str | None:
     """Describe the most notable change of a role or a term, or return None if there is none."""
-    was = {one.id: (one.role, one.term) for one in before}
-    changed = [one for one in now if was.get(one.id) != (one.role, one.term)]
+    was = {server.id: (server.role, server.term) for server in before}
+    changed = [server for server in now if was.get(server.id) != (server.role, server.term)]
     if not changed:
         return None
-    one = min(changed, key=lambda one: (one.role != "leader", one.role != "candidate"))
-    if one.role in ("down", "paused"):
-        return f"S{one.id} is now {one.role}"
-    article = "the" if one.role == "leader" else "a"
-    return f"S{one.id} is now {article} {one.role} in term {one.term}"
+    notable = min(changed, key=lambda server: (server.role != "leader", server.role != "candidate"))
+    if notable.role in ("down", "paused"):
+        return f"S{notable.id} is now {notable.role}"
+    article = "the" if notable.role == "leader" else "a"
+    return f"S{notable.id} is now {article} {notable.role} in term {notable.term}"
 
 
 def change_of_logs(before: State, now: State) -> str | None:
     """Describe the first change of a log, or return None if there is none."""
-    was = {one.id: one.log for one in before}
-    return next((f"S{one.id}'s log has changed" for one in now if was.get(one.id) != one.log), None)
+    was = {server.id: server.log for server in before}
+    return next(
+        (f"S{server.id}'s log has changed" for server in now if was.get(server.id) != server.log),
+        None,
+    )

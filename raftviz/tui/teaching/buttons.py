@@ -30,15 +30,15 @@ _PACING = frozenset({Freeze, Thaw, Rate, RunUntil})
 
 def page_buttons(sheet: LessonSheet, page: CurrentPage) -> list[Button]:
     """Return the buttons of the open page. Before the last page, next offers more text."""
-    buttons = [one for one in sheet.buttons if one is not STEPS]
+    buttons = [button for button in sheet.buttons if button is not STEPS]
     if not page.is_last:
-        buttons = [MORE, *(one for one in buttons if one.name in (AGAIN.name, BACK.name))]
+        buttons = [MORE, *(button for button in buttons if button.name in (AGAIN.name, BACK.name))]
     return [*buttons, EARLIER] if page.number > 0 else buttons
 
 
 def answer_buttons(sheet: LessonSheet) -> list[Button]:
     """Return a button that names the letters of the sheet's choices, if it has any."""
-    letters = [one.letter.lower() for one in sheet.prompt if one.letter]
+    letters = [choice.letter.lower() for choice in sheet.prompt if choice.letter]
     return [Button("answer", f"a-{letters[-1]}", "answer")] if letters else []
 
 

@@ -553,12 +553,12 @@ class LessonPanel(SheetPanel):
         buttons = page_buttons(sheet, page)
         answer = [] if page.precedes_prompt else answer_buttons(sheet)
         if self.display and Box(*self.content_size).has_buttons:
-            repeated = [one for one in buttons if one.name in (HINT.name, AGAIN.name)]
+            repeated = [button for button in buttons if button.name in (HINT.name, AGAIN.name)]
             buttons = [*answer, *repeated]
         else:
             buttons = [*buttons[:1], *answer, *buttons[1:]]  # the next button stays first
         buttons += [*self._time_buttons(), GLOSSARY]
-        backward_last = sorted(buttons, key=lambda one: one in (BACK, EARLIER))
+        backward_last = sorted(buttons, key=lambda button: button in (BACK, EARLIER))
         return [*backward_last, STEPS]
 
     # --- Height ------------------------------------------------------------------------------
@@ -590,8 +590,11 @@ class LessonPanel(SheetPanel):
             wrong_answer = 1 if step.question.answer == 0 else 0
         status = (*NOT_YET, *self._standing()) if step.goal else ()
         answered = Reading(answer=wrong_answer, status=status)
+        asking = Reading()
+        if self.guide.marks_guesses and self.run is not None:
+            asking = Reading(answer=self.guide.flow.view(self.run).answer)
         return [
-            self.guide.parts(step, stage, Reading() if stage is Stage.CHOICES else answered)
+            self.guide.parts(step, stage, asking if stage in BEFORE_THE_ANSWER else answered)
             for stage in self.guide.flow.stages(step)
         ]
 
@@ -600,4 +603,6 @@ class LessonPanel(SheetPanel):
 def _keys_of_store(commands: tuple[str, ...]) -> frozenset[str]:
     """Return the keys of the key-value store that the commands read or write."""
     parsed = map(try_parse, commands)
-    return frozenset(printable(one.key) for one in parsed if isinstance(one, ClientCommand))
+    return frozenset(
+        printable(command.key) for command in parsed if isinstance(command, ClientCommand)
+    )

@@ -181,12 +181,16 @@ def _asking(step: Step, question: Question, reading: Reading) -> Parts:
 
 def _hints(reading: Reading) -> Blocks:
     """Return the hint, if one is shown. Beside a notice, it takes the place of the task."""
-    return tuple(one for one in reading.status if one.kind is Kind.HINT)
+    return tuple(remark for remark in reading.status if remark.kind is Kind.HINT)
 
 
 def _marked(choices: Blocks) -> Blocks:
     """Return the choices that are marked as guessed, right or wrong, or have a count of votes."""
-    return tuple(one for one in choices if one.mark is not ChoiceMark.OPEN or one.votes is not None)
+    return tuple(
+        choice
+        for choice in choices
+        if choice.mark is not ChoiceMark.OPEN or choice.votes is not None
+    )
 
 
 def _why(question: Question) -> Blocks:

@@ -143,7 +143,7 @@ class WalkthroughPanel(Panel):
         A script with named scenes (``is_staged``) plays a scene at a time, so it gets a key for one
         command.
         """
-        keys = [Button(one.name, one.key, one.label) for one in reversed(self._buttons)]
+        keys = [Button(button.name, button.key, button.label) for button in reversed(self._buttons)]
         if self._walkthrough.is_staged and not (self._run and self._run.over):
             keys.append(Button("hint", "m", "one command"))
         return keys
@@ -154,7 +154,10 @@ class WalkthroughPanel(Panel):
         Only a script without named scenes (not ``is_staged``) gets a row for its latest command.
         """
         if width not in self._rows_by_width:
-            texts = (self._walkthrough.title, *(one.caption for one in self._walkthrough.scenes))
+            texts = (
+                self._walkthrough.title,
+                *(scene.caption for scene in self._walkthrough.scenes),
+            )
             longest = max(len(_rows(text, width)) for text in texts)
             note_rows = 0 if self._walkthrough.is_staged else 1
             self._rows_by_width[width] = min(max(longest + note_rows, MIN_ROWS), MAX_ROWS)

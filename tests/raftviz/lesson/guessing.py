@@ -83,5 +83,7 @@ def steps_with_questions(names):
 if __name__ == "__main__":
     found = steps_with_questions(sys.argv[1:] or library.names())
     print(f"{len(found)} questions; points above chance:")
-    for strategy, points in sorted(advantages(found).items(), key=lambda one: -one[1])[:12]:
+    for strategy, points in sorted(advantages(found).items(), key=lambda advantage: -advantage[1])[
+        :12
+    ]:
         print(f"{points:+6.1f}  {strategy}")

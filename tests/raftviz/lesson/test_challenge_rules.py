@@ -90,7 +90,7 @@ def test_a_new_attempt_starts_from_nothing(monkeypatch):
 def test_an_attempt_ends_before_its_solution_would_exceed_a_hand_in():
     rules = attempt()
     violations = [observe(rules, CommandBegun(number, "step")) for number in range(MAX_COMMANDS)]
-    assert [one is None for one in violations] == [True] * (MAX_COMMANDS - 1) + [False]
+    assert [violation is None for violation in violations] == [True] * (MAX_COMMANDS - 1) + [False]
     assert observe(attempt(), OTHER_EVENT, MAX_SECONDS) is None
     assert "limit" in observe(attempt(), OTHER_EVENT, MAX_SECONDS + 0.001)
 

@@ -31,7 +31,7 @@ DEPOSE, WRITE = 0, 1
 
 def solution(*commands, revision=2):
     """Return a solution that gives these commands at 1 s, and then lets 1 s pass."""
-    return Solution(revision, (*((1.0, one) for one in (*commands, "thaw")), (2.0, "freeze")))
+    return Solution(revision, (*((1.0, line) for line in (*commands, "thaw")), (2.0, "freeze")))
 
 
 @asynccontextmanager
@@ -81,7 +81,7 @@ def played(index, *lines, then=lambda run, rules: (run, rules), **changes):
 )
 def test_only_allowed_commands_and_time_controls_are_accepted(allow, allowed, refused):
     def refusals(run, _):
-        return [one for one in f"{allowed}·{refused}".split("·") if run.refusal(parse(one))]
+        return [line for line in f"{allowed}·{refused}".split("·") if run.refusal(parse(line))]
 
     assert played(DEPOSE, "links", then=refusals, allow=allow) == refused.split("·")
 

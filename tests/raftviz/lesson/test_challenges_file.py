@@ -38,20 +38,29 @@ def single_commands(servers):
     for group in groups:
         for verb in ("kill", "stop", "power", "restart", "pause", "resume", "timeout", "isolate"):
             yield f"{verb} {group}"
-        if rest := [str(one) for one in servers if str(one) not in group]:
+        if rest := [str(server) for server in servers if str(server) not in group]:
             yield f"partition {group} | {','.join(rest)}"
-    for one, other in combinations(groups, 2):
-        if not set(one) & set(other) - {","}:
-            yield f"partition {one} | {other}"
-    for one, other in permutations([*servers, "all", "client"], 2):
+    for first, other in combinations(groups, 2):
+        if not set(first) & set(other) - {","}:
+            yield f"partition {first} | {other}"
+    for source, other in permutations([*servers, "all", "client"], 2):
         for verb in ("cut", "stall", "heal"):
-            yield from (f"{verb} {one} {other}", f"{verb} {one} -> {other}")
-    for one in (*servers, "all"):
-        yield from (f"clock {one} x{rate}" for rate in (0.1, 0.5, 2, 10))
-        yield from (f"loss {one} 50%", f"delay {one} 100ms", f"cut AppendEntries {one} -> all")
-    for one in servers:
-        yield from (f"remove {one}", f"remove {one} by force", f"demote {one}")
-        yield from (f"put x 1 @{one}", f"put x 2 @{one}", f"get x @{one}", f"get x lease @{one}")
+            yield from (f"{verb} {source} {other}", f"{verb} {source} -> {other}")
+    for target in (*servers, "all"):
+        yield from (f"clock {target} x{rate}" for rate in (0.1, 0.5, 2, 10))
+        yield from (
+            f"loss {target} 50%",
+            f"delay {target} 100ms",
+            f"cut AppendEntries {target} -> all",
+        )
+    for server in servers:
+        yield from (f"remove {server}", f"remove {server} by force", f"demote {server}")
+        yield from (
+            f"put x 1 @{server}",
+            f"put x 2 @{server}",
+            f"get x @{server}",
+            f"get x lease @{server}",
+        )
     yield from ("put x 1", "put x 1 once", "delete x", "load 50/s", "ring", "chaos on", "heal")
 
 
@@ -79,7 +88,7 @@ async def playing(lab, step_id, rules=None):
         await run.go(0)
         for line in (*lines, "thaw", WAIT):
             await give(line)
-        while not run.goal_met and any(one.outcome is None for one in view.operations):
+        while not run.goal_met and any(operation.outcome is None for operation in view.operations):
             await give(WAIT)
         return run.goal_met
 
@@ -133,7 +142,9 @@ def test_waiting_does_not_win_and_the_solution_does_at_par(step_id):
 
 
 @pytest.mark.thorough
-@pytest.mark.parametrize("step_id", [one for one in STEPS if " broken " in STEPS[one].settings])
+@pytest.mark.parametrize(
+    "step_id", [step_id for step_id in STEPS if " broken " in STEPS[step_id].settings]
+)
 def test_a_solution_needs_its_broken_rule(step_id):
     step = STEPS[step_id]
     mended = replace(step, settings=step.settings.partition(" broken ")[0])

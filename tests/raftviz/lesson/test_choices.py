@@ -17,15 +17,15 @@ def lesson_with(keys="", *, text="Q", version=4):
 
 def test_an_author_who_always_writes_b_gets_every_position():
     questions = [lesson_with(text=f"Q{n}").steps[0].question for n in range(90)]
-    assert {one.choices[one.answer] for one in questions} == {"b"}
-    positions = Counter(one.answer for one in questions)
+    assert {question.choices[question.answer] for question in questions} == {"b"}
+    positions = Counter(question.answer for question in questions)
     assert min(positions[index] for index in range(3)) >= 20
 
 
 @pytest.mark.parametrize(("keys", "version"), [("", 3), ("shuffle = false", 4)])
 def test_an_older_lesson_or_the_author_keeps_the_order(keys, version):
     lessons = [lesson_with(keys, text=f"Q{n}", version=version) for n in range(10)]
-    assert {one.steps[0].question.choices for one in lessons} == {("a", "b", "c")}
+    assert {lesson.steps[0].question.choices for lesson in lessons} == {("a", "b", "c")}
 
 
 @pytest.mark.parametrize("text", ["Q1", "Q2", "Q3", "Q4"])

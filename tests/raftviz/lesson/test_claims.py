@@ -73,9 +73,12 @@ class Spectator:
         progress = view.servers[view.leader].progress if view.leader else {}
         return variables(view) | {
             "start": start,
-            "sent": [f"{kind_of(one).name.lower()} {one.src}>{one.dst}" for one in self.sent],
+            "sent": [
+                f"{kind_of(message).name.lower()} {message.src}>{message.dst}"
+                for message in self.sent
+            ],
             "probed": {server: self.probed(server) for server in view.servers},
-            "match": {follower: one.match_index for follower, one in progress.items()},
+            "match": {follower: peer.match_index for follower, peer in progress.items()},
             "took": milliseconds(self.latest_duration()),
             "elapsed": milliseconds(view.time - start["time"]),
             "violated": list(view.verdicts),
@@ -83,8 +86,10 @@ class Spectator:
 
     def probed(self, follower):
         """Return the distinct prevLogIndex values that a follower was sent, in order."""
-        requests = (one for one in self.sent if isinstance(one, AppendEntries))
-        return list(dict.fromkeys(one.prev_log_index for one in requests if one.dst == follower))
+        requests = (message for message in self.sent if isinstance(message, AppendEntries))
+        return list(
+            dict.fromkeys(request.prev_log_index for request in requests if request.dst == follower)
+        )
 
     def latest_duration(self):
         """Return the seconds that the latest operation took, or has waited so far."""
@@ -137,7 +142,10 @@ async def test_each_proof_ends_with_its_answer(name):
 
 def test_a_question_on_several_winners_says_why_its_proof_ends_with_at_most_one():
     cases = {
-        (" and " in one.choices[one.answer], "each deposes the previous winner" in one.why)
-        for one in generate("1", 8, kinds=["winners"])
+        (
+            " and " in question.choices[question.answer],
+            "each deposes the previous winner" in question.why,
+        )
+        for question in generate("1", 8, kinds=["winners"])
     }
     assert cases == {(True, True), (False, False)}

@@ -17,7 +17,7 @@ def test_each_part_leads_to_the_next_and_the_last_to_the_electives():
 
 def test_every_lesson_is_listed_once():
     expected = [*names(), "core-quiz", "core-challenges"]
-    assert sorted(one.name for one in listed()) == sorted(expected)
+    assert sorted(outline.name for outline in listed()) == sorted(expected)
 
 
 def test_the_path_takes_about_ninety_minutes():
@@ -25,7 +25,7 @@ def test_the_path_takes_about_ninety_minutes():
     assert 85 <= sum(part.minutes for part in path) < 95
 
 
-@pytest.mark.parametrize("outline", core_path.COMPOSED, ids=lambda one: one.name)
+@pytest.mark.parametrize("outline", core_path.COMPOSED, ids=lambda outline: outline.name)
 def test_a_composed_part_has_the_steps_that_the_list_counts(outline):
     lesson = load(outline.name)
     assert (lesson.name, tuple(step.id for step in lesson.steps)) == (outline.name, outline.ids)

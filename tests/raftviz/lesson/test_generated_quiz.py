@@ -30,17 +30,21 @@ class Cluster:
 
     def __init__(self, view):
         values = variables(view)
-        self.servers = {one["id"]: dict(one) for one in values["servers"]}
-        self.logs = tuple(tuple(e["term"] for e in one["log"]) for one in self.servers.values())
-        self.kinds = [(one["kind"], one["src"], one["dst"]) for one in values["messages"]]
+        self.servers = {fields["id"]: dict(fields) for fields in values["servers"]}
+        self.logs = tuple(
+            tuple(e["term"] for e in fields["log"]) for fields in self.servers.values()
+        )
+        self.kinds = [
+            (message["kind"], message["src"], message["dst"]) for message in values["messages"]
+        ]
         self.match_indexes = {
-            n: {peer: one.match_index for peer, one in server.progress.items()}
+            n: {peer: progress.match_index for peer, progress in server.progress.items()}
             for n, server in view.servers.items()
         }
         self.messages = [flight.message for flight in view.flights.values()]
 
     def request(self, src, dst):
-        (message,) = (one for one in self.messages if (one.src, one.dst) == (src, dst))
+        (message,) = (sent for sent in self.messages if (sent.src, sent.dst) == (src, dst))
         return message
 
     def reply(self, src, dst):
@@ -65,7 +69,10 @@ def check_possible(question, right, before, after, _history):
 
 def check_winners(question, right, _before, after, history):
     leaders = {
-        n for one in history for n, server in one.servers.items() if server["role"] == "leader"
+        n
+        for moment in history
+        for n, server in moment.servers.items()
+        if server["role"] == "leader"
     }
     assert sorted(leaders) == numbers(right)
     assert after.logs == question.logs
@@ -74,7 +81,8 @@ def check_winners(question, right, _before, after, history):
 def check_safe(question, right, _before, after, _history):
     log, safe = question.logs[numbers(question.prompt)[0] - 1], sum(numbers(right))
     assert all(
-        one[:safe] == log[:safe] and one[: safe + 1] != log[: safe + 1] for one in after.logs
+        other_log[:safe] == log[:safe] and other_log[: safe + 1] != log[: safe + 1]
+        for other_log in after.logs
     )
 
 
@@ -141,7 +149,7 @@ async def prove(question):
             assert question.kind == "possible" or before.logs == question.logs
             # An AppendEntries states leaderCommit, and ``check_append`` checks its receiver.
             stated = numbers(question.situation)[-1] if question.kind == "append" else 0
-            assert max(one["commit"] for one in before.servers.values()) == stated
+            assert max(server["commit"] for server in before.servers.values()) == stated
             run.pass_by()
             assert await proof.play()
             assert asyncio.get_running_loop().time() - start < UNHURRIED_LINES + 1
@@ -169,7 +177,7 @@ def test_logs_that_are_printed_as_text_say_what_their_numbers_are():
 
 
 def test_a_missed_question_names_a_lesson_of_its_topic():
-    topics = {one.name: one.topic for one in outlines()}
+    topics = {outline.name: outline.topic for outline in outlines()}
     quiz = generated_quiz(generate("1", len(KINDS)), "Quiz")
     quiz.answers.update(dict.fromkeys(range(len(KINDS))))
     assert set(Score.of(quiz).revisit) == {name for _, name, _ in PRESENTATION.values()}
@@ -180,7 +188,9 @@ def test_a_missed_question_names_a_lesson_of_its_topic():
 def test_the_quiz_of_a_seed_is_half_generated():
     pool, quiz = eligible(), mixed_quiz(7, 10)
     assert quiz.steps[:5] == draw(pool, 7, 5).steps
-    assert [step.question.why for step in quiz.steps[5:]] == [one.why for one in generate("7", 5)]
+    assert [step.question.why for step in quiz.steps[5:]] == [
+        question.why for question in generate("7", 5)
+    ]
     assert len(mixed_quiz(7, 1).steps) == 1
     assert len({step.id for step in draw(pool, 7, len(pool)).steps}) == len(pool)
 

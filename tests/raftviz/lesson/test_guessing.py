@@ -19,7 +19,7 @@ def steps():
 @pytest.mark.thorough
 @pytest.mark.parametrize("only_quiz", [False, True], ids=["lessons", "quiz"])
 def test_no_strategy_beats_chance(steps, only_quiz):
-    asked = [one for one in steps if not only_quiz or (one.question.quiz and one.goal)]
+    asked = [step for step in steps if not only_quiz or (step.question.quiz and step.goal)]
     assert len(asked) > 100
     assert {name: points for name, points in advantages(asked).items() if points > LIMIT} == {}
 
@@ -30,5 +30,7 @@ def test_a_lesson_whose_right_choices_are_the_longest_is_noticed():
         choices[question.answer] += " indeed" * 20
         return replace(question, choices=tuple(choices))
 
-    steps = [replace(one, question=padded(one.question)) for one in steps_with_questions(["wire"])]
+    steps = [
+        replace(step, question=padded(step.question)) for step in steps_with_questions(["wire"])
+    ]
     assert advantages(steps)["max characters"] > 40

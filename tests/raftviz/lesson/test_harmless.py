@@ -26,8 +26,8 @@ def harmless_moves(view):
     yield ["get x"]
     yield ["get x stale"]
     idle = ["links", "messages", "kill 99"]
-    idle += [f"restart {one.id}" for one in view.servers.values() if one.alive][:1]
-    idle += [f"resume {one.id}" for one in view.servers.values() if not one.paused][:1]
+    idle += [f"restart {server.id}" for server in view.servers.values() if server.alive][:1]
+    idle += [f"resume {server.id}" for server in view.servers.values() if not server.paused][:1]
     healthy = LinkView(delay=view.settings.delay)
     if not view.client_links and all(link == healthy for link in view.links.values()):
         idle.append("heal")

@@ -42,7 +42,7 @@ def findings(lesson, **how):
 def test_a_flawed_step_is_found(keys, flaw):
     step = replace(CRASH, scene=("freeze",) if flaw is Flaw.CONTRADICTION else (), **keys)
     lesson = Lesson("test", "Test", 3, 0.01, (step,), format=2)
-    assert flaw in {one.flaw for one in findings(lesson, seeds=1)}
+    assert flaw in {finding.flaw for finding in findings(lesson, seeds=1)}
 
 
 def test_check_warns_without_failing(tmp_path):

@@ -300,9 +300,7 @@ BROKEN = {
 
 
 @pytest.mark.parametrize(("text", "line", "wrong", "right"), BROKEN.values(), ids=BROKEN.keys())
-def test_what_is_broken_is_named_with_its_line(
-    text: str, line: int, wrong: str, right: str
-) -> None:
+def test_parser_names_an_error_with_its_line(text: str, line: int, wrong: str, right: str) -> None:
     with pytest.raises(LessonError) as caught:
         parse("name", text, "name.md")
     assert re.match(rf"name\.md, line {line}(, column \d+)?: ", str(caught.value)), caught.value

@@ -17,7 +17,7 @@ def test_saved_progress_is_loaded(tmp_path: Path) -> None:
     ProgressStore(file).save("b", LessonProgress("Three"))
     assert ProgressStore(file).load("a") == HALF
     assert ProgressStore(file).load("c") == LessonProgress()
-    assert [one.name for one in file.parent.iterdir()] == ["progress.json"]
+    assert [path.name for path in file.parent.iterdir()] == ["progress.json"]
 
 
 def test_the_mark_says_how_much_is_done() -> None:

@@ -61,8 +61,8 @@ def play(*lines, version=2, with_events=True, notices=None, **keys):
 @pytest.fixture
 def view():
     view, stream = ClusterView(), Stream()
-    for one in cluster(3, leader=1, term=1, log=entries(1)):
-        view.apply(stream.event(one))
+    for happening in cluster(3, leader=1, term=1, log=entries(1)):
+        view.apply(stream.event(happening))
     return view
 
 
@@ -226,7 +226,7 @@ def test_a_stopped_run_leaves_no_freeze_pending():
                 run.view_changed(events)
 
         def freezes():
-            return [one for one in asyncio.all_tasks() if one.get_coro().__name__ == "_freeze"]
+            return [task for task in asyncio.all_tasks() if task.get_coro().__name__ == "_freeze"]
 
         following = asyncio.create_task(follow())
         await run.go(0)

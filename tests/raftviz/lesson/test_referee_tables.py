@@ -140,7 +140,7 @@ def test_a_task_may_leave_actions_to_the_student(keys, has_unnamed_moves):
 def test_a_stray_action_and_its_repair(keys, strict, given, pending, strays, repairs):
     task = Task(Step("Step", "Text", solution=("kill 3",), **keys), strict=strict)
     tally = task.tally([task.resolve(parse(line), VIEW) for line in given.split("·")])
-    found = ("·".join(map(str, one)) for one in (tally.strays, tally.repairs))
+    found = ("·".join(map(str, commands)) for commands in (tally.strays, tally.repairs))
     assert (len(tally.pending), *found) == (pending, strays, repairs)
 
 
@@ -159,7 +159,7 @@ def test_a_stray_action_and_its_repair(keys, strict, given, pending, strays, rep
 )
 def test_the_waits_of_a_solution(solution, expected):
     waits = waits_of(map(parse, solution.split("·")))
-    found = {n: (one.condition and one.condition.text, one.seconds) for n, one in waits.items()}
+    found = {n: (wait.condition and wait.condition.text, wait.seconds) for n, wait in waits.items()}
     assert found == expected
 
 
@@ -182,7 +182,7 @@ def test_the_most_notable_change_of_a_role_is_described(roles, term, change):
 
 def test_a_paused_server_has_no_role_in_a_state():
     view = folded(*cluster(2, leader=1, term=1), ServerPaused(2))
-    assert [one.role for one in state_of(view)] == ["leader", "paused"]
+    assert [server.role for server in state_of(view)] == ["leader", "paused"]
 
 
 @pytest.mark.parametrize(

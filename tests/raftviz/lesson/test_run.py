@@ -51,7 +51,7 @@ def restarted(server: int) -> list[Emitted]:
 def states(*, leader: int, term: int) -> list[Emitted]:
     """All servers follow that leader, whose empty entry they have."""
     told = cluster(3, leader=leader, term=term, log=entries(1, term))
-    return [one for one in told if isinstance(one, tuple)]
+    return [report for report in told if isinstance(report, tuple)]
 
 
 class Stage:
@@ -165,7 +165,7 @@ async def test_a_goal_counts_from_when_its_scene_is_set(stages) -> None:
     assert stage.run.done == {0}
 
 
-async def test_what_the_scene_caused_is_part_of_the_start(stages) -> None:
+async def test_start_includes_the_effects_of_the_scene(stages) -> None:
     """The view may be folded later than the answer comes: the start waits for it."""
     stage = stages(replace(KILL, scene=("kill 2",)))
     stage.lab.react("kill 2", exited(2))

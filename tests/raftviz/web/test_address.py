@@ -142,9 +142,9 @@ def test_a_link_leads_to_a_step(address: str, lesson: str, link: str) -> None:
 @pytest.mark.parametrize("first", ["", "begin servers 3\n"])
 async def test_the_first_command_of_an_address_is_given_at_time_0(first: str) -> None:
     lab = await PageLab().open(LabOptions(seed=7, in_process=True), f"{first}timeout 1\nfreeze")
-    begun = [one for one in await lab.next_events() if isinstance(one.what, CommandBegun)]
+    begun = [event for event in await lab.next_events() if isinstance(event.what, CommandBegun)]
     await lab.close()
-    assert [one.virtual_time for one in begun] == [0, 0]
+    assert [event.virtual_time for event in begun] == [0, 0]
 
 
 @pytest.mark.parametrize("then", ["expect true", "fork now"])
@@ -180,7 +180,9 @@ async def test_a_shared_address_keeps_the_rate(given: str, rate: float | str) ->
 
 async def test_an_address_leads_to_the_past_that_is_shown() -> None:
     lab = await PageLab().open(LabOptions(seed=7, in_process=True), FIRST)
-    killed = next(one for one in await lab.next_events() if isinstance(one.what, ServerExited))
+    killed = next(
+        event for event in await lab.next_events() if isinstance(event.what, ServerExited)
+    )
     asked = parse_link(lab.address(killed.sequence))
     await lab.close()
     assert asked.commands == "wait until 400ms\nkill leader\nfreeze"

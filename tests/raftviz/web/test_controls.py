@@ -28,7 +28,7 @@ def test_a_task_names_the_buttons_of_its_keys_and_commands(task, shown, buttons)
     sheet = LessonSheet("", premise=premise, prompt=(Block(Kind.TASK, task),), variables={"y"})
     sheet, found = name_buttons(sheet, LABELS)
     assert (sheet.premise, sheet.prompt[0].text) == (premise, shown)
-    assert "|".join(one.argument for one in found) == buttons
+    assert "|".join(control.argument for control in found) == buttons
 
 
 OFFERED = (
@@ -54,7 +54,7 @@ OFFERED = (
     ],
 )
 def test_the_highlighted_buttons_make_the_move(need, labels):
-    assert [one.label for one in buttons_for(need, OFFERED, selected=1)] == labels
+    assert [control.label for control in buttons_for(need, OFFERED, selected=1)] == labels
 
 
 def test_markup_becomes_nodes_without_html_or_images():
@@ -62,8 +62,8 @@ def test_markup_becomes_nodes_without_html_or_images():
     encoded = encode_sheet(LessonSheet("title", premise=(Block(Kind.TEXT, text),)))
     ((tag, *nodes),) = encoded["premise"][0]["nodes"]
     assert tag == "p"
-    elements = [one for one in nodes if isinstance(one, list)]
+    elements = [node for node in nodes if isinstance(node, list)]
     assert elements == [["strong", "bold"], ["code", "<b>"], ["s", "old"]]
-    plain = "".join(one for one in nodes if isinstance(one, str))
+    plain = "".join(node for node in nodes if isinstance(node, str))
     assert plain == " <script>x</script> link picture "
     assert "example" not in json.dumps(encoded)

@@ -16,7 +16,7 @@ LINK = f"?homework={WEEK}"
 def test_a_link_gives_the_questions_of_the_command_line():
     steps = parse_link(f"{LINK}&student=+ALICE&utm_source=mail").guide.steps
     assert [step.question.why for step in steps] == [
-        one.why for one in HandIn(WEEK, "alice").questions
+        question.why for question in HandIn(WEEK, "alice").questions
     ]
 
 

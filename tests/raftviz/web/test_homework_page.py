@@ -71,7 +71,7 @@ def stored_answers(page, student):
 
 def test_each_kind_of_question_is_in_sight_and_a_double_tap_only_chooses(page, address, link):
     questions = HandIn(WEEK, "s39").questions[:6]  # The first has the longest logs there are.
-    assert len({one.kind for one in questions}) == 6
+    assert len({drawn.kind for drawn in questions}) == 6
     page.open(f"{address}?homework={WEEK}&student=s39")
     for number, question in enumerate(questions, 1):
         page.until(asks(number))

@@ -45,7 +45,9 @@ def a_task_highlights_its_buttons_and_its_set_up_is_not_spoken():
     phone.until(lambda: phone.highlighted)
     assert phone.highlighted == ["select S5", "time out", "resume"]
     phone.page.act("press", "hint")
-    phone.until(lambda: any("press select S5, then time out" in one for one in phone.said))
+    phone.until(
+        lambda: any("press select S5, then time out" in sentence for sentence in phone.said)
+    )
     phone.page.act("run", "select 5")
     phone.until(lambda: phone.highlighted == ["time out", "resume"])
     phone.page.act("press", "timeout")
@@ -54,10 +56,10 @@ def a_task_highlights_its_buttons_and_its_set_up_is_not_spoken():
 
 def an_election_is_told_in_few_sentences():
     phone = Phone("?seed=7")
-    phone.until(lambda: any("wins term 1" in one for one in phone.said))
+    phone.until(lambda: any("wins term 1" in sentence for sentence in phone.said))
     phone.said.clear()
     phone.page.act("run", "kill leader")
-    phone.until(lambda: any("wins term 2" in one for one in phone.said))
+    phone.until(lambda: any("wins term 2" in sentence for sentence in phone.said))
     assert "crashed" in phone.said[0]
     assert len(phone.said) <= 3, phone.said
 
@@ -87,7 +89,7 @@ def test_the_picture_takes_the_free_space_and_the_logs_are_a_table(address, tmp_
         assert not page.evaluate("document.querySelector('#steps .main')")
         assert page.evaluate("document.getElementById('screen').offsetHeight") > 450
         tree = page.ask("Accessibility.getFullAXTree")["nodes"]
-        nodes = {(one["role"]["value"], one["name"]["value"]) for one in tree if "name" in one}
+        nodes = {(node["role"]["value"], node["name"]["value"]) for node in tree if "name" in node}
         assert nodes >= {
             ("table", "Logs and state machines"),
             ("columnheader", "state machine"),

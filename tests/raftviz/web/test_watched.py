@@ -25,7 +25,7 @@ def test_a_guest_follows_the_automatic_rate_without_jumps(then, monkeypatch):
     for frame in range(round((run[-1][0] - JOINED + 1) / FRAME)):
         now = JOINED + frame * FRAME
         if frame % FRAMES_PER_BATCH == 0:
-            batch = [one for at, one in run[sent:] if at <= now]
+            batch = [event for at, event in run[sent:] if at <= now]
             sent += len(batch)
             guest.receive(zlib.compress(b"".join(map(encode_event, batch))))
         shown += [now] * len(guest._due())

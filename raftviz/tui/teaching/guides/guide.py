@@ -66,6 +66,8 @@ class LessonGuide:
     """Why the guide gives no hints; empty if it does."""
     turns_to_choices: bool = True
     """Whether a letter only turns to the choices while they are on a later page."""
+    marks_guesses: bool = False
+    """Whether an open question's choices can have a mark, which takes a column."""
     remeasures_ending: bool = False
     """Whether the ending's height is measured each time that the reader reaches it."""
     fixed_rows: Callable[[int], int] | None = None

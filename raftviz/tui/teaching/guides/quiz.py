@@ -50,6 +50,7 @@ def quiz_guide(
         after_last_step=lambda run: proofs.interrupt(),
         quiz_answers=quiz.answers,
         parts=for_quiz,
+        marks_guesses=True,
         feedback=proofs.feedback,
         ending=partial(_score, quiz),
         next_label="next question",

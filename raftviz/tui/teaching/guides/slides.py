@@ -26,6 +26,7 @@ def class_guide(state: ScreenState) -> LessonGuide:
         flow=flow,
         after_scene=flow.skip_past_question,
         parts=for_class,
+        marks_guesses=True,
         turns_to_choices=False,
     )
 

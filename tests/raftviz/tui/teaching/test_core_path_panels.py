@@ -29,7 +29,7 @@ async def test_the_quiz_resumes_with_its_answers_and_leads_to_the_challenges(pro
             pass
         await student.press("n")
         assert "1 of 2 correct, 6 not attempted" in student.box
-        proofs = [one for one in student.panel.workers if one.group == "proof"]
+        proofs = [worker for worker in student.panel.workers if worker.group == "proof"]
         assert all(proof.is_cancelled or proof.is_finished for proof in proofs)
         await student.press("n")
         await student.until(lambda: student.panel.position == ("core-challenges", 1))

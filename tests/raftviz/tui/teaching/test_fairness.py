@@ -20,7 +20,7 @@ TASK = replace(STEP, question=None)
 
 
 def lesson_of(*steps):
-    return replace(LESSON, steps=tuple(replace(one, id=f"s{n}") for n, one in enumerate(steps)))
+    return replace(LESSON, steps=tuple(replace(step, id=f"s{n}") for n, step in enumerate(steps)))
 
 
 @pytest.mark.parametrize(
@@ -50,9 +50,9 @@ async def test_verdicts_on_the_cluster_appear_only_with_the_answer(layout):
     async with student_of(lesson_of(replace(STEP, scene=scene, layout=layout)), NARROW) as student:
         student.app.state.animated = False
         await student.press("0")
-        assert [one for one in verdicts if one in student.text()] == []
+        assert [verdict for verdict in verdicts if verdict in student.text()] == []
         await student.press("b")
-        assert [one for one in verdicts if one in student.text()] == verdicts
+        assert [verdict for verdict in verdicts if verdict in student.text()] == verdicts
 
 
 async def test_the_list_of_steps_names_an_unanswered_step_by_its_question():

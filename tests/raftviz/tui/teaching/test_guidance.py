@@ -113,7 +113,7 @@ async def test_a_concealed_fault_is_on_no_panel_until_the_goal():
 
 
 def is_proved(student):
-    return not any(one.group == "proof" for one in student.app.workers)
+    return not any(worker.group == "proof" for worker in student.app.workers)
 
 
 @pytest.mark.thorough
@@ -152,7 +152,7 @@ async def test_a_quiz_judges_each_answer_and_then_proves_it(in_class, monkeypatc
             await student.press("b")
             assert verdict in student.box
             servers = student.app.state.view.servers.values()
-            assert [one.id for one in servers if not one.alive] == [2]
+            assert [server.id for server in servers if not server.alive] == [2]
             await student.press("n")
         for expected in ("1 of 2 correct", "Log 0/1", "Disk 1/1", "Lessons to revisit: x."):
             assert expected in student.box

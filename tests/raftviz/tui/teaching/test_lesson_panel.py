@@ -44,7 +44,7 @@ def whole_cluster() -> FakeLab:
 async def settle(pilot: Pilot[None]) -> None:
     """Let a scene be set: that waits until its events are drawn."""
     await show(pilot)
-    while any(one.group == "scene" and not one.is_finished for one in pilot.app.workers):
+    while any(worker.group == "scene" and not worker.is_finished for worker in pilot.app.workers):
         await show(pilot)
     await show(pilot)  # the worker may have finished after the last frame
 
@@ -274,7 +274,7 @@ async def test_the_number_of_a_step_marks_it_in_the_list() -> None:
             assert f"{step}/15" in text_of(pilot)
 
 
-async def test_what_a_step_left_below_the_panels_is_gone_with_it() -> None:
+async def test_leaving_a_step_clears_the_status_line() -> None:
     lab = whole_cluster()
     lab.react("kill 1", answer="S1 is dead")
     async with explorer(lab, WIDE, LESSON) as pilot:

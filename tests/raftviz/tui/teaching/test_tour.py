@@ -46,7 +46,7 @@ async def touring(at, lesson=TOUR, size=NARROW, *, picture_only=False):
             follow = panel.view_changed
 
             def spy(events):
-                begun.extend(one for one in events if isinstance(one.what, LabStarted))
+                begun.extend(event for event in events if isinstance(event.what, LabStarted))
                 follow(events)
 
             panel.view_changed = spy
@@ -128,7 +128,9 @@ async def test_a_step_that_fails_says_why():
 @pytest.mark.thorough
 async def test_the_tour_ends_with_equal_logs_and_hands_over_the_running_cluster():
     async with touring("repair") as (pilot, begun):
-        logs = [[entry["command"] for entry in one["log"]] for one in moment(pilot)["servers"]]
+        logs = [
+            [entry["command"] for entry in server["log"]] for server in moment(pilot)["servers"]
+        ]
         assert (logs, moment(pilot)["term"]) == ([["x=1", "x=2", "x=4"]] * 5, 7)
         await pilot.press("n")
         await settle(pilot)
