@@ -95,11 +95,11 @@ class Bridge:
     """``bridge 3 between 1 2 | 4 5``: two groups reach each other only through one server."""
 
     servers: Servers
-    one: Servers
-    other: Servers
+    side: Servers
+    other_side: Servers
 
     def __str__(self) -> str:
-        sides = f"{format_servers(self.one)} | {format_servers(self.other)}"
+        sides = f"{format_servers(self.side)} | {format_servers(self.other_side)}"
         return f"bridge {format_servers(self.servers)} between {sides}"
 
 

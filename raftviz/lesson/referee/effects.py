@@ -153,7 +153,7 @@ def _cuts(command: Isolate | Partition | Bridge, view: ClusterView) -> list[Effe
 def _groups(command: Isolate | Partition | Bridge, view: ClusterView) -> list[tuple[ServerId, ...]]:
     """Return the groups of servers that a command separates from each other."""
     if isinstance(command, Bridge):  # the other servers reach both groups
-        return [resolve(command.one, view), resolve(command.other, view)]
+        return [resolve(command.side, view), resolve(command.other_side, view)]
     groups: list[tuple[ServerId, ...]]
     if isinstance(command, Isolate):
         groups = [(server_id,) for server_id in resolve(command.servers, view)]

@@ -19,6 +19,14 @@ AS_ANYBODY = (
 """To root no directory is closed."""
 
 
+@pytest.fixture(autouse=True)
+def _reopen_folders(tmp_path):
+    """Let pytest delete a closed directory, which otherwise only root could."""
+    yield
+    for path in tmp_path.iterdir():
+        path.chmod(0o700)
+
+
 def start_in(folder: Path, change: str, *command: str | Path) -> subprocess.Popen[str]:
     """Start a command in a directory to which something happened after one went there."""
     folder.mkdir()

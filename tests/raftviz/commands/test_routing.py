@@ -34,6 +34,7 @@ async def test_every_command_on_the_screen_has_a_case_in_the_actions(monkeypatch
         monkeypatch.setattr(actions, "_perform_then", lambda line, _: sent.append(line.text))
         for name in ("_end", "_open_lesson", "help", "_compare"):
             monkeypatch.setattr(actions, name, lambda *_: None)
+        monkeypatch.setattr(actions._undo, "start", lambda *_: None)
         monkeypatch.setattr(actions._travel, "until", lambda _: None)
         monkeypatch.setattr(pilot.app, "run_worker", lambda *_, **__: None)
         for text in (*texts, "kill 1"):
