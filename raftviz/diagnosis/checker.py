@@ -14,11 +14,7 @@ from typing import Protocol
 from raftviz.diagnosis.native import NativeServers
 from raftviz.diagnosis.verdicts import linearizability_verdict, verdict_on
 from raftviz.model.checkers.linearizability import LINEARIZABILITY, Histories
-from raftviz.model.checkers.properties import (
-    PROPERTIES,
-    ClientProperty,
-    Property,
-)
+from raftviz.model.checkers.properties import PROPERTIES, ClientProperty, Property
 from raftviz.model.checkers.protocol import ProtocolViolation
 from raftviz.model.checkers.safety import SafetyChecker, Violation
 from raftviz.model.events import Event, LabStarted, OperationReturned, Verdict, ViolationReported

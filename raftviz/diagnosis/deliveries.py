@@ -100,6 +100,7 @@ class DeliveryRecord:
         """Keep the cluster's latest ``max_steps``, and each server's latest ``max_inbox`` arrivals.
 
         An inbox has its own limit, so that the traffic of others cannot empty an isolated server's.
+        With a limit of 0, that part keeps nothing and supports no such rule.
         """
         self._max_steps = max_steps
         self._max_inbox = max_inbox

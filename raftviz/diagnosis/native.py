@@ -4,9 +4,7 @@ from __future__ import annotations
 
 from raftviz.diagnosis.verdicts import verdict_on
 from raftviz.model.checkers.evidence import EvidenceLog, origins_of, quote_events
-from raftviz.model.checkers.properties import (
-    Property,
-)
+from raftviz.model.checkers.properties import Property
 from raftviz.model.checkers.protocol import ProtocolChecker, ProtocolViolation
 from raftviz.model.checkers.safety import Violation
 from raftviz.model.events import Event, Verdict

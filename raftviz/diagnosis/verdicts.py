@@ -3,10 +3,7 @@
 from __future__ import annotations
 
 from raftviz.model.checkers.linearizability import Histories
-from raftviz.model.checkers.properties import (
-    ClientProperty,
-    Property,
-)
+from raftviz.model.checkers.properties import ClientProperty, Property
 from raftviz.model.events import Verdict
 
 

@@ -169,7 +169,9 @@ class LessonRun:
         return position.at
 
     def start_at(self, index: int) -> None:
-        """Make a step the current one, before the first ``go`` sets its scene."""
+        """Make a step the current one, without setting its scene. Raises IndexError."""
+        if not 0 <= index < len(self.lesson.steps):
+            raise IndexError(f"no step {index + 1} in a lesson of {len(self.lesson.steps)}")
         self.index = index
 
     def revisit_if_done(self, index: int) -> None:
@@ -210,10 +212,8 @@ class LessonRun:
         it is cancelled, and that call returns. Raises SceneError, and IndexError if there is no
         such step.
         """
-        if not 0 <= index < len(self.lesson.steps):
-            raise IndexError(f"no step {index + 1} in a lesson of {len(self.lesson.steps)}")
+        self.start_at(index)
         self.stop()
-        self.index = index
         self._reset_attempt()
         self._goal = None if self.step.goal is None else Condition(self.step.goal)
         self._dead_ends = _compile(self.step.lost)
@@ -479,7 +479,7 @@ class LessonRun:
         """Return whether an answer has led on to a step's task, which it never does in a quiz."""
         return index in self.answers and not self._is_quiz
 
-    def close_question(self, choice: int | None) -> None:
+    def record_answer(self, choice: int | None) -> None:
         """Record a quiz's final answer, or None for a skipped question. Ignore a second answer."""
         self.answers.setdefault(self.index, choice)
 

@@ -337,4 +337,4 @@ class ReportsNoEntry(Raft):
 
 if __name__ == "__main__":
     programs = *Raft.__subclasses__(), RejectsEndOfSnapshot
-    {one.__name__: one for one in programs}[sys.argv[1]]().run()
+    {program.__name__: program for program in programs}[sys.argv[1]]().run()

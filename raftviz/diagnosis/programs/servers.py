@@ -19,19 +19,10 @@ from raftviz.diagnosis.rpcs.tally import ElectionFault, election_fault
 from raftviz.diagnosis.verdicts import verdict_on
 from raftviz.model.checkers.evidence import EvidenceLog, origins_of, quote_events
 from raftviz.model.checkers.linearizability import LINEARIZABILITY
-from raftviz.model.checkers.properties import (
-    Property,
-    ProtocolProperty,
-    SafetyProperty,
-)
+from raftviz.model.checkers.properties import Property, ProtocolProperty, SafetyProperty
 from raftviz.model.checkers.protocol import Act, ProtocolViolation
 from raftviz.model.checkers.safety import Violation
-from raftviz.model.events import (
-    Event,
-    MessageDelivered,
-    MessageSent,
-    Verdict,
-)
+from raftviz.model.events import Event, MessageDelivered, MessageSent, Verdict
 from raftviz.model.view import ClusterView
 
 KEPT_STEPS = 6000

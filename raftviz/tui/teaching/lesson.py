@@ -400,13 +400,12 @@ class LessonPanel(SheetPanel):
         """Leave the last step for the lesson's ending."""
         self.is_finished = True
         self.next_lesson = following(self.lesson.name)
-        if self.guide.remeasures_ending:
-            self._measured_rows.clear()
+        self._measured_rows.clear()  # the ending may have changed since it was measured
         self.guide.after_last_step(run)
 
     def start_work(self, group: str, work: Callable[[], Awaitable[None]]) -> None:
         """Run a guide's work in the background, in place of the group's earlier work."""
-        self.run_worker(work, group=group, exclusive=True)  # type: ignore[arg-type]
+        self.run_worker(work, group=group, exclusive=True)
 
     def cancel_work(self, group: str) -> None:
         """Cancel the work that ``start_work`` has started in a group."""

@@ -15,19 +15,8 @@ from raftviz.tui.teaching.guides.reader import (
     summary,
     task_feedback,
 )
-from raftviz.tui.teaching.guides.roles import (
-    Feedback,
-    GuideHost,
-    Playback,
-    StepFlow,
-    WorkRecord,
-)
-from raftviz.tui.teaching.stages import (
-    Parts,
-    Reading,
-    Stage,
-    for_reader,
-)
+from raftviz.tui.teaching.guides.roles import Feedback, GuideHost, Playback, StepFlow, WorkRecord
+from raftviz.tui.teaching.stages import Parts, Reading, Stage, for_reader
 
 
 def _do_nothing(run: LessonRun) -> None:
@@ -68,8 +57,6 @@ class LessonGuide:
     """Whether a letter only turns to the choices while they are on a later page."""
     marks_guesses: bool = False
     """Whether an open question's choices can have a mark, which takes a column."""
-    remeasures_ending: bool = False
-    """Whether the ending's height is measured each time that the reader reaches it."""
     fixed_rows: Callable[[int], int] | None = None
     """Returns the rows of every step for a width. Without it, each step is measured."""
     is_tour: bool = False

@@ -13,14 +13,9 @@ from raftviz.lesson.quiz.score import Score
 from raftviz.tui.state.screen import ScreenState
 from raftviz.tui.teaching.guides.guide import LessonGuide
 from raftviz.tui.teaching.guides.quiz import quiz_guide
-from raftviz.tui.teaching.guides.roles import (
-    GuideHost,
-)
+from raftviz.tui.teaching.guides.roles import GuideHost
 from raftviz.tui.teaching.sheet import Blocks, Kind
-from raftviz.tui.teaching.stages import (
-    Parts,
-    block,
-)
+from raftviz.tui.teaching.stages import Parts, block
 
 
 def homework_guide(host: GuideHost, quiz: Quiz, answers: SavedAnswers) -> LessonGuide:
@@ -39,7 +34,6 @@ def homework_guide(host: GuideHost, quiz: Quiz, answers: SavedAnswers) -> Lesson
         after_last_step=finish,
         ending=record.ending,
         last_label="hand in",
-        remeasures_ending=True,
     )
 
 

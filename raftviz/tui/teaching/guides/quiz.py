@@ -12,22 +12,10 @@ from raftviz.lesson.quiz.score import Score
 from raftviz.lesson.saved_progress import ProgressStore
 from raftviz.tui.teaching.guides.guide import LessonGuide
 from raftviz.tui.teaching.guides.proofs import ProofPlayback
-from raftviz.tui.teaching.guides.reader import (
-    ProgressRecord,
-)
-from raftviz.tui.teaching.guides.roles import (
-    GuideHost,
-    PollState,
-    StageView,
-)
+from raftviz.tui.teaching.guides.reader import ProgressRecord
+from raftviz.tui.teaching.guides.roles import GuideHost, PollState, StageView
 from raftviz.tui.teaching.sheet import Kind
-from raftviz.tui.teaching.stages import (
-    Parts,
-    Stage,
-    block,
-    for_quiz,
-    onward,
-)
+from raftviz.tui.teaching.stages import Parts, Stage, block, for_quiz, onward
 
 
 def quiz_guide(
@@ -121,13 +109,13 @@ class QuizFlow:
         """Record the answer and start its proof. Return False to leave the question."""
         if run.index in run.answers:
             return False
-        if self._hand_in is None:
-            run.close_question(self._most_voted() if self._guess is None else self._guess)
-        elif self._guess is None:
-            return False
-        elif not self._hand_in(run.index, self._guess):
-            self._guess = None
-            return True
+        if self._hand_in is not None:
+            if self._guess is None:
+                return False
+            if not self._hand_in(run.index, self._guess):
+                self._guess = None
+                return True
+        run.record_answer(self._most_voted() if self._guess is None else self._guess)
         self._proofs.start(run)
         return True
 

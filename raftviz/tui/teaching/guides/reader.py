@@ -6,19 +6,9 @@ from raftviz.lesson import LessonRun, Outline, Step
 from raftviz.lesson.notices import NoticeKind
 from raftviz.lesson.saved_progress import LessonProgress, ProgressStore
 from raftviz.tui.teaching.buttons import AGAIN, HINT
-from raftviz.tui.teaching.guides.roles import (
-    Feedback,
-    GuideHost,
-    PollState,
-    StageView,
-)
+from raftviz.tui.teaching.guides.roles import Feedback, GuideHost, PollState, StageView
 from raftviz.tui.teaching.sheet import Blocks, Kind
-from raftviz.tui.teaching.stages import (
-    Parts,
-    Stage,
-    block,
-    closing,
-)
+from raftviz.tui.teaching.stages import Parts, Stage, block, closing
 
 NOT_YET = block(Kind.REMARK, "goal: not yet")
 SETTING_SCENE = block(Kind.REMARK, "setting the scene …")

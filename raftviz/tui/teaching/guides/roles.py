@@ -10,9 +10,7 @@ from raftviz.lesson import Lesson, LessonRun, SceneError, Step
 from raftviz.tui.state.keys import Button
 from raftviz.tui.state.screen import ScreenState
 from raftviz.tui.teaching.sheet import Blocks, LessonSheet
-from raftviz.tui.teaching.stages import (
-    Stage,
-)
+from raftviz.tui.teaching.stages import Stage
 
 
 class PollState(enum.Enum):

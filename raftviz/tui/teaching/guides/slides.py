@@ -5,14 +5,8 @@ from __future__ import annotations
 from raftviz.lesson import LessonRun, Step
 from raftviz.tui.state.screen import ScreenState
 from raftviz.tui.teaching.guides.guide import LessonGuide
-from raftviz.tui.teaching.guides.roles import (
-    PollState,
-    StageView,
-)
-from raftviz.tui.teaching.stages import (
-    Stage,
-    for_class,
-)
+from raftviz.tui.teaching.guides.roles import PollState, StageView
+from raftviz.tui.teaching.stages import Stage, for_class
 
 OPEN = Stage.CHOICES, Stage.VOTES
 """The slides on which answers are accepted."""
