@@ -379,9 +379,8 @@ class ReportChecker:
             if loss is None:
                 continue
             changes = known.proof(_CHANGED_BY[saved])
-            proof = tuple(
-                change for change in changes if change.sequence < obligation.event.sequence
-            )
+            relied_on = obligation.event.sequence
+            proof = tuple(change for change in changes if change.sequence < relied_on)
             lacks_vote = saved is _Saved.VOTE and state.term == obligation.term
             if lacks_vote and known.cleared_at is not None:  # the disk is not to blame
                 text = _cleared_vote_text(server, obligation, known.cleared_at)
@@ -650,19 +649,16 @@ class ReportChecker:
         They have no record of reporting in time, or their last report is not about their last
         message alone.
         """
-        records = ((server, self._records[server]) for server in self._view.servers)
-        return {
-            server for server, known in records if not (known.is_trusted(rule) and known.is_current)
-        }
+        servers = self._view.servers.keys()
+        trusted = (server for server in servers if self._records[server].is_trusted(rule))
+        sure = {server for server in trusted if self._records[server].is_current}
+        return servers - sure
 
     def _holders(self, index: int, entry: Entry) -> set[ServerId]:
         """Return the servers that have reported this entry, or a snapshot that covers its index."""
         servers = self._view.servers.values()
-        return {
-            server.id
-            for server in servers
-            if index < server.first_index or server.entry(index) == entry
-        }
+        compacted = {server.id for server in servers if index < server.first_index}
+        return compacted | {server.id for server in servers if server.entry(index) == entry}
 
     def _is_majority(self, servers: Collection[ServerId]) -> bool:
         return 2 * len(servers) > len(self._view.servers)
