@@ -81,7 +81,7 @@ def job_with(bug=None, *, no_op=True):
 
 def run_briefly(job, seed):
     """Run a seed, but wait only ten election timeouts for the cluster to recover."""
-    return run(replace(job.plan(seed), patience=10))
+    return run(replace(job.plan(seed), recovery_timeouts=10))
 
 
 def test_every_bug_has_a_switch_and_a_seed():
