@@ -173,10 +173,11 @@ class ChromiumPage(Page):
         self.mouse("Moved", end, button="left", buttons=1)
         self.mouse("Released", end, button="left", clickCount=1)
 
-    def tap(self, x: float, y: float) -> None:
-        """Touch a point of the viewport."""
-        self.ask("Input.dispatchTouchEvent", type="touchStart", touchPoints=[{"x": x, "y": y}])
-        self.ask("Input.dispatchTouchEvent", type="touchEnd", touchPoints=[])
+    def tap(self, x: float, y: float, **options: float) -> None:
+        """Touch a point of the viewport. ``options`` are those of the event, such as its time."""
+        point = {"x": x, "y": y}
+        self.ask("Input.dispatchTouchEvent", type="touchStart", touchPoints=[point], **options)
+        self.ask("Input.dispatchTouchEvent", type="touchEnd", touchPoints=[], **options)
 
     def click(self, selector: str, words: str = "") -> None:
         """Click the first visible and enabled element that matches and contains these words."""

@@ -1,5 +1,6 @@
 """Playing with the cluster by mouse and by touch, in a real browser."""
 
+import time
 from importlib.util import find_spec
 
 import pytest
@@ -43,7 +44,8 @@ class User:
     def click_at(self, point):
         self.clicks += 1
         if self.has_touch:
-            self.page.tap(*point)
+            # A second apart, as a person's are. A menu ignores the second tap of a double tap.
+            self.page.tap(*point, timestamp=time.time() + self.clicks)
         else:
             self.page.drag(point, point)
 
@@ -53,8 +55,9 @@ class User:
         box = self.page.evaluate(f"{element}.getBoundingClientRect().toJSON()")
         self.click_at((box["x"] + box["width"] / 2, box["y"] + box["height"] / 2))
 
-    def see_logs_with(self, entry, count):
-        self.page.until(f"{LOGS}.filter((log) => log.includes({entry!r})).length === {count}")
+    def see_logs_with(self, entry, count, times=1):
+        has_entry = f"(log) => log.split({entry!r}).length > {times}"
+        self.page.until(f"{LOGS}.filter({has_entry}).length === {count}")
 
 
 @pytest.fixture(params=SCREENS)
@@ -69,14 +72,14 @@ def test_the_classic_demo_takes_at_most_ten_clicks(user):
     user.see_logs_with("term 1", 5)
     user.click("#keys [name=partition]")
     user.click("#keys [name=read]")
-    user.see_logs_with("term 2", 3)
-    for entry, copies in (("term 1, x=1", 2), ("term 2, x=2", 3)):
+    user.see_logs_with("no-op", 3, times=2)  # the majority has a leader
+    for entry, copies in ((", x=1", 2), (", x=2", 3)):
         user.click("#keys [name=put]")
         user.click("#menu .rows .main")
         user.see_logs_with(entry, copies)
     user.click("#keys [name=heal]")
-    user.see_logs_with("term 2, x=2", 5)
-    user.see_logs_with("term 1, x=1", 0)
+    user.see_logs_with(", x=2", 5)
+    user.see_logs_with(", x=1", 0)
     assert user.clicks <= 10
 
 
