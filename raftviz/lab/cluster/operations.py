@@ -183,7 +183,9 @@ class Operations:
         try:
             answer = kv.decode_answer(reply)
         except DecodeError:
-            problem = f'"{printable(reply, MAX_SHOWN)}", which is not a KvAnswer (schemas/kv.capnp)'
+            problem = (
+                f'"{printable(reply, MAX_SHOWN)}", which is not a KvAnswer of the wire protocol'
+            )
         else:
             returned = _returned(number, operation, answer)
             if returned is not None:

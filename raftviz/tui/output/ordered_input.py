@@ -59,7 +59,10 @@ class OrderedInputApp(App[None]):
         receiver = self._receiver_of(event)
         if isinstance(event, events.Key):
             self.held_key.follow(event)
-        if not (isinstance(event, events.Key) and self._is_unwanted(event)):
+            is_wanted = not self._is_unwanted(event)
+        else:
+            is_wanted = receiver.is_attached  # a removed widget stays until the next layout
+        if is_wanted:
             await self.route_input(event)
         if not isinstance(event, events.MouseMove):  # these are many, and change no route
             await _until_bubbled(receiver)

@@ -9,6 +9,7 @@ from textual._xterm_parser import XTermParser
 from raftviz.tui.output.held_key import MAX_TYPED_REPEATS
 from raftviz.tui.output.ordered_input import MAX_LAG
 from raftviz.tui.screens.text import TextScreen
+from raftviz.tui.widgets.panel import Panel
 from tests.raftviz.tui.harness import MIDDLE, explorer, lab_of, show
 from tests.raftviz.tui.scenes import replication
 
@@ -92,3 +93,16 @@ async def test_late_keys_are_skipped_only_if_held_or_interrupted(text, steps):
         burst(pilot.app, text, age=MAX_LAG)
         await pilot.pause()
         assert lab.commands == ["step"] * steps
+
+
+async def test_a_click_on_a_panel_that_was_just_removed_is_ignored():
+    lab = lab_of(replication())
+    async with explorer(lab, MIDDLE) as pilot:
+        panel = Panel(pilot.app.state, id="closing")
+        panel.styles.layer = "over"
+        await pilot.app.mount(panel)
+        await show(pilot)
+        await panel.remove()  # it stays in the layout until the next frame
+        burst(pilot.app, f"{CLICK}2k")
+        await show(pilot)
+        assert lab.commands == ["kill 2"]
