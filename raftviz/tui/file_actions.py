@@ -59,19 +59,21 @@ class FileActions:
 
         ``part`` is the id of a panel to save alone, without its border: "cluster" or "logs".
         """
-        from raftviz.tui.output.screenshot import save, svg_of
+        from raftviz.tui.output.screenshot import ScreenshotError, save, svg_of
 
         panel = None if part is None else self._app.screen_stack[0].query_one(f"#{part}")
         if panel is not None and not panel.display:
             self._state.notice = f"this layout does not show the {part}: try :layout {part}"
             return
-        svg = svg_of(self._app, None if panel is None else panel.content_region)
         try:
+            svg = svg_of(self._app, None if panel is None else panel.content_region)
             path = self._deliver(save(self._state.virtual, svg))
             self._state.notice = _saved(path.name, path.parent, part)
             self._app.run_worker(self._save_png(path, svg, part), group="save")
         except OSError as error:
             self._state.notice = f"cannot save the screenshot: {error.strerror}"
+        except ScreenshotError as error:
+            self._state.notice = f"cannot save the screenshot: {error}"
 
     async def _save_png(self, path: Path, svg: str, part: str | None) -> None:
         """Render the screenshot that was saved at ``path`` as a PNG beside it, if possible."""

@@ -47,8 +47,14 @@ def rows_of(app: App[Any], region: Region | None = None) -> Rows:
 
 
 def svg_of(app: App[Any], region: Region | None = None) -> str:
-    """Return a region of the screen, by default all of it, as an SVG without a window frame."""
-    return encode(rows_of(app, region), app.get_css_variables()["background"])
+    """Return a region of the screen, by default all of it, as an SVG without a window frame.
+
+    Raises ScreenshotError between a resize or a new dialog and the next layout.
+    """
+    rows = rows_of(app, region)
+    if not rows:
+        raise ScreenshotError("the screen is being redrawn; try again")
+    return encode(rows, app.get_css_variables()["background"])
 
 
 class ScreenshotError(Exception):

@@ -10,6 +10,8 @@ from raftviz.commands.language import CommandText
 from raftviz.lab.launch.embedded import EmbeddedLab
 from raftviz.tui.file_actions import FileActions
 from raftviz.tui.state.screen import ScreenState
+from tests.raftviz.tui.harness import explorer, lab_of, show
+from tests.raftviz.tui.scenes import replication
 
 
 @pytest.fixture(autouse=True)
@@ -48,3 +50,13 @@ async def test_a_tilde_that_names_no_user_is_part_of_the_file_name(tmp_path):
 async def test_the_printed_command_quotes_a_name_with_a_space(tmp_path):
     answer = await save_while_showing_the_first_cluster("week 1.txt")
     assert shlex.split(answer.text)[-3:] == ["raftviz", "run", str(tmp_path / "week 1.txt")]
+
+
+async def test_a_screenshot_is_refused_while_a_dialog_is_not_laid_out(tmp_path):
+    async with explorer(lab_of(replication())) as pilot:
+        app = pilot.app
+        app.actions.help()
+        FileActions(app, app.state, app.deliver_file).screenshot()
+        await show(pilot)
+        assert "try again" in app.state.notice
+    assert list(tmp_path.iterdir()) == []
