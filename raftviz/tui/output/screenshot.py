@@ -58,7 +58,7 @@ def svg_of(app: App[Any], region: Region | None = None) -> str:
 
 
 class ScreenshotError(Exception):
-    """A screenshot cannot be rendered as PNG, because the extra ``png`` is missing."""
+    """A screenshot cannot be taken now, or lacks the extra ``png`` to be rendered as PNG."""
 
 
 def png_of(svg: str, zoom: float = ZOOM) -> bytes:
