@@ -218,6 +218,7 @@ class DeterministicLoop(CallbackLoop):
 
     def _end_job(self, job: _Job) -> None:
         self._jobs.remove(job)
+        job.timer = None  # a reference cycle would keep the job's data until the next collection
         for then in job.then:
             then()
         job.done()

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import asyncio
+import weakref
 from contextlib import AsyncExitStack
 
 from raft import Config, Member, MemoryStore, Register, ServerConfig, ServerId
@@ -23,6 +24,18 @@ def test_work_of_several_threads_ends_for_each() -> None:
         await asyncio.sleep(0.001)
         await until_idle()
         assert sorted(ended) == [0, 1, 2]
+
+    simulate(main())
+
+
+def test_finished_work_is_freed_without_the_garbage_collector() -> None:
+    async def main() -> None:
+        ended = asyncio.Event()
+        reference = weakref.ref(ended)
+        simulated_host().run_in_background(lambda: None, ended.set)
+        await ended.wait()
+        del ended
+        assert reference() is None
 
     simulate(main())
 
