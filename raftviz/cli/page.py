@@ -16,8 +16,8 @@ from raftviz.environment.exit_status import FAILED
 
 @subcommand(
     "Build a static website that runs the explorer in a browser.",
-    ("raftviz page site", "build the website (about 1 min)"),
-    ("raftviz page site --lessons course", "add your own lessons (about 1 min)"),
+    ("raftviz page site", "build the website (1-3 min)"),
+    ("raftviz page site --lessons course", "add your own lessons (1-3 min)"),
     ("python3 -m http.server --directory site", "serve it locally"),
 )
 @click.argument("folder", type=click.Path(file_okay=False, path_type=Path), metavar="DIR")
