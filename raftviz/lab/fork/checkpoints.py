@@ -50,7 +50,7 @@ MAX_TOTAL_WITH_PROCESSES = 3
 MIN_PARKED_MARKS = 8
 """The least replay that a parked checkpoint must save, in units of ``MARK_EVENTS`` events."""
 LONG_PAUSE_MARKS = 80
-"""How long after the last change the one before it keeps its checkpoint, when servers run as
+"""How long the older change keeps its checkpoint after the newer one, when servers run as
 processes, in units of ``MARK_EVENTS`` events. That checkpoint then trails the run, because it could
 no longer catch up in time with two new changes."""
 MAX_SERVERS = 9
@@ -60,9 +60,9 @@ DUTY_CYCLE = 0.1
 """The fraction of real time that may be spent on the background replays that speed up forks. If
 they need more, they fall further behind the current run."""
 URGENT_DUTY_CYCLE = 0.5
-"""The same while a checkpoint moves up to a change, because an undo tends to follow soon, and while
-another replaces the trailing one that a change or a fork has used up. It does not apply at full
-speed, where the current lab has no time to spare."""
+"""The same while a checkpoint moves up to a change, because an undo tends to follow soon. For
+``DISTANCE`` after a change or a fork, it also applies to the nearest trailing checkpoint, which
+they use up. It does not apply at full speed, where the current lab has no time to spare."""
 
 
 @dataclass(slots=True, eq=False)
@@ -99,8 +99,10 @@ class Checkpoints:
         self._all: list[_Checkpoint] = []
         """The checkpoint clusters, ordered from the one that has replayed most to the least."""
         self._current: LabInstance | None = None
+        self._forked_run: Replayer | None = None
+        """The run with which the current lab took over. ``begin`` starts another one."""
         self._forked_at = 0.0
-        """The simulated time at which the current lab took over."""
+        """The simulated time of that run at which the lab took over."""
         self._duty_cycle = DUTY_CYCLE
         """The duty cycle that applies to the latest step."""
         self._has_work = asyncio.Event()
@@ -115,6 +117,7 @@ class Checkpoints:
     def follow(self, current: LabInstance) -> None:
         """Trail the lab ``current`` from now on. Checkpoints that match its run so far are kept."""
         self._current = current
+        self._forked_run = current.laboratory.replayer
         self._forked_at = current.scheduler.inner_loop.time()
         current.laboratory.on_advance = self._wake
         self._wake()
@@ -170,7 +173,8 @@ class Checkpoints:
                 return True
         if run is None or plan is None:
             return False
-        assignments, surplus = _assign(self._all, run, plan.options, self._forked_at)
+        forked_at = self._forked_at if run is self._forked_run else 0.0
+        assignments, surplus = _assign(self._all, run, plan.options, forked_at)
         if surplus:
             await self._discard(surplus[-1])
             return True

@@ -8,6 +8,7 @@ from contextlib import asynccontextmanager, closing
 from dataclasses import replace
 from functools import partial
 from types import SimpleNamespace
+from unittest.mock import Mock
 
 import psutil
 import pytest
@@ -201,6 +202,19 @@ async def test_the_file_of_a_run_with_an_undo_has_the_events_that_the_lab_recall
         await undo(lab)
         before, again = await clusters_of(lab)
     assert list(recorded_events(open_recording(tmp_path / "run"))) == before + again
+
+
+@pytest.mark.thorough
+async def test_a_fork_does_not_hurry_the_checkpoints_of_the_next_cluster(monkeypatch):
+    async with after(SCRIPT) as (lab, _):
+        assert (await lab.command(f"fork event {lab._current.handle.stream.sequence - 1}")).ok
+        assert (await lab.command("begin")).ok
+        assign = Mock(wraps=checkpoints._assign)
+        monkeypatch.setattr(checkpoints, "_assign", assign)
+        assert (await lab.command(f"thaw\n{SCRIPT}")).ok
+        await kept(lab)
+        *_, forked_at = assign.call_args.args
+        assert forked_at == 0
 
 
 @pytest.mark.thorough
