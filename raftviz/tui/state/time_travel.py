@@ -494,9 +494,7 @@ def _last_true(condition: Condition, events: tuple[Event, ...], end: int) -> int
 def _is_starting(view: ClusterView) -> bool:
     """Return whether a new cluster still waits for one of its servers."""
     processes = (server.process for server in view.servers.values())
-    return view.time == 0 and any(
-        not process.alive and process.exit is None for process in processes
-    )
+    return view.time == 0 and not all(process.was_started for process in processes)
 
 
 def _stops(events: tuple[Event, ...], only: FeedFilter) -> list[int]:
