@@ -1,9 +1,9 @@
-"""The explorer's start, idle cost and memory, with all its processes, against another checkout.
+"""The explorer's start and idle cost against another checkout, and its memory; all processes.
 
 Run it with `python -m tests.bench.explorer CHECKOUT`. Both explorers run at the same time, with the
 default settings at 80×24, so that the host's load affects both alike. Both have cached bytecode,
-as an installed package has. Memory is the highest proportional set size in 90 s of `load 100/s`,
-with two changes, each of which gets a checkpoint cluster, and in an undo. Linux only.
+as an installed package has. Memory is the highest proportional set size in 100 s of `load 100/s`,
+with two changes, each of which gets a checkpoint cluster, and an undo. Linux only.
 """
 
 from __future__ import annotations
@@ -28,7 +28,7 @@ IDLE_ROUNDS = 5
 ELECTION_SECONDS = 10.0
 """The real seconds after which the first election has been shown to its end."""
 IDLE_SECONDS = 10.0
-SAMPLE_SECONDS = 5
+SAMPLE_SECONDS = 0.25
 LOADED_LECTURE = {"load 100/s": 45, "isolate 1": 30, "heal": 15, "undo": 10}
 """The commands, each with the real seconds that follow it."""
 
@@ -105,7 +105,8 @@ def peak_megabytes(scratch: str) -> float:
         explorer.idle(ELECTION_SECONDS)
         for command, seconds in LOADED_LECTURE.items():
             explorer.press(f":{command}\r")
-            for _ in range(seconds // SAMPLE_SECONDS):
+            end = time.monotonic() + seconds
+            while time.monotonic() < end:
                 explorer.idle(SAMPLE_SECONDS)
                 samples.append(megabytes(explorer.process.pid))
     return max(samples)

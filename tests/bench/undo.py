@@ -6,7 +6,7 @@ Five server processes run at the default rate for some minutes, or for 90 s unde
 server is killed halfway, and restarted 15 s before the end. A step of rewind precedes the restart.
 At the end, both changes are undone, a second apart. Each CHECKOUT needs a `.venv`.
 
---pair is the worst case: the kill comes only 15 s before the restart, and two early changes have
+With --pair, the kill comes only 15 s before the restart, and two early changes have
 held checkpoints until then.
 
 The lecture runs at full speed, in slices. After each, the checkpoint clusters may work and rest for
