@@ -154,6 +154,10 @@ class Windows:
         except psutil.Error:
             return False  # it has exited, or belongs to another user
 
+    def wait_for_shutdown(self) -> None:
+        """Wait for Wine's server to exit, which it does after the last program."""
+        subprocess.run(["wineserver", "--wait"], env=self.environment, timeout=DEADLINE, check=True)
+
     def close(self) -> None:
         """Kill whatever still runs, and print each standard error for the report of a failure."""
         for program in self.programs:
