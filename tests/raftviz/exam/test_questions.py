@@ -15,10 +15,9 @@ CHANCE, MARGIN = 1 / CHOICES, 0.08
 
 
 @cache
-def many(kind=None):
-    if kind is not None:
-        return [question for question in many() if question.kind == kind]
-    return [question for seed in range(600) for question in generate(str(seed), len(KINDS))]
+def many(kind):
+    """Return the first question of this kind for each of 600 seeds."""
+    return [generate(str(seed), 1, kinds=[kind])[0] for seed in range(600)]
 
 
 @pytest.mark.thorough
