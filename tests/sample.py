@@ -17,7 +17,7 @@ from hypothesis import is_hypothesis_test
 ONE_IN = 50
 """The factor by which a sample shortens a loop, unless the test states another."""
 
-FIRST = "tests/windows/"
+FIRST = "tests/test_install.py"
 """Tests that take minutes each. If they started last, the other workers would be idle meanwhile."""
 
 _seed: int | None = None
