@@ -112,10 +112,12 @@ class Connection(asyncio.BufferedProtocol):
         """Write encoded frames to the transport now, ignoring ``unsent_limit``."""
         if self._transport is None or self.closing:
             return
-        if self._tls is None:
-            self._transport.writelines(frames)
-        else:
-            self._transport.write(self._tls.encrypt(b"".join(frames)))
+        # Avoid ``writelines``: on Python 3.12 it can leave a closed socket in the selector, and on
+        # Windows it sends only one frame per loop iteration.
+        data = b"".join(frames)
+        if self._tls is not None:
+            data = self._tls.encrypt(data)
+        self._transport.write(data)
 
     def close(self, reason: str) -> None:
         """Close the connection. Bytes that the kernel cannot accept now are dropped."""

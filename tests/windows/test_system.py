@@ -8,7 +8,12 @@ from tests.windows.wine import windows_path
 
 pytestmark = pytest.mark.slow
 
-PORTABLE = ("test_files.py", "test_console.py", "test_loop.py")
+PORTABLE = (
+    "system/test_files.py",
+    "system/test_console.py",
+    "system/test_loop.py",
+    "transport/test_writing.py",
+)
 
 
 def run_pytest(windows, *paths):
@@ -21,7 +26,7 @@ def run_pytest(windows, *paths):
 
 
 def test_the_platform_layer_passes_its_tests(windows):
-    run_pytest(windows, *(ROOT / "tests" / "raft" / "system" / name for name in PORTABLE))
+    run_pytest(windows, *(ROOT / "tests" / "raft" / name for name in PORTABLE))
 
 
 def test_the_portable_set_passes(windows):
