@@ -13,7 +13,6 @@ import subprocess
 import sys
 from dataclasses import replace
 
-from tests import sample
 from tests.docs.pages import Block, Page, PageError
 from tests.paths import ROOT
 
@@ -36,11 +35,7 @@ def check(block: Block, *, slow: bool) -> Block:
 
 def check_inline(page: Page, *, slow: bool) -> None:
     """Check the ``pytest`` and ``python -m`` commands in a page's code spans. Raises PageError."""
-    commands = [(where, text) for where, text in page.inline_code() if _COMMAND.search(text)]
-    if not commands:
-        return
-    for number in sample.seeds(range(len(commands)), one_in=5):
-        where, text = commands[number]
+    for where, text in page.inline_code():
         try:
             check(Block(where, "sh", text, ()), slow=slow)
         except PageError as error:

@@ -28,6 +28,5 @@ def test_explorer_survives_fixed_seeds(seed, processes):
 def test_explorer_survives_new_seeds():
     first = sample.seed(100)
     sessions = len(OPENINGS) * sample.size(15)
-    actions = sample.size(500, one_in=6)
     for seed in range(first, first + sessions):
-        assert_survives(seed, actions=actions, processes=seed % 3 == 0)
+        assert_survives(seed, actions=500, processes=seed % 3 == 0)

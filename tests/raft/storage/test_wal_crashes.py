@@ -483,7 +483,7 @@ def test_damage_anywhere_is_found_and_the_vote_is_not_forgotten(flips: int) -> N
     assert check_damage(iter(range(15)), flips) >= 15 * flips
 
 
-ONE_IN = 30
+ONE_IN = 10
 """``.ci/slow`` takes a larger share of these tests than of others."""
 
 

@@ -306,7 +306,7 @@ async def test_hostile_frames_against_a_live_server(served, scale):
 
 @pytest.mark.slow
 async def test_a_hundred_thousand_hostile_frames_against_a_live_server(served):
-    scale = sample.size(1_000)
+    scale = sample.size(1_000, one_in=10)
     assert await storm(served, random.Random(sample.seed(20)), scale) >= 100 * scale
 
 
@@ -352,7 +352,7 @@ def test_a_million_hostile_frames_are_read_or_refused():
 
 @pytest.mark.slow
 async def test_a_hundred_thousand_hostile_frames_under_tls(encrypted):
-    scale = sample.size(1_000)
+    scale = sample.size(1_000, one_in=10)
     assert await storm(encrypted, random.Random(sample.seed(24)), scale) >= 100 * scale
 
 

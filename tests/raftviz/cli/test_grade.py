@@ -12,7 +12,6 @@ from pathlib import Path
 import pytest
 
 from raftviz.exam.homework import MAX_BYTES, Assignment, HandIn, Solution
-from tests import sample
 from tests.raftviz.cli.test_main import raftviz
 
 WEEK = Assignment("week3", 3, 1)
@@ -142,10 +141,9 @@ def test_unusable_arguments_are_refused(code, problem):
 @pytest.mark.slow
 def test_100_hand_ins_are_graded_within_a_minute():
     assignment = Assignment("week3", 10)
-    count = sample.size(100, one_in=5)
-    for number in range(count):
+    for number in range(100):
         hand_in(f"{number}.json", f"s{number:03}", number % 11, assignment=assignment)
     start = time.process_time()
     rows = graded("in", status=0, assignment=assignment)
-    assert time.process_time() - start < 60 * count / 100
-    assert [int(row["score"]) for row in rows] == [number % 11 for number in range(count)]
+    assert time.process_time() - start < 60
+    assert [int(row["score"]) for row in rows] == [number % 11 for number in range(100)]

@@ -12,7 +12,6 @@ from raftviz.exam.logs import MAX_ENTRIES, MAX_SERVERS, MAX_TERM, format_logs, m
 from raftviz.lab.launch.batch import run_batch
 from raftviz.model.view import ClusterView
 from raftviz.script.logs import logs_walkthrough
-from tests import sample
 from tests.raftviz.exam.playing import play_lines
 
 FIGURE_7 = (
@@ -133,5 +132,5 @@ def test_servers_reach_random_logs(seed):
 @pytest.mark.slow
 @pytest.mark.parametrize("first", range(0, 500, 50))
 def test_servers_reach_500_random_logs(first):
-    for seed in sample.seeds(range(first, first + 50), one_in=5):
+    for seed in range(first, first + 50):
         check(format_logs(random_logs(seed)))

@@ -8,7 +8,6 @@ from click.testing import CliRunner
 from raftviz.cli.lessons import lesson as lesson_command
 from raftviz.lesson import Lesson, Step, load, names
 from raftviz.lesson.mistakes.student import Flaw, make_mistakes
-from tests import sample
 
 CRASH = Step(
     "Crash", "Text", "Why", leader=1, goal="leader == 0 && alive == 2", solution=("kill 1",)
@@ -70,4 +69,4 @@ def test_a_sample_of_the_shipped_steps_withstands_mistakes(name, step):
 @pytest.mark.slow
 @pytest.mark.parametrize("name", names())
 def test_every_shipped_step_withstands_mistakes(name):
-    assert findings(load(name), seeds=sample.size(2)) == []
+    assert findings(load(name), seeds=2) == []

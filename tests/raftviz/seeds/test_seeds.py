@@ -53,7 +53,7 @@ def test_a_cluster_keeps_its_invariants_under_faults(seed: int) -> None:
 @pytest.mark.slow
 @pytest.mark.parametrize("block", range(10))
 def test_many_clusters_keep_their_invariants(block: int) -> None:
-    for seed in sample.seeds(range(1000 + 30 * block, 1030 + 30 * block), one_in=10):
+    for seed in sample.seeds(range(1000 + 30 * block, 1030 + 30 * block), one_in=3):
         outcome = SeedJob().run(seed)
         assert outcome.failure is None, outcome.scenario()
 

@@ -87,7 +87,7 @@ def assert_not_accused(program, *timeouts):
     )
     assert checked.exit_code in (PASSED, INCOMPLETE), checked.stderr
     assert "passed" in [stage["status"] for stage in json.loads(checked.stdout)["stages"]]
-    seeds = sample.seeds(range(1, 61), one_in=20)
+    seeds = sample.seeds(range(1, 61), one_in=10)
     search = ["seeds", f"{seeds[0]}..{seeds[-1]}", "--jobs=1", *timeouts, *flags]
     searched = CliRunner().invoke(main, search, catch_exceptions=False)
     assert searched.exit_code == PASSED, searched.output

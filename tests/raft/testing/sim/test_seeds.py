@@ -9,7 +9,6 @@ from raft.testing.sim import LONG
 from raft.testing.sim.search.campaign import run_seeds
 from raft.testing.sim.search.order import Order
 from raft.testing.sim.search.report import command
-from tests import sample
 from tests.cases import few, slow
 
 BLOCK = 25
@@ -103,5 +102,4 @@ def test_a_transfer_may_be_given_up_in_the_turn_that_hands_over() -> None:
 @pytest.mark.slow
 @pytest.mark.parametrize("first", range(0, 20_000, BLOCK))
 def test_twenty_thousand_long_seeds(first: int) -> None:
-    seeds = sample.seeds(range(first, first + BLOCK), one_in=5)
-    check(Order(seconds=LONG), seeds.start, len(seeds))
+    check(Order(seconds=LONG), first, BLOCK)
