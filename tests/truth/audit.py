@@ -19,7 +19,7 @@ from raftviz.tui.scene.logs.remarks import remark_on
 from raftviz.tui.scene.sides import sides_of
 from raftviz.tui.state.screen import ScreenState
 from tests.truth import of_elections, of_faults, of_panels, of_replication, of_requests  # noqa: F401
-from tests.truth.claims import verdicts
+from tests.truth.claims import CLAUSE_END, verdicts
 from tests.truth.of_stalls import clauses_of
 from tests.truth.reality import Reality
 
@@ -47,6 +47,8 @@ class Findings:
     """The awaited commands that the lab did not refuse."""
     captions: list = field(default_factory=list)
     """The captions of a replay and the outcomes of requests, in order."""
+    clauses: set = field(default_factory=set)
+    """The clauses of all captions that were checked."""
 
 
 class Auditor:
@@ -98,7 +100,8 @@ class Auditor:
         index = min((index for _, index in statement.entries), default=0)
         for form in filter(None, (statement, statement.brief)):
             is_quoted = form.reason.startswith("exit status")
-            reasons = [form.reason] if is_quoted else re.split(r"[.;] ", form.reason)
+            reasons = [form.reason] if is_quoted else CLAUSE_END.split(form.reason)
+            self.findings.clauses.update([form.headline, *reasons])
             self._check([form.headline, *reasons], index=index, term=statement.term)
 
     def _check_stall(self, stall):

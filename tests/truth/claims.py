@@ -7,6 +7,8 @@ the ``Reality``, and by name the placeholders of its own clause and of the claus
 import inspect
 import re
 from functools import cache
+from itertools import product
+from re import _parser as regex
 from typing import NamedTuple
 
 SERVERS = "server", "other"
@@ -20,6 +22,7 @@ PLACEHOLDERS = {
     "duration": r"[\d.]+ m?s",
     "text": r".+",
 }
+CLAUSE_END = re.compile(r"[.;] ")
 CLAIMS = []
 
 
@@ -86,6 +89,34 @@ def verdicts(clauses, real, **known):
 def has_claim(clause):
     found, _ = _claim_of(clause)
     return found is not None
+
+
+@cache
+def claimed_clauses():
+    """Return an example of each form of each claim, such as "S0 and S0 are cut off"."""
+    return {text for known in CLAIMS for text in _examples(regex.parse(known.pattern.pattern))}
+
+
+def _examples(sequence):
+    """Return a text for each way through the alternatives of a parsed regular expression."""
+    return {"".join(pieces) for pieces in product(*map(_choices, sequence))}
+
+
+def _choices(element):
+    match element:
+        case regex.LITERAL, code:
+            return {chr(code)}
+        case regex.ANY, _:
+            return {"."}
+        case regex.BRANCH, (_, alternatives):
+            return set().union(*map(_examples, alternatives))
+        case regex.SUBPATTERN, (*_, group):
+            return _examples(group)
+        case regex.MAX_REPEAT | regex.MIN_REPEAT, (least, _, repeated):
+            return _examples(repeated) | ({""} if least == 0 else set())
+        case regex.ASSERT | regex.ASSERT_NOT | regex.AT, _:
+            return {""}
+    return {"0"}  # for a class of characters
 
 
 @cache

@@ -1,7 +1,7 @@
 """The claims of the captions about what a leader does, and about logs."""
 
 from raft.core import messages as rpc
-from raftviz.model.key_value import command_text
+from raftviz.model.key_value import command_text, is_placeholder
 from tests.truth.claims import claim, numbers_in
 from tests.truth.of_elections import REQUESTS
 from tests.truth.reality import messages
@@ -111,6 +111,8 @@ def members(real, server, text):
 
 
 def _is_named(entry, text):
+    if entry is not None and is_placeholder(entry):
+        return text == f"an entry of term {entry.term}"
     return entry is not None and command_text(entry).startswith(text.rstrip("…"))
 
 
@@ -119,7 +121,7 @@ def _storing(real, server, index):
     return real.storing(index, server.core.log.term_at(index) or real.committed.get(index))
 
 
-@claim("{server} appends {text} at index {index}")
+@claim(r"{server} appends (?P<text>an entry of term \d+|.+) at index {index}")
 def appends(real, server, text, index):
     return server.leads and _is_named(server.memory.entry(index), text)
 

@@ -36,7 +36,7 @@ def unknown_outcome(real, operation):
     return _calls(real, operation, Outcome.UNKNOWN)
 
 
-@claim("{operation} returned {text}")
+@claim("{operation} returned (?P<text>no value|.+)")
 def returned(real, operation, text):
     reply = _calls(real, operation, Outcome.OK)[-1].reply
     return (reply.value.decode() if reply.found else "no value").startswith(text.rstrip("…"))
@@ -72,11 +72,10 @@ def client_is_cut_off(real, server):
 
 
 def _write(real, name):
-    """Return the last call that puts a pair such as ``x=1``."""
+    """Return the last call that puts a pair such as ``x=1``, and that has not succeeded."""
     pair = tuple(name.encode().split(b"="))
-    return [call for call in real.calls.values() if (call.request.key, call.request.value) == pair][
-        -1
-    ]
+    calls = (call for call in real.calls.values() if (call.request.key, call.request.value) == pair)
+    return [call for call in calls if not (call.reply and call.reply.outcome is Outcome.OK)][-1]
 
 
 def _holds(entry, name):
@@ -99,6 +98,12 @@ def _has_deleted(machine, name):
 def overwritten(real, lost, kept=None):
     is_gone = any(_has_deleted(machine, lost) for machine in real) and not _is_committed(real, lost)
     return is_gone and (kept is None or _is_committed(real, kept))
+
+
+@claim(r"{server}'s (?P<lost>\S+) (?:was|and \d+ more were) overwritten")
+def overwritten_and_repeated(real, server, lost):
+    """A later leader has committed the same pair."""
+    return _has_deleted(server, lost) and _is_committed(real, lost)
 
 
 @claim(r"(?:the old leader )?{server} was in a minority(?:, and could not commit \S+)?")

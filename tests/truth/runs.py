@@ -1,7 +1,6 @@
 """The runs that are audited: seeds that go through every kind of fault, and staged rarities."""
 
 import random
-from functools import cache
 
 from tests.truth.audit import audit
 
@@ -69,7 +68,6 @@ def commands_of(seed, servers):
             yield from REPAIR.split("; ")
 
 
-@cache
 def seeded(seed):
     """Audit every kind of fault under load, with the settings that the seed chooses."""
     rng = random.Random(f"settings {seed}")
@@ -110,6 +108,7 @@ STAGED = {
     "partition after the write": (
         "hold 1 all; put y 1 @1 &; wait 1ms; isolate 1; wait 600ms; heal all; wait 500ms"
     ),
+    "repeated write": "isolate 1; put y 2 @1 &; wait 600ms; put y 2; heal all; wait 500ms",
     "links": (
         "cut 1 -> 2; cut 1 2; heal all; loss 1 3 10%; cut 1 2; heal 1 2; heal all; "
         "cut AppendEntries 1 3; cut 1 2; heal 1 2"
@@ -123,8 +122,10 @@ STAGED = {
         "hold AppendEntriesReply all -> 1; put y 2 &; wait 30ms; timeout 2; wait 100ms; "
         "timeout 1; wait 25ms; release all; wait 100ms"
     ),
+    "placeholder entry": "delete _placeholder",
     "split vote": "kill 1; timeout 2 3; wait 30ms",
     "two winners": "break vote-twice; cut 1 2; timeout 1 2; wait 25ms; mend",
+    "one broken server": "break vote-twice in 1; wait 10ms; mend",
     "stale request": (
         "kill 1; hold 2 -> 3; hold 3 -> 2; timeout 2; timeout 3; timeout 3; wait 20ms; "
         "release 2 -> 3; wait 15ms"
@@ -161,7 +162,6 @@ SETTINGS = {
 }
 
 
-@cache
 def staged(name):
     """Audit one of the ``STAGED`` runs or ``STALLS``, on three servers."""
     script = (STAGED | STALLS)[name]

@@ -1,32 +1,89 @@
 """Whatever the screen says is true of the servers' own state, their disks and their messages."""
 
+import ast
+import pickle
+from pathlib import Path
+
 import pytest
 
-from tests.cases import few
-from tests.truth.claims import CLAIMS, verdicts
+from tests.cases import slow
+from tests.truth.claims import CLAIMS, claimed_clauses, verdicts
 from tests.truth.runs import FAULTS, STAGED, STALLS, seeded, staged
+from tests.truth.unaudited import UNAUDITED
+from tests.truth.wordings import Module, wordings, wordings_in
+from tests.workers import in_turn
 
-SEEDS = range(1, 201)
-THOROUGH_SEEDS = 6
+USUAL_RUNS = {"classic demo", "split vote", "slow votes", "power cut", "slow network"}
+"""The staged runs in the usual suite. With ``USUAL_SEED``, they take about six seconds."""
+USUAL_SEED = 1
+THOROUGH_SEEDS = range(2, 7)
+SLOW_SEEDS = range(7, 201)
 
 
-@pytest.mark.thorough
+def thorough(*values):
+    return pytest.param(*values, marks=pytest.mark.thorough)
+
+
+def staged_case(name, *values):
+    return pytest.param(name, *values) if name in USUAL_RUNS else thorough(name, *values)
+
+
+@pytest.fixture(scope="session")
+def findings_of(run_folder):
+    """A function that returns the findings of a run. Only the first worker to ask executes it."""
+
+    def findings_of(run, argument):
+        path = run_folder / f"truth {run.__name__} {argument}"
+        path.touch()
+        with in_turn(path):
+            if not path.stat().st_size:
+                path.write_bytes(pickle.dumps(run(argument)))
+            return pickle.loads(path.read_bytes())
+
+    return findings_of
+
+
+@pytest.fixture(scope="session")
+def runs(findings_of):
+    """The findings of every run that is not slow."""
+    return [
+        *(findings_of(staged, name) for name in STAGED | STALLS),
+        *(findings_of(seeded, seed) for seed in (USUAL_SEED, *THOROUGH_SEEDS)),
+    ]
+
+
+@pytest.fixture(scope="session")
+def shown_clauses(runs):
+    return {clause for run in runs for clause in run.clauses}
+
+
+def fail_if_any(culprits, advice):
+    if culprits:
+        pytest.fail("\n".join([advice, *(f"  {culprit}" for culprit in culprits)]), pytrace=False)
+
+
+def missing_from(clauses):
+    audited = (wording for wording in wordings() if wording.text not in UNAUDITED)
+    return [wording for wording in audited if not wording.occurs_in(clauses)]
+
+
+# --- No claim is false -------------------------------------------------------------------------
+
+
+@pytest.mark.parametrize("name", [staged_case(name) for name in STAGED | STALLS])
+def test_no_claim_is_false_in_a_staged_run(name, findings_of):
+    assert findings_of(staged, name).examples == {}
+
+
 @pytest.mark.parametrize(
-    "name", [*STAGED, *(pytest.param(name, marks=pytest.mark.thorough) for name in STALLS)]
+    "seed", [USUAL_SEED, *map(thorough, THOROUGH_SEEDS), *map(slow, SLOW_SEEDS)]
 )
-def test_no_claim_is_false_in_a_staged_run(name):
-    assert staged(name).examples == {}
+def test_no_claim_is_false_under_load_and_every_kind_of_fault(seed, findings_of):
+    assert findings_of(seeded, seed).examples == {}
 
 
 @pytest.mark.thorough
-@pytest.mark.parametrize("seed", few(SEEDS, THOROUGH_SEEDS))
-def test_no_claim_is_false_under_load_and_every_kind_of_fault(seed):
-    assert seeded(seed).examples == {}
-
-
-@pytest.mark.thorough
-def test_the_runs_exercise_every_claim_and_every_fault():
-    runs = [*map(staged, STAGED | STALLS), *map(seeded, SEEDS[:THOROUGH_SEEDS])]
+def test_the_runs_exercise_every_claim_and_every_fault(runs):
     assert {claim.name for claim in CLAIMS} == {name for run in runs for name in run.checked}
     accepted = {command.split()[0] for run in runs for command in run.accepted}
     assert {fault.split()[0] for fault in FAULTS if "&" not in fault} <= accepted
@@ -36,25 +93,86 @@ def test_a_caption_without_a_claim_is_false():
     assert list(verdicts(["S1 is happy"], real=None)) == [("no claim for SN is happy", False)]
 
 
+# --- No caption escapes the audit --------------------------------------------------------------
+
+
+def test_every_wording_has_a_claim():
+    fail_if_any(
+        missing_from(claimed_clauses()),
+        "No claim spells out these wordings. Add a @claim to tests/truth/of_*.py, and a run that "
+        "shows the caption to STAGED in tests/truth/runs.py. If no run can show it, list it with "
+        "the reason in tests/truth/unaudited.py.",
+    )
+
+
 @pytest.mark.thorough
+def test_a_run_shows_every_wording(shown_clauses):
+    fail_if_any(
+        missing_from(shown_clauses),
+        "No audited run shows these wordings, so nothing checks them. Add a run to STAGED in "
+        "tests/truth/runs.py. If no run can show one, list it with the reason in "
+        "tests/truth/unaudited.py.",
+    )
+
+
+def test_every_unaudited_wording_exists():
+    fail_if_any(
+        sorted(UNAUDITED.keys() - {wording.text for wording in wordings()}),
+        "No caption has these wordings. Reword or delete their rows in tests/truth/unaudited.py.",
+    )
+
+
+@pytest.mark.thorough
+def test_no_run_shows_an_unaudited_wording(shown_clauses):
+    listed = (wording for wording in wordings() if wording.text in UNAUDITED)
+    fail_if_any(
+        [wording for wording in listed if wording.occurs_in(shown_clauses)],
+        "A run shows these wordings. Delete their rows in tests/truth/unaudited.py.",
+    )
+
+
 @pytest.mark.parametrize(
-    ("name", "caption"),
+    ("code", "unclaimed"),
     [
-        ("power cut", "S2 and S3 are syncing y=2: each reply waits for the disk."),
-        ("power cut", "S2 lost power: it loses entry 3, unsynced and uncommitted."),
-        ("power cut after a commit", "S2 lost power: it loses entry 3, which a majority stores."),
-        ("slow votes", "S3 is syncing its vote for S2: its reply waits for the disk."),
-        ("losing write", "get x waits: S1 reaches no majority to confirm that it still leads."),
-        ("losing write", "S1 deleted its entries from index 3: y=2 was never committed."),
-        ("classic demo", "put y=1 waits: S1 reaches no majority."),
-        ("classic demo", "get y stale returned no value: that is outdated."),
-        ("classic demo", "y=2 survives, y=1 was overwritten: S1 was in a minority."),
-        ("client cut off", "get x waits: the client's link to S2 is blocked."),
-        ("read in a minority", "get x failed: S1 reaches no majority."),
-        ("late heal", "put y=2 got no answer: S1 reaches no majority; the client has given up."),
-        ("late heal", "y=2 and 1 more were overwritten: S1 was in a minority."),
-        ("partition after the write", "y=1 was overwritten: S1 could not commit y=1."),
+        ('at.says("steps down", "it is tired")', ["it is tired"]),
+        ('at.says("steps")', ["steps"]),
+        ('at.says(f"wins term {term}" if won else f"loses term {term}")', ["loses term {}"]),
+        ('reason = "it has a majority; it is happy"', ["it is happy"]),
+        ("""reason = f"its timeouts elapse {'sooner' if fast else 'oddly'}" """, ["oddly"]),
+        ('pace = "sooner"; reason = f"its timeouts elapse {pace}"', []),
+        ('reason += ", by luck"', [", by luck"]),
+        ('return {Role.LEADER: "Stuck"}[role]', ["Stuck"]),
+        ('"A docstring."; assert term, "no term"; rules_for("AppendEntries")', []),
     ],
 )
-def test_a_staged_run_explains_its_point(name, caption):
-    assert caption in [form.text for shown in staged(name).captions for form in shown.forms]
+def test_the_search_finds_exactly_the_unclaimed_wordings(code, unclaimed):
+    found = wordings_in([Module(Path("example.py"), ast.parse(f"def handler(): {code}"))])
+    claimed = claimed_clauses()
+    assert [wording.text for wording in found if not wording.occurs_in(claimed)] == unclaimed
+
+
+# --- The runs show what they stage -------------------------------------------------------------
+
+POINTS = [
+    ("power cut", "S2 and S3 are syncing y=2: each reply waits for the disk."),
+    ("power cut", "S2 lost power: it loses entry 3, unsynced and uncommitted."),
+    ("power cut after a commit", "S2 lost power: it loses entry 3, which a majority stores."),
+    ("slow votes", "S3 is syncing its vote for S2: its reply waits for the disk."),
+    ("losing write", "get x waits: S1 reaches no majority to confirm that it still leads."),
+    ("losing write", "S1 deleted its entries from index 3: y=2 was never committed."),
+    ("classic demo", "put y=1 waits: S1 reaches no majority."),
+    ("classic demo", "get y stale returned no value: that is outdated."),
+    ("classic demo", "y=2 survives, y=1 was overwritten: S1 was in a minority."),
+    ("client cut off", "get x waits: the client's link to S2 is blocked."),
+    ("read in a minority", "get x failed: S1 reaches no majority."),
+    ("late heal", "put y=2 got no answer: S1 reaches no majority; the client has given up."),
+    ("late heal", "y=2 and 1 more were overwritten: S1 was in a minority."),
+    ("repeated write", "S1's y=2 was overwritten: S1 was in a minority."),
+    ("partition after the write", "y=1 was overwritten: S1 could not commit y=1."),
+]
+
+
+@pytest.mark.parametrize(("name", "caption"), [staged_case(*point) for point in POINTS])
+def test_a_staged_run_explains_its_point(name, caption, findings_of):
+    captions = findings_of(staged, name).captions
+    assert caption in [form.text for shown in captions for form in shown.forms]
