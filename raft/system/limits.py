@@ -2,8 +2,11 @@
 
 from __future__ import annotations
 
+import math
 import os
 import sys
+from collections.abc import Iterator
+from pathlib import Path
 
 MAX_FILES = 8192
 """The limit on open files to ask for: three times the connections of the largest lab."""
@@ -14,12 +17,52 @@ MAX_POOL_WORKERS = 61 if sys.platform == "win32" else sys.maxsize
 CAN_LISTEN = sys.platform != "emscripten"
 """Whether a program can listen on a port. In a web page, it cannot."""
 
+_OWN_CGROUPS = Path("/proc/self/cgroup")
+_CGROUP_MOUNT = Path("/sys/fs/cgroup")
+
 
 def usable_cores() -> int:
-    """Return how many cores this process may run on, which a container can restrict."""
-    if sys.platform == "linux":
-        return len(os.sched_getaffinity(0))
-    return os.cpu_count() or 1
+    """Return how many cores this process can keep busy.
+
+    A container restricts either the cores that it runs on, or its CPU time on all of them. A quota
+    is rounded up, so that 1.5 cores get two workers.
+    """
+    if sys.platform != "linux":
+        return os.cpu_count() or 1
+    cores = len(os.sched_getaffinity(0))
+    return math.ceil(min([cores, *_cpu_quotas()]))
+
+
+def _cpu_quotas() -> Iterator[float]:
+    """Yield the quota, in cores, of this process's cgroup and of each cgroup above it.
+
+    A container may see only its own cgroup, at the top of the mount. The folders that it cannot see
+    count as having no quota.
+    """
+    try:
+        memberships = os.fsdecode(_OWN_CGROUPS.read_bytes()).splitlines()
+    except OSError:
+        return
+    for membership in memberships:
+        _, controllers, path = membership.split(":", maxsplit=2)
+        if not controllers:  # cgroup v2
+            mount, files = _CGROUP_MOUNT, ["cpu.max"]
+        elif "cpu" in controllers.split(","):  # cgroup v1
+            mount, files = _CGROUP_MOUNT / "cpu", ["cpu.cfs_quota_us", "cpu.cfs_period_us"]
+        else:
+            continue
+        cgroup = Path(path.lstrip("/"))
+        for ancestor in (cgroup, *cgroup.parents):
+            yield _read_quota([mount / ancestor / file for file in files])
+
+
+def _read_quota(files: list[Path]) -> float:
+    """Return the cores that a quota and a period in these files allow; infinity for no quota."""
+    try:
+        quota, period = (int(word) for file in files for word in file.read_bytes().split())
+    except (OSError, ValueError):  # cgroup v2 writes "max" for no quota, and v1 writes -1
+        return math.inf
+    return quota / period if quota > 0 else math.inf
 
 
 def raise_open_file_limit() -> int:
