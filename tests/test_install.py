@@ -1,7 +1,9 @@
 """uv and pipx install the whole product for a newcomer. Needs PyPI and npm, or mirrors."""
 
+import os
 import shlex
 import shutil
+import subprocess
 import sys
 import tempfile
 from collections.abc import Iterator
@@ -11,6 +13,7 @@ from pathlib import Path
 import pytest
 
 from raftviz import lesson
+from tests.deadline import DEADLINE
 from tests.newcomer import Newcomer
 from tests.paths import ROOT
 from tests.portable.installation import built_wheel, run
@@ -18,6 +21,9 @@ from tests.raftviz.tui.harness import WIDE
 from tests.raftviz.tui.output.test_terminal import Terminal
 
 pytestmark = pytest.mark.skipif(sys.platform != "linux", reason="the newcomer is a user of Linux")
+
+MACOS_PYTHON = "3.9"
+MACOS_PIP = "21.2.4"
 
 
 @pytest.fixture
@@ -39,7 +45,12 @@ def python_of(version: str) -> Path:
     """Return an interpreter of a version such as 3.11, or skip the test."""
     if sys.version.startswith(f"{version}."):
         return Path(sys.executable)
-    return required(f"python{version}")
+    for folder in os.get_exec_path():
+        python = shutil.which(f"python{version}", path=folder)
+        # pyenv puts a program on the PATH even for a version that it refuses to run.
+        if python and subprocess.run([python, "-V"], capture_output=True).returncode == 0:
+            return Path(python)
+    pytest.skip(f"python{version} is not on the PATH")
 
 
 def provide_uv(newcomer: Newcomer, _python: Path) -> list[str]:
@@ -105,6 +116,17 @@ def build_the_site_as_advised(newcomer: Newcomer) -> None:
     newcomer.run("sh", "-c", advice)
     newcomer.run("raftviz", "page", "site")
     assert (newcomer.home / "site/index.html").is_file()
+
+
+@pytest.mark.slow
+def test_the_python_of_macos_is_told_that_it_is_too_old(tmp_path):
+    environment = tmp_path / "environment"
+    run(python_of(MACOS_PYTHON), "-m", "venv", environment, cwd=tmp_path)
+    install = [environment / "bin/python", "-m", "pip", "install", "--quiet"]
+    run(*install, f"pip=={MACOS_PIP}", cwd=tmp_path)
+    command = [*install, wheel(tmp_path)]
+    refused = subprocess.run(command, capture_output=True, text=True, timeout=DEADLINE)
+    assert "'raftviz' requires a different Python" in refused.stderr
 
 
 @pytest.mark.slow
