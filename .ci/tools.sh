@@ -97,7 +97,7 @@ install_system_tools() {
 }
 
 # The releases that --go-lab supports: OLDEST and NEWEST in raftviz/golab/build.py.
-# shellcheck disable=SC2034  # .ci/run reads it
+# shellcheck disable=SC2034  # .ci/slow reads it
 oldest_go=1.22
 newest_go=1.26
 
@@ -124,15 +124,17 @@ install_etcd() {
     warn "ETCD IS NOT TESTED: cannot install Go and golang-etcd-server-dev"
 }
 
-newest_python=3.15
+# shellcheck disable=SC2034  # .ci/slow reads them
+macos_python=3.9 newest_python=3.15
 
-# Succeeds if the newest Python is installed. It goes last on the PATH, so python3 stays the host's.
-install_newest_python() {
-    if ! install_from_conda "python-$newest_python" pip "python=$newest_python" pip; then
-        warn "PYTHON $newest_python IS NOT TESTED: cannot install it with micromamba"
+# install_python RELEASE: succeed if that Python is installed. It goes last on the PATH, so python3
+# stays the host's.
+install_python() {
+    if ! install_from_conda "python-$1" pip "python=$1" pip; then
+        warn "PYTHON $1 IS NOT TESTED: cannot install it with micromamba"
         return 1
     fi
-    PATH=$PATH:$cache/python-$newest_python/bin
+    PATH=$PATH:$cache/python-$1/bin
 }
 
 # For the tests of the wheels and of an installation.
@@ -168,13 +170,8 @@ install_nginx() {
         warn "NGINX IS NOT TESTED: cannot install nginx-light"
 }
 
-# Succeeds if Windows' Python runs under Wine. The tests are written for Debian's Wine 8; GitHub's
-# Ubuntu has another release, and a job on Windows itself beside it.
+# Succeeds if Windows' Python runs under Wine. The tests are written for Debian's Wine 8.
 install_wine() {
-    if on_github; then
-        echo "Wine is not tested: on GitHub, the job on Windows takes its place."
-        return 1
-    fi
     .ci/wine && return
     warn "WINDOWS IS NOT TESTED: cannot install Wine and Windows' Python"
     return 1

@@ -17,9 +17,6 @@ from hypothesis import is_hypothesis_test
 ONE_IN = 50
 """The factor by which a sample shortens a loop, unless the test states another."""
 
-FIRST = "tests/test_install.py"
-"""Tests that take minutes each. If they started last, the other workers would be idle meanwhile."""
-
 _seed: int | None = None
 
 
@@ -71,7 +68,6 @@ def pytest_collection_modifyitems(config: pytest.Config, items: list[pytest.Item
     chosen = {_random(function).choice(found) for function, found in cases.items()}
     config.hook.pytest_deselected(items=[item for item in items if item not in chosen])
     items[:] = [item for item in items if item in chosen]
-    items.sort(key=lambda item: not item.nodeid.startswith(FIRST))
 
 
 def pytest_terminal_summary(terminalreporter: pytest.TerminalReporter) -> None:

@@ -13,6 +13,7 @@ import pytest
 from raftviz.cli.course import _is_content
 from tests.docs.pages import Page
 from tests.paths import ROOT
+from tests.systems import linux_only
 
 SCRIPTS = sorted(path for path in (ROOT / ".ci").iterdir() if path.is_file())
 WORKFLOWS = sorted((ROOT / ".github" / "workflows").iterdir())
@@ -51,6 +52,56 @@ def test_a_workflow_calls_executable_scripts_and_grants_nothing_by_default(workf
     assert [script for script in scripts if not os.access(ROOT / script, os.X_OK)] == []
     assert "\npermissions: {}\n" in text
     assert text.count("actions/checkout@") == text.count("persist-credentials: false")
+
+
+def stages_of(script):
+    (names,) = re.findall(r"^stages=\((.*)\)$", (ROOT / script).read_text("utf-8"), re.MULTILINE)
+    return names.split()
+
+
+@pytest.mark.parametrize("script", [".ci/run", ".ci/slow"])
+def test_a_script_runs_every_stage_that_it_defines(script):
+    defined = re.findall(r"^stage_(\w+)\(\)", (ROOT / script).read_text("utf-8"), re.MULTILINE)
+    assert [name.replace("_", "-") for name in defined] == stages_of(script)
+
+
+@pytest.mark.parametrize("script", [".ci/run", ".ci/slow"])
+def test_the_manual_describes_every_stage(script):
+    page = (ROOT / "tests" / "README.md").read_text("utf-8")
+    assert [name for name in stages_of(script) if f"\n| `{name}` |" not in page] == []
+
+
+def test_each_stage_is_a_job_on_github():
+    workflow = (ROOT / ".github" / "workflows" / "tests.yml").read_text("utf-8")
+    assert f"stage: [{', '.join(stages_of('.ci/run'))}]" in workflow
+
+
+THREE_STAGES = """
+set -euo pipefail
+source .ci/stages.sh
+stages=(first fails-midway last)
+stage_first() { echo ran first; }
+stage_fails_midway() { (exit 3); echo ran on; }
+stage_last() { echo ran last; }
+run_stages check "$@"
+"""
+
+
+@linux_only("the scripts need bash 4.3")
+@pytest.mark.parametrize(
+    ("names", "status", "ran", "ending"),
+    [
+        ("", 3, ["first"], r"fails-midway FAILED after .*; to continue: check fails-midway last"),
+        ("last first", 0, ["last", "first"], r"first passed in \d+ min \d+ s\nall passed in .*"),
+        ("first typo", 2, [], r"no stage 'typo'; expected some of: first fails-midway last"),
+    ],
+)
+def test_stages_run_by_name_until_one_fails(names, status, ran, ending):
+    command = ["bash", "-c", THREE_STAGES, "check", *names.split()]
+    result = subprocess.run(command, cwd=ROOT, capture_output=True, text=True)
+    assert result.returncode == status
+    assert re.findall(r"ran (\w+)", result.stdout) == ran
+    assert re.search(f"{ending}$", result.stdout + result.stderr)
 
 
 @pytest.mark.parametrize(

@@ -10,8 +10,13 @@ concurrency:
 
 jobs:
   linux:
+    name: ${{ matrix.stage }}
+    strategy:
+      fail-fast: false
+      matrix:
+        stage: [lint, readme, thorough, portable, go, browser]
     runs-on: ubuntu-24.04
-    timeout-minutes: 60
+    timeout-minutes: 120 # ends a job that hangs; over three times the longest stage on two cores
     permissions:
       contents: read
     steps:
@@ -21,17 +26,17 @@ jobs:
           fetch-depth: 0    # the test of a rolling upgrade runs an earlier release
       - uses: actions/setup-python@v6
         with:
-          python-version: "3.11" # the oldest; the script installs the newest
+          python-version: "3.11" # the oldest
       - uses: actions/setup-go@v6
         with:
           go-version: stable
           cache: false # the project has no go.sum
-      - uses: mamba-org/setup-micromamba@v3 # for the oldest Go, that Python and the linters
+      - uses: mamba-org/setup-micromamba@v3 # for the linters
         with:
           init-shell: none
           generate-run-shell: false
           post-cleanup: none
-      - run: .ci/run
+      - run: .ci/run ${{ matrix.stage }}
 
   portable:
     strategy:
@@ -39,7 +44,7 @@ jobs:
       matrix:
         os: [macos-latest, windows-latest]
     runs-on: ${{ matrix.os }}
-    timeout-minutes: 20
+    timeout-minutes: 60
     permissions:
       contents: read
     steps:

@@ -1,0 +1,54 @@
+# shellcheck shell=bash
+# Runs a script's stages, and prints their times. The stage `a-name` is the function `stage_a_name`.
+# The script lists its stages in the array `stages`.
+
+# is_stage WORD: succeed if the word names a stage.
+is_stage() {
+    local stage
+    # shellcheck disable=SC2154  # the script sets it
+    for stage in "${stages[@]}"; do
+        [[ $stage == "$1" ]] && return
+    done
+    return 1
+}
+
+duration() { echo "$(($1 / 60)) min $(($1 % 60)) s"; }
+
+# run_stages COMMAND NAME...: run these stages, or all without a name, until one fails.
+# COMMAND is what repeats a stage if its name is appended.
+run_stages() {
+    local command=$1 name
+    shift
+    (($# > 0)) || set -- "${stages[@]}"
+    for name; do
+        if ! is_stage "$name"; then
+            echo "$0: there is no stage '$name'; expected some of: ${stages[*]}" >&2
+            return 2
+        fi
+    done
+
+    local summary=() started status
+    while (($# > 0)); do
+        echo "=== $1"
+        started=$SECONDS
+        # A subshell keeps the stage's PATH from the next one. It is not the condition of an `if`,
+        # where bash would ignore `set -e` and continue after a failed command.
+        set +e
+        (set -e; "stage_${1//-/_}")
+        status=$?
+        set -e
+        ((status == 0)) || break
+        summary+=("$1 passed in $(duration $((SECONDS - started)))")
+        echo "=== ${summary[-1]}"
+        shift
+    done
+
+    if ((status == 0)); then
+        summary+=("all passed in $(duration $SECONDS)")
+    else
+        summary+=("$1 FAILED after $(duration $((SECONDS - started))); to continue: $command $*")
+    fi
+    echo
+    printf '%s\n' "${summary[@]}"
+    return "$status"
+}
