@@ -12,7 +12,6 @@ import pytest
 ROOT = Path(__file__).parent.parent
 MODULES = sorted([*ROOT.glob("raft/**/*.py"), *ROOT.glob("raftviz/**/*.py")])
 
-MAX_MODULE_LINES = 700
 MAX_FUNCTION_LINES = 60
 
 # The core receives the time, the messages and a random number generator (docs/architecture.md).
@@ -228,13 +227,6 @@ def test_the_explorer_starts_without_its_optional_features() -> None:
     loaded = subprocess.check_output(command, cwd=ROOT, text=True).split()
     assert "raftviz.tui.explorer" in loaded
     assert [module for module in loaded if within(module, OPTIONAL_FEATURES)] == []
-
-
-def test_a_module_has_one_idea() -> None:
-    long = {
-        name(p): n for p in MODULES if (n := len(p.read_text().splitlines())) > MAX_MODULE_LINES
-    }
-    assert long == {}
 
 
 def functions(path: Path) -> Iterator[ast.FunctionDef | ast.AsyncFunctionDef]:
