@@ -9,7 +9,7 @@ from raftviz.commands.time import Fire, StepCommand, StepUntil
 from raftviz.diagnosis.stalls.detector import StallDetector
 from raftviz.diagnosis.stalls.stall import ClusterStall
 from raftviz.model.events import CommandBegun, Event, ServerExited, Verdict
-from raftviz.model.explain.news import News
+from raftviz.model.explain.news.item import News
 from raftviz.model.explain.statement import Statement
 from raftviz.model.presentation import Weight
 from raftviz.model.view import ClusterView

@@ -16,7 +16,7 @@ from raftviz.model import events as ev
 from raftviz.model.explain.ballots import BallotStage, ballots_of
 from raftviz.model.explain.causes import Causes
 from raftviz.model.explain.narrator import Narrator
-from raftviz.model.explain.news import news_of, statement_of
+from raftviz.model.explain.news.dispatch import news_of, statement_of
 from raftviz.model.explain.situation import situation_of
 from raftviz.model.explain.summary import RunSummary
 from raftviz.model.key_value import KnownMachine, command_text

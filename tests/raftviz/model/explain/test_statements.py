@@ -6,7 +6,7 @@ from raft.core import events as core
 from raft.core.events import Role
 from raft.core.messages import Entry
 from raftviz.model.events import LinkChanged
-from raftviz.model.explain.news import news_of, statement_of
+from raftviz.model.explain.news.dispatch import news_of, statement_of
 from raftviz.model.explain.situation import situation_of
 from raftviz.model.faults import RuleBroken
 from tests.fake_lab import Stream, cluster, entries, server_state

@@ -1,0 +1,140 @@
+"""States what an earlier event means now, or nothing if later events have overtaken it.
+
+No sentence is stored. ``statement_of`` builds it anew from the current view, so a caller that asks
+again after each change never shows a sentence that has become false.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+from dataclasses import replace
+from typing import Any
+
+from raft.core import events as core
+from raft.core.events import Role
+from raft.core.messages import (
+    AppendEntriesReply,
+    Entry,
+    EntryKind,
+    Mismatch,
+)
+from raft.printable import printable
+from raftviz.model import events as ev
+from raftviz.model.explain.clients.requests import outcome_of
+from raftviz.model.explain.news import elections, faults, logs, network
+from raftviz.model.explain.news.item import NAMING_A_SERVER, News, NewsContext
+from raftviz.model.explain.statement import (
+    Statement,
+)
+from raftviz.model.faults import (
+    DiskChanged,
+    DiskDamaged,
+    RuleBroken,
+    RuleMended,
+    ServerClockChanged,
+)
+from raftviz.model.presentation import Weight
+from raftviz.model.server_view import ServerView
+from raftviz.model.storage.text import wipe_preface
+from raftviz.model.text.messages import LONG
+from raftviz.model.view import ClusterView
+
+
+def news_of(event: ev.Event, view: ClusterView) -> News | None:
+    """Return the event as news, or None if it is routine. ``view`` is the state just before it."""
+    what = event.what
+    about = event.source
+    if type(what) not in _OF_SERVER and type(what) not in _OF_LAB:
+        return None
+    if isinstance(what, ev.MessageSent):
+        reply = what.message
+        if not (isinstance(reply, AppendEntriesReply) and isinstance(reply.outcome, Mismatch)):
+            return None
+        about = reply.src
+    elif isinstance(what, ev.LinkChanged):
+        link = view.links.get((what.src, what.dst))
+        if link is None or what.kind or link.blocked == what.rules.blocked:
+            return None
+    elif isinstance(what, NAMING_A_SERVER):
+        about = what.server
+    server = view.servers.get(about)
+    if isinstance(what, ev.ServerSpawned) and (server is None or server.process.exit is None):
+        return None
+    if isinstance(what, core.CommitAdvanced) and server and what.index < server.commit_index:
+        return None
+    if isinstance(what, ev.ServerExited) and server and server.host.disk_faults:
+        return News(event, about, server.role, may_be_torn=server.host.disk_faults.tears)
+    if isinstance(what, core.EntriesTruncated) and server:
+        return News(event, about, server.role, deleted=_first_command(server, what.from_index))
+    return News(event, about, server.role if server else Role.FOLLOWER)
+
+
+def _first_command(server: ServerView, from_index: int) -> Entry | None:
+    entries = server.log.entries[max(from_index - server.log.first_index, 0) :]
+    commands = EntryKind.COMMAND, EntryKind.BATCH
+    return next((entry for entry in entries if entry.kind in commands), None)
+
+
+def statement_of(news: News, view: ClusterView) -> Statement | None:
+    """Return what the news means in this view, or None if it no longer describes the view."""
+    what = news.event.what
+    if (of_lab := _OF_LAB.get(type(what))) is not None:
+        return of_lab(what, view)
+    if (server := view.servers.get(news.server)) is None:
+        return None
+    return _OF_SERVER[type(what)](what, NewsContext(server, view, news))
+
+
+def _returned(what: ev.OperationReturned, view: ClusterView) -> Statement | None:
+    operation = view.operation(what.operation_id)
+    if operation is None or view.load:
+        return None
+    return outcome_of(operation, view)
+
+
+def _verdict(what: ev.Verdict, view: ClusterView) -> Statement | None:
+    _, current = view.verdicts.get(what.promise, (None, None))
+    if current != what:
+        return None
+    finding = "was violated" if what.violated else "is undecided"
+    headline = f"{printable(what.promise, LONG)} {finding}"
+    evidence = wipe_preface(what, view) + printable(what.text, 3 * LONG)
+    statement = Statement(headline, evidence, Weight.TURN, is_bad=what.violated)
+    if not what.violated:
+        return statement
+    # The header names a violated property, so a narrow caption keeps the evidence.
+    return replace(statement, brief=Statement(evidence[:1].upper() + evidence[1:]))
+
+
+_OF_SERVER: dict[type, Callable[[Any, NewsContext], Statement | None]] = {
+    ev.ServerExited: faults.of_exit,
+    ev.ServerSpawned: faults.of_restart,
+    ev.ServerPaused: faults.of_pause,
+    ev.ServerResumed: faults.of_pause,
+    DiskChanged: faults.of_disk_change,
+    DiskDamaged: faults.of_disk_damage,
+    ServerClockChanged: faults.of_clock_change,
+    RuleBroken: faults.of_rule_change,
+    RuleMended: faults.of_rule_change,
+    ev.MessageSent: logs.of_rejection,
+    core.PromisesForgotten: faults.of_lost_state,
+    core.RoleChanged: elections.of_role_change,
+    ev.RoleGuessed: elections.of_role_guess,
+    core.VoteCast: elections.of_vote_cast,
+    core.PreVoteCast: elections.of_vote_cast,
+    core.VoteReceived: elections.of_vote_received,
+    core.TransferChanged: elections.of_transfer,
+    core.EntriesAppended: logs.of_append,
+    core.CommitAdvanced: logs.of_commit,
+    core.ProgressChanged: logs.of_progress,
+    core.EntriesTruncated: logs.of_truncation,
+    core.ConfigurationChanged: logs.of_configuration,
+    core.LogCompacted: logs.of_compaction,
+    core.SnapshotInstalled: logs.of_compaction,
+    core.SnapshotSent: logs.of_snapshot_sent,
+}
+_OF_LAB: dict[type, Callable[[Any, ClusterView], Statement | None]] = {
+    ev.LinkChanged: network.of_link_change,
+    ev.OperationReturned: _returned,
+    ev.Verdict: _verdict,
+}

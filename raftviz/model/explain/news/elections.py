@@ -1,0 +1,194 @@
+"""States the news of roles, votes and transfers of leadership."""
+
+from __future__ import annotations
+
+from dataclasses import replace
+from typing import assert_never
+
+from raft.core import events as core
+from raft.core.events import Role, RoleReason
+from raft.core.messages import (
+    Granted,
+    LogBehind,
+    ServerId,
+    StaleTerm,
+)
+from raft.core.words import vote_refusal
+from raftviz.model import events as ev
+from raftviz.model.explain.ballots import election_term
+from raftviz.model.explain.disks import has_waiting_replies
+from raftviz.model.explain.news.item import NewsContext
+from raftviz.model.explain.situation import split_vote
+from raftviz.model.explain.statement import (
+    GUESSED,
+    Statement,
+    is_quorum,
+    reaches_quorum,
+    share_text,
+)
+from raftviz.model.presentation import Weight
+from raftviz.model.server_view import ServerView
+from raftviz.model.view import ClusterView
+from raftviz.model.words.servers import names_of
+
+_ROLE_REASONS = {
+    RoleReason.ELECTION_TIMEOUT: "its election timeout elapsed without a heartbeat",
+    RoleReason.ASKED: "a command forced an election timeout",
+    RoleReason.PRE_VOTES_WON: "a majority granted it a pre-vote",
+    RoleReason.TRANSFER: "the leader sent it TimeoutNow",
+    RoleReason.HIGHER_TERM: "a message carried a higher term (§5.1)",
+    RoleReason.LEADER_EXISTS: "it heard from the leader of its term",
+    RoleReason.QUORUM_LOST: "it heard from no majority for an election timeout",
+    RoleReason.REMOVED: "the committed configuration has no vote for it",
+    RoleReason.FORGOTTEN: "it lost its persistent state",
+}
+
+
+def of_role_change(what: core.RoleChanged, at: NewsContext) -> Statement | None:
+    server = at.server
+    if not server.process.is_running or (server.role, server.term) != (what.role, what.term):
+        return None
+    reason = _ROLE_REASONS.get(what.reason, "")
+    if what.reason is RoleReason.ELECTION_TIMEOUT and at.role_before is not Role.FOLLOWER:
+        reason = "its election timeout elapsed without a majority"
+    match what.role:
+        case Role.LEADER:
+            return _became_leader(what, at)
+        case Role.FOLLOWER:
+            return _became_follower(reason, at)
+        case Role.CANDIDATE:
+            action = "starts an election"
+        case Role.PRE_CANDIDATE:
+            action = "asks for pre-votes"
+        case _:
+            assert_never(what.role)
+    return _of_election(at.says(action, reason, Weight.NEWS), server, at.view)
+
+
+def _became_leader(what: core.RoleChanged, at: NewsContext) -> Statement:
+    """State that a server leads, and with how many votes. A program may report none."""
+    server = at.server
+    if what.reason is RoleReason.REPORTED:
+        voters = {*server.election.granted, *server.election.late_votes}
+        votes = f"it reports {share_text(voters, server, at.view)} votes" if voters else ""
+        return at.says(f"becomes the leader of term {what.term}", votes, Weight.TURN)
+    votes = f"it got {share_text(server.election.granted, server, at.view)} votes"
+    if is_quorum(server.election.granted, server, at.view):
+        votes += ", a majority"
+    return at.says(f"wins term {what.term}", votes, Weight.TURN)
+
+
+def _became_follower(reason: str, at: NewsContext) -> Statement | None:
+    """State that a server gave up its leadership or its election; None if it had neither."""
+    if at.role_before is Role.FOLLOWER:
+        return None
+    if at.role_before is Role.LEADER:
+        return at.says("steps down", reason, Weight.TURN)
+    return at.says("abandons its election", reason, Weight.DETAIL)
+
+
+def of_role_guess(what: ev.RoleGuessed, at: NewsContext) -> Statement | None:
+    server = at.server
+    is_current = server.is_guessed and (server.role, server.term) == (what.role, what.term)
+    if not (server.process.is_running and is_current):
+        return None
+    if what.role is Role.LEADER:
+        return at.says(f"appears to lead term {what.term}", GUESSED, Weight.TURN)
+    if what.role is Role.FOLLOWER:
+        was_leader = at.role_before is Role.LEADER
+        return at.says("appears to have stepped down", GUESSED, Weight.TURN) if was_leader else None
+    statement = at.says("appears to start an election", GUESSED, Weight.NEWS)
+    return _of_election(statement, server, at.view)
+
+
+def _of_election(statement: Statement, candidate: ServerView, view: ClusterView) -> Statement:
+    """Rank a step of an election. One that cannot succeed repeats forever, so it ranks low."""
+    weight = statement.weight if reaches_quorum(candidate, view) else Weight.DETAIL
+    if weight > Weight.DETAIL and (split := split_vote(view)):
+        return split
+    return replace(statement, weight=weight, term=election_term(candidate))
+
+
+def of_vote_cast(what: core.VoteCast | core.PreVoteCast, at: NewsContext) -> Statement | None:
+    """State a vote or pre-vote on another server, as long as that server's election lasts."""
+    candidate = at.view.servers.get(what.candidate)
+    if candidate is None or not _is_current(what, candidate):
+        return None
+    if what.candidate == at.server.id or not at.server.process.alive:
+        return None
+    if not isinstance(what.outcome, Granted):
+        statement = _denied(what, at)
+    elif isinstance(what, core.PreVoteCast):
+        statement = _pre_vote_granted(candidate, at)
+    elif (at.server.term, at.server.voted_for) != (what.term, what.candidate):
+        return None
+    elif not at.server.is_vote_synced and has_waiting_replies(at.server):
+        action = f"is syncing its vote for S{candidate.id}"
+        statement = at.says(action, "its reply waits for the disk", Weight.EVENT)
+    else:
+        statement = _votes_granted(candidate, at)
+    return _of_election(statement, candidate, at.view)
+
+
+def _is_current(what: core.VoteCast | core.PreVoteCast, candidate: ServerView) -> bool:
+    """Return whether a vote answers the election that the candidate is holding now."""
+    if isinstance(what, core.PreVoteCast):
+        return (candidate.role, candidate.term + 1) == (Role.PRE_CANDIDATE, what.election_term)
+    if isinstance(what.outcome, StaleTerm):  # the event has the voter's term
+        return candidate.role is Role.CANDIDATE and candidate.term < what.term
+    return (candidate.role, candidate.term) == (Role.CANDIDATE, what.term)
+
+
+def _denied(what: core.VoteCast | core.PreVoteCast, at: NewsContext) -> Statement:
+    vote = "pre-vote" if isinstance(what, core.PreVoteCast) else "vote"
+    if isinstance(what.outcome, LogBehind):
+        reason = "its own log is more up-to-date (§5.4.1)"
+    else:
+        reason = vote_refusal(what.outcome, at.server.id)
+    return at.says(f"denies S{what.candidate} its {vote}", reason, Weight.EVENT)
+
+
+def _pre_vote_granted(candidate: ServerView, at: NewsContext) -> Statement:
+    reason = at.by_the_rules(f"it knows no leader, and S{candidate.id}'s log is up-to-date")
+    return Statement(f"{at.me} grants S{candidate.id} its pre-vote", reason, Weight.EVENT)
+
+
+def _votes_granted(candidate: ServerView, at: NewsContext) -> Statement:
+    """State this server's vote together with the other votes that the candidate has been given."""
+    voters = _voters_for(candidate, at.view) or [at.server.id]
+    if len(voters) == 1:
+        action = f"grants S{candidate.id} its vote"
+        pronoun = "it"
+    else:
+        action = f"grant S{candidate.id} their votes"
+        pronoun = "they"
+    reason = f"{pronoun} had no other vote, and S{candidate.id}'s log is up-to-date"
+    statement = Statement(f"{names_of(voters)} {action}", at.by_the_rules(reason), Weight.EVENT)
+    return statement.or_briefly("it asked first, with an up-to-date log")
+
+
+def _voters_for(candidate: ServerView, view: ClusterView) -> list[ServerId]:
+    """Return the other servers that have voted for a candidate in its term."""
+    others = (server for server in view.servers.values() if server is not candidate)
+    return [
+        server.id
+        for server in others
+        if (server.term, server.voted_for) == (candidate.term, candidate.id)
+        and server.is_vote_synced
+    ]
+
+
+def of_vote_received(what: core.VoteReceived, at: NewsContext) -> Statement | None:
+    server = at.server
+    if (server.role, server.term) != (Role.CANDIDATE, what.term) or what.voter == server.id:
+        return None
+    votes = f"has {share_text(server.election.granted, server, at.view)} votes"
+    statement = at.says(votes, "it needs a majority to win", Weight.EVENT)
+    return _of_election(statement, server, at.view)
+
+
+def of_transfer(what: core.TransferChanged, at: NewsContext) -> Statement | None:
+    if what.target is None or at.server.transferee != what.target:
+        return None
+    reason = f"it sends TimeoutNow once S{what.target}'s log is complete"
+    return at.says(f"hands over to S{what.target}", reason, Weight.NEWS)

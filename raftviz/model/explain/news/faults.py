@@ -1,0 +1,119 @@
+"""States the news of a server's process, disk, clock and broken rules."""
+
+from __future__ import annotations
+
+from raft.core import events as core
+from raft.core.events import Role
+from raft.printable import printable
+from raftviz.model import events as ev
+from raftviz.model.explain.disks import power_cut
+from raftviz.model.explain.news.item import NewsContext
+from raftviz.model.explain.statement import (
+    Statement,
+    is_quorum,
+    share_text,
+)
+from raftviz.model.faults import (
+    DiskChanged,
+    DiskDamaged,
+    RuleBroken,
+    RuleMended,
+    ServerClockChanged,
+)
+from raftviz.model.presentation import Weight
+from raftviz.model.storage.text import wipe_preface
+from raftviz.model.text.faults import disk_text
+from raftviz.model.text.messages import LONG
+from raftviz.model.words.servers import names_of
+
+
+def of_exit(what: ev.ServerExited, at: NewsContext) -> Statement | None:
+    if at.server.process.alive:
+        return None
+    if not what.expected:
+        details = wipe_preface(what, at.view) + printable(what.details, LONG)
+        return at.says(what.unexpected_verb, details, Weight.TURN, is_bad=True)
+    running = {server.id for server in at.view.servers.values() if server.process.is_running}
+    share = share_text(running, at.server, at.view)
+    if not is_quorum(running, at.server, at.view):
+        reason = f"that leaves {share} voters running, which is not a majority"
+        brief = f"{share} voters are no majority"
+    elif at.role_before is Role.LEADER:
+        led = "appeared to lead" if at.server.is_guessed else "was the leader"
+        reason = f"it {led}, so its heartbeats have stopped"
+        brief = f"it {led}"
+    else:
+        reason = f"that leaves {share} voters running, which is still a majority"
+        brief = f"{share} voters are still a majority"
+    if at.news.lost_power and at.news.may_be_torn:
+        return at.says("lost power", "any unfinished write is lost", Weight.TURN, is_bad=True)
+    if at.news.lost_power:
+        return power_cut(at.server, at.view, consequence=brief)
+    action = "stopped" if at.server.process.has_stopped else "crashed"
+    statement = at.says(action, reason, Weight.TURN, is_bad=True)
+    return statement.or_briefly(brief)
+
+
+def of_restart(what: ev.ServerSpawned, at: NewsContext) -> Statement | None:
+    if (
+        not at.server.process.is_running
+        or at.server.role is not Role.FOLLOWER
+        or at.server.forgotten
+    ):
+        return None
+    action = "restarted" if at.server.is_guessed else "restarted as a follower"
+    return at.says(action, "it kept only what was on its disk", Weight.NEWS)
+
+
+def of_pause(what: ev.ServerPaused | ev.ServerResumed, at: NewsContext) -> Statement | None:
+    in_lockstep = at.view.settings.in_lockstep(what.server)
+    if isinstance(what, ev.ServerPaused) and at.server.process.paused:
+        reason = "it handles no messages"
+        if in_lockstep:
+            reason += ", and its timers are suspended"
+        return at.says("is paused", reason, Weight.TURN, is_bad=True)
+    if isinstance(what, ev.ServerResumed) and at.server.process.is_running:
+        reason = "it heard nothing while it was paused" if in_lockstep else "its clock kept running"
+        return at.says("has resumed", reason, Weight.NEWS)
+    return None
+
+
+def of_disk_change(what: DiskChanged, at: NewsContext) -> Statement | None:
+    if at.server.host.disk_faults != (None if what.is_healthy else what):
+        return None
+    return Statement(
+        f"{at.me}'s disk {disk_text(what)}", "", Weight.NEWS, is_bad=not what.is_healthy
+    )
+
+
+def of_disk_damage(what: DiskDamaged, at: NewsContext) -> Statement | None:
+    if at.server.process.alive:
+        return None
+    damage = printable(what.what, LONG)
+    return Statement(f"{at.me}'s disk is damaged", damage, Weight.TURN, is_bad=True)
+
+
+def of_clock_change(what: ServerClockChanged, at: NewsContext) -> Statement | None:
+    if at.server.host.clock != what.factor:
+        return None
+    pace = "sooner" if what.factor > 1 else "later"
+    reason = "" if what.factor == 1 else f"its timeouts elapse {pace}"
+    return Statement(f"{at.me}'s clock runs at ×{what.factor:g}", reason, Weight.NEWS)
+
+
+def of_rule_change(what: RuleBroken | RuleMended, at: NewsContext) -> Statement | None:
+    """Report broken rules without their names, because a lesson may ask for them."""
+    if not (broken := at.view.broken):
+        return Statement("Every server follows Raft's rules again", "", Weight.TURN)
+    verb = "breaks" if len(broken) == 1 else "break"
+    headline = f"{names_of(broken)} {verb} a rule on purpose"
+    return Statement(headline, "Raft's guarantees may now fail", Weight.TURN, is_bad=True)
+
+
+def of_lost_state(what: core.PromisesForgotten, at: NewsContext) -> Statement | None:
+    if at.server.forgotten != what.forgotten or not at.server.process.alive:
+        return None
+    if not what.forgotten:
+        return at.says("has recovered", "it votes and counts toward a majority again", Weight.NEWS)
+    reason = "it neither votes nor counts until it has recovered"
+    return at.says("lost stored data", reason, Weight.TURN, is_bad=True)

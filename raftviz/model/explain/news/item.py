@@ -1,0 +1,112 @@
+"""An event that a caption may report, and the context in which it is stated."""
+
+from __future__ import annotations
+
+from typing import Any, NamedTuple
+
+from raft.core import events as core
+from raft.core.events import Role
+from raft.core.messages import (
+    Entry,
+    ServerId,
+)
+from raftviz.model import events as ev
+from raftviz.model.explain.statement import (
+    Statement,
+)
+from raftviz.model.faults import (
+    DiskChanged,
+    DiskDamaged,
+    RuleBroken,
+    RuleMended,
+    ServerClockChanged,
+)
+from raftviz.model.presentation import Weight
+from raftviz.model.server_view import ServerView
+from raftviz.model.view import ClusterView
+
+NAMING_A_SERVER = (
+    ev.ServerExited,
+    ev.ServerSpawned,
+    ev.ServerPaused,
+    ev.ServerResumed,
+    DiskChanged,
+    DiskDamaged,
+    ServerClockChanged,
+    RuleBroken,
+    RuleMended,
+)
+"""The lab's own events about a server, which their field ``server`` names."""
+
+
+class News(NamedTuple):
+    """An event that a caption may report, with the little that it needs of the state before it."""
+
+    event: ev.Event
+    server: ServerId
+    """The server that the event is about; 0 if there is none."""
+    role_before: Role
+    deleted: Entry | None = None
+    """The first client's command among the entries that the event deleted."""
+    lost_power: bool = False
+    """Whether the event is an exit that a power cut caused."""
+    may_be_torn: bool = False
+    """Whether the disk was set to tear a write, which the server then never reports."""
+
+    @property
+    def is_fault(self) -> bool:
+        """Whether the event is a fault, or the repair of one."""
+        return isinstance(self.event.what, (*NAMING_A_SERVER, ev.LinkChanged))
+
+    @property
+    def is_setback(self) -> bool:
+        """Whether a server gave up its leadership or deleted entries."""
+        what = self.event.what
+        if isinstance(what, core.RoleChanged | ev.RoleGuessed):
+            return self.role_before is Role.LEADER and what.role is Role.FOLLOWER
+        return isinstance(what, core.EntriesTruncated)
+
+    @property
+    def is_victory(self) -> bool:
+        """Whether a server has won an election."""
+        what = self.event.what
+        return isinstance(what, core.RoleChanged | ev.RoleGuessed) and what.role is Role.LEADER
+
+
+class NewsContext(NamedTuple):
+    """News about a server, with that server and the cluster as they are now."""
+
+    server: ServerView
+    view: ClusterView
+    news: News
+
+    @property
+    def role_before(self) -> Role:
+        return self.news.role_before
+
+    @property
+    def me(self) -> str:
+        return f"S{self.server.id}"
+
+    @property
+    def leader(self) -> ServerView | None:
+        """The server that this one follows, if that still leads this server's term."""
+        if self.server.role is Role.LEADER:
+            return self.server
+        if not self.server.leader:
+            return None
+        leader = self.view.servers.get(self.server.leader)
+        is_current = leader and (leader.role, leader.term) == (Role.LEADER, self.server.term)
+        return leader if is_current else None
+
+    def says(self, predicate: str, reason: str, weight: Weight, **rest: Any) -> Statement:
+        """Return a statement with this server as its subject."""
+        return Statement(f"{self.me} {predicate}", reason, weight, self.server.term, **rest)
+
+    def by_the_rules(self, reason: str) -> str:
+        """Return a reason that follows from Raft's rules, unless this server may break one."""
+        return "" if self.server.host.broken else self.if_built_in(reason)
+
+    def if_built_in(self, reason: str) -> str:
+        """Return a reason, unless this server is a program whose rules are unknown."""
+        return reason if self.view.settings.supports.known_rules else ""
