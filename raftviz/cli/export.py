@@ -31,7 +31,7 @@ from raftviz.commands.settings import DURATION_SYNTAX
 from raftviz.environment.exit_status import UNUSABLE
 from raftviz.environment.file_kinds import RECORDING, SCRIPT, kind_of_file
 from raftviz.model.events import Event, LabStarted
-from raftviz.model.text.events import clock_text
+from raftviz.model.text.values import clock_text
 
 
 def _json(file: Path) -> Iterator[str]:

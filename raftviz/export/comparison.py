@@ -17,8 +17,9 @@ from raftviz.commands.syntax.reader import format_duration
 from raftviz.model import events as ev
 from raftviz.model.explain.summary import RunSummary
 from raftviz.model.faults import LoadMeasured, RuleBroken
-from raftviz.model.text.events import clock_text, describe
+from raftviz.model.text.events import describe
 from raftviz.model.text.json import HOST_FIELDS, event_json
+from raftviz.model.text.values import clock_text
 from raftviz.model.trace import change_of
 
 TOLERANCE = 5e-9

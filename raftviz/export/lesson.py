@@ -16,7 +16,7 @@ from raftviz.lesson.library import read
 from raftviz.lesson.parser import MAX_COMMANDS, MAX_SERVERS
 from raftviz.model.events import Event, LabStarted
 from raftviz.model.pace import AUTO
-from raftviz.model.text.events import clock_text
+from raftviz.model.text.values import clock_text
 
 FORMAT = 4
 """The oldest lesson format that has all that is written here, so that more releases open it."""

@@ -14,7 +14,8 @@ from collections.abc import Iterable, Iterator
 
 from raft.core.messages import ServerId
 from raftviz.model import events as ev
-from raftviz.model.text.events import clock_text, describe, noteworthy
+from raftviz.model.text.events import describe, noteworthy
+from raftviz.model.text.values import clock_text
 from raftviz.model.view import ClusterView
 
 HEAD = r"(?<host>\S+) (?<clock>\{[^}]*\}) (?<time>\S+) (?<event>.*)"

@@ -28,7 +28,7 @@ from raftviz.lab.cluster.stream import Stream
 from raftviz.lab.replayer import Replayer
 from raftviz.lab.run import REPLACED, ClusterRun, EventCounter
 from raftviz.model.events import Warned
-from raftviz.model.text.events import unused_programs
+from raftviz.model.text.values import unused_programs
 from raftviz.recording.chapters import Recorder
 from raftviz.recording.replay_plan import ReplayPlan
 

@@ -49,7 +49,7 @@ from raftviz.environment.file_kinds import HEAD_SIZE, RECORDING, RECORDING_START
 from raftviz.model.events import CommandBegun, Event, LabStarted, Warned
 from raftviz.model.explain.timeline import MAX_MARKS, Mark, mark_of
 from raftviz.model.presentation import MarkKind
-from raftviz.model.text.events import clock_text
+from raftviz.model.text.values import clock_text
 from raftviz.model.validation import InvalidEventError, check_number
 from raftviz.model.view import ClusterView
 from raftviz.recording.limits import MAX_CHAPTER_EVENTS, check_logs, checked_events

@@ -26,7 +26,7 @@ from raftviz.commands.language import LabCommand, try_parse
 from raftviz.commands.scripts import ScriptCommand
 from raftviz.commands.syntax.reader import MAX_ECHO, CommandError, Selector
 from raftviz.model import events as ev
-from raftviz.model.text.events import clock_text
+from raftviz.model.text.values import clock_text
 from raftviz.model.trace import TraceEntry, change_of
 from raftviz.recording.chapters import Chapter, last_cluster, recorded_events
 from raftviz.recording.legacy_commands import with_current_commands

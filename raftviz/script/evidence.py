@@ -13,7 +13,8 @@ from raftviz.diagnosis.deliveries import MessageStep
 from raftviz.model.events import Event, Printed, Warned
 from raftviz.model.explain.statement import has_guesses
 from raftviz.model.server_view import ServerView
-from raftviz.model.text.events import clock_text, describe, operation_text
+from raftviz.model.text.events import describe
+from raftviz.model.text.values import clock_text, operation_text
 from raftviz.model.view import ClusterView
 from raftviz.model.words.durations import duration_text
 

@@ -39,9 +39,10 @@ from raftviz.model.events import (
 from raftviz.model.explain.statement import has_guesses
 from raftviz.model.faults import DiskDamaged, RuleBroken, RuleMended
 from raftviz.model.key_value import PLACEHOLDER_KEY
-from raftviz.model.text.events import clock_text, describe, proof_lines, verdict_text
+from raftviz.model.text.events import describe, verdict_text
 from raftviz.model.text.faults import broken_text
 from raftviz.model.text.json import event_json
+from raftviz.model.text.values import clock_text, proof_lines
 from raftviz.model.view import ClusterView
 from raftviz.model.words.durations import duration_text
 from raftviz.script.evidence import Evidence, chronological, last_arrivals, last_output, quoted

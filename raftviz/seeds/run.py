@@ -24,7 +24,7 @@ from raftviz.environment.exit_status import PASSED
 from raftviz.lab.launch.batch import run_batch
 from raftviz.model.events import Event, Outcome, Printed, Warned
 from raftviz.model.maelstrom import body_of, reported_op
-from raftviz.model.text.events import clock_text
+from raftviz.model.text.values import clock_text
 from raftviz.model.view import ClusterView
 from raftviz.script.evidence import quoted
 from raftviz.script.parser import read_script

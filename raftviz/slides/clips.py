@@ -7,7 +7,7 @@ from dataclasses import dataclass, field
 from itertools import islice, takewhile
 
 from raftviz.model.events import Event, LabStarted
-from raftviz.model.text.events import clock_text
+from raftviz.model.text.values import clock_text
 from raftviz.recording.chapters import Chapter, last_cluster, past_at, recorded_events
 from raftviz.script.walkthrough import Scene
 

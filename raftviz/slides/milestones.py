@@ -29,8 +29,8 @@ from raftviz.model.explain.news.item import News
 from raftviz.model.explain.situation import situation_of, split_vote
 from raftviz.model.explain.statement import Statement, reaches_quorum
 from raftviz.model.faults import PowerCut
-from raftviz.model.text.events import operation_text
 from raftviz.model.text.nouns import plural
+from raftviz.model.text.values import operation_text
 from raftviz.model.view import ClusterView, OperationView
 from raftviz.script.subject import Subject
 from raftviz.script.walkthrough import Scene

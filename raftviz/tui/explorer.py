@@ -27,7 +27,7 @@ from raftviz.commands.language import CommandText
 from raftviz.commands.syntax.reader import CommandError
 from raftviz.model.events import CommandGiven, Event
 from raftviz.model.simulation import SIMULATION_VERSION, version_notice
-from raftviz.model.text.events import settings_text
+from raftviz.model.text.values import settings_text
 from raftviz.tui.actions import Actions
 from raftviz.tui.draw.theme import DARK, VARIABLES_IN_16, Palette
 from raftviz.tui.file_actions import FileActions

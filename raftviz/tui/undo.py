@@ -13,7 +13,7 @@ from raftviz.commands.begin import Fork
 from raftviz.commands.time import Rate
 from raftviz.model.events import CommandBegun, CommandGiven, Event, StepTaught
 from raftviz.model.presentation import MarkKind
-from raftviz.model.text.events import clock_text
+from raftviz.model.text.values import clock_text
 from raftviz.recording.changes import is_undoable
 from raftviz.tui.answers import Answers
 from raftviz.tui.panels import Panels

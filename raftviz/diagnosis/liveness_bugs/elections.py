@@ -18,7 +18,7 @@ from raftviz.diagnosis.liveness_bugs.activity import (
 )
 from raftviz.model.maelstrom import is_accepted
 from raftviz.model.server_view import ServerView
-from raftviz.model.text.events import clock_text
+from raftviz.model.text.values import clock_text
 from raftviz.model.words.durations import duration_text
 from raftviz.model.words.servers import listed
 

@@ -41,7 +41,7 @@ from raftviz.model.checkers.safety import Violation
 from raftviz.model.faults import DiskDamaged
 from raftviz.model.maelstrom import type_name
 from raftviz.model.server_view import ServerView
-from raftviz.model.text.events import clock_text
+from raftviz.model.text.values import clock_text
 from raftviz.model.view import ClusterView
 
 IN_TIME = {Rule.ELECTED: 1, Rule.REPLICATED: 3}

@@ -35,7 +35,7 @@ from raftviz.model.events import (
     Outcome,
 )
 from raftviz.model.server_view import LAB
-from raftviz.model.text.events import value_text
+from raftviz.model.text.values import value_text
 
 _LAB_ADDRESS = re.compile(r"127\.0\.0\.1:\d+: ")
 PENDING = "pending: time is frozen"

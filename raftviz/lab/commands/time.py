@@ -15,7 +15,8 @@ from raftviz.lab.cluster.watch import Watch
 from raftviz.model.events import Event, Verdict
 from raftviz.model.pace import NOMINAL_RATE
 from raftviz.model.presentation import Weight
-from raftviz.model.text.events import clock_text, describe, rate_text, weight_of
+from raftviz.model.text.events import describe, weight_of
+from raftviz.model.text.values import clock_text, rate_text
 
 MAX_SHOWN_STEPS = 5
 """The most steps that the answer to a stepping command lists. Earlier steps are omitted."""

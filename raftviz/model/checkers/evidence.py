@@ -18,7 +18,8 @@ from raft.wire.frames import ServerState
 from raftviz.model.checkers.properties import SafetyProperty
 from raftviz.model.checkers.safety import Violation
 from raftviz.model.events import Event
-from raftviz.model.text.events import clock_text, describe
+from raftviz.model.text.events import describe
+from raftviz.model.text.values import clock_text
 from raftviz.model.view import ClusterView
 
 KEPT_EVENTS = 2000

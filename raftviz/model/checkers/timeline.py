@@ -11,7 +11,7 @@ from typing import NamedTuple
 
 from raftviz.model.checkers.history import NOTHING, PRESENT, ClientOperation, KeyHistory
 from raftviz.model.events import Outcome
-from raftviz.model.text.events import clock_text, operation_text, value_text
+from raftviz.model.text.values import clock_text, operation_text, value_text
 
 WIDTH = 65
 """The width of a line, which leaves room for a transcript's time and indentation in 80 columns."""

@@ -15,7 +15,7 @@ from raftviz.model.events import (
     RoleGuessed,
 )
 from raftviz.model.explain.statement import has_guesses
-from raftviz.model.text.events import clock_text
+from raftviz.model.text.values import clock_text
 from raftviz.model.view import ClusterView
 from raftviz.model.words.durations import duration_text
 

@@ -14,8 +14,8 @@ from raftviz.diagnosis.stalls.stall import StallKind
 from raftviz.model.checkers.linearizability import LINEARIZABILITY
 from raftviz.model.pace import PacePhase
 from raftviz.model.server_view import ServerView
-from raftviz.model.text.events import enabled_options
 from raftviz.model.text.faults import broken_text
+from raftviz.model.text.values import enabled_options
 from raftviz.tui.draw.canvas import Canvas, Piece, Pieces, clip, width_of, width_of_pieces
 from raftviz.tui.scene.cards.face import doubt_of
 from raftviz.tui.scene.sides import is_stale

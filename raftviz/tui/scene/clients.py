@@ -16,7 +16,7 @@ from raft.printable import printable
 from raftviz.model.events import OperationKind, Outcome
 from raftviz.model.explain.clients.requests import missed_write
 from raftviz.model.link_rules import CLIENT
-from raftviz.model.text.events import operation_text
+from raftviz.model.text.values import operation_text
 from raftviz.model.view import ClusterView, OperationView
 from raftviz.tui.draw.box import ROUNDED, draw_box
 from raftviz.tui.draw.canvas import Canvas, fit_or_clip, width_of

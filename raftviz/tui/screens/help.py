@@ -12,7 +12,7 @@ from rich.text import Text
 from raft.printable import printable
 from raftviz.commands.availability import available
 from raftviz.commands.groups import COMMAND_GROUPS
-from raftviz.model.text.events import settings_text
+from raftviz.model.text.values import settings_text
 from raftviz.tui.scene.legend import Symbol, symbols
 from raftviz.tui.screens.text import SearchScreen
 from raftviz.tui.state.keys import Key, by_topic

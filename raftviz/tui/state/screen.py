@@ -14,7 +14,7 @@ from raftviz.model.events import Event, LabStarted
 from raftviz.model.explain.decisions import Decisions
 from raftviz.model.explain.statement import Statement
 from raftviz.model.server_view import ServerView
-from raftviz.model.text.events import program_warnings
+from raftviz.model.text.values import program_warnings
 from raftviz.model.view import ClusterView, Flight
 from raftviz.tui.draw.canvas import Canvas
 from raftviz.tui.draw.theme import DARK, Palette

@@ -23,7 +23,8 @@ from raftviz.model.events import CommandBegun, CommandGiven, Event, Printed
 from raftviz.model.explain.timeline import MAX_MARKS, Mark, mark_of
 from raftviz.model.pace import HOP
 from raftviz.model.presentation import MarkKind
-from raftviz.model.text.events import clock_text, noteworthy
+from raftviz.model.text.events import noteworthy
+from raftviz.model.text.values import clock_text
 from raftviz.model.view import ClusterView
 from raftviz.tui.state.feed import FeedFilter
 from raftviz.tui.state.moment import Moment

@@ -19,7 +19,7 @@ from raftviz.commands.scripts import Until
 from raftviz.commands.time import RunUntil, StepUntil
 from raftviz.diagnosis.origin import Origin
 from raftviz.model.events import Event, LabStarted
-from raftviz.model.text.events import clock_text
+from raftviz.model.text.values import clock_text
 from raftviz.model.view import ClusterView
 from raftviz.script.example import NO_EXAMPLE
 from raftviz.script.subject import NO_SUBJECT, Subject

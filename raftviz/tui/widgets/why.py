@@ -12,7 +12,7 @@ from raft.core.events import RuleApplied, RuleValue
 from raft.core.messages import ServerId
 from raft.printable import printable
 from raftviz.model.explain.decisions import Decision, rule_statement
-from raftviz.model.text.events import clock_text
+from raftviz.model.text.values import clock_text
 from raftviz.tui.draw.canvas import Canvas
 from raftviz.tui.widgets.panel import Panel, draw_note, draw_paragraph
 from raftviz.tui.widgets.rule_source import RuleText, listed_values, mutants, text_of_rule

@@ -15,7 +15,7 @@ from raftviz.diagnosis.source_lines import SourceLines
 from raftviz.model import events as ev
 from raftviz.model.faults import DiskDamaged
 from raftviz.model.maelstrom import reported_entry
-from raftviz.model.text.events import clock_text
+from raftviz.model.text.values import clock_text
 from raftviz.model.view import ClusterView
 from tests.fake_lab import Stream, entries, server_state, spawned, started
 

@@ -15,7 +15,7 @@ from raftviz.model.key_value import commands_of
 from raftviz.model.presentation import Weight
 from raftviz.model.server_view import ServerView
 from raftviz.model.storage.overwrites import NEXT_ACTION
-from raftviz.model.text.events import operation_text
+from raftviz.model.text.values import operation_text
 from raftviz.model.view import ClusterView, OperationView
 
 WRITES_KEPT = 20

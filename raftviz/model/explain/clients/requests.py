@@ -17,8 +17,8 @@ from raftviz.model.explain.statement import (
 )
 from raftviz.model.link_rules import CLIENT
 from raftviz.model.presentation import Weight
-from raftviz.model.text.events import operation_text, value_text
 from raftviz.model.text.messages import LONG, SHORT
+from raftviz.model.text.values import operation_text, value_text
 from raftviz.model.view import ClusterView, OperationView
 
 LATEST_REQUESTS = 3

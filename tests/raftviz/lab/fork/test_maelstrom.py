@@ -11,7 +11,7 @@ from raftviz.lab.launch.batch import run_batch
 from raftviz.lab.launch.playback import RecordedLab
 from raftviz.lab.replayer import OTHER_BEHAVIOUR
 from raftviz.model.events import CommandGiven, Printed, Program
-from raftviz.model.text.events import clock_text
+from raftviz.model.text.values import clock_text
 from raftviz.model.view import ClusterView
 from raftviz.recording.chapters import open_recording, recorded_events
 from tests.programs import FOLDER, kv_raft, python_program

@@ -2,7 +2,7 @@
 
 import pytest
 
-from raftviz.model.text.events import rate_text
+from raftviz.model.text.values import rate_text
 from raftviz.model.words.durations import duration_text
 
 
