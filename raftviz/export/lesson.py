@@ -13,7 +13,8 @@ from raftviz.commands.syntax.reader import format_rate
 from raftviz.export.scenario import scenario
 from raftviz.lesson.lesson import LessonError
 from raftviz.lesson.library import read
-from raftviz.lesson.parser import MAX_COMMANDS, MAX_SERVERS
+from raftviz.lesson.parsing.commands import MAX_COMMANDS
+from raftviz.lesson.parsing.front_matter import MAX_SERVERS
 from raftviz.model.events import Event, LabStarted
 from raftviz.model.pace import AUTO
 from raftviz.model.text.values import clock_text

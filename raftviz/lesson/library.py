@@ -12,7 +12,8 @@ from pathlib import Path
 from raftviz.api.options import LabOptions
 from raftviz.environment.text_file import KIB, TextError, text_of
 from raftviz.lesson.lesson import Lesson, LessonError, Outline
-from raftviz.lesson.parser import MAX_PLACE, outline, parse
+from raftviz.lesson.parsing.front_matter import MAX_PLACE
+from raftviz.lesson.parsing.parser import outline, parse
 from raftviz.model.pace import StatedRate, rate_fields
 
 MAX_BYTES = 256 * KIB

@@ -9,9 +9,10 @@ from raft.printable import printable
 from raftviz import scenarios
 from raftviz.commands import screen
 from raftviz.commands.settings import SETTINGS, Setting
-from raftviz.lesson import Outline, Question, Step, library, parser
+from raftviz.lesson import Outline, Question, Step, library
 from raftviz.lesson.curriculum import core_path
 from raftviz.lesson.glossary import Definition, definitions
+from raftviz.lesson.parsing import parser
 from raftviz.script.shipped import scenario_heading, scenario_walkthrough
 from raftviz.search.ranking import SearchPassage
 from raftviz.search.results import InGlossary, InLesson, InWalkthrough, OnCommandLine, SearchResult

@@ -9,7 +9,7 @@ from raftviz.api.options import LabOptions
 from raftviz.cli.main import main
 from raftviz.lab.launch.embedded import EmbeddedLab
 from raftviz.lesson import LessonError
-from raftviz.lesson.parser import parse
+from raftviz.lesson.parsing.parser import parse
 from raftviz.tui.explorer import Explorer
 from raftviz.web.address import AddressError, at_step, parse_link
 from tests.gallery.stage import settle

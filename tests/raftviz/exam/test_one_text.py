@@ -13,7 +13,7 @@ from raftviz import scenarios
 from raftviz.api.options import LabOptions
 from raftviz.cli.main import main
 from raftviz.lab.launch.embedded import EmbeddedLab
-from raftviz.lesson.parser import parse
+from raftviz.lesson.parsing.parser import parse
 from raftviz.script.failure import walkthrough_to_failure
 from raftviz.script.loader import load_script
 from raftviz.script.logs import logs_walkthrough

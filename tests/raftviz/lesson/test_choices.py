@@ -5,7 +5,7 @@ from collections import Counter
 import pytest
 
 from raftviz.lesson import LessonError
-from raftviz.lesson.parser import parse
+from raftviz.lesson.parsing.parser import parse
 from raftviz.lesson.saved_progress import LessonProgress, Position
 
 

@@ -12,7 +12,8 @@ from raftviz.commands.language import TABLE, Command
 from raftviz.commands.syntax.spec import CommandSpec, Scope
 from raftviz.lesson import Advice, LessonError, Question
 from raftviz.lesson.library import MAX_BYTES
-from raftviz.lesson.parser import MAX_COMMANDS, MAX_STEPS, parse
+from raftviz.lesson.parsing.commands import MAX_COMMANDS
+from raftviz.lesson.parsing.parser import MAX_STEPS, parse
 from raftviz.lesson.table import MAX_TABLE
 from tests.paths import ROOT
 

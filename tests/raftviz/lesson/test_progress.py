@@ -5,7 +5,7 @@ from pathlib import Path
 
 import pytest
 
-from raftviz.lesson.parser import parse
+from raftviz.lesson.parsing.parser import parse
 from raftviz.lesson.saved_progress import MAX_BYTES, LessonProgress, Position, ProgressStore
 
 HALF = LessonProgress("Two", frozenset({"One", "Two"}), {"One": 1})

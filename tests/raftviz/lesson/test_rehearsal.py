@@ -2,7 +2,7 @@
 
 import pytest
 
-from raftviz.lesson.parser import parse
+from raftviz.lesson.parsing.parser import parse
 from raftviz.lesson.rehearsal import rehearse
 
 WRITE = """+++

@@ -7,7 +7,7 @@ import pytest
 from raftviz.environment.text_file import text_of
 from raftviz.lesson import LessonError
 from raftviz.lesson.library import read
-from raftviz.lesson.parser import MAX_TEXT
+from raftviz.lesson.parsing.sections import MAX_TEXT
 from raftviz.script.parser import MAX_CHECKED, ScriptError, options, read_script
 from raftviz.script.walkthrough import parse_walkthrough
 from tests.raftviz.lesson.test_parser import WHOLE

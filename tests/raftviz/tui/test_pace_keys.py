@@ -9,7 +9,7 @@ import pytest
 from raft.core.events import Role, RoleChanged, RoleReason
 from raft.core.messages import ServerId, Term
 from raftviz.lesson import Lesson, LessonError, Step
-from raftviz.lesson.parser import parse
+from raftviz.lesson.parsing.parser import parse
 from raftviz.model.events import ClockChanged, CommandBegun, CommandGiven, ServerExited
 from raftviz.model.pace import HOP, NOMINAL_RATE
 from raftviz.tui import explorer as explorer_module

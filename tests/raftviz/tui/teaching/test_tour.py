@@ -11,7 +11,7 @@ import pytest
 from raftviz.api.options import LabOptions
 from raftviz.lab.launch.embedded import EmbeddedLab
 from raftviz.lesson import LessonError, load, outlines
-from raftviz.lesson.parser import parse
+from raftviz.lesson.parsing.parser import parse
 from raftviz.lesson.saved_progress import ProgressStore
 from raftviz.model.conditions.variables import variables
 from raftviz.model.events import LabStarted

@@ -1,0 +1,122 @@
+"""Reads a lesson's front matter, and checks that its format allows the keys in use."""
+
+from __future__ import annotations
+
+from dataclasses import dataclass
+
+from raftviz.commands.settings import MAX_SEED
+from raftviz.lesson.lesson import FORMAT, LAYOUTS, PARTS, Lesson
+from raftviz.lesson.parsing.commands import (
+    Scenes,
+    read_rate,
+    read_scenes,
+    read_settings,
+)
+from raftviz.lesson.table import Table
+from raftviz.model.pace import rate_fields
+from raftviz.model.simulation import MAX_SIMULATION_VERSION, UNSTATED_VERSION
+from raftviz.model.text.typography import visible
+
+MAX_SERVERS = 9
+MAX_MINUTES = 240
+MAX_PLACE = 999
+MAX_FORMAT = 999_999
+MAX_SUMMARY = 5
+MAX_SUMMARY_TEXT = 500
+"""The most characters in a line of the summary, and in the recommended reading."""
+_ADDED_IN_FORMAT = {
+    "lesson": {2: ("summary", "reading"), 4: ("hide",)},
+    "step": {
+        2: ("id", "subject", "moves", "allow", "holds", "premise", "conceal"),
+        4: ("reveal", "par", "revision", "play"),
+    },
+    "question": {2: ("quiz",), 4: ("numbers", "shuffle")},
+}
+
+
+@dataclass(frozen=True, slots=True)
+class SharedBySteps:
+    """What the front matter determines for all steps."""
+
+    version: int
+    """The lesson's format."""
+    settings: str
+    """The arguments of ``begin``, to which a step can add its own."""
+    layout: str
+    """The layout of a step that names none."""
+    scenes: Scenes
+    hidden: frozenset[str]
+    """The parts of the screen that are hidden until a step reveals them."""
+
+
+def read_front_matter(name: str, front: Table, version: int) -> tuple[Lesson, SharedBySteps]:
+    """Return the lesson without its steps, and what those steps have in common."""
+    refuse_newer_keys(front, "lesson", version)
+    title = visible(front.needed_text("title"))
+    servers = front.number("servers", 5, 1, MAX_SERVERS)
+    rate = read_rate(front, version)
+    settings = f"servers {servers} {read_settings(front, before='')}".rstrip()
+    lesson = Lesson(
+        name,
+        title,
+        servers,
+        steps=(),
+        topic=front.prose("topic") or "",
+        minutes=front.number("minutes", 0, 1, MAX_MINUTES),
+        place=front.number("place", 0, 1, MAX_PLACE),
+        seed=front.number("seed", 1, 0, MAX_SEED),
+        simulation=front.number("simulation", UNSTATED_VERSION, 1, MAX_SIMULATION_VERSION),
+        format=version,
+        **rate_fields(rate),
+        summary=_summary(front),
+        reading=_reading(front),
+    )
+    shared = SharedBySteps(
+        version=version,
+        settings=settings,
+        layout=front.choice("layout", LAYOUTS, LAYOUTS[0]),
+        scenes=read_scenes(front.table("scenes"), servers),
+        hidden=read_parts(front, "hide"),
+    )
+    front.finish()
+    return lesson, shared
+
+
+def read_format(front: Table) -> int:
+    version = front.number("format", 1, 1, MAX_FORMAT)
+    if version > FORMAT:
+        right = f"this release reads formats up to {FORMAT}, so upgrade raftviz"
+        raise front.error("format", f"{version} is a newer lesson format", right)
+    return version
+
+
+def refuse_newer_keys(table: Table, part: str, version: int) -> None:
+    for added_in, keys in _ADDED_IN_FORMAT[part].items():
+        for key in keys:
+            if version < added_in and table.has(key):
+                right = f"add format = {added_in} to the front matter"
+                raise table.error(key, f"needs lesson format {added_in}", right)
+
+
+def read_parts(table: Table, key: str) -> frozenset[str]:
+    parts = table.texts(key)
+    if unknown := next((part for part in parts if part not in PARTS), None):
+        right = f"choose from {', '.join(PARTS)}"
+        raise table.error(key, f"`{unknown}` is not a part of the screen", right, near=unknown)
+    return frozenset(parts)
+
+
+def _summary(front: Table) -> tuple[str, ...]:
+    lines = tuple(visible(line).strip() for line in front.texts("summary"))
+    front.limit("summary", lines, MAX_SUMMARY, "lines")
+    for line in lines:
+        if not 1 <= len(line) <= MAX_SUMMARY_TEXT:
+            wrong = f"a line of {len(line)} characters"
+            raise front.error("summary", wrong, f"write 1 to {MAX_SUMMARY_TEXT}")
+    return lines
+
+
+def _reading(front: Table) -> str:
+    reading = front.prose("reading") or ""
+    front.limit("reading", reading, MAX_SUMMARY_TEXT, "characters")
+    return reading

@@ -1,0 +1,85 @@
+"""Parses and validates a lesson. Each error is reported with its line, before the lesson runs.
+
+A lesson is untrusted input. It cannot name files, it can use only lab and script commands, its
+conditions are CEL and never Python, and terminal control characters are rejected.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from dataclasses import replace
+
+from raftviz.lesson.lesson import Lesson, Outline, Step
+from raftviz.lesson.parsing.commands import (
+    MAX_COMMANDS,
+)
+from raftviz.lesson.parsing.front_matter import (
+    MAX_MINUTES,
+    MAX_PLACE,
+    read_format,
+    read_front_matter,
+)
+from raftviz.lesson.parsing.sections import (
+    refuse_control_characters,
+    split_at_rule,
+    split_block,
+    split_front,
+    split_sections,
+)
+from raftviz.lesson.parsing.steps import (
+    read_ids,
+    read_question,
+    read_steps,
+)
+from raftviz.lesson.table import Source
+from raftviz.model.text.typography import visible
+
+MAX_STEPS = 50
+
+
+def outline(name: str, text: str, file: str) -> Outline:
+    """Parse only the front matter, the headings and the ids. This is faster than ``parse``."""
+    source = Source(file, tuple(text.split("\n")))
+    front, end = split_front(source)
+    sections = split_sections(source, end)
+    return Outline(
+        name,
+        visible(front.needed_text("title")),
+        tuple(section.title for section in sections),
+        front.prose("topic") or "",
+        front.number("minutes", 0, 1, MAX_MINUTES),
+        front.number("place", 0, 1, MAX_PLACE),
+        tuple(read_ids(source, sections, read_format(front))),
+    )
+
+
+def step_texts(text: str, file: str) -> Iterator[Step]:
+    """Yield the steps without their scenes, tasks and conditions. This is faster than ``parse``."""
+    source = Source(file, tuple(text.split("\n")))
+    front, end = split_front(source)
+    for section in split_sections(source, end):
+        table, prose = split_block(source, section)
+        narrative, explanation = split_at_rule(prose)
+        yield Step(
+            title=section.title,
+            narrative=narrative,
+            explanation=explanation,
+            question=read_question(table.table("question"), read_format(front)),
+            id=table.text("id") or "",
+            conceal=table.flag("conceal", default=False),
+            par=table.number("par", 0, 1, MAX_COMMANDS),
+        )
+
+
+def parse(name: str, text: str, file: str) -> Lesson:
+    """Return the lesson written in ``text``; ``file`` is named in errors. Raises LessonError."""
+    source = Source(file, tuple(text.split("\n")))
+    refuse_control_characters(source)
+    front, end = split_front(source)
+    version = read_format(front)
+    lesson, shared = read_front_matter(name, front, version)
+    sections = split_sections(source, end)
+    if not 1 <= len(sections) <= MAX_STEPS:
+        right = f"write 1 to {MAX_STEPS}, each under a line `## its title`"
+        raise source.error(end, f"{len(sections)} steps", right)
+    return replace(lesson, steps=read_steps(source, sections, shared))

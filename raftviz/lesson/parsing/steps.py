@@ -1,0 +1,261 @@
+"""Reads and validates a lesson's steps, with their goals, hints and questions."""
+
+from __future__ import annotations
+
+import hashlib
+from collections.abc import Iterator
+from dataclasses import replace
+
+from raft.core.messages import ServerId
+from raftviz.commands import language
+from raftviz.lesson.ids import ID, MAX_ID, derive_ids
+from raftviz.lesson.lesson import LAYOUTS, Advice, Question, Step
+from raftviz.lesson.parsing.commands import (
+    MAX_COMMANDS,
+    check_condition,
+    given_logs,
+    initial_servers,
+    read_commands,
+    read_rule,
+    read_settings,
+)
+from raftviz.lesson.parsing.front_matter import (
+    MAX_FORMAT,
+    MAX_PLACE,
+    SharedBySteps,
+    read_parts,
+    refuse_newer_keys,
+)
+from raftviz.lesson.parsing.sections import (
+    FENCE,
+    RULE,
+    StepSection,
+    refuse_long_text,
+    split_at_rule,
+    split_block,
+)
+from raftviz.lesson.referee.moves import Pattern
+from raftviz.lesson.table import Source, Table
+from raftviz.model.text.typography import visible
+from raftviz.model.words.servers import listed
+from raftviz.script import subject
+from raftviz.script.example import NO_EXAMPLE
+
+MAX_CHOICES = 5
+"""The most answers that a multiple-choice question may offer.
+
+Each is chosen with a letter key, and the letters after E are bound to other actions.
+"""
+ANY_LEADER = -1
+"""The value of ``leader`` in a step that leaves the election to the seed."""
+
+
+def read_ids(source: Source, sections: list[StepSection], version: int) -> list[str]:
+    """Return the id of each step: the stated one, or in format 1 one derived from its title."""
+    derived = derive_ids(section.title for section in sections)
+    if version == 1:
+        return derived
+    lines: dict[str, int] = {}
+    for section, proposal in zip(sections, derived, strict=True):
+        table, _ = split_block(source, section)
+        example = f'id = "{proposal if ID.fullmatch(proposal) else "leader-crashes"}"'
+        stated = table.text("id")
+        if stated is None:
+            right = f"write {example} in a {FENCE}toml block below the heading"
+            raise source.error(section.line, "a step without an id", right)
+        if len(stated) > MAX_ID or not ID.fullmatch(stated):
+            right = f"write lower-case words with hyphens, up to {MAX_ID} characters: {example}"
+            raise table.error("id", f"`{stated}` is not a valid id", right)
+        if stated in lines:
+            wrong = f"the step on line {lines[stated]} is also `{stated}`"
+            raise table.error("id", wrong, "give each step its own id")
+        lines[stated] = section.line
+    return list(lines)
+
+
+def read_steps(
+    source: Source, sections: list[StepSection], shared: SharedBySteps
+) -> tuple[Step, ...]:
+    """Parse all steps. A part of the screen that one step reveals stays visible in later ones."""
+    steps = []
+    hidden = shared.hidden
+    for section, step_id in zip(sections, read_ids(source, sections, shared.version), strict=True):
+        step = _step(source, section, shared, step_id, hidden)
+        steps.append(step)
+        hidden = step.hidden
+    is_tour = any(step.plays for step in steps)
+    return tuple(_chained(source, steps) if is_tour else steps)
+
+
+def _step(
+    source: Source,
+    section: StepSection,
+    shared: SharedBySteps,
+    step_id: str,
+    hidden: frozenset[str],
+) -> Step:
+    """Parse a step. ``hidden`` lists the parts of the screen that no earlier step has revealed."""
+    table, text = split_block(source, section)
+    refuse_newer_keys(table, "step", shared.version)
+    refuse_long_text(source, section, text)
+    narrative, explanation = split_at_rule(text)
+    settings = read_settings(table, shared.settings)
+    given = given_logs(table, shared.scenes, shared.version)
+    if given:
+        settings += f" {given.settings}"
+    servers = language.parse_settings(settings).servers or 1
+    known = initial_servers(servers)
+    if not section.title:
+        raise source.error(section.line, "a step without a title", "write it after the ##")
+    if not narrative:
+        raise source.error(section.line, "a step without text", "describe what there is to see")
+    leader = table.number("leader", 0 if given else ANY_LEADER, 0, servers)
+    step = Step(
+        title=section.title,
+        narrative=narrative,
+        explanation=explanation,
+        settings=settings,
+        scene=read_commands(table, "scene", known, shared.scenes, given),
+        goal=_condition(table, "goal", servers),
+        hints=_advice(table, "hints", servers),
+        lost=_advice(table, "lost", servers),
+        rule=read_rule(table),
+        notes=table.prose("notes") or "",
+        question=read_question(table.table("question"), shared.version),
+        solution=read_commands(table, "play" if table.has("play") else "solution", known),
+        plays=table.has("play"),
+        leader=None if leader == ANY_LEADER else ServerId(leader),
+        task=table.prose("task"),
+        line=section.line,
+        layout=table.choice("layout", LAYOUTS, shared.layout),
+        id=table.text("id") or step_id,
+        subject=_subject(table, known),
+        moves=_patterns(table, "moves") if table.has("moves") else None,
+        allow=_patterns(table, "allow"),
+        holds=_condition(table, "holds", servers),
+        premise=_condition(table, "premise", servers),
+        conceal=table.flag("conceal", default=False),
+        hidden=hidden - read_parts(table, "reveal"),
+        par=table.number("par", 0, 1, MAX_COMMANDS),
+        revision=table.number("revision", 1, 1, MAX_FORMAT),
+        example=given.example if given else NO_EXAMPLE,
+    )
+    table.finish()
+    _refuse_incomplete(source, table, step)
+    return step
+
+
+def _chained(source: Source, steps: list[Step]) -> Iterator[Step]:
+    """Yield the steps of a tour, each with a scene that replays all the steps before it."""
+    first = steps[0]
+    played: tuple[str, ...] = ()
+    for step in steps:
+        if not step.plays or step.question or step.task:
+            right = "give every step play = […], and none a question or a task"
+            raise source.error(step.line, "a step that does not fit into a tour", right)
+        if step.settings != first.settings or step.leader not in (None, first.leader):
+            right = "write settings in the front matter, and leader in the first step"
+            raise source.error(step.line, "a tour has only one cluster", right)
+        scene = (*played, "freeze", *step.scene)
+        yield replace(step, scene=scene, leader=first.leader, example=first.example)
+        played = (*scene, *step.solution)
+
+
+def _refuse_incomplete(source: Source, table: Table, step: Step) -> None:
+    """Raise LessonError if a part of the step lacks the part that it depends on."""
+    if step.goal is not None and not step.solution:
+        raise table.error("goal", "has no solution", "add solution = […]: commands that reach it")
+    if step.explanation and step.goal is None and step.question is None:
+        right = "ask a question or set a goal, or leave the line out"
+        raise source.error(step.line, f"nothing leads to what stands below {RULE}", right)
+    if step.goal is not None and step.task is None:
+        raise table.error("goal", "has no task", 'add task = "…": what the reader should do')
+    for key, value in (("moves", step.moves), ("conceal", step.conceal), ("par", step.par)):
+        if value and step.goal is None:
+            raise table.error(key, "has no effect without a goal", 'add goal = "…", or remove it')
+
+
+def _advice(table: Table, key: str, servers: int) -> tuple[Advice, ...]:
+    found = []
+    for entry in table.texts_or_tables(key):
+        if isinstance(entry, str):
+            found.append(Advice(visible(entry)))
+            continue
+        text = entry.needed_text("text")
+        condition = entry.needed_text("when")
+        entry.finish()
+        check_condition(table, key, condition, servers, near=condition)
+        found.append(Advice(visible(text), condition))
+    return tuple(found)
+
+
+def _condition(table: Table, key: str, servers: int) -> str | None:
+    condition = table.text(key)
+    if condition is not None:
+        check_condition(table, key, condition, servers, near="goal" if key == "goal" else "")
+    return condition
+
+
+def _subject(table: Table, known: set[ServerId]) -> str:
+    text = table.prose("subject") or ""
+    try:
+        highlights = subject.resolve_subject(text, leader=min(known))
+    except ValueError:
+        right = f"write a list such as leader, {subject.EXAMPLE}"
+        raise table.error("subject", f"`{text}` is not a subject", right) from None
+    if unknown := highlights.named_servers() - known:
+        right = f"this step has {listed(sorted(known))}"
+        raise table.error("subject", f"`{text}` names server {min(unknown)}", right)
+    return text
+
+
+def _patterns(table: Table, key: str) -> tuple[str, ...]:
+    patterns = table.texts(key)
+    table.limit(key, patterns, MAX_COMMANDS, "patterns")
+    for pattern in patterns:
+        try:
+            Pattern.parse(pattern)
+        except ValueError as error:
+            right = "write a command such as `kill 1`, a pattern such as `put * *`, or a verb"
+            raise table.error(key, str(error), right) from None
+    return patterns
+
+
+def read_question(table: Table | None, version: int) -> Question | None:
+    if table is None:
+        return None
+    refuse_newer_keys(table, "question", version)
+    quiz = table.flag("quiz", default=True)
+    text = table.needed_text("text")
+    why = table.needed_text("why")
+    choices = table.texts("choices")
+    if not 2 <= len(choices) <= MAX_CHOICES:
+        raise table.error("choices", f"{len(choices)} of them", f"write 2 to {MAX_CHOICES}")
+    answer = table.number("answer", 0, 1, len(choices))
+    if answer == 0:
+        raise table.error("answer", "is missing", "write the right choice's number, from 1")
+    saved_as = _saved_numbers(table, len(choices))
+    order = list(range(len(choices)))
+    if table.flag("shuffle", default=version >= 4):
+        # Unlike random.shuffle, a hash gives the same order in every version of Python.
+        order.sort(key=lambda index: hashlib.sha256(f"{index} {text}".encode()).digest())
+    table.finish()
+    shown = tuple(visible(choices[index]) for index in order)
+    question = Question(visible(text), shown, order.index(answer - 1), visible(why), quiz)
+    saved = tuple(saved_as[index] for index in order)
+    return question if saved == tuple(question.saved_as) else replace(question, numbers=saved)
+
+
+def _saved_numbers(table: Table, choices: int) -> list[int]:
+    """Return the number, from 0, under which each choice is saved in a student's progress.
+
+    It is the choice's position in the file, unless the key ``numbers`` (from 1) says otherwise.
+    """
+    if not table.has("numbers"):
+        return list(range(choices))
+    numbers = table.numbers("numbers")
+    valid = [int(number) - 1 for number in numbers if number in range(1, MAX_PLACE + 1)]
+    if len(numbers) != choices or len(set(valid)) != choices:
+        right = f"write {choices} different whole numbers from 1 to {MAX_PLACE}"
+        raise table.error("numbers", "does not number each choice", right)
+    return valid
