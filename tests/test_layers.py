@@ -51,6 +51,7 @@ LAYERS = {
     "raftviz.tui": [
         "app manual recorder",
         "explorer",
+        "line_input",
         "actions",
         "gestures look_actions past_actions undo",
         "answers file_actions sharing",

@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import asyncio
 import pkgutil
-import re
 import time
 from collections.abc import Awaitable, Callable, Iterator
 from functools import partial
@@ -24,13 +23,13 @@ from raft.core.messages import ServerId
 from raftviz.api.lab import NOT_FORKING, Ending, Lab, LabError
 from raftviz.api.trust import Trusted
 from raftviz.commands.language import CommandText
-from raftviz.commands.syntax.reader import CommandError
 from raftviz.model.events import CommandGiven, Event
 from raftviz.model.simulation import SIMULATION_VERSION, version_notice
 from raftviz.model.text.values import settings_text
 from raftviz.tui.actions import Actions
 from raftviz.tui.draw.theme import DARK, VARIABLES_IN_16, Palette
 from raftviz.tui.file_actions import FileActions
+from raftviz.tui.line_input import LineInput
 from raftviz.tui.output.ascii import AMBIGUOUS, use_ascii
 from raftviz.tui.output.frame_rate import AWAKE, DOZE, TICK, FrameRate, ReachedRate, sweep
 from raftviz.tui.output.observed_app import ObservedApp
@@ -69,7 +68,6 @@ BATCH_SIZE = 200
 """The most events that are applied at once. User input is handled between batches."""
 BATCHES_PER_TICK = 25
 """The most batches that are applied in one tick of the timer, so that frames are still drawn."""
-FIND = re.compile(r"\s*find\s(?P<text>.*)", re.IGNORECASE)
 
 COPY = next(key.keys for key in KEYS if key.name == "copy")
 
@@ -148,6 +146,7 @@ class Explorer(OrderedInputApp, WatchdogApp, ObservedApp):
             open_menu=self.open_menu,
             open_lesson=self.open_lesson,
         )
+        self._line_input = LineInput(self, self.state, self.panels, self.actions)
         self._lab = lab
         self._new_lab = new_lab
         self._first = first
@@ -193,7 +192,7 @@ class Explorer(OrderedInputApp, WatchdogApp, ObservedApp):
         self.theme_changed_signal.subscribe(self, lambda _: self._apply_theme())
         self._apply_theme()
         self.panels.arrange()
-        self.watch(self.panels.line, "value", self._line_changed, init=False)
+        self.watch(self.panels.line, "value", self._line_input.text_changed, init=False)
         self.run_worker(self._receive_events(self._lab))
         self._key_filter = KeyFilter(self, self.state)
         self._switching_lesson = asyncio.Lock()
@@ -594,49 +593,14 @@ class Explorer(OrderedInputApp, WatchdogApp, ObservedApp):
 
     def open_line(self, text: str) -> None:
         """Open the command line with ``text`` already typed."""
-        self.state.selection.pending_split = None
-        self.state.prompt.typing = self.panels.line.display = True
-        self.panels.line.open(text)
-        self._update_hint()
-
-    def _close_line(self) -> None:
-        self.state.prompt.typing = self.panels.line.display = False
-        self.screen.set_focus(None)
-        self.panels.arrange_line(self.size)
+        self._line_input.open(text)
 
     def action_pick(self, by: int) -> None:
         """Highlight another of the proposed requests."""
         self.panels.hint.pick(by)
 
     def action_type(self, key: str) -> None:
-        """Submit, complete or close the command line."""
-        line = self.panels.line
-        proposal = self.panels.hint.proposal
-        match key:
-            case "enter":
-                if proposal is not None:
-                    line.accept(proposal.command)
-                self._submit_line()
-            case "tab" if proposal is not None and line.value.endswith(" "):
-                line.accept(proposal.command)
-            case "tab" if (error := self.panels.hint.error) is not None:
-                line.accept(error.nearest)
-            case "tab":
-                line.complete()
-            case "escape":
-                if FIND.match(self.panels.line.value):
-                    self.state.display.search = ""
-                self._close_line()
-
-    def _submit_line(self) -> None:
-        """Run the command and any pasted lines after it, and show the first syntax error."""
-        commands, error = self.panels.line.take()
-        if error is not None:
-            self._update_hint(error)
-        elif not self.panels.line.value:
-            self._close_line()
-        if commands:
-            self.actions.run_typed(*map(Trusted, commands))
+        self._line_input.press(key)
 
     async def route_input(self, event: UserInput) -> None:
         """Preprocess input before Textual dispatches it.
@@ -654,36 +618,7 @@ class Explorer(OrderedInputApp, WatchdogApp, ObservedApp):
         if not isinstance(event, Paste) or isinstance(self.screen, PaletteScreen):
             await super().route_input(event)
         elif not self._has_dialog:
-            self._paste(event.text)
-
-    def _paste(self, text: str) -> None:
-        """Paste into the command line and run each complete line. Text is never shortcuts."""
-        if not self.state.prompt.typing:
-            self.open_line("")
-        if self.panels.line.paste(text):
-            self._submit_line()
-
-    def _line_changed(self) -> None:
-        """Update the hint, and apply a ``find`` command while it is typed."""
-        text = self.panels.line.value
-        if found := FIND.match(text):
-            self.state.display.search = found["text"].strip()
-        elif self.panels.lesson is not None and (repaired := _repair_doubled_get(text)):
-            self.open_line(repaired)
-        self._update_hint()
-
-    def _update_hint(self, error: CommandError | None = None) -> None:
-        self.panels.hint.show(self.panels.line.value, error, self.panels.line.queued)
-        self.panels.arrange_line(self.size)
-
-
-def _repair_doubled_get(line: str) -> str | None:
-    """Return the intended line if the user typed ``get`` without its colon; otherwise None.
-
-    The shortcut g opens the command line with "get ", and the rest of the word lands after that.
-    """
-    doubled = "get et "
-    return "get " + line.removeprefix(doubled) if line.startswith(doubled) else None
+            self._line_input.paste(event.text)
 
 
 def _by_command(events: list[Event]) -> Iterator[list[Event]]:
