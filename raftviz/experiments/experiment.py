@@ -15,9 +15,8 @@ from raftviz.api.options import LabOptions
 from raftviz.cel.expression import Expression
 from raftviz.commands import language
 from raftviz.commands.syntax.reader import format_duration, read_duration
-from raftviz.environment.text_file import KIB, TextError, read_text
-from raftviz.experiments.reference import read_curves
-from raftviz.experiments.spreadsheet import CsvError
+from raftviz.environment.text_file import KIB, MIB, TextError, read_text
+from raftviz.experiments.spreadsheet import CsvError, Sheet
 from raftviz.lesson.lesson import LessonError
 from raftviz.lesson.table import Source, Table
 from raftviz.model.text.typography import normalize
@@ -32,6 +31,9 @@ DEFAULT_TRIALS = 100
 SUFFIX = ".toml"
 STEPS = 100
 """The number of straight segments with which the curve of an experiment's formula is drawn."""
+CURVE_COLUMNS = ("line", "fraction", "ms")
+MAX_CURVES_BYTES = 4 * MIB
+MIN_MS, MAX_MS = 1e-9, 1e15
 
 Points = list[tuple[float, float]]
 """The (x, y) points of a curve."""
@@ -343,3 +345,22 @@ def _curves(table: Table, folder: Path) -> dict[str, Points]:
     except (OSError, ValueError, CsvError) as error:
         right = "expected a CSV file with the columns line, fraction and ms"
         raise table.error("reference", f"{file}: {error}", right) from None
+
+
+def read_curves(file: Path) -> dict[str, Points]:
+    """Read named curves of (milliseconds, percent) points from CSV. Raises OSError and CsvError."""
+    if file.exists() and not file.is_file():  # reading a pipe or a terminal could block forever
+        raise OSError("not a regular file")
+    sheet = Sheet.read(file, MAX_CURVES_BYTES, CURVE_COLUMNS, comment="#")
+    curves: dict[str, Points] = {}
+    for line, (name, *cells) in sheet.rows():
+        if name.startswith("#") or (not curves and name == CURVE_COLUMNS[0]):
+            continue  # a comment that a spreadsheet quoted, or a header with other names
+        try:
+            fraction, ms = map(sheet.number, cells)
+        except ValueError as error:
+            raise CsvError(line, str(error)) from None
+        if not (0 <= fraction <= 1 and MIN_MS <= ms <= MAX_MS):
+            raise CsvError(line, "expected a fraction from 0 to 1 and a positive time")
+        curves.setdefault(printable(name), []).append((ms, 100 * fraction))
+    return curves

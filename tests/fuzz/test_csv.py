@@ -5,8 +5,7 @@ import math
 import pytest
 
 from raftviz.experiments.chart import svg, text_chart
-from raftviz.experiments.experiment import Experiment, Series
-from raftviz.experiments.reference import read_curves
+from raftviz.experiments.experiment import Experiment, Series, read_curves
 from raftviz.experiments.report import chart, table
 from raftviz.experiments.results_file import ResultsFile
 from raftviz.experiments.spreadsheet import CsvError

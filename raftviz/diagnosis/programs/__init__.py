@@ -3,7 +3,6 @@
 ``servers`` assembles the verdicts. ``reports`` checks Figure 2, with ``deletions`` and ``inboxes``.
 ``followers`` checks that no follower commits what no leader has.
 ``acts`` traces a violation of Figure 3 back to its cause, which may be one of the ``losses``.
-``advice`` keeps the sentences with which a program wants its verdicts to end.
 
 A violation often appears long after its cause, the *act*: one server's wrong vote, commit or
 deletion. ``acts`` and ``repeats`` report only after a violation, so they never accuse a correct

@@ -18,7 +18,6 @@ from raft.core import events as core
 from raft.core.messages import Entry, ServerId
 from raft.wire.frames import PeerMessage, ServerState
 from raftviz.diagnosis.deliveries import DeliveryRecord
-from raftviz.diagnosis.programs.advice import ProgramAdvice
 from raftviz.diagnosis.programs.deletions import (
     ONLY_CONFLICTS,
     Deletions,
@@ -28,7 +27,7 @@ from raftviz.diagnosis.programs.deletions import (
 )
 from raftviz.diagnosis.programs.inboxes import Inboxes, is_rejection
 from raftviz.model import events as ev
-from raftviz.model.checkers.properties import ClientProperty, SafetyProperty
+from raftviz.model.checkers.properties import ClientProperty, Property, SafetyProperty
 from raftviz.model.checkers.properties import ProtocolProperty as Rule
 from raftviz.model.checkers.protocol import (
     ProtocolViolation,
@@ -154,6 +153,28 @@ class _Reporter:
     def proof(self, *kinds: type) -> tuple[ev.Event, ...]:
         """Return the server's latest event of each of these types, if it has reported one."""
         return tuple(self.latest[kind] for kind in kinds if kind in self.latest)
+
+
+class ProgramAdvice:
+    """The sentences with which programs want the verdicts on each property to end."""
+
+    def __init__(self) -> None:
+        self._by_property: defaultdict[str, dict[ServerId, str]] = defaultdict(dict)
+        """The latest sentence of each server, with the latest of all last."""
+
+    def record(self, server: ServerId, name: str, text: str) -> None:
+        """Replace a server's advice on the property ``name``."""
+        sentences = self._by_property[name]
+        sentences.pop(server, None)
+        sentences[server] = text
+
+    def ending(self, property_: Property, usual: str = "", server: ServerId | None = None) -> str:
+        """Return the end of a verdict on a server: its advice, the latest of any, or ``usual``."""
+        sentences = self._by_property[property_.value]
+        latest = next(reversed(sentences.values()), "")
+        own = sentences.get(server) if server else None
+        advice = own or latest or usual
+        return f": {advice}" if advice else ""
 
 
 class ReportChecker:

@@ -7,7 +7,7 @@ therefore only has to forget the actions that it undoes.
 from __future__ import annotations
 
 from collections import deque
-from collections.abc import Iterator
+from collections.abc import Iterable, Iterator
 from dataclasses import dataclass, replace
 from typing import NamedTuple
 
@@ -16,8 +16,10 @@ from raftviz.commands import language as cmd
 from raftviz.commands.begin import Begin
 from raftviz.commands.clients import Get
 from raftviz.commands.hosts import Power
+from raftviz.commands.language import Command
+from raftviz.commands.scripts import Expect, Until, Wait
 from raftviz.commands.servers import Kill, Stop
-from raftviz.commands.time import Freeze, StepCommand, StepUntil
+from raftviz.commands.time import Advance, Freeze, Rate, RunUntil, StepCommand, StepUntil, Thaw
 from raftviz.lesson.lesson import Step
 from raftviz.lesson.notices import OUTDATED, PAST_GOAL, RESET, Notice, NoticeKind
 from raftviz.lesson.referee.effects import as_action
@@ -25,7 +27,6 @@ from raftviz.lesson.referee.goals import Evaluate, is_met
 from raftviz.lesson.referee.moves import Action, LeaderAndTerm, Task
 from raftviz.lesson.referee.reads import is_about_logs, refusal_of, would_spoil
 from raftviz.lesson.referee.states import State, change_of_logs, change_of_roles, state_of
-from raftviz.lesson.referee.waits import NO_WAIT, SolutionWait, waits_of
 from raftviz.model import events as ev
 from raftviz.model.conditions.condition import Condition
 from raftviz.model.view import ClusterView
@@ -75,6 +76,38 @@ class _PastState(NamedTuple):
 
     since: float
     state: State
+
+
+class _SolutionWait(NamedTuple):
+    """How a solution lets time pass between two of its actions."""
+
+    condition: Condition | None
+    """The last condition that it awaits there, if any."""
+    seconds: float
+    """The sum of its durations and time limits there."""
+
+
+_NO_WAIT = _SolutionWait(None, 0.0)
+
+
+def waits_of(solution: Iterable[Command]) -> dict[int, _SolutionWait]:
+    """Return the solution's waits, each by the number of actions that precede it."""
+    waits: dict[int, _SolutionWait] = {}
+    actions = 0
+    for command in solution:
+        so_far = waits.get(actions, _NO_WAIT)
+        match command:
+            case Expect(text, within) | RunUntil(text, within):
+                waits[actions] = _SolutionWait(Condition(text), so_far.seconds + within)
+            case StepUntil(text):
+                waits[actions] = _SolutionWait(Condition(text), so_far.seconds)
+            case Wait(seconds) | Advance(seconds) | Until(seconds):
+                waits[actions] = _SolutionWait(so_far.condition, so_far.seconds + seconds)
+            case StepCommand() | Thaw() | Rate():
+                waits[actions] = so_far
+            case _ if as_action(command) is not None:
+                actions += 1
+    return waits
 
 
 class Referee:
@@ -446,16 +479,16 @@ class Referee:
             return Notice(NoticeKind.DRIFTED, f"Time ran on before your first move: {change}.")
         return None
 
-    def _current_wait(self) -> SolutionWait:
+    def _current_wait(self) -> _SolutionWait:
         """Return for what, and how long, the model solution waits at the student's point in it.
 
         That point is the number of required commands (moves) given. It is unknown if the solution
         also needs commands that the task does not name.
         """
         if self._task.has_unnamed_moves:
-            return NO_WAIT
+            return _NO_WAIT
         made = len(self._task.moves) - len(self._tally.pending)
-        return self._waits.get(made, NO_WAIT)
+        return self._waits.get(made, _NO_WAIT)
 
     def _overdue(self) -> Notice | None:
         """Return a notice if the student has waited far longer than the solution does."""
@@ -476,7 +509,7 @@ class Referee:
         problem = "The expected result has not occurred, and may be out of reach."
         return Notice(NoticeKind.OVERDUE, problem)
 
-    def _is_students_turn(self, wait: SolutionWait) -> bool:
+    def _is_students_turn(self, wait: _SolutionWait) -> bool:
         """Return whether the step waits for the student's next command, and not for the cluster.
 
         ``wait`` is what the model solution waits for before that command.

@@ -8,8 +8,8 @@ from raftviz.lesson.notices import OUTDATED, PAST_GOAL
 from raftviz.lesson.referee.effects import as_action, effects, is_on_link
 from raftviz.lesson.referee.moves import Pattern, Task
 from raftviz.lesson.referee.reads import may_change_logs
+from raftviz.lesson.referee.referee import waits_of
 from raftviz.lesson.referee.states import ServerState, change_of_roles, state_of
-from raftviz.lesson.referee.waits import waits_of
 from raftviz.model.events import LinkChanged, ServerPaused
 from tests.fake_lab import cluster, entries, server_state
 from tests.raftviz.lesson.test_referee import CRASH, VOTE, play
