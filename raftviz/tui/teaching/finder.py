@@ -2,12 +2,15 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable
+import textwrap
+from collections.abc import Callable, Iterator
 from dataclasses import dataclass
 from functools import partial
-from typing import assert_never
+from typing import ClassVar, assert_never
 
+from rich.text import Text
 from textual.app import App
+from textual.binding import Binding, BindingType
 
 from raftviz import lesson
 from raftviz.commands.availability import refusal
@@ -23,13 +26,47 @@ from raftviz.search.results import (
     ResultPlace,
     SearchResult,
 )
+from raftviz.tui.draw.theme import Palette
 from raftviz.tui.screens.glossary import GlossaryScreen
+from raftviz.tui.screens.text import TextScreen
 from raftviz.tui.state.screen import ScreenState
-from raftviz.tui.teaching.result_screen import ResultScreen
 
 REPLACES_CLUSTER = "Opening this replaces the current cluster."
 SETTING_REPLACES_CLUSTER = "Changing this setting replaces the current cluster."
 RESTRICTED = "Steps and scenes are left out while a question is open."
+
+
+class ResultScreen(TextScreen):
+    """Shows a result with a ``remark`` on opening it. Enter calls ``proceed``, if there is one."""
+
+    BINDINGS: ClassVar[list[BindingType]] = [Binding("enter", "proceed", "open")]
+
+    def __init__(
+        self,
+        result: SearchResult,
+        palette: Palette,
+        remark: str,
+        proceed: Callable[[], None] | None = None,
+    ) -> None:
+        super().__init__(result.source or result.kind)
+        self._found = result
+        self._colours = palette
+        self._remark = remark
+        self._proceed = proceed
+        if proceed is not None:
+            self.SUBTITLE = "[@click=screen.proceed]Enter continues[/] · Esc keeps the cluster"
+
+    def lines(self, width: int) -> Iterator[Text]:
+        """Yield the remark first, because a long text scrolls."""
+        if self._remark:
+            yield Text(textwrap.fill(self._remark, width) + "\n", self._colours.key)
+        yield Text(textwrap.fill(self._found.title, width), "bold")
+        yield Text(textwrap.fill(self._found.text, width))
+
+    def action_proceed(self) -> None:
+        self.dismiss()
+        if self._proceed is not None:
+            self._proceed()
 
 
 def _is_asked_for_by_name(place: ResultPlace | None, query: str) -> bool:

@@ -108,7 +108,7 @@ async def test_a_crash_leaves_a_report_and_one_key_starts_one_new_lab():
 @pytest.mark.thorough
 @pytest.mark.parametrize("name", ["elections", "core-quiz", "tour"])
 async def test_a_lesson_continues_at_its_step_with_its_answers(name, monkeypatch):
-    monkeypatch.setattr("raftviz.tui.output.held_key.FIRST_REPEAT_PAUSE", math.inf)
+    monkeypatch.setattr("raftviz.tui.output.ordered_input.FIRST_REPEAT_PAUSE", math.inf)
     lesson = load(name)
     index = next((at for at, step in enumerate(lesson.steps) if at and step.question), 2)
     async with explorer_with_new_labs(lesson) as (pilot, _):

@@ -6,8 +6,7 @@ import pytest
 from textual import _time
 from textual._xterm_parser import XTermParser
 
-from raftviz.tui.output.held_key import MAX_TYPED_REPEATS
-from raftviz.tui.output.ordered_input import MAX_LAG
+from raftviz.tui.output.ordered_input import MAX_LAG, MAX_TYPED_REPEATS
 from raftviz.tui.screens.text import TextScreen
 from raftviz.tui.widgets.panel import Panel
 from tests.raftviz.tui.harness import MIDDLE, explorer, lab_of, show
