@@ -6,12 +6,7 @@ from dataclasses import dataclass
 
 from raftviz.commands.settings import MAX_SEED
 from raftviz.lesson.lesson import FORMAT, LAYOUTS, PARTS, Lesson
-from raftviz.lesson.parsing.commands import (
-    Scenes,
-    read_rate,
-    read_scenes,
-    read_settings,
-)
+from raftviz.lesson.parsing.commands import Scenes, read_rate, read_scenes, read_settings
 from raftviz.lesson.table import Table
 from raftviz.model.pace import rate_fields
 from raftviz.model.simulation import MAX_SIMULATION_VERSION, UNSTATED_VERSION

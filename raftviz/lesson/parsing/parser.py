@@ -10,9 +10,7 @@ from collections.abc import Iterator
 from dataclasses import replace
 
 from raftviz.lesson.lesson import Lesson, Outline, Step
-from raftviz.lesson.parsing.commands import (
-    MAX_COMMANDS,
-)
+from raftviz.lesson.parsing.commands import MAX_COMMANDS
 from raftviz.lesson.parsing.front_matter import (
     MAX_MINUTES,
     MAX_PLACE,
@@ -26,11 +24,7 @@ from raftviz.lesson.parsing.sections import (
     split_front,
     split_sections,
 )
-from raftviz.lesson.parsing.steps import (
-    read_ids,
-    read_question,
-    read_steps,
-)
+from raftviz.lesson.parsing.steps import read_ids, read_question, read_steps
 from raftviz.lesson.table import Source
 from raftviz.model.text.typography import visible
 

@@ -17,10 +17,7 @@ from raftviz.model import events as ev
 from raftviz.model import faults
 from raftviz.model.presentation import Concealment, MarkKind, Sentence, Tone, Weight
 from raftviz.model.text import sentences
-from raftviz.model.text.messages import (
-    MessageKind,
-    kind_of,
-)
+from raftviz.model.text.messages import MessageKind, kind_of
 from raftviz.model.text.sentences import NO_SERVER, EventContext
 from raftviz.model.view import ClusterView
 
@@ -47,9 +44,9 @@ def sentence_of(event: ev.Event, view: ClusterView) -> Sentence:
 def weight_of(event: ev.Event, view: ClusterView | None = None) -> Weight:
     """Return an event's importance. Without ``view``, dropped and copied messages are routine."""
     weight = KINDS[type(event.what)].weight
-    return (
-        weight(event.what, EventContext(event, view or _NO_CLUSTER)) if callable(weight) else weight
-    )
+    if callable(weight):
+        return weight(event.what, EventContext(event, view or _NO_CLUSTER))
+    return weight
 
 
 def noteworthy(event: ev.Event, view: ClusterView | None = None) -> bool:

@@ -30,13 +30,7 @@ from raftviz.model.server_view import ServerView
 from raftviz.model.storage.text import kill_remark, power_cut_text, synced_phrase, wipe_preface
 from raftviz.model.text.faults import activity_sentence, disk_text
 from raftviz.model.text.links import describe_link
-from raftviz.model.text.messages import (
-    LONG,
-    SHORT,
-    loss_text,
-    message_sentence,
-    position_text,
-)
+from raftviz.model.text.messages import LONG, SHORT, loss_text, message_sentence, position_text
 from raftviz.model.text.nouns import plural
 from raftviz.model.text.values import (
     clock_text,

@@ -7,12 +7,7 @@ from typing import assert_never
 
 from raft.core import events as core
 from raft.core.events import Role, RoleReason
-from raft.core.messages import (
-    Granted,
-    LogBehind,
-    ServerId,
-    StaleTerm,
-)
+from raft.core.messages import Granted, LogBehind, ServerId, StaleTerm
 from raft.core.words import vote_refusal
 from raftviz.model import events as ev
 from raftviz.model.explain.ballots import election_term

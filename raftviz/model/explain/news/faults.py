@@ -8,11 +8,7 @@ from raft.printable import printable
 from raftviz.model import events as ev
 from raftviz.model.explain.disks import power_cut
 from raftviz.model.explain.news.item import NewsContext
-from raftviz.model.explain.statement import (
-    Statement,
-    is_quorum,
-    share_text,
-)
+from raftviz.model.explain.statement import Statement, is_quorum, share_text
 from raftviz.model.faults import (
     DiskChanged,
     DiskDamaged,

@@ -6,14 +6,9 @@ from typing import Any, NamedTuple
 
 from raft.core import events as core
 from raft.core.events import Role
-from raft.core.messages import (
-    Entry,
-    ServerId,
-)
+from raft.core.messages import Entry, ServerId
 from raftviz.model import events as ev
-from raftviz.model.explain.statement import (
-    Statement,
-)
+from raftviz.model.explain.statement import Statement
 from raftviz.model.faults import (
     DiskChanged,
     DiskDamaged,

@@ -6,23 +6,14 @@ from dataclasses import replace
 
 from raft.core import events as core
 from raft.core.events import Role
-from raft.core.messages import (
-    AppendEntriesReply,
-    Entry,
-    EntryKind,
-    Mismatch,
-)
+from raft.core.messages import AppendEntriesReply, Entry, EntryKind, Mismatch
 from raft.core.words import configuration_text
 from raft.printable import printable
 from raftviz.model import events as ev
 from raftviz.model.explain.disks import has_waiting_replies, storing, syncing
 from raftviz.model.explain.news.item import NewsContext
 from raftviz.model.explain.situation import is_on_majority, uncommittable
-from raftviz.model.explain.statement import (
-    Statement,
-    known_holders,
-    share_text,
-)
+from raftviz.model.explain.statement import Statement, known_holders, share_text
 from raftviz.model.key_value import command_text, is_placeholder
 from raftviz.model.presentation import Weight
 from raftviz.model.server_view import ServerView

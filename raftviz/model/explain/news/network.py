@@ -6,9 +6,7 @@ from dataclasses import replace
 
 from raftviz.model import events as ev
 from raftviz.model.explain.situation import situation_of
-from raftviz.model.explain.statement import (
-    Statement,
-)
+from raftviz.model.explain.statement import Statement
 from raftviz.model.presentation import Weight
 from raftviz.model.view import ClusterView
 from raftviz.model.words.servers import names_of
