@@ -101,6 +101,7 @@ class Explorer(OrderedInputApp, WatchdogApp, ObservedApp):
     AUTO_FOCUS = None
     BINDINGS: ClassVar[list[BindingType]] = bindings()
     _colours: str | None = None  # Rich's name for the colour system of the driver's terminal
+    _drawn: _Drawn | None = None
     _drew_past = False
 
     def __init__(
@@ -163,7 +164,6 @@ class Explorer(OrderedInputApp, WatchdogApp, ObservedApp):
         """The events that the lab has sent, and that are not yet folded into the state."""
         self._has_new_events = False
         """Whether events from the lab were applied since the last frame was drawn."""
-        self._drawn: _Drawn | None = None
 
     def _initial_state(self, *, in_class: bool) -> ScreenState:
         animation = AnimationState(enabled=self.animation_level != "none")
