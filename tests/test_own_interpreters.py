@@ -7,8 +7,6 @@ import pytest
 
 from tests.systems import START_METHODS
 
-pytestmark = pytest.mark.thorough
-
 EXPERIMENT = 'title = "t"\ntrials = 2\naction = "wait 1ms"\n[[lines]]\nname = "a"\n'
 COMMAND = """
 from {}.__main__ import main
@@ -51,15 +49,18 @@ def run(tmp_path):
     return run
 
 
+@pytest.mark.thorough
 @pytest.mark.parametrize("flags", [[], ["-E"]])
 def test_the_simulators_workers_ignore_the_directory(run, flags):
     run(COMMAND.format("raft"), "sim --seeds 1 --seconds 0.1 --jobs 2", flags)
 
 
+@pytest.mark.thorough
 def test_an_experiments_workers_ignore_the_directory(run):
     run(COMMAND.format("raftviz"), "experiment e.toml --jobs 2")
 
 
+@pytest.mark.thorough_variants
 @pytest.mark.parametrize("method", START_METHODS)
 def test_the_lab_and_its_launcher_ignore_the_directory(run, monkeypatch, method):
     monkeypatch.setenv("RAFTVIZ_START_METHOD", method)

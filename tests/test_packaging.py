@@ -2,14 +2,11 @@
 
 import zipfile
 
-import pytest
-
 from raftviz import __version__, lesson
 from tests.paths import ROOT
 from tests.portable.installation import Installation, built_wheel, run
 
 
-@pytest.mark.thorough
 def test_the_wheel_has_its_data_and_finds_it_without_the_checkout(tmp_path):
     wheel = built_wheel(tmp_path)
     with zipfile.ZipFile(wheel) as archive:

@@ -63,7 +63,7 @@ def pinned():
             yield pytest.param(request, questions, id=f"{file.stem} {request}")
 
 
-@pytest.mark.thorough
+@pytest.mark.thorough_variants
 @pytest.mark.parametrize(("asked", "questions"), list(pinned()))
 def test_a_seed_keeps_its_questions(asked, questions):
     quiz = quiz_of(asked)

@@ -15,8 +15,6 @@ from tests.deadline import DEADLINE
 from tests.paths import ROOT
 from tests.raft.security.test_tls_cluster import EncryptedCluster
 
-pytestmark = pytest.mark.thorough
-
 RELEASE = "3e46f83e"
 SERVERS = (1, 2, 3)
 SERVER_PROGRAM = ROOT / "tests/raft/server/journal.py"
@@ -125,6 +123,7 @@ class EncryptedMixedCluster(MixedCluster, EncryptedCluster):
     """The same, with certificates."""
 
 
+@pytest.mark.thorough_variants
 @pytest.mark.parametrize("tls", [False, True], ids=["secret", "tls"])
 async def test_upgrade_downgrade_and_upgrade_keep_every_write_and_one_id(tmp_path, old, tls):
     cluster = await EncryptedMixedCluster.make(tmp_path) if tls else MixedCluster(tmp_path)

@@ -80,14 +80,12 @@ def test_each_seat_is_sold_once_although_a_server_is_killed(tmp_path):
             process.wait()
 
 
-@pytest.mark.thorough
 def test_the_sqlite_store_keeps_a_value_across_runs(tmp_path):
     save(tmp_path / "sqlite_store.py", "class SqliteStore:")
     assert run_python(tmp_path, "sqlite_store.py") == "Holds(value=b'')\n"
     assert run_python(tmp_path, "sqlite_store.py") == "Holds(value=b'remembered')\n"
 
 
-@pytest.mark.thorough
 def test_the_examples_pass_the_conformance_suites(tmp_path, monkeypatch):
     save(tmp_path / "counter.py", "class Counter(")
     save(tmp_path / "sqlite_store.py", "class SqliteStore:")

@@ -45,7 +45,7 @@ def open_link(data):
     return "opened"
 
 
-@pytest.mark.thorough
+@pytest.mark.thorough_variants
 @pytest.mark.parametrize(
     "count", [150, slow(sample.size(200_000, one_in=100))], ids=["brief", "long"]
 )

@@ -24,7 +24,7 @@ def read(data):
     return outcome
 
 
-@pytest.mark.thorough
+@pytest.mark.thorough_variants
 @pytest.mark.parametrize("count", [300, slow(sample.size(200_000, one_in=100))])
 def test_mutated_logs_are_refused_or_survive_formatting(count):
     samples = [text.strip().encode() for text, _ in FORMS.values()]

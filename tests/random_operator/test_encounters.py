@@ -108,7 +108,7 @@ async def index_0_names_the_first_configuration(site: Site) -> None:
             await client.change_membership([Remove(S4)], expected_index=Index(0))
 
 
-@pytest.mark.thorough
+@pytest.mark.thorough_variants
 @pytest.mark.parametrize(
     "scenario",
     [

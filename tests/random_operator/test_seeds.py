@@ -8,11 +8,10 @@ from raft.server.history.keeper import HistoryKeeper
 from tests.random_operator.checker import Violation
 from tests.random_operator.run import OPERATORS, run
 
-pytestmark = pytest.mark.thorough
-
 SEEDS = (2, 8, 10, 25, 30)
 
 
+@pytest.mark.thorough_variants
 @pytest.mark.parametrize("operator", OPERATORS)
 @pytest.mark.parametrize("seed", SEEDS)
 def test_operator_causes_no_violation(operator: str, seed: int) -> None:
@@ -21,12 +20,14 @@ def test_operator_causes_no_violation(operator: str, seed: int) -> None:
     assert checker.acknowledged
 
 
+@pytest.mark.thorough
 @pytest.mark.parametrize("operator", OPERATORS)
 def test_seed_reproduces_its_run(operator: str) -> None:
     (first, _), (second, _) = run(operator, 2), run(operator, 2)
     assert first.histories == second.histories
 
 
+@pytest.mark.thorough
 @pytest.mark.parametrize(
     ("operator", "violation"),
     [

@@ -18,7 +18,7 @@ def assert_survives(seed, actions, processes):
         pytest.fail(f"seed {seed}: {outcome.failure}\n{REPLAY}\n{to_text(outcome.played)}", False)
 
 
-@pytest.mark.thorough
+@pytest.mark.thorough_variants
 @pytest.mark.parametrize(("seed", "processes"), [(1, False), (2, True), (3, False), (4, True)])
 def test_explorer_survives_fixed_seeds(seed, processes):
     assert_survives(seed, actions=150, processes=processes)

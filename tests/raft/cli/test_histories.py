@@ -11,8 +11,6 @@ from raft.storage.formats.founding import CONFIRMATION, history_text
 from tests.cluster import RealCluster, eventually, run
 from tests.deadline import DEADLINE
 
-pytestmark = pytest.mark.thorough
-
 ONE, TWO = ServerId(1), ServerId(2)
 
 
@@ -51,6 +49,7 @@ async def test_commands_report_a_second_history(alone: RealCluster) -> None:
     assert str(CONFIRMATION) not in report
 
 
+@pytest.mark.thorough
 async def test_status_remarks_on_a_server_that_only_lists_itself(alone: RealCluster) -> None:
     both = await start_second(alone, founders=(ONE, TWO))
     status = await alone.command("status", *both)
@@ -58,6 +57,7 @@ async def test_status_remarks_on_a_server_that_only_lists_itself(alone: RealClus
     assert b"server 2 lists itself as a member" in status.out
 
 
+@pytest.mark.thorough
 @pytest.mark.parametrize("with_peers", [True, False])
 async def test_join_replaces_a_founders_disk(cluster: RealCluster, with_peers: bool) -> None:
     await cluster.put(b"key", b"value")

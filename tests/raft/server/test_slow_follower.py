@@ -71,7 +71,7 @@ def test_a_follower_slower_than_the_snapshot_interval_catches_up_only_when_write
     simulate(main())
 
 
-@pytest.mark.thorough
+@pytest.mark.thorough_variants
 @pytest.mark.parametrize("head_start", range(60, 80, 4))
 def test_a_follower_twice_as_fast_as_the_snapshot_interval_catches_up_under_load(head_start):
     interval = 2 * ENTRIES_PER_INSTALL

@@ -37,7 +37,6 @@ def name(lab):
     return lab.client.socket.parent.name.removeprefix("raftviz-")
 
 
-@pytest.mark.thorough
 async def test_the_one_that_runs_is_found_and_of_several_the_one_that_is_named(apart, start_lab):
     assert await raftviz("do", "kill", "1") == (
         2,
@@ -63,7 +62,6 @@ async def test_the_one_that_runs_is_found_and_of_several_the_one_that_is_named(a
     )
 
 
-@pytest.mark.thorough
 async def test_a_watcher_gets_all_events_and_its_commands_are_refused(start_lab):
     lab = await start_lab(servers=3, rate=0)
     watcher = await LabClient.attach(lab.client.socket, watching=True)

@@ -49,7 +49,6 @@ def test_every_mistake_in_a_lesson_gets_an_error_message(
         assert len(str(error)) < 1000  # noqa: PT017
 
 
-@pytest.mark.thorough
 @given(st.sampled_from([*SCENARIOS]), MISTAKES)
 def test_every_mistake_in_a_scenario_gets_an_error_message(
     name: str, mistakes: list[Mistake]

@@ -6,8 +6,6 @@ import sys
 
 import pytest
 
-pytestmark = pytest.mark.thorough
-
 REAL_TIME = [
     *("--real-time", "--election-timeout", "1s..2s", "--heartbeat", "200ms"),
     *("--program", f"all={shlex.quote(sys.executable)} -m raft serve"),
@@ -27,6 +25,7 @@ def run(hard_limit, *flags):
     )
 
 
+@pytest.mark.thorough
 @pytest.mark.parametrize(
     ("hard_limit", "flags"), [("$(ulimit -Hn)", []), (97, REAL_TIME)], ids=["lockstep", "real time"]
 )

@@ -144,7 +144,7 @@ SCRIPTS = {
 }
 
 
-@pytest.mark.thorough
+@pytest.mark.thorough_variants
 @pytest.mark.parametrize("name", few(SCRIPTS, 2))
 def test_a_scenario_holds(name: str) -> None:
     servers = "5" if name == "partition" else "3"
@@ -156,7 +156,6 @@ def test_a_scenario_holds(name: str) -> None:
     )
 
 
-@pytest.mark.thorough
 def test_a_failed_expectation_is_exit_status_1() -> None:
     status, out, err = play(
         "wait leader != 0\nexpect s1.kv.x == '1' within 50ms\nkill 1", "--servers", "1"
@@ -188,7 +187,6 @@ def test_a_locale_without_arrows_is_no_traceback() -> None:
     assert "line 1  kill 1  >  S1 killed" in out
 
 
-@pytest.mark.thorough
 def test_an_unusable_script_is_exit_status_2_and_starts_nothing() -> None:
     status, out, err = play_here("wait leader != 0\nkil leader")
     assert (status, out) == (2, "")
@@ -220,7 +218,7 @@ def children_of(process: subprocess.Popen[str]) -> list[psutil.Process]:
     return list(psutil.Process(process.pid).children(recursive=True))
 
 
-@pytest.mark.thorough
+@pytest.mark.thorough_variants
 @pytest.mark.parametrize("number", [signal.SIGINT, signal.SIGTERM, signal.SIGHUP, signal.SIGKILL])
 def test_an_interrupted_script_leaves_no_process(number: signal.Signals, tmp_path: Path) -> None:
     process = start("--servers", "3", "-", TMPDIR=str(tmp_path))

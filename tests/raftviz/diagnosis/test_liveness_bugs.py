@@ -20,7 +20,7 @@ from tests.raftviz.diagnosis.stall_cases import CASES, Case
 from tests.raftviz.diagnosis.stall_runs import watch
 from tests.raftviz.kits.test_bugs import settings
 
-pytestmark = [pytest.mark.thorough, pytest.mark.usefixtures("forked_programs")]
+pytestmark = pytest.mark.usefixtures("forked_programs")
 
 LOAD = "load 1 clients put 50% get 50% keys 1"
 SERVES = f"{LOAD}\nexpect {PUT_SUCCEEDS} within 30s\nexpect {GET_SUCCEEDS} within 30s"
@@ -53,6 +53,7 @@ def failure_of(name, script):
     return play(options_of(name), read_script(script.encode(), 3)).failure
 
 
+@pytest.mark.thorough_variants
 @pytest.mark.parametrize(
     ("name", "script", "reason"),
     [
@@ -86,6 +87,7 @@ def test_a_loop_is_named_long_before_the_time_is_up(name, script, reason):
     assert 0 < failure.origins[0].time < failure.time - 4
 
 
+@pytest.mark.thorough
 @pytest.mark.parametrize(
     ("name", "script", "reason"),
     [
@@ -112,11 +114,13 @@ def test_an_absence_is_named_only_when_the_time_is_up(name, script, reason):
     assert 0 < failure.origins[0].time < failure.time - 4
 
 
+@pytest.mark.thorough
 def test_a_silence_names_the_servers_without_a_timer():
     failure = failure_of("OneTimeout", "wait 1s\nkill leader\nexpect leader != 0 within 2s")
     assert "no timer is running on" in failure.proof[1], failure.proof
 
 
+@pytest.mark.thorough
 def test_a_refused_fault_says_that_the_script_does_not_fit():
     output = io.StringIO()
 
@@ -128,10 +132,12 @@ def test_a_refused_fault_says_that_the_script_does_not_fit():
     assert OUTDATED_SCRIPT in output.getvalue()
 
 
+@pytest.mark.thorough
 def test_a_leader_that_no_client_asks_is_not_blamed_for_answering_none():
     assert failure_of("GuessesLog", "expect term > 9 within 4s").liveness_bugs == ()
 
 
+@pytest.mark.thorough
 def test_a_demand_for_progress_is_recognised_however_it_is_spelled():
     assert failure_of("FixedTimeout", "expect leader > 0 within 30s").waited < 20
 
@@ -139,6 +145,7 @@ def test_a_demand_for_progress_is_recognised_however_it_is_spelled():
 LED_BY_S1 = "kill 3\ntimeout 1\nwait leader == 1\nput 1 1"
 
 
+@pytest.mark.thorough
 @pytest.mark.parametrize(
     "loss",
     [
@@ -156,21 +163,25 @@ def test_a_leader_that_retries_late_recovers_from_a_lost_message(loss):
     assert runner.view.time > 14
 
 
+@pytest.mark.thorough
 def test_a_wait_for_an_answer_outlasts_two_operations_of_a_client():
     assert failure_of("RepeatsSnapshot", WITH_TWO).waited >= 2 * OPERATION_SECONDS
 
 
+@pytest.mark.thorough
 def test_a_script_may_wait_for_a_condition_that_only_begins_like_a_demand_for_progress():
     script = f"expect {leader_has_lasted(0.3)} || term > 45 within 10s"
     assert failure_of("FixedTimeout", script) is None
 
 
+@pytest.mark.thorough
 def test_a_leader_that_backs_up_slowly_gets_all_its_time():
     runner = play(options_of("Crawls"), read_script(behind(40).encode(), 3))
     assert runner.failure is None
     assert runner.view.time > 8
 
 
+@pytest.mark.thorough
 @pytest.mark.parametrize("fault", ["loss all 5%", "isolate 1", "kill 2 3"])
 def test_nothing_is_blamed_while_a_fault_lasts(fault):
     failure = failure_of("FixedTimeout", f"{fault}\nloss 2 3 100%\nexpect leader != 0 within 6s")
@@ -178,10 +189,12 @@ def test_nothing_is_blamed_while_a_fault_lasts(fault):
     assert failure.waited == pytest.approx(6)
 
 
+@pytest.mark.thorough
 def test_a_script_may_wait_for_the_loop_itself():
     assert failure_of("FixedTimeout", "expect term > 45 within 10s") is None
 
 
+@pytest.mark.thorough
 def test_run_waits_as_long_as_the_script_says_and_then_explains():
     output = io.StringIO()
 
@@ -195,12 +208,14 @@ def test_run_waits_as_long_as_the_script_says_and_then_explains():
     assert "no progress: S1, S2 and S3 have split the vote" in output.getvalue()
 
 
+@pytest.mark.thorough
 def test_the_higher_term_of_a_dead_server_does_not_count_against_the_leader():
     outdates = "timeout 1\nwait leader == 1\nisolate 2\ntimeout 2\nwait s2.term > s1.term\nkill 2"
     options = LabOptions(servers=3, seed=1, **settings(kv_raft()))
     assert play(options, read_script(f"{outdates}\nheal\n{LASTS}".encode(), 3)).failure is None
 
 
+@pytest.mark.thorough
 @pytest.mark.parametrize(
     "fault", ["delay 10ms ±8ms", "reorder all 20%", "duplicate all 20%", "isolate 3\nkill 3"]
 )
@@ -234,6 +249,7 @@ def staged_stalls():
         yield pytest.param(program, stall, marks=() if is_usual else pytest.mark.slow)
 
 
+@pytest.mark.thorough
 @pytest.mark.parametrize(("program", "stall"), list(staged_stalls()))
 def test_a_correct_program_is_not_accused_of_a_staged_stall(program, stall):
     case = STALLS[stall]

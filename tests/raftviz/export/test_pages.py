@@ -9,8 +9,6 @@ from raftviz.export.figure.drawing import figure_svg
 from tests.raftviz.cli.test_main import raftviz
 from tests.raftviz.export.test_figure import elements, words
 
-pytestmark = pytest.mark.thorough
-
 SIZE = 1200, 500
 FIGURE_7 = """\
 Leader (term 8): 1 1 1 4 4 5 5 6 6 6
@@ -57,6 +55,7 @@ def svg_of(shot):
     return figure_svg(shot.picture, size=SIZE)
 
 
+@pytest.mark.thorough_variants
 @pytest.mark.parametrize(
     "logs",
     [
@@ -76,6 +75,7 @@ def test_each_page_of_a_repair_draws_its_caption(deck, logs):
         assert f"{verb}ed {check} nextIndex {next_index}" in words(svg_of(shot))
 
 
+@pytest.mark.thorough
 def test_figure_7_shows_who_voted_and_where_each_log_matched(deck):
     shots = deck("figure-7")
     assert all(before != after for before, after in pairwise(map(svg_of, shots)))
@@ -86,6 +86,7 @@ def test_figure_7_shows_who_voted_and_where_each_log_matched(deck):
     assert matches == [9, 4, 10, 10, 5, 3]
 
 
+@pytest.mark.thorough
 def test_a_deck_has_one_scale_and_one_position(deck):
     positions = set()
     for svg in map(svg_of, deck("figure-8")):
@@ -94,28 +95,33 @@ def test_a_deck_has_one_scale_and_one_position(deck):
     assert len(positions) == 1
 
 
+@pytest.mark.thorough
 def test_a_joint_and_a_final_configuration_read_differently(deck):
     text = words(svg_of(deck(JOINT_CONSENSUS)[-1]))
     assert re.search(r"C old,new \d+ C new", text)
 
 
+@pytest.mark.thorough_variants
 @pytest.mark.parametrize("other", ["1:add", "2:sub 1:mov"], ids=["possible", "impossible"])
 def test_typed_commands_are_drawn(deck, other):
     first, *_ = deck(f"A: 1:add 1:cmp\nB: {other}")
     assert "A 1 add 1 cmp B" in words(svg_of(first))
 
 
+@pytest.mark.thorough
 def test_a_next_index_that_lags_behind_a_lost_reply_is_not_drawn(deck):
     *_, overwrite = deck("A (leader, term 4): 1 2\nB: 1 2\nC: 1 2\nD: 1\nE: 1 3")
     assert overwrite.picture.rows[0].entries[2].term == 3
     assert "nextIndex" not in words(svg_of(overwrite))
 
 
+@pytest.mark.thorough
 def test_a_scripts_writes_are_drawn(deck):
     *_, last = deck("# @layout logs\nwait settled\nput x 1\n")
     assert "x=1" in words(svg_of(last))
 
 
+@pytest.mark.thorough
 def test_a_second_election_in_one_term_is_marked_as_an_alternative(deck):
     captions = {shot.title: shot.caption for shot in deck("A: 1\nB: 1 2\nC: 1 3")}
     assert not captions["A cannot win"].startswith("Back to")

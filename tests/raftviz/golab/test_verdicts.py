@@ -11,8 +11,6 @@ from tests.raftviz.cli.test_main import raftviz
 from tests.raftviz.golab.runs import findings, passes, run
 from tests.raftviz.golab.trees import place
 
-pytestmark = pytest.mark.thorough
-
 TWO_CANDIDATES = """
     cut 1 3
     timeout 1
@@ -44,28 +42,33 @@ def violation(result):
     return re.search(r"  (\w[\w -]+ is violated: .*)", result.transcript)[1]
 
 
+@pytest.mark.thorough
 def test_an_elector_that_persists_is_not_accused(lab):
     passes(lab(), f"{TWO_CANDIDATES}\nexpect leader == 1 && s3.term == 1 && leaders == 1")
 
 
+@pytest.mark.thorough
 def test_a_denial_with_another_field_that_is_true_is_no_vote(lab):
     option = lab("says-ok")
     assert findings(option)["votes"] == VOTES_ARE_CHECKED
     assert votes(passes(option, TWO_CANDIDATES), 2) == [(1, 1)]
 
 
+@pytest.mark.thorough
 def test_a_pre_vote_with_the_current_term_is_no_vote(lab):
     option = lab("asks-first")
     assert findings(option)["votes"] == VOTES_ARE_CHECKED
     assert votes(passes(option, TWO_ELECTIONS), 3) == [(1, 1), (2, 2)]
 
 
+@pytest.mark.thorough
 def test_votes_are_not_checked_if_pre_votes_look_like_them(lab):
     option = lab("asks-first obscurely")
     assert findings(option)["votes"].startswith("not checked")
     assert votes(passes(option, f"{TWO_ELECTIONS}\nexpect leader == 2"), 3) == []
 
 
+@pytest.mark.thorough
 def test_a_candidate_that_gives_up_may_vote_again_in_its_term(lab):
     result = passes(lab("gives-up"), "kill 2\ntimeout 1,3\nwait 50ms\nexpect leaders == 0")
     assert (votes(result, 1), votes(result, 3)) == ([(1, 3)], [(1, 1)])
@@ -78,18 +81,21 @@ def test_a_vote_that_is_not_persisted(lab):
     assert "persist()" in text
 
 
+@pytest.mark.thorough
 def test_a_term_that_is_not_persisted(lab):
     text = violation(run(lab("forgets-term"), TWO_CANDIDATES))
     assert text.startswith("Stable Storage is violated: S2 restarts in term 0")
     assert "persist()" in text
 
 
+@pytest.mark.thorough
 @pytest.mark.parametrize("year", [2020, 2026])
 def test_a_gap_on_apply_ch(year, lab):
     text = violation(run(lab("dictator skips", year), THREE_PUTS))
     assert "S2 sends CommandIndex 3 on applyCh, but the service expects 2" in text
 
 
+@pytest.mark.thorough
 @pytest.mark.parametrize(
     ("year", "snapshots", "is_rejected"),
     [(2026, 5, True), (2026, 0, False), (2024, 5, True), (2021, 5, False)],
@@ -104,6 +110,7 @@ def test_a_repeat_on_apply_ch_fails_only_where_the_course_rejects_it(
         assert result.status == 0, result.transcript
 
 
+@pytest.mark.thorough
 @pytest.mark.parametrize("shape", ["dummy", "map"])
 def test_different_commands_at_one_index_need_no_log(shape, lab):
     text = violation(run(lab(f"dictator diverges {shape}"), THREE_PUTS))
@@ -111,12 +118,14 @@ def test_different_commands_at_one_index_need_no_log(shape, lab):
     assert "applyCh" in text
 
 
+@pytest.mark.thorough
 def test_a_panic_names_the_students_line(lab):
     result = run(lab("panics"), "timeout 1\nwait 20ms")
     assert result.status == 1
     assert f"panic at {place('panic')} (RequestVote): runtime error: index" in result.transcript
 
 
+@pytest.mark.thorough
 @pytest.mark.parametrize("candidates", ["1", "all"], ids=["others-run", "all-hang"])
 def test_a_deadlock_names_the_lines_at_which_goroutines_wait(candidates, lab):
     result = run(lab("deadlocks"), f"timeout {candidates}\nwait 12s", servers=2)
@@ -127,6 +136,7 @@ def test_a_deadlock_names_the_lines_at_which_goroutines_wait(candidates, lab):
     assert any(f"(GetState) from {place('deadlock')} (RequestVote)" in line for line in places)
 
 
+@pytest.mark.thorough
 def test_seeds_find_a_race_by_a_stall_and_print_commands_that_work(lab):
     """One of the first seeds finds the race. The others serve if the plans change."""
     option = lab("races")
@@ -147,5 +157,6 @@ def test_seeds_find_a_race_by_a_stall_and_print_commands_that_work(lab):
     assert raftviz("run", "-", option, given=script).exit_code == 0
 
 
+@pytest.mark.thorough
 def test_the_whole_range_is_measured_of_a_timeout_that_each_server_draws_once(lab):
     assert re.match("elections after 300 to 5[05]0 ms", findings(lab("draws-once"))["timeouts"])

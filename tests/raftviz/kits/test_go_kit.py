@@ -15,7 +15,6 @@ from tests.raftviz.kits.driver import driven
 PROGRAMS = ROOT / "tests" / "programs" / "go"
 
 pytestmark = [
-    pytest.mark.thorough,
     pytest.mark.usefixtures("no_zygote"),
     pytest.mark.skipif(shutil.which("go") is None, reason="Go is not installed"),
 ]
@@ -54,12 +53,14 @@ def test_the_skeleton_runs_and_its_prints_are_events(built):
     assert printed(events) == ["n1 asks for my vote in term 1"] * 2
 
 
+@pytest.mark.thorough
 def test_a_first_election_takes_at_most_60_lines(built):
     source = (PROGRAMS / "election" / "server.go").read_text(encoding="utf-8")
     assert sum(map(bool, source.splitlines())) <= 60
     run(built("election"), "wait leader != 0\nkill leader\nwait leader != 0", "--seed=1")
 
 
+@pytest.mark.thorough
 def test_raft_replicates_survives_restarts_and_repeats_by_its_seed(built):
     script = """
         wait leader != 0
@@ -85,11 +86,13 @@ def test_raft_replicates_survives_restarts_and_repeats_by_its_seed(built):
     assert first[1:] != other[1:]
 
 
+@pytest.mark.thorough
 def test_raft_runs_in_real_time(built):
     script = "load 20/s\nwait size(s1.kv) > 0 within 30s"  # a change of leader may lose a write
     run(built("raft"), script, "--real-time")
 
 
+@pytest.mark.thorough
 def test_only_changes_are_reported_and_before_the_messages(built, tmp_path):
     def append(term, previous, *terms):
         entries = [{"term": number} for number in terms]
@@ -107,6 +110,7 @@ def test_only_changes_are_reported_and_before_the_messages(built, tmp_path):
         assert append(2, 1, 2) == {}
 
 
+@pytest.mark.thorough
 def test_the_first_report_has_the_log_even_if_it_is_empty(built, tmp_path):
     """Otherwise the lab would assume that the log of the previous process has survived."""
     with driven(built("raft")) as node:
@@ -114,6 +118,7 @@ def test_the_first_report_has_the_log_even_if_it_is_empty(built, tmp_path):
     assert (state["from"], state["log"]) == (1, [])
 
 
+@pytest.mark.thorough
 def test_a_save_writes_only_the_changes_of_a_log(built, tmp_path):
     def append(term, previous, count):
         fields = {"prev_log_index": previous, "prev_log_term": min(previous, 1)}
@@ -130,6 +135,7 @@ def test_a_save_writes_only_the_changes_of_a_log(built, tmp_path):
     assert state["log"] == [{"term": 1}] * 90 + [{"term": 2}]
 
 
+@pytest.mark.thorough
 def test_a_save_that_a_kill_interrupts_leaves_the_earlier_state(built, tmp_path):
     with driven(built("raft")) as node:
         node.init_in_lockstep(tmp_path)
@@ -144,6 +150,7 @@ def test_a_save_that_a_kill_interrupts_leaves_the_earlier_state(built, tmp_path)
         assert node.init_in_lockstep(tmp_path)[0]["term"] == 8
 
 
+@pytest.mark.thorough
 def test_a_message_without_a_handler_names_the_missing_one(built, tmp_path):
     text = 'Run has no handler On("write", ...)'
     with driven(built()) as node:
@@ -154,6 +161,7 @@ def test_a_message_without_a_handler_names_the_missing_one(built, tmp_path):
         assert f"ignored a message from n2: {text}" in node.end()[1]
 
 
+@pytest.mark.thorough
 def test_a_body_that_does_not_fit_its_struct_ends_the_process_and_is_quoted(built):
     with driven(built()) as node:
         node.init()
@@ -163,6 +171,7 @@ def test_a_body_that_does_not_fit_its_struct_ends_the_process_and_is_quoted(buil
     assert errors.startswith('cannot decode {"type": "request_vote", "term": "one"}: ')
 
 
+@pytest.mark.thorough
 def test_under_maelstrom_it_keeps_its_own_time_and_sends_nothing_to_the_lab(built):
     with driven(built("raft")) as node:
         node.send("n2", "request_vote", term=9)  # before init
@@ -171,6 +180,7 @@ def test_under_maelstrom_it_keeps_its_own_time_and_sends_nothing_to_the_lab(buil
         assert (request["dest"], request["body"]["term"]) == ("n2", 1)
 
 
+@pytest.mark.thorough
 def test_the_store_replies_in_the_shapes_of_maelstroms_lin_kv(built):
     with driven(built("raft")) as node:
         node.init(nodes=["n1"], election_timeout=[0, 0])
@@ -184,6 +194,7 @@ def test_the_store_replies_in_the_shapes_of_maelstroms_lin_kv(built):
             assert node.receive() == {"src": "n1", "dest": "c1", "body": reply | {"in_reply_to": 9}}
 
 
+@pytest.mark.thorough
 def test_a_forwarded_request_keeps_its_client(built):
     with driven(built("raft")) as node:
         node.init(election_timeout=[3600, 3600])
@@ -194,11 +205,13 @@ def test_a_forwarded_request_keeps_its_client(built):
         assert node.receive() == {"src": "c1", "dest": "n2", "body": body}
 
 
+@pytest.mark.thorough
 def test_the_flags_of_the_other_protocol_end_it_with_a_hint(built):
     with driven(f"{built()} --held --listen 127.0.0.1:0") as node:
         assert node.end() == (1, "add --maelstrom\n")
 
 
+@pytest.mark.thorough
 def test_a_timer_that_lets_no_time_pass_is_an_error(built):
     with driven(built("election")) as node:
         node.init(lockstep=True, now=0, election_timeout=[0, 0])

@@ -59,7 +59,7 @@ def true(core):
 
 
 @pytest.mark.parametrize("seed", few(range(1, 61), 6))
-@pytest.mark.thorough
+@pytest.mark.thorough_variants
 def test_the_view_shows_each_server_as_it_is(seed):
     chance = random.Random(seed)
 

@@ -11,8 +11,6 @@ from raftviz.lab.launch.batch import run_batch
 from raftviz.model.events import Verdict
 from raftviz.tui.state.moment import Moment
 
-pytestmark = pytest.mark.thorough
-
 LED = "timeout 1; wait settled"
 WRITTEN = f"{LED}; put x 1; wait settled"
 FOUNDED_AGAIN = f"{WRITTEN}; kill all; disk 2,3 wipe; restart 2 3; timeout 2; wait 100ms"
@@ -29,6 +27,7 @@ def failures(scene, *flags):
     return lines
 
 
+@pytest.mark.thorough_variants
 @pytest.mark.parametrize(
     ("scene", "preface"),
     [
@@ -41,6 +40,7 @@ def test_a_script_names_the_wipes(scene, preface):
         assert preface in line
 
 
+@pytest.mark.thorough
 def test_an_exit_on_an_invariant_names_the_wipe():
     scene = (
         f"{BEHIND}; isolate 1; kill 2; disk 2 wipe; restart 2; heal all; isolate 1; "
@@ -50,6 +50,7 @@ def test_an_exit_on_an_invariant_names_the_wipe():
     assert any("S1 exited unexpectedly: after S2's disk was wiped, " in line for line in lines)
 
 
+@pytest.mark.thorough
 def test_a_wipe_from_which_the_server_recovered_is_not_named():
     scene = f"{WRITTEN}; kill 3; disk 3 wipe; restart 3; wait 1s; timeout 2 3; wait 100ms"
     lines = failures(scene, "--break", "vote-twice")
@@ -57,6 +58,7 @@ def test_a_wipe_from_which_the_server_recovered_is_not_named():
     assert not any("wiped" in line for line in lines)
 
 
+@pytest.mark.thorough
 @pytest.mark.parametrize("conceals", [False, True])
 def test_the_caption_names_the_wipes_unless_a_lesson_conceals_faults(conceals):
     async def play(lab):

@@ -67,7 +67,7 @@ def script_lines_blamed(raw: bytes) -> list[int]:
     return []
 
 
-@pytest.mark.thorough
+@pytest.mark.thorough_variants
 @pytest.mark.parametrize("count", [100, pytest.param(sample.size(10_000), marks=pytest.mark.slow)])
 def test_a_mutated_file_is_read_or_refused_with_its_line(count: int) -> None:
     chance = random.Random(sample.seed(1))

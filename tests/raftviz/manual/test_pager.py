@@ -12,7 +12,6 @@ from raftviz.tui.manual.pager import ManualPager
 from raftviz.tui.manual.typeset import is_website, typeset
 from raftviz.tui.output.screenshot import rows_of
 
-pytestmark = pytest.mark.thorough
 MANUAL = Manual()
 WIDTH = 77
 """The width of the text on a terminal of 80 columns."""
@@ -22,6 +21,7 @@ def letters(text):
     return Counter(re.findall(r"\w", text))
 
 
+@pytest.mark.thorough
 @pytest.mark.parametrize("name", MANUAL.pages)
 def test_a_page_loses_nothing_at_80_columns_and_its_links_lead_somewhere(name):
     page = MANUAL.pages[name]
@@ -53,6 +53,7 @@ def screen(app):
     return ["".join(segment.text for segment in row)[:-1].strip() for row in rows_of(app)]
 
 
+@pytest.mark.thorough
 async def test_the_pager_opens_at_a_section(pager):
     async with pager("two#far").run_test() as pilot:
         await pilot.pause()
@@ -79,6 +80,7 @@ async def test_a_search_scrolls_to_its_match(pager):
         assert "not on this page: q" in screen(pilot.app)
 
 
+@pytest.mark.thorough
 async def test_a_search_finds_a_phrase_that_is_wrapped(pager):
     async with pager("three").run_test() as pilot:
         await pilot.press("slash", *"split", "space", *"phrase", "enter")
@@ -86,6 +88,7 @@ async def test_a_search_finds_a_phrase_that_is_wrapped(pager):
         assert "split phrase: 1 of 1" in screen(pilot.app)
 
 
+@pytest.mark.thorough
 @pytest.mark.parametrize("key", ["escape", "ctrl+c"])
 async def test_a_query_can_be_abandoned(pager, key):
     async with pager("one").run_test() as pilot:
@@ -93,12 +96,14 @@ async def test_a_query_can_be_abandoned(pager, key):
         assert "raftviz manual one" in screen(pilot.app)
 
 
+@pytest.mark.thorough
 async def test_a_link_to_a_source_file_shows_its_path(pager):
     async with pager("three").run_test() as pilot:
         await pilot.pause()
         assert "It (src/a.go in the repository)" in screen(pilot.app)
 
 
+@pytest.mark.thorough
 async def test_a_query_that_arrives_at_once_is_not_taken_for_commands(pager):
     async with pager("one").run_test() as pilot:
         for key, character in [("slash", "/"), ("n", "n"), ("e", "e"), ("enter", None)]:

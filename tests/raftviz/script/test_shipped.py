@@ -11,7 +11,7 @@ from raftviz.script.walkthrough import WalkthroughRun
 OTHER = LabOptions(servers=2, seed=7, in_process=True, pre_vote=True, textbook=True, delay=0.04)
 
 
-@pytest.mark.thorough
+@pytest.mark.thorough_variants
 @pytest.mark.parametrize("name", scenarios.names())
 async def test_a_scenario_meets_its_expectations_in_another_lab(name):
     walkthrough = scenario_walkthrough(name)

@@ -26,7 +26,7 @@ def status(stage, *flags, taught):
     return result["status"]
 
 
-@pytest.mark.thorough
+@pytest.mark.thorough_variants
 @pytest.mark.parametrize("stage", NAMES)
 def test_a_rung_passes_its_stage(stage):
     assert status(stage, taught=stage) == "passed"

@@ -10,7 +10,6 @@ from raftviz.environment.exit_status import INCOMPLETE
 from tests.programs import kv_raft
 
 
-@pytest.mark.thorough
 @pytest.mark.processes
 def test_a_check_that_reaches_its_time_limit_neither_passes_nor_fails():
     flags = ["--json", "--time-limit", "1", "--maelstrom", "--program", f"all={kv_raft(level=2)}"]

@@ -134,7 +134,7 @@ class Player:
         await self.student.wait(lambda: state.prompt.last_command.answer is not None)
 
 
-@pytest.mark.thorough
+@pytest.mark.thorough_variants
 @pytest.mark.parametrize(("name", "lesson"), list(tasks()))
 async def test_a_task_is_solved_by_gestures(name, lesson):
     async with student_of(lesson, NARROW) as student:

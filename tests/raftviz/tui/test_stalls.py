@@ -8,8 +8,6 @@ from tests.raftviz.tui.test_gestures import command
 from tests.raftviz.tui.test_mouse import click
 from tests.raftviz.tui.test_new_lab import explorer_with_new_labs, until
 
-pytestmark = pytest.mark.thorough
-
 SLOW_DISKS = "advance 500ms\ndisk all slow 400ms\nkill leader\nadvance 4s"
 
 
@@ -42,6 +40,7 @@ async def test_a_stall_is_explained_until_its_remedy_ends_it():
         assert "stalled" not in text_of(pilot)
 
 
+@pytest.mark.thorough
 async def test_the_menu_opens_with_its_evidence_so_that_the_remedies_do_not_move(monkeypatch):
     monkeypatch.setattr(MenuScreen, "follow", lambda *_, **__: None)  # no later frame adds it
     async with explorer_with_new_labs() as (pilot, _):
@@ -51,6 +50,7 @@ async def test_the_menu_opens_with_its_evidence_so_that_the_remedies_do_not_move
         assert pilot.app.state.stall.evidence[0] in text_of(pilot)
 
 
+@pytest.mark.thorough
 async def test_a_what_if_with_longer_timeouts_runs_on_to_its_first_election():
     async with explorer_with_new_labs() as (pilot, _):
         state = pilot.app.state
@@ -65,6 +65,7 @@ async def test_a_what_if_with_longer_timeouts_runs_on_to_its_first_election():
         assert state.view.leader
 
 
+@pytest.mark.thorough
 async def test_the_header_the_caption_and_the_footer_lead_to_the_evidence_and_on_to_the_rules():
     async with explorer_with_new_labs() as (pilot, _):
         await command(pilot, SLOW_DISKS)
@@ -80,6 +81,7 @@ async def test_the_header_the_caption_and_the_footer_lead_to_the_evidence_and_on
         assert not isinstance(pilot.app.screen, MenuScreen)
 
 
+@pytest.mark.thorough
 async def test_single_steps_and_crashes_keep_their_captions_during_a_stall():
     async with explorer_with_new_labs() as (pilot, _):
         state = pilot.app.state
@@ -92,6 +94,7 @@ async def test_single_steps_and_crashes_keep_their_captions_during_a_stall():
             assert f"S{alive}" in caption_of(pilot)
 
 
+@pytest.mark.thorough
 async def test_a_step_down_and_a_new_leader_keep_their_captions_during_a_stall():
     async with explorer_with_new_labs() as (pilot, _):
         await command(pilot, "timeout 1\nadvance 500ms\ncut 1,2,3,4 -> 5\nadvance 3s")
@@ -102,6 +105,7 @@ async def test_a_step_down_and_a_new_leader_keep_their_captions_during_a_stall()
             assert caption in caption_of(pilot)
 
 
+@pytest.mark.thorough
 async def test_a_lesson_hides_the_cause_with_its_faults_and_the_stall_with_its_captions():
     async with explorer_with_new_labs() as (pilot, _):
         state = pilot.app.state

@@ -9,11 +9,10 @@ from tests.raftviz.script.test_failure import find
 from tests.raftviz.tui.test_new_lab import explorer_with_new_labs, until
 from tests.raftviz.tui.test_way_back import undo
 
-pytestmark = pytest.mark.thorough
-
 SCRIPT = "rate 1\nkill 2 3\nexpect term == 99 within 400ms\n"
 
 
+@pytest.mark.thorough_variants
 @pytest.mark.parametrize("heading", ["", "# @scene Alone\n"], ids=["plain", "staged"])
 async def test_the_verdict_is_not_the_caption_of_the_past_or_after_an_undo(heading):
     walkthrough = await asyncio.to_thread(find, heading + SCRIPT)

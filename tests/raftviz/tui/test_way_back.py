@@ -9,8 +9,6 @@ from tests.raftviz.tui.test_gestures import command
 from tests.raftviz.tui.test_mouse import click
 from tests.raftviz.tui.test_new_lab import explorer_with_new_labs, until
 
-pytestmark = pytest.mark.thorough
-
 
 async def undo(pilot):
     state = pilot.app.state
@@ -38,6 +36,7 @@ async def test_undo_takes_back_the_changes_of_one_instant_singly():
         assert await undo(pilot) == NOTHING_TO_UNDO
 
 
+@pytest.mark.thorough
 async def test_a_burst_of_undos_takes_back_two_changes_and_time_runs_on():
     async with explorer_with_new_labs() as (pilot, _):
         for text in ("timeout 1", "advance 1s", "rate 1", "kill 2", "put x 1", "kill 3", "get x"):
@@ -51,6 +50,7 @@ async def test_a_burst_of_undos_takes_back_two_changes_and_time_runs_on():
         assert (dead(pilot), view.operations, view.clock.rate) == ([2], [], 1 / 20)
 
 
+@pytest.mark.thorough
 async def test_a_lesson_keeps_its_scene_and_heal_names_no_fault_in_it():
     async with explorer_with_new_labs(load(outlines()[2].name)) as (pilot, labs):
         await until(pilot, lambda: pilot.app.state.view.lesson_step)
@@ -61,6 +61,7 @@ async def test_a_lesson_keeps_its_scene_and_heal_names_no_fault_in_it():
         assert "clock" not in (await labs[0].command("heal")).text
 
 
+@pytest.mark.thorough
 async def test_the_header_counts_faults_beside_two_leaders_and_a_click_lists_them():
     async with explorer_with_new_labs() as (pilot, _):
         assert "fault" not in text_of(pilot).splitlines()[0]
@@ -72,6 +73,7 @@ async def test_the_header_counts_faults_beside_two_leaders_and_a_click_lists_the
         await until(pilot, lambda: "partition S1 S3 | S2 S4 S5" in text_of(pilot))
 
 
+@pytest.mark.thorough
 @pytest.mark.parametrize("script", ["rate 1/1000\nwait 1s\nkill 2", "advance 1s\nkill 2"])
 async def test_undo_takes_back_the_last_line_of_a_script(script):
     async with explorer_with_new_labs() as (pilot, _):
@@ -80,6 +82,7 @@ async def test_undo_takes_back_the_last_line_of_a_script(script):
         assert dead(pilot) == []
 
 
+@pytest.mark.thorough
 async def test_later_commands_wait_for_undo_and_for_the_removal_of_all_faults():
     async with explorer_with_new_labs() as (pilot, _):
         actions = pilot.app.actions

@@ -29,7 +29,6 @@ def record(call, names=("tour", "figure-8")):
     return json.loads(done.stdout)
 
 
-@pytest.mark.thorough
 def test_the_tour_moves_at_once_and_later_steps_wait_for_the_reader(tmp_path, monkeypatch):
     monkeypatch.setenv("XDG_DATA_HOME", str(tmp_path))
     first, second, _ = record("tour(film.PHONE)")["tour"]

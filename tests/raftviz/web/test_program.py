@@ -10,8 +10,6 @@ import sysconfig
 from importlib.util import cache_from_source
 from pathlib import Path
 
-import pytest
-
 import raftviz
 from raftviz.api.lab import Lab
 from raftviz.api.options import LabOptions
@@ -129,7 +127,6 @@ def copy_bytecode(folder: Path) -> None:
                 shutil.copyfile(bytecode, cache_from_source(module))
 
 
-@pytest.mark.thorough
 def test_it_elects_a_leader_and_another_when_a_key_kills_that_one(tmp_path: Path) -> None:
     gather(tmp_path)
     copy_bytecode(tmp_path)

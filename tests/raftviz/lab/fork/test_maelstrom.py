@@ -19,7 +19,7 @@ from tests.raftviz.cli.test_main import raftviz
 from tests.raftviz.conftest import WatchedLab
 from tests.raftviz.lab.fork.test_begin import cluster_events
 
-pytestmark = [pytest.mark.thorough, pytest.mark.usefixtures("forked_programs")]
+pytestmark = pytest.mark.usefixtures("forked_programs")
 
 SCRIPT = """
     freeze
@@ -102,6 +102,7 @@ async def open_with(recording, tmp_path):
         await lab.close()
 
 
+@pytest.mark.thorough
 def test_frozen_time_steps_through_an_election(events):
     given = [event for event in events if isinstance(event.what, CommandGiven)][1:5]
     assert [(event.virtual_time, event.what.answer) for event in given] == [
@@ -131,6 +132,7 @@ def test_a_live_run_rewinds_and_answers_a_what_if(tmp_path):
     assert record(tmp_path / "run", programs, main) == [True, False, True]
 
 
+@pytest.mark.thorough
 @pytest.mark.parametrize(
     ("before", "after"), [(PRINTING,) * 2, (QUIET, PRINTING), (PRINTING, QUIET)]
 )
@@ -156,6 +158,7 @@ def test_a_live_fork_continues_like_the_original_whatever_it_prints(tmp_path, be
     record(tmp_path / "run", write(tmp_path / "server.py", before), main)
 
 
+@pytest.mark.thorough
 async def test_a_recording_forks_at_its_moment_without_its_prints_and_again(open_with, events):
     lab = await open_with(QUIET)
     printed = next(
@@ -166,6 +169,7 @@ async def test_a_recording_forks_at_its_moment_without_its_prints_and_again(open
         assert answer.text == f"forked at {clock_text(moment.virtual_time)}; time is frozen"
 
 
+@pytest.mark.thorough
 async def test_a_program_that_behaves_differently_forks_only_before_it_does(open_with, events):
     lab, moment = await open_with(WITHHOLDING), second_candidacy(events)
     late = await lab.command("fork now")
@@ -174,6 +178,7 @@ async def test_a_program_that_behaves_differently_forks_only_before_it_does(open
     assert (await lab.command(f"fork event {moment.sequence}")).ok
 
 
+@pytest.mark.thorough
 async def test_a_what_if_of_a_recording_runs_the_program(open_with):
     lab = WatchedLab(await open_with(QUIET))
     await lab.do("fork now without kill 2")
@@ -181,6 +186,7 @@ async def test_a_what_if_of_a_recording_runs_the_program(open_with):
     await lab.close()
 
 
+@pytest.mark.thorough
 def test_compare_takes_the_protocol_from_the_recording(recording):
     change = "--if", "without kill 2"
     result = raftviz("compare", str(recording), *change, f"--program=all={kv_raft()}")
@@ -188,6 +194,7 @@ def test_compare_takes_the_protocol_from_the_recording(recording):
     assert "S2 crashed: killed" in result.stdout
 
 
+@pytest.mark.thorough
 @pytest.mark.parametrize("setting", ["pre-vote", "check-quorum", "one-entry"])
 def test_a_what_if_refuses_a_setting_that_the_program_never_gets(recording, setting):
     change = "--if", f"with {setting}"
@@ -196,6 +203,7 @@ def test_a_what_if_refuses_a_setting_that_the_program_never_gets(recording, sett
     assert "has no effect on a Maelstrom program" in result.stderr
 
 
+@pytest.mark.thorough
 def test_a_script_with_such_a_setting_runs_with_a_warning(tmp_path):
     script = tmp_path / "script.txt"
     script.write_text("#!/usr/bin/env -S raftviz run --servers 1 --one-entry\nwait 1ms\n")

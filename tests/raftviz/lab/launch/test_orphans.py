@@ -64,7 +64,7 @@ class Run:
         await asyncio.to_thread(assert_all_exit, self.temp)
 
 
-@pytest.mark.thorough
+@pytest.mark.thorough_variants
 @pytest.mark.parametrize("state", only(STATES, "running", "all paused", "frozen and paused"))
 async def test_when_the_owner_is_killed_everything_ends(tmp_path, state):
     run = await Run.start(tmp_path, STATES[state])
@@ -74,7 +74,7 @@ async def test_when_the_owner_is_killed_everything_ends(tmp_path, state):
     assert list(tmp_path.iterdir()) == [], "the run's directory is gone, too"
 
 
-@pytest.mark.thorough
+@pytest.mark.thorough_variants
 @pytest.mark.parametrize("state", only(STATES, "running", "all paused"))
 async def test_when_the_lab_is_killed_its_servers_end(tmp_path, state, monkeypatch):
     run = await Run.start(tmp_path, STATES[state])

@@ -13,7 +13,6 @@ ESCAPE = "\x1b[27u"
 WORD = "ありがとうございました"
 
 
-@pytest.mark.thorough
 @pytest.mark.skipif(sys.platform == "win32", reason="Windows has no pseudo-terminals")
 def test_the_explorer_requests_only_unambiguous_keys_and_a_long_word_arrives():
     with explorer_on_pty() as terminal:

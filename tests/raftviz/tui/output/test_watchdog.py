@@ -23,7 +23,7 @@ main()
 RESTORING = {"main screen": "?1049l", "cursor": "?25h", "mouse": "?1003l", "paste": "?2004l"}
 
 
-@pytest.mark.thorough
+@pytest.mark.thorough_variants
 @pytest.mark.parametrize("hang", ["await asyncio.Event().wait()", "threading.Event().wait()"])
 def test_ctrl_c_ends_a_hung_explorer_and_restores_the_terminal(hang):
     with explorer_on_pty(program=("-c", PROGRAM.format(hang=hang))) as terminal:

@@ -15,7 +15,7 @@ from tests.raftviz.tui.scenes import replication
 WIDE_REPLY, NARROW_REPLY, ALT_F3 = (8, 1), (4, 1), (8, 0)
 
 
-@pytest.mark.thorough
+@pytest.mark.thorough_variants
 @pytest.mark.parametrize(
     ("reply", "saved", "flag", "is_ascii"),
     [

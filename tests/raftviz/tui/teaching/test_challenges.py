@@ -15,7 +15,6 @@ from tests.gallery.student import student_of
 from tests.raftviz.lesson.test_challenges import DEPOSE, OWN, WEEK
 
 SMALL = 80, 24
-pytestmark = pytest.mark.thorough
 
 
 async def test_a_solution_by_keys_is_saved_and_replays(tmp_path):
@@ -43,6 +42,7 @@ async def test_a_solution_by_keys_is_saved_and_replays(tmp_path):
     assert await asyncio.to_thread(replay, challenges(OWN), DEPOSE, saved) == 3
 
 
+@pytest.mark.thorough
 async def test_a_solution_that_cannot_be_saved_is_not_done(tmp_path):
     answers = SavedAnswers(HandIn(WEEK, "alice"), tmp_path)
     async with student_of(answers.quiz(OWN), SMALL) as student:
@@ -52,6 +52,7 @@ async def test_a_solution_that_cannot_be_saved_is_not_done(tmp_path):
         assert student.run.done == set()
 
 
+@pytest.mark.thorough
 def test_lesson_check_reports_a_solution_over_par():
     lesson, problems = load(OWN), []
     lesson = replace(lesson, steps=(replace(lesson.steps[DEPOSE], par=1),))
@@ -59,6 +60,7 @@ def test_lesson_check_reports_a_solution_over_par():
     assert problems == ["its solution has 2 commands, but par is 1"]
 
 
+@pytest.mark.thorough
 def test_a_link_opens_the_built_in_challenges():
     request = parse_link("?homework=week4.challenges&student=alice")
     assert request.guide.steps == challenges(None).steps

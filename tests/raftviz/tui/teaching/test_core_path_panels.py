@@ -10,14 +10,13 @@ from raftviz.lesson.saved_progress import LessonProgress, ProgressStore
 from tests.gallery.student import student_of
 from tests.raftviz.tui.harness import NARROW
 
-pytestmark = pytest.mark.thorough
-
 
 @pytest.fixture
 def progress(tmp_path):
     return ProgressStore(tmp_path / "progress.json")
 
 
+@pytest.mark.thorough
 async def test_the_quiz_resumes_with_its_answers_and_leads_to_the_challenges(progress):
     async with student_of(load("core-quiz"), NARROW, progress=progress) as student:
         await student.answer(student.run.step.question.answer)

@@ -7,7 +7,7 @@ from tests.gallery.student import student_of
 from tests.raftviz.tui.harness import NARROW
 
 
-@pytest.mark.thorough
+@pytest.mark.thorough_variants
 @pytest.mark.parametrize(
     ("name", "step_id", "mark"),
     [

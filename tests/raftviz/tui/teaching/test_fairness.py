@@ -15,7 +15,6 @@ from tests.gallery.student import student_of
 from tests.raftviz.tui.harness import NARROW, WIDE
 from tests.raftviz.tui.teaching.test_guidance import LESSON, QUESTION, STEP
 
-pytestmark = pytest.mark.thorough
 TASK = replace(STEP, question=None)
 
 
@@ -23,6 +22,7 @@ def lesson_of(*steps):
     return replace(LESSON, steps=tuple(replace(step, id=f"s{n}") for n, step in enumerate(steps)))
 
 
+@pytest.mark.thorough_variants
 @pytest.mark.parametrize(
     ("lesson", "in_class", "keys"),
     [(LESSON, False, "b"), (LESSON, True, "nnn"), (compose(eligible([LESSON])), False, "b")],
@@ -43,6 +43,7 @@ async def test_title_caption_and_events_appear_only_with_the_answer(lesson, in_c
         assert student.app.panels.feed._lines()
 
 
+@pytest.mark.thorough
 @pytest.mark.parametrize("layout", ["cluster", "logs"])
 async def test_verdicts_on_the_cluster_appear_only_with_the_answer(layout):
     scene = "freeze", "partition 1 2 3 | 4 5", "break vote-twice in 2"
@@ -55,6 +56,7 @@ async def test_verdicts_on_the_cluster_appear_only_with_the_answer(layout):
         assert [verdict for verdict in verdicts if verdict in student.text()] == verdicts
 
 
+@pytest.mark.thorough
 async def test_the_list_of_steps_names_an_unanswered_step_by_its_question():
     async with student_of(lesson_of(STEP, replace(STEP, title="S1 stays")), NARROW) as student:
         await student.press("b", "j")
@@ -62,6 +64,7 @@ async def test_the_list_of_steps_names_an_unanswered_step_by_its_question():
         assert f"2  {QUESTION.text}" in student.text()
 
 
+@pytest.mark.thorough
 async def test_a_step_can_hide_the_caption():
     async with student_of(lesson_of(replace(TASK, hidden={"captions"}), TASK), NARROW) as student:
         state = student.app.state
@@ -70,6 +73,7 @@ async def test_a_step_can_hide_the_caption():
         assert state.live.caption.line.headline in student.text()
 
 
+@pytest.mark.thorough
 @pytest.mark.parametrize("is_quiz", [False, True], ids=["lesson", "quiz"])
 @pytest.mark.parametrize("key", ["n", "pagedown"])
 async def test_skipping_a_question_takes_a_second_press(is_quiz, key):
@@ -89,6 +93,7 @@ async def test_skipping_a_question_takes_a_second_press(is_quiz, key):
         assert UNANSWERED not in student.text()
 
 
+@pytest.mark.thorough
 async def test_an_answer_removes_the_warning_about_skipping():
     async with student_of(LESSON, NARROW) as student:
         await student.press("n", "b")
@@ -97,12 +102,14 @@ async def test_an_answer_removes_the_warning_about_skipping():
         assert UNANSWERED not in student.text()
 
 
+@pytest.mark.thorough
 async def test_a_quiz_refuses_to_step_before_the_answer():
     async with student_of(compose(eligible([LESSON])), NARROW) as student:
         await student.press("full_stop")
         assert "answer first" in student.text()
 
 
+@pytest.mark.thorough
 async def test_a_finished_step_shows_its_explanation_and_can_be_done_again():
     async with student_of(lesson_of(TASK, TASK), NARROW) as student:
         await student.solve()
@@ -114,6 +121,7 @@ async def test_a_finished_step_shows_its_explanation_and_can_be_done_again():
         assert await student.solve()
 
 
+@pytest.mark.thorough
 async def test_a_refused_read_takes_one_line_and_the_keys_go_on_working():
     step = replace(TASK, settings="textbook", scene=("freeze",))
     async with student_of(lesson_of(step), NARROW) as student:
@@ -124,6 +132,7 @@ async def test_a_refused_read_takes_one_line_and_the_keys_go_on_working():
         assert student.app.state.selection.chosen == 3
 
 
+@pytest.mark.thorough
 async def test_space_does_not_interrupt_the_set_up():
     async with student_of(lesson_of(TASK), NARROW) as student:
         student.panel.again()
@@ -133,6 +142,7 @@ async def test_space_does_not_interrupt_the_set_up():
         assert await student.solve()
 
 
+@pytest.mark.thorough
 @pytest.mark.parametrize("line", ["put x 1", "load 5"])
 async def test_a_command_without_its_colon_gets_a_hint(line, monkeypatch):
     monkeypatch.setattr(keyboard, "WORD_PAUSE", float("inf"))
@@ -148,18 +158,21 @@ async def test_a_command_without_its_colon_gets_a_hint(line, monkeypatch):
         assert await student.solve()
 
 
+@pytest.mark.thorough
 async def test_get_without_its_colon_is_completed():
     async with student_of(lesson_of(TASK), NARROW) as student:
         await student.press("g", "e", "t", "space", "x")
         assert student.app.panels.line.value == "get x"
 
 
+@pytest.mark.thorough
 def test_keys_with_a_pause_between_them_are_shortcuts():
     bare, first, second = keyboard.BareCommand(), Key("s", "s"), Key("t", "t")
     second.time = first.time + 2 * keyboard.WORD_PAUSE
     assert (bare.takes(first), bare.takes(second)) == (False, False)
 
 
+@pytest.mark.thorough
 async def test_a_step_ignores_the_saved_layout_and_saves_none():
     store = MemoryStore()
     store.save("layout", "logs")

@@ -18,8 +18,6 @@ from tests.raftviz.tui.harness import NARROW, WIDE, explorer, lab_of, show, text
 from tests.raftviz.tui.scenes import replication
 from tests.raftviz.tui.screens.test_palette import burst
 
-pytestmark = pytest.mark.thorough
-
 OF_A_STEP = "S1 has crashed, and S5 has timed out first"
 FIRST_USE = """
 import asyncio, sys
@@ -37,6 +35,7 @@ asyncio.run(main())
 """
 
 
+@pytest.mark.thorough
 def test_the_search_is_imported_at_its_first_use(pytestconfig):
     command = [sys.executable, "-c", FIRST_USE]
     subprocess.run(command, check=True, timeout=DEADLINE, cwd=pytestconfig.rootpath)
@@ -48,6 +47,7 @@ async def test_a_term_opens_the_glossary_at_its_entry():
         assert "prevLogIndex  §5.3" in text_of(pilot)
 
 
+@pytest.mark.thorough
 async def test_a_definition_is_not_buried_below_the_commands_that_mention_it():
     async with explorer(lab_of(replication()), NARROW) as pilot:
         await burst(pilot, "")
@@ -55,6 +55,7 @@ async def test_a_definition_is_not_buried_below_the_commands_that_mention_it():
         assert rows[:3] == ["glossary", "stop …", "term"]
 
 
+@pytest.mark.thorough
 async def test_a_setting_of_the_cluster_warns_and_then_opens_the_command_line():
     async with explorer(lab_of(replication()), NARROW) as pilot:
         await burst(pilot, "enable pre-vote", "enter")
@@ -63,6 +64,7 @@ async def test_a_setting_of_the_cluster_warns_and_then_opens_the_command_line():
         assert pilot.app.panels.line.value == "begin pre-vote"
 
 
+@pytest.mark.thorough
 async def test_a_step_opens_only_after_the_warning_is_accepted():
     async with live_explorer() as (_, pilot):
         await burst(pilot, OF_A_STEP, "enter")
@@ -78,6 +80,7 @@ async def test_a_step_opens_only_after_the_warning_is_accepted():
         assert not pilot.app.actions.finder.restriction
 
 
+@pytest.mark.thorough
 async def test_a_walkthrough_opens_from_the_list_and_at_a_scene():
     async with live_explorer() as (_, pilot):
         pilot.app.actions.run("lesson")
@@ -90,6 +93,7 @@ async def test_a_walkthrough_opens_from_the_list_and_at_a_scene():
         assert "Each candidate has two votes" in text_of(pilot)
 
 
+@pytest.mark.thorough
 @pytest.mark.parametrize("name", ["elections", "core-quiz", "challenges", "debugging"])
 async def test_no_step_or_scene_is_quoted_while_the_reader_is_examined(name):
     async with live_explorer() as (_, pilot):
@@ -104,6 +108,7 @@ def quotes_steps(app):
     return any(result.is_excerpt for result in app.actions.finder.find("split vote"))
 
 
+@pytest.mark.thorough
 async def test_no_step_is_quoted_until_homework_is_complete(tmp_path):
     answers = SavedAnswers(HandIn(Assignment("week3", 3, 1), "alice"), tmp_path)
     answers.save({0: 0, 1: 0})
@@ -118,6 +123,7 @@ async def test_no_step_is_quoted_until_homework_is_complete(tmp_path):
         assert quotes_steps(student.app)
 
 
+@pytest.mark.thorough
 @pytest.mark.parametrize("is_taught", [False, True])
 async def test_no_step_is_quoted_to_a_watcher_during_the_teachers_lesson(is_taught):
     lab = lab_of(replication())
@@ -128,6 +134,7 @@ async def test_no_step_is_quoted_to_a_watcher_during_the_teachers_lesson(is_taug
         assert quotes_steps(pilot.app) is not is_taught
 
 
+@pytest.mark.thorough
 async def test_a_watcher_reads_a_result_but_cannot_open_it():
     lab = lab_of(replication())
     lab.watching = True

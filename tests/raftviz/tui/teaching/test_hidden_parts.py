@@ -33,7 +33,7 @@ def lab():
     return FakeLab(*cluster(5, leader=1, term=1, log=(Entry(Term(1), EntryKind.NOOP),)))
 
 
-@pytest.mark.thorough
+@pytest.mark.thorough_variants
 @pytest.mark.parametrize("size", [NARROW, slow(WIDE)])
 @pytest.mark.parametrize("part", SIGNS)
 async def test_a_part_is_absent_until_it_is_revealed(part, size):

@@ -12,7 +12,6 @@ from tests.gallery.student import student_of
 from tests.raftviz.tui.harness import WIDE
 
 WEEK = Assignment("week3", 3, 1)
-pytestmark = pytest.mark.thorough
 
 
 @pytest.fixture
@@ -21,6 +20,7 @@ def answers(tmp_path, monkeypatch):
     return SavedAnswers(HandIn(WEEK, "alice"), tmp_path)
 
 
+@pytest.mark.thorough
 async def test_homework_resumes_saves_before_the_proof_and_keeps_a_skipped_question(answers):
     delivered = []
     answers.deliver = lambda path: delivered.append(path) or path.name
@@ -53,6 +53,7 @@ async def test_an_answer_is_chosen_and_then_confirmed(answers):
     assert read_hand_in(answers.path, WEEK).answers == {0: 1, 1: 0}
 
 
+@pytest.mark.thorough
 async def test_no_proof_is_shown_for_an_answer_that_was_not_saved(answers):
     async with student_of(answers.quiz(), WIDE) as student:
         answers.path.write_text("my thesis")
@@ -64,6 +65,7 @@ async def test_no_proof_is_shown_for_an_answer_that_was_not_saved(answers):
     assert read_hand_in(answers.path, WEEK).answers == {0: 1}
 
 
+@pytest.mark.thorough
 async def test_a_letter_on_the_last_page_does_not_answer_a_skipped_question(answers):
     answers.save({0: 0, 1: 0})
     async with student_of(answers.quiz(), WIDE) as student:
@@ -71,6 +73,7 @@ async def test_a_letter_on_the_last_page_does_not_answer_a_skipped_question(answ
         assert "Not answered yet: 3." in student.box
 
 
+@pytest.mark.thorough
 async def test_a_question_waits_for_its_scene(answers, monkeypatch):
     may_continue, set_scene = asyncio.Event(), LessonRun._set_scene
 

@@ -7,9 +7,8 @@ from tests.gallery.student import student_of
 from tests.raftviz.tui.harness import WIDE
 from tests.raftviz.tui.teaching.test_guidance import LESSON
 
-pytestmark = pytest.mark.thorough
 
-
+@pytest.mark.thorough_variants
 @pytest.mark.parametrize(("key", "name"), [("y", "why"), ("o", "diagram")])
 async def test_decisions_and_messages_appear_only_with_the_answer(key, name):
     async with student_of(LESSON, WIDE) as student:
