@@ -87,10 +87,11 @@ async def test_an_attached_viewer_is_offered_no_new_lab():
         assert "new lab" not in text_of(pilot)
 
 
-@pytest.mark.thorough
 async def test_a_crash_leaves_a_report_and_one_key_starts_one_new_lab():
     async with explorer_with_new_labs() as (pilot, labs):
         state = pilot.app.state
+        pilot.app.start_new_lab()
+        assert not state.ending.awaits_new_lab, "only a lab that has ended is replaced"
         await crash(pilot)
         assert "ZeroDivisionError" in text_of(pilot)
         assert "Traceback" in state.ending.bug_report.read_text("utf-8")
