@@ -14,19 +14,26 @@ is_stage() {
 
 duration() { echo "$(($1 / 60)) min $(($1 % 60)) s"; }
 
-# run_stages COMMAND NAME...: run these stages, or all without a name, until one fails.
-# COMMAND is what repeats a stage if its name is appended.
-run_stages() {
-    local command=$1 name
-    shift
-    (($# > 0)) || set -- "${stages[@]}"
+# require_stages NAME...: exit unless each name is that of a stage.
+require_stages() {
+    local name
     for name; do
         if ! is_stage "$name"; then
             echo "$0: there is no stage '$name'; expected some of: ${stages[*]}" >&2
-            return 2
+            exit 2
         fi
     done
+}
 
+# run_stages COMMAND NAME...: run these stages, or all without a name, until one fails.
+# COMMAND is what repeats a stage if its name is appended.
+run_stages() {
+    local command=$1
+    shift
+    require_stages "$@"
+    (($# > 0)) || set -- "${stages[@]}"
+
+    warnings=$(mktemp)
     local summary=() started status
     while (($# > 0)); do
         echo "=== $1"
@@ -50,5 +57,7 @@ run_stages() {
     fi
     echo
     printf '%s\n' "${summary[@]}"
+    sort -u "$warnings" | sed 's/^/WARNING: /'
+    rm "$warnings"
     return "$status"
 }

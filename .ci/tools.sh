@@ -8,7 +8,9 @@ cache=${XDG_CACHE_HOME:-$HOME/.cache}/raftviz-ci
 on_github() { [[ ${GITHUB_ACTIONS:-} == true ]]; }
 
 # warn MESSAGE: make a message stand out in the log, or in the summary of a workflow's run.
+# The summary of the stages repeats the messages in the file $warnings.
 warn() {
+    [[ -z ${warnings:-} ]] || echo "$1" >>"$warnings"
     if on_github; then
         echo "::warning::$1"
     else

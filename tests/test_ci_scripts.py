@@ -78,11 +78,12 @@ def test_each_stage_is_a_job_on_github():
 
 THREE_STAGES = """
 set -euo pipefail
+source .ci/tools.sh
 source .ci/stages.sh
 stages=(first fails-midway last)
 stage_first() { echo ran first; }
 stage_fails_midway() { (exit 3); echo ran on; }
-stage_last() { echo ran last; }
+stage_last() { echo ran last; warn "NO WINE" &>/dev/null; }
 run_stages check "$@"
 """
 
@@ -92,7 +93,12 @@ run_stages check "$@"
     ("names", "status", "ran", "ending"),
     [
         ("", 3, ["first"], r"fails-midway FAILED after .*; to continue: check fails-midway last"),
-        ("last first", 0, ["last", "first"], r"first passed in \d+ min \d+ s\nall passed in .*"),
+        (
+            "last first",
+            0,
+            ["last", "first"],
+            r"first passed in \d+ min .*\n.*\nWARNING: NO WINE",
+        ),
         ("first typo", 2, [], r"no stage 'typo'; expected some of: first fails-midway last"),
     ],
 )

@@ -2,16 +2,16 @@
 
 import os
 import shlex
-import shutil
 import subprocess
 
 import pytest
 
 from raftviz.golab import overlay
-from raftviz.golab.build import build_lab
+from raftviz.golab.build import OLDEST, build_lab
 from raftviz.lab.backends import process
 from tests.deadline import DEADLINE
 from tests.raftviz.golab.trees import write_tree
+from tests.systems import require_go
 from tests.workers import in_turn
 
 
@@ -35,8 +35,7 @@ def patient_lab(monkeypatch):
 
 @pytest.fixture(scope="session")
 def _go_cache():
-    if shutil.which("go") is None:
-        pytest.skip("Go is not installed")
+    require_go(OLDEST)
     return subprocess.check_output(["go", "env", "GOCACHE"], text=True).strip()
 
 

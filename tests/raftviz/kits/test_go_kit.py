@@ -11,13 +11,16 @@ from raft.system.shell import quote_path
 from tests.paths import ROOT
 from tests.raftviz.cli.test_main import raftviz
 from tests.raftviz.kits.driver import driven
+from tests.systems import require_go
 
 PROGRAMS = ROOT / "tests" / "programs" / "go"
 
-pytestmark = [
-    pytest.mark.usefixtures("no_zygote"),
-    pytest.mark.skipif(shutil.which("go") is None, reason="Go is not installed"),
-]
+pytestmark = pytest.mark.usefixtures("no_zygote", "_go")
+
+
+@pytest.fixture(scope="session")
+def _go():
+    require_go((1, 21))  # as in the kit's go.mod
 
 
 @pytest.fixture(scope="module")
