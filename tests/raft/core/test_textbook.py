@@ -168,10 +168,11 @@ def test_inherited_entries_do_not_keep_the_leader_busy():
     assert network.propose(1, b"a") == 3
 
 
-def test_a_server_with_a_damaged_log_recovers_in_an_idle_cluster():
+@pytest.mark.parametrize("first_lost", [1, 2], ids=["an entry", "nothing"])
+def test_a_server_with_a_damaged_log_recovers_in_an_idle_cluster(first_lost):
     network = idle()
     network.crash(2)
-    network.disks[2].lose(1)
+    network.disks[2].lose(first_lost)
     network.restart(2)
     assert network.core(2).recovering
     network.run(2)

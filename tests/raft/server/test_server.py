@@ -31,7 +31,7 @@ from raft.core.messages import (
 from raft.core.ready import Declined, Refusal
 from raft.core.rules import Rules
 from raft.machine.base import MAX_COMMAND_BYTES, StateMachine, StateMachineError
-from raft.server import observers
+from raft.server import observers, restart
 from raft.server.server import MAX_PAYLOAD, Server, ServerConfig
 from raft.storage.base import LogStore, StorageError
 from raft.storage.memory import MemoryStore
@@ -524,6 +524,13 @@ async def test_a_log_that_no_cluster_can_have_is_refused_with_what_to_do() -> No
     ):
         async with seat(store=store):
             pass
+
+
+def test_a_log_may_end_in_the_highest_accepted_term(monkeypatch: pytest.MonkeyPatch) -> None:
+    term = Term(highest(0))
+    monkeypatch.setattr(restart, "highest", lambda now: term)
+    store = MemoryStore(HardState(term), (Entry(term, data=b"x"),))
+    assert restart.load(store).hard_state.term == term
 
 
 async def test_every_append_is_observed_with_its_contents() -> None:

@@ -314,7 +314,7 @@ async def until_forking(lab):
             await asyncio.sleep(0)
 
 
-@pytest.mark.thorough
+@pytest.mark.thorough_variants
 async def test_a_fork_reports_progress_and_can_be_cancelled(long_lab):
     await long_lab.command("\nthaw\nwait 8s\nfreeze")  # or it might be done before we stop it
     forked = asyncio.ensure_future(long_lab.command("fork 10s"))
