@@ -27,7 +27,6 @@ async def until(pilot: Pilot[None], student: Guest, holds: Callable[[], object])
                 await asyncio.wait_for(student.hear(), 0.1)
 
 
-@pytest.mark.thorough
 async def test_a_guest_sees_the_screen_and_all_that_changes_on_it() -> None:
     lab = FakeLab(*cluster(5, leader=2, term=3))
     lab.feed(StepTaught("A lesson", "step 1", "Let them guess."))  # for the teacher only

@@ -13,7 +13,7 @@ from raftviz.tui.draw.canvas import Canvas
 from raftviz.tui.draw.theme import DARK, Palette
 from raftviz.tui.scene.cards.deck import draw_card, draw_timer
 from raftviz.tui.scene.cards.face import face_of
-from raftviz.tui.scene.cards.parts import bar
+from raftviz.tui.scene.cards.parts import bar, card_styles
 from raftviz.tui.scene.cards.row_head import draw_row_head
 from raftviz.tui.scene.seats import CARDS
 from tests.raftviz.nested import set_nested
@@ -55,6 +55,14 @@ def test_a_candidate_has_a_frame_a_tab_and_a_tally():
         "┃ S ▄▄▀  ▄▄▄▄▄▄▄▄▄▄ ┃",
         "┗━━━━━━━━━━━━━━━━━━━┛",
     ]
+
+
+def test_a_candidates_role_and_term_are_bold():
+    view = cluster()
+    campaign(view.servers[3], [3])
+    styles = card_styles(face_of(view.servers[3], view, is_subject=False), PALETTE)
+    assert styles.role.bold
+    assert styles.term.bold
 
 
 def test_a_joint_tally_counts_both_halves_and_no_learner():
