@@ -35,6 +35,9 @@ class UnreachableError(RaftError):
 
     advice = "check that the server is running and listens at that address"
 
+    is_busy = False
+    """Whether the server runs, but has as many clients as it accepts."""
+
     def __init__(self, server: ServerId, reason: str) -> None:
         super().__init__(f"server {server}: {reason}")
         self.server = server

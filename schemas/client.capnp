@@ -257,4 +257,15 @@ struct Status {
   # The server lost its disk, and does not count toward a majority either.
   history @16 :UInt64;
   # The server's committed history id; 0: none is known.
+  problems @17 :List(Problem);
+  # What the server currently finds wrong with its peers.
+}
+
+struct Problem {
+  # Something that an operator must solve.
+
+  server @0 :UInt64;
+  # The peer that it concerns.
+  detail @1 :Text;
+  # The cause and the remedy, for people.
 }

@@ -108,6 +108,13 @@ struct Preamble {
   # As in Welcome, for the caller.
   history @11 :UInt64;
   # The committed history id of a calling peer; 0: none is known (README.md, "Histories").
+  process @12 :UInt64;
+  # A random, nonzero number that a calling peer drew at its start; 0: it sends neither this nor
+  # generations (README.md, "Two processes with one id").
+  generation @13 :UInt64;
+  # The generation of the caller's disk (README.md, "A replaced disk").
+  knownGeneration @14 :UInt64;
+  # The highest generation that the caller ever recorded for dst.
 }
 
 struct Welcome {
@@ -122,6 +129,8 @@ struct Welcome {
   # 1 log entries of kind 3; 2 history ids.
   history @3 :UInt64;
   # The server's committed history id; 0: none is known.
+  process @4 :UInt64;
+  # As in Preamble, for the server.
 }
 
 struct HistoryClaim {
@@ -145,6 +154,7 @@ struct Refused {
   # The server refuses this connection, and closes it after this frame.
 
   reason @0 :UInt16;
-  # 0 version, 1 cluster, 2 wrong server, 3 unknown peer, 4 proof, 5 busy, 6 expected preamble.
+  # 0 version, 1 cluster, 2 wrong server, 3 unknown peer, 4 proof, 5 busy, 6 expected preamble,
+  # 7 duplicate (only to a caller that sent a process).
   detail @1 :Text;
 }

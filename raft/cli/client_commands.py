@@ -10,8 +10,8 @@ from collections.abc import Sequence
 from typing import TypeVar
 
 from raft.client.handle import Raft
+from raft.client.health import latest_leader, listed, why_unhealthy
 from raft.client.history import describe_split
-from raft.core.events import Role
 from raft.core.messages import ServerId
 from raft.core.words import members_text, role_name
 from raft.errors import AccessDeniedError, RaftError, UnreachableError
@@ -19,7 +19,7 @@ from raft.machine import kv
 from raft.printable import printable
 from raft.system.loop import run_loop
 from raft.wire.codec import DecodeError
-from raft.wire.frames import Consistency, Members, Status
+from raft.wire.frames import Consistency, Members, Problem, Status
 
 Kind = TypeVar("Kind", bound=kv.Answer)
 
@@ -154,6 +154,7 @@ async def _status(raft: Raft, options: Namespace) -> None:
         if status.forgotten:
             _explain_disk_loss(status.server)
         _remark_if_left_out(status, statuses)
+    _print_problems(statuses)
     if split := describe_split({status.server: status.history for status in statuses}):
         raise CannotError(
             f"{split}. They were founded separately, by a start on an empty directory without "
@@ -162,18 +163,15 @@ async def _status(raft: Raft, options: Namespace) -> None:
             "and unless it is a member, add it under an unused id (raft add). If the kept history "
             "has lost its majority, see raft new-cluster --help"
         )
+    if options.check and (reasons := why_unhealthy(dict(zip(servers, answers, strict=True)))):
+        raise CannotError(f"the check failed: {'; '.join(reasons)}")
 
 
 def _remark_if_left_out(status: Status, statuses: Sequence[Status]) -> None:
     """Remark on a server that lists itself as a member, although its leader does not."""
-    leaders = [
-        other
-        for other in statuses
-        if other.role is Role.LEADER and status.history in (0, other.history)
-    ]
-    leader = max(leaders, key=lambda other: other.term, default=None)
+    leader = latest_leader(other for other in statuses if status.history in (0, other.history))
     server = status.server
-    if leader is not None and server in _listed(status) - _listed(leader):
+    if leader is not None and server in listed(status) - listed(leader):
         print(
             f"server {server} lists itself as a member, but the leader, server {leader.server}, "
             "does not list it. If it was removed, stop it. If the cluster was founded without it, "
@@ -181,8 +179,17 @@ def _remark_if_left_out(status: Status, statuses: Sequence[Status]) -> None:
         )
 
 
-def _listed(configuration: Status | Members) -> set[ServerId]:
-    return {*configuration.voters, *configuration.outgoing, *configuration.learners}
+def _print_problems(statuses: Sequence[Status]) -> None:
+    """Print each problem once, with the servers that report it."""
+    reporters: dict[Problem, list[str]] = {}
+    for status in statuses:
+        for problem in status.problems:
+            reporters.setdefault(problem, []).append(str(status.server))
+    for problem, servers in reporters.items():
+        who = f"server {servers[0]} reports"
+        if len(servers) > 1:
+            who = f"servers {' '.join(servers)} report"
+        print(f"{who}: {printable(problem.detail)}.")
 
 
 def _explain_disk_loss(server: ServerId) -> None:
@@ -204,7 +211,9 @@ _STATUS = [
 def _status_cells(address: str, answer: Status | UnreachableError) -> list[str]:
     if isinstance(answer, UnreachableError):
         reason = answer.reason.removeprefix(f"{address}: ")
-        return [reason if isinstance(answer, AccessDeniedError) else f"unreachable: {reason}"]
+        if isinstance(answer, AccessDeniedError):
+            return [reason]
+        return [f"busy: {reason}" if answer.is_busy else f"unreachable: {reason}"]
     numbers = (
         answer.term,
         answer.voted_for,
@@ -249,7 +258,7 @@ def _print_members(members: Members) -> None:
         for known in members.progress
     }
     rows = [["server", "address", "part", "log"]]
-    for server in sorted(_listed(members)):
+    for server in sorted(listed(members)):
         log = str(members.last_index) if server == members.leader else logs.get(server, "-")
         rows.append(
             [str(server), addresses.get(server, "-"), _describe_member(server, members), log]
@@ -310,7 +319,7 @@ async def _demote(raft: Raft, options: Namespace) -> None:
 
 async def _remove(raft: Raft, options: Namespace) -> None:
     before = await raft.members(options.timeout)
-    if options.id not in _listed(before):
+    if options.id not in listed(before):
         raise CannotError(f"server {options.id} is not a member: there is nothing to remove")
     members = await raft.remove(options.id, options.timeout, force=options.force)
     print(f"server {options.id} is no longer a member; its process may be stopped")

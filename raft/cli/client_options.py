@@ -91,11 +91,17 @@ def _add_consistency(command: argparse.ArgumentParser) -> None:
 
 def _add_status(commands: Commands) -> None:
     status = _add(commands, "status", "print every server's role, term and log position")
+    status.add_argument(
+        "--check",
+        action="store_true",
+        help="fail unless there is a leader, and every member answers, follows it and counts",
+    )
     status.epilog = (
         "In the members column, 4? is a learner, and 1 2 3 → 1 2 4 is a configuration change in "
         "progress. A server that is recovering has lost log entries, and does not vote until it "
-        "has received them again. The exit status is 1 if no server answers, or if the servers "
-        "belong to different histories (separate foundings of the cluster)."
+        "has received them again. Problems that the servers report follow the table. The exit "
+        "status is 1 if no server answers, if the servers belong to different histories "
+        "(separate foundings of the cluster), or if --check fails."
     )
     _add(commands, "members", "print the configuration and each member's replication progress")
 

@@ -14,7 +14,7 @@ from raft.cli.subcommand import fail
 from raft.core.disk_loss import FORGOTTEN
 from raft.core.log import Snapshot
 from raft.core.membership import Configuration, ConfigurationError
-from raft.core.messages import Entry, EntryKind, ServerId
+from raft.core.messages import EntryKind, ServerId
 from raft.machine.batch import EntryMachine, describe_batch
 from raft.machine.kv import KeyValue, Pairs, Scan, decode_answer, describe, encode_query
 from raft.machine.sessions import Sessions
@@ -133,20 +133,14 @@ def _identity(reading: Reading) -> Iterator[str]:
 
 
 def _history_lines(reading: Reading) -> Iterator[str]:
-    configuration = _latest_configuration(reading)
+    configuration = _configuration_before(
+        reading, reading.replay.first_index + len(reading.entries)
+    )
     if configuration is None:
         return
     if founding := founding_of(configuration):
         remark = "" if is_confirmed(configuration) else ", proposed but not confirmed"
         yield f"history id {history_text(founding.history)}{remark}"
-
-
-def _latest_configuration(reading: Reading) -> Configuration | None:
-    for entry in reversed(reading.entries):
-        if entry.kind is EntryKind.CONFIGURATION:
-            with contextlib.suppress(ConfigurationError):  # the table of entries reports it
-                return Configuration.decode(entry.data)
-    return None if reading.snapshot is None else reading.snapshot.configuration
 
 
 def _snapshot_lines(snapshot: Snapshot) -> Iterator[str]:
@@ -223,10 +217,33 @@ def _entry_lines(reading: Reading, first: int | None, last: int | None) -> Itera
         if number:
             yield f"      …  {count - SHOWN:,} more; --from and --to show them"
         for index in part:
-            yield _entry_line(index, reading.entries[index - begin])
+            yield _entry_line(reading, index)
 
 
-def _entry_line(index: int, entry: Entry) -> str:
+def _configuration_before(reading: Reading, index: int) -> Configuration | None:
+    for position in reversed(range(index - reading.replay.first_index)):
+        entry = reading.entries[position]
+        if entry.kind is EntryKind.CONFIGURATION:
+            with contextlib.suppress(ConfigurationError):  # the table of entries reports it
+                return Configuration.decode(entry.data)
+    return None if reading.snapshot is None else reading.snapshot.configuration
+
+
+def _founding_step(reading: Reading, index: int, configuration: Configuration) -> str:
+    """Return what the configuration at ``index`` does for the history id, as a prefix."""
+    founding = founding_of(configuration)
+    if founding is None:
+        return ""
+    if founding.index == index:
+        return f"proposes history id {history_text(founding.history)}; "
+    if not is_confirmed(configuration):
+        return ""
+    previous = _configuration_before(reading, index)
+    return "" if previous is None or is_confirmed(previous) else "confirms the history id; "
+
+
+def _entry_line(reading: Reading, index: int) -> str:
+    entry = reading.entries[index - reading.replay.first_index]
     kind = entry.kind.name.lower()
     summary = ""
     if entry.kind is EntryKind.COMMAND:
@@ -235,7 +252,9 @@ def _entry_line(index: int, entry: Entry) -> str:
         summary = printable(describe_batch(entry.data, describe), _WIDTH)
     elif entry.kind is EntryKind.CONFIGURATION:
         try:
-            summary = _members(Configuration.decode(entry.data))
+            configuration = Configuration.decode(entry.data)
         except ConfigurationError as error:
             summary = printable(str(error))
+        else:
+            summary = _founding_step(reading, index, configuration) + _members(configuration)
     return f"{index:7}  {entry.term:5}  {kind:13}  {len(entry.data):5}  {summary}".rstrip()

@@ -16,6 +16,7 @@ from raft.core.rules import Rules
 from raft.machine.base import StateMachineError
 from raft.machine.kv import KeyValue
 from raft.printable import printable
+from raft.security.problems import COMMAND_LINE
 from raft.server.event_loop import new_event_loop
 from raft.server.server import Server, ServerConfig
 from raft.storage.base import StorageError
@@ -74,7 +75,7 @@ def serve(
     try:
         wal = store(data, config.cluster, me, disk, members=config.core.members, segment_bytes=size)
         with closing(wal):
-            server = Server(config, wal, KeyValue(), rules, disk)
+            server = Server(config, wal, KeyValue(), rules, disk, words=COMMAND_LINE)
             _report_recovery(server, wal)
             gc.freeze()  # exclude the modules and the loaded log from garbage collection
             if lockstep:

@@ -202,17 +202,23 @@ def unreachable(
     server: ServerId, address: str, error: HandshakeError | OSError
 ) -> UnreachableError:
     """Return the error for a failure of ``raft.transport.connect``."""
-    if isinstance(error, HandshakeError):
-        kind = UnreachableError if error.reason is RefusalReason.BUSY else AccessDeniedError
-        return kind(server, f"{address}: refused: {error.detail}")
-    return UnreachableError(server, str(error))
+    if not isinstance(error, HandshakeError):
+        return UnreachableError(server, str(error))
+    reason = f"{address}: refused: {error.detail}"
+    if error.reason is not RefusalReason.BUSY:
+        return AccessDeniedError(server, reason)
+    busy = UnreachableError(server, reason)
+    busy.is_busy = True
+    return busy
 
 
 def _combined_error(errors: Sequence[UnreachableError]) -> UnreachableError:
     """Combine the errors from all addresses of a server into one."""
     denied = all(isinstance(error, AccessDeniedError) for error in errors)
     kind = AccessDeniedError if denied else UnreachableError
-    return kind(errors[0].server, "; ".join(error.reason for error in errors))
+    combined = kind(errors[0].server, "; ".join(error.reason for error in errors))
+    combined.is_busy = any(error.is_busy for error in errors)
+    return combined
 
 
 @dataclass(slots=True, eq=False)

@@ -151,6 +151,10 @@ class Core:
         """The index of the entry that holds ``configuration``."""
         return self._state.configurations.index
 
+    def logged_addresses(self, server: ServerId) -> set[str]:
+        """Return every address that the log and the snapshot have for a server."""
+        return self._state.configurations.addresses_of(server)
+
     @property
     def commit_index(self) -> Index:
         """The highest index known to be committed: commitIndex."""

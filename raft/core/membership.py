@@ -313,6 +313,11 @@ class Configurations:
                 return indexed
         return self._history[0]
 
+    def addresses_of(self, server: ServerId) -> set[str]:
+        """Return a server's addresses in the log and the snapshot, but not in the settings."""
+        logged = (indexed.configuration for indexed in self._history if indexed.index > 0)
+        return {configuration.address(server) for configuration in logged}
+
     def append(self, index: Index, configuration: Configuration) -> None:
         """Record a configuration that was appended at ``index``."""
         self._history.append(IndexedConfiguration(index, configuration))

@@ -100,6 +100,11 @@ class Identity:
     """
     histories: KnownHistories | None = None
     """What a server knows of histories; None if this end is no server, or keeps no history id."""
+    process: int = 0
+    """A random number that tells this server's process from another with its id; 0 if it has none.
+
+    Without it, a server announces no generations either.
+    """
 
     def __post_init__(self) -> None:
         require_cluster_name(self.cluster)
@@ -154,6 +159,7 @@ class CallerHandshake:
         secret = identity.secret
         self._secret = secret if isinstance(secret, bytes) else None
         is_peer = caller is Caller.PEER
+        process = identity.process if is_peer else 0
         self.preamble = Preamble(
             version=PROTOCOL_VERSION,
             cluster=identity.cluster,
@@ -167,6 +173,9 @@ class CallerHandshake:
             client_secret=self._secret is not None and is_client_secret(self._secret),
             revision=revision,
             history=identity.history if is_peer else 0,
+            process=process,
+            generation=identity.disks.generation if process else 0,
+            known_generation=identity.disks.generations.get(dst, 0) if process else 0,
         )
 
     def receive(self, frame: Frame, server: Subject | None = None) -> Proof | None:
@@ -236,7 +245,8 @@ class ServerHandshake:
                 self._secret = client_secret(self._secret)
             self.preamble = preamble
             proof = self._proof(b"server", preamble)
-            return Welcome(self._nonce, proof, self._identity.revision, self._identity.history)
+            me = self._identity
+            return Welcome(self._nonce, proof, me.revision, me.history, me.process)
         if not isinstance(frame, Proof):
             raise HandshakeError(
                 RefusalReason.EXPECTED_PREAMBLE, "the second frame must be a Proof"

@@ -67,7 +67,8 @@ class Requests:
 
     ``may_batch`` and ``frame_by_frame`` are as for ``Proposals``. ``take_snapshot`` requests a
     snapshot of the applied state. ``go_on`` must schedule a call of ``Server._turn``. ``address``
-    returns a server's address, or "" if it is unknown. ``history`` returns the history id.
+    returns a server's address, or "" if it is unknown. ``history`` returns the history id,
+    and ``problems`` what the status must name.
     """
 
     def __init__(
@@ -82,6 +83,7 @@ class Requests:
         frame_by_frame: bool = False,
         address: Callable[[ServerId], str],
         history: Callable[[], int] = lambda: 0,
+        problems: Callable[[], tuple[frames.Problem, ...]] = tuple,
     ) -> None:
         self.reads = Reads(core)
         self._replies = Replies(core, address)
@@ -95,6 +97,7 @@ class Requests:
         self._schedule_turn = go_on
         self._address = address
         self._history = history
+        self._problems = problems
         self._deferred: list[tuple[Connection, frames.FromClient]] = []
         self._changes: dict[Index, Client] = {}
         self._transfers: list[tuple[ServerId | None, Client]] = []
@@ -369,6 +372,7 @@ class Requests:
             recovering=core.recovering,
             forgotten=core.has_forgotten,
             history=self._history(),
+            problems=self._problems(),
         )
 
     # --- Results ----------------------------------------------------------------------------------

@@ -36,7 +36,7 @@ def load(store: LogStore) -> Recovered:
         raise StorageError(
             f"the log ends with entry {last_index} of term {last_term}, which no cluster can have "
             "reached: an older version accepted a forged or damaged message. If the other servers "
-            "work, replace this one (raft add, raft remove); otherwise create a new cluster from "
+            "work, remove this one and add another; otherwise create a new cluster from "
             "its data (raft new-cluster --help)"
         )
     if stored.term <= limit:

@@ -13,6 +13,7 @@ from __future__ import annotations
 import asyncio
 from collections import deque
 from collections.abc import Callable
+from functools import partial
 from queue import SimpleQueue
 from threading import Thread
 
@@ -22,6 +23,9 @@ from raft.core.messages import Entry, Index
 from raft.core.ready import Ready
 from raft.core.value import value
 from raft.storage.base import LogStore
+
+Work = Callable[[], None]
+"""Calls of a store's methods. Two of them never overlap."""
 
 
 @value
@@ -80,7 +84,9 @@ class Saver:
         self._failed = failed
         self._waiting: deque[Ready] = deque()
         self._in_flight: list[Ready] = []
-        self._queue: SimpleQueue[Save | None] = SimpleQueue()
+        self._chores: list[Work] = []
+        self._is_busy = False
+        self._queue: SimpleQueue[Work | None] = SimpleQueue()
         self._thread: Thread | None = None
         self.slow_until = 0.0
         """When the current write ends on a disk with an injected delay; 0 if there is none.
@@ -91,7 +97,7 @@ class Saver:
     @property
     def busy(self) -> bool:
         """Whether a save is in progress."""
-        return bool(self._in_flight)
+        return self._is_busy
 
     @property
     def unsaved(self) -> list[Ready]:
@@ -104,12 +110,21 @@ class Saver:
         if not self.busy:
             self._begin()
 
+    def between_saves(self, chore: Work) -> None:
+        """Call another method of the store in the disk thread, before the next save."""
+        self._chores.append(chore)
+        if not self.busy:
+            self._begin()
+
     def close(self) -> None:
         """Wait for the running save, and drop the others."""
         self._waiting.clear()
         if self._thread is not None:
             self._queue.put(None)
             self._thread.join()
+        chores, self._chores = self._chores, []
+        for chore in chores:
+            _error_of(chore)  # the server stops in any case
 
     def _begin(self) -> None:
         """Merge as many waiting Readys as possible into one save, and start it."""
@@ -117,37 +132,38 @@ class Saver:
         while self._waiting and (more := save.then(Save.of(self._waiting[0]))) is not None:
             save = more
             self._in_flight.append(self._waiting.popleft())
-        if save.is_empty:
+        if save.is_empty and not self._chores:
             self._done()
             return
+        work = partial(self._write, self._chores, save)
+        self._chores = []
+        self._is_busy = True
         if (host := simulated_host()) is not None:
-            self._store_simulated(host, save)
+            self._store_simulated(host, work)
             return
         if self._thread is None:
             loop = asyncio.get_running_loop()
             # An executor's futures would cost more than the write itself.
             self._thread = Thread(target=self._work, args=(loop,), name="disk", daemon=True)
             self._thread.start()
-        self._queue.put(save)
+        self._queue.put(work)
 
-    def _store_simulated(self, host: SimulatedHost, save: Save) -> None:
+    def _write(self, chores: list[Work], save: Save) -> None:
+        for chore in chores:
+            chore()
+        if not save.is_empty:
+            self._store.save(save.hard_state, save.first_index, save.entries, save.snapshot)
+
+    def _store_simulated(self, host: SimulatedHost, work: Work) -> None:
         errors: list[BaseException | None] = []
         self.slow_until = host.run_in_background(
-            lambda: errors.append(self._store_now(save)), lambda: self._ended(errors[0])
+            lambda: errors.append(_error_of(work)), lambda: self._ended(errors[0])
         )
 
-    def _store_now(self, save: Save) -> BaseException | None:
-        """Write ``save`` to the store. Return the error, or None on success."""
-        try:
-            self._store.save(save.hard_state, save.first_index, save.entries, save.snapshot)
-        except BaseException as error:
-            return error
-        return None
-
     def _work(self, loop: asyncio.AbstractEventLoop) -> None:
-        """Write the queued saves in order. Runs in the disk thread."""
-        while (save := self._queue.get()) is not None:
-            loop.call_soon_threadsafe(self._ended, self._store_now(save))
+        """Do the queued work in order. Runs in the disk thread."""
+        while (work := self._queue.get()) is not None:
+            loop.call_soon_threadsafe(self._ended, _error_of(work))
 
     def _ended(self, error: BaseException | None) -> None:
         self.slow_until = 0.0
@@ -158,6 +174,17 @@ class Saver:
 
     def _done(self) -> None:
         saved, self._in_flight = self._in_flight, []
-        self._saved(saved)
-        if self._waiting and not self.busy:
+        self._is_busy = False
+        if saved:
+            self._saved(saved)
+        if (self._waiting or self._chores) and not self.busy:
             self._begin()
+
+
+def _error_of(work: Work) -> BaseException | None:
+    """Call ``work``. Return its error, or None on success."""
+    try:
+        work()
+    except BaseException as error:
+        return error
+    return None

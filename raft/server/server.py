@@ -15,6 +15,7 @@ import asyncio
 import dataclasses
 import logging
 import random
+import secrets
 from collections.abc import Callable, Mapping
 from dataclasses import dataclass, field
 
@@ -25,7 +26,7 @@ from raft.core.core import Core
 from raft.core.events import CoreEvent, Role
 from raft.core.log import ImpossibleMessage
 from raft.core.membership import Configuration
-from raft.core.messages import AppendEntries, InstallSnapshot, Message, ServerId, Term
+from raft.core.messages import Message, ServerId, Term
 from raft.core.ready import Ready
 from raft.core.rules import Rules
 from raft.deprecated.members import old_members
@@ -35,11 +36,12 @@ from raft.machine.checked import CheckedMachine
 from raft.machine.sessions import Sessions
 from raft.security.certificate import Certificate
 from raft.security.histories import KnownHistories
+from raft.security.problems import LASTS_SECONDS, LIBRARY, Problems, Vocabulary
 from raft.server import restart
 from raft.server.applier import Applier, SnapshotPolicy
-from raft.server.history.disks import known_disks
-from raft.server.history.guard import HistoryGuard
 from raft.server.history.keeper import HistoryKeeper, claim_of
+from raft.server.identity.disks import OwnDisk, known_disks
+from raft.server.identity.roster import Roster
 from raft.server.links.peers import Links
 from raft.server.links.round_trips import REPLIES, REQUESTS, RoundTrips
 from raft.server.observers import Observers, Watchers, server_state
@@ -50,7 +52,6 @@ from raft.server.synced import SyncTracker
 from raft.storage.base import LogStore, Recovered
 from raft.storage.faulty import RiggedDisk
 from raft.storage.formats.founders import check_founders, check_logged_founders
-from raft.storage.formats.known_disks import KnownDisks
 from raft.storage.wal import Wal
 from raft.transport import (
     Connection,
@@ -71,6 +72,7 @@ from raft.wire.frames import (
     FireTimer,
     FromClient,
     Preamble,
+    Problem,
     SetClock,
     SetDisk,
     SetProbe,
@@ -82,6 +84,12 @@ MAX_PAYLOAD = MAX_FRAME // 2
 
 The other half of a frame is enough for the remaining fields, even with the largest configuration.
 """
+
+VERIFY_SECONDS = 1.0
+"""The real seconds between two checks that the files of a ``Wal`` still exist."""
+
+MAX_PROBLEMS = 20
+"""The most problems that a status lists."""
 
 _log = logging.getLogger(__name__)
 
@@ -171,7 +179,8 @@ class Server:
     """One member of a cluster.
 
     The server wraps ``machine`` in client sessions, so that each command is applied exactly once.
-    Pass the disk of ``store`` as ``disk`` to let an observer inject disk faults.
+    Pass the disk of ``store`` as ``disk`` to let an observer inject disk faults. The log words its
+    remedies in the vocabulary ``words``.
 
     ``await start()`` opens the port and returns the address. ``await run()`` returns after
     :meth:`stop` or :meth:`leave`, or raises the fatal error: StorageError, InvariantViolation or
@@ -185,6 +194,8 @@ class Server:
         machine: StateMachine,
         rules: Rules | None = None,
         disk: RiggedDisk | None = None,
+        *,
+        words: Vocabulary = LIBRARY,
     ) -> None:
         self._config = config
         self._disk = disk
@@ -196,16 +207,13 @@ class Server:
         self._sync_tracker = SyncTracker(store, recovered) if disk is not None else None
         self.core = self._recover(entries, recovered)
         self.core.take_events()
-        me = config.core.server
-        self._establish_identity(recovered)
-        self._listener = Listener(self._identity, self, len(self.core.configuration.members))
-        self._links = Links(me, {**dict(config.core.addresses), **config.peers})
-        self._round_trips = RoundTrips(config.core)
         self._saver = Saver(
             store,
             saved=lambda readys: self._guarded(lambda: self._saved(readys)),
             failed=self._fail,
         )
+        self._establish_identity(recovered, words)
+        self._prepare_for_peers()
         self._applier = Applier(
             self.core,
             entries,
@@ -213,7 +221,7 @@ class Server:
             applied=lambda *what: self._requests.proposals.applied(*what),
             go_on=self._schedule_turn,
         )
-        self._requests = Requests(
+        self._requests: Requests = Requests(
             self.core,
             entries,
             self.clock,
@@ -223,42 +231,55 @@ class Server:
             go_on=self._schedule_turn,
             address=self._links.address,
             history=lambda: self._identity.history,
+            problems=self._current_problems,
         )
         self.watchers = Watchers()
         """The readers of this server's events that run in the same process."""
         self._observers = Observers(
             lambda: server_state(self.core, self._address, self._saver.slow_until)
         )
-        self._address = ""
+        self._address: str = ""
         self._timer: asyncio.TimerHandle | None = None
+        self._next_verification: asyncio.TimerHandle | None = None
         self._armed_for: float | None = None
         self._logged_leader: tuple[Term, ServerId | None] = (Term(0), None)
-        self._logged_disk_loss = False
         self._published_slow_until = 0.0
         self._clock_was_set = False
         self._turn_scheduled = False
         self._leaving = False
 
-    def _establish_identity(self, recovered: Recovered) -> None:
+    def _establish_identity(self, recovered: Recovered, words: Vocabulary) -> None:
         """Check the founders, and read the disk id and the history that peers will compare."""
         config = self._config
         _check_founders(self._store, self.core)
-        self._disks: KnownDisks = known_disks(self._store, recovered, failed=self._fail)
-        self._disk_claims: dict[ServerId, int] = {}
-        """The disk id that each peer has on record for this server, until the peer is believed."""
-        self._histories = KnownHistories()
+        # A misguided candidate shows itself only once in each election timeout.
+        self._problems = Problems(words, max(LASTS_SECONDS, 2 * config.core.election_timeout_max))
+        self._histories = KnownHistories(self._problems)
         self._histories.mine = claim_of(self.core)
-        self._guard = HistoryGuard(self.core, self._histories)
         # A lab's servers keep no history id: their logs show Raft as the paper has it.
         self._keeper = None if config.held else HistoryKeeper(self.core)
-        histories = None if config.held else self._histories
         self._identity = Identity(
             config.cluster,
             config.core.server,
             config.secret,
-            disks=self._disks,
-            histories=histories,
+            disks=known_disks(self._store, recovered, self._saver.between_saves),
+            histories=None if config.held else self._histories,
+            process=0 if config.held else 1 + secrets.randbits(63),
         )
+
+    def _prepare_for_peers(self) -> None:
+        """Create the listener, the links, and the roster that decides what each peer is."""
+        config, core, identity = self._config, self.core, self._identity
+        given = {**dict(config.core.addresses), **config.peers}
+        self._listener = Listener(identity, self, len(core.configuration.members))
+        self._links = Links(config.core.server, given, core.logged_addresses)
+        self._round_trips = RoundTrips(config.core)
+        announce = self._links.reopen_all if identity.process else None
+        self._own_disk = OwnDisk(core, self._rules, identity.disks, self._problems.words, announce)
+        self._roster = Roster(
+            core, identity, self._histories, self._own_disk, self._links, self._listener.disconnect
+        )
+        self._listener.screen_peer = self._roster.refusal
 
     def _recover(self, machine: EntryMachine, recovered: Recovered) -> Core:
         config = self._config
@@ -282,6 +303,10 @@ class Server:
         """Return the server's role, term, log indexes and configuration."""
         return self._requests.status()
 
+    def _current_problems(self) -> tuple[Problem, ...]:
+        problems = [*self._problems.current(), *self._links.problems(self._problems.words)]
+        return tuple(problems[:MAX_PROBLEMS])
+
     # --- Lifecycle -------------------------------------------------------------------------
 
     async def start(self) -> str:
@@ -289,7 +314,7 @@ class Server:
         if (warning := self._config.core.heartbeat_warning) is not None:
             _log.warning("%s", warning)
         if self._keeper is not None:
-            self._keeper.announce_start()
+            self._keeper.announce_start(self._problems.words)
         self._loop = asyncio.get_running_loop()
         self.clock.bind_to_host()
         self._ended: asyncio.Future[None] = self._loop.create_future()
@@ -302,7 +327,18 @@ class Server:
         self._follow_configuration()
         self._links.start(dataclasses.replace(self._identity, address=advertised))
         self._arm_timer()
+        if isinstance(self._store, Wal) and not self._config.held:
+            self._verify_later(self._store)
         return self._address
+
+    def _verify_later(self, wal: Wal) -> None:
+        """Keep checking that the data directory is intact, and stop the server once it is not."""
+
+        def verify() -> None:
+            self._saver.between_saves(wal.verify)
+            self._verify_later(wal)
+
+        self._next_verification = self._loop.call_later(VERIFY_SECONDS, self._guarded, verify)
 
     async def run(self) -> None:
         """Serve until stopped. The class docstring lists the exceptions."""
@@ -348,8 +384,9 @@ class Server:
             self._ended.set_exception(error)
 
     def _close(self) -> None:
-        if self._timer is not None:
-            self._timer.cancel()
+        for timer in filter(None, (self._timer, self._next_verification)):
+            timer.cancel()
+        self._roster.close()
         self._requests.close()
         self.watchers.close()
         self._links.close()
@@ -401,7 +438,7 @@ class Server:
         self._requests.reads.answer()
         self._arm_timer()
         self._log_leader()
-        self._log_disk_loss()
+        self._own_disk.follow_recovery()
         self._stop_if_left()
 
     def _update_claim(self) -> None:
@@ -414,6 +451,7 @@ class Server:
             self._links.claim_changed()
             if claim.committed:
                 self._listener.history_committed()
+            self._roster.review_all(self.clock.now())
 
     def _log_leader(self) -> None:
         known = self.core.term, self.core.leader
@@ -423,22 +461,6 @@ class Server:
         if leader is not None:
             me = self.core.config.server
             _log.info("term %d: %s", term, "we lead" if leader == me else f"server {leader} leads")
-
-    def _log_disk_loss(self) -> None:
-        """Log when this server detects that it lost its disk, and when it has recovered."""
-        if self.core.has_forgotten == self._logged_disk_loss:
-            return
-        self._logged_disk_loss = self.core.has_forgotten
-        if self._logged_disk_loss:
-            _log.warning(
-                "this server has lost its disk, including its votes and the entries it "
-                "acknowledged. It receives the log again, but neither votes nor counts toward a "
-                "quorum until the other servers have committed an entry without it. If too few of "
-                "them remain, remove this server and add one with a new id (raft remove, raft add)"
-            )
-        else:
-            self._disks.complete_it()
-            _log.info("this server has recovered its log: it votes and counts again")
 
     def _publish(self) -> list[CoreEvent]:
         """Take the core's new events, send them to observers and watchers, and return them."""
@@ -535,47 +557,29 @@ class Server:
         The Preamble holds the disk id that the peer remembers for this server. That reveals a lost
         disk before the peer's first message is handled.
         """
-        self._disks.meet(preamble.src, preamble.disk)
-        self._disk_claims[preamble.src] = preamble.known
-        if self._guard.trusts_disk_claim(preamble.src):
-            self._check_disk_claim(preamble.src)
-        self._links.attached(preamble.src, preamble.address)
-
-    def _check_disk_claim(self, peer: ServerId) -> None:
-        """Begin to recover if a peer of this history remembers another disk of this server."""
-        if self._disks.has_lost(self._disk_claims.pop(peer)):
-            self._guarded(lambda: self.core.forget_promises(self.clock.now()))
+        had_forgotten = self.core.has_forgotten
+        self._guarded(lambda: self._roster.attached(preamble, self.clock.now()))
+        if self.core.has_forgotten != had_forgotten:
             self._schedule_turn()
-
-    def _settle_disk_claim(self, message: Message) -> bool:
-        """Act on the sender's pending claim, if possible. Return whether to handle its message."""
-        is_request = isinstance(message, AppendEntries | InstallSnapshot)
-        leads = is_request and message.term >= self.core.term
-        if leads or self._guard.trusts_disk_claim(message.src):
-            self._check_disk_claim(message.src)
-        elif self._disks.has_lost(self._disk_claims[message.src]):
-            self._histories.warn_once(
-                f"server {message.src} remembers another disk of this server, and is ignored: "
-                "it seems to be left over from another history of this cluster. If so, stop it"
-            )
-            return False  # even if the peer is right: a server that lost its disk does not vote
-        return True
+        self._links.attached(preamble.src, preamble.address)
 
     def peer_lost(self, peer: ServerId) -> None:
         """Close the link to a disconnected peer, unless the peer is a member."""
-        self._disk_claims.pop(peer, None)
+        self._roster.lost(peer)
         self._links.lost(peer)
 
     def peer_message(self, message: Message) -> None:
         """Handle a message from a peer. Raises ImpossibleMessage."""
-        if not self._guard.admits(message):
-            return
-        if message.src in self._disk_claims and not self._settle_disk_claim(message):
-            return
         now = self.clock.now()
-        self._guarded(lambda: self.core.step(message, now))
+        self._guarded(lambda: self._step(message, now))
         self._update_claim()
         self._schedule_turn()
+
+    def _step(self, message: Message, now: float) -> None:
+        admitted = self._roster.admit(message, now)
+        if admitted is None:
+            return
+        self.core.step(admitted, now)
         if isinstance(message, REPLIES):
             warning = self._round_trips.answered(message, self.core.configuration, now)
             if warning is not None:

@@ -87,14 +87,15 @@ class KeepsDiskIds(Protocol):
     """An optional interface of a ``LogStore``, with which a server detects that it lost its store.
 
     Keep the bytes beside the log, so that both are lost together. The server calls these methods
-    after ``load``, in its event loop's thread, and so perhaps while ``save`` runs.
+    after ``load``, and never while another method of the store runs. Once it has started, it calls
+    ``save_disk_ids`` in the same thread as ``save``.
     """
 
     def load_disk_ids(self) -> bytes:
         """Return the bytes that were last saved, or empty bytes if there are none."""
 
     def save_disk_ids(self, data: bytes) -> None:
-        """Replace the bytes, atomically and durably. This happens about once for each peer."""
+        """Replace the bytes, atomically and durably. This happens about once for each disk."""
 
 
 def check_save(

@@ -10,7 +10,7 @@ import errno
 import os
 import secrets
 from pathlib import Path, PurePath
-from typing import Protocol
+from typing import Protocol, runtime_checkable
 
 from raft.system import files, locks, private
 
@@ -71,6 +71,14 @@ class Disk(Protocol):
         """Return 64 unpredictable bits."""
 
 
+@runtime_checkable
+class TracksLinks(Protocol):
+    """An optional interface of a ``Disk``, with which a store notices that a file was deleted."""
+
+    def is_linked(self, file: int, path: Path) -> bool:
+        """Return whether an open file, which was at ``path``, still exists once it is closed."""
+
+
 class RealDisk:
     """A ``Disk`` backed by the host's file system."""
 
@@ -110,6 +118,14 @@ class RealDisk:
     def sync(self, file: int) -> None:
         """Make everything written to the file durable."""
         files.sync_data(file)
+
+    def is_linked(self, file: int, path: Path) -> bool:
+        """Return whether an open file still has a name."""
+        status = os.fstat(file)
+        if status.st_nlink > 0:
+            return True
+        # Some network file systems count no links.
+        return path.exists() and os.path.samestat(status, path.stat())
 
     def close(self, handle: int) -> None:
         """Close a file, or release a lock."""

@@ -14,6 +14,9 @@ that the new one covers are then removed, oldest first.
 **Full disk.** Segments are preallocated with zeros, so a full disk is detected before anything is
 written to the log. ``save`` raises StorageFull and nothing has changed.
 
+**Deleted files.** A process can still write to a file that was deleted, but no restart would find
+those entries. So each save checks that its segment exists, and ``verify`` checks the other files.
+
 **Damage.** ``log_file`` defines damage. On finding any, ``load`` starts recovering the log from the
 other servers (``raft.core.log_damage``), provided that they can elect a leader without this one. If
 the term and vote may be lost too, see ``raft.core.disk_loss``. Damaged files are renamed, never
@@ -39,7 +42,15 @@ from raft.core.membership import Configuration, ConfigurationError
 from raft.core.messages import Entry, EntryKind, Index, ServerId
 from raft.core.quorum import majority
 from raft.storage.base import Recovered, StorageDamaged, StorageError, StorageFull, check_save
-from raft.storage.disk import Disk, NoRoomError, RealDisk, anchored, put_file, write_all
+from raft.storage.disk import (
+    Disk,
+    NoRoomError,
+    RealDisk,
+    TracksLinks,
+    anchored,
+    put_file,
+    write_all,
+)
 from raft.storage.formats.known_disks import NAME as KNOWN_NAME
 from raft.storage.formats.known_disks import KnownDisks
 from raft.storage.formats.known_disks import decode as decode_known
@@ -122,6 +133,9 @@ class Wal:
             raise StorageError(f"the name of the cluster has more than {MAX_CLUSTER} bytes")
         self._disk = disk or RealDisk()
         self.path = anchored(self._disk, directory)
+        self._links = self._disk if isinstance(self._disk, TracksLinks) else None
+        self._segment_path = self.path
+        """The path of the newest segment."""
         self.dropped_tail = 0
         self.notices: list[str] = []
         self.unsynced_batches = 0
@@ -385,11 +399,43 @@ class Wal:
             if hard_state is not None:
                 self._write_vote(hard_state)
             self._append(first_index, body)
+            self._require_newest_segment()
             self._record_save(hard_state, first_index, len(entries), mark)
             if mark is not None:
                 self._compact(mark)
             if self._replaced:
                 self._remove_some_replaced()
+
+    def verify(self) -> None:
+        """Raise StorageError if a file that the next ``load`` needs was deleted or moved."""
+        if self._unusable:
+            return
+        needed = [VOTE_NAME, *(f"{LOG_NAME}{segment}" for segment in self._segments)]
+        if self._mark is not None:
+            needed.append(f"{SNAPSHOT_NAME}{self._mark.index}")
+        try:
+            names = set(self._disk.names(self.path))
+        except (FileNotFoundError, NotADirectoryError):
+            raise self._vanished(self.path) from None
+        except OSError:
+            return  # a lack of file handles, say, is no sign of a loss
+        for name in needed:
+            if name not in names:
+                raise self._vanished(self.path / name)
+        with self._errors_are_final():
+            self._require_newest_segment()
+
+    def _require_newest_segment(self) -> None:
+        if self._links is not None and not self._links.is_linked(self._file, self._segment_path):
+            raise self._vanished(self._segment_path)
+
+    def _vanished(self, path: Path) -> StorageError:
+        self._unusable = f"{path.name} was deleted, moved or replaced"
+        return StorageError(
+            f"{path} was deleted, moved or replaced while the server ran, so the server cannot "
+            "keep what it acknowledges. If it was moved, put it back. Then start the server "
+            "again; it fetches what it has lost from the other servers"
+        )
 
     def _put_snapshot(self, snapshot: Snapshot) -> SnapshotMark:
         """Write a snapshot to a new file."""
@@ -399,6 +445,7 @@ class Wal:
 
     def _continue_in_new_segment(self, wanted: int) -> None:
         """Begin another segment, with room for a batch of ``wanted`` bytes."""
+        self._require_newest_segment()
         full = replace(
             self._header,
             previous=self._header.sequence,
@@ -430,10 +477,12 @@ class Wal:
         seed = seed_of(raw_header)
         batch, chain = encode_batch(len(raw_header), first_index, body, seed, chain=seed)
         content = (raw_header + batch).ljust(header.size, b"\0")
-        file = self._put(self.path / f"{LOG_NAME}{header.sequence}", content)
+        path = self.path / f"{LOG_NAME}{header.sequence}"
+        file = self._put(path, content)
         if self._file != _NOT_OPEN:
             self._disk.close(self._file)
         self._file = file
+        self._segment_path = path
         self._header = header
         self._seed = seed
         self._chain = chain

@@ -140,6 +140,10 @@ class SimulatedDisk:
         parts = directory.parts  # comparing these is cheaper than creating each path's parent
         return [path.name for path in self._names if path.parts[:-1] == parts]
 
+    def is_linked(self, file: int, path: Path) -> bool:
+        """Return whether an open file is still the one at ``path``. No fault affects this."""
+        return self._names.get(path) is self._opened(file)
+
     def open(self, path: Path) -> int:
         """Open an existing file."""
         self._begin("open")

@@ -44,6 +44,10 @@ class Connection(asyncio.BufferedProtocol):
     """The newest protocol revision that the other end supports."""
     history = 0
     """The committed history id of the server that this end dialed; 0 until that knows one."""
+    process = 0
+    """The process number of the server that this end dialed; 0 if it sent none."""
+    refusal: Refused | None = None
+    """Why the server that this end dialed has refused it after the handshake, if it has."""
     subject: Subject | None = None
     """The subject of the other end's certificate, once TLS has verified it."""
     incompatible = False

@@ -148,6 +148,7 @@ class _Call:
         if isinstance(frame, Welcome):
             connection.revision = frame.revision
             connection.history = frame.history
+            connection.process = frame.process
         if proof is not None:
             connection.send(proof)  # also to a stranger, so that it can report the split too
         if self._histories is not None and self._histories.is_foreign(connection.history):
@@ -167,6 +168,7 @@ class _Call:
         elif isinstance(frame, HistoryClaim):
             self.connection.history = frame.committed_history
         elif isinstance(frame, Refused):
+            self.connection.refusal = frame
             self.connection.close(f"refused: {printable(frame.detail, 300)}")
         else:
             self.connection.close(f"a server may not send {type(frame).__name__} here")

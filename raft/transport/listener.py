@@ -6,6 +6,7 @@ import asyncio
 import inspect
 import logging
 from collections import Counter
+from collections.abc import Callable
 from functools import partial
 from typing import Any, Protocol, get_args
 
@@ -132,6 +133,7 @@ class Listener:
     """A server's TCP port: authenticates callers, enforces limits and dispatches frames.
 
     ``members`` is the size of the cluster, which raises the connection limits if necessary.
+    ``screen_peer`` may be set to a function that returns why an authenticated peer is refused.
     """
 
     peer_frames: tuple[type[Any], ...] = get_args(Message)
@@ -142,6 +144,7 @@ class Listener:
         self._histories = identity.histories or KnownHistories()
         self._members = members
         self._handlers = handlers
+        self.screen_peer: Callable[[Preamble], Refused | None] = lambda preamble: None
         self._received = 0
         self._server: asyncio.Server | None = None
         self._closed = False
@@ -150,7 +153,7 @@ class Listener:
         self._callers: set[Connection] = set()
         self._peer_connections: dict[ServerId, Connection] = {}
         self._strangers: set[Connection] = set()
-        """The closing connections of other histories. They redial, so their end is not logged."""
+        """The closing connections of refused peers. They redial, so their end is not logged."""
 
     async def start(self, address: str) -> str:
         """Listen at ``host:port`` and return the bound address. Port 0 picks a free port.
@@ -185,6 +188,11 @@ class Listener:
             self._tell_history(connection)
         for peer, claim in list(self._histories.peers.items()):
             self._dismiss_if_foreign(self._peer_connections[peer], peer, claim.committed_history)
+
+    def disconnect(self, peer: ServerId, reason: str) -> None:
+        """Close the connection from a peer, if there is one."""
+        if peer in self._peer_connections:
+            self._peer_connections[peer].close(reason)
 
     def _tell_history(self, connection: Connection) -> None:
         if connection.caller is Caller.CLIENT and connection.revision >= HISTORIES:
@@ -288,12 +296,13 @@ class Listener:
 
     def _admit_peer(self, connection: Connection, preamble: Preamble) -> None:
         src = preamble.src
-        self._dismiss_if_foreign(connection, src, preamble.history)
-        if connection in self._strangers:
+        if (refusal := self.screen_peer(preamble)) is not None:
+            self._strangers.add(connection)
+            connection.send(refusal)
+            connection.close(refusal.detail)
             return  # it must not displace a member that has the same id
         # After a partition, for example, the peer may never close its old connection.
-        if src in self._peer_connections:
-            self._peer_connections[src].close(f"server {src} opened a new connection")
+        self.disconnect(src, f"server {src} opened a new connection")
         connection.peer = src
         connection.receive = partial(self._from_peer, connection)
         self._peer_connections[src] = connection

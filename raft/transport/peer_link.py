@@ -17,7 +17,7 @@ from raft.transport.addresses import parse_address
 from raft.transport.connection import MAX_UNSENT, Connection
 from raft.transport.dial import connect
 from raft.wire.encoding import MAX_FRAME, encode
-from raft.wire.frames import HISTORIES, Caller
+from raft.wire.frames import HISTORIES, Caller, RefusalReason, Refused
 
 BACKOFF_MIN = 0.050
 BACKOFF_MAX = 1.0
@@ -66,6 +66,8 @@ class PeerLink:
         self._connection: Connection | None = None
         self.revision = 0
         """The newest protocol revision that the peer is known to support."""
+        self.refusal: Refused | None = None
+        """Why the last attempt was refused, if a server answered it but did not accept it."""
         self._opening = True
         self._queue: deque[bytes] = deque()
         self._queue_size = 0
@@ -153,9 +155,14 @@ class PeerLink:
                 self._queue_size = 0
             backoff = min(backoff, BACKOFF_MAX)
             if reason != logged:
-                _log.info("link to server %s: %s", self._dst, reason)
+                _log.log(self._log_level, "link to server %s: %s", self._dst, reason)
                 logged = reason
             await self._back_off(backoff * host_rng().uniform(0.5, 1.0))
+
+    @property
+    def _log_level(self) -> int:
+        is_duplicate = self.refusal is not None and self.refusal.reason is RefusalReason.DUPLICATE
+        return logging.WARNING if is_duplicate else logging.INFO
 
     async def _run_connection(self) -> str:
         """Connect, wait until the connection is lost, and return why. Raises as ``connect``."""
@@ -182,6 +189,7 @@ class PeerLink:
             if probing is not None:
                 probing.cancel()
             self._connection = None
+            self.refusal = connection.refusal
             connection.close("the link is closed")
 
     async def _return_to_preferred(self, detour: Connection) -> None:
@@ -208,14 +216,19 @@ class PeerLink:
     async def _connect(self, on_closed: Callable[[str], None]) -> Connection:
         """Try each address in turn and return the connection. Raises OSError if all fail."""
         reasons = []
+        refusal = None
         for address in sorted(self.addresses, key=lambda known: known != self._last):
             try:
                 connection = await self._dial(address, on_closed)
-            except (OSError, HandshakeError) as error:
+            except HandshakeError as error:
+                reasons.append(str(error))
+                refusal = Refused(error.reason, f"{address}: {error.detail}")
+            except OSError as error:
                 reasons.append(str(error))
             else:
                 self._last = address
                 return connection
+        self.refusal = refusal
         raise OSError("; ".join(reasons))
 
     async def _back_off(self, seconds: float) -> None:

@@ -66,6 +66,8 @@ class RefusalReason(enum.IntEnum):
     """Too many connections are open."""
     EXPECTED_PREAMBLE = 6
     """The first frame was not a Preamble, or the second not a Proof."""
+    DUPLICATE = 7
+    """Another process runs as the calling peer. Only a caller with a ``process`` is told so."""
 
 
 @value
@@ -98,6 +100,12 @@ class Preamble:
     """The latest protocol revision that the caller supports."""
     history: int = 0
     """The calling peer's committed history id; 0 if it knows none."""
+    process: int = 0
+    """A random number that the calling peer drew at its start; 0 if it sends no generations."""
+    generation: int = 0
+    """The generation of the calling peer's disk (``raft.server.identity.disks``)."""
+    known_generation: int = 0
+    """The highest generation that the calling peer has on record for the server it calls."""
 
 
 @value
@@ -112,6 +120,8 @@ class Welcome:
     revision: int = 0
     history: int = 0
     """The server's committed history id; 0 if it knows none."""
+    process: int = 0
+    """The random number that the server drew at its start; 0 if it draws none."""
 
 
 @value
@@ -330,6 +340,14 @@ class Rejected:
 
 
 @value
+class Problem:
+    """Something about ``server`` that an operator must solve. ``detail`` has cause and remedy."""
+
+    server: ServerId
+    detail: str
+
+
+@value
 class Status:
     """A summary of one server's state.
 
@@ -357,6 +375,8 @@ class Status:
     forgotten: bool = False
     history: int = 0
     """The id that tells this founding of the cluster from any other; 0 if none is known yet."""
+    problems: tuple[Problem, ...] = ()
+    """What this server currently finds wrong with its peers."""
 
 
 @value

@@ -11,8 +11,7 @@ overwritten like any entry, so it binds no server until it is committed. A resta
 commitIndex, and the confirmation in the log then proves the commit.
 
 ``keeper`` appends those entries, and says what this server claims. Connections between two
-committed ids are refused (``raft.security.histories``). ``guard`` covers the time before that.
-``disks`` loads the ids by which a server notices, within one history, that it has lost its disk.
+committed ids are refused (``raft.security.standing``). ``guard`` covers the time before that.
 
 The id is stored in the configuration, which every log store and earlier releases preserve through
 compaction. The core only reserves ids, and knows no histories. Servers in lockstep get no id, so

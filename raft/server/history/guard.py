@@ -1,8 +1,8 @@
-"""Decides which messages reach the core while a peer claims another history id, or none.
+"""Drops the messages that would merge two histories before either has a committed id.
 
-Such a peer may be a stranger, but also a member that has not received the id yet, or that holds a
-proposal which will be overwritten. So its connection stays open. The guard drops only messages that
-a correct cluster does not need, or cannot send.
+A peer that claims another id, or none, may be a stranger. It may also be a member that has not
+received the id yet, or that holds a proposal which will be overwritten. So its standing does not
+decide, and the guard drops only messages that a correct cluster does not need, or cannot send.
 """
 
 from __future__ import annotations
@@ -17,9 +17,7 @@ from raft.core.messages import (
     Message,
     RequestPreVote,
     RequestVote,
-    ServerId,
     Term,
-    TimeoutNow,
 )
 from raft.security.histories import KnownHistories
 from raft.wire.frames import HistoryClaim
@@ -34,26 +32,6 @@ class HistoryGuard:
         self._refuted: set[int] = set()
         """The committed ids of leaders whose requests have contradicted this server's log."""
 
-    def trusts_disk_claim(self, peer: ServerId) -> bool:
-        """Return whether a peer that does not lead may tell this server that it lost its disk."""
-        mine = self._histories.mine
-        theirs = self._histories.peers.get(peer)
-        if not mine.history:
-            return True
-        if theirs is None:  # an earlier release
-            return peer in self._core.configuration.members
-        return theirs.history == mine.history or not (theirs.history or mine.committed)
-
-    def believes(self, peer: ServerId) -> bool:
-        """Return whether a peer may lead this server.
-
-        Once an id is committed, every later leader has it (Leader Completeness). A server of an
-        earlier release claims nothing, and is believed.
-        """
-        mine = self._histories.mine
-        theirs = self._histories.peers.get(peer)
-        return theirs is None or not mine.committed or theirs.history == mine.history
-
     def admits(self, message: Message) -> bool:
         """Return whether the core may handle a message. If an operator must act, log why."""
         theirs = self._histories.peers.get(message.src)
@@ -64,26 +42,13 @@ class HistoryGuard:
                 return self._admits_candidate(message)
             case AppendEntries() | InstallSnapshot():
                 return self._admits_leader(message, theirs)
-            case TimeoutNow():
-                return self.believes(message.src)
             case _:
                 return True  # it answers a message that the peer's own guard has admitted
 
     def _admits_candidate(self, request: RequestVote | RequestPreVote) -> bool:
-        core = self._core
-        if not self.believes(request.src):
-            if request.src not in core.configuration.members:
-                self._histories.warn_once(
-                    f"server {request.src} asks for votes, but is not a member: the cluster was "
-                    "founded without it. Restart it with --join, and add it (raft add)"
-                )
-            return False
-        is_joining = not core.config.members
+        is_joining = not self._core.config.members
         if is_joining and request.last_log_index == 0:
-            self._histories.warn_once(
-                f"server {request.src} has an empty log and tries to found a cluster, but this "
-                "server joins an existing one. If that one exists, restart the other with --join"
-            )
+            self._histories.problems.founds_another(request.src)
             return False
         return True
 
@@ -93,12 +58,9 @@ class HistoryGuard:
         if request.term < self._core.term:
             # The core's rejection deposes the sender, which must not happen to a known stranger.
             return theirs.history not in self._refuted
-        if not self.believes(request.src):
-            evidence = "it leads without our history id"
-        else:
-            evidence = self._contradiction(request, theirs)
+        evidence = self._contradiction(request, theirs)
         if evidence:
-            self._histories.report_split(request.src, evidence)
+            self._histories.problems.split(request.src, evidence)
             if theirs.committed:
                 self._refuted.add(theirs.history)
         return not evidence

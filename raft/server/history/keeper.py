@@ -9,6 +9,7 @@ from raft.core.events import Role
 from raft.core.membership import Configuration, Reserve
 from raft.core.messages import EntryKind, Index, ServerId
 from raft.core.ready import Declined, Refusal
+from raft.security.problems import Vocabulary
 from raft.storage.formats.founding import (
     CONFIRMATION,
     Founding,
@@ -54,7 +55,7 @@ class HistoryKeeper:
             return core.commit_index < self._confirmed_at
         return core.configuration is not self._without_room
 
-    def announce_start(self) -> None:
+    def announce_start(self, words: Vocabulary) -> None:
         """Log the history that this server continues, or else what it will do with an empty log."""
         core = self._core
         if history := claim_of(core).committed_history:
@@ -64,7 +65,8 @@ class HistoryKeeper:
         elif core.log.last_index == 0 and not core.recovering:
             _log.info(
                 "the log is empty: this server founds a new cluster, unless its peers have one. "
-                "If the cluster exists, start it with --join instead"
+                "If the cluster exists, start it with %s instead",
+                words.join,
             )
 
     def advance(self, now: float) -> None:

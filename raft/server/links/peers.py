@@ -19,7 +19,7 @@ from __future__ import annotations
 
 import asyncio
 import logging
-from collections.abc import Mapping
+from collections.abc import Callable, Container, Iterator, Mapping
 from functools import partial
 
 from raft.core.membership import Configuration, Move
@@ -27,13 +27,15 @@ from raft.core.messages import AppendEntries, EntryKind, InstallSnapshot, Messag
 from raft.machine.batch import needs_batches
 from raft.printable import printable
 from raft.security.handshake import Identity
+from raft.security.problems import Vocabulary
+from raft.security.standing import dials_logged_address
 from raft.server.links.discovery import find_leader
 from raft.server.links.route import Route
 from raft.transport import PeerLink
 from raft.transport.addresses import are_aliases, is_address, may_be_aliases
 from raft.transport.peer_link import report_bug
 from raft.wire.encoding import AppendEncoder
-from raft.wire.frames import BATCHES
+from raft.wire.frames import BATCHES, Problem, RefusalReason
 
 DISCOVERY_MIN = 0.25
 DISCOVERY_MAX = 2.0
@@ -59,10 +61,17 @@ class Links:
     """The links from one server to its peers.
 
     ``addresses`` come from the server's settings, and take precedence over the configuration.
+    ``logged_addresses`` returns every address that the log has for a server, past or present.
     """
 
-    def __init__(self, me: ServerId, addresses: Mapping[ServerId, str]) -> None:
+    def __init__(
+        self,
+        me: ServerId,
+        addresses: Mapping[ServerId, str],
+        logged_addresses: Callable[[ServerId], Container[str]] = lambda server: (),
+    ) -> None:
         self._me = me
+        self._logged_addresses = logged_addresses
         self._given = {peer: address for peer, address in addresses.items() if peer != me}
         self._routes = {peer: Route(address) for peer, address in self._given.items()}
         self._configuration = Configuration(())
@@ -121,6 +130,17 @@ class Links:
         for link in self._links.values():
             link.claim_changed()
 
+    def reopen(self, peer: ServerId) -> None:
+        """Dial a peer anew, so that it receives a Preamble with this server's present records."""
+        if peer in self._links:
+            self._close(peer)
+            self._open(peer)
+
+    def reopen_all(self) -> None:
+        """Dial all peers anew."""
+        for peer in list(self._links):
+            self.reopen(peer)
+
     def all_know(self, revision: int) -> bool:
         """Return whether all other members are known to support this protocol revision."""
         others = self._members - {self._me}
@@ -156,29 +176,57 @@ class Links:
             self._check_for_alias(peer)
 
     def address(self, server: ServerId) -> str:
-        """Return a server's announced address, or else its address in the configuration."""
+        """Return a server's announced address, or else the one that this server was told."""
         announced = self._routes[server].announced if server in self._routes else ""
         if self._identity is not None and server == self._me:
             announced = self._identity.address
+        if not announced and not self._dials_logged_address(server):
+            return self._routes[server].given
         return announced or self._configuration.address(server)
+
+    def dialed_address(self, peer: ServerId) -> str:
+        """Return the address of the open link to a peer, or "" if there is none."""
+        return self._links[peer].address if peer in self._links else ""
 
     def moves(self) -> list[Move]:
         """Return a Move for each member, this one included, whose configured address is outdated.
 
-        A peer's new address counts only once a link has reached the peer there.
+        A peer's new address counts once a link has reached the peer there. A leader that has moved
+        also records the operator's addresses of absent peers. Otherwise the log of a copy would
+        lead to the original, once the leader is in place.
         """
-        now = {
-            peer: link.address
-            for peer, link in self._links.items()
-            if link.connected and link.address == self._routes[peer].announced
-        }
-        now[self._me] = self.address(self._me)
+        now = {self._me: self.address(self._me)}
+        has_moved = now[self._me] != self._configuration.address(self._me)
+        for peer, link in self._links.items():
+            route = self._routes[peer]
+            is_absent = not link.connected or not route.announced
+            if link.connected and link.address == route.announced:
+                now[peer] = link.address
+            elif has_moved and is_absent and not self._dials_logged_address(peer):
+                now[peer] = route.given
         written = dict(self._configuration.addresses)
         return [
             Move(peer, now[peer])
             for peer, address in written.items()
             if now.get(peer, address) != address
         ]
+
+    def problems(self, words: Vocabulary) -> Iterator[Problem]:
+        """Yield why members cannot be reached, unless they are merely down."""
+        for peer, link in sorted(self._links.items()):
+            if link.connected or peer not in self._members:
+                continue
+            logged = self._configuration.address(peer)
+            if link.refusal is not None and link.refusal.reason is not RefusalReason.BUSY:
+                detail = printable(link.refusal.detail, 300)
+                yield Problem(peer, f"the link to server {peer} is refused: {detail}")
+            elif logged and not self._dials_logged_address(peer):
+                yield Problem(
+                    peer,
+                    f"server {peer} does not answer at {self._routes[peer].given}. Its address in "
+                    f"the log, {printable(logged, 200)}, is not dialed, because this server may be "
+                    f"a copy. If that address is right, give it in {words.peers}",
+                )
 
     def lost(self, peer: ServerId) -> None:
         """Record that a peer's incoming connection has closed."""
@@ -225,8 +273,19 @@ class Links:
     def _route(self, peer: ServerId) -> Route:
         """Return the route to a peer, updated from the configuration."""
         route = self._routes.setdefault(peer, Route())
-        route.configure(self._configuration.address(peer))
+        is_dialed = self._dials_logged_address(peer)
+        route.configure(self._configuration.address(peer) if is_dialed else "")
         return route
+
+    def _dials_logged_address(self, peer: ServerId) -> bool:
+        given = self._routes[peer].given if peer in self._routes else ""
+        own_address = self._identity.address if self._identity is not None else ""
+        return dials_logged_address(
+            given,
+            self._configuration.address(peer),
+            is_in_place=own_address != "" and own_address == self._configuration.address(self._me),
+            has_left=given in self._logged_addresses(peer),
+        )
 
     def _reached(self, peer: ServerId, address: str) -> None:
         route = self._routes[peer]

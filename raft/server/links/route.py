@@ -13,8 +13,10 @@ is one that the peer itself has announced  after the announced address
 =========================================  ======================================================
 
 An address also counts as announced if it resolved to the same socket as the announced one while it
-answered. So a peer that keeps its DNS name is followed, and cutting a relay cuts the link. A wrong
-address does no harm: the server there must authenticate.
+answered. So a peer that keeps its DNS name is followed, and cutting a relay cuts the link.
+
+A server that answers must authenticate, but so can the original of a copied cluster. That is why
+the address in the configuration is not always dialed (``raft.security.standing``).
 """
 
 from __future__ import annotations
@@ -29,7 +31,7 @@ class Route:
     given: str = ""
     """The peer's address in this server's own settings."""
     configured: str = ""
-    """The peer's address in the cluster's configuration."""
+    """The peer's address in the cluster's configuration, if that may be dialed."""
     announced: str = ""
     """The address that the peer itself announced in its last handshake."""
     reported: str = ""

@@ -11,6 +11,10 @@ The IDs are stored in the file ``disks``, in little-endian records of 24 bytes::
 The first record (server 0) describes the file's owner. It is written before any other file, and
 overwritten when the disk becomes ``complete``. If it is damaged, the disk is treated as complete,
 because the log next to it was in use.
+
+A record whose server has the highest bit set holds a generation instead of a disk ID
+(``raft.server.identity.disks``), and the last such record for a server counts. Earlier releases
+keep these records as those of servers that they never meet.
 """
 
 from __future__ import annotations
@@ -28,6 +32,7 @@ NAME = "disks"
 RECORD = 24
 """The size in bytes of one record in the file ``disks``, which holds one server's disk ID."""
 
+_GENERATION_BIT = 1 << 63
 _FIELDS = struct.Struct("<QQI")
 _CHECK = struct.Struct("<I")
 
@@ -59,12 +64,26 @@ class KnownDisks:
     complete: bool = False
     """Whether the server has recovered onto this disk whatever it lost with an earlier disk."""
     persist: Callable[[bytes, bool], None] = field(default=lambda record, first: None, repr=False)
+    generation: int = field(default=0, kw_only=True)
+    """How recent this disk is among those of its server; 0 unless it has recovered from a loss."""
+    generations: dict[ServerId, int] = field(default_factory=dict, kw_only=True)
+    """The highest generation that each peer has announced, by the peer's server ID."""
 
     def meet(self, server: ServerId, number: int) -> None:
         """Record a peer's disk ID, unless one is already known."""
         if number and server not in self.others:
             self.others[server] = number
             self.persist(_encode(server, number), False)
+
+    def supersede(self, server: ServerId, generation: int) -> None:
+        """Record that a peer's disk of this generation replaces all of its earlier ones."""
+        self.generations[server] = generation
+        self.persist(_encode_generation(server, generation), False)
+
+    def begin_generation(self, generation: int) -> None:
+        """Record that this disk replaces all of this server's earlier ones."""
+        self.generation = generation
+        self.persist(_encode_generation(_ME, generation), False)
 
     def has_lost(self, number: int) -> bool:
         """Return whether ID ``number`` is that of a lost disk whose data is not yet recovered."""
@@ -78,6 +97,9 @@ class KnownDisks:
     def encode(self) -> bytes:
         """Return the bytes of the file."""
         records = [_encode(server, number) for server, number in self.others.items()]
+        for server, generation in {_ME: self.generation, **self.generations}.items():
+            if generation:
+                records.append(_encode_generation(server, generation))
         return b"".join([_encode(_ME, self.mine, complete=self.complete), *records])
 
 
@@ -87,6 +109,10 @@ _ME = ServerId(0)
 def _encode(server: ServerId, number: int, *, complete: bool = False) -> bytes:
     fields = _FIELDS.pack(server, number, complete)
     return fields + _CHECK.pack(zlib.crc32(fields))
+
+
+def _encode_generation(server: ServerId, generation: int) -> bytes:
+    return _encode(ServerId(_GENERATION_BIT | server), generation)
 
 
 def decode(data: bytes) -> KnownDisks:
@@ -99,6 +125,10 @@ def decode(data: bytes) -> KnownDisks:
             continue
         if server == _ME:
             known.mine, known.complete = number, bool(complete)
+        elif server == _GENERATION_BIT | _ME:
+            known.generation = number
+        elif server & _GENERATION_BIT:
+            known.generations[ServerId(server ^ _GENERATION_BIT)] = number
         else:
             known.others[ServerId(server)] = number
     return known

@@ -103,6 +103,7 @@ from raft.wire.frames import (
     Opened,
     OutcomeUnknown,
     Preamble,
+    Problem,
     Proof,
     Proposals,
     Propose,
@@ -130,7 +131,7 @@ from raft.wire.frames import (
 
 GOLDEN = Path(__file__).parent / "golden"
 GROWN = ("ClientReply", "Preamble", "Welcome")
-"""The frame types that revision 2 made longer. The files with their earlier bytes remain."""
+"""The frame types that have grown twice. The files with their earlier bytes remain."""
 
 ENTRIES = (
     Entry(term=1, kind=EntryKind.NOOP),
@@ -210,6 +211,8 @@ SAMPLES = (
     Welcome(b"", b"", 1),
     Preamble(1, "würfel", Caller.PEER, 1, 2, b"", revision=2, history=2**63 - 1),
     Welcome(b"", b"", 2, history=2**63 - 1),
+    Preamble(1, "würfel", Caller.PEER, 1, 2, b"", process=2**63, generation=9, known_generation=4),
+    Welcome(b"", b"", 2, process=2**63),
     HistoryClaim(),
     HistoryClaim(2**63 - 1, 2, committed=True),
     Proof(bytes(range(64, 96))),
@@ -271,6 +274,12 @@ SAMPLES = (
     ClientReply(14, AnswerTooLong(1_000_000)),
     ClientReply(13, Status(2, Role.FOLLOWER, 3, None, 1, 4, 1, 0, 0, 0, 0, (1, 2), (), (), True)),
     ClientReply(15, Status(1, Role.LEADER, 1, 1, 1, 3, 1, 3, 3, 0, 3, (1,), (), (), history=7)),
+    ClientReply(
+        16,
+        Status(
+            1, Role.LEADER, 1, 1, 1, 3, 1, 3, 3, 0, 3, (1,), (), (), problems=(Problem(2, "?"),)
+        ),
+    ),
     Results((12, 14, 15), (b"done", b"1", b"")),
     Results((13,), (b"done",), configuration=9),
     *(Observation(12.34, 5678.5, event) for event in _EVENTS),
@@ -291,7 +300,7 @@ SAMPLES = (
 
 def golden_file(frame_type: str) -> Path:
     """Return the file with the current bytes of a frame type."""
-    return GOLDEN / (f"{frame_type}-2.hex" if frame_type in GROWN else f"{frame_type}.hex")
+    return GOLDEN / (f"{frame_type}-3.hex" if frame_type in GROWN else f"{frame_type}.hex")
 
 
 def golden_lines() -> dict[str, list[str]]:

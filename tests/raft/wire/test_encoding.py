@@ -132,21 +132,35 @@ def any_server_state():
     return next(s.event for s in SAMPLES if isinstance(s, Observation))
 
 
+def before_generations(frame):
+    """Return a frame's line in a golden file, without the newest fields if they are empty."""
+    line = f"# {frame!r}"
+    for later in (", process=0, generation=0, known_generation=0", ", process=0", ", problems=()"):
+        line = line.replace(f"{later})", ")")
+    return line
+
+
 def in_revision_1(frame):
     """Return a frame's line in a golden file, without the later fields if they are 0."""
     later = ", revision=0, history=0)" if isinstance(frame, Preamble) else ", history=0)"
-    return f"# {frame!r}".replace(later, ")")
+    return before_generations(frame).replace(later, ")")
 
 
 class TestGolden:
     def test_every_frame_type_has_samples(self):
         assert {type(sample) for sample in SAMPLES} == set(typing.get_args(Frame))
 
-    @pytest.mark.parametrize("name", ["older", *GROWN])
-    def test_frames_of_older_servers_keep_their_meaning(self, name):
+    @pytest.mark.parametrize(
+        ("name", "line_of"),
+        [
+            *((name, in_revision_1) for name in ("older", *GROWN)),
+            *((f"{name}-2", before_generations) for name in GROWN),
+        ],
+    )
+    def test_frames_of_older_servers_keep_their_meaning(self, name, line_of):
         """Before these frames had their newest fields; their absence is the default."""
         lines = (GOLDEN / f"{name}.hex").read_text().splitlines()
-        meanings = [in_revision_1(decode(bytes.fromhex(written))) for written in lines[1::2]]
+        meanings = [line_of(decode(bytes.fromhex(written))) for written in lines[1::2]]
         assert meanings == lines[::2]
 
     @pytest.mark.parametrize("name", sorted(golden_lines()))

@@ -10,10 +10,8 @@ from raft.core.messages import (
     AppendEntries,
     Granted,
     InstallSnapshot,
-    RequestPreVote,
     RequestVote,
     RequestVoteReply,
-    TimeoutNow,
 )
 from raft.security.histories import KnownHistories
 from raft.server.history.guard import HistoryGuard
@@ -28,7 +26,6 @@ OTHER = HistoryClaim(0xB, 3)
 OTHER_AT_2 = HistoryClaim(0xB, 2)
 
 VOTE = RequestVote(2, 1, term=3, last_log_index=9, last_log_term=2)
-PRE_VOTE = RequestPreVote(2, 1, term=3, last_log_index=9, last_log_term=2)
 FIRST_VOTE = RequestVote(2, 1, term=1, last_log_index=0, last_log_term=0)
 
 
@@ -60,33 +57,11 @@ def guard_of(core, mine, theirs):
 
 
 @pytest.mark.parametrize(
-    ("mine", "theirs", "is_believed"),
-    [
-        (COMMITTED, EARLIER_RELEASE, True),
-        (COMMITTED, COMMITTED, True),
-        (COMMITTED, PROPOSED, True),
-        (COMMITTED, NO_ID, False),
-        (COMMITTED, OTHER, False),
-        (PROPOSED, OTHER, True),
-        (PROPOSED, NO_ID, True),
-        (NO_ID, COMMITTED, True),
-        (NO_ID, NO_ID, True),
-    ],
-)
-def test_only_a_committed_id_keeps_a_peer_from_leading(mine, theirs, is_believed, caplog):
-    guard = guard_of(follower(), mine, theirs)
-    assert guard.believes(2) == is_believed
-    for message in (VOTE, PRE_VOTE, TimeoutNow(2, 1, 3)):
-        assert guard.admits(message) == is_believed
-    assert not caplog.messages, "a member that lags may campaign"
-    assert guard.admits(append()) == is_believed
-
-
-@pytest.mark.parametrize(
     ("mine", "theirs", "message"),
     [
         pytest.param(COMMITTED, NO_ID, RequestVoteReply(2, 1, 2, Granted()), id="a reply"),
         pytest.param(COMMITTED, OTHER, append(term=1), id="a deposed leader"),
+        pytest.param(COMMITTED, EARLIER_RELEASE, append(term=2), id="an earlier release"),
         pytest.param(PROPOSED, OTHER, append((2, 2), [3]), id="overwrites the proposal"),
         pytest.param(PROPOSED, OTHER, append((9, 3)), id="beyond the log"),
         pytest.param(PROPOSED, OTHER, snapshot((9, 3)), id="a later snapshot"),
@@ -101,8 +76,6 @@ def test_what_a_correct_cluster_sends_is_admitted(mine, theirs, message, caplog)
 @pytest.mark.parametrize(
     ("mine", "theirs", "message", "evidence"),
     [
-        (COMMITTED, NO_ID, append(), "leads without our history id"),
-        (COMMITTED, OTHER, snapshot((9, 3)), "leads without our history id"),
         (NO_ID, NO_ID, append(term=2), "one term has two leaders"),
         (NO_ID, OTHER_AT_2, append(), "lacks a committed entry"),
         (NO_ID, NO_ID, append((1, 1), [3]), "lacks a committed entry"),
@@ -119,14 +92,9 @@ def test_an_impossible_leader_is_dropped_and_logged_once(mine, theirs, message, 
     assert evidence in warning
 
 
-def test_a_candidate_that_is_no_member_is_reported(caplog):
-    assert not guard_of(follower(members=(1, 3)), COMMITTED, NO_ID).admits(FIRST_VOTE)
-    assert "founded without it" in caplog.text
-
-
 def test_a_joining_server_helps_no_founding(caplog):
     assert guard_of(empty(members=(1, 2, 3)), NO_ID, NO_ID).admits(FIRST_VOTE)
     assert guard_of(empty(members=()), NO_ID, COMMITTED).admits(VOTE)
     assert not guard_of(empty(members=()), NO_ID, NO_ID).admits(FIRST_VOTE)
     (warning,) = caplog.messages
-    assert "--join" in warning
+    assert "Config(members=())" in warning

@@ -15,8 +15,8 @@ from raft.storage.formats.known_disks import KnownDisks
 from raft.transport import Identity, PeerLink
 from raft.wire.frames import HistoryClaim
 from tests.raft.server.history.test_clusters import SECRET, THREE, address
+from tests.raft.server.identity.hosts import StoreWithDiskIds
 from tests.raft.server.journal import Journal
-from tests.random_operator.directory import StoreWithDiskIds
 
 TERM = 5
 NEW_DISK, LOST_DISK, PEERS_DISK = 11, 22, 33

@@ -1,0 +1,116 @@
+"""The problems that only an operator can solve, each with its cause and its remedy."""
+
+from __future__ import annotations
+
+import logging
+
+from raft.clock import host_time
+from raft.core.messages import ServerId
+from raft.core.value import value
+from raft.storage.formats.founding import history_text
+from raft.wire.frames import Problem
+
+LASTS_SECONDS = 5.0
+"""How long a problem stays current after its last sign. A refused peer redials every second."""
+MAX_REMEMBERED = 1000
+"""The number of problems that are remembered, so that they are not logged again."""
+
+_log = logging.getLogger(__name__)
+
+
+@value
+class Vocabulary:
+    """The names of an operator's actions in one interface."""
+
+    join: str
+    """The setting with which a server founds no cluster."""
+    peers: str
+    add: str
+    remove: str
+    status: str
+
+
+COMMAND_LINE = Vocabulary("--join", "--peer", "raft add", "raft remove", "raft status")
+LIBRARY = Vocabulary(
+    "Config(members=())", "Config.addresses", "Raft.add", "Raft.remove", "Status.history"
+)
+
+
+class Problems:
+    """Words one server's problems, logs each once, and lists the current ones for its status."""
+
+    def __init__(self, words: Vocabulary = LIBRARY, lasts: float = LASTS_SECONDS) -> None:
+        self.words = words
+        self._lasts = lasts
+        self._last_seen: dict[Problem, float] = {}
+
+    def current(self) -> list[Problem]:
+        """Return the problems that have shown recently."""
+        since = host_time() - self._lasts
+        return [problem for problem, seen in self._last_seen.items() if seen >= since]
+
+    def stranger(self, peer: ServerId, theirs: int, ours: int) -> None:
+        """Report a peer with another committed history id."""
+        self.split(peer, f"its id is {history_text(theirs)}, ours {history_text(ours)}")
+
+    def split(self, peer: ServerId, evidence: str) -> None:
+        """Report a peer of another history."""
+        join = self.words.join
+        self._report(
+            peer,
+            f"server {peer} belongs to another history of this cluster ({evidence}). The two were "
+            f"founded separately, as when a server starts on an empty directory without {join}. "
+            "They exchange nothing, and neither loses data. Choose the history to keep "
+            f"({self.words.status}), and stop the other's servers; to reuse one, start it with "
+            f"{join} on an empty directory. If the kept history has lost its majority, see "
+            "raft new-cluster",
+        )
+
+    def left_out(self, peer: ServerId) -> None:
+        """Report a candidate that takes itself for a founder."""
+        self._report(
+            peer,
+            f"server {peer} asks for votes, but is not a member: the cluster was founded without "
+            f"it. Restart it with {self.words.join}, and add it ({self.words.add})",
+        )
+
+    def founds_another(self, peer: ServerId) -> None:
+        """Report a candidate with an empty log that asks a joining server for its vote."""
+        self._report(
+            peer,
+            f"server {peer} has an empty log and tries to found a cluster, but this server joins "
+            f"an existing one. If that one exists, restart the other with {self.words.join}",
+        )
+
+    def leftover(self, peer: ServerId) -> None:
+        """Report a peer whose record of this server's disk is not believed."""
+        self._report(
+            peer,
+            f"server {peer} remembers another disk of this server, and is ignored: it seems to be "
+            "left over from another history of this cluster. If so, stop it",
+        )
+
+    def replaced_disk(self, peer: ServerId) -> None:
+        """Report a peer that acts on a disk that another has replaced."""
+        self._report(
+            peer,
+            f"server {peer} runs on a disk that has been replaced, so it does not count until it "
+            "has recovered. If it was started on the wrong directory, restart it on the newer one",
+        )
+
+    def duplicate(self, peer: ServerId, kept: str, refused: str) -> None:
+        """Report two running processes with one id, by their addresses."""
+        self._report(
+            peer,
+            f"two processes run as server {peer}: the one at {kept} is kept, and the one at "
+            f"{refused} is refused. Stop one of them; a new server needs an id that has never been "
+            "used",
+        )
+
+    def _report(self, peer: ServerId, detail: str) -> None:
+        problem = Problem(peer, detail)
+        if problem not in self._last_seen:
+            if len(self._last_seen) >= MAX_REMEMBERED:
+                self._last_seen.clear()
+            _log.warning("%s", detail)
+        self._last_seen[problem] = host_time()

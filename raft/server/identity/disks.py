@@ -1,0 +1,133 @@
+"""A server's own disk: its id in any log store, its loss, and its successor's generation.
+
+Peers remember the first disk of each server, so they can tell an empty disk that it is not new.
+That does not stop the first disk from returning later, without the entries that its successor has
+acknowledged. So a disk that recovers takes a higher *generation*, and counts only once the peers
+that have recorded it form a majority::
+
+    loses its disk ──▶ receives the log ──▶ the leader readmits it ──▶ announces a generation
+                                            counts again ◀── a majority echoes that generation
+
+Every later quorum that includes this server then has a member that knows the generation.
+"""
+
+from __future__ import annotations
+
+import logging
+from collections.abc import Callable
+from dataclasses import replace
+from functools import partial
+
+from raft.clock import host_rng
+from raft.core.core import Core
+from raft.core.log import HardState
+from raft.core.messages import AppendEntries, ServerId
+from raft.core.rules import Rules
+from raft.security.problems import Vocabulary
+from raft.storage.base import KeepsDiskIds, LogStore, Recovered
+from raft.storage.formats.known_disks import KnownDisks, decode
+from raft.storage.wal import Wal
+from raft.wire.frames import Preamble
+
+_log = logging.getLogger(__name__)
+
+
+def known_disks(
+    store: LogStore, recovered: Recovered, between_saves: Callable[[Callable[[], None]], None]
+) -> KnownDisks:
+    """Return the disk ids of a loaded store. ``between_saves`` runs each later write of them."""
+    if isinstance(store, Wal):
+        return store.disks
+    if not isinstance(store, KeepsDiskIds):
+        return KnownDisks()
+    disks = decode(store.load_disk_ids())
+    if not disks.mine:
+        disks.mine = host_rng().randrange(1, 2**63)
+        disks.complete = recovered.hard_state != HardState()  # it was in use, and has lost nothing
+        store.save_disk_ids(disks.encode())
+
+    def persist(record: bytes, first: bool) -> None:
+        between_saves(partial(store.save_disk_ids, disks.encode()))
+
+    disks.persist = persist
+    return disks
+
+
+class OwnDisk:
+    """Follows this server's disk from its loss to its readmission.
+
+    ``announce`` must send every peer a new Preamble. Without it, the disk takes no generations.
+    """
+
+    def __init__(
+        self,
+        core: Core,
+        rules: Rules,
+        disks: KnownDisks,
+        words: Vocabulary,
+        announce: Callable[[], None] | None,
+    ) -> None:
+        self._core = core
+        self._rules = rules
+        self._disks = disks
+        self._words = words
+        self._announce = announce if disks.mine else None
+        self._superseded = disks.generation
+        """The highest generation of this server that must not count after a loss."""
+        self._witnesses: set[ServerId] = set()
+        """The peers that have recorded the present generation."""
+        self._was_lost = False
+
+    def is_lost_according_to(self, preamble: Preamble) -> bool:
+        """Return whether a peer remembers a disk of this server that had what this one lacks."""
+        is_replaced = self._announce is not None and (
+            preamble.known_generation > self._disks.generation
+        )
+        return is_replaced or self._disks.has_lost(preamble.known)
+
+    def believe(self, preamble: Preamble, now: float) -> None:
+        """Accept a peer's record of this server's disk, and begin to recover if that is another."""
+        if self.is_lost_according_to(preamble):
+            if preamble.known_generation > self._disks.generation:
+                self._superseded = max(self._superseded, preamble.known_generation)
+            self._core.forget_promises(now)
+        if preamble.known_generation == self._disks.generation:
+            self._witnesses.add(preamble.src)
+
+    def withhold_readmission(
+        self, request: AppendEntries, older_peers: set[ServerId]
+    ) -> AppendEntries:
+        """Return a leader's request, without its readmission of this server if that is too early.
+
+        The connected ``older_peers`` cannot record a generation, so they are not waited for.
+        """
+        if self._announce is None:
+            return request
+        if self._disks.generation <= self._superseded:
+            # A recovery commits an entry, so commitIndex exceeds that of every earlier recovery.
+            self._disks.begin_generation(max(request.leader_commit, self._superseded + 1))
+            self._witnesses.clear()
+            self._announce()
+        if self._rules.is_quorum(self._core.configuration, self._witnesses | older_peers):
+            return request
+        return replace(request, recovered=0)
+
+    def follow_recovery(self) -> None:
+        """Log when this server finds that it lost its disk, and record when it has recovered."""
+        if self._core.has_forgotten == self._was_lost:
+            return
+        self._was_lost = self._core.has_forgotten
+        if self._was_lost:
+            _log.warning(
+                "this server has lost its disk, including its votes and the entries it "
+                "acknowledged, or runs on a disk that was replaced. It receives the log again, but "
+                "neither votes nor counts toward a quorum until the other servers have committed "
+                "an entry without it. If too few of them remain, remove this server and add one "
+                "with a new id (%s, %s)",
+                self._words.remove,
+                self._words.add,
+            )
+        else:
+            self._superseded = self._disks.generation
+            self._disks.complete_it()
+            _log.info("this server has recovered its log: it votes and counts again")

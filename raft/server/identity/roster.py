@@ -1,0 +1,224 @@
+"""Keeps what each connected peer has said of itself, and acts on its standing."""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+from functools import partial
+
+from raft.core.core import Core
+from raft.core.messages import AppendEntries, Message, RequestPreVote, RequestVote, ServerId
+from raft.printable import printable
+from raft.security.handshake import Identity
+from raft.security.histories import ANOTHER_HISTORY, KnownHistories
+from raft.security.standing import (
+    Peer,
+    Record,
+    Standing,
+    is_from_leader,
+    is_heard,
+    knows_our_disks,
+    standing_of,
+    supersedes_disk,
+)
+from raft.server.history.guard import HistoryGuard
+from raft.server.identity.disks import OwnDisk
+from raft.server.identity.duplicates import ProcessProbes
+from raft.server.links.peers import Links
+from raft.wire.frames import HISTORIES, HistoryClaim, Preamble, RefusalReason, Refused
+
+_ADDRESS_WIDTH = 200
+
+
+class Roster:
+    """The peers that are connected to one server.
+
+    ``disconnect`` closes a peer's incoming connection, and takes the reason.
+    """
+
+    def __init__(
+        self,
+        core: Core,
+        identity: Identity,
+        histories: KnownHistories,
+        own_disk: OwnDisk,
+        links: Links,
+        disconnect: Callable[[ServerId, str], None],
+    ) -> None:
+        self._core = core
+        self._identity = identity
+        self._histories = histories
+        self._problems = histories.problems
+        self._own_disk = own_disk
+        self._links = links
+        self._disconnect = disconnect
+        self._guard = HistoryGuard(core, histories)
+        self._probes = ProcessProbes(identity)
+        self._connected: dict[ServerId, Preamble] = {}
+        self._unbelieved: set[ServerId] = set()
+        """The peers whose record of this server's disk has not been accepted yet."""
+        self._settled: set[ServerId] = set()
+        """The members whose standing cannot change while they stay connected."""
+        self._duplicates: dict[ServerId, tuple[int, int]] = {}
+        """For an id, the kept process and the refused one that were last both seen alive."""
+
+    def close(self) -> None:
+        """Stop all background work."""
+        self._probes.close()
+
+    # --- Connections -----------------------------------------------------------------------------
+
+    def refusal(self, preamble: Preamble) -> Refused | None:
+        """Return why an authenticated peer must not connect, or None if it may."""
+        peer = self._peer(preamble, self._first_claim(preamble))
+        match standing_of(peer, self._record(preamble.src)):
+            case Standing.ANOTHER_HISTORY:
+                self._histories.report_stranger(preamble.src, preamble.history)
+                return Refused(RefusalReason.CLUSTER, ANOTHER_HISTORY)
+            case Standing.DUPLICATE:
+                return self._refuse_duplicate(self._connected[preamble.src], preamble)
+            case _:
+                return None
+
+    def attached(self, preamble: Preamble, now: float) -> None:
+        """Record a peer's new connection. That may reveal that this server lost its disk."""
+        server = preamble.src
+        self._connected[server] = preamble
+        self._settled.discard(server)
+        self._unbelieved.add(server)
+        self._identity.disks.meet(server, preamble.disk)
+        self._review(server, now)
+
+    def lost(self, server: ServerId) -> None:
+        """Forget a peer that has disconnected."""
+        self._connected.pop(server, None)
+        self._settled.discard(server)
+        self._unbelieved.discard(server)
+
+    def review_all(self, now: float) -> None:
+        """Reconsider the peers' disks, because this server's history id has changed."""
+        for server in self._connected.keys() - self._settled:
+            self._review(server, now)
+
+    def _refuse_duplicate(self, kept: Preamble, refused: Preamble) -> Refused:
+        server = kept.src
+        address = self._links.dialed_address(server) or kept.address
+        self._probes.begin(server, kept.process, address, partial(self._probed, kept, refused))
+        is_proven = self._duplicates.get(server) == (kept.process, refused.process)
+        if not is_proven:
+            return Refused(RefusalReason.BUSY, f"server {server} is still connected from elsewhere")
+        knows_reason = refused.process != 0
+        reason = RefusalReason.DUPLICATE if knows_reason else RefusalReason.BUSY
+        return Refused(reason, f"another process runs as server {server}, at {_address_of(kept)}")
+
+    def _probed(self, kept: Preamble, refused: Preamble, is_alive: bool) -> None:
+        server = kept.src
+        if self._connected.get(server) is not kept:
+            return
+        if is_alive:
+            self._duplicates[server] = kept.process, refused.process
+            self._problems.duplicate(server, _address_of(kept), _address_of(refused))
+        else:
+            self._disconnect(server, f"it does not answer, and server {server} has restarted")
+
+    # --- Messages --------------------------------------------------------------------------------
+
+    def admit(self, message: Message, now: float) -> Message | None:
+        """Return a peer's message as the core may handle it, or None if it must be dropped."""
+        if message.src not in self._settled and not self._hears(message, now):
+            return None
+        if self._core.has_forgotten and isinstance(message, AppendEntries) and message.recovered:
+            older = {server for server, known in self._connected.items() if not known.process}
+            return self._own_disk.withhold_readmission(message, older)
+        return message
+
+    def _hears(self, message: Message, now: float) -> bool:
+        server = message.src
+        if server not in self._connected:
+            return True  # an application has passed it to the server
+        standing = self._review(server, now)
+        if not is_heard(standing, message, self._core.term):
+            self._report(standing, message)
+            return False
+        if not self._guard.admits(message):
+            return False
+        if is_from_leader(message, self._core.term):
+            self._believe(server, now)
+        return True
+
+    def _review(self, server: ServerId, now: float) -> Standing:
+        """Act on what a connected peer has said about the two disks, and return its standing."""
+        preamble = self._connected[server]
+        peer = self._peer(preamble, self._histories.peers.get(server))
+        record = self._record(server)
+        if supersedes_disk(peer, record):
+            self._identity.disks.supersede(server, preamble.generation)
+            self._links.reopen(server)  # the new Preamble confirms the generation
+        if knows_our_disks(peer, record):
+            self._believe(server, now)
+        standing = standing_of(peer, record)
+        if standing is Standing.MEMBER and server not in self._unbelieved and self._is_final(peer):
+            self._settled.add(server)
+        return standing
+
+    def _is_final(self, peer: Peer) -> bool:
+        """Return whether no later claim of a history id can affect a member."""
+        return peer.history is None or (peer.history.committed and self._histories.mine.committed)
+
+    def _believe(self, server: ServerId, now: float) -> None:
+        if server in self._unbelieved:
+            self._unbelieved.remove(server)
+            self._own_disk.believe(self._connected[server], now)
+
+    def _report(self, standing: Standing, message: Message) -> None:
+        """Tell the operator about a dropped message, unless a correct cluster sends it too."""
+        server = message.src
+        is_candidate = isinstance(message, RequestVote | RequestPreVote)
+        is_leader = is_from_leader(message, self._core.term)
+        match standing:
+            case Standing.UNCONFIRMED_REPORT:
+                self._problems.leftover(server)
+            case Standing.REPLACED_DISK if is_candidate or is_leader:
+                self._problems.replaced_disk(server)
+            case Standing.WITHOUT_HISTORY if is_leader:
+                self._problems.split(server, "it leads without our history id")
+            case Standing.WITHOUT_HISTORY if is_candidate and not self._is_member(server):
+                self._problems.left_out(server)
+
+    # --- The inputs of the decision --------------------------------------------------------------
+
+    def _first_claim(self, preamble: Preamble) -> HistoryClaim | None:
+        """Return what a Preamble says of the peer's history, before its whole claim arrives."""
+        if min(preamble.revision, self._identity.revision) < HISTORIES:
+            return None
+        return HistoryClaim(preamble.history, committed=preamble.history != 0)
+
+    def _peer(self, preamble: Preamble, history: HistoryClaim | None) -> Peer:
+        process = preamble.process if self._identity.process else 0
+        has_generation = process != 0 and preamble.disk != 0
+        is_unbelieved = preamble.src in self._unbelieved
+        return Peer(
+            history,
+            process,
+            generation=preamble.generation if has_generation else None,
+            address=preamble.address,
+            reports_disk_loss=is_unbelieved and self._own_disk.is_lost_according_to(preamble),
+        )
+
+    def _record(self, server: ServerId) -> Record:
+        connected = None
+        if server in self._connected:
+            connected = self._peer(self._connected[server], self._histories.peers.get(server))
+        return Record(
+            self._histories.mine,
+            self._is_member(server),
+            generation=self._identity.disks.generations.get(server, 0),
+            address=self._core.configuration.address(server),
+            connected=connected,
+        )
+
+    def _is_member(self, server: ServerId) -> bool:
+        return server in self._core.configuration.members
+
+
+def _address_of(preamble: Preamble) -> str:
+    return printable(preamble.address, _ADDRESS_WIDTH) or "an address that it does not announce"

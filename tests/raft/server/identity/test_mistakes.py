@@ -1,0 +1,199 @@
+"""An operator's mistakes with copies, old disks and ids, on whole clusters in simulated time."""
+
+import asyncio
+from copy import deepcopy
+
+import pytest
+
+from raft import NoLeaderError
+from raft.deterministic.loop import simulate
+from tests.raft.server.identity.hosts import (
+    ELSEWHERE,
+    ORIGINAL,
+    SEVERAL_REDIALS,
+    THREE,
+    StoreWithDiskIds,
+    address,
+    hosts,
+    until,
+)
+
+
+def problems_of(server):
+    return "\n".join(problem.detail for problem in server.status().problems)
+
+
+# --- Copies and moves ----------------------------------------------------------------------------
+
+
+@pytest.mark.parametrize("copied", [(1,), (1, 2), THREE], ids=str)
+def test_a_copy_never_reaches_its_original(copied):
+    async def main():
+        async with hosts() as cluster:
+            await cluster.found()
+            await cluster.stop(1)  # so that the copy is no duplicate
+            for server in copied:
+                copy = await cluster.start(
+                    server, deepcopy(cluster.stores[server]), ports=ELSEWHERE
+                )
+            await asyncio.sleep(SEVERAL_REDIALS)
+            if len(copied) == 1:
+                assert f"{address(2)}, is not dialed" in problems_of(copy)
+                with pytest.raises(NoLeaderError):
+                    await cluster.write(b"copy", ELSEWHERE)
+            else:
+                await cluster.write(b"copy", ELSEWHERE)
+                logged = dict(copy.core.configuration.addresses)
+                assert logged == {server: address(server, ELSEWHERE) for server in THREE}
+            assert await cluster.read() == [b"first"]
+            assert cluster[3].core.configuration.address(1) == address(1)
+            assert problems_of(cluster[3]) == ""
+
+    simulate(main())
+
+
+async def move(cluster, server):
+    await cluster.stop(server)
+    core = (await cluster.start(server, ports=ELSEWHERE, peers=ORIGINAL)).core
+    await until(lambda: core.configuration.address(server) == address(server, ELSEWHERE))
+
+
+def test_servers_move_one_by_one_and_restart_with_their_first_lists_of_peers():
+    async def main():
+        async with hosts() as cluster:
+            await cluster.found()
+            for server in THREE:
+                await move(cluster, server)
+            await cluster.write(b"moved", ELSEWHERE)
+            async with cluster.client(ELSEWHERE) as client:
+                for server in THREE:
+                    await client.snapshot(server)
+            await cluster.stop(*THREE, ports=ELSEWHERE)
+            for server in THREE:
+                await cluster.start(server, ports=ELSEWHERE, peers=ORIGINAL)
+            assert await cluster.read(ELSEWHERE) == [b"first", b"moved"]
+
+    simulate(main())
+
+
+def test_a_mistyped_address_is_named():
+    async def main():
+        async with hosts() as cluster:
+            await cluster.start(3)
+            confused = await cluster.start(1, peers=ORIGINAL + 1)  # takes server 3 for server 2
+            await until(lambda: "this is server 3, the caller wants 2" in problems_of(confused))
+
+    simulate(main())
+
+
+# --- Disks ---------------------------------------------------------------------------------------
+
+
+async def recover_on_an_empty_disk(cluster, server):
+    await cluster.stop(server)
+    core = (await cluster.start(server, store := StoreWithDiskIds(), join=True)).core
+    await until(lambda: core.has_forgotten)
+    await until(lambda: not core.has_forgotten)
+    return store
+
+
+@pytest.mark.parametrize("losses", [1, 2], ids=["the first disk", "a disk that had recovered"])
+def test_a_replaced_disk_does_not_count_when_it_returns(losses):
+    async def main():
+        async with hosts() as cluster:
+            await cluster.found()
+            successors = [await recover_on_an_empty_disk(cluster, 2) for _ in range(losses)]
+            *_, replaced, _ = cluster.stores[2], *successors
+            await cluster.stop(3)
+            await cluster.write(b"acknowledged")
+            await cluster.stop(1, 2)
+            returned = await cluster.start(2, replaced, join=True)
+            await cluster.start(3)
+            await asyncio.sleep(SEVERAL_REDIALS)
+            assert returned.core.has_forgotten
+            assert cluster.leaders() == []
+            await cluster.start(1)
+            await until(lambda: not returned.core.has_forgotten)
+            await cluster.stop(1)
+            assert await cluster.read() == [b"first", b"acknowledged"]
+
+    simulate(main())
+
+
+def test_disks_count_again_if_their_replacements_never_recovered():
+    async def main():
+        async with hosts() as cluster:
+            await cluster.found()
+            await cluster.stop(2, 3)
+            for server in (2, 3):
+                await cluster.start(server, StoreWithDiskIds(), join=True)
+            await asyncio.sleep(SEVERAL_REDIALS)
+            await cluster.stop(*THREE)
+            for server in THREE:
+                await cluster.start(server)
+            await cluster.write(b"mounted")
+            assert not any(cluster[server].core.has_forgotten for server in THREE)
+
+    simulate(main())
+
+
+def test_a_founder_that_remembers_the_leaders_lost_disk_receives_the_log():
+    async def main():
+        async with hosts(founders=(1, 2, 3, 4, 5)) as cluster:
+            for server in (1, 2):
+                await cluster.start(server)
+            await asyncio.sleep(SEVERAL_REDIALS)
+            await cluster.stop(1, 2)
+            await cluster.start(1, StoreWithDiskIds())
+            for server in (3, 4):
+                await cluster.start(server)
+            await cluster.write(b"first")
+            async with cluster.client() as client:
+                await client.transfer_leadership(1)
+            founder = await cluster.start(2)
+            await until(lambda: founder.core.commit_index > 0)
+            await cluster.write(b"second")
+            assert problems_of(cluster[1]) == ""
+
+    simulate(main())
+
+
+# --- Two processes with one id -------------------------------------------------------------------
+
+
+@pytest.mark.parametrize("is_copy", [False, True], ids=["empty", "copy"])
+def test_a_second_process_is_refused_until_the_first_stops(is_copy, caplog):
+    async def main():
+        async with hosts() as cluster:
+            await cluster.found()
+            last_index = cluster[1].core.log.last_index
+            store = deepcopy(cluster.stores[2]) if is_copy else StoreWithDiskIds()
+            second = await cluster.start(2, store, ports=ELSEWHERE, peers=ORIGINAL, join=is_copy)
+            await asyncio.sleep(SEVERAL_REDIALS)
+            both = f"the one at {address(2)} is kept, and the one at {address(2, ELSEWHERE)} is"
+            assert both in problems_of(cluster[1])
+            assert caplog.text.count(both) == 2, "once by each peer"
+            assert f"another process runs as server 2, at {address(2)}" in caplog.text
+            assert cluster[1].core.log.last_index == last_index
+            assert "lost its disk" not in caplog.text
+
+            await cluster.stop(2)
+            await until(lambda: second.core.commit_index > last_index)
+            await until(lambda: problems_of(cluster[1]) == "")
+
+    simulate(main())
+
+
+def test_a_moved_server_displaces_the_connection_of_a_dead_host(caplog):
+    async def main():
+        async with hosts() as cluster:
+            await cluster.found()
+            links = cluster[2]._links
+            links.close, close_links = (lambda: None), links.close  # no peer notices its end
+            await cluster.stop(2)
+            moved = await cluster.start(2, ports=ELSEWHERE, join=True)
+            await until(lambda: moved.core.leader is not None)
+            close_links()
+            assert "two processes" not in caplog.text
+
+    simulate(main())
