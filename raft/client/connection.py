@@ -436,7 +436,9 @@ class Channel:
 
     def _time_out(self) -> None:
         """Fail the exchanges that have timed out, and set the timer for the next deadline."""
-        now = self._loop.time()
+        assert self._timer is not None
+        # The loop may fire up to one clock tick early; the timer is due anyway.
+        now = max(self._loop.time(), self._timer.when())
         late = [exchange for exchange in self._waiting.values() if exchange.deadline <= now]
         for exchange in late:
             if self._clock.rate == 0 and exchange.reply_timeout is not None:

@@ -374,7 +374,10 @@ class RequestQueue:
 
     def _time_out(self) -> None:
         """Fail the requests that have timed out, and set the timer for the next deadline."""
-        now, urgent = asyncio.get_running_loop().time(), math.inf
+        assert self._timer is not None
+        # The loop may fire up to one clock tick early; the timer is due anyway.
+        now = max(asyncio.get_running_loop().time(), self._timer.when())
+        urgent = math.inf
         for waiter in self._all_waiters():
             if waiter.answer.done():
                 continue
