@@ -238,6 +238,15 @@ class Core:
         if self._leadership is not None:
             self._leadership.probe(follower, next_index, fast_backup=fast_backup)
 
+    def follower_disconnected(self, follower: ServerId) -> None:
+        """Discard the acknowledgements of a follower that has not recovered from a lost disk.
+
+        It may return on its earlier disk, which these acknowledgements would mark as lost too. Call
+        this only if disk ids will reveal a further loss, because matchIndex no longer can.
+        """
+        if self._leadership is not None:
+            self._leadership.follower_disconnected(follower)
+
     def wait_anew(self, now: float) -> None:
         """Reset the election timer at ``now``, after the clock has been corrected."""
         self._state.assume_leader_contact(now)

@@ -392,6 +392,16 @@ class Leadership:
         self._emit_progress(reply.src, progress)
         return is_new_loss
 
+    def follower_disconnected(self, follower: ServerId) -> None:
+        """Reset the progress of a rejoining follower, unless its no-op is committed already."""
+        progress = self.progress.get(follower)
+        if progress is None or not progress.rejoin_id:
+            return
+        if self._state.commit_index < progress.first_new:
+            self._round += 1
+            progress.lost_disk(progress.rejoin_id, self._round, progress.first_new)
+            self._emit_progress(follower, progress)
+
     def _finished_rejoin_id(self, progress: Progress) -> int:
         """Return a rejoining follower's rejoin id once it may vote again, and otherwise 0.
 

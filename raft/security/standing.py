@@ -59,6 +59,8 @@ class Record:
     """The id's address in this server's configuration; empty if it has none."""
     connected: Peer | None = None
     """The process that is connected under the id, if there is one."""
+    has_entries: bool = True
+    """Whether this server's log has ever had an entry."""
 
 
 class Standing(enum.Enum):
@@ -162,6 +164,16 @@ def supersedes_disk(peer: Peer, record: Record) -> bool:
     if peer.history is None or peer.history.history != record.history.history:
         return False
     return (peer.generation or 0) > record.generation
+
+
+def outdates_first_disk(peer: Peer, record: Record) -> bool:
+    """Return whether another disk that this server remembers for a peer predates the cluster.
+
+    That happens if a founder is emptied after a first start that elected no leader. Its present
+    disk has served the history ever since, and must not be told that it is lost.
+    """
+    has_history = peer.history is not None and peer.history.committed
+    return has_history and not record.has_entries
 
 
 def _serves_recovery(message: Message, current_term: Term) -> bool:

@@ -1,7 +1,8 @@
-"""A cluster of the last release without history ids is upgraded and downgraded under load."""
+"""A cluster of an earlier release is upgraded and downgraded under load."""
 
 import asyncio
 import os
+import shutil
 import sys
 from contextlib import asynccontextmanager, suppress
 
@@ -15,20 +16,21 @@ from tests.deadline import DEADLINE
 from tests.paths import ROOT
 from tests.raft.security.test_tls_cluster import EncryptedCluster
 
-RELEASE = "3e46f83e"
+WITHOUT_HISTORY_IDS = "3e46f83e"
+WITHOUT_GENERATIONS = "ba288a88"
 SERVERS = (1, 2, 3)
 SERVER_PROGRAM = ROOT / "tests/raft/server/journal.py"
 CLIENT_PROGRAM = ROOT / "tests/compatibility/writer.py"
 WRITES_PER_STEP = 5
+RECOVERED = "votes and counts again"
 
 
-@pytest.fixture(scope="module")
-def old(tmp_path_factory):
-    """The directory with the library of the release."""
-    if not is_available(RELEASE):
-        pytest.skip(f"this checkout lacks the commit {RELEASE}")
+def library_of(release, tmp_path_factory):
+    """Return a directory with the library of a release."""
+    if not is_available(release):
+        pytest.skip(f"this checkout lacks the commit {release}")
     directory = tmp_path_factory.mktemp("release")
-    extract_library(RELEASE, directory)
+    extract_library(release, directory)
     return directory
 
 
@@ -97,6 +99,28 @@ class MixedCluster(RealCluster):
         await self.start(server)
         await self.progress()
 
+    async def replace_disk(self, server):
+        """Restart a server on an empty directory, and wait until it counts again."""
+        recoveries = self.log(server).count(RECOVERED)
+        assert await self.stop(server) == 0
+        shutil.rmtree(self.data(server))
+        await self.start(server)
+
+        async def has_recovered():
+            return self.log(server).count(RECOVERED) > recoveries
+
+        await eventually(has_recovered, f"server {server} recovers")
+        await self.progress()
+
+    async def assert_keeps_every_write(self):
+        writes = [write for name in self.writers for write in self.acknowledged(name)]
+        expected = sorted((int(position), command) for command, position in writes)
+        await self.catch_up()
+        for server in SERVERS:
+            journal = await self.raft.read(b"", DEADLINE, server, Consistency.STALE)
+            assert list(enumerate(journal.splitlines(), start=1)) == expected
+            assert "another history" not in self.log(server)
+
     async def lead(self, server):
         async def has_taken_over():
             with suppress(DeclinedError, OutcomeUnknownError):  # a transfer may time out
@@ -123,9 +147,12 @@ class EncryptedMixedCluster(MixedCluster, EncryptedCluster):
     """The same, with certificates."""
 
 
-@pytest.mark.thorough_variants
+@pytest.mark.thorough
 @pytest.mark.parametrize("tls", [False, True], ids=["secret", "tls"])
-async def test_upgrade_downgrade_and_upgrade_keep_every_write_and_one_id(tmp_path, old, tls):
+async def test_upgrade_downgrade_and_upgrade_keep_every_write_and_one_id(
+    tmp_path, tmp_path_factory, tls
+):
+    old = library_of(WITHOUT_HISTORY_IDS, tmp_path_factory)
     cluster = await EncryptedMixedCluster.make(tmp_path) if tls else MixedCluster(tmp_path)
     cluster.libraries = dict.fromkeys(SERVERS, old)
     async with cluster:
@@ -139,11 +166,26 @@ async def test_upgrade_downgrade_and_upgrade_keep_every_write_and_one_id(tmp_pat
             assert await cluster.roll(ROOT) == {history}
             assert await cluster.histories() == {history}
 
-        writes = cluster.acknowledged("old") + cluster.acknowledged("new")
-        expected = sorted((int(position), command) for command, position in writes)
-        await cluster.catch_up()
+        await cluster.assert_keeps_every_write()
         for server in SERVERS:
-            journal = await cluster.raft.read(b"", DEADLINE, server, Consistency.STALE)
-            assert list(enumerate(journal.splitlines(), start=1)) == expected
-            assert "another history" not in cluster.log(server)
             assert "founded a new cluster" not in cluster.log(server)
+
+
+async def test_disks_are_replaced_during_an_upgrade_and_a_downgrade(tmp_path, tmp_path_factory):
+    old = library_of(WITHOUT_GENERATIONS, tmp_path_factory)
+    cluster = MixedCluster(tmp_path)
+    cluster.libraries = dict.fromkeys(SERVERS, old)
+    async with cluster:
+        async with cluster.writing("old", old), cluster.writing("new", ROOT):
+            await cluster.progress()
+            await cluster.replace(1, ROOT)
+            await cluster.replace_disk(1)
+            await cluster.replace(2, ROOT)
+            await cluster.replace_disk(2)
+            await cluster.replace(3, ROOT)
+            await cluster.replace(2, old)
+            await cluster.replace(2, ROOT)
+            await cluster.lead(2)
+        await cluster.assert_keeps_every_write()
+        losses = [cluster.log(server).count("has lost its disk") for server in SERVERS]
+        assert losses == [1, 1, 0]

@@ -17,6 +17,7 @@ from raft.security.standing import (
     is_from_leader,
     is_heard,
     knows_our_disks,
+    outdates_first_disk,
     standing_of,
     supersedes_disk,
 )
@@ -82,15 +83,27 @@ class Roster:
     def attached(self, preamble: Preamble, now: float) -> None:
         """Record a peer's new connection. That may reveal that this server lost its disk."""
         server = preamble.src
+        self._meet_disk(preamble)
         self._connected[server] = preamble
         self._settled.discard(server)
         self._unbelieved.add(server)
-        self._identity.disks.meet(server, preamble.disk)
         self._review(server, now)
+
+    def _meet_disk(self, preamble: Preamble) -> None:
+        server, disks = preamble.src, self._identity.disks
+        disks.meet(server, preamble.disk)
+        if preamble.disk in (0, disks.others.get(server)):
+            return
+        peer = self._peer(preamble, self._first_claim(preamble))
+        if outdates_first_disk(peer, self._record(server)):
+            disks.meet_again(server, preamble.disk)
+            self._links.reopen(server)  # the new Preamble withdraws the report of a loss
 
     def lost(self, server: ServerId) -> None:
         """Forget a peer that has disconnected."""
-        self._connected.pop(server, None)
+        preamble = self._connected.pop(server, None)
+        if preamble is not None and self._peer(preamble, None).generation is not None:
+            self._core.follower_disconnected(server)
         self._settled.discard(server)
         self._unbelieved.discard(server)
 
@@ -214,6 +227,7 @@ class Roster:
             generation=self._identity.disks.generations.get(server, 0),
             address=self._core.configuration.address(server),
             connected=connected,
+            has_entries=self._core.log.last_index > 0,
         )
 
     def _is_member(self, server: ServerId) -> bool:

@@ -13,8 +13,8 @@ overwritten when the disk becomes ``complete``. If it is damaged, the disk is tr
 because the log next to it was in use.
 
 A record whose server has the highest bit set holds a generation instead of a disk ID
-(``raft.server.identity.disks``), and the last such record for a server counts. Earlier releases
-keep these records as those of servers that they never meet.
+(``raft.server.identity.disks``). Earlier releases keep these records as those of servers that they
+never meet. Of several records with the same server field, the last counts.
 """
 
 from __future__ import annotations
@@ -72,8 +72,12 @@ class KnownDisks:
     def meet(self, server: ServerId, number: int) -> None:
         """Record a peer's disk ID, unless one is already known."""
         if number and server not in self.others:
-            self.others[server] = number
-            self.persist(_encode(server, number), False)
+            self.meet_again(server, number)
+
+    def meet_again(self, server: ServerId, number: int) -> None:
+        """Record a peer's disk ID in place of the known one."""
+        self.others[server] = number
+        self.persist(_encode(server, number), False)
 
     def supersede(self, server: ServerId, generation: int) -> None:
         """Record that a peer's disk of this generation replaces all of its earlier ones."""

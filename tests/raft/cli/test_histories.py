@@ -46,6 +46,8 @@ async def test_commands_report_a_second_history(alone: RealCluster) -> None:
 
     report = (await run("inspect", str(alone.data(ONE)))).out.decode()
     assert f"history id {ours}\n" in report
+    assert f"proposes history id {ours}; voters 1" in report
+    assert report.count("confirms the history id; voters 1") == 1
     assert str(CONFIRMATION) not in report
 
 

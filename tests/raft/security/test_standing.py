@@ -23,6 +23,7 @@ from raft.security.standing import (
     dials_logged_address,
     is_heard,
     knows_our_disks,
+    outdates_first_disk,
     standing_of,
     supersedes_disk,
 )
@@ -57,6 +58,7 @@ RECORDS = [
         (0, 5),
         ("", LOGGED),
         (None, MEMBER, SECOND, OLDEST),
+        (False, True),
     )
 ]
 
@@ -115,6 +117,8 @@ def test_every_combination_keeps_the_invariants():
         if is_stranger or lacks_id:
             assert not knows_our_disks(peer, record), case
             assert not supersedes_disk(peer, record), case
+        if record.has_entries or theirs not in (COMMITTED, OTHER_COMMITTED):
+            assert not outdates_first_disk(peer, record), case
         if standing is Standing.DUPLICATE:
             assert has_rival, case
         if not (is_stranger or lacks_id or is_older_disk or has_rival or peer.reports_disk_loss):

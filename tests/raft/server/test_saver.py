@@ -231,3 +231,22 @@ async def test_every_save_is_reported_once_and_in_order(count: int) -> None:
             await asyncio.sleep(0)
     assert [number for numbers in told.saved for number in numbers] == list(range(1, count + 1))
     told.saver.close()
+
+
+async def test_a_chore_waits_for_the_running_save_and_shares_its_thread() -> None:
+    store = SlowStore()
+    told = Told(store)
+    saves_before_chore = []
+
+    def chore() -> None:
+        store.threads.add(threading.get_ident())
+        saves_before_chore.append(len(store.saves))
+
+    told.saver.save(ready(1, 1, entry(1)))
+    told.saver.between_saves(chore)
+    told.saver.save(ready(2, 2, entry(2)))
+    store.may_go_on.release(2)
+    await told.until(2)
+    told.saver.close()
+    assert saves_before_chore == [1]
+    assert len(store.threads) == 1

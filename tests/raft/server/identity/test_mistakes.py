@@ -18,6 +18,9 @@ from tests.raft.server.identity.hosts import (
     until,
 )
 
+RESTART = 0.01
+"""The simulated seconds for which a restarting server is down."""
+
 
 def problems_of(server):
     return "\n".join(problem.detail for problem in server.status().problems)
@@ -120,24 +123,29 @@ def test_a_replaced_disk_does_not_count_when_it_returns(losses):
     simulate(main())
 
 
-def test_disks_count_again_if_their_replacements_never_recovered():
+@pytest.mark.parametrize("survivor_leads", [False, True])
+def test_disks_count_again_if_their_replacements_never_recovered(survivor_leads):
     async def main():
         async with hosts() as cluster:
             await cluster.found()
+            async with cluster.client() as client:
+                await client.transfer_leadership(1 if survivor_leads else 2)
             await cluster.stop(2, 3)
             for server in (2, 3):
                 await cluster.start(server, StoreWithDiskIds(), join=True)
             await asyncio.sleep(SEVERAL_REDIALS)
-            await cluster.stop(*THREE)
-            for server in THREE:
+            assert cluster.leaders() == ([cluster[1]] if survivor_leads else [])
+            await cluster.stop(2, 3)
+            await asyncio.sleep(RESTART)
+            for server in (2, 3):
                 await cluster.start(server)
-            await cluster.write(b"mounted")
+            assert await cluster.read() == [b"first"]
             assert not any(cluster[server].core.has_forgotten for server in THREE)
 
     simulate(main())
 
 
-def test_a_founder_that_remembers_the_leaders_lost_disk_receives_the_log():
+def test_a_founder_that_remembers_the_leaders_lost_disk_receives_the_log(caplog):
     async def main():
         async with hosts(founders=(1, 2, 3, 4, 5)) as cluster:
             for server in (1, 2):
@@ -153,7 +161,9 @@ def test_a_founder_that_remembers_the_leaders_lost_disk_receives_the_log():
             founder = await cluster.start(2)
             await until(lambda: founder.core.commit_index > 0)
             await cluster.write(b"second")
+            await asyncio.sleep(SEVERAL_REDIALS)
             assert problems_of(cluster[1]) == ""
+            assert "lost its disk" not in caplog.text
 
     simulate(main())
 

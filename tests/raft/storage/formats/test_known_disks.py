@@ -76,3 +76,16 @@ def test_only_intact_records_are_decoded() -> None:
     found = decode(data + b"half a record")
     assert (found.mine, found.others, found.complete) == (5, {TWO: 7}, True)
     assert decode(b"").mine == 0
+
+
+def test_generations_and_a_replaced_id_survive_restarts() -> None:
+    disk = SimulatedDisk()
+    known = opened(disk)
+    known.meet(TWO, 7)
+    known.meet_again(TWO, 8)
+    known.supersede(TWO, 20)
+    known.supersede(TWO, 30)
+    known.begin_generation(40)
+    for _ in range(2):  # the first restart rewrites the file
+        found = opened(disk)
+        assert (found.others, found.generations, found.generation) == ({TWO: 8}, {TWO: 30}, 40)
