@@ -194,10 +194,11 @@ def _print_problems(statuses: Sequence[Status]) -> None:
 
 def _explain_disk_loss(server: ServerId) -> None:
     print(
-        f"server {server} lost its disk, including its votes and the entries it acknowledged. It "
-        "receives the log again, but neither votes nor counts toward a quorum until the other "
-        "servers have committed an entry without it. If they cannot, remove it "
-        f"(raft remove {server}) and add a server with a new id."
+        f"server {server} lost its disk, including its votes and the entries it acknowledged, or "
+        "runs on a disk that was replaced. It receives the log again, but neither votes nor counts "
+        "toward a quorum until the other servers have committed an entry without it. Restart any "
+        f"of them that are down. If too few remain, remove it (raft remove {server}) and add a "
+        "server with a new id."
     )
 
 

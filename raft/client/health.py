@@ -6,7 +6,7 @@ from collections.abc import Iterable, Mapping
 
 from raft.core.events import Role
 from raft.core.messages import ServerId
-from raft.errors import UnreachableError
+from raft.errors import AccessDeniedError, UnreachableError
 from raft.wire.frames import Members, Status
 
 
@@ -33,6 +33,8 @@ def why_unhealthy(answers: Mapping[ServerId, Status | UnreachableError]) -> list
 def _why_not_counted(member: Status | UnreachableError | None, leader: Status) -> str:
     if isinstance(member, UnreachableError) and member.is_busy:
         return "accepts no further client"
+    if isinstance(member, AccessDeniedError):
+        return "is not the one that answers at its address, or refuses this client"
     if not isinstance(member, Status):
         return "does not answer"
     if member.forgotten:

@@ -151,6 +151,10 @@ class Core:
         """The index of the entry that holds ``configuration``."""
         return self._state.configurations.index
 
+    def is_readmitted_by(self, request: AppendEntries) -> bool:
+        """Return whether a request would end this server's recovery from a lost disk."""
+        return request.recovered != 0 and request.recovered == self._state.rejoin_id
+
     def logged_addresses(self, server: ServerId) -> set[str]:
         """Return every address that the log and the snapshot have for a server."""
         return self._state.configurations.addresses_of(server)

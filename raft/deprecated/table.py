@@ -102,6 +102,7 @@ DEPRECATED: tuple[Row, ...] = (
     Name("raft.core.ready.Refused", "raft.core.Declined"),
     Name("raft.errors.RefusedError", "raft.AccessDeniedError"),
     Name("raft.errors.RejectedError", "raft.InvalidRequestError"),
+    Name("raft.server.KnownDisks", _DISKS),
     Name("raft.server.MAX_COMMAND_BYTES", "raft.machine.base.MAX_COMMAND_BYTES"),
     Name("raft.server.held.Hearing", "raft.deterministic.lockstep.ItemDecoder"),
     Name("raft.server.held.HeldLoop", "raft.deterministic.lockstep.LockstepLoop"),

@@ -174,8 +174,8 @@ class CallerHandshake:
             revision=revision,
             history=identity.history if is_peer else 0,
             process=process,
-            generation=identity.disks.generation if process else 0,
-            known_generation=identity.disks.generations.get(dst, 0) if process else 0,
+            generation=identity.disks.stored_generation if process else 0,
+            known_generation=identity.disks.stored_generations.get(dst, 0) if process else 0,
         )
 
     def receive(self, frame: Frame, server: Subject | None = None) -> Proof | None:

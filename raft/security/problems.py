@@ -61,9 +61,9 @@ class Problems:
             f"server {peer} belongs to another history of this cluster ({evidence}). The two were "
             f"founded separately, as when a server starts on an empty directory without {join}. "
             "They exchange nothing, and neither loses data. Choose the history to keep "
-            f"({self.words.status}), and stop the other's servers; to reuse one, start it with "
-            f"{join} on an empty directory. If the kept history has lost its majority, see "
-            "raft new-cluster",
+            f"({self.words.status}), read what you need from the other, and stop its servers; to "
+            f"reuse one, start it with {join} on an empty directory. If the kept history has lost "
+            "its majority, see raft new-cluster",
         )
 
     def left_out(self, peer: ServerId) -> None:
@@ -102,9 +102,9 @@ class Problems:
         """Report two running processes with one id, by their addresses."""
         self._report(
             peer,
-            f"two processes run as server {peer}: the one at {kept} is kept, and the one at "
-            f"{refused} is refused. Stop one of them; a new server needs an id that has never been "
-            "used",
+            f"two processes were started as server {peer}: the one at {kept} was kept, and the one "
+            f"at {refused} is refused until it is restarted. Stop the one that is not the member; "
+            "a new server needs an id that has never been used",
         )
 
     def _report(self, peer: ServerId, detail: str) -> None:

@@ -43,6 +43,8 @@ class Peer:
     """The address at which it listens; empty if it announces none."""
     reports_disk_loss: bool = False
     """Whether it remembers a disk of *this* server that is not the present one."""
+    was_duplicate: bool = False
+    """Whether this server has seen the process run beside another with its id, and refused it."""
 
 
 @value
@@ -78,14 +80,17 @@ class Standing(enum.Enum):
     ANOTHER_HISTORY = enum.auto()
     """It descends from another founding of the cluster. Its connection is refused."""
     DUPLICATE = enum.auto()
-    """Another process is connected under its id. It is refused for as long as that one runs."""
+    """Another process runs under its id. It is refused until it is restarted.
+
+    Otherwise a forgotten copy would take the member's place when that one restarts.
+    """
 
 
 def standing_of(peer: Peer, record: Record) -> Standing:
     """Return what a peer is. The first row that applies decides."""
     if peer.history is not None and are_apart(peer.history.committed_history, record.history):
         return Standing.ANOTHER_HISTORY
-    if _is_duplicate(peer, record):
+    if peer.was_duplicate or _is_duplicate(peer, record):
         return Standing.DUPLICATE
     if peer.generation is not None and peer.generation < record.generation:
         return Standing.REPLACED_DISK
@@ -158,8 +163,8 @@ def knows_our_disks(peer: Peer, record: Record) -> bool:
 def supersedes_disk(peer: Peer, record: Record) -> bool:
     """Return whether a peer's disk takes the place of the one on record.
 
-    A disk has a generation only once it has recovered. So a start on an empty directory, as after a
-    missing mount, costs the real disk nothing unless the cluster has carried on with the new one.
+    A disk takes a generation only once it has recovered or moved. So a start on an empty directory,
+    as after a missing mount, costs the real disk nothing unless the cluster carries on without it.
     """
     if peer.history is None or peer.history.history != record.history.history:
         return False
@@ -189,17 +194,26 @@ def _serves_recovery(message: Message, current_term: Term) -> bool:
 def _is_duplicate(peer: Peer, record: Record) -> bool:
     """Return whether another process keeps the id: the first, unless this has the better claim.
 
-    The claim makes all servers choose alike, in whichever order the two reach them.
+    The newer disk has the better claim, and then the address in the log. So all servers choose
+    alike, in whichever order the two reach them.
     """
     first = record.connected
-    if first is None or first.process == peer.process:
+    if first is None or _may_be_one_process(first, peer):
         return False
-    return _claim_to_id(peer, record) <= _claim_to_id(first, record)
+    kept, new = first.generation, peer.generation
+    if kept is not None and new is not None and kept != new:
+        return new < kept
+    return _is_at_logged_address(first, record) or not _is_at_logged_address(peer, record)
 
 
-def _claim_to_id(peer: Peer, record: Record) -> tuple[int, bool]:
-    is_at_logged_address = peer.address != "" and peer.address == record.address
-    return peer.generation or 0, is_at_logged_address
+def _may_be_one_process(first: Peer, second: Peer) -> bool:
+    if first.process or second.process:
+        return first.process == second.process
+    return first.address == second.address
+
+
+def _is_at_logged_address(peer: Peer, record: Record) -> bool:
+    return peer.address != "" and peer.address == record.address
 
 
 # --- Address -------------------------------------------------------------------------------------

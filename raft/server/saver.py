@@ -85,6 +85,9 @@ class Saver:
         self._waiting: deque[Ready] = deque()
         self._in_flight: list[Ready] = []
         self._chores: list[Work] = []
+        self._after_waiting: list[Callable[[], None]] = []
+        self._after_running: list[Callable[[], None]] = []
+        """The callbacks of ``after_chores``, for the chores that wait and for those that run."""
         self._is_busy = False
         self._queue: SimpleQueue[Work | None] = SimpleQueue()
         self._thread: Thread | None = None
@@ -116,6 +119,15 @@ class Saver:
         if not self.busy:
             self._begin()
 
+    def after_chores(self, then: Callable[[], None]) -> None:
+        """Call ``then`` on the event loop, once all chores so far have succeeded."""
+        if self._chores:
+            self._after_waiting.append(then)
+        elif self.busy:
+            self._after_running.append(then)
+        else:
+            then()
+
     def close(self) -> None:
         """Wait for the running save, and drop the others."""
         self._waiting.clear()
@@ -137,6 +149,7 @@ class Saver:
             return
         work = partial(self._write, self._chores, save)
         self._chores = []
+        self._after_running, self._after_waiting = self._after_waiting, []
         self._is_busy = True
         if (host := simulated_host()) is not None:
             self._store_simulated(host, work)
@@ -174,9 +187,12 @@ class Saver:
 
     def _done(self) -> None:
         saved, self._in_flight = self._in_flight, []
+        callbacks, self._after_running = self._after_running, []
         self._is_busy = False
         if saved:
             self._saved(saved)
+        for callback in callbacks:
+            callback()
         if (self._waiting or self._chores) and not self.busy:
             self._begin()
 

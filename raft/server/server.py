@@ -262,7 +262,7 @@ class Server:
             config.cluster,
             config.core.server,
             config.secret,
-            disks=known_disks(self._store, recovered, self._saver.between_saves),
+            disks=known_disks(self._store, recovered, self._saver),
             histories=None if config.held else self._histories,
             process=0 if config.held else 1 + secrets.randbits(63),
         )
@@ -279,7 +279,9 @@ class Server:
         self._roster = Roster(
             core, identity, self._histories, self._own_disk, self._links, self._listener.disconnect
         )
-        self._listener.screen_peer = self._roster.refusal
+        if not config.held:
+            self._listener.screen_peer = self._roster.refusal
+            self._listener.on_claim = self._claim_received
 
     def _recover(self, machine: EntryMachine, recovered: Recovered) -> Core:
         config = self._config
@@ -324,6 +326,7 @@ class Server:
         advertised = self._config.advertise or format_address(host, port)
         if is_unspecified(parse_address(advertised)[0]):
             advertised = ""  # Peers cannot dial 0.0.0.0; let them keep the address they have.
+        self._own_disk.started_at(advertised)
         self._follow_configuration()
         self._links.start(dataclasses.replace(self._identity, address=advertised))
         self._arm_timer()
@@ -439,6 +442,7 @@ class Server:
         self._arm_timer()
         self._log_leader()
         self._own_disk.follow_recovery()
+        self._own_disk.follow_move()
         self._stop_if_left()
 
     def _update_claim(self) -> None:
@@ -558,10 +562,14 @@ class Server:
         disk before the peer's first message is handled.
         """
         had_forgotten = self.core.has_forgotten
-        self._guarded(lambda: self._roster.attached(preamble, self.clock.now()))
+        self._roster.attached(preamble, self.clock.now())
         if self.core.has_forgotten != had_forgotten:
             self._schedule_turn()
         self._links.attached(preamble.src, preamble.address)
+
+    def _claim_received(self, peer: ServerId) -> None:
+        self._roster.claim_received(peer, self.clock.now())
+        self._schedule_turn()
 
     def peer_lost(self, peer: ServerId) -> None:
         """Close the link to a disconnected peer, unless the peer is a member."""

@@ -29,8 +29,9 @@ import contextlib
 import itertools
 import logging
 import time
-from collections.abc import Iterable, Iterator, Sequence
+from collections.abc import Callable, Iterable, Iterator, Sequence
 from dataclasses import replace
+from functools import cached_property
 from pathlib import Path
 from typing import NamedTuple
 
@@ -111,6 +112,8 @@ class Wal:
     """
 
     _reader = Reader
+    _segment_path: Path
+    """The path of the newest segment, once the log is loaded."""
 
     def __init__(
         self,
@@ -133,9 +136,6 @@ class Wal:
             raise StorageError(f"the name of the cluster has more than {MAX_CLUSTER} bytes")
         self._disk = disk or RealDisk()
         self.path = anchored(self._disk, directory)
-        self._links = self._disk if isinstance(self._disk, TracksLinks) else None
-        self._segment_path = self.path
-        """The path of the newest segment."""
         self.dropped_tail = 0
         self.notices: list[str] = []
         self.unsynced_batches = 0
@@ -179,6 +179,10 @@ class Wal:
     def disk(self) -> Disk:
         """The disk that holds ``path``."""
         return self._disk
+
+    @cached_property
+    def _links(self) -> TracksLinks | None:
+        return self._disk if isinstance(self._disk, TracksLinks) else None
 
     def _lock_directory(self) -> None:
         """Create the directory if necessary, and lock it. Raises StorageError."""
@@ -358,17 +362,25 @@ class Wal:
         content = known.encode()
         self._known = file = self._put(path, content)
         end = len(content)
+        is_stored = True
 
         def persist(record: bytes, first: bool) -> None:
-            nonlocal end
-            # Ignore errors: the peer will send its ID again. Do sync, because this record may be
+            nonlocal end, is_stored
+            # Survive errors: the peer will send its ID again. Do sync, because this record may be
             # the only remaining evidence that a peer has lost its disk.
-            with contextlib.suppress(OSError):
+            try:
                 write_all(self._disk, file, record, 0 if first else end)
                 self._disk.sync(file)
+                is_stored = True
+            except OSError:
+                is_stored = False
             end += 0 if first else len(record)
 
-        self.disks = replace(known, persist=persist)
+        def when_stored(then: Callable[[], None]) -> None:
+            if is_stored:
+                then()
+
+        self.disks = replace(known, persist=persist, when_stored=when_stored)
 
     # --- Saving ------------------------------------------------------------------------------
 

@@ -133,7 +133,8 @@ class Listener:
     """A server's TCP port: authenticates callers, enforces limits and dispatches frames.
 
     ``members`` is the size of the cluster, which raises the connection limits if necessary.
-    ``screen_peer`` may be set to a function that returns why an authenticated peer is refused.
+    ``screen_peer`` may be set to a function that returns why an authenticated peer is refused,
+    and ``on_claim`` to one that is told which peer has sent a new HistoryClaim.
     """
 
     peer_frames: tuple[type[Any], ...] = get_args(Message)
@@ -145,6 +146,7 @@ class Listener:
         self._members = members
         self._handlers = handlers
         self.screen_peer: Callable[[Preamble], Refused | None] = lambda preamble: None
+        self.on_claim: Callable[[ServerId], None] = lambda peer: None
         self._received = 0
         self._server: asyncio.Server | None = None
         self._closed = False
@@ -316,6 +318,7 @@ class Listener:
         if isinstance(frame, HistoryClaim) and connection.peer in self._histories.peers:
             self._histories.peers[connection.peer] = frame
             self._dismiss_if_foreign(connection, connection.peer, frame.committed_history)
+            self.on_claim(connection.peer)
         elif not isinstance(frame, self.peer_frames):
             connection.close(f"a peer may not send {type(frame).__name__}")
         elif frame.src != connection.peer or frame.dst != self._identity.server:

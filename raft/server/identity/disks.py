@@ -9,6 +9,8 @@ that have recorded it form a majority::
                                             counts again ◀── a majority echoes that generation
 
 Every later quorum that includes this server then has a member that knows the generation.
+
+A server that has moved takes a generation too, in case it left a copy of its directory behind.
 """
 
 from __future__ import annotations
@@ -24,6 +26,7 @@ from raft.core.log import HardState
 from raft.core.messages import AppendEntries, ServerId
 from raft.core.rules import Rules
 from raft.security.problems import Vocabulary
+from raft.server.saver import Saver
 from raft.storage.base import KeepsDiskIds, LogStore, Recovered
 from raft.storage.formats.known_disks import KnownDisks, decode
 from raft.storage.wal import Wal
@@ -32,10 +35,8 @@ from raft.wire.frames import Preamble
 _log = logging.getLogger(__name__)
 
 
-def known_disks(
-    store: LogStore, recovered: Recovered, between_saves: Callable[[Callable[[], None]], None]
-) -> KnownDisks:
-    """Return the disk ids of a loaded store. ``between_saves`` runs each later write of them."""
+def known_disks(store: LogStore, recovered: Recovered, saver: Saver) -> KnownDisks:
+    """Return the disk ids of a loaded store, whose later writes go through ``saver``."""
     if isinstance(store, Wal):
         return store.disks
     if not isinstance(store, KeepsDiskIds):
@@ -47,9 +48,10 @@ def known_disks(
         store.save_disk_ids(disks.encode())
 
     def persist(record: bytes, first: bool) -> None:
-        between_saves(partial(store.save_disk_ids, disks.encode()))
+        saver.between_saves(partial(store.save_disk_ids, disks.encode()))
 
     disks.persist = persist
+    disks.when_stored = saver.after_chores
     return disks
 
 
@@ -77,6 +79,7 @@ class OwnDisk:
         self._witnesses: set[ServerId] = set()
         """The peers that have recorded the present generation."""
         self._was_lost = False
+        self._moving_to = ""
 
     def is_lost_according_to(self, preamble: Preamble) -> bool:
         """Return whether a peer remembers a disk of this server that had what this one lacks."""
@@ -104,13 +107,35 @@ class OwnDisk:
         if self._announce is None:
             return request
         if self._disks.generation <= self._superseded:
-            # A recovery commits an entry, so commitIndex exceeds that of every earlier recovery.
-            self._disks.begin_generation(max(request.leader_commit, self._superseded + 1))
-            self._witnesses.clear()
-            self._announce()
-        if self._rules.is_quorum(self._core.configuration, self._witnesses | older_peers):
+            self._begin_generation(request.leader_commit)
+        is_stored = self._disks.stored_generation == self._disks.generation
+        witnesses = self._witnesses | older_peers
+        if is_stored and self._rules.is_quorum(self._core.configuration, witnesses):
             return request
         return replace(request, recovered=0)
+
+    def _begin_generation(self, commit_index: int) -> None:
+        """Take a generation. Each recovery or move commits an entry, so commitIndex orders them."""
+        assert self._announce is not None
+        self._witnesses.clear()
+        self._disks.begin_generation(max(commit_index, self._superseded + 1), self._announce)
+
+    def started_at(self, address: str) -> None:
+        """Record the address that this server announces, which may be a new one."""
+        logged = self._core.configuration.address(self._core.config.server)
+        if self._announce is not None and logged not in ("", address):
+            self._moving_to = address
+
+    def follow_move(self) -> None:
+        """Take a generation once the cluster has committed this server's new address."""
+        core = self._core
+        if not self._moving_to or core.has_forgotten:
+            return
+        is_committed = core.configuration_index <= core.commit_index
+        if is_committed and core.configuration.address(core.config.server) == self._moving_to:
+            self._moving_to = ""
+            self._begin_generation(core.commit_index)
+            self._superseded = self._disks.generation
 
     def follow_recovery(self) -> None:
         """Log when this server finds that it lost its disk, and record when it has recovered."""

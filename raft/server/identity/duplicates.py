@@ -13,7 +13,7 @@ from raft.core.messages import ServerId
 from raft.transport import HandshakeError, Identity, connect
 from raft.transport.addresses import is_address
 from raft.transport.peer_link import report_bug
-from raft.wire.frames import Caller, RefusalReason
+from raft.wire.frames import Caller, Preamble, RefusalReason
 
 
 class ProcessProbes:
@@ -24,14 +24,18 @@ class ProcessProbes:
         self._probes: dict[ServerId, asyncio.Task[None]] = {}
 
     def begin(
-        self, server: ServerId, process: int, address: str, then: Callable[[bool], None]
+        self, kept: Preamble, rival: Preamble, dialed: str, then: Callable[[bool], None]
     ) -> None:
-        """Call ``then`` with whether that process answers at ``address``, unless a probe runs."""
+        """Call ``then`` with whether the ``kept`` process still answers, unless a probe runs.
+
+        ``dialed`` is the address of this server's link to that id, which may be a relay's.
+        """
+        server = kept.src
         if server in self._probes and not self._probes[server].done():
             return
 
         async def probe() -> None:
-            then(await self._answers(server, process, address))
+            then(await self._answers(kept, rival, dialed))
 
         self._probes[server] = asyncio.create_task(probe())
         self._probes[server].add_done_callback(report_bug)
@@ -41,17 +45,20 @@ class ProcessProbes:
         for probe in self._probes.values():
             probe.cancel()
 
-    async def _answers(self, server: ServerId, process: int, address: str) -> bool:
+    async def _answers(self, kept: Preamble, rival: Preamble, dialed: str) -> bool:
+        # Without a process number, only its own address tells the process from its rival.
+        address = dialed if dialed and kept.process else kept.address
         if not is_address(address):
             return False
         try:
             # As a peer, this server would displace its own link.
             connection = await connect(
-                address, self._identity, Caller.CLIENT, server, lambda _: None, lambda _: None
+                address, self._identity, Caller.CLIENT, kept.src, lambda _: None, lambda _: None
             )
         except HandshakeError as refusal:
-            return refusal.reason is RefusalReason.BUSY
+            may_be_rival = rival.address in (address, kept.address)
+            return refusal.reason is RefusalReason.BUSY and not may_be_rival
         except OSError:
             return False
         connection.close("the probe is over")
-        return connection.process == process
+        return connection.process == kept.process

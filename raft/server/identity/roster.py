@@ -59,8 +59,8 @@ class Roster:
         """The peers whose record of this server's disk has not been accepted yet."""
         self._settled: set[ServerId] = set()
         """The members whose standing cannot change while they stay connected."""
-        self._duplicates: dict[ServerId, tuple[int, int]] = {}
-        """For an id, the kept process and the refused one that were last both seen alive."""
+        self._duplicates: dict[tuple[ServerId, int], Preamble] = {}
+        """For the id and the process number of each proven duplicate, the process that was kept."""
 
     def close(self) -> None:
         """Stop all background work."""
@@ -76,7 +76,7 @@ class Roster:
                 self._histories.report_stranger(preamble.src, preamble.history)
                 return Refused(RefusalReason.CLUSTER, ANOTHER_HISTORY)
             case Standing.DUPLICATE:
-                return self._refuse_duplicate(self._connected[preamble.src], preamble)
+                return self._refuse_duplicate(preamble)
             case _:
                 return None
 
@@ -107,28 +107,38 @@ class Roster:
         self._settled.discard(server)
         self._unbelieved.discard(server)
 
+    def claim_received(self, server: ServerId, now: float) -> None:
+        """Reconsider a peer's disks, because its history id has changed."""
+        if server in self._connected:
+            self._review(server, now)
+
     def review_all(self, now: float) -> None:
         """Reconsider the peers' disks, because this server's history id has changed."""
         for server in self._connected.keys() - self._settled:
             self._review(server, now)
 
-    def _refuse_duplicate(self, kept: Preamble, refused: Preamble) -> Refused:
-        server = kept.src
-        address = self._links.dialed_address(server) or kept.address
-        self._probes.begin(server, kept.process, address, partial(self._probed, kept, refused))
-        is_proven = self._duplicates.get(server) == (kept.process, refused.process)
-        if not is_proven:
-            return Refused(RefusalReason.BUSY, f"server {server} is still connected from elsewhere")
-        knows_reason = refused.process != 0
-        reason = RefusalReason.DUPLICATE if knows_reason else RefusalReason.BUSY
-        return Refused(reason, f"another process runs as server {server}, at {_address_of(kept)}")
+    def _refuse_duplicate(self, refused: Preamble) -> Refused:
+        server = refused.src
+        if self._was_duplicate(refused):
+            kept = self._duplicates[server, refused.process]
+            self._problems.duplicate(server, _address_of(kept), _address_of(refused))
+            detail = f"another process, at {_address_of(kept)}, was kept as server {server}"
+            return Refused(RefusalReason.DUPLICATE, f"{detail}: stop this one, or restart it alone")
+        kept = self._connected[server]
+        dialed = self._links.dialed_address(server)
+        self._probes.begin(kept, refused, dialed, partial(self._probed, kept, refused))
+        return Refused(RefusalReason.BUSY, f"server {server} is still connected from elsewhere")
+
+    def _was_duplicate(self, preamble: Preamble) -> bool:
+        return (preamble.src, preamble.process) in self._duplicates
 
     def _probed(self, kept: Preamble, refused: Preamble, is_alive: bool) -> None:
         server = kept.src
         if self._connected.get(server) is not kept:
-            return
+            return  # it has disconnected or was displaced meanwhile
         if is_alive:
-            self._duplicates[server] = kept.process, refused.process
+            if refused.process:  # otherwise its restart could not be recognised
+                self._duplicates[server, refused.process] = kept
             self._problems.duplicate(server, _address_of(kept), _address_of(refused))
         else:
             self._disconnect(server, f"it does not answer, and server {server} has restarted")
@@ -139,7 +149,7 @@ class Roster:
         """Return a peer's message as the core may handle it, or None if it must be dropped."""
         if message.src not in self._settled and not self._hears(message, now):
             return None
-        if self._core.has_forgotten and isinstance(message, AppendEntries) and message.recovered:
+        if isinstance(message, AppendEntries) and self._core.is_readmitted_by(message):
             older = {server for server, known in self._connected.items() if not known.process}
             return self._own_disk.withhold_readmission(message, older)
         return message
@@ -164,8 +174,8 @@ class Roster:
         peer = self._peer(preamble, self._histories.peers.get(server))
         record = self._record(server)
         if supersedes_disk(peer, record):
-            self._identity.disks.supersede(server, preamble.generation)
-            self._links.reopen(server)  # the new Preamble confirms the generation
+            confirm = partial(self._links.reopen, server)  # by a new Preamble
+            self._identity.disks.supersede(server, preamble.generation, then=confirm)
         if knows_our_disks(peer, record):
             self._believe(server, now)
         standing = standing_of(peer, record)
@@ -215,6 +225,7 @@ class Roster:
             generation=preamble.generation if has_generation else None,
             address=preamble.address,
             reports_disk_loss=is_unbelieved and self._own_disk.is_lost_according_to(preamble),
+            was_duplicate=self._was_duplicate(preamble),
         )
 
     def _record(self, server: ServerId) -> Record:

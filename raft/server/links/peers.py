@@ -192,17 +192,16 @@ class Links:
         """Return a Move for each member, this one included, whose configured address is outdated.
 
         A peer's new address counts once a link has reached the peer there. A leader that has moved
-        also records the operator's addresses of absent peers. Otherwise the log of a copy would
-        lead to the original, once the leader is in place.
+        also records the operator's addresses of the other peers. Otherwise the log of a copy
+        would lead to the original, once the leader is in place.
         """
         now = {self._me: self.address(self._me)}
         has_moved = now[self._me] != self._configuration.address(self._me)
         for peer, link in self._links.items():
             route = self._routes[peer]
-            is_absent = not link.connected or not route.announced
             if link.connected and link.address == route.announced:
                 now[peer] = link.address
-            elif has_moved and is_absent and not self._dials_logged_address(peer):
+            elif has_moved and self._may_be_originals_address(peer):
                 now[peer] = route.given
         written = dict(self._configuration.addresses)
         return [
@@ -211,8 +210,14 @@ class Links:
             if now.get(peer, address) != address
         ]
 
+    def _may_be_originals_address(self, peer: ServerId) -> bool:
+        """Return whether neither the operator nor the peer vouches for its address in the log."""
+        is_announced = self._routes[peer].announced == self._configuration.address(peer)
+        return not is_announced and not self._dials_logged_address(peer)
+
     def problems(self, words: Vocabulary) -> Iterator[Problem]:
         """Yield why members cannot be reached, unless they are merely down."""
+        is_alone = not any(link.connected for link in self._links.values())
         for peer, link in sorted(self._links.items()):
             if link.connected or peer not in self._members:
                 continue
@@ -220,7 +225,7 @@ class Links:
             if link.refusal is not None and link.refusal.reason is not RefusalReason.BUSY:
                 detail = printable(link.refusal.detail, 300)
                 yield Problem(peer, f"the link to server {peer} is refused: {detail}")
-            elif logged and not self._dials_logged_address(peer):
+            elif is_alone and logged and self._may_be_originals_address(peer):
                 yield Problem(
                     peer,
                     f"server {peer} does not answer at {self._routes[peer].given}. Its address in "

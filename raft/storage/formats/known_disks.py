@@ -64,10 +64,24 @@ class KnownDisks:
     complete: bool = False
     """Whether the server has recovered onto this disk whatever it lost with an earlier disk."""
     persist: Callable[[bytes, bool], None] = field(default=lambda record, first: None, repr=False)
-    generation: int = field(default=0, kw_only=True)
-    """How recent this disk is among those of its server; 0 unless it has recovered from a loss."""
     generations: dict[ServerId, int] = field(default_factory=dict, kw_only=True)
-    """The highest generation that each peer has announced, by the peer's server ID."""
+    """The highest generation of each peer's disk, by server ID, and under 0 that of this disk."""
+    stored_generations: dict[ServerId, int] = field(default_factory=dict, kw_only=True)
+    """The same, as far as they are durable. Only these may be sent to a peer."""
+    when_stored: Callable[[Callable[[], None]], None] = field(
+        default=lambda then: then(), repr=False, kw_only=True
+    )
+    """Calls its argument once the last record is durable, and never if its write has failed."""
+
+    @property
+    def generation(self) -> int:
+        """How recent this disk is among those of its server; 0 unless it has recovered or moved."""
+        return self.generations.get(_ME, 0)
+
+    @property
+    def stored_generation(self) -> int:
+        """The same, as far as it is durable."""
+        return self.stored_generations.get(_ME, 0)
 
     def meet(self, server: ServerId, number: int) -> None:
         """Record a peer's disk ID, unless one is already known."""
@@ -79,15 +93,20 @@ class KnownDisks:
         self.others[server] = number
         self.persist(_encode(server, number), False)
 
-    def supersede(self, server: ServerId, generation: int) -> None:
-        """Record that a peer's disk of this generation replaces all of its earlier ones."""
+    def supersede(self, server: ServerId, generation: int, then: Callable[[], None]) -> None:
+        """Record that a server's disk replaces its earlier ones. Call ``then`` when durable."""
+
+        def stored() -> None:
+            self.stored_generations[server] = generation
+            then()
+
         self.generations[server] = generation
         self.persist(_encode_generation(server, generation), False)
+        self.when_stored(stored)
 
-    def begin_generation(self, generation: int) -> None:
-        """Record that this disk replaces all of this server's earlier ones."""
-        self.generation = generation
-        self.persist(_encode_generation(_ME, generation), False)
+    def begin_generation(self, generation: int, then: Callable[[], None]) -> None:
+        """Record that this disk replaces all of this server's earlier ones, as in ``supersede``."""
+        self.supersede(_ME, generation, then)
 
     def has_lost(self, number: int) -> bool:
         """Return whether ID ``number`` is that of a lost disk whose data is not yet recovered."""
@@ -101,9 +120,7 @@ class KnownDisks:
     def encode(self) -> bytes:
         """Return the bytes of the file."""
         records = [_encode(server, number) for server, number in self.others.items()]
-        for server, generation in {_ME: self.generation, **self.generations}.items():
-            if generation:
-                records.append(_encode_generation(server, generation))
+        records += [_encode_generation(*known) for known in self.generations.items()]
         return b"".join([_encode(_ME, self.mine, complete=self.complete), *records])
 
 
@@ -129,10 +146,9 @@ def decode(data: bytes) -> KnownDisks:
             continue
         if server == _ME:
             known.mine, known.complete = number, bool(complete)
-        elif server == _GENERATION_BIT | _ME:
-            known.generation = number
         elif server & _GENERATION_BIT:
             known.generations[ServerId(server ^ _GENERATION_BIT)] = number
         else:
             known.others[ServerId(server)] = number
+    known.stored_generations = dict(known.generations)
     return known

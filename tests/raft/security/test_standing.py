@@ -48,6 +48,7 @@ PEERS = [
         (OMITTED, 0, 5, 9),
         ("", LOGGED, ELSEWHERE),
         (False, True),
+        (False, True),
     )
 ]
 RECORDS = [
@@ -89,14 +90,23 @@ RECORDS = [
         ),
         (MEMBER, replace(RECORD, connected=MEMBER), Standing.MEMBER),
         (SECOND, replace(RECORD, connected=MEMBER), Standing.DUPLICATE),
+        (replace(SECOND, was_duplicate=True), RECORD, Standing.DUPLICATE),
         (replace(MEMBER, process=8), replace(RECORD, connected=MEMBER), Standing.DUPLICATE),
         (MEMBER, replace(RECORD, connected=SECOND), Standing.MEMBER),
         (replace(SECOND, generation=9), replace(RECORD, connected=MEMBER), Standing.MEMBER),
-        (replace(OLDEST, address=ELSEWHERE), replace(RECORD, connected=OLDEST), Standing.MEMBER),
+        (OLDEST, replace(RECORD, connected=OLDEST), Standing.MEMBER),
+        (replace(OLDEST, address=ELSEWHERE), replace(RECORD, connected=OLDEST), Standing.DUPLICATE),
+        (SECOND, replace(RECORD, connected=OLDEST), Standing.DUPLICATE),
     ],
 )
 def test_standing(peer, record, standing):
     assert standing_of(peer, record) is standing
+
+
+def differ(first, second):
+    """Return whether two peers are certainly two processes."""
+    both_omit_it = first.process == second.process == 0
+    return first.address != second.address if both_omit_it else first.process != second.process
 
 
 def test_every_combination_keeps_the_invariants():
@@ -108,7 +118,8 @@ def test_every_combination_keeps_the_invariants():
         is_stranger = mine == COMMITTED and theirs == OTHER_COMMITTED
         lacks_id = mine == COMMITTED and theirs in (NO_ID, OTHER_PROPOSED)
         is_older_disk = peer.generation == 0 and record.generation == 5
-        has_rival = record.connected is not None and record.connected.process != peer.process
+        has_rival = record.connected is not None and differ(record.connected, peer)
+        has_rival |= peer.was_duplicate
         case = peer, record
 
         assert (standing is Standing.ANOTHER_HISTORY) == is_stranger, case
@@ -132,7 +143,7 @@ def test_every_combination_keeps_the_invariants():
 def test_two_processes_never_displace_each_other():
     processes = [peer for peer in PEERS if peer.history == COMMITTED]
     for first, second in product(processes, repeat=2):
-        if first.process != second.process:
+        if differ(first, second):
             standings = {
                 standing_of(second, replace(RECORD, connected=first)),
                 standing_of(first, replace(RECORD, connected=second)),

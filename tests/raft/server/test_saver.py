@@ -236,17 +236,19 @@ async def test_every_save_is_reported_once_and_in_order(count: int) -> None:
 async def test_a_chore_waits_for_the_running_save_and_shares_its_thread() -> None:
     store = SlowStore()
     told = Told(store)
-    saves_before_chore = []
+    steps = []
 
     def chore() -> None:
         store.threads.add(threading.get_ident())
-        saves_before_chore.append(len(store.saves))
+        steps.append(f"chore after {len(store.saves)} save")
 
     told.saver.save(ready(1, 1, entry(1)))
     told.saver.between_saves(chore)
+    told.saver.after_chores(lambda: steps.append("confirmed"))
     told.saver.save(ready(2, 2, entry(2)))
+    assert steps == []
     store.may_go_on.release(2)
     await told.until(2)
     told.saver.close()
-    assert saves_before_chore == [1]
+    assert steps == ["chore after 1 save", "confirmed"]
     assert len(store.threads) == 1

@@ -47,11 +47,15 @@ class Hosts:
         """Return the running server at its original port."""
         return self._running[address(server)][0]
 
-    async def start(self, me, store=None, *, ports=ORIGINAL, peers=None, join=False):
-        """Start a server that is given the ``peers`` ports, by default those beside its own."""
+    async def start(self, me, store=None, *, ports=ORIGINAL, peers=None, via=(), join=False):
+        """Start a server that is given the ``peers`` ports, by default those beside its own.
+
+        ``via`` has other addresses for some of its peers.
+        """
         listen = address(me, ports)
         members = () if join else self.founders
-        given = {peer: address(peer, peers or ports) for peer in members} | {me: listen}
+        given = {peer: address(peer, peers or ports) for peer in members}
+        given |= dict(via) | {me: listen}
         addresses = () if join else tuple(given.items())
         core = Config(me, members, addresses=addresses, pre_vote=True, check_quorum=True)
         config = ServerConfig(core, "test", SECRET, listen)

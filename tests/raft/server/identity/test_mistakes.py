@@ -7,6 +7,7 @@ import pytest
 
 from raft import NoLeaderError
 from raft.deterministic.loop import simulate
+from tests.cluster import Relay
 from tests.raft.server.identity.hosts import (
     ELSEWHERE,
     ORIGINAL,
@@ -75,6 +76,39 @@ def test_servers_move_one_by_one_and_restart_with_their_first_lists_of_peers():
             for server in THREE:
                 await cluster.start(server, ports=ELSEWHERE, peers=ORIGINAL)
             assert await cluster.read(ELSEWHERE) == [b"first", b"moved"]
+
+    simulate(main())
+
+
+def test_the_directory_that_a_move_left_behind_does_not_count():
+    async def main():
+        async with hosts() as cluster:
+            await cluster.found()
+            left_behind = deepcopy(cluster.stores[2])
+            await move(cluster, 2)
+            await asyncio.sleep(SEVERAL_REDIALS)
+            await cluster.stop(2, ports=ELSEWHERE)
+            returned = await cluster.start(2, left_behind)
+            await until(lambda: returned.core.has_forgotten)
+
+    simulate(main())
+
+
+def test_a_copy_behind_relays_replaces_the_originals_addresses():
+    async def main():
+        async with hosts() as cluster:
+            await cluster.found()
+            await cluster.stop(*THREE)
+            relays = [Relay(address(server, ELSEWHERE)) for server in THREE]
+            via = {server: await relay.start() for server, relay in zip(THREE, relays, strict=True)}
+            for server in THREE:
+                copy = await cluster.start(server, ports=ELSEWHERE, via=via)
+            await cluster.write(b"copy", ELSEWHERE)
+            await asyncio.sleep(SEVERAL_REDIALS)
+            logged = dict(copy.core.configuration.addresses)
+            assert [server for server in THREE if logged[server] == address(server)] == []
+            for relay in relays:
+                relay.close()
 
     simulate(main())
 
@@ -172,7 +206,7 @@ def test_a_founder_that_remembers_the_leaders_lost_disk_receives_the_log(caplog)
 
 
 @pytest.mark.parametrize("is_copy", [False, True], ids=["empty", "copy"])
-def test_a_second_process_is_refused_until_the_first_stops(is_copy, caplog):
+def test_a_second_process_is_refused_until_it_is_restarted(is_copy, caplog):
     async def main():
         async with hosts() as cluster:
             await cluster.found()
@@ -180,14 +214,18 @@ def test_a_second_process_is_refused_until_the_first_stops(is_copy, caplog):
             store = deepcopy(cluster.stores[2]) if is_copy else StoreWithDiskIds()
             second = await cluster.start(2, store, ports=ELSEWHERE, peers=ORIGINAL, join=is_copy)
             await asyncio.sleep(SEVERAL_REDIALS)
-            both = f"the one at {address(2)} is kept, and the one at {address(2, ELSEWHERE)} is"
+            both = f"the one at {address(2)} was kept, and the one at {address(2, ELSEWHERE)} is"
             assert both in problems_of(cluster[1])
             assert caplog.text.count(both) == 2, "once by each peer"
-            assert f"another process runs as server 2, at {address(2)}" in caplog.text
+            assert f"another process, at {address(2)}, was kept as server 2" in caplog.text
             assert cluster[1].core.log.last_index == last_index
             assert "lost its disk" not in caplog.text
 
             await cluster.stop(2)
+            await asyncio.sleep(SEVERAL_REDIALS)
+            assert second.core.leader is None
+            await cluster.stop(2, ports=ELSEWHERE)
+            second = await cluster.start(2, store, ports=ELSEWHERE, peers=ORIGINAL)
             await until(lambda: second.core.commit_index > last_index)
             await until(lambda: problems_of(cluster[1]) == "")
 

@@ -4,6 +4,8 @@ from __future__ import annotations
 
 from pathlib import Path
 
+import pytest
+
 from raft.core.messages import ServerId
 from raft.storage import Wal
 from raft.storage.formats.known_disks import RECORD, KnownDisks, decode
@@ -83,9 +85,18 @@ def test_generations_and_a_replaced_id_survive_restarts() -> None:
     known = opened(disk)
     known.meet(TWO, 7)
     known.meet_again(TWO, 8)
-    known.supersede(TWO, 20)
-    known.supersede(TWO, 30)
-    known.begin_generation(40)
+    for generation in (20, 30):
+        known.supersede(TWO, generation, then=lambda: None)
+    known.begin_generation(40, then=lambda: None)
     for _ in range(2):  # the first restart rewrites the file
         found = opened(disk)
-        assert (found.others, found.generations, found.generation) == ({TWO: 8}, {TWO: 30}, 40)
+        assert found.others == {TWO: 8}
+        assert (found.stored_generations[TWO], found.stored_generation) == (30, 40)
+
+
+def test_a_generation_is_not_confirmed_if_its_write_fails() -> None:
+    disk = SimulatedDisk()
+    known = opened(disk)
+    disk.read_only = True
+    known.supersede(TWO, 20, then=lambda: pytest.fail("it was confirmed"))
+    assert (known.generations, known.stored_generations) == ({TWO: 20}, {})
