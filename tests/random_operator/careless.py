@@ -8,6 +8,7 @@ from contextlib import suppress
 from raft import RaftError
 from raft.core.messages import ServerId
 from tests.random_operator.checker import Violation
+from tests.random_operator.command import JOIN
 from tests.random_operator.directory import Directory, StoreKind
 from tests.random_operator.network import address
 from tests.random_operator.site import RECOVERY_SECONDS, REQUEST_SECONDS, SERVERS, Site, log
@@ -15,7 +16,6 @@ from tests.random_operator.site import RECOVERY_SECONDS, REQUEST_SECONDS, SERVER
 STEPS = 10
 PAUSES = (0.05, 0.4, 1.0, 2.0)
 """Upper bounds of the pause after a step. The short ones let the next step hit a founding."""
-JOIN: tuple[ServerId, ...] = ()
 
 
 class CarelessOperator:

@@ -10,10 +10,11 @@ from raft.core.messages import ServerId
 from raft.deterministic.loop import DeterministicLoop
 from raft.storage.base import LogStore
 from raft.storage.memory import MemoryStore
-from raft.storage.wal import Wal
 from raft.testing.disk import SimulatedDisk
+from tests.random_operator.releases import CURRENT, Release
 
 CLUSTER = "demo"
+DATA = Path("/data")
 SEGMENT_BYTES = 8 * 1024
 SYNC_SECONDS = (0.001, 0.008)
 
@@ -46,6 +47,12 @@ class SlowDisk(SimulatedDisk):
         self._loop.extend_background(VirtualClock(), seconds, lambda: None)
         super().sync(file)
 
+    def remove_directory(self, directory: Path) -> None:
+        """Delete a directory with its files. Open files stay writable, as on POSIX."""
+        for name in self.names(directory):
+            self.remove(directory / name)
+        self._directories.remove(directory)
+
 
 class Directory:
     """A data directory, and the members that its server's usual command names."""
@@ -61,6 +68,9 @@ class Directory:
         self.members = members
         self.disk = SlowDisk(loop)
         self.ever_applied: list[bytes] = []
+        self.is_intact = False
+        """Whether it is known to hold all that its server has promised."""
+        self._loop = loop
         self._kind = kind
         self._own_store = MemoryStore() if kind is StoreKind.OWN else StoreWithDiskIds()
 
@@ -69,10 +79,16 @@ class Directory:
         """The first record that was applied from this directory, if any."""
         return self.ever_applied[0] if self.ever_applied else None
 
-    def open(self, members: tuple[ServerId, ...]) -> LogStore:
+    def copy(self) -> Directory:
+        """Return a directory with the files that this one has now."""
+        copy = Directory(self._loop, self._kind, self.server, self.members)
+        copy.disk.replace_all({path: self.disk.content(path) for path in self.disk.paths()})
+        copy.ever_applied = self.ever_applied.copy()
+        return copy
+
+    def open(self, members: tuple[ServerId, ...], release: Release = CURRENT) -> LogStore:
         if self._kind is not StoreKind.WAL:
             return self._own_store
-        path = Path("/data")
-        return Wal(
-            path, CLUSTER, self.server, self.disk, members=members, segment_bytes=SEGMENT_BYTES
+        return release.Wal(
+            DATA, CLUSTER, self.server, self.disk, members=members, segment_bytes=SEGMENT_BYTES
         )

@@ -10,7 +10,7 @@ from raft.deterministic.loop import HOST, ConnectionEnd, DeterministicLoop
 
 CLIENT = 0
 RUNNING_ON = ContextVar("RUNNING_ON", default=CLIENT)
-"""The id of the server whose code is running. A server's port is its id."""
+"""The port of the server whose code is running. A server's usual port is its id."""
 LATENCY = (0.001, 0.012)
 
 
@@ -50,8 +50,11 @@ class Network(DeterministicLoop):
         super().__init__(seed)
         self._wires: list[Wire] = []
         self._side: set[int] = set()
+        self.dials: set[tuple[int, int]] = set()
+        """The caller's port and the dialed port of every attempt to connect."""
 
     async def reach(self, port: int, caller: ConnectionEnd) -> ConnectionEnd:
+        self.dials.add((RUNNING_ON.get(), port))
         hosts = {RUNNING_ON.get(), port}
         if self._separates(hosts):
             raise OSError(errno.EHOSTUNREACH, "no route to host")

@@ -6,19 +6,20 @@ import asyncio
 import itertools
 import logging
 import traceback
-from collections.abc import Iterable
+from collections.abc import Coroutine, Iterable
 from contextlib import suppress
-from typing import cast
+from typing import Any, cast
 
-from raft import Config, Raft, RaftError, ServerConfig, StorageError
+from raft import Raft, RaftError, ServerConfig, StorageError
+from raft.client.routing import Limit
 from raft.core.events import Role
 from raft.core.messages import Appended, AppendEntriesReply, Message, ServerId
-from raft.server.applier import SnapshotPolicy
 from raft.server.server import Server
 from raft.testing.disk import PowerCut
 from raft.transport import Connection
 from raft.wire.frames import SetClock
 from tests.random_operator.checker import Checker, Journal, Violation
+from tests.random_operator.command import Command
 from tests.random_operator.directory import CLUSTER, Directory, StoreKind
 from tests.random_operator.network import RUNNING_ON, Network, address
 
@@ -69,13 +70,18 @@ class Site:
         self.pre_vote = rng.random() < 0.6
         self._check_quorum = rng.random() < 0.6
         self._is_textbook = rng.random() < 0.25
-        self._snapshots = SnapshotPolicy(entries=rng.choice((0, 0, 1, 2, 10)))
+        self._snapshot_entries = rng.choice((0, 0, 1, 2, 10))
         self._commands = (b"w%d" % number for number in itertools.count())
-        self._tasks: list[asyncio.Task[None]] = []
+        self._tasks: list[asyncio.Task[Any]] = []
 
     def report_exception(self, error: BaseException) -> None:
         if not isinstance(error, PowerCut):
             self.checker.report(Violation.TRACEBACK, "".join(traceback.format_exception(error)))
+
+    def spawn(self, work: Coroutine[Any, Any, Any]) -> asyncio.Task[Any]:
+        """Start a task that ends with the run at the latest. Its exception is a violation."""
+        self._tasks.append(asyncio.create_task(work))
+        return self._tasks[-1]
 
     async def close(self) -> None:
         for task in self._tasks:
@@ -109,8 +115,9 @@ class Site:
         log.info(
             "start %d: members %s, data %r, old %s", server, members, directory.history, is_old
         )
-        config = self._config(server, members, held=is_old)
-        self._tasks.append(asyncio.create_task(self._serve(config, directory)))
+        peers = {peer: peer for peer in members if peer != server}
+        config = self.config(Command(server, server, members, peers), held=is_old)
+        self.spawn(self._serve(config, directory))
         await asyncio.sleep(RESTART_SECONDS)
 
     async def kill(self, server: ServerId) -> None:
@@ -127,18 +134,28 @@ class Site:
     def leaders(self) -> list[ServerId]:
         return [me for me, server in self.running.items() if server.core.role is Role.LEADER]
 
-    def _config(self, me: ServerId, members: tuple[ServerId, ...], *, held: bool) -> ServerConfig:
-        core = Config(
-            me,
-            members,
-            addresses=tuple((member, address(member)) for member in members),
+    def config(self, command: Command, *, held: bool = False) -> ServerConfig:
+        """Return the settings that ``raft serve`` derives from a command."""
+        release = command.release
+        peers = {peer: address(port) for peer, port in command.peers.items()}
+        known = {**peers, command.server: address(command.port)}
+        core = release.Config(
+            command.server,
+            command.members,
+            addresses=tuple((member, known[member]) for member in command.members),
             pre_vote=self.pre_vote,
             check_quorum=self._check_quorum,
         )
         if self._is_textbook:
             core = core.textbook()
-        return ServerConfig(
-            core, CLUSTER, SECRET, listen=address(me), snapshots=self._snapshots, held=held
+        return release.ServerConfig(
+            core,
+            CLUSTER,
+            SECRET,
+            listen=address(command.port),
+            peers=peers,
+            snapshots=release.SnapshotPolicy(entries=self._snapshot_entries),
+            held=held,
         )
 
     async def _serve(self, config: ServerConfig, directory: Directory) -> None:
@@ -166,7 +183,7 @@ class Site:
 
     def start_writer(self, servers: Iterable[ServerId]) -> None:
         """Start a client that writes until the end of the run, whatever errors it gets."""
-        self._tasks.append(asyncio.create_task(self._keep_writing(self.client(servers))))
+        self.spawn(self._keep_writing(self.client(servers)))
 
     async def commits(self, servers: list[ServerId], seconds: float) -> bool:
         """Return whether one of these servers acknowledges a write in time."""
@@ -175,7 +192,7 @@ class Site:
             for leader in set(self.leaders()).intersection(servers):
                 async with self.client([leader]) as client:
                     with suppress(RaftError):
-                        await self._write(client, leader)
+                        await self.write(client, leader)
                         return True
             await asyncio.sleep(PROBE_PAUSE)
         return False
@@ -184,9 +201,14 @@ class Site:
         async with client:
             while True:
                 with suppress(RaftError):
-                    await self._write(client)
+                    await self.write(client)
                 await asyncio.sleep(self.rng.uniform(*WRITE_PAUSE))
 
-    async def _write(self, client: Raft, server: ServerId | None = None) -> None:
+    async def write(
+        self, client: Raft, server: ServerId | None = None, limit: Limit = REQUEST_SECONDS
+    ) -> bytes:
+        """Write a new command, and return its record."""
         command = next(self._commands)
-        self.checker.check_answer(command, await client.propose(command, REQUEST_SECONDS, server))
+        record = await client.propose(command, limit, server)
+        self.checker.check_answer(command, record)
+        return record
