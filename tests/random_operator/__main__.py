@@ -19,7 +19,7 @@ def seeds(text: str) -> range:
 def main() -> int:
     parser = argparse.ArgumentParser(prog="python -m tests.random_operator", description=__doc__)
     parser.add_argument("--seeds", type=seeds, default="1..20", metavar="A..B")
-    parser.add_argument("--operator", choices=OPERATORS, help="default: both")
+    parser.add_argument("--operator", choices=OPERATORS, help="default: all")
     parser.add_argument("--log", action="store_true", help="print the steps and the servers' logs")
     arguments = parser.parse_args()
     operators = [arguments.operator] if arguments.operator else list(OPERATORS)

@@ -20,6 +20,15 @@ class Violation(enum.Enum):
     TRACEBACK = "an exception escaped"
     REFUSED = "a correct cluster refused or warned of its own member"
     NO_SINGLE_ID = "a correct cluster did not end with one history id"
+    LOST = "an acknowledged write was lost"
+    LEAKED = "a write to a copy reached the original"
+    CROSSED = "a copy or its client dialed the original"
+    IDLE_GROWTH = "an idle log grew"
+    FALSE_LOSS = "an intact server was told that it lost its disk"
+    LEFT_BEHIND = "a member did not catch up and count"
+    EXITED = "a member exited"
+    UNKEPT = "a server acknowledged a write after its log was deleted"
+    UNNOTICED = "a server kept running without one of its files"
 
 
 def _agree(first: list[bytes], second: list[bytes]) -> bool:

@@ -8,11 +8,12 @@ from contextlib import contextmanager
 from typing import Any
 from unittest.mock import patch
 
-from raft import Config
 from tests.random_operator.careless import CarelessOperator
 from tests.random_operator.checker import Checker
 from tests.random_operator.correct import CorrectOperator
+from tests.random_operator.meddling import MeddlingOperator
 from tests.random_operator.network import RUNNING_ON, Network
+from tests.random_operator.releases import CURRENT, Release, previous
 from tests.random_operator.site import Site
 
 Scenario = Callable[[Site], Awaitable[None]]
@@ -20,6 +21,7 @@ Scenario = Callable[[Site], Awaitable[None]]
 OPERATORS: dict[str, Scenario] = {
     "careless": lambda site: CarelessOperator(site).run(),
     "correct": lambda site: CorrectOperator(site).run(),
+    "meddling": lambda site: MeddlingOperator(site).run(),
 }
 
 
@@ -37,14 +39,14 @@ class _SiteLog(logging.Handler):
 
 
 @contextmanager
-def _logging_to(handler: logging.Handler) -> Iterator[None]:
-    """Capture the library's log, without its warning that the network is slow."""
-    logger = logging.getLogger("raft")
+def _logging_to(handler: logging.Handler, release: Release) -> Iterator[None]:
+    """Capture a release's log, without its warning that the network is slow."""
+    logger = logging.getLogger(release.__name__)
     level = logger.level
     logger.setLevel(logging.INFO)
     logger.addHandler(handler)
     try:
-        with patch.object(Config, "timing_warning", lambda *_: None):
+        with patch.object(release.Config, "timing_warning", lambda *_: None):
             yield
     finally:
         logger.removeHandler(handler)
@@ -60,13 +62,14 @@ def run_scenario(scenario: Scenario, seed: int) -> tuple[Checker, list[str]]:
     network = Network(seed)
     site = Site(network)
     lines: list[str] = []
+    handler = _SiteLog(site, lines)
 
     def report(_: object, context: dict[str, Any]) -> None:
         site.report_exception(context.get("exception") or RuntimeError(context["message"]))
 
     network.set_exception_handler(report)
     try:
-        with _logging_to(_SiteLog(site, lines)):
+        with _logging_to(handler, CURRENT), _logging_to(handler, previous()):
             network.run_until_complete(scenario(site))
             network.run_until_complete(site.close())
     finally:

@@ -1,0 +1,1 @@
+"""What the meddling operator does. Each episode ends with a cluster whose members all count."""

@@ -1,0 +1,55 @@
+"""First starts."""
+
+from __future__ import annotations
+
+import asyncio
+
+from raft.core.messages import ServerId
+from tests.random_operator.cluster import Cluster
+from tests.random_operator.episodes.typos import with_typo
+
+MEETING_SECONDS = 0.12
+"""Long enough for a handshake, and shorter than any election timeout."""
+
+
+async def found(cluster: Cluster) -> None:
+    for server in cluster.founders:
+        await _start_founder(cluster, server)
+    await cluster.settle("after the founding")
+
+
+async def found_with_typo(cluster: Cluster) -> None:
+    mistaken = cluster.rng.choice(cluster.founders)
+    command = with_typo(cluster, cluster.founding_command(mistaken))
+    await cluster.start(cluster.empty_directory(mistaken), command)
+    for server in cluster.others(mistaken):
+        await _start_founder(cluster, server)
+    await cluster.settle("after a founding with a typo")
+
+
+async def fumble_first_start(cluster: Cluster) -> None:
+    """Some founders meet before any election. One is emptied, and the others may return late."""
+    rng = cluster.rng
+    early = rng.sample(cluster.founders, rng.randint(2, cluster.spare + 1))
+    emptied, *kept = early
+    for server in early:
+        await _start_founder(cluster, server)
+    await asyncio.sleep(MEETING_SECONDS)
+    await cluster.kill(early)
+
+    for server in cluster.others(*kept):
+        await _start_founder(cluster, server)
+    cluster.processes[emptied].directory.is_intact = False
+    if rng.random() < 0.75:
+        await cluster.require_commit("without the early founders")
+        await cluster.transfer(rng.choice((emptied, *cluster.others(*kept))))
+    for server in kept:
+        process = cluster.processes[server]
+        await cluster.start(process.directory, process.command)
+    await cluster.settle("after a fumbled first start")
+
+
+async def _start_founder(cluster: Cluster, server: ServerId) -> None:
+    directory = cluster.empty_directory(server)
+    directory.is_intact = True
+    await cluster.start(directory, cluster.founding_command(server))

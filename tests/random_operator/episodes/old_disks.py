@@ -1,0 +1,57 @@
+"""Servers that run on empty directories for a while, as after a missing mount."""
+
+from __future__ import annotations
+
+import asyncio
+
+from tests.random_operator.cluster import Cluster
+from tests.random_operator.directory import Directory
+
+CONNECT_SECONDS = 0.2
+"""The time in which all running members connect to a server that has the configuration."""
+ELECTION_SECONDS = 1.2
+"""The time in which servers elect a leader and commit, if they can."""
+
+
+async def bring_back_replaced_disk(cluster: Cluster) -> None:
+    """A disk returns after its replacement has recovered. The replacement may then return too."""
+    await cluster.upgrade(cluster.members)
+    server = cluster.rng.choice(cluster.members)
+    original = cluster.processes[server].directory
+    await cluster.start_empty(server)
+    await cluster.settle("on a replacement disk")
+    replacement = cluster.processes[server].directory
+    await _bring_back(cluster, original)
+    if cluster.rng.random() < 0.3:
+        await _bring_back(cluster, replacement)
+
+
+async def _bring_back(cluster: Cluster, old: Directory) -> None:
+    """Start a replaced disk among members that lack a write which its replacement acknowledged."""
+    await asyncio.sleep(CONNECT_SECONDS)
+    old.is_intact = False
+    behind = cluster.rng.sample(cluster.others(old.server), cluster.spare)
+    await cluster.kill(behind)
+    await cluster.require_commit("with a replacement disk in the majority")
+    stopped = cluster.others(old.server, *behind) if cluster.rng.random() < 0.75 else []
+    await cluster.kill(stopped)
+    await cluster.start(old)
+    await cluster.restart(behind)
+    await cluster.commits(ELECTION_SECONDS)
+    await cluster.restart(stopped)
+    await cluster.settle("after a replaced disk returned")
+
+
+async def miss_mounts(cluster: Cluster) -> None:
+    """So many members start empty that none can recover. Their disks then count as before."""
+    servers = cluster.rng.sample(cluster.members, cluster.spare + 1)
+    originals = [cluster.processes[server].directory for server in servers]
+    async with cluster.load():
+        await cluster.kill(servers)
+        for server in servers:
+            await cluster.start_empty(server)
+        await asyncio.sleep(cluster.rng.uniform(0, ELECTION_SECONDS))
+        await cluster.kill(servers)
+        for directory in originals:
+            await cluster.start(directory)
+        await cluster.settle("after the mounts returned")

@@ -1,0 +1,84 @@
+"""An operator who keeps one cluster, and meddles with its directories, ids and addresses.
+
+The mistakes come one at a time, and only in forms that a server can detect. So the cluster must
+survive each of them with all its writes and members.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Awaitable, Callable
+from contextlib import suppress
+
+from tests.random_operator.checker import Violation
+from tests.random_operator.cluster import BrokenError, Cluster
+from tests.random_operator.episodes import (
+    copies,
+    deletions,
+    founding,
+    old_disks,
+    twins,
+    typos,
+    upkeep,
+)
+from tests.random_operator.releases import CURRENT, Release, previous
+from tests.random_operator.site import SERVERS, Site, log
+
+Episode = Callable[[Cluster], Awaitable[None]]
+
+SIZES = (3, 3, 3, 3, 4, 5)
+EPISODES = 3
+FOUNDINGS: dict[Episode, int] = {
+    founding.found: 4,
+    founding.fumble_first_start: 2,
+    founding.found_with_typo: 1,
+}
+WEIGHTS: dict[Episode, int] = {
+    copies.run_copy: 4,
+    twins.start_id_twice: 4,
+    old_disks.bring_back_replaced_disk: 3,
+    old_disks.miss_mounts: 2,
+    deletions.delete_log: 2,
+    deletions.delete_any_file: 1,
+    typos.mistype_peer: 2,
+    upkeep.change_releases: 3,
+    upkeep.change_members: 3,
+    upkeep.move: 1,
+    upkeep.replace_disk: 1,
+}
+SILENT: set[Episode] = {founding.found, upkeep.change_releases, upkeep.change_members}
+"""A run that has had only these episodes gives no server a reason to warn."""
+
+
+class MeddlingOperator:
+    def __init__(self, site: Site, newest: Release = CURRENT) -> None:
+        self._site = site
+        self._rng = site.rng
+        self._cluster = Cluster(site, SERVERS[: self._rng.choice(SIZES)], newest)
+
+    async def run(self) -> None:
+        [first] = self._draw(FOUNDINGS, 1)
+        if first is founding.found and self._rng.random() < 0.5:
+            self._mix_releases()
+        await self.play([first, *self._draw(WEIGHTS, EPISODES)])
+
+    async def play(self, episodes: list[Episode]) -> None:
+        """Play episodes until the first violation."""
+        checker = self._site.checker
+        must_be_silent = True
+        for episode in episodes:
+            log.info("episode %s", episode.__name__)
+            with suppress(BrokenError):
+                await episode(self._cluster)
+            must_be_silent = must_be_silent and episode in SILENT
+            if must_be_silent and self._site.warnings:
+                checker.report(Violation.REFUSED, self._site.warnings[0])
+            if checker.violations:
+                return
+
+    def _draw(self, weights: dict[Episode, int], count: int) -> list[Episode]:
+        return self._rng.choices(list(weights), list(weights.values()), k=count)
+
+    def _mix_releases(self) -> None:
+        cluster = self._cluster
+        for server in cluster.founders:
+            cluster.releases[server] = self._rng.choice((cluster.newest, previous(), previous()))
