@@ -10,6 +10,8 @@ from tests.random_operator.episodes.typos import with_typo
 
 MEETING_SECONDS = 0.12
 """Long enough for a handshake, and shorter than any election timeout."""
+REPORT_SECONDS = 0.5
+"""The time in which an emptied founder hears of its first disk from members that have caught up."""
 
 
 async def found(cluster: Cluster) -> None:
@@ -28,7 +30,10 @@ async def found_with_typo(cluster: Cluster) -> None:
 
 
 async def fumble_first_start(cluster: Cluster) -> None:
-    """Some founders meet before any election. One is emptied, and the others may return late."""
+    """Some founders meet before any election. One is emptied, and the others may return late.
+
+    The emptied one may be told of its loss, but not later, when the cluster depends on it.
+    """
     rng = cluster.rng
     early = rng.sample(cluster.founders, rng.randint(2, cluster.spare + 1))
     emptied, *kept = early
@@ -39,7 +44,8 @@ async def fumble_first_start(cluster: Cluster) -> None:
 
     for server in cluster.others(*kept):
         await _start_founder(cluster, server)
-    cluster.processes[emptied].directory.is_intact = False
+    replacement = cluster.processes[emptied].directory
+    replacement.is_intact = False
     if rng.random() < 0.75:
         await cluster.require_commit("without the early founders")
         await cluster.transfer(rng.choice((emptied, *cluster.others(*kept))))
@@ -47,6 +53,19 @@ async def fumble_first_start(cluster: Cluster) -> None:
         process = cluster.processes[server]
         await cluster.start(process.directory, process.command)
     await cluster.settle("after a fumbled first start")
+
+    replacement.is_intact = False
+    await asyncio.sleep(REPORT_SECONDS)
+    await cluster.settle("after the early founders have reported")
+    await _survive_crashes(cluster)
+
+
+async def _survive_crashes(cluster: Cluster) -> None:
+    crashed = cluster.rng.sample(cluster.members, cluster.spare)
+    await cluster.kill(crashed)
+    await cluster.require_commit("without a minority")
+    await cluster.restart(crashed)
+    await cluster.settle("after a minority crashed")
 
 
 async def _start_founder(cluster: Cluster, server: ServerId) -> None:
