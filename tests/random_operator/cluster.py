@@ -126,7 +126,6 @@ class Cluster:
         for server in outdated:
             self.releases[server] = self.newest
             await self.restart([server])
-        if outdated:
             await self.settle("after an upgrade")
 
     # --- Clients ---------------------------------------------------------------------------------
@@ -183,7 +182,10 @@ class Cluster:
         for server in self.members:
             await self._require_caught_up(self.processes[server], expected, when)
         for process in self.processes.values():
-            process.directory.is_intact = True
+            # A disk that recovers under the previous release cannot show that it is the latest.
+            # It may have to recover once more, after the upgrade.
+            if process.command.release is self.newest:
+                process.directory.is_intact = True
         log.info("settled %s", when)
 
     async def _require_caught_up(self, process: Process, expected: list[bytes], when: str) -> None:
