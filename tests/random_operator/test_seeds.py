@@ -9,6 +9,8 @@ from tests.random_operator.checker import Violation
 from tests.random_operator.run import OPERATORS, run
 
 SEEDS = (2, 8, 10, 25, 30)
+MEDDLING_SEED = 196
+"""A fumbled first start, a replaced disk that returns, a copy and a second process."""
 
 
 @pytest.mark.thorough_variants
@@ -16,6 +18,12 @@ SEEDS = (2, 8, 10, 25, 30)
 @pytest.mark.parametrize("seed", SEEDS)
 def test_operator_causes_no_violation(operator: str, seed: int) -> None:
     checker, _ = run(operator, seed)
+    assert not checker.violations
+    assert checker.acknowledged
+
+
+def test_cluster_survives_the_meddling_operator() -> None:
+    checker, _ = run("meddling", MEDDLING_SEED)
     assert not checker.violations
     assert checker.acknowledged
 
