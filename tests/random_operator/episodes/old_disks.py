@@ -43,7 +43,11 @@ async def _bring_back(cluster: Cluster, old: Directory) -> None:
 
 
 async def miss_mounts(cluster: Cluster) -> None:
-    """So many members start empty that none can recover. Their disks then count as before."""
+    """So many members start empty that none can recover. Their disks then count as before.
+
+    That does not hold if the leader or one of these members runs the previous release.
+    """
+    await cluster.upgrade(cluster.members)
     servers = cluster.rng.sample(cluster.members, cluster.spare + 1)
     originals = [cluster.processes[server].directory for server in servers]
     async with cluster.load():
