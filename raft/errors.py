@@ -93,7 +93,7 @@ class NoLeaderError(RaftError):
 
 
 class InvalidRequestError(RaftError):
-    """The leader refused the request because of its content."""
+    """A server refused the request's content, or its ``check`` or ``query`` failed on it."""
 
     advice = "retrying will not help: change the request"
 

@@ -197,6 +197,7 @@ class Raft:
         By default the read is linearizable: it reflects every command that was acknowledged before
         the call. With ``server``, that server answers even if it is not the leader; only a lease
         read requires the leader. Raises as :meth:`propose` does, but never OutcomeUnknownError.
+        If the state machine's ``query`` fails, raises InvalidRequestError without a retry.
         """
         query = _as_bytes(query, "a query")
         if server is None and consistency is Consistency.LINEARIZABLE:

@@ -39,6 +39,8 @@ ADVICE = (
 class StateMachineError(Exception):
     """A state machine failed, which stops its server. ``__cause__`` is the original exception.
 
+    A failure of ``check`` or ``query`` stops nothing: its caller gets an InvalidRequestError.
+
     ``index`` is the index of the entry being applied and ``size`` the length of its command. Both
     are None if the failure did not occur in ``apply``.
     """
@@ -63,9 +65,10 @@ class StateMachine(Protocol):
     same answers on every server. So it must not use a clock, random numbers, or the order of a set.
 
     Commands come from clients and may be any bytes, even empty. For a malformed command, return an
-    answer that reports the error. Do not raise: an exception from any method stops the server with
-    a StateMachineError, because a server must not skip a committed command. An answer longer than
-    MAX_ANSWER_BYTES does not reach the client, although the command takes effect.
+    answer that reports the error. An exception from ``apply``, ``snapshot`` or ``restore`` stops
+    the server with a StateMachineError, because a server must not skip a committed command. One
+    from ``check`` or ``query`` fails only that request, with an InvalidRequestError. An answer
+    longer than MAX_ANSWER_BYTES does not reach the client, although the command takes effect.
 
     The server calls all methods except ``snapshot`` in its event loop's thread, one at a time, and
     blocks until they return. It calls ``restore`` at startup if there is a snapshot, and again

@@ -100,7 +100,11 @@ def _failures(what: str) -> Iterator[None]:
 
 
 def _describe(error: BaseException) -> str:
-    return f"{type(error).__name__}: {error}"
+    name = type(error).__name__
+    try:
+        return f"{name}: {error}"
+    except Exception:  # the application's ``__str__`` is faulty too
+        return name
 
 
 def _wrong_type(method: str, wanted: str, value: object) -> TypeError:

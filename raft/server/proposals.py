@@ -17,7 +17,9 @@ from raft.core.events import Role
 from raft.core.messages import Entry, EntryKind, Index, Term
 from raft.core.ready import Declined
 from raft.core.value import value
+from raft.machine.base import StateMachineError
 from raft.machine.batch import EntryMachine, encode_batch
+from raft.machine.watch import FailedRequests
 from raft.server.applier import Answers
 from raft.server.replies import Client, Replies
 from raft.wire.frames import OutcomeUnknown, Rejected
@@ -67,6 +69,7 @@ class Proposals:
         self._may_batch = may_batch
         self._schedule_turn = go_on
         self._frame_by_frame = frame_by_frame
+        self._failures = FailedRequests()
         self._new: list[_Proposed] = []
         self._entries: dict[Index, _Entry] = {}
 
@@ -79,7 +82,7 @@ class Proposals:
         if self._core.role is not Role.LEADER:  # a follower's state may be too old to validate them
             self._replies.name_leader(client)
             return
-        refusals = list(map(self._machine.check, commands))
+        refusals = self._check(commands)
         if refusals.count(None) < len(refusals):
             good = []
             for position, refusal in enumerate(refusals):
@@ -92,6 +95,17 @@ class Proposals:
         if commands:
             self._new.append((client, commands))
             self._schedule_turn()
+
+    def _check(self, commands: Sequence[bytes]) -> list[str | None]:
+        """Return why each command is refused, or None. A failure refuses only its own command."""
+        check = self._machine.check
+        refusals = []
+        for command in commands:
+            try:
+                refusals.append(check(command))
+            except StateMachineError as error:
+                refusals.append(self._failures.report("check", error))
+        return refusals
 
     def append(self) -> None:
         """Append the queued commands to the log, in batch entries if possible."""

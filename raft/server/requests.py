@@ -26,7 +26,9 @@ from raft.core.log import Snapshot
 from raft.core.membership import AddLearner, AddVoter
 from raft.core.messages import Index, ServerId
 from raft.core.ready import Declined, Refusal
+from raft.machine.base import StateMachineError
 from raft.machine.batch import EntryMachine
+from raft.machine.watch import FailedRequests
 from raft.server.observers import follower_progress
 from raft.server.proposals import Proposals
 from raft.server.reads import MAX_WAITING, READ_BYTES, Reads, WaitingRead
@@ -95,6 +97,7 @@ class Requests:
         self._schedule_turn = go_on
         self._address = address
         self._history = history
+        self._failures = FailedRequests()
         self._deferred: list[tuple[Connection, frames.FromClient]] = []
         self._changes: dict[Index, Client] = {}
         self._transfers: list[tuple[ServerId | None, Client]] = []
@@ -171,20 +174,14 @@ class Requests:
     def _answer(self, client: Client, queries: Sequence[bytes]) -> None:
         """Answer queries from the current state, no faster than the client reads the answers."""
         connection = client.connection
-        answers: list[bytes] = []
-        size = 0
+        done = 0
         if not connection.paused:
-            for query in queries:
-                answers.append(self._machine.query(query))
-                size += len(answers[-1])
-                if size > ANSWERS_AT_ONCE:
-                    break
-            self._replies.send_results([(client.part(0, len(answers)), answers)])
-            if len(answers) == len(queries):
+            done = self._answer_some(client, queries)
+            if done == len(queries):
                 return
             self._schedule_turn()
         connection.writable = self._schedule_turn
-        rest, left = client.part(len(answers), len(queries)), queries[len(answers) :]
+        rest, left = client.part(done, len(queries)), queries[done:]
         self.reads.begin_at(
             Index(0),  # the read index is applied already, and any later state is valid too
             WaitingRead(
@@ -194,6 +191,33 @@ class Requests:
                 len(left),
             ),
         )
+
+    def _answer_some(self, client: Client, queries: Sequence[bytes]) -> int:
+        """Reply to the first queries, up to ANSWERS_AT_ONCE bytes. Return their number.
+
+        A query on which the state machine fails is rejected, and the others are answered.
+        """
+        answered: list[int] = []
+        answers: list[bytes] = []
+        done = size = 0
+        for number, query in zip(client.ids, queries, strict=True):
+            done += 1
+            try:
+                answer = self._machine.query(query)
+            except StateMachineError as error:
+                detail = self._failures.report("query", error)
+                self._replies.send(Client(client.connection, (number,)), frames.Rejected(detail))
+                size += len(detail)
+            else:
+                answered.append(number)
+                answers.append(answer)
+                size += len(answer)
+            if size > ANSWERS_AT_ONCE:
+                break
+        if answers:
+            served = Client(client.connection, tuple(answered), client.many)
+            self._replies.send_results([(served, answers)])
+        return done
 
     def _read(self, client: Client, query: bytes, consistency: frames.Consistency) -> None:
         answer = partial(self._answer, client, (query,))

@@ -346,16 +346,6 @@ async def test_one_failing_machine_fails_on_every_server_in_its_turn() -> None:
     await asyncio.wait(running)
 
 
-async def test_a_query_that_fails_is_fatal_too() -> None:
-    class Fragile(Journal):
-        def query(self, query: bytes) -> bytes:
-            raise KeyError(query)
-
-    with pytest.raises(StateMachineError, match="failed on a query of 3 bytes: KeyError: b'abc'"):
-        async with alone(machine=Fragile()) as raft:
-            await raft.read(b"abc", DEADLINE)
-
-
 async def test_a_snapshot_that_cannot_be_restored_ends_it_before_it_begins(tmp_path: Path) -> None:
     async with alone(Wal(tmp_path, "test", ONE)) as raft:
         await raft.propose(b"good", DEADLINE)
