@@ -40,6 +40,7 @@ from raft.server.applier import Applier, SnapshotPolicy
 from raft.server.history.disks import known_disks
 from raft.server.history.guard import HistoryGuard
 from raft.server.history.keeper import HistoryKeeper, claim_of
+from raft.server.links.keepalive import KeepAlive
 from raft.server.links.peers import Links
 from raft.server.links.round_trips import REPLIES, REQUESTS, RoundTrips
 from raft.server.observers import Observers, Watchers, server_state
@@ -201,6 +202,7 @@ class Server:
         self._listener = Listener(self._identity, self, len(self.core.configuration.members))
         self._links = Links(me, {**dict(config.core.addresses), **config.peers})
         self._round_trips = RoundTrips(config.core)
+        self._keepalive = KeepAlive(config.core.heartbeat_interval, self.clock.now)
         self._saver = Saver(
             store,
             saved=lambda readys: self._guarded(lambda: self._saved(readys)),
@@ -471,6 +473,9 @@ class Server:
         self._send(ready.messages)
         # ... but votes and acknowledgements must: ``_saved`` sends them.
         if ready.to_store or ready.messages_after_persist:
+            repeated = self._keepalive.saving(ready)
+            if not self._config.held:  # a lab shows Raft as the paper has it
+                self._send(repeated)
             self._saver.save(ready)
         self._applier.take(ready)
         self._requests.reads.confirm(ready.read_states)
@@ -483,6 +488,7 @@ class Server:
         for ready in readys:
             self.core.persisted(ready.number, self.clock.now())
             self._send(ready.messages_after_persist)
+            self._keepalive.saved(ready)
             if ready.snapshot is not None:
                 self._requests.stored(ready.snapshot)
         self._schedule_turn()
