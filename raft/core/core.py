@@ -350,10 +350,11 @@ class Core:
         state.last_applied = index
         state.emit(Applied(index))
 
-    def compact(self, data: bytes, keep_entries: int = 0) -> None:
+    def compact(self, data: bytes, keep_entries: int = 0, checksum: int | None = None) -> None:
         """Replace the log up to ``last_applied`` with ``data``, a snapshot taken at that index.
 
         The last ``keep_entries`` of those entries stay in memory, for slightly lagging followers.
+        ``checksum`` is the CRC-32 of ``data``, if the caller has computed it in another thread.
         """
         state = self._state
         index = state.last_applied
@@ -365,7 +366,9 @@ class Core:
             # A new server has not yet applied the entry that holds its first configuration.
             return
         snapshot = Snapshot(index, term, in_effect.configuration, data, in_effect.index)
-        state.compact(snapshot, keep_from=Index(index - keep_entries + 1))
+        if checksum is None:
+            checksum = snapshot.checksum
+        state.compact(snapshot, checksum, keep_from=Index(index - keep_entries + 1))
 
     # --- Inputs: messages ------------------------------------------------------------------------
 

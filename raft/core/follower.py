@@ -7,6 +7,8 @@ lacks comes last in this module.
 
 from __future__ import annotations
 
+import io
+import zlib
 from collections.abc import Callable
 from typing import NamedTuple
 
@@ -139,6 +141,13 @@ def _reject_stale_append(state: State, request: AppendEntries, now: float) -> No
 # --- InstallSnapshot RPC (Figure 13) -------------------------------------------------------------
 
 
+_MAX_RESERVED = 1024**3
+"""The most bytes that are reserved for an arriving snapshot, so that its buffer need not grow.
+
+The system provides the memory only when it is written.
+"""
+
+
 class _SnapshotKey(NamedTuple):
     """The identity of a snapshot that is being received in chunks.
 
@@ -157,7 +166,10 @@ class SnapshotReceiver:
     def __init__(self, state: State) -> None:
         self._state = state
         self._key: _SnapshotKey | None = None
-        self._data = bytearray()
+        # The last chunk costs no more than the others: the checksum grows with the data, and
+        # ``BytesIO.getvalue`` copies nothing.
+        self._data = io.BytesIO()
+        self._checksum = 0
 
     def receive(self, request: InstallSnapshot, now: float, accept_leader: AcceptLeader) -> None:
         """Handle a chunk of a snapshot (Figure 13, receiver implementation).
@@ -181,12 +193,14 @@ class SnapshotReceiver:
             #    because chunks may be reordered. A chunk that arrives early is requested again.
             self._reset()
             self._key = key
-        if request.offset == len(self._data):
+            self._data = io.BytesIO(bytes(min(request.size, _MAX_RESERVED)))
+        if request.offset == self._data.tell():
             # 3. Write data into the snapshot file at the given offset.
-            self._data += request.data
-        if len(self._data) < request.size:
+            self._data.write(request.data)
+            self._checksum = zlib.crc32(request.data, self._checksum)
+        if self._data.tell() < request.size:
             # 4. Reply and wait for more data chunks if this was not the last (the paper's "done").
-            self._reply(request, len(self._data), installed=False)
+            self._reply(request, self._data.tell(), installed=False)
             return
         self._complete(request)
 
@@ -202,21 +216,23 @@ class SnapshotReceiver:
             request.last_index,
             request.last_term,
             configuration,
-            bytes(self._data),
+            self._data.getvalue(),
             request.configuration_index,
         )
+        checksum = self._checksum
         self._reset()
-        if len(snapshot.data) != request.size or snapshot.checksum != request.checksum:
+        if len(snapshot.data) != request.size or checksum != request.checksum:
             self._state.ignore(request, "the snapshot is corrupt; it is requested again")
             self._reply(request, 0, installed=False)
             return
         # Steps 5 to 8 are in ``State.install``.
-        self._state.install(snapshot)
+        self._state.install(snapshot, checksum)
         self._reply(request, request.size, installed=True)
 
     def _reset(self) -> None:
         self._key = None
-        self._data = bytearray()
+        self._data = io.BytesIO()
+        self._checksum = 0
 
     def _reply(self, request: InstallSnapshot, next_offset: int, *, installed: bool) -> None:
         state = self._state

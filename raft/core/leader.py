@@ -425,7 +425,7 @@ class Leadership:
             raise state.violation(
                 f"S{peer} needs entry {progress.next_index}, and no snapshot has it"
             )
-        transfer = progress.send_snapshot(snapshot)
+        transfer = progress.send_snapshot(snapshot, state.snapshot_checksum)
         chunk_in_flight = transfer.waiting
         if chunk_in_flight and not heartbeat:
             return

@@ -183,11 +183,11 @@ class Progress:
         self.window.clear()
         self.waiting = True
 
-    def send_snapshot(self, snapshot: Snapshot) -> SnapshotTransfer:
+    def send_snapshot(self, snapshot: Snapshot, checksum: int) -> SnapshotTransfer:
         """Start sending ``snapshot``, unless a transfer is in progress. Return the transfer."""
         if self.snapshot_transfer is None:
             self.state = ProgressState.SNAPSHOT
-            self.snapshot_transfer = SnapshotTransfer(snapshot, snapshot.checksum)
+            self.snapshot_transfer = SnapshotTransfer(snapshot, checksum)
         return self.snapshot_transfer
 
     def acknowledged(self, match_index: Index) -> None:

@@ -85,6 +85,8 @@ class State:
         # Persistent state on all servers: currentTerm, votedFor and log[].
         self.set_term_and_vote(hard_state.term, hard_state.voted_for)
         self.snapshot = snapshot
+        self.snapshot_checksum = 0 if snapshot is None else snapshot.checksum
+        """The checksum of ``snapshot``. Computing it for a transfer would delay heartbeats."""
         if snapshot is None:
             self.log = Log(entries)
             first = Configuration(tuple(sorted(config.members)), addresses=config.addresses)
@@ -253,18 +255,20 @@ class State:
         self.emit(CommitAdvanced(index))
         self.finish_recovery_if_repaired()
 
-    def compact(self, snapshot: Snapshot, keep_from: Index) -> None:
+    def compact(self, snapshot: Snapshot, checksum: int, keep_from: Index) -> None:
         """Replace the entries before ``keep_from`` by a snapshot of this server's state machine."""
         self.snapshot = snapshot
+        self.snapshot_checksum = checksum
         self.configurations.compact(snapshot.index)
         self.log.compact(Index(max(self.log.prev_index, min(snapshot.index, keep_from - 1))))
         self.saves.snapshot = snapshot
         self.emit(LogCompacted(snapshot.index, snapshot.term, self.log.first_index))
 
-    def install(self, snapshot: Snapshot) -> None:
+    def install(self, snapshot: Snapshot, checksum: int) -> None:
         """Install a leader's snapshot (Figure 13, receiver steps 5 to 8)."""
         # 5. Save the snapshot (``saves.install``), and discard any with a smaller index.
         self.snapshot = snapshot
+        self.snapshot_checksum = checksum
         # 6. If an entry has the snapshot's last index and term, retain the entries after it.
         retain = self.log.term_at(snapshot.index) == snapshot.term
         if retain:

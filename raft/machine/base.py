@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable
+from collections.abc import Callable, Iterator
 from typing import Protocol, runtime_checkable
 
 MAX_COMMAND_BYTES = 128 * 1024
@@ -97,19 +97,25 @@ class StateMachine(Protocol):
     def query(self, query: bytes) -> bytes:
         """Answer a query, which may be any bytes, from the current state, without changing it."""
 
-    def snapshot(self) -> bytes:
-        """Return the whole state, in at most MAX_STATE_BYTES.
+    def snapshot(self) -> bytes | Iterator[bytes]:
+        """Return the whole state, or yield it in pieces; in at most MAX_STATE_BYTES.
 
         The result must include everything that later answers and commands depend on.
 
         The server calls this in a separate thread. It does not call ``apply`` or ``restore``
-        meanwhile, but may call ``query`` and ``check``.
+        meanwhile, but may call ``query`` and ``check``. A long call into C, such as ``json.dumps``
+        of a large state, holds the interpreter lock and so stops the server's heartbeats. Yield
+        such a state in pieces that take about a millisecond each; the server joins them.
         """
 
-    def restore(self, snapshot: bytes) -> None:
+    def restore(self, snapshot: bytes) -> Iterator[None] | None:
         """Replace the whole state with one that ``snapshot`` returned.
 
         The snapshot may come from another server, or from an older version of the program.
+
+        For a large state, ``yield`` about every millisecond to let the event loop run. The server
+        may then call ``query`` and ``check``, or drop the generator for a newer snapshot. So build
+        the new state aside, and replace the old one after the last ``yield``.
         """
 
 

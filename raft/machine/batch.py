@@ -20,6 +20,7 @@ import struct
 from collections.abc import Callable, Iterator, Sequence
 
 from raft.machine.base import StateMachine, StateMachineError
+from raft.machine.steps import copy_in_steps, in_steps, restore_steps, snapshot_of
 from raft.wire.codec import DecodeError
 
 SHOWN = 20
@@ -115,13 +116,18 @@ class EntryMachine:
 
     def snapshot(self) -> bytes:
         """Return the inner machine's snapshot, prefixed by the command index offset if not 0."""
-        state = self._machine.snapshot()
-        return _SHARED.pack(_MARK, self._shared) + state if self._shared else state
+        state = snapshot_of(self._machine)
+        if not self._shared:
+            return state
+        # Unlike ``+``, ``join`` releases the interpreter lock while it copies.
+        return b"".join((_SHARED.pack(_MARK, self._shared), state))
 
-    def restore(self, snapshot: bytes) -> None:
+    @in_steps
+    def restore(self, snapshot: bytes) -> Iterator[None]:
         """Replace the state by a snapshot. Raises what the inner machine raises."""
-        self._shared = 0
+        shared = 0
         if needs_batches(snapshot) and len(snapshot) >= _SHARED.size:
-            self._shared = _SHARED.unpack_from(snapshot)[1]
-            snapshot = snapshot[_SHARED.size :]
-        self._machine.restore(snapshot)
+            shared = _SHARED.unpack_from(snapshot)[1]
+            snapshot = yield from copy_in_steps(memoryview(snapshot)[_SHARED.size :])
+        yield from restore_steps(self._machine, snapshot)
+        self._shared = shared

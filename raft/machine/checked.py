@@ -10,13 +10,8 @@ import contextlib
 from asyncio import CancelledError
 from collections.abc import Iterator
 
-from raft.machine.base import (
-    MAX_STATE_BYTES,
-    StateMachine,
-    StateMachineError,
-    answer_measure,
-    too_long,
-)
+from raft.machine.base import StateMachine, StateMachineError, answer_measure, too_long
+from raft.machine.steps import in_steps, require_room, restore_steps, snapshot_of
 
 _FAILURE = (Exception, CancelledError)
 """The exceptions of an application's state machine that are converted to StateMachineError.
@@ -78,17 +73,15 @@ class CheckedMachine:
     def snapshot(self) -> bytes:
         """Return the machine's state."""
         with _failures("when its snapshot was taken"):
-            state = self._machine.snapshot()
-            if not isinstance(state, bytes):
-                raise _wrong_type("snapshot", "bytes", state)
-            if len(state) > MAX_STATE_BYTES:
-                raise ValueError(f"it has {len(state)} bytes; at most {MAX_STATE_BYTES} fit")
+            state = snapshot_of(self._machine)
+            require_room(len(state))
             return state
 
-    def restore(self, snapshot: bytes) -> None:
+    @in_steps
+    def restore(self, snapshot: bytes) -> Iterator[None]:
         """Restore the machine from a snapshot."""
         with _failures(f"when it restored a snapshot of {len(snapshot)} bytes"):
-            self._machine.restore(snapshot)
+            yield from restore_steps(self._machine, snapshot)
 
 
 @contextlib.contextmanager

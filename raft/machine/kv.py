@@ -5,9 +5,10 @@
 
 from __future__ import annotations
 
+import heapq
 import re
 from bisect import bisect_left
-from collections.abc import Iterator, Mapping
+from collections.abc import Iterable, Iterator, Mapping
 from itertools import islice
 
 from raft.core.value import value as value_class
@@ -19,8 +20,10 @@ from raft.machine.sessions import (
     decode_request,
     is_session_request,
 )
+from raft.machine.steps import in_steps, paced
 from raft.printable import printable
 from raft.wire.encoding import DecodeError, RecordCodec, UnionCodec
+from raft.wire.large import PAIRS_AT_ONCE, OtherLayoutError, decode_pairs, encode_pairs
 from raft.wire.schema import load_schema
 from raft.wire.string_templates import FrameTemplate
 
@@ -28,6 +31,9 @@ MAX_KEY_BYTES = 1024
 MAX_VALUE_BYTES = 64 * 1024
 MAX_SCAN_BYTES = 256 * 1024
 """The maximum bytes of key-value pairs in one answer to a Scan. The client asks again for more."""
+
+_SORTED_AT_ONCE = 4096
+"""The number of keys that a snapshot sorts in one call, which holds the interpreter lock."""
 
 _PAIR = 16
 """Bytes of overhead for each key-value pair in a Scan's answer, excluding padding."""
@@ -463,14 +469,34 @@ class KeyValue:
 
     def snapshot(self) -> bytes:
         """Return all pairs, in the order of their keys: equal states give equal bytes."""
-        pairs = (Put(key, value) for key, value in sorted(self._values.items()))
-        return _snapshots.encode(_Snapshot(tuple(pairs)))
+        values = self._values
+        if not values:
+            return _snapshots.encode(_Snapshot(()))
+        # The garbage collector soon skips a tuple of bytes, and its iterator frees it at its end.
+        runs = [iter(tuple(sorted(keys))) for keys in paced(_groups(values, _SORTED_AT_ONCE))]
+        ordered = paced(_groups(heapq.merge(*runs), PAIRS_AT_ONCE))
+        steps = ([(key, values[key]) for key in keys] for keys in ordered)
+        return encode_pairs(len(values), steps)
 
-    def restore(self, snapshot: bytes) -> None:
+    @in_steps
+    def restore(self, snapshot: bytes) -> Iterator[None]:
         """Replace all pairs by those of a snapshot. Raises DecodeError."""
-        pairs = _snapshots.decode(snapshot).pairs
-        self._values = {pair.key: pair.value for pair in pairs}
+        values: dict[bytes, bytes] = {}
+        try:
+            for pairs in decode_pairs(snapshot):
+                values.update(pairs)
+                yield
+        except OtherLayoutError:
+            values = {pair.key: pair.value for pair in _snapshots.decode(snapshot).pairs}
+        self._values = values
         self._sorted = None
+
+
+def _groups(keys: Iterable[bytes], size: int) -> Iterator[list[bytes]]:
+    """Yield the keys in lists of at most ``size``."""
+    rest = iter(keys)
+    while group := list(islice(rest, size)):
+        yield group
 
 
 def _whole_words(data: bytes) -> int:

@@ -24,12 +24,14 @@ at fixed offsets decode forty times as fast.
 from __future__ import annotations
 
 import struct
-from collections.abc import Callable, Iterable
+from collections.abc import Callable, Generator, Iterable, Iterator
 from dataclasses import dataclass, field
 
 from raft.core.value import value
 from raft.machine.base import StateMachine, answer_measure, too_long
+from raft.machine.steps import copy_in_steps, in_steps, restore_steps, snapshot_of
 from raft.wire.codec import DecodeError, RecordCodec
+from raft.wire.large import OtherLayoutError, split_tail, with_tail
 from raft.wire.schema import load_schema
 
 MARK = b"session\n"
@@ -333,6 +335,17 @@ class _Session:
         return freed
 
 
+def _decode_snapshot(snapshot: bytes) -> Generator[None, None, _Snapshot]:
+    """Decode a snapshot, and copy the inner machine's part in steps. Raises DecodeError."""
+    try:
+        head, tail = split_tail(snapshot)
+        sessions = _snapshots.decode(head).sessions
+    except (OtherLayoutError, DecodeError):
+        return _snapshots.decode(snapshot)
+    machine = yield from copy_in_steps(tail)
+    return _Snapshot(sessions, machine)
+
+
 class Sessions:
     """Wraps a ``StateMachine`` so that each command in a session is executed at most once.
 
@@ -454,7 +467,8 @@ class Sessions:
 
     def snapshot(self) -> bytes:
         """Return the state of the inner machine and all sessions, in the order of their use."""
-        return _snapshots.encode(_Snapshot(self._states(), self._machine.snapshot()))
+        head = _snapshots.encode(_Snapshot(self._states(), b""))
+        return with_tail(head, snapshot_of(self._machine))
 
     def _states(self) -> tuple[_SessionState, ...]:
         return tuple(
@@ -466,10 +480,11 @@ class Sessions:
             for number, session in self._sessions.items()
         )
 
-    def restore(self, snapshot: bytes) -> None:
+    @in_steps
+    def restore(self, snapshot: bytes) -> Iterator[None]:
         """Replace the state by a snapshot. Raises DecodeError."""
-        restored = _snapshots.decode(snapshot)
-        self._machine.restore(restored.machine)
+        restored = yield from _decode_snapshot(snapshot)
+        yield from restore_steps(self._machine, restored.machine)
         self._sessions = {
             state.session: _Session(
                 state.first_unanswered, {kept.sequence: kept.answer for kept in state.answers}

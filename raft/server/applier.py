@@ -1,12 +1,14 @@
 """Applies committed entries to the state machine, and takes snapshots.
 
 A snapshot is taken in a thread. Applying pauses meanwhile, so that the snapshot is consistent.
-Appending, replication, commits and heartbeats continue.
+Appending, replication, commits and heartbeats continue. A leader's snapshot is restored in the
+event loop, in slices like the entries, as far as the state machine's ``restore`` yields.
 """
 
 from __future__ import annotations
 
 import asyncio
+import zlib
 from collections import deque
 from collections.abc import Callable, Iterator, Sequence
 from dataclasses import dataclass
@@ -14,10 +16,11 @@ from typing import Final
 
 from raft.clock import host_clock
 from raft.core.core import Core
-from raft.core.log import Snapshot
 from raft.core.messages import Entry, EntryKind, Index
 from raft.core.ready import Ready
+from raft.core.value import value
 from raft.machine.batch import EntryMachine
+from raft.machine.steps import restore_steps
 
 Answers = bytes | Sequence[bytes]
 """The state machine's answer to the command of an entry, or to each command of a batch."""
@@ -51,6 +54,22 @@ class SnapshotPolicy:
         return 0 < self.entries <= entries or 0 < self.bytes <= size
 
 
+@value
+class _Taken:
+    """The result of a snapshot's thread: the state, and its CRC-32."""
+
+    data: bytes
+    checksum: int
+
+
+@value
+class _Restore:
+    """A leader's snapshot up to ``index``, and the steps that remain to restore it."""
+
+    index: Index
+    steps: Iterator[None]
+
+
 class Applier:
     """The part of a server that applies committed entries in order, and takes snapshots.
 
@@ -72,7 +91,7 @@ class Applier:
         self._policy = policy
         self._applied = applied
         self._schedule_work = go_on
-        self._restore: Snapshot | None = None
+        self._restore: _Restore | None = None
         self._entries: deque[Entry] = deque()
         self._next = Index(0)
         """The log index of the next entry to apply; meaningless while no entry is queued."""
@@ -85,7 +104,7 @@ class Applier:
         self._size = 0
         """The total size of the entries applied since the last snapshot, in bytes."""
         self._snapshot_requested = False
-        self._snapshot_task: asyncio.Future[bytes] | None = None
+        self._snapshot_task: asyncio.Future[_Taken] | None = None
         self._refused_at = Index(0)
         """The value of lastApplied when the core last refused to compact its log; 0 if never.
 
@@ -101,7 +120,9 @@ class Applier:
     def take(self, ready: Ready) -> None:
         """Queue a Ready's committed entries, and its snapshot if that must be restored."""
         if ready.restore:
-            self._restore = ready.snapshot
+            assert ready.snapshot is not None
+            steps = restore_steps(self._machine, ready.snapshot.data)
+            self._restore = _Restore(ready.snapshot.index, steps)
             self._entries.clear()
             self._batch = None
         if not self._entries:
@@ -125,7 +146,9 @@ class Applier:
                 return
             self._end_snapshot(self._snapshot_task.result())
         if self._restore is not None:
-            self._machine.restore(self._restore.data)
+            if not self._restore_slice(self._restore.steps):
+                self._schedule_work()
+                return
             self._core.applied(self._restore.index)
             self._restore, self._size, self._snapshot_requested = None, 0, False
         self._apply_slice()
@@ -133,6 +156,15 @@ class Applier:
             self._begin_snapshot()
         elif self._entries:
             self._schedule_work()
+
+    def _restore_slice(self, steps: Iterator[None]) -> bool:
+        """Restore for at most SLICE. Return whether the snapshot is restored."""
+        now = host_clock()
+        until = now() + SLICE
+        for _ in steps:
+            if now() >= until:
+                return False
+        return True
 
     def _apply_slice(self) -> None:
         if not self._entries:
@@ -189,20 +221,23 @@ class Applier:
         )
 
     def _begin_snapshot(self) -> None:
-        self._snapshot_task = asyncio.get_running_loop().run_in_executor(
-            None, self._machine.snapshot
-        )
+        self._snapshot_task = asyncio.get_running_loop().run_in_executor(None, self._take_snapshot)
         self._snapshot_task.add_done_callback(self._taken)
 
-    def _taken(self, taking: asyncio.Future[bytes]) -> None:
+    def _take_snapshot(self) -> _Taken:
+        """Return the machine's state. Runs in a thread; ``crc32`` releases the interpreter lock."""
+        data = self._machine.snapshot()
+        return _Taken(data, zlib.crc32(data))
+
+    def _taken(self, taking: asyncio.Future[_Taken]) -> None:
         if not taking.cancelled():
             taking.exception()  # retrieve it, or asyncio logs it if the server has stopped
         self._schedule_work()
 
-    def _end_snapshot(self, data: bytes) -> None:
+    def _end_snapshot(self, taken: _Taken) -> None:
         self._snapshot_task = None
         # The core ignores this one if a leader's newer snapshot has arrived meanwhile.
-        self._core.compact(data, max(0, self._uncompacted()) // KEPT)
+        self._core.compact(taken.data, max(0, self._uncompacted()) // KEPT, taken.checksum)
         if self._uncompacted() > 0:
             self._refused_at = self._core.last_applied
         else:

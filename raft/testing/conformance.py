@@ -33,6 +33,7 @@ from raft.core.log import HardState, Snapshot
 from raft.core.membership import Configuration
 from raft.core.messages import Entry, EntryKind, Index, ServerId, Term
 from raft.machine.base import StateMachine
+from raft.machine.steps import restore_now, restore_steps, snapshot_of
 from raft.storage.base import LogStore, Recovered
 from raft.storage.memory import MemoryStore
 
@@ -385,7 +386,7 @@ class StateMachineConformance:
         return [machine.query(query) for query in self.queries]
 
     def test_answers_are_bytes(self) -> None:
-        """``apply``, ``query`` and ``snapshot`` return bytes, and ``check`` a str or None."""
+        """``check`` returns a str or None, and the others bytes, which ``snapshot`` may yield."""
         machine = self.create()
         for position, command in enumerate(self._history):
             answer = machine.apply(position + 1, command)
@@ -395,7 +396,9 @@ class StateMachineConformance:
             _expect(is_one, True, f"check({command!r}) returns a str or None, not {refusal!r}")
         for query in self.queries:
             _expect(type(machine.query(query)), bytes, f"query({query!r}) returns bytes")
-        _expect(type(machine.snapshot()), bytes, "snapshot returns bytes")
+        state = machine.snapshot()
+        for piece in state if isinstance(state, Iterator) else [state]:
+            _expect(type(piece), bytes, "snapshot returns or yields bytes")
 
     def test_any_bytes_are_answered(self) -> None:
         """``check``, ``apply`` and ``query`` return a result for malformed input, never raise."""
@@ -409,7 +412,7 @@ class StateMachineConformance:
                 try:
                     call(malformed)
                 except Exception as error:
-                    rule = f"{name}({malformed!r}) must not raise, or the server stops"
+                    rule = f"{name}({malformed!r}) must not raise"
                     raise AssertionError(f"{rule}: {type(error).__name__}: {error}") from error
 
     def test_equal_commands_give_equal_answers(self) -> None:
@@ -432,31 +435,41 @@ class StateMachineConformance:
     def test_taking_a_snapshot_changes_nothing(self) -> None:
         """``snapshot`` must not change the state, because servers call it at different times."""
         wanted, machine = self._play(self.create()), self.create()
-        seen = self._play(machine, then=machine.snapshot)
+        seen = self._play(machine, then=lambda: snapshot_of(machine))
         _expect(seen, wanted, "taking a snapshot changes no later answer")
 
     def test_a_snapshot_holds_the_whole_state(self) -> None:
         """A machine restored from a snapshot, taken at any point, behaves like the original."""
         for count in range(1, len(self._history) + 1):
-            snapshot = self._after(count).snapshot()
+            snapshot = snapshot_of(self._after(count))
             rule = f"a snapshot after {count} commands holds all that later answers depend on"
             self._expect_restored(self.create(), snapshot, count, rule)
 
     def test_restoring_replaces_the_whole_state(self) -> None:
         """``restore`` discards the previous state, as when a lagging server gets a snapshot."""
-        snapshot = self._after(1).snapshot()
+        snapshot = snapshot_of(self._after(1))
         rule = "restoring a snapshot leaves nothing of the state before"
         self._expect_restored(self._after(len(self._history)), snapshot, 1, rule)
 
     def test_the_first_state_is_a_state(self) -> None:
         """A snapshot of the initial state can be restored like any other."""
-        snapshot = self.create().snapshot()
+        snapshot = snapshot_of(self.create())
         rule = "a new machine's snapshot is its state"
         self._expect_restored(self._after(len(self._history)), snapshot, 0, rule)
 
+    def test_an_unfinished_restore_shows_a_whole_state(self) -> None:
+        """Whenever ``restore`` yields, queries see the old state or the new one, never a mix."""
+        source, machine = self._after(len(self._history)), self._after(1)
+        whole_states = [self._query_all(machine), self._query_all(source)]
+        for _ in restore_steps(machine, snapshot_of(source)):
+            seen = self._query_all(machine)
+            if seen not in whole_states:
+                _expect(seen, whole_states[0], "a query sees no half-restored state")
+
     def test_another_thread_takes_the_snapshot(self) -> None:
         """``snapshot`` works in a different thread from the other methods."""
-        snapshot = _in_a_thread(self._after(1).snapshot)
+        machine = self._after(1)
+        snapshot = _in_a_thread(lambda: snapshot_of(machine))
         rule = "another thread may take the snapshot"
         self._expect_restored(self.create(), snapshot, 1, rule)
 
@@ -475,7 +488,7 @@ class StateMachineConformance:
         The machine is also queried right after the restore, because later commands could mask an
         error. ``rule`` is the requirement that a failure names.
         """
-        machine.restore(snapshot)
+        restore_now(machine, snapshot)
         seen, wanted = (
             [*self._query_all(replica), *self._play(replica, count)]
             for replica in (machine, self._after(count))

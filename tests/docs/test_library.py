@@ -58,7 +58,7 @@ def buy(port, request):
 
 @pytest.mark.thorough
 def test_each_seat_is_sold_once_although_a_server_is_killed(tmp_path):
-    assert len(save(tmp_path / "seats.py", "class Seats(").splitlines()) <= 40
+    assert len(save(tmp_path / "seats.py", "class Seats(").splitlines()) <= 50
     write_secret(tmp_path / "demo.secret")
     ports = free_ports(3)
 

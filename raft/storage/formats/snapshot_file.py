@@ -78,7 +78,8 @@ def encode_snapshot(snapshot: Snapshot) -> tuple[bytes, int]:
     columns = struct.pack(f"<{len(checksums)}I", *checksums)
     header = fixed + padded(configuration) + padded(columns)
     check = zlib.crc32(header)
-    return b"".join((header, _CHECKSUM.pack(check, 0), data)), check
+    # ``join`` releases the interpreter lock only if every part is a ``bytes``, not a view.
+    return b"".join((header, _CHECKSUM.pack(check, 0), snapshot.data)), check
 
 
 def index_of(start: bytes) -> int | None:

@@ -11,7 +11,7 @@ import random
 import subprocess
 import sys
 import threading
-from collections.abc import Sequence
+from collections.abc import Iterator, Sequence
 from contextlib import suppress
 from dataclasses import replace
 from pathlib import Path
@@ -499,7 +499,16 @@ class KnowsItsThread(Tally):
         return super().snapshot()
 
 
+class RestoresInPlace(Tally):
+    def restore(self, snapshot: bytes) -> Iterator[None]:  # type: ignore[override]
+        self.counts = {}
+        for name, number in pickle.loads(snapshot).items():
+            self.counts[name] = number
+            yield
+
+
 WRONG_MACHINES = {
+    "test_an_unfinished_restore_shows_a_whole_state": RestoresInPlace,
     "test_answers_are_bytes": AnswersText,
     "test_any_bytes_are_answered": RaisesOnNonsense,
     "test_equal_commands_give_equal_answers": AnswersByChance,
