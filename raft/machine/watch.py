@@ -2,12 +2,14 @@
 
 from __future__ import annotations
 
+import asyncio
 import logging
 import math
+import time
 import traceback
 from collections import Counter
 
-from raft.clock import host_time
+from raft.clock import host_time, simulated_host
 from raft.machine.base import StateMachineError
 from raft.printable import printable
 
@@ -16,6 +18,23 @@ QUIET_SECONDS = 60.0
 
 _MAX_DETAIL = 1000
 """The maximum length, in characters, of the error that a failed request's client receives."""
+
+MIN_STALL = 0.020
+"""No shorter stall is logged, in seconds: a server itself applies entries for half as long."""
+
+_LOOK_EVERY = 0.005
+"""The seconds between two looks at the event loop while a snapshot is taken."""
+
+_REMEDIES = {
+    "apply": "do less work for each command, and do not wait for IO in it",
+    "check": "do less work for each command, and do not wait for IO in it",
+    "query": "do less work for each query, and do not wait for IO in it",
+    "snapshot": (
+        "a long call such as json.dumps holds Python's interpreter lock, although it runs in "
+        "another thread; yield the state in small pieces"
+    ),
+    "restore": "build the new state in small steps, and yield after each",
+}
 
 _log = logging.getLogger(__name__)
 
@@ -53,3 +72,65 @@ class FailedRequests:
         message = f"{detail}; only this request to `{method}` fails"
         self._throttle.warn(method, message, f"\n{stack}")
         return detail
+
+
+class Stalls:
+    """Logs the methods that hold up the event loop for longer than a heartbeat interval."""
+
+    def __init__(self, heartbeat_interval: float = math.inf) -> None:
+        self._heartbeat_interval = heartbeat_interval
+        self._limit = max(heartbeat_interval, MIN_STALL)
+        self._throttle = _Throttle()
+        self._next_look: asyncio.TimerHandle | None = None
+        """The timer that watches the loop during a snapshot; None at other times."""
+        self._looked_at = 0.0
+        self._others_had_worked = 0.0
+
+    def ran(self, method: str, seconds: float) -> None:
+        """Record that calls of ``method`` occupied the loop for ``seconds`` without a break."""
+        # During a snapshot, the method may only have waited for the interpreter lock.
+        if seconds > self._limit and self._next_look is None:
+            self._warn(method, seconds)
+
+    def snapshot_began(self) -> None:
+        """Watch the loop until ``snapshot_ended``. A simulated host has no threads to watch."""
+        if simulated_host() is None:
+            self._look_later()
+
+    def snapshot_ended(self) -> None:
+        """Stop watching the loop."""
+        if self._next_look is not None:
+            self._next_look.cancel()
+            self._next_look = None
+            self._look()
+
+    def _look_later(self) -> None:
+        self._looked_at = host_time()
+        self._others_had_worked = _work_of_other_threads()
+        loop = asyncio.get_running_loop()
+        self._next_look = loop.call_later(_LOOK_EVERY, self._look_again)
+
+    def _look_again(self) -> None:
+        self._look()
+        self._look_later()
+
+    def _look(self) -> None:
+        """Blame the snapshot if the loop stood still while another thread computed."""
+        stood_still = host_time() - self._looked_at
+        others_worked = _work_of_other_threads() - self._others_had_worked
+        if min(stood_still, others_worked) > self._limit:
+            self._warn("snapshot", stood_still)
+
+    def _warn(self, method: str, seconds: float) -> None:
+        message = (
+            f"the state machine's `{method}` blocked the event loop for {seconds * 1000:.0f} ms, "
+            f"longer than a heartbeat ({self._heartbeat_interval * 1000:g} ms), which can cause an "
+            f"election: {_REMEDIES[method]}. If that is impossible, or the host is overloaded, "
+            "raise the heartbeat interval and the election timeouts"
+        )
+        self._throttle.warn(method, message)
+
+
+def _work_of_other_threads() -> float:
+    """Return the seconds of processor time that the process's other threads have used."""
+    return time.process_time() - time.thread_time()

@@ -21,6 +21,7 @@ from raft.core.ready import Ready
 from raft.core.value import value
 from raft.machine.batch import EntryMachine
 from raft.machine.steps import restore_steps
+from raft.machine.watch import Stalls
 
 Answers = bytes | Sequence[bytes]
 """The state machine's answer to the command of an entry, or to each command of a batch."""
@@ -85,12 +86,14 @@ class Applier:
         *,
         applied: Callable[[Index, Sequence[Entry], Sequence[Answers]], None],
         go_on: Callable[[], None],
+        stalls: Stalls | None = None,
     ) -> None:
         self._core = core
         self._machine = machine
         self._policy = policy
         self._applied = applied
         self._schedule_work = go_on
+        self._stalls = stalls or Stalls()
         self._restore: _Restore | None = None
         self._entries: deque[Entry] = deque()
         self._next = Index(0)
@@ -160,11 +163,10 @@ class Applier:
     def _restore_slice(self, steps: Iterator[None]) -> bool:
         """Restore for at most SLICE. Return whether the snapshot is restored."""
         now = host_clock()
-        until = now() + SLICE
-        for _ in steps:
-            if now() >= until:
-                return False
-        return True
+        began = now()
+        is_restored = all(now() < began + SLICE for _ in steps)
+        self._stalls.ran("restore", now() - began)
+        return is_restored
 
     def _apply_slice(self) -> None:
         if not self._entries:
@@ -173,12 +175,14 @@ class Applier:
         entries: list[Entry] = []
         answers: list[Answers] = []
         now = host_clock()
-        until = now() + SLICE
+        began = now()
+        until = began + SLICE
         waiting, apply, index = self._entries, self._machine.apply, first
         while waiting:
             entry = waiting[0]
             if entry.kind is _BATCH:
                 if not self._apply_batch(index, entry.data, now, until):
+                    self._stalls.ran("apply", now() - began)
                     break
                 answers.append(self._batch_answers)
             else:
@@ -187,6 +191,7 @@ class Applier:
             self._size += len(entry.data)
             index = Index(index + 1)
             if now() >= until:
+                self._stalls.ran("apply", now() - began)
                 break
         if entries:
             self._next = index
@@ -221,6 +226,7 @@ class Applier:
         )
 
     def _begin_snapshot(self) -> None:
+        self._stalls.snapshot_began()
         self._snapshot_task = asyncio.get_running_loop().run_in_executor(None, self._take_snapshot)
         self._snapshot_task.add_done_callback(self._taken)
 
@@ -230,6 +236,7 @@ class Applier:
         return _Taken(data, zlib.crc32(data))
 
     def _taken(self, taking: asyncio.Future[_Taken]) -> None:
+        self._stalls.snapshot_ended()
         if not taking.cancelled():
             taking.exception()  # retrieve it, or asyncio logs it if the server has stopped
         self._schedule_work()

@@ -12,6 +12,7 @@ import math
 from collections.abc import Callable, Iterator, Sequence
 from itertools import chain, count
 
+from raft.clock import host_clock
 from raft.core.core import Core
 from raft.core.events import Role
 from raft.core.messages import Entry, EntryKind, Index, Term
@@ -19,7 +20,7 @@ from raft.core.ready import Declined
 from raft.core.value import value
 from raft.machine.base import StateMachineError
 from raft.machine.batch import EntryMachine, encode_batch
-from raft.machine.watch import FailedRequests
+from raft.machine.watch import FailedRequests, Stalls
 from raft.server.applier import Answers
 from raft.server.replies import Client, Replies
 from raft.wire.frames import OutcomeUnknown, Rejected
@@ -62,6 +63,7 @@ class Proposals:
         go_on: Callable[[], None],
         *,
         frame_by_frame: bool,
+        stalls: Stalls,
     ) -> None:
         self._core = core
         self._machine = machine
@@ -70,6 +72,7 @@ class Proposals:
         self._schedule_turn = go_on
         self._frame_by_frame = frame_by_frame
         self._failures = FailedRequests()
+        self._stalls = stalls
         self._new: list[_Proposed] = []
         self._entries: dict[Index, _Entry] = {}
 
@@ -100,11 +103,14 @@ class Proposals:
         """Return why each command is refused, or None. A failure refuses only its own command."""
         check = self._machine.check
         refusals = []
+        now = host_clock()
+        began = now()
         for command in commands:
             try:
                 refusals.append(check(command))
             except StateMachineError as error:
                 refusals.append(self._failures.report("check", error))
+        self._stalls.ran("check", now() - began)
         return refusals
 
     def append(self) -> None:

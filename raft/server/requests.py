@@ -10,7 +10,7 @@ import math
 from collections.abc import Callable, Sequence
 from functools import partial
 
-from raft.clock import VirtualClock
+from raft.clock import VirtualClock, host_clock
 from raft.core.core import Core
 from raft.core.events import (
     CoreEvent,
@@ -28,7 +28,7 @@ from raft.core.messages import Index, ServerId
 from raft.core.ready import Declined, Refusal
 from raft.machine.base import StateMachineError
 from raft.machine.batch import EntryMachine
-from raft.machine.watch import FailedRequests
+from raft.machine.watch import FailedRequests, Stalls
 from raft.server.observers import follower_progress
 from raft.server.proposals import Proposals
 from raft.server.reads import MAX_WAITING, READ_BYTES, Reads, WaitingRead
@@ -84,11 +84,19 @@ class Requests:
         frame_by_frame: bool = False,
         address: Callable[[ServerId], str],
         history: Callable[[], int] = lambda: 0,
+        stalls: Stalls | None = None,
     ) -> None:
+        self._stalls = stalls or Stalls()
         self.reads = Reads(core)
         self._replies = Replies(core, address)
         self.proposals = Proposals(
-            core, machine, self._replies, may_batch, go_on, frame_by_frame=frame_by_frame
+            core,
+            machine,
+            self._replies,
+            may_batch,
+            go_on,
+            frame_by_frame=frame_by_frame,
+            stalls=self._stalls,
         )
         self._core = core
         self._machine = machine
@@ -200,6 +208,8 @@ class Requests:
         answered: list[int] = []
         answers: list[bytes] = []
         done = size = 0
+        now = host_clock()
+        began = now()
         for number, query in zip(client.ids, queries, strict=True):
             done += 1
             try:
@@ -214,6 +224,7 @@ class Requests:
                 size += len(answer)
             if size > ANSWERS_AT_ONCE:
                 break
+        self._stalls.ran("query", now() - began)
         if answers:
             served = Client(client.connection, tuple(answered), client.many)
             self._replies.send_results([(served, answers)])

@@ -33,6 +33,7 @@ from raft.machine.base import StateMachine
 from raft.machine.batch import EntryMachine
 from raft.machine.checked import CheckedMachine
 from raft.machine.sessions import Sessions
+from raft.machine.watch import Stalls
 from raft.security.certificate import Certificate
 from raft.security.histories import KnownHistories
 from raft.server import restart
@@ -208,12 +209,14 @@ class Server:
             saved=lambda readys: self._guarded(lambda: self._saved(readys)),
             failed=self._fail,
         )
+        stalls = Stalls(config.core.heartbeat_interval)
         self._applier = Applier(
             self.core,
             entries,
             config.snapshots,
             applied=lambda *what: self._requests.proposals.applied(*what),
             go_on=self._schedule_turn,
+            stalls=stalls,
         )
         self._requests = Requests(
             self.core,
@@ -223,6 +226,7 @@ class Server:
             frame_by_frame=config.held,  # keeps the log deterministic
             take_snapshot=self._applier.want_snapshot,
             go_on=self._schedule_turn,
+            stalls=stalls,
             address=self._links.address,
             history=lambda: self._identity.history,
         )
