@@ -26,16 +26,21 @@ ENTRY_BYTES = 32
 """The most bytes that a log entry takes in a frame in addition to its data."""
 
 STATE_BYTES = MAX_OBSERVATION // 2
-"""The maximum bytes of log entries in the ServerState that an observer is sent.
+"""The maximum bytes of log entries in the ServerState that a lab is sent.
 
 Of a longer log, only the newest entries are included.
 """
 
+BRIEF_STATE_BYTES = 32 * 1024
+"""The same limit outside a lab, where encoding a long log would delay the server's heartbeats."""
 
-def server_state(core: Core, address: str, disk_busy_until: float = 0.0) -> ServerState:
+
+def server_state(
+    core: Core, address: str, disk_busy_until: float = 0.0, *, in_lab: bool = True
+) -> ServerState:
     """Return a server's state for an observer, including the tail of its log."""
     configuration = core.configuration
-    first = _first_shown(core)
+    first = _first_shown(core, STATE_BYTES if in_lab else BRIEF_STATE_BYTES)
     return ServerState(
         server=core.config.server,
         pid=process_id(),
@@ -73,8 +78,8 @@ def follower_progress(core: Core) -> tuple[FollowerProgress, ...]:
     )
 
 
-def _first_shown(core: Core) -> Index:
-    index, left = core.log.last_index + 1, STATE_BYTES
+def _first_shown(core: Core, room: int) -> Index:
+    index, left = core.log.last_index + 1, room
     while index > core.log.first_index:
         left -= ENTRY_BYTES + len(core.log.entry(Index(index - 1)).data)
         if left < 0:

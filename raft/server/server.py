@@ -233,7 +233,9 @@ class Server:
         self.watchers = Watchers()
         """The readers of this server's events that run in the same process."""
         self._observers = Observers(
-            lambda: server_state(self.core, self._address, self._saver.slow_until)
+            lambda: server_state(
+                self.core, self._address, self._saver.slow_until, in_lab=config.held
+            )
         )
         self._address = ""
         self._timer: asyncio.TimerHandle | None = None

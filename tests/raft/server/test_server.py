@@ -364,6 +364,15 @@ def test_of_a_log_that_does_not_fit_in_a_frame_an_observer_is_shown_the_end(
     assert state.snapshot_term == (0, *terms)[first - 1]
 
 
+@pytest.mark.parametrize(("held", "shown"), [(True, 100), (False, 32)])
+async def test_only_a_labs_observer_is_sent_a_long_log(held: bool, shown: int) -> None:
+    entry = Entry(Term(1), EntryKind.COMMAND, bytes(1024 - observers.ENTRY_BYTES))
+    async with seat(held=held, members=(1, 2, 3), entries=(entry,) * 100) as node:
+        state = await node.until(lambda e: isinstance(e, ServerState))
+        assert isinstance(state, ServerState)
+        assert (len(state.entries), state.first_index) == (shown, 101 - shown)
+
+
 async def test_a_follower_sends_clients_to_the_leader_it_knows() -> None:
     async with seat(held=True, members=(1, 2, 3)) as node:
         assert await node.ask(Propose(b"a")) == NotLeader(None)
