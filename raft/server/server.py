@@ -209,27 +209,7 @@ class Server:
             saved=lambda readys: self._guarded(lambda: self._saved(readys)),
             failed=self._fail,
         )
-        stalls = Stalls(config.core.heartbeat_interval)
-        self._applier = Applier(
-            self.core,
-            entries,
-            config.snapshots,
-            applied=lambda *what: self._requests.proposals.applied(*what),
-            go_on=self._schedule_turn,
-            stalls=stalls,
-        )
-        self._requests = Requests(
-            self.core,
-            entries,
-            self.clock,
-            may_batch=lambda: entries.has_batches or self._links.all_know(BATCHES),
-            frame_by_frame=config.held,  # keeps the log deterministic
-            take_snapshot=self._applier.want_snapshot,
-            go_on=self._schedule_turn,
-            stalls=stalls,
-            address=self._links.address,
-            history=lambda: self._identity.history,
-        )
+        self._connect_machine(entries)
         self.watchers = Watchers()
         """The readers of this server's events that run in the same process."""
         self._observers = Observers(
@@ -266,6 +246,31 @@ class Server:
             config.secret,
             disks=self._disks,
             histories=histories,
+        )
+
+    def _connect_machine(self, entries: EntryMachine) -> None:
+        """Create the two parts that call the state machine."""
+        config = self._config
+        stalls = Stalls(config.core.heartbeat_interval)
+        self._applier = Applier(
+            self.core,
+            entries,
+            config.snapshots,
+            applied=lambda *what: self._requests.proposals.applied(*what),
+            go_on=self._schedule_turn,
+            stalls=stalls,
+        )
+        self._requests = Requests(
+            self.core,
+            entries,
+            self.clock,
+            may_batch=lambda: entries.has_batches or self._links.all_know(BATCHES),
+            frame_by_frame=config.held,  # keeps the log deterministic
+            take_snapshot=self._applier.want_snapshot,
+            go_on=self._schedule_turn,
+            stalls=stalls,
+            address=self._links.address,
+            history=lambda: self._identity.history,
         )
 
     def _recover(self, machine: EntryMachine, recovered: Recovered) -> Core:

@@ -34,6 +34,7 @@ from raft.core.ready import Declined, Ready
 from raft.core.rules import Rules
 from raft.machine.base import StateMachine
 from raft.machine.sessions import Perform, Sessions, decode_request, is_session_request
+from raft.machine.steps import restore_now, snapshot_of
 from raft.storage.base import StorageDamaged, StorageError
 from raft.testing.invariants.facts import Violation
 from raft.testing.mutants.sessions import SESSION_MUTANTS
@@ -549,7 +550,7 @@ class Node:
         return answer
 
     def _whole_state(self, index: Index) -> bytes:
-        state = self.machine.snapshot()
+        state = snapshot_of(self.machine)
         self._world.invariants.whole_state(self.server, index, state)
         return state
 
@@ -560,10 +561,10 @@ class Node:
             self.machine = sessions(self.registers, max_sessions=most)
 
     def _restore(self, snapshot: Snapshot) -> None:
-        self.machine.restore(snapshot.data)
+        restore_now(self.machine, snapshot.data)
         invariants = self._world.invariants
         invariants.digest(self.server, snapshot.index, self.registers.digest)
-        invariants.whole_state(self.server, snapshot.index, self.machine.snapshot())
+        invariants.whole_state(self.server, snapshot.index, snapshot_of(self.machine))
 
     def compact(self, keep_entries: int) -> None:
         """Take a snapshot now."""
