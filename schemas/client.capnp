@@ -199,7 +199,7 @@ struct Declined {
 }
 
 struct Members {
-  # The cluster's members, from the configuration at index (0: the initial configuration).
+  # The cluster's members, from the configuration at index, which is usually 3 after a founding.
 
   index @0 :UInt64;
   committed @1 :Bool;

@@ -34,7 +34,7 @@ from raft.core.membership import Configuration
 from raft.core.messages import Entry, EntryKind, Index, ServerId, Term
 from raft.machine.base import StateMachine
 from raft.machine.steps import restore_now, restore_steps, snapshot_of
-from raft.storage.base import LogStore, Recovered
+from raft.storage.base import KeepsDiskIds, LogStore, Recovered
 from raft.storage.memory import MemoryStore
 
 T = TypeVar("T")
@@ -66,6 +66,12 @@ _MEMBERS = Configuration(
     addresses=((ServerId(1), "127.0.0.1:7001"), (ServerId(4), "[::1]:7004")),
     removed=(ServerId(2), ServerId(5)),
 )
+
+
+_HISTORY_IDS = tuple(
+    ServerId(0x7F4849 << 40 | position << 32 | 0x89ABCDEF) for position in range(6)
+)
+"""Ids like those that hold a history id in ``removed``. A 64-bit float would round each of them."""
 
 
 def _snapshot(
@@ -199,6 +205,20 @@ class LogStoreConformance:
         store.save(None, Index(0), (), taken)
         self._expect_stored("a snapshot is loaded with all its fields", HardState(), [], taken)
 
+    def test_a_snapshot_keeps_the_history_id(self) -> None:
+        """The ids in a configuration's ``removed`` are exact, although they exceed 2**53."""
+        store = self._begin(_entry(1))
+        taken = _snapshot(1, 1, members=Configuration((ServerId(1),), removed=_HISTORY_IDS))
+        store.save(None, Index(0), (), taken)
+        self._expect_stored("ids above 2**53 in `removed` are exact", HardState(), [], taken)
+
+    def test_a_snapshot_keeps_the_index_of_its_configuration(self) -> None:
+        """``configuration_index`` may lie between 0 and the snapshot's own index."""
+        store = self._begin(_entry(1), _entry(1), _entry(1))
+        taken = dataclasses.replace(_snapshot(3, 1), configuration_index=Index(2))
+        store.save(None, Index(0), (), taken)
+        self._expect_stored("a snapshot keeps its configuration_index", HardState(), [], taken)
+
     def test_an_empty_snapshot_is_a_snapshot(self) -> None:
         """A snapshot's data may be empty."""
         store = self._begin(_entry(1))
@@ -282,6 +302,34 @@ class LogStoreConformance:
         store.close()
         store.close()
         self._expect_stored("closing twice does nothing", HardState(), [_entry(1)])
+
+    def test_disk_ids_need_both_methods(self) -> None:
+        """A store has both methods of ``KeepsDiskIds`` or neither: a server would ignore one."""
+        store = self._begin()
+        rule = "a store has save_disk_ids if, and only if, it has load_disk_ids"
+        _expect(hasattr(store, "save_disk_ids"), hasattr(store, "load_disk_ids"), rule)
+
+    def test_a_new_store_has_no_disk_ids(self) -> None:
+        """With ``KeepsDiskIds``, a new store returns empty bytes."""
+        store = self._begin()
+        if isinstance(store, KeepsDiskIds):
+            _expect(store.load_disk_ids(), b"", "a new store has no disk ids")
+
+    def test_disk_ids_outlive_a_restart(self) -> None:
+        """With ``KeepsDiskIds``, the last bytes are kept, from any thread, beside the log."""
+        store = self._begin()
+        if not isinstance(store, KeepsDiskIds):
+            return
+        latest = bytes(range(256))
+        store.save_disk_ids(b"earlier and longer" * 100)
+        store.save(_vote(1, 1), Index(1), [_entry(1)])
+        _in_a_thread(lambda: store.save_disk_ids(latest))
+        self._expect_stored("saving disk ids leaves the log alone", _vote(1, 1), [_entry(1)])
+        self._store.save(None, Index(0), (), _snapshot(1, 1))
+        self._after_restart()
+        assert isinstance(self._store, KeepsDiskIds)
+        rule = "the last disk ids outlive a snapshot and a restart"
+        _expect(self._store.load_disk_ids(), latest, rule)
 
     def test_any_history(self) -> None:
         """A hundred random saves, interleaved with restarts, match an in-memory model."""

@@ -383,7 +383,9 @@ class FollowerProgress:
 
 @value
 class Members:
-    """The cluster's members, from the configuration at log index ``index`` (0: the initial one).
+    """The cluster's members, from the configuration at log index ``index``.
+
+    A founding appends the history id to the configuration, so ``index`` usually starts at 3.
 
     Until it is ``committed``, another leader may put another configuration at the same index.
     ``outgoing`` are the old voters while the configuration is joint (§6). ``progress`` is the

@@ -1,13 +1,17 @@
 """The programs of docs/library.md that need more than one run of a code block."""
 
 import re
+import runpy
 import socket
 import subprocess
 import sys
 import time
+from contextlib import closing
 
 import pytest
 
+from raft import StorageError
+from raft.machine.steps import restore_steps, snapshot_of
 from raft.security.secret import write_secret
 from tests.cluster import free_ports
 from tests.deadline import DEADLINE
@@ -84,6 +88,32 @@ def test_the_sqlite_store_keeps_a_value_across_runs(tmp_path):
     save(tmp_path / "sqlite_store.py", "class SqliteStore:")
     assert run_python(tmp_path, "sqlite_store.py") == "Holds(value=b'')\n"
     assert run_python(tmp_path, "sqlite_store.py") == "Holds(value=b'remembered')\n"
+
+
+@pytest.mark.parametrize("stranger", [("demo", 2), ("other", 1)])
+def test_the_sqlite_store_refuses_another_servers_file(tmp_path, stranger):
+    save(tmp_path / "sqlite_store.py", "class SqliteStore:")
+    store_class = runpy.run_path(str(tmp_path / "sqlite_store.py"))["SqliteStore"]
+    with closing(store_class(tmp_path / "raft.db", "demo", 1)) as store:
+        store.load()
+    with (
+        closing(store_class(tmp_path / "raft.db", *stranger)) as store,
+        pytest.raises(StorageError, match="belongs to server 1 of cluster demo, not to"),
+    ):
+        store.load()
+
+
+def test_the_seats_are_saved_and_restored_in_small_steps():
+    names = {}
+    exec(PAGE.block("class Seats(").text.partition("async def main")[0], names)
+    source, target = names["Seats"](), names["Seats"]()
+    for number in range(5000):
+        source.apply(number, b"A%d Ann\nBob" % number)
+    assert len(list(source.snapshot())) == 5
+    assert [target.query(b"A1") for _ in restore_steps(target, snapshot_of(source))] == [
+        b"unsold"
+    ] * 5
+    assert target.sold == source.sold
 
 
 def test_the_examples_pass_the_conformance_suites(tmp_path, monkeypatch):

@@ -315,6 +315,42 @@ class TiresAfterTwenty(Notebook):
             super().save(hard_state, first_index, entries, snapshot)
 
 
+class RoundsIds(Notebook):
+    def save_snapshot(self, snapshot: Snapshot) -> None:
+        removed = tuple(ServerId(int(float(server))) for server in snapshot.configuration.removed)
+        known = replace(snapshot.configuration, removed=removed)
+        super().save_snapshot(replace(snapshot, configuration=known))
+
+
+class GuessesConfigurationIndex(Notebook):
+    def save_snapshot(self, snapshot: Snapshot) -> None:
+        guess = snapshot.index if snapshot.configuration_index else Index(0)
+        super().save_snapshot(replace(snapshot, configuration_index=guess))
+
+
+class OnlySavesDiskIds(Notebook):
+    def save_disk_ids(self, data: bytes) -> None:
+        self.file.with_name("disks").write_bytes(data)
+
+
+class WithDiskIds(OnlySavesDiskIds):
+    """A right store."""
+
+    def load_disk_ids(self) -> bytes:
+        disks = self.file.with_name("disks")
+        return disks.read_bytes() if disks.exists() else b""
+
+
+class InventsDiskIds(WithDiskIds):
+    def load_disk_ids(self) -> bytes:
+        return super().load_disk_ids() or b"none"
+
+
+class KeepsFirstDiskIds(WithDiskIds):
+    def save_disk_ids(self, data: bytes) -> None:
+        super().save_disk_ids(self.load_disk_ids() or data)
+
+
 WRONG_STORES = {
     "test_a_new_store_is_empty": BornInTermOne,
     "test_entries_outlive_a_restart": ForgetsKinds,
@@ -334,6 +370,11 @@ WRONG_STORES = {
     "test_a_killed_process_has_saved_what_it_saved": WritesWhenClosed,
     "test_another_thread_saves": BoundToItsThread,
     "test_closing_twice_does_nothing": ClosesOnce,
+    "test_a_snapshot_keeps_the_history_id": RoundsIds,
+    "test_a_snapshot_keeps_the_index_of_its_configuration": GuessesConfigurationIndex,
+    "test_disk_ids_need_both_methods": OnlySavesDiskIds,
+    "test_a_new_store_has_no_disk_ids": InventsDiskIds,
+    "test_disk_ids_outlive_a_restart": KeepsFirstDiskIds,
     "test_any_history": TiresAfterTwenty,
 }
 ANYTHING = "test_any_history"
@@ -374,6 +415,7 @@ def broken(suite: Suite) -> dict[str, Exception]:
 
 def test_the_base_of_the_faulty_stores_passes() -> None:
     assert broken(suite_for(Notebook)) == {}
+    assert broken(suite_for(WithDiskIds)) == {}
 
 
 def test_every_rule_for_stores_has_a_wrong_store() -> None:
