@@ -472,8 +472,10 @@ class KeyValue:
         values = self._values
         if not values:
             return _snapshots.encode(_Snapshot(()))
-        # The garbage collector soon skips a tuple of bytes, and its iterator frees it at its end.
-        runs = [iter(tuple(sorted(keys))) for keys in paced(_groups(values, _SORTED_AT_ONCE))]
+        # Each run is a dict of bytes, which the garbage collector skips. It would visit every key
+        # of all lists or tuples in one go.
+        groups = paced(_groups(values, _SORTED_AT_ONCE))
+        runs = [iter(dict.fromkeys(sorted(keys))) for keys in groups]
         ordered = paced(_groups(heapq.merge(*runs), PAIRS_AT_ONCE))
         steps = ([(key, values[key]) for key in keys] for keys in ordered)
         return encode_pairs(len(values), steps)
