@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable
+from collections.abc import Callable, Iterator
 from typing import Protocol, runtime_checkable
 
 MAX_COMMAND_BYTES = 128 * 1024
@@ -39,6 +39,8 @@ ADVICE = (
 class StateMachineError(Exception):
     """A state machine failed, which stops its server. ``__cause__`` is the original exception.
 
+    A failure of ``check`` or ``query`` stops nothing: its caller gets an InvalidRequestError.
+
     ``index`` is the index of the entry being applied and ``size`` the length of its command. Both
     are None if the failure did not occur in ``apply``.
     """
@@ -63,9 +65,10 @@ class StateMachine(Protocol):
     same answers on every server. So it must not use a clock, random numbers, or the order of a set.
 
     Commands come from clients and may be any bytes, even empty. For a malformed command, return an
-    answer that reports the error. Do not raise: an exception from any method stops the server with
-    a StateMachineError, because a server must not skip a committed command. An answer longer than
-    MAX_ANSWER_BYTES does not reach the client, although the command takes effect.
+    answer that reports the error. An exception from ``apply``, ``snapshot`` or ``restore`` stops
+    the server with a StateMachineError, because a server must not skip a committed command. One
+    from ``check`` or ``query`` fails only that request, with an InvalidRequestError. An answer
+    longer than MAX_ANSWER_BYTES does not reach the client, although the command takes effect.
 
     The server calls all methods except ``snapshot`` in its event loop's thread, one at a time, and
     blocks until they return. It calls ``restore`` at startup if there is a snapshot, and again
@@ -94,19 +97,25 @@ class StateMachine(Protocol):
     def query(self, query: bytes) -> bytes:
         """Answer a query, which may be any bytes, from the current state, without changing it."""
 
-    def snapshot(self) -> bytes:
-        """Return the whole state, in at most MAX_STATE_BYTES.
+    def snapshot(self) -> bytes | Iterator[bytes]:
+        """Return the whole state, or yield it in pieces; in at most MAX_STATE_BYTES.
 
         The result must include everything that later answers and commands depend on.
 
         The server calls this in a separate thread. It does not call ``apply`` or ``restore``
-        meanwhile, but may call ``query`` and ``check``.
+        meanwhile, but may call ``query`` and ``check``. A long call into C, such as ``json.dumps``
+        of a large state, holds the interpreter lock and so stops the server's heartbeats. Yield
+        such a state in pieces that take about a millisecond each; the server joins them.
         """
 
-    def restore(self, snapshot: bytes) -> None:
+    def restore(self, snapshot: bytes) -> Iterator[None] | None:
         """Replace the whole state with one that ``snapshot`` returned.
 
         The snapshot may come from another server, or from an older version of the program.
+
+        For a large state, ``yield`` about every millisecond to let the event loop run. The server
+        may then call ``query`` and ``check``, or drop the generator for a newer snapshot. So build
+        the new state aside, and replace the old one after the last ``yield``.
         """
 
 

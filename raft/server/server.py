@@ -34,6 +34,7 @@ from raft.machine.base import StateMachine
 from raft.machine.batch import EntryMachine
 from raft.machine.checked import CheckedMachine
 from raft.machine.sessions import Sessions
+from raft.machine.watch import Stalls
 from raft.security.certificate import Certificate
 from raft.security.histories import KnownHistories
 from raft.security.problems import LASTS_SECONDS, LIBRARY, Problems, Vocabulary
@@ -42,6 +43,7 @@ from raft.server.applier import Applier, SnapshotPolicy
 from raft.server.history.keeper import HistoryKeeper, claim_of
 from raft.server.identity.disks import OwnDisk, known_disks
 from raft.server.identity.roster import Roster
+from raft.server.links.keepalive import KeepAlive
 from raft.server.links.peers import Links
 from raft.server.links.round_trips import REPLIES, REQUESTS, RoundTrips
 from raft.server.observers import Observers, Watchers, server_state
@@ -214,29 +216,13 @@ class Server:
         )
         self._establish_identity(recovered, words)
         self._prepare_for_peers()
-        self._applier = Applier(
-            self.core,
-            entries,
-            config.snapshots,
-            applied=lambda *what: self._requests.proposals.applied(*what),
-            go_on=self._schedule_turn,
-        )
-        self._requests: Requests = Requests(
-            self.core,
-            entries,
-            self.clock,
-            may_batch=lambda: entries.has_batches or self._links.all_know(BATCHES),
-            frame_by_frame=config.held,  # keeps the log deterministic
-            take_snapshot=self._applier.want_snapshot,
-            go_on=self._schedule_turn,
-            address=self._links.address,
-            history=lambda: self._identity.history,
-            problems=self._current_problems,
-        )
+        self._connect_machine(entries)
         self.watchers = Watchers()
         """The readers of this server's events that run in the same process."""
         self._observers = Observers(
-            lambda: server_state(self.core, self._address, self._saver.slow_until)
+            lambda: server_state(
+                self.core, self._address, self._saver.slow_until, in_lab=config.held
+            )
         )
         self._address: str = ""
         self._timer: asyncio.TimerHandle | None = None
@@ -274,6 +260,7 @@ class Server:
         self._listener = Listener(identity, self, len(core.configuration.members))
         self._links = Links(config.core.server, given, core.logged_addresses)
         self._round_trips = RoundTrips(config.core)
+        self._keepalive = KeepAlive(config.core.heartbeat_interval, self.clock.now)
         announce = self._links.reopen_all if identity.process else None
         self._own_disk = OwnDisk(core, self._rules, identity.disks, self._problems.words, announce)
         self._roster = Roster(
@@ -282,6 +269,32 @@ class Server:
         if not config.held:
             self._listener.screen_peer = self._roster.refusal
             self._listener.on_claim = self._claim_received
+
+    def _connect_machine(self, entries: EntryMachine) -> None:
+        """Create the two parts that call the state machine."""
+        config = self._config
+        stalls = Stalls(config.core.heartbeat_interval)
+        self._applier = Applier(
+            self.core,
+            entries,
+            config.snapshots,
+            applied=lambda *what: self._requests.proposals.applied(*what),
+            go_on=self._schedule_turn,
+            stalls=stalls,
+        )
+        self._requests = Requests(
+            self.core,
+            entries,
+            self.clock,
+            may_batch=lambda: entries.has_batches or self._links.all_know(BATCHES),
+            frame_by_frame=config.held,  # keeps the log deterministic
+            take_snapshot=self._applier.want_snapshot,
+            go_on=self._schedule_turn,
+            stalls=stalls,
+            address=self._links.address,
+            history=lambda: self._identity.history,
+            problems=self._current_problems,
+        )
 
     def _recover(self, machine: EntryMachine, recovered: Recovered) -> Core:
         config = self._config
@@ -497,6 +510,9 @@ class Server:
         self._send(ready.messages)
         # ... but votes and acknowledgements must: ``_saved`` sends them.
         if ready.to_store or ready.messages_after_persist:
+            repeated = self._keepalive.saving(ready)
+            if not self._config.held:  # a lab shows Raft as the paper has it
+                self._send(repeated)
             self._saver.save(ready)
         self._applier.take(ready)
         self._requests.reads.confirm(ready.read_states)
@@ -509,6 +525,7 @@ class Server:
         for ready in readys:
             self.core.persisted(ready.number, self.clock.now())
             self._send(ready.messages_after_persist)
+            self._keepalive.saved(ready)
             if ready.snapshot is not None:
                 self._requests.stored(ready.snapshot)
         self._schedule_turn()

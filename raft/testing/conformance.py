@@ -33,7 +33,8 @@ from raft.core.log import HardState, Snapshot
 from raft.core.membership import Configuration
 from raft.core.messages import Entry, EntryKind, Index, ServerId, Term
 from raft.machine.base import StateMachine
-from raft.storage.base import LogStore, Recovered
+from raft.machine.steps import restore_now, restore_steps, snapshot_of
+from raft.storage.base import KeepsDiskIds, LogStore, Recovered
 from raft.storage.memory import MemoryStore
 
 T = TypeVar("T")
@@ -65,6 +66,12 @@ _MEMBERS = Configuration(
     addresses=((ServerId(1), "127.0.0.1:7001"), (ServerId(4), "[::1]:7004")),
     removed=(ServerId(2), ServerId(5)),
 )
+
+
+_HISTORY_IDS = tuple(
+    ServerId(0x7F4849 << 40 | position << 32 | 0x89ABCDEF) for position in range(6)
+)
+"""Ids like those that hold a history id in ``removed``. A 64-bit float would round each of them."""
 
 
 def _snapshot(
@@ -198,6 +205,20 @@ class LogStoreConformance:
         store.save(None, Index(0), (), taken)
         self._expect_stored("a snapshot is loaded with all its fields", HardState(), [], taken)
 
+    def test_a_snapshot_keeps_the_history_id(self) -> None:
+        """The ids in a configuration's ``removed`` are exact, although they exceed 2**53."""
+        store = self._begin(_entry(1))
+        taken = _snapshot(1, 1, members=Configuration((ServerId(1),), removed=_HISTORY_IDS))
+        store.save(None, Index(0), (), taken)
+        self._expect_stored("ids above 2**53 in `removed` are exact", HardState(), [], taken)
+
+    def test_a_snapshot_keeps_the_index_of_its_configuration(self) -> None:
+        """``configuration_index`` may lie between 0 and the snapshot's own index."""
+        store = self._begin(_entry(1), _entry(1), _entry(1))
+        taken = dataclasses.replace(_snapshot(3, 1), configuration_index=Index(2))
+        store.save(None, Index(0), (), taken)
+        self._expect_stored("a snapshot keeps its configuration_index", HardState(), [], taken)
+
     def test_an_empty_snapshot_is_a_snapshot(self) -> None:
         """A snapshot's data may be empty."""
         store = self._begin(_entry(1))
@@ -281,6 +302,34 @@ class LogStoreConformance:
         store.close()
         store.close()
         self._expect_stored("closing twice does nothing", HardState(), [_entry(1)])
+
+    def test_disk_ids_need_both_methods(self) -> None:
+        """A store has both methods of ``KeepsDiskIds`` or neither: a server would ignore one."""
+        store = self._begin()
+        rule = "a store has save_disk_ids if, and only if, it has load_disk_ids"
+        _expect(hasattr(store, "save_disk_ids"), hasattr(store, "load_disk_ids"), rule)
+
+    def test_a_new_store_has_no_disk_ids(self) -> None:
+        """With ``KeepsDiskIds``, a new store returns empty bytes."""
+        store = self._begin()
+        if isinstance(store, KeepsDiskIds):
+            _expect(store.load_disk_ids(), b"", "a new store has no disk ids")
+
+    def test_disk_ids_outlive_a_restart(self) -> None:
+        """With ``KeepsDiskIds``, the last bytes are kept, from any thread, beside the log."""
+        store = self._begin()
+        if not isinstance(store, KeepsDiskIds):
+            return
+        latest = bytes(range(256))
+        store.save_disk_ids(b"earlier and longer" * 100)
+        store.save(_vote(1, 1), Index(1), [_entry(1)])
+        _in_a_thread(lambda: store.save_disk_ids(latest))
+        self._expect_stored("saving disk ids leaves the log alone", _vote(1, 1), [_entry(1)])
+        self._store.save(None, Index(0), (), _snapshot(1, 1))
+        self._after_restart()
+        assert isinstance(self._store, KeepsDiskIds)
+        rule = "the last disk ids outlive a snapshot and a restart"
+        _expect(self._store.load_disk_ids(), latest, rule)
 
     def test_any_history(self) -> None:
         """A hundred random saves, interleaved with restarts, match an in-memory model."""
@@ -385,7 +434,7 @@ class StateMachineConformance:
         return [machine.query(query) for query in self.queries]
 
     def test_answers_are_bytes(self) -> None:
-        """``apply``, ``query`` and ``snapshot`` return bytes, and ``check`` a str or None."""
+        """``check`` returns a str or None, and the others bytes, which ``snapshot`` may yield."""
         machine = self.create()
         for position, command in enumerate(self._history):
             answer = machine.apply(position + 1, command)
@@ -395,7 +444,9 @@ class StateMachineConformance:
             _expect(is_one, True, f"check({command!r}) returns a str or None, not {refusal!r}")
         for query in self.queries:
             _expect(type(machine.query(query)), bytes, f"query({query!r}) returns bytes")
-        _expect(type(machine.snapshot()), bytes, "snapshot returns bytes")
+        state = machine.snapshot()
+        for piece in state if isinstance(state, Iterator) else [state]:
+            _expect(type(piece), bytes, "snapshot returns or yields bytes")
 
     def test_any_bytes_are_answered(self) -> None:
         """``check``, ``apply`` and ``query`` return a result for malformed input, never raise."""
@@ -409,7 +460,7 @@ class StateMachineConformance:
                 try:
                     call(malformed)
                 except Exception as error:
-                    rule = f"{name}({malformed!r}) must not raise, or the server stops"
+                    rule = f"{name}({malformed!r}) must not raise"
                     raise AssertionError(f"{rule}: {type(error).__name__}: {error}") from error
 
     def test_equal_commands_give_equal_answers(self) -> None:
@@ -432,31 +483,41 @@ class StateMachineConformance:
     def test_taking_a_snapshot_changes_nothing(self) -> None:
         """``snapshot`` must not change the state, because servers call it at different times."""
         wanted, machine = self._play(self.create()), self.create()
-        seen = self._play(machine, then=machine.snapshot)
+        seen = self._play(machine, then=lambda: snapshot_of(machine))
         _expect(seen, wanted, "taking a snapshot changes no later answer")
 
     def test_a_snapshot_holds_the_whole_state(self) -> None:
         """A machine restored from a snapshot, taken at any point, behaves like the original."""
         for count in range(1, len(self._history) + 1):
-            snapshot = self._after(count).snapshot()
+            snapshot = snapshot_of(self._after(count))
             rule = f"a snapshot after {count} commands holds all that later answers depend on"
             self._expect_restored(self.create(), snapshot, count, rule)
 
     def test_restoring_replaces_the_whole_state(self) -> None:
         """``restore`` discards the previous state, as when a lagging server gets a snapshot."""
-        snapshot = self._after(1).snapshot()
+        snapshot = snapshot_of(self._after(1))
         rule = "restoring a snapshot leaves nothing of the state before"
         self._expect_restored(self._after(len(self._history)), snapshot, 1, rule)
 
     def test_the_first_state_is_a_state(self) -> None:
         """A snapshot of the initial state can be restored like any other."""
-        snapshot = self.create().snapshot()
+        snapshot = snapshot_of(self.create())
         rule = "a new machine's snapshot is its state"
         self._expect_restored(self._after(len(self._history)), snapshot, 0, rule)
 
+    def test_an_unfinished_restore_shows_a_whole_state(self) -> None:
+        """Whenever ``restore`` yields, queries see the old state or the new one, never a mix."""
+        source, machine = self._after(len(self._history)), self._after(1)
+        whole_states = [self._query_all(machine), self._query_all(source)]
+        for _ in restore_steps(machine, snapshot_of(source)):
+            seen = self._query_all(machine)
+            if seen not in whole_states:
+                _expect(seen, whole_states[0], "a query sees no half-restored state")
+
     def test_another_thread_takes_the_snapshot(self) -> None:
         """``snapshot`` works in a different thread from the other methods."""
-        snapshot = _in_a_thread(self._after(1).snapshot)
+        machine = self._after(1)
+        snapshot = _in_a_thread(lambda: snapshot_of(machine))
         rule = "another thread may take the snapshot"
         self._expect_restored(self.create(), snapshot, 1, rule)
 
@@ -475,7 +536,7 @@ class StateMachineConformance:
         The machine is also queried right after the restore, because later commands could mask an
         error. ``rule`` is the requirement that a failure names.
         """
-        machine.restore(snapshot)
+        restore_now(machine, snapshot)
         seen, wanted = (
             [*self._query_all(replica), *self._play(replica, count)]
             for replica in (machine, self._after(count))
