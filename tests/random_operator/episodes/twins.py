@@ -37,11 +37,13 @@ async def start_id_twice(cluster: Cluster) -> None:
     await _require_idle_log(cluster)
     await cluster.settle("beside a second process")
 
-    if is_copy or rng.random() < 0.5:
-        await second.kill()
-    else:
+    takes_over = not is_copy and rng.random() < 0.5
+    await second.kill()
+    if takes_over:
         await first.kill()
-        cluster.processes[server] = second
+        restarted = Process(cluster.site, command, directory, cluster.site.checker)
+        await restarted.start()  # a duplicate stays refused until it is restarted
+        cluster.processes[server] = restarted
         cluster.ports[server] = command.port
         cluster.releases[server] = release
     await cluster.settle("after one of two processes ended")
