@@ -94,6 +94,7 @@ class Stalls:
 
     def snapshot_began(self) -> None:
         """Watch the loop until ``snapshot_ended``. A simulated host has no threads to watch."""
+        self.snapshot_ended()  # the end of the previous one may not have been reported yet
         if simulated_host() is None:
             self._look_later()
 
