@@ -212,9 +212,8 @@ class Sharing:
         state = self._state
         rows = min(SPACED * len(state.view.servers) + LOGS_EXTRA_ROWS, PHONE_ROWS)
         canvas = state.new_canvas(width, rows)
-        is_main = self._panels.logs.is_main
-        table = arrange(state, width, rows, is_main=is_main)
-        draw_table(canvas, state, table, is_main=is_main)
+        table = arrange(state, width, rows, is_main=self._panels.logs.is_main)
+        draw_table(canvas, state, table)
         return canvas
 
     def add_events(self, events: Iterable[Event]) -> None:

@@ -14,7 +14,7 @@ from raftviz.model.explain.in_flight import replication_in_flight
 from raftviz.model.explain.situation import situation_of
 from raftviz.script.subject import NO_SUBJECT
 from raftviz.tui.bars.header import Header
-from raftviz.tui.scene.logs.notes import _progress_wordings
+from raftviz.tui.scene.logs.footer import _progress_wordings
 from raftviz.tui.scene.logs.remarks import remark_on
 from raftviz.tui.scene.sides import sides_of
 from raftviz.tui.state.screen import ScreenState

@@ -10,14 +10,16 @@ from raftviz.tui.draw.canvas import Canvas
 from raftviz.tui.scene.logs.drawing import draw_table
 from raftviz.tui.scene.logs.machines import is_fresh
 from raftviz.tui.scene.logs.marks.appends import travellers
-from raftviz.tui.scene.logs.rows import SPACED, TALL
+from raftviz.tui.scene.logs.rows import SPACED
 from raftviz.tui.scene.logs.table import LogTable, arrange
 from raftviz.tui.widgets.panel import Panel, draw_paragraph
 
-_HEADER_AND_LEGEND = 3
-"""The rows of the indexes above the logs and of the legend below them."""
-_COMMANDS = 1
-"""The row that lists the entries' commands if the cells are too small to hold them."""
+_NOTE_ROWS = 3
+"""The rows of the note that replaces the logs if no server reports its state."""
+_EXTRA_ROWS = 4
+"""The rows of the indexes, the commands and the footer, beside the cluster."""
+_MAIN_EXTRA_ROWS = 7
+"""The rows of the indexes, the commands and the footer, in the main picture."""
 NO_STATE = "Logs and safety checks need state messages from the program."
 
 
@@ -29,7 +31,7 @@ class LogsPanel(Panel):
     WHEEL_STEPS = 1
 
     is_main = False
-    """Whether the logs are the main picture, with cards as row heads and tall cells."""
+    """Whether the logs are the main picture, which also shows terms and messages."""
     boundary_rows: Callable[[], tuple[int, ...]] = tuple
     """Returns the screen rows of the partition's boundaries in the panel beside this one."""
     _scrolled_to: int | None = None
@@ -56,20 +58,18 @@ class LogsPanel(Panel):
             for server in state.view.servers.values()
             for change in (server.machine.applied, server.log.truncated)
         ]
-        lines = [y for _, _, y in travellers(state, table)] if self.is_main else []
+        lines = [traveller.y for traveller in travellers(state, table)] if self.is_main else []
         return highlights, lines
 
     def rows_wanted(self) -> int:
-        """Return the content rows that show every log with a gap after it, and the legend.
+        """Return the content rows that show every log with a gap after it, and the footer.
 
-        If no server reports its state, there is only a note. As the main picture, logs are taller.
+        If no server reports its state, there is only a note.
         """
         if self.state.is_guessed:
-            return _HEADER_AND_LEGEND
-        servers = len(self.state.view.servers)
-        if self.is_main:
-            return TALL * servers + _HEADER_AND_LEGEND
-        return SPACED * servers + _HEADER_AND_LEGEND + _COMMANDS
+            return _NOTE_ROWS
+        extra_rows = _MAIN_EXTRA_ROWS if self.is_main else _EXTRA_ROWS
+        return SPACED * len(self.state.view.servers) + extra_rows
 
     def scroll(self, entries: int) -> None:
         """Move to older (positive) or newer entries, until the panel follows the newest again."""
@@ -79,8 +79,7 @@ class LogsPanel(Panel):
             return
         last_in_view = self._scrolled_to or table.logs.newest
         target = last_in_view - entries
-        in_view = [column for column in table.columns if not column.is_shrunk]
-        has_older = last_in_view - len(in_view) >= table.logs.oldest
+        has_older = last_in_view - len(table.columns) >= table.logs.oldest
         if entries < 0:
             self._scrolled_to = target if target < table.logs.newest else None
         elif has_older:
@@ -99,7 +98,7 @@ class LogsPanel(Panel):
         """Select the server whose row it is. A click on the header scrolls towards that side."""
         table = self._table(*self.content_size)
         if at.y == 0:
-            middle = (table.head.width + table.right) // 2
+            middle = (table.head.right + table.right) // 2
             self.scroll(1 if at.x < middle else -1)
         elif (row := table.rows.at(at.y)) is not None:
             self.post_message(self.ServerClicked(row.server.id))
@@ -118,7 +117,7 @@ class LogsPanel(Panel):
             return
         table = self._table(canvas.width, canvas.height)
         self._drawn = table, self._motion(table)
-        draw_table(canvas, self.state, table, is_main=self.is_main, left=self.content_region.x)
+        draw_table(canvas, self.state, table, left=self.content_region.x)
 
     def _table(self, width: int, height: int) -> LogTable:
         """Lay out the logs at this size. A scroll position past their end is dropped first."""

@@ -1,10 +1,15 @@
-"""The table of logs: one row per server, and one column per log index.
+"""The table of logs: a grid with one row for each server, and one column for each log index.
+
+1. All columns have one width, and a long command is cut in its own column.
+2. A command stands once, above its column. If the logs disagree at that index, or the table has no
+   line for it, each entry has its own: below it beside the cluster, and otherwise inside it.
+3. The entries are drawn first, and all else only where the canvas is still blank.
 
 ``rows`` and ``columns`` decide what is shown and where, ``table`` combines their results, and
-``drawing`` puts the table on a canvas. ``machines`` adds the state machines, ``marks`` the
-messages, votes and deleted entries, and ``notes`` the text between and below the rows.
+``drawing`` puts the table on a canvas. ``marks`` adds messages, votes and deleted entries to the
+rows, and ``footer`` the text below them.
 
 In this package, a *cell* is the drawing of one log entry. Widths and x coordinates count terminal
 characters; heights and y coordinates count lines. The *subject* is the set of servers, entries and
-messages that a lesson or a caption highlights.
+messages that a lesson highlights.
 """

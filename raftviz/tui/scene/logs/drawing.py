@@ -1,75 +1,50 @@
-"""Draws the table of logs: its header, its rows and its numbers."""
+"""Draws the table of logs: its indexes, commands, entries and numbers, and then all that fits."""
 
 from __future__ import annotations
 
-from collections.abc import Mapping, Sequence
+from collections.abc import Sequence
+from itertools import pairwise
+
+from rich.style import Style
 
 from raft.core.messages import Entry, Index
 from raft.core.words import entries_text
 from raftviz.model.server_view import ServerView
-from raftviz.script.subject import NO_SUBJECT
-from raftviz.tui.draw.canvas import Canvas, Piece, first_that_fits, width_of_pieces
+from raftviz.tui.draw.canvas import Canvas, Piece, first_that_fits, width_of
 from raftviz.tui.scene.boundary import draw_dashes
 from raftviz.tui.scene.logs.cells import Cell, CellSlot, draw_cell
-from raftviz.tui.scene.logs.columns import SNAPSHOT, Column, elisions
+from raftviz.tui.scene.logs.columns import Column
+from raftviz.tui.scene.logs.footer import draw_footer
 from raftviz.tui.scene.logs.heads import draw_head
-from raftviz.tui.scene.logs.labels import labels_of
-from raftviz.tui.scene.logs.machines import draw_machines
-from raftviz.tui.scene.logs.marks.appends import Marks, draw_appends, travellers
-from raftviz.tui.scene.logs.marks.overwrites import draw_overwrites
-from raftviz.tui.scene.logs.marks.votes import draw_votes, vote_notes
-from raftviz.tui.scene.logs.notes import draw_notes
-from raftviz.tui.scene.logs.rows import DENSE, HEADER_Y, SPACED, TALL, LogRow, edge_height
-from raftviz.tui.scene.logs.table import GUTTER, NUMBER_GAP, HeadKind, LogTable, shows_machines
+from raftviz.tui.scene.logs.labels import labels_of, on_two_lines
+from raftviz.tui.scene.logs.marks.drawing import draw_marks
+from raftviz.tui.scene.logs.rows import INDEX_Y, LogRow
+from raftviz.tui.scene.logs.table import GUTTER, NUMBER_GAP, LogTable, OwnCommand
 from raftviz.tui.state.screen import ScreenState
 
 _NO_NUMBER = "–"
-_ROOM_FOR_COMMIT_BELOW = len("state x=north y=2  commit 10 ")
-"""The least width of a line that holds commitIndex as well as a state machine."""
+_NO_ENTRY = "·"
 _BAND = "panel"
 """The background colour of a highlighted column."""
 _GREY_TERM = 0
 """The term whose colours are grey."""
 
 
-def draw_table(
-    canvas: Canvas, state: ScreenState, table: LogTable, *, is_main: bool, left: int = 0
-) -> None:
+def draw_table(canvas: Canvas, state: ScreenState, table: LogTable, left: int = 0) -> None:
     """Draw a table that was arranged for ``canvas``, which begins at screen column ``left``.
 
-    ``is_main`` says whether the logs are the main picture. The parts that a lesson has not yet
-    introduced (``state.lesson.hidden``) are left out.
+    The parts that a lesson has not yet introduced (``state.lesson.hidden``) are left out.
     """
+    draw_grid(canvas, state, table)
     for y in table.rows.boundaries:
         draw_dashes(canvas, y, state.palette, phase=left)
-    painter = _Painter(canvas, state, table)
-    painter.draw()
-    occupied: list[LogRow] = []
-    marks: Marks = {}
-    shows_messages = is_main and state.lesson.hidden.isdisjoint(("rpcs", "terms"))
-    if shows_messages:
-        marks = draw_appends(canvas, state, table)
-        occupied = [traveller.follower for traveller in travellers(state, table)]
-    shows_votes = shows_messages and bool(vote_notes(state))
-    if "terms" not in state.lesson.hidden:
-        busy = table.rows.shown if shows_votes else occupied
-        marks |= draw_overwrites(canvas, state, table, busy)
-    painter.draw_commits_below()
-    if shows_votes:
-        draw_votes(canvas, state, table, occupied=occupied)
-    votes_take_last_column = shows_votes and table.rows.pitch == DENSE
-    if shows_machines(state) and not votes_take_last_column:
-        draw_machines(canvas, state, table)
-    draw_notes(canvas, state, table, marks, is_main=is_main)
+    legend = draw_marks(canvas, state, table)
+    draw_footer(canvas, state, table, legend)
 
 
-def _labels_in(table: LogTable) -> Mapping[Entry, str]:
-    """Return the label of each entry whose value the table shows."""
-    entries: set[Entry] = set()
-    for column in table.columns:
-        if not column.is_shrunk:
-            entries |= table.logs.entries_at(column.log_index)
-    return labels_of(entries, table.density.limit, table.density.brief)
+def draw_grid(canvas: Canvas, state: ScreenState, table: LogTable) -> None:
+    """Draw the indexes, the commands and the rows. Nothing that is drawn later covers them."""
+    _Grid(canvas, state, table).draw()
 
 
 def _end_wordings(server: ServerView, newest: int, first_shown: int) -> Sequence[str]:
@@ -98,237 +73,223 @@ def _snapshot_wordings(server: ServerView) -> Sequence[str]:
         last_index = Index(server.log.first_index - 1)
         last_term = server.log.compacted.term_before
     return (
-        f"{SNAPSHOT} to index {last_index} (t{last_term})",
-        f"{SNAPSHOT} to {last_index}",
-        SNAPSHOT,
+        f"snapshot to index {last_index} (t{last_term})",
+        f"snapshot to {last_index}",
+        f"snap to {last_index}",
+        "snapshot",
         "snap",
+        "s",
     )
 
 
-class _Painter:
-    """Draws the header and the rows of one frame of the table."""
+class _Grid:
+    """Draws the indexes, the commands and the rows of one frame of the table."""
 
     def __init__(self, canvas: Canvas, state: ScreenState, table: LogTable) -> None:
         self._canvas = canvas
         self._state = state
         self._table = table
         self._palette = state.palette
-        self._is_tall = table.rows.pitch == TALL
-        self._labels = _labels_in(table)
-        self._explains_numbers = "commit" not in state.lesson.hidden and not state.lesson.is_touring
-        self._number_columns = table.numbers if self._explains_numbers else ()
-        self._subject_indexes = {index for _, index in state.lesson.subject.entries}
-        # A caption changes often, so its subject only thickens the outlines of tall cells.
-        caption_subject = state.caption.subject if self._is_tall else NO_SUBJECT
-        self._unfilled_subject = state.lesson.subject or caption_subject
-        """What is highlighted among the cells that are not filled."""
+        self._shows_terms = "terms" not in state.lesson.hidden
+        explains_numbers = "commit" not in state.lesson.hidden and not state.lesson.is_touring
+        self._number_titles = table.numbers if explains_numbers else ()
+        self._common = {column: self._common_entry(column) for column in table.columns}
+        """For each column whose command stands above it, an entry with that command."""
+        self._own_labels = self._label_own_commands()
 
     def draw(self) -> None:
-        rows = self._table.rows.shown
-        if rows:
-            self._draw_bands(last_row=rows[-1])
-        self._draw_header()
-        for row in rows:
+        self._draw_bands()
+        self._draw_indexes()
+        self._draw_common_commands()
+        for row in self._table.rows.shown:
             draw_head(self._canvas, self._state, self._table, row)
-            self._draw_snapshot(row)
-            self._draw_entries(row)
-            self._draw_elisions(row)
-            self._draw_end(row)
+            self._draw_log(row)
             self._draw_numbers(row)
 
-    def draw_commits_below(self) -> None:
-        """Draw each commitIndex that has no column below its row, where no mark is in the way."""
-        if self._explains_numbers and self._has_room_for_commit_below():
-            for row in self._table.rows.shown:
-                self._draw_commit_below(row)
+    def _background(self, column: Column) -> str:
+        return _BAND if column.log_index in self._table.logs.subject else "background"
 
-    def _draw_bands(self, last_row: LogRow) -> None:
-        """Shade each highlighted column, from the header down to the bottom of ``last_row``."""
-        bottom = last_row.y + edge_height(self._table.rows.pitch)
+    def _draw_centred(self, column: Column, y: int, text: str, style: Style) -> None:
+        x = column.x + (column.width - width_of(text)) // 2
+        self._canvas.verbatim().text(x, y, text, style)
+
+    def _draw_bands(self) -> None:
+        """Shade each highlighted column, from its index down to the last row."""
+        bottom = max((row.y for row in self._table.rows.shown), default=INDEX_Y)
         for column in self._table.columns:
-            if column.log_index in self._subject_indexes:
-                for y in range(HEADER_Y, bottom + 1):
+            if column.log_index in self._table.logs.subject:
+                for y in range(INDEX_Y, bottom + 1):
                     self._canvas.paint(y, column.x, column.right, self._palette.fill_panel)
 
     # --- The header ------------------------------------------------------------------------------
 
-    def _draw_header(self) -> None:
-        """Draw the word "index", the index of each column, and the titles of the numbers."""
+    def _draw_indexes(self) -> None:
+        """Draw the index of each column, and the titles of the numbers."""
         table = self._table
-        title_x = GUTTER
-        if table.head.kind is not HeadKind.NAME:
-            title_x = max(table.head.width - len("index "), GUTTER)
-        self._canvas.text(title_x, HEADER_Y, "index", self._palette.dim)
+        title_x = max(table.head.right - len("index "), GUTTER)
+        self._canvas.text(title_x, INDEX_Y, "index", self._palette.dim)
         for column in table.columns:
             self._draw_index(column)
         self._mark_missing_columns(title_x)
-        x = table.right
-        for title, width in self._number_columns:
-            x = self._canvas.text(x + NUMBER_GAP, HEADER_Y, title.rjust(width), self._palette.dim)
+        titles = [(title, self._palette.dim) for title in self._number_titles]
+        self._draw_in_number_columns(INDEX_Y, titles)
 
     def _draw_index(self, column: Column) -> None:
-        """Draw a log index, centred above its column; as a padded badge if it is highlighted."""
+        """Draw a column's index, with a blank before it; as a badge if it is highlighted."""
         text = str(column.log_index)
         style = self._palette.strong
-        if column.log_index in self._subject_indexes:
-            text = text.center(min(len(f" {text} "), column.width))
+        if column.log_index in self._table.logs.subject:
+            text = first_that_fits((f" {text} ", text), column.width)
             style = self._palette.fill_ask
-        spare = column.width - len(text)
-        # If only one blank is left, it goes before the index, to separate it from its neighbour.
-        indent = 1 if spare == 1 else spare // 2
-        self._canvas.text(column.x + indent, HEADER_Y, text, style)
+        indent = (column.width - len(text) + 1) // 2
+        self._canvas.text(column.x + indent, INDEX_Y, text, style)
 
     def _mark_missing_columns(self, title_x: int) -> None:
-        """Mark in the header where indexes are left out: before, after or between the columns.
-
-        The arrow for older indexes goes before the word "index", which begins at ``title_x``.
-        """
-        table = self._table
-        if not table.columns:
-            return
+        """Mark where indexes are left out: before, between or after the columns."""
+        columns = self._table.columns
         style = self._palette.key
-        if table.columns[0].log_index > table.logs.oldest:
-            self._canvas.text(title_x - 1, HEADER_Y, "◄", style)
-        last = table.columns[-1]
-        if last.log_index < table.logs.newest:
-            self._canvas.text(min(last.right, table.right - 1), HEADER_Y, "►", style)
-        for elision in elisions(table.columns):
-            self._canvas.text(elision.x, HEADER_Y, "…", style)
+        if columns and columns[0].log_index > self._table.logs.oldest:
+            self._canvas.text(title_x - 1, INDEX_Y, "◄", style)
+        if columns and columns[-1].log_index < self._table.logs.newest:
+            x = min(columns[-1].right, self._canvas.width - 1)
+            self._canvas.text(x, INDEX_Y, "►", style)
+        for before, after in pairwise(columns):
+            if after.log_index > before.log_index + 1:
+                self._canvas.text(before.right, INDEX_Y, "…", style)
+
+    # --- Commands --------------------------------------------------------------------------------
+
+    def _common_entry(self, column: Column) -> Entry | None:
+        """Return one of a column's entries if their command can stand above it, or else None."""
+        table = self._table
+        entries = table.logs.entries_at(column.log_index)
+        commands = {(entry.kind, entry.data) for entry in entries}
+        has_room = table.rows.command_lines > 0 and table.own_command is not OwnCommand.NOWHERE
+        return next(iter(entries)) if has_room and len(commands) == 1 else None
+
+    def _draw_common_commands(self) -> None:
+        """Draw below each index the command on which the logs agree, on up to two lines."""
+        columns = [column for column, entry in self._common.items() if entry is not None]
+        entries = [entry for entry in self._common.values() if entry is not None]
+        if not columns:
+            return
+        width = columns[0].width
+        labels = labels_of(entries, limit=width * self._table.rows.command_lines)
+        for column, entry in zip(columns, entries, strict=True):
+            style = self._palette.style("foreground", on=self._background(column))
+            for y, line in enumerate(on_two_lines(labels[entry], width), start=INDEX_Y + 1):
+                self._draw_centred(column, y, line, style)
+
+    def _label_own_commands(self) -> dict[Entry, str]:
+        """Return the command of each entry that shows its own, cut to fit below or inside it."""
+        table = self._table
+        entries: set[Entry] = set()
+        for column, common in self._common.items():
+            if common is None:
+                entries |= table.logs.entries_at(column.log_index)
+        if not entries or table.own_command is OwnCommand.NOWHERE:
+            return {}
+        limit = table.columns[0].width
+        if table.own_command is OwnCommand.INSIDE:
+            title = f"t{max(entry.term for entry in entries)} " if self._shows_terms else ""
+            limit -= len(f"[{title}]")
+        return labels_of(entries, limit)
 
     # --- The entries of a row --------------------------------------------------------------------
 
-    def _slot(self, row: LogRow, column: Column) -> CellSlot:
-        """Return the place of the cell where a row and a column cross.
-
-        The cell of a highlighted index lies on its column's shaded band.
-        """
-        return CellSlot(
-            column.x,
-            row.y,
-            column.width,
-            is_tall=self._is_tall,
-            touches=self._table.density.gap == 0,
-            background=_BAND if column.log_index in self._subject_indexes else "background",
-        )
-
-    def _draw_entries(self, row: LogRow) -> None:
-        """Draw a cell in each column in which the row's log has an entry."""
-        server = row.server
-        for column in self._table.columns:
-            entry = server.log.entry(column.log_index)
+    def _draw_log(self, row: LogRow) -> None:
+        """Draw a row's snapshot, its entries, and a dot for each entry that it lacks."""
+        log = row.server.log
+        columns = self._table.columns
+        if not columns or log.last_index < columns[0].log_index:
+            self._draw_end(row)
+            return
+        self._draw_snapshot(row)
+        for column in columns:
+            entry = log.entry(column.log_index)
             if entry is not None:
-                cell = self._cell(server, column, entry)
-                draw_cell(self._canvas, self._palette, self._slot(row, column), cell)
+                self._draw_entry(row, column, entry)
+            elif column.log_index > log.last_index:
+                style = self._palette.style("rv-dim", on=self._background(column))
+                self._draw_centred(column, row.y, _NO_ENTRY, style)
 
-    def _cell(self, server: ServerView, column: Column, entry: Entry) -> Cell:
-        """Return what the cell of a server's entry shows.
+    def _slot(self, row: LogRow, column: Column) -> CellSlot:
+        """Return the place of the cell where a row and a column cross."""
+        columns = self._table.columns
+        touches = len(columns) > 1 and columns[0].right == columns[1].x
+        return CellSlot(column.x, row.y, column.width, touches, self._background(column))
 
-        Until a lesson introduces commitment, every cell is filled. Until it introduces terms, the
-        value takes the place of the term.
-        """
-        state = self._state
+    def _draw_entry(self, row: LogRow, column: Column, entry: Entry) -> None:
+        """Draw an entry's cell. Until a lesson introduces terms, the command takes their place."""
+        server = row.server
         index = column.log_index
-        density = self._table.density
-        title = density.title(entry.term, column.is_shrunk)
-        has_value = not column.is_shrunk and self._table.logs.shows_value(index, entry, density)
-        value = self._labels[entry] if has_value else ""
-        if "terms" in state.lesson.hidden:
-            title = value or "…"
-            value = ""
-        filled = state.shows_as_committed(server, index, entry.term)
-        # An outline means "not yet", so the caption never puts one around a committed entry.
-        subject = state.lesson.subject if filled else self._unfilled_subject
-        return Cell(
+        title = first_that_fits((f"t{entry.term}", str(entry.term)), column.width - len("[]"))
+        command = "" if self._common[column] else self._own_labels.get(entry, "")
+        if not self._shows_terms:
+            title = command or "…"
+            command = ""
+        elif self._table.own_command is OwnCommand.BELOW:
+            colour = self._palette.colours(entry.term).full if server.process.alive else "rv-dim"
+            style = self._palette.style(colour, on=self._background(column), bold=True)
+            self._draw_centred(column, row.y + 1, command, style)
+            command = ""
+        cell = Cell(
             entry.term,
             title,
-            value,
-            is_filled=filled,
+            command,
+            is_filled=self._state.shows_as_committed(server, index, entry.term),
             is_faded=not server.process.alive,
-            is_subject=subject.has_entry(server.id, index),
+            is_subject=self._state.lesson.subject.has_entry(server.id, index),
             is_synced=index <= server.synced_index,
         )
-
-    def _draw_elisions(self, row: LogRow) -> None:
-        """Draw an ellipsis wherever the omitted columns begin within the row's log."""
-        server = row.server
-        last_compacted = server.log.first_index - 1
-        for elision in elisions(self._table.columns):
-            if last_compacted <= elision.first_index <= server.log.last_index:
-                self._canvas.text(elision.x, row.y, "…", self._palette.dim)
+        draw_cell(self._canvas.verbatim(), self._palette, self._slot(row, column), cell)
 
     def _draw_snapshot(self, row: LogRow) -> None:
         """Draw one grey cell across the columns that the server has compacted."""
         server = row.server
-        palette = self._palette
-        compacted = [
-            column for column in self._table.columns if column.log_index < server.log.first_index
-        ]
+        columns = self._table.columns
+        compacted = [column for column in columns if column.log_index < server.log.first_index]
         if not compacted:
             return
         width = compacted[-1].right - compacted[0].x
-        slot = self._slot(row, compacted[0])._replace(width=width)
-        text = first_that_fits(_snapshot_wordings(server), width - len("[]"))
         cell = Cell(
             _GREY_TERM,
-            title=text,
-            value="",
+            title=first_that_fits(_snapshot_wordings(server), width - len("[]")),
+            command="",
             is_filled=True,
             is_faded=not server.process.alive,
             is_synced=compacted[-1].log_index <= server.synced_index,
         )
-        draw_cell(self._canvas, palette, slot, cell)
-        if not text:  # a shrunk column holds the word only without padding
-            style = palette.style("foreground", on=palette.colours(_GREY_TERM).committed)
-            self._canvas.text(slot.x, slot.y, "snap".ljust(width), style)
+        slot = self._slot(row, compacted[0])._replace(width=width)
+        draw_cell(self._canvas, self._palette, slot, cell)
 
     def _draw_end(self, row: LogRow) -> None:
         """Say where a log ends if it ends before the first column. Its last term is in colour."""
         server = row.server
         table = self._table
-        if table.columns and server.log.last_index >= table.columns[0].log_index:
-            return
-        x = table.head.width
-        if not self._canvas.is_free(x - 1, row.y, 1):  # a narrow head ends without a blank
-            x += 1
         wordings = _end_wordings(server, table.logs.newest, self._state.lesson.example.first_index)
-        text = first_that_fits(wordings, table.right - x)
+        text = first_that_fits(wordings, table.right - table.head.right)
         before, term, after = text.partition(f"t{server.log.last_term}")
         pieces = (
             (before, self._palette.dim),
             (term, self._palette.term(server.log.last_term, bold=True)),
             (after, self._palette.dim),
         )
-        self._canvas.spans(x, row.y, pieces)
+        self._canvas.spans(table.head.right, row.y, pieces)
 
     # --- The numbers of a row --------------------------------------------------------------------
 
+    def _draw_in_number_columns(self, y: int, pieces: Sequence[Piece]) -> None:
+        """Draw one text in each column of numbers, as far as there are columns."""
+        right = self._table.right
+        for title, (text, style) in zip(self._number_titles, pieces, strict=False):
+            right += NUMBER_GAP + len(title)
+            self._canvas.text(right - len(text), y, text, style)
+
     def _draw_numbers(self, row: LogRow) -> None:
-        """Draw a row's commitIndex, matchIndex and nextIndex, as far as they have columns."""
+        """Draw a row's commitIndex, matchIndex and nextIndex."""
         server = row.server
-        numbers = self._commit_index(server), *self._progress(server)
-        x = self._table.right
-        for column, (text, style) in zip(self._number_columns, numbers, strict=False):
-            x = self._canvas.text(x + NUMBER_GAP, row.y, text.rjust(column.width), style)
-
-    def _has_room_for_commit_below(self) -> bool:
-        """Return whether commitIndex, which has no column, fits on the line below every row.
-
-        It shares that line with the state machine. Only the panel beside the cluster has the room,
-        because the main picture marks AppendEntries there.
-        """
-        table = self._table
-        is_beside_cluster = table.head.kind is HeadKind.NAME
-        if table.numbers or not is_beside_cluster or table.rows.pitch != SPACED:
-            return False
-        return table.right - table.head.width >= _ROOM_FOR_COMMIT_BELOW
-
-    def _draw_commit_below(self, row: LogRow) -> None:
-        """Draw ``commit 3`` at the right end of the line below a row."""
-        number, style = self._commit_index(row.server)
-        pieces = ("commit ", self._palette.faint), (number, style)
-        x = self._table.right - width_of_pieces(pieces) - len(" ")
-        if self._canvas.is_free(x - 1, row.y + 1, self._table.right - x):
-            self._canvas.spans(x, row.y + 1, pieces)
+        self._draw_in_number_columns(row.y, [self._commit_index(server), *self._progress(server)])
 
     def _commit_index(self, server: ServerView) -> Piece:
         """Return a server's commitIndex: bold for a leader, and with ``?`` if it is a guess.
@@ -355,6 +316,6 @@ class _Painter:
         progress = view.servers[view.leader].progress.get(server.id) if view.leader else None
         if progress is None:
             return (_NO_NUMBER, palette.dim), (_NO_NUMBER, palette.dim)
-        has_reached = any(progress.match_index >= index for index in self._subject_indexes)
+        has_reached = any(progress.match_index >= index for index in self._table.logs.subject)
         match_style = palette.strong if has_reached else palette.text
         return (str(progress.match_index), match_style), (str(progress.next_index), palette.text)

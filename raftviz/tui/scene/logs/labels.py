@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import re
 from collections import Counter
 from collections.abc import Collection, Iterable, Sequence
 from functools import lru_cache
@@ -22,6 +23,8 @@ _MAX_CODE_POINTS = 6
 """The most code points that are drawn as one character: a letter and its combining marks."""
 _DIFFERENCE_WIDTH = 3
 """The width that shows where a text differs: a double-width character and an ellipsis after it."""
+_BREAK = re.compile(r"[=► ]")
+"""The characters after which a label is best broken."""
 
 
 def ranges(numbers: Iterable[int], shortest: int) -> str:
@@ -47,7 +50,7 @@ def ranges(numbers: Iterable[int], shortest: int) -> str:
 
 @lru_cache(maxsize=2048)
 def entry_text(entry: Entry, brief: bool) -> str:
-    """Return an entry's value. ``brief`` abbreviates configurations, losing nothing."""
+    """Return an entry's value. ``brief`` abbreviates configurations."""
     if is_placeholder(entry):
         return ""
     if entry.kind is EntryKind.NOOP:
@@ -80,7 +83,7 @@ def _full_configuration(configuration: Configuration) -> str:
 
 
 def _brief_configuration(configuration: Configuration) -> str:
-    """Return ``{1 2} learner 4``, or ``{1–3}►{3–5}`` for a joint configuration."""
+    """Return ``{1 2} ○4`` with the sign of a learner, or ``{1–3}►{3–5}`` if it is joint."""
 
     def listed(servers: Iterable[int]) -> str:
         return ranges(servers, shortest=3)  # a range of two would be no shorter
@@ -89,8 +92,7 @@ def _brief_configuration(configuration: Configuration) -> str:
     if configuration.outgoing:
         text = "{" + listed(configuration.outgoing) + "}►" + text
     if configuration.learners:
-        noun = plural(len(configuration.learners), "learner")
-        text += f" {noun} {listed(configuration.learners)}"
+        text += f" ○{listed(configuration.learners)}"
     return text
 
 
@@ -138,9 +140,15 @@ def _clipped(text: str, width: int) -> str:
     return clip(text[: (max(width, 0) + 1) * _MAX_CODE_POINTS], width)
 
 
-def labels_of(entries: Collection[Entry], limit: int, brief: bool) -> dict[Entry, str]:
-    """Return a label at most ``limit`` wide for each entry. Different values differ in it."""
-    texts = {entry: entry_text(entry, brief) for entry in entries}
+def labels_of(entries: Collection[Entry], limit: int) -> dict[Entry, str]:
+    """Return a label at most ``limit`` wide for each entry. Different values differ in it.
+
+    A configuration is abbreviated if it would not fit otherwise.
+    """
+    texts = {}
+    for entry in entries:
+        is_too_long = not text_fits(entry_text(entry, brief=False), limit)
+        texts[entry] = entry_text(entry, brief=is_too_long)
     batches = [entry for entry in entries if entry.kind is EntryKind.BATCH]
     uses = Counter(texts[batch] for batch in batches)
     for batch in batches:
@@ -223,3 +231,19 @@ def _head_before(text: str, difference: int, limit: int) -> str:
             return key
     width = min(limit // 3, room)
     return _clipped(text, width + len("…")).removesuffix("…")
+
+
+# --- Wrapping ------------------------------------------------------------------------------------
+
+
+def on_two_lines(label: str, width: int) -> tuple[str, str]:
+    """Break a label into two lines of ``width``, at the last sign or blank that lets both fit."""
+    if width_of(label) <= width:
+        return label, ""
+    breaks = [match.end() for match in _BREAK.finditer(label)]
+    for position in (*reversed(breaks), *range(len(label), 0, -1)):
+        first = label[:position].rstrip()
+        second = label[position:]
+        if width_of(first) <= width and (width_of(second) <= width or position not in breaks):
+            return first, clip(second, width)
+    return clip(label, width), ""

@@ -7,7 +7,7 @@ there are still too many, the least remarkable rows are hidden and counted.
 
 from __future__ import annotations
 
-from collections.abc import Collection, Hashable, Sequence
+from collections.abc import Collection, Hashable, Iterator, Sequence
 from itertools import chain, pairwise
 from typing import NamedTuple
 
@@ -18,16 +18,15 @@ from raftviz.model.server_view import ServerView
 from raftviz.model.view import ClusterView
 
 # The pitches: how many lines one row takes.
-TALL = 3
-"""The pitch of rows whose cells have an edge above and below their text."""
+AIRY = 3
+"""The pitch of rows that have a line for marks below their entries, and then a blank line."""
 SPACED = 2
-"""The pitch of rows that have a line for marks below their text."""
+"""The pitch of rows that have a line for marks below their entries."""
 DENSE = 1
 """The pitch of rows without lines between them."""
 
-HEADER_Y = 0
-"""The line of the table's header."""
-HEADER_HEIGHT = 1
+INDEX_Y = 0
+"""The line of the indexes. The lines of the commands follow it."""
 _MAX_UNGROUPED = 9
 """The most servers that keep a row each at the cost of the lines between the rows."""
 _MAX_LAG = 100
@@ -37,17 +36,18 @@ Group = tuple[ServerView, ...]
 """Servers that share a row."""
 
 
-class Margin(NamedTuple):
-    """How the spare lines of a section are divided. Lines beyond these go below its rows."""
+class Spacing(NamedTuple):
+    """One way to spend the table's lines."""
 
-    above: int = 0
-    """The most lines above the rows."""
-    below: int = 0
-    """The lines that are reserved below the rows, before any go above them."""
+    pitch: int
+    command_lines: int = 0
+    """The lines between the indexes and the first row."""
+    footer_lines: int = 0
+    """The fewest lines that must remain below the last row."""
 
 
 class LogRow(NamedTuple):
-    """A log, and the servers that have it. ``y`` is the line of its text."""
+    """A log, and the servers that have it. ``y`` is the line of its entries."""
 
     servers: Group
     y: int
@@ -59,10 +59,9 @@ class LogRow(NamedTuple):
 
 
 class Section(NamedTuple):
-    """The rows of one side of a partition, and the spare lines above and below them."""
+    """The rows of one side of a partition, and the spare lines below them."""
 
     rows: tuple[LogRow, ...]
-    above: range
     below: range
 
 
@@ -70,7 +69,7 @@ class Rows(NamedTuple):
     """The vertical layout of the table."""
 
     pitch: int
-    """The lines that each row takes: ``TALL``, ``SPACED`` or ``DENSE``."""
+    command_lines: int
     sections: tuple[Section, ...]
     boundaries: tuple[int, ...] = ()
     """The lines between the sections."""
@@ -84,26 +83,7 @@ class Rows(NamedTuple):
 
     def at(self, y: int) -> LogRow | None:
         """Return the row that covers line ``y``. A gap between rows belongs to the row above."""
-        for row in self.shown:
-            top = row.y - edge_height(self.pitch)
-            if top <= y < top + self.pitch:
-                return row
-        return None
-
-
-class _Plan(NamedTuple):
-    """A vertical layout to try."""
-
-    pitch: int
-    boundaries: Sequence[int]
-
-
-def edge_height(pitch: int) -> int:
-    """Return how many lines a cell extends above its text, and as many below.
-
-    A cell shows one log entry, and ``pitch`` is the lines per row. Only tall cells have edges.
-    """
-    return 1 if pitch == TALL else 0
+        return next((row for row in self.shown if row.y <= y < row.y + self.pitch), None)
 
 
 def arrange_rows(
@@ -111,29 +91,27 @@ def arrange_rows(
     sides: Sequence[Sequence[ServerId]],
     height: int,
     *,
-    may_be_tall: bool,
+    spacings: Sequence[Spacing],
     boundaries: Sequence[int],
     prominent: Collection[ServerId],
-    margin: Margin,
 ) -> Rows:
     """Return the rows for ``height`` lines, in one section for each of a partition's ``sides``.
 
-    The sections are divided at ``boundaries`` if the rows fit between them. A server in
-    ``prominent`` never shares its row, and is the last to be hidden.
+    They have the first of ``spacings`` that fits. The sections are divided at ``boundaries`` if the
+    rows fit between them. A ``prominent`` server never shares its row, and is hidden last.
     """
     if not sides:
-        return Rows(DENSE, sections=())
+        return Rows(DENSE, command_lines=0, sections=())
 
-    pitches = [TALL, SPACED] if may_be_tall else [SPACED]
-    if len(view.servers) <= _MAX_UNGROUPED:
-        pitches.append(DENSE)
+    is_large = len(view.servers) > _MAX_UNGROUPED
+    ungrouped = [spacing for spacing in spacings if not (is_large and spacing.pitch == DENSE)]
     one_server_each = [[(view.servers[server],) for server in side] for side in sides]
-    rows = _fitted(one_server_each, height, pitches, boundaries, margin)
+    rows = _fitted(one_server_each, height, ungrouped, boundaries)
     if rows is not None:
         return rows
 
     grouped = [_grouped(view, side, prominent) for side in sides]
-    rows = _fitted(grouped, height, (SPACED, DENSE), boundaries, margin)
+    rows = _fitted(grouped, height, spacings, boundaries)
     if rows is not None:
         return rows
     return _abridged(grouped, height, prominent)
@@ -142,83 +120,67 @@ def arrange_rows(
 def _fitted(
     sides: Sequence[Sequence[Group]],
     height: int,
-    pitches: Sequence[int],
+    spacings: Sequence[Spacing],
     boundaries: Sequence[int],
-    margin: Margin,
 ) -> Rows | None:
-    """Return a row for each group at the first of ``pitches`` that fits, or None if none does.
-
-    A group is the servers that share a row, a pitch is the lines per row, and a boundary is the
-    line between two sides of a partition. The given ``boundaries`` line up with those of the panel
-    beside the table, so they are tried first. Dense rows come last in any case, because they have
-    no lines for the state machines.
-    """
-    plans: list[_Plan] = []
-    if boundaries and len(boundaries) == len(sides) - 1:
-        plans += [_Plan(pitch, boundaries) for pitch in pitches]
-    plans += [_Plan(pitch, _own_boundaries(sides, height, pitch)) for pitch in pitches]
-    plans.sort(key=lambda plan: plan.pitch == DENSE)
-    for plan in plans:
-        rows = _laid_out(sides, height, plan, margin)
+    """Return a row for each group with the first of ``spacings`` that fits, if any does."""
+    for spacing, lines in _plans(sides, height, spacings, boundaries):
+        rows = _laid_out(sides, height, spacing, lines)
         if rows is not None:
             return rows
     return None
 
 
-def _own_boundaries(sides: Sequence[Sequence[Group]], height: int, pitch: int) -> list[int]:
-    """Return the lines between a partition's sides, if each gets an equal share of the spare lines.
+def _plans(
+    sides: Sequence[Sequence[Group]],
+    height: int,
+    spacings: Sequence[Spacing],
+    boundaries: Sequence[int],
+) -> Iterator[tuple[Spacing, Sequence[int]]]:
+    """Yield each spacing with the lines between a partition's sides, the best first.
 
-    ``pitch`` is the lines per row. A side needs spare lines only for a remark below its rows and
-    for a margin. The last side gets the rest.
+    The given ``boundaries`` line up with those of the panel beside the table. They matter less
+    than the pitch, and more than the other lines.
     """
-    side_heights = [len(side) * pitch for side in sides]
+    for pitch in dict.fromkeys(spacing.pitch for spacing in spacings):
+        with_pitch = [spacing for spacing in spacings if spacing.pitch == pitch]
+        if boundaries and len(boundaries) == len(sides) - 1:
+            yield from ((spacing, boundaries) for spacing in with_pitch)
+        yield from ((spacing, _own_boundaries(sides, height, spacing)) for spacing in with_pitch)
+
+
+def _own_boundaries(sides: Sequence[Sequence[Group]], height: int, spacing: Spacing) -> list[int]:
+    """Return the lines between a partition's sides. Given room, each side has one for a remark."""
+    side_heights = [len(side) * spacing.pitch for side in sides]
     boundary_count = len(sides) - 1
-    spare = max(height - HEADER_HEIGHT - sum(side_heights) - boundary_count, 0)
-    most_useful = 1 if pitch == TALL else 2
-    share = min(spare // len(sides), most_useful)
+    top = INDEX_Y + 1 + spacing.command_lines
+    spare = height - top - sum(side_heights) - boundary_count - spacing.footer_lines
+    remark_lines = 1 if spare >= boundary_count else 0
     boundaries = []
-    top = HEADER_HEIGHT
     for side_height in side_heights[:-1]:
-        boundary = top + side_height + share
+        boundary = top + side_height + remark_lines
         boundaries.append(boundary)
         top = boundary + 1
     return boundaries
 
 
 def _laid_out(
-    sides: Sequence[Sequence[Group]], height: int, plan: _Plan, margin: Margin
+    sides: Sequence[Sequence[Group]], height: int, spacing: Spacing, boundaries: Sequence[int]
 ) -> Rows | None:
-    """Return the rows of a plan, or None if a side does not fit between its boundaries.
-
-    The plan gives the lines per row (``pitch``) and the lines between a partition's sides.
-    """
-    dividers = HEADER_Y, *plan.boundaries, height
+    """Return the rows with a spacing, or None if a side does not fit between its boundaries."""
+    pitch = spacing.pitch
+    dividers = INDEX_Y + spacing.command_lines, *boundaries, height
     sections = []
     for side, (upper, lower) in zip(sides, pairwise(dividers), strict=True):
-        lines = range(upper + 1, lower)
-        if len(side) * plan.pitch > len(lines):
+        top = upper + 1
+        bottom = top + len(side) * pitch
+        if bottom > lower:
             return None
-        sections.append(_section(side, lines, plan.pitch, margin))
-    return Rows(plan.pitch, tuple(sections), tuple(plan.boundaries))
-
-
-def _section(side: Sequence[Group], lines: range, pitch: int, margin: Margin) -> Section:
-    """Place a row for each group on ``lines``. Tall rows get no margin above them.
-
-    A group is the servers that share a row, and ``pitch`` is the lines per row. The result also has
-    the spare lines above and below the rows, for notes.
-    """
-    rows_height = len(side) * pitch
-    top = lines.start
-    if pitch != TALL:
-        spare = max(len(lines) - rows_height - margin.below, 0)
-        top += min(spare, margin.above)
-    first_y = top + edge_height(pitch)
-    return Section(
-        rows=tuple(LogRow(group, first_y + number * pitch) for number, group in enumerate(side)),
-        above=range(lines.start, top),
-        below=range(top + rows_height, lines.stop),
-    )
+        rows = tuple(LogRow(group, top + number * pitch) for number, group in enumerate(side))
+        sections.append(Section(rows, below=range(bottom, lower)))
+    if len(sections[-1].below) < spacing.footer_lines:
+        return None
+    return Rows(pitch, spacing.command_lines, tuple(sections), tuple(boundaries))
 
 
 def _grouped(
@@ -279,14 +241,14 @@ def _abridged(
     ranked = _most_remarkable_first([group[0] for group in groups], prominent)
     server_count = sum(len(group) for group in groups)
     height_above_count = height - 1
-    most_rows = min(height_above_count - HEADER_HEIGHT, len(ranked))
+    most_rows = min(height_above_count - (INDEX_Y + 1), len(ranked))
     for row_count in range(most_rows, 0, -1):
         kept = _only_groups_of(sides, set(ranked[:row_count]))
-        rows = _fitted(kept, height_above_count, pitches=(DENSE,), boundaries=(), margin=Margin())
+        rows = _fitted(kept, height_above_count, [Spacing(DENSE)], boundaries=())
         if rows is not None:
             shown_count = sum(len(row.servers) for row in rows.shown)
             return rows._replace(hidden=server_count - shown_count)
-    return Rows(DENSE, sections=(), hidden=server_count)
+    return Rows(DENSE, command_lines=0, sections=(), hidden=server_count)
 
 
 def _only_groups_of(

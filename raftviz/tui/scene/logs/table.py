@@ -1,125 +1,105 @@
-"""Lays out the table of logs.
-
-From left to right, a row has a head, the log's entries, some numbers, and the state machine. The
-head and the numbers are the *margins* of the entries.
-"""
+"""Lays out the table of logs. From left to right, a row has a head, the entries, and numbers."""
 
 from __future__ import annotations
 
 import enum
 from collections.abc import Sequence
+from math import ceil
 from statistics import median_low
 from typing import NamedTuple
 
 from raftviz.script.example import NO_EXAMPLE, Example
 from raftviz.tui.draw.canvas import width_of
-from raftviz.tui.scene.logs.columns import (
-    BRIEF,
-    NORMAL,
-    Choice,
-    Column,
-    ColumnChooser,
-    Density,
-    LogMetrics,
-)
-from raftviz.tui.scene.logs.labels import ranges
-from raftviz.tui.scene.logs.rows import (
-    DENSE,
-    HEADER_HEIGHT,
-    TALL,
-    Group,
-    Margin,
-    Rows,
-    arrange_rows,
-)
+from raftviz.tui.scene.logs.columns import GAP, Column, Logs, Steps, capacity, place
+from raftviz.tui.scene.logs.labels import entry_text, ranges, text_width
+from raftviz.tui.scene.logs.rows import AIRY, DENSE, SPACED, Group, Rows, Spacing, arrange_rows
 from raftviz.tui.scene.sides import groups_of
 from raftviz.tui.state.screen import ScreenState
 
-CARD_WIDTH = 23
-"""The width of a card that is a row's head."""
 GUTTER = len("►")
 """The width at the table's left edge that is kept for marks, such as that of the selected row."""
-BADGE_PADDING = 1
-"""The blanks at each end of a badge, if there is room."""
 NUMBER_GAP = 2
 """The blanks before each column of numbers."""
 
-_NUMBER_TITLES = (
-    ("commitIndex", "matchIndex", "nextIndex"),
-    ("commit", "match", "next"),
-    ("commitIndex",),
-    ("commit",),
-    (),
+_BESIDE_CLUSTER = (
+    Spacing(SPACED, command_lines=2),
+    Spacing(SPACED, command_lines=1),
+    Spacing(DENSE, command_lines=2, footer_lines=1),
+    Spacing(DENSE, command_lines=1),
+    Spacing(DENSE),
 )
-"""The titles of the columns of numbers, in the order in which they are tried."""
-_MACHINE_WIDTHS = {140: 23, 100: 15, 70: 9}
-"""The width of the column of state machines, by the least width of the panel, widest first."""
-_PHONE = 50
-"""The least width of a phone's panel."""
-_PHONE_MACHINE_WIDTH = len(" x=precious")
+"""The spacings of the panel beside the cluster, the best first."""
+_MAIN_PICTURE = (
+    Spacing(AIRY, command_lines=2, footer_lines=2),
+    Spacing(SPACED, command_lines=2, footer_lines=3),
+    Spacing(SPACED, command_lines=1, footer_lines=2),
+    Spacing(SPACED),
+    Spacing(DENSE, command_lines=1, footer_lines=2),
+    Spacing(DENSE),
+)
+"""The spacings of the main picture, the best first. Its footer says more."""
+
+_NUMBER_TITLES = ("commitIndex", "matchIndex", "nextIndex")
+_SHORT_NUMBER_TITLES = ("commit", "match", "next")
+_ENTRIES_SHARE = 0.55
+"""The share of the table's width that the entries get before any goes to numbers."""
+_ROOM_FOR_MARKS = len(" 10 × rejected")
+"""The width that dense rows keep for their marks, in place of numbers."""
+_ROOM_FOR_ROLES = 110
+"""The least width of a main picture whose heads spell out the servers' roles."""
+_ROOM_FOR_PROGRESS = 56
+"""The least width after the heads in which matchIndex and nextIndex have columns."""
 _MAX_NAME_WIDTH = 8
 
-_FEW = 5
-"""The newest indexes that stay in view in a narrow panel."""
-_MANY = 10
-"""The newest indexes that stay in view in a wide panel."""
-_ROOM_FOR_FEW = 36
-"""The width of ``_FEW`` columns, of which the two newest show their commands."""
-_ROOM_FOR_MANY = 56
-"""The width of ``_MANY`` columns, of which the two newest show their commands."""
-_ROOM_FOR_MANY_TERMS = 40
-"""The width of ``_MANY`` columns that show only terms."""
-_WIDE = 110
-"""The minimum width for the main picture to keep room for ``_MANY`` indexes."""
+_FEWEST_COLUMNS = 3
+"""The columns that stay in view even if their commands must be cut for that."""
+_MEASURED_COLUMNS = 6
+"""The most important columns whose commands decide the width of all."""
+_SHORT_COMMAND = len("x=blue")
+_USUAL_COMMAND = len("colour=yellow")
+"""The most width of a command for which older columns leave the view."""
+_ROOMY_STEP = 11
+"""The step between columns of short commands, given room."""
+_LONG_COMMAND = 32
+"""The most width of a command, however much room there is."""
 
 
-class HeadKind(enum.Enum):
-    """The look of a row's head, widest first."""
+class OwnCommand(enum.Enum):
+    """Where an entry has its command, if that does not stand above its column."""
 
-    CARD = enum.auto()
-    """A card with the server's id, role and term."""
-    BADGE = enum.auto()
-    """The name, the sign of the role and the term, on the colour of the server's card."""
-    NAME = enum.auto()
-    """The name and the sign of the role."""
+    BELOW = enum.auto()
+    INSIDE = enum.auto()
+    NOWHERE = enum.auto()
+    """The columns are too narrow for any command."""
 
 
 class Head(NamedTuple):
     """The layout of the rows' heads."""
 
-    kind: HeadKind
+    x: int
+    """The x of a server's name or card. A lesson's label for its log, such as ``(a)``, precedes."""
     width: int
-    """The x at which the entries begin. It includes the gutter and the indent."""
-    indent: int = 0
-    """The width before the head that holds a lesson's label for the log, such as ``(a)``."""
 
     @property
-    def x(self) -> int:
-        """The x at which the head itself begins."""
-        return GUTTER + self.indent
-
-
-class NumberColumn(NamedTuple):
-    """A column after the entries that shows commitIndex, matchIndex or nextIndex."""
-
-    title: str
-    width: int
+    def right(self) -> int:
+        """The x at which the entries begin."""
+        return self.x + self.width + len(" ")
 
 
 class LogTable(NamedTuple):
     """Everything that the logs panel shows, and where."""
 
-    logs: LogMetrics
+    logs: Logs
     rows: Rows
     head: Head
     columns: Sequence[Column]
-    density: Density
-    numbers: Sequence[NumberColumn]
-    """The columns of numbers. They begin at ``right``."""
+    own_command: OwnCommand
+    numbers: Sequence[str]
+    """The titles of the columns of numbers. They begin at ``right``, and are as wide as those."""
     right: int
     """The first x after the room for entries."""
-    machine_width: int
-    """The width of the last column, which holds the state machines; 0 if there is none."""
+    is_main: bool
+    """Whether the logs are the main picture, rather than a panel beside the cluster."""
 
     @property
     def shows_progress(self) -> bool:
@@ -131,20 +111,6 @@ class LogTable(NamedTuple):
         return next((column for column in self.columns if column.log_index == index), None)
 
 
-class _Margins(NamedTuple):
-    """What stands to the left and to the right of the entries."""
-
-    head: Head
-    numbers: Sequence[NumberColumn]
-    room: int
-    """The width that is left for the entries."""
-
-    @property
-    def shows_progress(self) -> bool:
-        """Whether the numbers include matchIndex and nextIndex, in addition to commitIndex."""
-        return len(self.numbers) > 1
-
-
 def name_of(group: Group, example: Example = NO_EXAMPLE) -> str:
     """Return a row's name: ``S2``, ``S2–7,9`` or, if that is long, ``S2+4`` for five servers."""
     if len(group) == 1:
@@ -153,6 +119,11 @@ def name_of(group: Group, example: Example = NO_EXAMPLE) -> str:
         return f"{example.name(group[0].id)}+{len(group) - 1}"
     name = "S" + ranges((server.id for server in group), shortest=2).replace(" ", ",")
     return name if len(name) <= _MAX_NAME_WIDTH else f"S{group[0].id}+{len(group) - 1}"
+
+
+def is_figure(state: ScreenState) -> bool:
+    """Return whether the logs reproduce a figure, which is about all their terms."""
+    return bool(state.lesson.subject.labels or state.lesson.example)
 
 
 def arrange(
@@ -169,237 +140,160 @@ def arrange(
     ``is_main`` says whether the logs are the main picture, rather than a panel beside the cluster.
     ``boundaries`` are the preferred lines between the sides of a partition.
     """
-    rows = _rows(state, width, height, boundaries)
+    rows = _rows(state, height, boundaries, is_main=is_main)
     subject_indexes = {index for _, index in state.lesson.subject.entries}
     servers = [row.server for row in rows.shown]
-    logs = LogMetrics(
-        servers,
-        subject_indexes,
-        is_figure=bool(state.lesson.subject.labels or state.lesson.example),
-        first_index=state.lesson.example.first_index,
-    )
-    machine_width = 0 if _has_only_terms(state) else _machine_width(width)
-    if shows_machines(state) and not (machine_width or is_main):
-        machine_width = _machine_width_without_lines(rows, width)
-    margins = _margins(state, logs, rows, width, machine_width, is_main=is_main)
-    if scrolled_to is None:
-        choice = _newest_columns(state, logs, rows, margins.room, is_main=is_main)
+    logs = Logs(servers, subject_indexes, first_index=state.lesson.example.first_index)
+    head = _head(state, rows, width, is_main=is_main)
+
+    has_free_line = rows.pitch != DENSE and not is_main and "terms" not in state.lesson.hidden
+    own_command = OwnCommand.BELOW if has_free_line else OwnCommand.INSIDE
+    readable = _readable_steps(logs, rows, own_command, room=width - head.right)
+    steps = readable
+    if is_figure(state) or state.view.load:
+        steps = Steps(_narrowest_step(state, logs), readable.most)
+
+    if is_main and rows.pitch == DENSE:
+        numbers: Sequence[str] = ()
+        right = width - _ROOM_FOR_MARKS
     else:
-        last = min(max(scrolled_to, logs.oldest), logs.newest)
-        choice = ColumnChooser(logs, margins.room).ending_at(last)
-    return LogTable(
-        logs=logs,
-        rows=rows,
-        head=margins.head,
-        columns=logs.place(choice, x=margins.head.width),
-        density=choice.density,
-        numbers=margins.numbers,
-        right=margins.head.width + margins.room,
-        machine_width=machine_width,
-    )
+        numbers = _numbers(state, logs, steps, width, room=width - head.right)
+        right = width - _width_of(numbers)
+    room = right - head.right
+
+    indexes = _indexes(state, logs, rows, capacity(room, steps.least), scrolled_to)
+    columns = place(indexes, head.right, room, steps)
+    if capacity(room, readable.least) < len(columns):
+        own_command = OwnCommand.NOWHERE
+    return LogTable(logs, rows, head, columns, own_command, numbers, right, is_main)
 
 
-def shows_machines(state: ScreenState) -> bool:
-    """Return whether the table has state machines. In a tour, the cards hold their values."""
-    return (
-        "state" not in state.lesson.hidden
-        and not state.lesson.is_touring
-        and not _has_only_terms(state)
-    )
+# --- Rows and their heads ------------------------------------------------------------------------
 
 
-def _has_only_terms(state: ScreenState) -> bool:
-    """Return whether the logs are an example in which no server has applied a user's write."""
-    return bool(state.lesson.example) and not any(
-        server.machine.kv for server in state.view.servers.values()
-    )
+def _rows(state: ScreenState, height: int, boundaries: Sequence[int], *, is_main: bool) -> Rows:
+    """Lay out the rows. The selected server and those of the subject keep their own.
 
-
-def _machine_width(panel_width: int) -> int:
-    """Return the width of the column of state machines, or 0 if the panel has no room for one."""
-    for least_panel_width, machine_width in _MACHINE_WIDTHS.items():
-        if panel_width >= least_panel_width:
-            return machine_width
-    return 0
-
-
-def _machine_width_without_lines(rows: Rows, panel_width: int) -> int:
-    """Return the width of the state machines' column in a panel that would show them below rows.
-
-    It needs one only if its rows are dense, and so have no lines below them, as on a phone.
+    A figure has no lines for commands. Nor have entries that show a command in place of their term.
     """
-    if rows.pitch == DENSE and panel_width >= _PHONE:
-        return _PHONE_MACHINE_WIDTH
-    return 0
-
-
-# --- Rows ----------------------------------------------------------------------------------------
-
-
-def _rows(state: ScreenState, width: int, height: int, boundaries: Sequence[int]) -> Rows:
-    """Lay out the rows of a panel of this size, with spare lines for the notes on them.
-
-    The subject is what a lesson highlights. Its servers, and the selected one, keep their own rows.
-    """
-    view = state.view
+    spacings: Sequence[Spacing] = _MAIN_PICTURE if is_main else _BESIDE_CLUSTER
+    if is_figure(state) or "terms" in state.lesson.hidden:
+        spacings = [spacing._replace(command_lines=0) for spacing in spacings]
     subject = state.lesson.subject
-    if _machine_width(width) > 0:
-        # A narrow table shows only terms, so it spells out the newest commands on an extra line.
-        command_lines = 1 if width < _WIDE else 0
-        may_be_tall = height >= HEADER_HEIGHT + TALL * len(view.servers) + command_lines
-        margin = Margin(above=1, below=1)
-    else:
-        # Each state machine needs the line below its row. The two newest commands go above the
-        # rows, and a remark on the subject below them.
-        may_be_tall = False
-        margin = Margin(above=2, below=1 if subject.entries else 0)
     prominent = {
         state.selection.chosen,
         *subject.servers,
         *(server for server, _ in subject.entries),
     }
     return arrange_rows(
-        view,
-        groups_of(view),
+        state.view,
+        groups_of(state.view),
         height,
-        may_be_tall=may_be_tall,
+        spacings=spacings,
         boundaries=boundaries,
         prominent={server for server in prominent if server is not None},
-        margin=margin,
     )
 
 
-# --- Margins -------------------------------------------------------------------------------------
-
-
-def _margins(
-    state: ScreenState,
-    logs: LogMetrics,
-    rows: Rows,
-    panel_width: int,
-    machine_width: int,
-    *,
-    is_main: bool,
-) -> _Margins:
-    """Return the best margins that leave enough room for the entries, or else the narrowest.
-
-    The margins are the row's head (the server's name) on the left, and numbers such as commitIndex
-    on the right. Those that also leave room for all conflicting entries, or for a long run of
-    highlighted ones, are preferred.
-    """
-    width = panel_width - machine_width
-    usual_room = _ROOM_FOR_FEW if is_main and panel_width < _WIDE else _ROOM_FOR_MANY
-
-    def leaves_enough_room(margins: _Margins) -> bool:
-        if margins.room >= usual_room:
-            return True
-        # Beside the cluster, short logs give the room that they do not need to commitIndex.
-        if is_main or margins.shows_progress or margins.room <= 0:
-            return False
-        return logs.fits(Choice(logs.everything, NORMAL), margins.room)
-
-    options = _possible_margins(state, logs, rows, width, is_main=is_main)
-    for columns in _columns_worth_room(logs, width):
-        for margins in options:
-            if leaves_enough_room(margins) and logs.fits(columns, margins.room):
-                return margins
-    return next(filter(leaves_enough_room, options), options[-1])
-
-
-def _columns_worth_room(logs: LogMetrics, width: int) -> list[Choice]:
-    """Return the choices of columns for which names and numbers give up room, the best first.
-
-    They show a conflict between logs, or a long run of highlighted entries. The newest entries do
-    not count: their width changes all the time, and the layout would change with it.
-    """
-    choices = ColumnChooser(logs, width).overviews()
-    if logs.conflict is not None:
-        choices += [Choice(logs.anchored, NORMAL), Choice(logs.anchored, BRIEF)]
-    return choices
-
-
-def _possible_margins(
-    state: ScreenState, logs: LogMetrics, rows: Rows, width: int, *, is_main: bool
-) -> list[_Margins]:
-    """Return all ways to divide ``width``: the most numbers first, and then the widest head.
-
-    The head names the server, left of the entries. The numbers, on the right, are commitIndex,
-    matchIndex and nextIndex; the last two need servers that report their full state.
-    """
-    indent = max((len(f"{label} ") for _, label in state.lesson.subject.labels), default=0)
-    heads = _possible_heads(rows, indent, state.lesson.example, is_main=is_main)
-    digits = len(str(logs.newest + 1))  # the highest nextIndex
-    options = []
-    for head in heads:
-        for titles in _NUMBER_TITLES:
-            numbers = [NumberColumn(title, max(len(title), digits)) for title in titles]
-            options.append(_Margins(head, numbers, room=width - head.width - _width_of(numbers)))
-    if not state.view.settings.supports.full_state:
-        options = [margins for margins in options if not margins.shows_progress]
-    return sorted(options, key=lambda margins: -len(margins.numbers))
-
-
-def _possible_heads(rows: Rows, indent: int, example: Example, *, is_main: bool) -> list[Head]:
-    """Return the heads that the rows can have, widest first. A card stands for only one server.
-
-    A head names the row's servers, left of the log. It is a card, a coloured badge such as ``S1 ★
-    t2`` or, if the logs are not the main picture, a plain name.
-    """
-    shown = rows.shown
-    left = GUTTER + indent
-    name_width = max((width_of(name_of(row.servers, example)) for row in shown), default=len("S1"))
+def _head(state: ScreenState, rows: Rows, width: int, *, is_main: bool) -> Head:
+    """Return room for ``S1 ★`` or, in the main picture, for a card such as ``S1 ★ term 3``."""
+    label_width = max((len(label) for _, label in state.lesson.subject.labels), default=0)
+    names = (name_of(row.servers, state.lesson.example) for row in rows.shown)
+    name_width = max(map(width_of, names), default=len("S1"))
     if not is_main:
-        return [Head(HeadKind.NAME, left + name_width + len(" ★ "), indent)]
-    heads = []
-    if name_width <= _MAX_NAME_WIDTH and all(len(row.servers) == 1 for row in shown):
-        heads.append(Head(HeadKind.CARD, left + CARD_WIDTH + len(" "), indent))
-    term_digits = max((len(str(row.server.term)) for row in shown), default=1)
-    badge_width = name_width + len(" ★ t") + term_digits
-    padded_width = badge_width + 2 * BADGE_PADDING + len(" ")
-    heads.append(Head(HeadKind.BADGE, left + padded_width, indent))
-    heads.append(Head(HeadKind.BADGE, left + badge_width, indent))
-    return heads
+        x = GUTTER + label_width + len(" ") if label_width else GUTTER
+        return Head(x, name_width + len(" ★"))
+    role = " candidate" if width >= _ROOM_FOR_ROLES else " ★"
+    text_width = name_width + len(f"{role} term {state.view.term}")
+    return Head(GUTTER + label_width, text_width + 2 * len(" "))
 
 
-def _width_of(numbers: Sequence[NumberColumn]) -> int:
-    """Return the width of the columns of numbers, with a blank after the last."""
-    if not numbers:
-        return 0
-    return sum(NUMBER_GAP + column.width for column in numbers) + len(" ")
+# --- Numbers -------------------------------------------------------------------------------------
+
+
+def _numbers(state: ScreenState, logs: Logs, steps: Steps, width: int, room: int) -> Sequence[str]:
+    """Return the most titles of numbers that leave the entries their share of ``width``.
+
+    ``room`` is for both. Short logs need less than their share, and a figure needs all its columns.
+    The titles are spelled out only if that takes nothing from the entries.
+    """
+    if is_figure(state):
+        needed = len(logs.everything) * (len(f"[t{_newest_term(logs)}]") + GAP)
+    else:
+        share = max(int(width * _ENTRIES_SHARE), _FEWEST_COLUMNS * steps.least)
+        needed = min(len(logs.everything) * steps.least, share)
+    has_progress = state.view.settings.supports.full_state and room >= _ROOM_FOR_PROGRESS
+    for count in (len(_NUMBER_TITLES), 1) if has_progress else (1,):
+        if room - _width_of(_NUMBER_TITLES[:count]) >= len(logs.everything) * steps.most:
+            return _NUMBER_TITLES[:count]
+        if room - _width_of(_SHORT_NUMBER_TITLES[:count]) >= needed:
+            return _SHORT_NUMBER_TITLES[:count]
+    return ()
+
+
+def _width_of(titles: Sequence[str]) -> int:
+    """Return the width of the columns of numbers."""
+    return sum(NUMBER_GAP + len(title) for title in titles)
 
 
 # --- Entries -------------------------------------------------------------------------------------
 
 
-def _newest_columns(
-    state: ScreenState, logs: LogMetrics, rows: Rows, room: int, *, is_main: bool
-) -> Choice:
-    """Return the columns of a table that follows the newest entries in ``room`` characters.
+def _readable_steps(logs: Logs, rows: Rows, own_command: OwnCommand, room: int) -> Steps:
+    """Return the limits on the step between columns whose commands can be read.
+
+    The longest command gets only room that is spare, so it pushes no column out of view.
+    """
+    indexes = logs.most_important(_MEASURED_COLUMNS)
+    entries = [entry for index in indexes for entry in logs.entries_at(index)]
+    briefs = sorted(text_width(entry_text(entry, brief=True), _USUAL_COMMAND) for entry in entries)
+    usual = max(briefs[:-1], default=0)
+    fulls = (text_width(entry_text(entry, brief=False), _LONG_COMMAND) for entry in entries)
+    longest = max(fulls, default=0)
+
+    is_any_own = logs.conflict is not None or rows.command_lines == 0
+    if is_any_own and own_command is OwnCommand.INSIDE:
+        extra = len(f"[t{_newest_term(logs)} ]") + GAP
+        floor = extra + len("x=1")
+    else:
+        extra = GAP
+        floor = extra + _SHORT_COMMAND
+        if not is_any_own:
+            usual = ceil(usual / rows.command_lines)
+    affordable = (room + GAP) // _FEWEST_COLUMNS
+    least = max(min(extra + usual, affordable), floor, len(f" {logs.newest}") + GAP)
+    return Steps(least, most=max(extra + longest, least, _ROOMY_STEP))
+
+
+def _narrowest_step(state: ScreenState, logs: Logs) -> int:
+    """Return the least step between columns that show only terms. A figure may omit the ``t``."""
+    term = _newest_term(logs)
+    index_width = len(f" {logs.newest}")
+    if is_figure(state):
+        return max(len(f"[{term}]"), index_width)
+    return max(len(f"[t{term}]"), index_width) + GAP
+
+
+def _newest_term(logs: Logs) -> int:
+    return max((server.log.last_term for server in logs.servers), default=0)
+
+
+def _indexes(
+    state: ScreenState, logs: Logs, rows: Rows, count: int, scrolled_to: int | None
+) -> Sequence[int]:
+    """Return the indexes of up to ``count`` columns.
 
     Under load, the leader can be so far ahead that most running servers have no cell in view. The
-    table then follows the median log instead, unless a highlighted entry or a conflict (an anchor)
-    must stay in view.
+    table then follows the median log instead, unless it has a subject or a conflict to show.
     """
-    chooser = ColumnChooser(logs, room)
-    # Terms alone suffice only where the newest commands are spelled out on lines of their own.
-    is_spelled_out = not is_main and rows.pitch != DENSE
-    room_for_many = _ROOM_FOR_MANY_TERMS if is_spelled_out else _ROOM_FOR_MANY
-    least = _MANY if room >= room_for_many else _FEW
-    needs_value = not _has_line_for_commands(rows, has_remark=bool(state.lesson.subject.entries))
-    choice = chooser.following(least, is_tall=rows.pitch == TALL, needs_value=needs_value)
-    if state.view.load and logs.anchors == [logs.newest]:
+    if scrolled_to is not None:
+        return logs.ending_at(scrolled_to, count)
+    indexes = logs.most_important(count)
+    if state.view.load and not logs.subject and logs.conflict is None:
         median = _median_last_index(rows)
-        if median >= logs.oldest and median not in choice.indexes:
-            return chooser.ending_at(median)
-    return choice
-
-
-def _has_line_for_commands(rows: Rows, *, has_remark: bool) -> bool:
-    """Return whether commands can be spelled out above or below the rows of some section.
-
-    A remark on a highlighted entry takes the lines below the rows.
-    """
-    return any(section.above or (section.below and not has_remark) for section in rows.sections)
+        if median >= logs.oldest and median not in indexes:
+            return logs.ending_at(median, count)
+    return indexes
 
 
 def _median_last_index(rows: Rows) -> int:

@@ -14,14 +14,12 @@ from raftviz.tui.draw.theme import DARK, Palette
 from raftviz.tui.scene.cards.deck import draw_card, draw_timer
 from raftviz.tui.scene.cards.face import face_of
 from raftviz.tui.scene.cards.parts import bar, card_styles
-from raftviz.tui.scene.cards.row_head import draw_row_head
 from raftviz.tui.scene.seats import CARDS
 from tests.raftviz.nested import set_nested
 from tests.raftviz.tui.scene.clusters import (
     campaign,
     cluster,
     emit,
-    kill,
     members,
     text_in,
 )
@@ -149,20 +147,3 @@ def test_a_snapshot_shows_its_progress_until_it_is_installed_or_lost():
     assert "snapshot" not in card(view, 2)
     emit(view, ev.ServerExited(2, 1, "killed (SIGKILL)", True))
     assert view.snapshot_received(2) is None
-
-
-@pytest.mark.parametrize(
-    ("size", "lines"),
-    [
-        ((23, 3), ["S1 ★ LEADER  term 1", "S2 follower  term 1", "S3 × crashed term 1"]),
-        ((15, 3), ["S1 ★ term 1", "S2   term 1", "S3 × term 1"]),
-        ((5, 1), ["S1 ★", "S2 t1", "S3 ×"]),
-    ],
-)
-def test_a_row_head_keeps_what_fits(size, lines):
-    view = cluster(3)
-    kill(view.servers[3])
-    for server, line in zip(view.servers.values(), lines, strict=True):
-        canvas = Canvas(*size, PALETTE.text)
-        draw_row_head(canvas, Region(0, 0, *size), face_of(server, view), PALETTE)
-        assert line in text_in(canvas)

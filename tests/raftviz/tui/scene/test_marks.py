@@ -42,13 +42,13 @@ def syncing():
 
 
 @pytest.mark.parametrize(
-    ("width", "height", "is_main"), [(26, 19, False), (54, 5, False), (80, 20, True)]
+    ("width", "height", "is_main"), [(26, 19, False), (54, 6, False), (80, 20, True)]
 )
 def test_unsynced_entries_are_marked_and_explained_only_while_shown(
     syncing, width, height, is_main
 ):
     lines = lines_of(syncing, width, height, is_main=is_main)
-    assert [line.count("~") for line in lines if "x=2" in line] == [0, 2, 2]
+    assert [line.count("~") for line in lines if "t1" in line] == [0, 2, 2]
     assert "~ not synced" in words(lines)
     assert "~" not in words(lines_of(replicated(), width, height, is_main=is_main))
 
@@ -108,14 +108,14 @@ def test_the_votes_say_whose_disk_they_wait_for():
     assert "votedFor none" in words(drawn(ServerPanel, state, 50, 20, pinned=2))
 
 
-@pytest.mark.parametrize(("is_filled", "is_tall"), [(True, False), (True, True), (False, False)])
-def test_a_highlight_underlines_the_text_and_leaves_the_ends_alone(is_filled, is_tall):
+@pytest.mark.parametrize("is_filled", [True, False])
+def test_a_highlight_underlines_the_text_and_leaves_the_ends_alone(is_filled):
     palette = replicated().palette
     width = len("[t1 x=1]")
     ends, underlines = [], []
     for is_subject in (False, True):
         canvas = Canvas(width, 3, palette.text)
-        slot = CellSlot(0, 1, width, is_tall, touches=False)
+        slot = CellSlot(0, 1, width)
         draw_cell(canvas, palette, slot, Cell(1, "t1", "x=1", is_filled, is_subject=is_subject))
         chars, styles = canvas.rows[1]
         ends.append((chars[0], styles[0], chars[-1], styles[-1]))
@@ -130,4 +130,4 @@ def test_the_mark_of_a_fault_is_explained_below_small_cards_and_flat_heads():
     canvas = Canvas(54, 1, state.palette.text)
     draw_summary(canvas, Region(0, 0, 54, 1), faces_of(state.view, ()), state.palette)
     assert "S1! clock ×2" in canvas.read(0, 0, 54)
-    assert "S1! clock ×2" in words(lines_of(state, 120, 9, is_main=True))
+    assert "S1! clock ×2" in words(lines_of(state, 120, 6, is_main=True))

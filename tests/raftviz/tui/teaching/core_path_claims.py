@@ -25,24 +25,28 @@ class Claims:
     """The claims on the legend, for which a phone may have no line."""
 
 
+HEAD = r"[ ★◇×] term \d"
+"""What follows a server's name in the logs layout."""
+
+
 def row(server, pattern):
     """Match on a server's row of the logs layout, or on the line below that row."""
-    return rf"S{server} [ ★◇×] t\d(?:.*\n(?!.*S\d [ ★◇×] t\d))?.*{pattern}"
+    return rf"S{server} {HEAD}(?:.*\n(?!.*S\d {HEAD}))?.*{pattern}"
 
 
 def log(server, terms):
     """Match a whole log whose cells show only their terms. ``terms`` has a digit for each."""
-    between = r"[][ ▐▌t!*?✓]+"
+    between = r"[][ ▐▌t]+"
     cells = "".join(between + term for term in terms)
-    return rf"S{server} [ ★◇] t\d{cells}(?!{between}\d(?!\?))"
+    return rf"S{server} {HEAD}{cells}(?!{between}\d[] ▌])"
 
 
 def pending(entry):
-    return rf"[\[│┃] ?{entry} ?[]│┃]"
+    return rf"\[ *{entry} *\]"
 
 
 def committed(entry):
-    return rf"(?<!\+){entry}(?! ?[]│┃])"
+    return rf"(?<!\+){entry}(?! *\])"
 
 
 def card(server, term):
@@ -56,7 +60,7 @@ def voted(candidate):
 def progress(server, *, match, next_index):
     """Match a follower's matchIndex and nextIndex, in their columns or in a note."""
     return (
-        rf"S{server} [ ×] t\d.* {match} +{next_index}  "
+        rf"S{server} {HEAD}.* {match} +{next_index}$"
         f"|for S{server}: matchIndex {match}, nextIndex {next_index}"
         f"|S{server} {match}/{next_index}"
     )
@@ -137,7 +141,7 @@ REPLICATION = {
         after={"✓ OK": 1, "S5 × empty": 1, "t1 x=1": 4},
     ),
     "catch-up": Claims(
-        before={"leader S2": 1, "S5 × t1 +t1 a=1": 1, committed("t1 b=2"): 4},
+        before={"leader S2": 1, "S5 × term 1 +t1 a=1": 1, committed("t1 b=2"): 4},
         midway=Midway(
             ["freeze", "restart 5", 'step until messages.exists(m, m.kind == "append_refused")'],
             {row(5, "× rejected"): 1},
@@ -182,7 +186,7 @@ LOG_REPAIR = {
             log(7, "11122233333"): 1,
             r"\([a-f]\)": 6,
         },
-        after={"S1 ★ t8": 1, row("[45]", "denied"): 2, row("[2367]", "✓.* vote"): 4, r"\?": 0},
+        after={"S1 ★ term 8": 1, row("[45]", "denied"): 2, row("[2367]", "✓.* vote"): 4, r"\?": 0},
     ),
     "consistency-check": Claims(
         before={row("[23]", "✓ vote"): 2, row(6, "✓ vote in flight"): 1, log(3, "1114"): 1},
@@ -227,12 +231,17 @@ LOG_REPAIR = {
         after={row(3, "✓ ok"): 1, pending("t2 x=old") + " +1 ": 1},
     ),
     "stale-term-rejection": Claims(
-        before={"S1 ★ t1": 1, "S3 ◇ t2": 1, " t1 x=1": 3, row(3, "heartbeat from term 1"): 1},
+        before={
+            "S1 ★ term 1": 1,
+            "S3 ◇ term 2": 1,
+            " t1 x=1": 3,
+            row(3, "heartbeat from term 1"): 1,
+        },
         midway=Midway(["step"], {row(3, "× rejected +in term 2"): 1}),
-        after={"S1   t2": 1, "★": 0},
+        after={"S1   term 2": 1, "★": 0},
     ),
     "stale-reply": Claims(
-        before={"S1 ★ t3": 1, row("[13]", "t3 d=4"): 2, row(2, "✓ ok +in term 1"): 1},
+        before={"S1 ★ term 3": 1, row("[13]", "t3 d=4"): 2, row(2, "✓ ok +in term 1"): 1},
         after={progress(2, match=0, next_index=2): 1, row(2, "t1 b=2"): 1, "2 of 5: not comm": 1},
     ),
 }
@@ -244,14 +253,19 @@ VOTES_FOR_S5 = ["timeout 5", "advance 15ms"]
 FIGURE_8 = {
     "on-two-servers": Claims(
         before={"S1 ×": 1, row("[12]", RED): 2, RED: 2},
-        after={"S5 ★ t3": 1, row(2, "denied"): 1, row("[34]", "✓ vote"): 2, "2 of 5: not comm": 1},
+        after={
+            "S5 ★ term 3": 1,
+            row(2, "denied"): 1,
+            row("[34]", "✓ vote"): 2,
+            "2 of 5: not comm": 1,
+        },
     ),
     "on-a-majority": Claims(
-        before={f"S5 ×.*{BLUE}": 1, f"S1 ★ t4.*{GOLD}": 1, row(3, rf"\+{RED}"): 1},
+        before={f"S5 ×.*{BLUE}": 1, f"S1 ★ term 4.*{GOLD}": 1, row(3, rf"\+{RED}"): 1},
         after={pending(RED): 3, "on 3 of 5, yet not committed": 1},
     ),
     "overwritten": Claims(
-        before={row("[123]", RED): 3, "S1 ×": 1, f"S5 ◇ t4.*{BLUE}": 1},
+        before={row("[123]", RED): 3, "S1 ×": 1, f"S5 ◇ term 4.*{BLUE}": 1},
         midway=Midway(VOTES_FOR_S5, {row("[234]", "✓ vote"): 3}),
         after={pending(BLUE): 4, row("[23]", "overwritten"): 2},
     ),
@@ -260,7 +274,7 @@ FIGURE_8 = {
         after={"× (unsafe|Leader Completeness)": 1, committed(RED): 1, row(5, committed(BLUE)): 1},
     ),
     "committed-indirectly": Claims(
-        before={"S1 ★ t4": 1, pending(RED): 3, row("[23]", rf"\+{GOLD}"): 2},
+        before={"S1 ★ term 4": 1, pending(RED): 3, row("[23]", rf"\+{GOLD}"): 2},
         after={committed(RED): 1, committed(GOLD): 1, GOLD: 3},
     ),
     "too-late": Claims(
@@ -269,11 +283,11 @@ FIGURE_8 = {
         after={"S[23] ★": 1, BLUE: 0, row(5, "overwritten"): 1},
     ),
     "idle-leader": Claims(
-        before={"S1 ×": 1, "S2 ★ t2": 1, pending("t1 x=1"): 2},
+        before={"S1 ×": 1, "S2 ★ term 2": 1, pending("t1 x=1"): 2},
         after={row(2, committed("t1 x=1 +t2 y=2")): 1},
     ),
     "no-op": Claims(
-        before={"S1 ×": 1, "S2 ◇ t2": 1, pending("t1 x=1"): 2},
+        before={"S1 ×": 1, "S2 ◇ term 2": 1, pending("t1 x=1"): 2},
         after={row(2, committed("t1 x=1 +t2 no-op")): 1},
     ),
 }

@@ -59,8 +59,22 @@ def drawn(state, width, height, *, is_main=False, **options):
     """Return the table and the canvas that shows it."""
     table = arrange(state, width, height, is_main=is_main, **options)
     canvas = Canvas(width, height, state.palette.text)
-    draw_table(canvas, state, table, is_main=is_main)
+    draw_table(canvas, state, table)
     return table, canvas
+
+
+def text_at(table, canvas, server, index, below=0):
+    """Return the text in a server's cell, or on a line below it."""
+    column = table.column(index)
+    y = next(row.y for row in table.rows.shown if row.server.id == server)
+    return canvas.read(y + below, column.x, column.right).strip()
+
+
+def command_above(table, canvas, index):
+    """Return the command above a column, without the blanks at which it was broken."""
+    column = table.column(index)
+    lines = range(1, 1 + table.rows.command_lines)
+    return "".join(canvas.read(y, column.x, column.right).strip() for y in lines)
 
 
 def lines_of(state, width, height, **options):

@@ -9,23 +9,19 @@ from raft.core.messages import AppendEntries
 from raftviz.model.server.log import LogChange
 from raftviz.model.view import Flight
 from raftviz.script.subject import parse_subject
-from raftviz.tui.draw.canvas import Canvas
 from raftviz.tui.draw.layout import BOX, LOGS, RULE, Situation, arrange
 from raftviz.tui.output.screenshot import rows_of
-from raftviz.tui.scene.logs.marks.overwrites import draw_overwrites
 from raftviz.tui.state.messages import SLOW
 from raftviz.tui.state.screen import ScreenState
 from raftviz.tui.widgets.logs import LogsPanel
-from tests.gallery.scenes import SCENES
+from tests.gallery.scenes import SCENES, Run
 from tests.gallery.stage import prepare, record
-from tests.raftviz.tui.scene.logs.pictures import drawn, lines_of, state_of
+from tests.raftviz.tui.scene.logs.pictures import command_above, drawn, lines_of, state_of, text_at
 from tests.raftviz.tui.scenes import noop, put
-
-SIZES = [((80, 24), 5), ((120, 30), 10)]
 
 
 def on_screen(state, size, *, votes=0, **situation):
-    """Return the table and the lines of the logs panel on a terminal of this size."""
+    """Return the table and the canvas of the logs panel on a terminal of this size."""
     situation, panel = Situation(**situation), LogsPanel(state, id=LOGS)
     panel.is_main = situation.main == LOGS
     needs = {LOGS: panel.rows_wanted(), "lesson": 20, "votes": votes, "invitation": 8}
@@ -33,9 +29,11 @@ def on_screen(state, size, *, votes=0, **situation):
     width, height = found.regions[LOGS].size
     frame = found.frames.get(LOGS)
     size = width - 2 * (frame == BOX), height - {BOX: 2, RULE: 1, None: 0}[frame]
-    return drawn(state, *size, is_main=panel.is_main)[0], lines_of(
-        state, *size, is_main=panel.is_main
-    )
+    return drawn(state, *size, is_main=panel.is_main)
+
+
+def text_of(canvas):
+    return "\n".join(canvas.read(y, 0, canvas.width) for y in range(canvas.height))
 
 
 def written(count, term=1):
@@ -46,21 +44,29 @@ def written(count, term=1):
     return state
 
 
-@pytest.mark.thorough_variants
-@pytest.mark.parametrize(("size", "least"), SIZES)
-@pytest.mark.parametrize("has_lesson", [False, True])
-@pytest.mark.parametrize("layout", ["auto", "logs"])
-def test_newest_indexes_are_in_even_columns_beside_five_state_machines(
-    size, least, has_lesson, layout
-):
-    for count, term in (3, 1), (5, 1), (10, 1), (11, 12), (40, 12), (400, 1):
-        table, lines = on_screen(written(count, term), size, has_lesson=has_lesson, layout=layout)
-        shown = [int(number) for number in re.findall(r"\d+", lines[0])]
-        fitting = least * len("[t1]") // len(f"[t{term}]")
-        assert shown[-fitting:] == list(range(1, count + 1))[-fitting:]
-        assert lines[table.rows.shown[0].y].count(f"t{term}") >= len(shown)
-        assert len({(column.is_shrunk, column.width) for column in table.columns}) <= 2
-        assert ("".join(lines).count("z=1"), "".join(lines).count("empty")) == (1, 4)
+@pytest.mark.parametrize("size", [(80, 24), (100, 28), (120, 30), (160, 48)])
+@pytest.mark.parametrize("situation", [{}, {"votes": 6}, {"layout": "logs"}, {"has_lesson": True}])
+def test_three_newest_indexes_are_in_view_with_the_states(size, situation):
+    for count, term in (3, 1), (5, 1), (11, 12), (400, 1):
+        table, canvas = on_screen(written(count, term), size, **situation)
+        shown = [int(number) for number in re.findall(r"\d+", canvas.read(0, 0, canvas.width))]
+        assert shown[-3:] == [count - 2, count - 1, count]
+        assert text_at(table, canvas, 1, count).startswith(f"t{term}")
+        assert re.search(r"z=1 on S1\s.*empty on S2–5|states differ", text_of(canvas), re.S)
+
+
+@pytest.mark.parametrize(("size", "count"), [((180, 50), 6), ((120, 30), 3), ((80, 24), 3)])
+async def test_commands_are_whole_after_six_writes_and_a_failover(size, count):
+    before, after = ["x 1", "y 2"], ["x 3", "colour blue", "y 5", "x 6"]
+    puts = ["; ".join(f"put {pair}" for pair in pairs) for pairs in (before, after)]
+    script = f"timeout 1; wait settled; {puts[0]}; kill 1; wait leader > 1; {puts[1]}; wait 100ms"
+    events, now = await record(Run(script), frames=0)
+    state = ScreenState()
+    state.fold(events, now)
+    table, canvas = on_screen(state, size)
+    commands = [command_above(table, canvas, column.log_index) for column in table.columns]
+    writes = [pair.replace(" ", "=") for pair in before + after]
+    assert [command for command in commands if command != "no-op"][-count:] == writes[-count:]
 
 
 def test_state_machine_is_drawn_in_a_panel_without_room_for_it():
@@ -70,36 +76,38 @@ def test_state_machine_is_drawn_in_a_panel_without_room_for_it():
         assert all(len(line) <= width for line in lines_of(state, width, 20))
 
 
-def test_state_machines_have_no_lines_until_one_holds_a_value():
+def test_each_different_state_is_said_once():
     state = state_of([[noop(1)]] * 5, commits=[1] * 5, leader=1)
-    assert "state" not in "".join(lines_of(state, 26, 20))
-    state.view.servers[1].machine.state.apply(2, put(1, "x", "1"))
-    assert "".join(lines_of(state, 26, 20)).count("state empty") == 4
 
+    def states():
+        return [line.strip() for line in lines_of(state, 26, 20) if " on " in line]
 
-@pytest.mark.thorough_variants
-@pytest.mark.parametrize("size", [(80, 24), (100, 28), (120, 30), (160, 48)])
-@pytest.mark.parametrize("situation", [{}, {"votes": 6}, {"layout": "logs"}, {"is_inviting": True}])
-def test_two_newest_commands_are_readable(size, situation):
-    for count in 3, 4, 5, 10, 40:
-        text = "".join(on_screen(written(count), size, **situation)[1])
-        assert "x=north" in text
-        assert "x=south" in text
+    assert states() == []
+    first, *others = state.view.servers.values()
+    first.machine.state.apply(2, put(1, "x", "1"))
+    assert states() == ["state x=1 on S1", "empty on S2–5"]
+    for server in others:
+        server.machine.state.apply(2, put(1, "x", "1"))
+    assert states() == ["state x=1 on all"]
+    others[-1].process.alive = False
+    assert states() == ["state x=1 on S1–4"]
 
 
 @pytest.mark.parametrize("count", [3, 5, 40])
-def test_newest_command_is_in_its_cell_if_no_line_can_list_it(count):
-    assert "".join(lines_of(written(count), 26, 11)).count("t1 x=south") == 5
+def test_commands_are_in_their_entries_if_there_is_no_line_above_the_rows(count):
+    assert "".join(lines_of(written(count), 80, 13, is_main=True)).count("t1 x=south") == 5
 
 
 @pytest.mark.parametrize("size", [(100, 30), (120, 30)])
 @pytest.mark.parametrize("count", [3, 4, 40])
 def test_commit_index_stays_in_view_as_the_logs_grow(size, count):
-    assert "".join(on_screen(written(count), size)[1]).count(f"commit {count}") == 5
+    table, canvas = on_screen(written(count), size)
+    numbers = [canvas.read(row.y, table.right, canvas.width).split() for row in table.rows.shown]
+    assert numbers == [[str(count)]] * 5
 
 
 def test_dense_rows_on_a_phone_show_state_machines():
-    assert lines_of(written(3), 55, 10)[3].endswith("z=1")
+    assert "z=1 on S1" in "".join(lines_of(written(3), 55, 10))
 
 
 @pytest.mark.thorough_variants
@@ -119,7 +127,7 @@ async def test_both_candidates_of_a_split_vote_fit_under_the_logs():
     async with (await prepare(SCENES["split-vote"], 0))((80, 24)) as (pilot, _):
         text = "".join(segment.text for row in rows_of(pilot.app) for segment in row)
         assert text.count("own vote") == 2
-        assert text.count("state x=1") == 4
+        assert "x=1 on S2–5" in text
 
 
 async def scene(name):
@@ -135,7 +143,8 @@ def below(state, server, index, height=20):
     table, canvas = drawn(state, 120, height, is_main=True)
     column = table.column(index)
     y = next(row.y for row in table.rows.shown if row.server.id == server)
-    return canvas.read(y + 1, column.x, column.right)
+    overhang = len("x=2 overwritten") // 2
+    return canvas.read(y + 1, column.middle - overhang, column.right + overhang)
 
 
 @pytest.mark.thorough
@@ -145,10 +154,10 @@ async def test_request_shows_its_check_and_its_entries_throughout_its_hop(height
     sent, lines = state.now - 0.004, []
     for milliseconds in range(10):
         state.now = sent + milliseconds / 1000
-        assert "prev t1?" in below(state, 5, 12, height)
-        assert "+t1 x=south" in below(state, 5, 13, height)
+        assert "t1?" in below(state, 5, 12, height)
+        assert "+t1" in below(state, 5, 13, height)
         margin = [line[:1] for line in lines_of(state, 120, height, is_main=True)]
-        lines.append(max(y for y, mark in enumerate(margin) if mark in ("▼", "►")))
+        lines.append(max(y for y, mark in enumerate(margin) if mark == "▼"))
     assert lines == sorted(lines)
     assert lines[-1] - lines[0] >= 7
 
@@ -157,27 +166,17 @@ async def test_request_shows_its_check_and_its_entries_throughout_its_hop(height
 @pytest.mark.parametrize("size", [(40, 12), (80, 12), (80, 16), (120, 20)])
 async def test_logs_layout_shows_who_voted_for_whom(size):
     table, canvas = drawn(await scene("split-result"), *size, is_main=True)
-    edges = {row.server.id: canvas.read(row.y + 1, 0, table.head.width) for row in table.rows.shown}
+    edges = {row.server.id: canvas.read(row.y + 1, 0, table.head.right) for row in table.rows.shown}
     assert re.search("(voted|for) S2", edges[3])
     assert re.search("(voted|for) S5", edges[4])
     assert re.search("2/3|2 votes", edges[2])
 
 
 @pytest.mark.thorough
-async def test_marks_cover_the_edge_of_a_tall_cell():
-    state = await scene("logs-offer")
-    assert below(state, 5, 12).strip() == "prev t1?"
-    state.view.servers[5].log.entries.append(put(1, "x", "other"))
-    assert below(state, 5, 13).strip() == "+t1 x=south"
-
-
-@pytest.mark.thorough
-async def test_state_machine_makes_way_for_the_marks_on_its_line():
-    state = await scene("logs-offer")
-    state.view.servers[5].machine.state.apply(99, put(1, "k", "v" * 9))
-    table, canvas = drawn(state, 40, 13, is_main=True)
-    line = canvas.read(table.rows.shown[-1].y + 1, table.head.width, 40)
-    assert line.split() == ["t1?", "+t1", "x=south"]
+async def test_a_request_is_marked_in_the_columns_of_its_indexes():
+    table, canvas = drawn(await scene("logs-offer"), 120, 20, is_main=True)
+    marks = [text_at(table, canvas, 5, index, below=1) for index in (11, 12, 13)]
+    assert marks == ["", "t1?", "+t1"]
 
 
 @pytest.mark.thorough
@@ -185,7 +184,7 @@ async def test_state_machine_makes_way_for_the_marks_on_its_line():
 async def test_requests_are_shown_only_at_a_speed_that_can_be_followed(monkeypatch, rate, is_shown):
     state = await scene("logs-offer")
     monkeypatch.setattr(ScreenState, "rate", rate)
-    assert ("prev t1?" in below(state, 5, 12)) == is_shown
+    assert ("t1?" in below(state, 5, 12)) == is_shown
 
 
 @pytest.mark.thorough
@@ -196,9 +195,9 @@ async def test_rejection_is_shown_at_the_index_that_failed_the_check():
 
 
 @pytest.mark.thorough
-async def test_rows_without_gaps_show_the_rejection_in_the_row():
+async def test_rows_without_gaps_show_the_rejection_beside_the_entries():
     lines = lines_of(await scene("logs-rejection"), 120, 8, is_main=True)
-    assert "× rejected" in next(line for line in lines if "S1" in line)
+    assert "4:× rejected" in next(line for line in lines if "S1" in line)
 
 
 @pytest.mark.thorough
@@ -227,7 +226,7 @@ def highlighted(state, width, **options):
 @pytest.mark.parametrize(("width", "is_main"), [(26, False), (80, True)])
 async def test_state_machine_highlights_the_pair_that_it_has_just_applied(width, is_main):
     state = await scene("many-writes")
-    assert highlighted(state, width, is_main=is_main) == ["x=south", *["x=north"] * 4]
+    assert highlighted(state, width, is_main=is_main) == ["x=south", "x=north"]
     state.now += state.view.settings.heartbeat_interval
     assert highlighted(state, width, is_main=is_main) == []
 
@@ -238,10 +237,9 @@ async def test_duplicate_is_marked_and_leaves_the_state_machine_unchanged():
     assert list(state.view.servers[3].machine.state.skipped) == [7]
     assert "skipped" in below(state, 3, 7)
     assert "skip" not in below(state, 3, 4)
-    row = next(line for line in lines_of(state, 120, 20, is_main=True) if "S3" in line)
-    assert row.endswith("x=blue")
-    assert "t1×" not in (narrow := "".join(lines_of(state, 26, 20)))
-    assert "t2×" in narrow
+    narrow = "".join(lines_of(state, 26, 20))
+    assert "x=blue on S2–5" in narrow
+    assert narrow.count("skipped") == 4
 
 
 @pytest.mark.thorough
@@ -256,17 +254,13 @@ async def test_time_alone_redraws_the_logs_only_when_their_picture_changes(monke
         assert [panels.logs in frame for frame in redrawn] == [False, True]
 
 
-@pytest.mark.parametrize(("neighbour", "shown"), [("", "overwritten"), ("+t3", "replaced +t3")])
-def test_the_note_on_a_deleted_entry_does_not_run_into_the_next_mark(neighbour, shown):
-    state = state_of([[put(1, "x", "1"), put(1, "x", "2")]] * 3)
-    state.view.servers[1].log.truncated = LogChange(state.virtual, 1, range(1, 2))
+def test_a_deleted_entry_is_marked_beside_the_command_of_a_conflict():
+    rivals = [[put(2, "x", "1"), put(term, "y", str(term))] for term in (2, 3)]
+    state = state_of(rivals)
+    state.view.servers[1].log.truncated = LogChange(state.virtual, 2, range(1, 2))
     state.view.settings = replace(state.view.settings, heartbeat_interval=0.05)
-    table = drawn(state, 80, 9, is_main=True)[0]
-    canvas = Canvas(80, 9, state.palette.text)
-    below = table.rows.shown[0].y + 1
-    canvas.text(table.column(2).x, below, neighbour, state.palette.text)
-    draw_overwrites(canvas, state, table)
-    assert canvas.read(below, 0, 80).strip() == shown
+    table, canvas = drawn(state, 26, 9)
+    assert canvas.read(table.rows.shown[0].y + 1, 0, 26).split() == ["overwritten", "y=2"]
 
 
 @pytest.mark.parametrize("length", [0, 1])

@@ -1,25 +1,46 @@
 """Whatever the logs and the size, the picture is legible and agrees with the model."""
 
 import re
+from dataclasses import replace
 from functools import cache
-from random import Random
+from unittest.mock import patch
 
 import pytest
 from hypothesis import HealthCheck, given, settings
 from hypothesis import strategies as st
 
-from raft.core.messages import Entry, EntryKind
+from raft.core.events import Role
+from raft.core.messages import (
+    Appended,
+    AppendEntries,
+    AppendEntriesReply,
+    Entry,
+    EntryKind,
+    Granted,
+    Mismatch,
+)
 from raft.machine.batch import encode_batch
 from raft.wire.frames import FollowerProgress
+from raftviz.model.server.log import LogChange
+from raftviz.model.view import Flight
 from raftviz.script.subject import Subject
-from raftviz.tui.draw.canvas import width_of
+from raftviz.tui.draw.canvas import Canvas, cells_of, width_of
 from raftviz.tui.draw.theme import THEMES, Palette
-from raftviz.tui.scene.logs.labels import shortened
-from raftviz.tui.scene.logs.rows import TALL
-from raftviz.tui.scene.logs.table import name_of
+from raftviz.tui.scene.logs.drawing import draw_grid
+from raftviz.tui.scene.logs.labels import entry_text, on_two_lines, shortened
+from raftviz.tui.scene.logs.table import OwnCommand, name_of
+from raftviz.tui.state.screen import ScreenState
 from tests import sample
 from tests.raftviz.tui.colour import contrast
-from tests.raftviz.tui.scene.logs.pictures import compact, crash, drawn, members, state_of
+from tests.raftviz.tui.scene.logs.pictures import (
+    command_above,
+    compact,
+    crash,
+    drawn,
+    members,
+    state_of,
+    text_at,
+)
 from tests.raftviz.tui.scenes import noop, put
 
 PALETTES = [Palette.of(theme) for theme in THEMES]
@@ -78,42 +99,108 @@ def state_from(random, values):
         state.lesson.subject = Subject(
             entries=frozenset({(None, random.randint(1, len(common) + 5))})
         )
+    add_marks(random, state)
     state.palette = random.choice(PALETTES)
     return state
 
 
-def check_cells(state, table, canvas):
-    """Each cell shows its term and a label of its own, and is filled only if it is committed."""
-    values = {}
+def add_marks(random, state):
+    """Add messages in flight, an election, states, and deleted and skipped entries."""
+    view = state.view
+    view.settings = replace(view.settings, heartbeat_interval=0.05)
+    leader, *followers = view.servers.values()
+    for server in followers:
+        previous = random.randint(max(leader.log.last_index - 4, 0), leader.log.last_index)
+        offered = tuple(leader.log.entries[-3:])
+        outcome = random.choice([Appended(previous), Mismatch(previous, 0, 1)])
+        messages = [
+            AppendEntries(1, server.id, leader.term, previous, 1, offered, leader_commit=0),
+            AppendEntriesReply(server.id, 1, leader.term, outcome),
+        ]
+        for message in random.sample(messages, random.randint(0, 2)):
+            number = len(view.flights) + 1
+            view.flights[number] = Flight(number, message, sent=0, due=1)
+        last = server.log.last_index
+        if last and random.random() < 0.3:
+            server.log.truncated = LogChange(state.virtual, server.term, range(last, last + 2))
+        if last and random.random() < 0.3:
+            server.machine.state.skipped.append(last)
+        server.machine.state.apply(1, put(1, random.choice("xy"), random.choice(STEMS)))
+    if followers and random.random() < 0.3:
+        candidate = followers[0]
+        candidate.role = Role.CANDIDATE
+        candidate.election.votes = dict.fromkeys(view.servers, Granted())
+    if random.random() < 0.5:
+        state.lesson.subject |= Subject(messages=frozenset({(None, None)}))
+
+
+def check_nothing_covers_the_grid(state, table, canvas):
+    """The entries and all else in the grid look as they do without any marks or footer."""
+    grid = Canvas(canvas.width, canvas.height, state.palette.text)
+    draw_grid(grid, state, table)
+    right = table.columns[-1].right if table.columns else 0
     for row in table.rows.shown:
-        assert name_of(row.servers) in canvas.read(row.y, 0, table.head.width)
-        for column, server in ((c, s) for c in table.columns for s in row.servers):
-            if (entry := server.log.entry(column.log_index)) is None:
+        for whole, alone in zip(canvas.rows[row.y], grid.rows[row.y], strict=True):
+            assert whole[table.head.x : right] == alone[table.head.x : right]
+    for (characters, _), (alone, _) in zip(canvas.rows, grid.rows, strict=True):
+        assert all(one in (" ", other) for one, other in zip(alone, characters, strict=True))
+    return grid
+
+
+def command_of(table, grid, server, index):
+    """Return the command that a reader finds for an entry: inside it, below it or above it."""
+    inside = text_at(table, grid, server, index)
+    if inside.startswith("["):
+        inside = inside[1:-1].strip()
+    _, _, own = inside.partition(" ")
+    if table.own_command is OwnCommand.BELOW:
+        own = text_at(table, grid, server, index, below=1)
+    above = command_above(table, grid, index)
+    assert bool(own) != bool(above), "a command stands in exactly one place"
+    return own or above
+
+
+def is_label_of(label, entry):
+    """Return whether a label is an entry's text, or parts of it between ellipses."""
+    if entry.kind is EntryKind.BATCH:
+        return True  # it may list commands that the batch's summary omits
+    parts = re.sub(r"#\d+$", "", label).replace(" ", "").split("…")
+    pattern = ".*".join(map(re.escape, parts))
+    texts = ("".join(cells_of(entry_text(entry, brief))) for brief in (False, True))
+    return any(re.fullmatch(pattern, text.replace(" ", "")) for text in texts)
+
+
+def check_cells(state, table, grid):
+    """Each cell shows its term, has its command in its column, and is filled if it is committed."""
+    for row in table.rows.shown:
+        assert name_of(row.servers) in grid.read(row.y, 0, table.head.right)
+        server = row.server
+        for column in table.columns:
+            entry = server.log.entry(column.log_index)
+            if entry is None:
                 continue
-            text = canvas.read(row.y, column.x, column.right)
-            text = text.rstrip() if text[0] == "[" else text
-            title, _, label = text[1:-1].strip().partition(" ")
-            assert title == f"t{entry.term}"
-            if column.is_shrunk:
-                held = {
-                    shown_row.server.log.entry(column.log_index) for shown_row in table.rows.shown
-                } - {None}
-                assert len({held_entry.term for held_entry in held}) == len(held), (
-                    "terms tell the entries apart"
-                )
-            elif not label:
-                assert entry.kind is EntryKind.NOOP
-            else:
-                assert values.setdefault(label, entry.data) == entry.data
+            text = text_at(table, grid, server.id, column.log_index)
+            assert text.strip("[] ").split()[0] == f"t{entry.term}"
+            assert is_label_of(command_of(table, grid, server.id, column.log_index), entry)
             committed = server.commit_index if server.process.alive else state.shown.committed.last
             colours = state.palette.colours(entry.term)
-            ground = canvas.rows[row.y][1][column.middle].bgcolor.get_truecolor().hex
+            ground = grid.rows[row.y][1][column.middle].bgcolor.get_truecolor().hex
             is_filled = ground in (colours.committed, colours.faded)
             assert is_filled == (column.log_index <= committed)
-            assert is_filled or text[0] + text[-1] in ("[]", "││", "┃┃")
+            assert is_filled or text[0] + text[-1] == "[]"
         if table.numbers:
-            shown = canvas.read(row.y, table.right, canvas.width).split()[0]
+            shown = grid.read(row.y, table.right, grid.width).split()[0]
             assert {str(s.commit_index) if s.process.alive else "–" for s in row.servers} == {shown}
+
+
+def check_rivals_differ(table, grid):
+    """Different commands at one index never read alike."""
+    for column in table.columns:
+        commands = {}
+        for row in table.rows.shown:
+            if entry := row.server.log.entry(column.log_index):
+                label = command_of(table, grid, row.server.id, column.log_index)
+                assert commands.setdefault(label, entry.data) == entry.data
 
 
 def check_columns(state, table, canvas):
@@ -127,11 +214,10 @@ def check_columns(state, table, canvas):
     held = {i: {server.log.entry(i) for server in servers} - {None} for i in range(1, newest + 1)}
     conflicts = [index for index, entries in held.items() if len(entries) > 1]
     assert table.logs.conflict == min(conflicts, default=None)
-    assert len({(column.is_shrunk, column.width) for column in table.columns}) <= 2
-    room = table.right - table.head.width
-    if room >= 17:
-        assert newest in shown or not newest
-    if room >= 52:
+    assert len({column.width for column in table.columns}) <= 1
+    if len(shown) >= 2:
+        assert newest in shown
+    if len(shown) >= 3:
         assert set(conflicts[:1]) <= set(shown)
     if shown:
         header = canvas.read(0, 0, canvas.width)
@@ -162,16 +248,18 @@ def check_counts(state, table, canvas):
 
 def check(random, values, width, height, is_main):
     state = state_from(random, values)
-    table, canvas = drawn(state, width, height, is_main=is_main)
-    check_cells(state, table, canvas)
+    with patch.object(ScreenState, "rate", 0):  # slow enough for the marks of messages
+        table, canvas = drawn(state, width, height, is_main=is_main)
+        drawn(state, random.randint(1, 24), random.randint(1, 9), is_main=is_main)
+    grid = check_nothing_covers_the_grid(state, table, canvas)
+    check_cells(state, table, grid)
+    check_rivals_differ(table, grid)
     check_columns(state, table, canvas)
     check_counts(state, table, canvas)
-    margin = table.rows.pitch == TALL
-    assert all(margin < row.y < height - margin for row in table.rows.shown)
+    assert all(0 < row.y < height for row in table.rows.shown)
     for characters, styles in canvas.rows:
         for character, style in zip(characters, styles, strict=True):
             assert not character.isalnum() or cached_contrast(style) >= 4.5
-    drawn(state, random.randint(1, 24), random.randint(1, 9), is_main=is_main)
 
 
 pictures = given(
@@ -183,15 +271,10 @@ pictures = given(
 )
 
 
-@pytest.mark.thorough
-@settings(max_examples=30, suppress_health_check=[HealthCheck.too_slow])
+@settings(max_examples=60, suppress_health_check=[HealthCheck.too_slow])
 @pictures
 def test_picture_agrees_with_model(random, values, width, height, is_main):
     check(random, values, width, height, is_main)
-
-
-def test_a_remark_and_a_label_on_a_narrow_boundary_do_not_merge():
-    check(Random(10977), ["", "a" * 9, ""], width=37, height=9, is_main=True)
 
 
 @pytest.mark.slow
@@ -210,3 +293,12 @@ def test_shortened_values_fit_and_differ(texts, limit):
     for text, label in labels.items():
         assert width_of(label) <= limit
         assert label == text if width_of(text) <= limit else {"…", "#"} & set(label)
+
+
+@given(VALUES.map("x={}".format), st.integers(3, 20))
+def test_a_label_is_broken_into_lines_that_fit(text, width):
+    label = shortened([text], 2 * width)[text]
+    first, second = on_two_lines(label, width)
+    assert max(width_of(first), width_of(second)) <= width
+    if label.isascii() and label.isprintable():
+        assert (first + second).replace(" ", "") == label.replace(" ", "")

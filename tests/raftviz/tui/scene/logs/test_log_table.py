@@ -6,7 +6,16 @@ from raft.core.events import ConfigurationChanged
 from raft.wire.frames import FollowerProgress
 from raftviz.script.subject import Subject, parse_subject
 from raftviz.tui.scene.logs.labels import entry_text, shortened
-from tests.raftviz.tui.scene.logs.pictures import compact, crash, drawn, lines_of, members, state_of
+from tests.raftviz.tui.scene.logs.pictures import (
+    command_above,
+    compact,
+    crash,
+    drawn,
+    lines_of,
+    members,
+    state_of,
+    text_at,
+)
 from tests.raftviz.tui.scenes import noop, put
 
 FIGURE_7 = (
@@ -36,27 +45,19 @@ def line(lines, name):
     return next(row for row in lines if name in row)
 
 
-@pytest.mark.parametrize("width", [80, 100, 120])
-@pytest.mark.parametrize("is_main", [False, True])
-def test_figure_7_shows_every_index_apart_in_even_columns(width, is_main):
-    lines = lines_of(figure_7(), width, 17, is_main=is_main)
-    table, _ = drawn(figure_7(), width, 17, is_main=is_main)
-    assert len({column.width for column in table.columns}) == 1
-    assert lines[0].split()[:13] == ["index", *map(str, range(1, 13))]
-    assert line(lines, "S7").count("[t2") == 3
-    assert "][" not in "".join(lines)
-    assert "not committed" not in "".join(lines)
+@pytest.mark.parametrize("width", [55, 80, 100, 120])
+def test_a_figure_shows_every_index_and_sets_a_servers_term_apart(width):
+    state = figure_7()
+    state.lesson.subject = parse_subject("S7 as (f)")
+    table, canvas = drawn(state, width, 17, is_main=True)
+    terms = [text_at(table, canvas, 7, index).strip("[t ]") for index in range(1, 13)]
+    assert "".join(terms) == FIGURE_7[-1] + "·"
+    assert canvas.read(table.rows.shown[-1].y, 0, table.head.right).endswith("term 3  ")
 
 
-def test_first_conflict_is_shown_if_the_five_newest_indexes_leave_room():
-    newest = ["98", "99", "100", "101", "102"]
-    assert lines_of(figure_7(common=90), 26, 20)[0].split() == ["◄index", *newest]
-    assert lines_of(figure_7(common=90), 32, 20)[0].replace("…", " … ").split() == [
-        "◄index",
-        "94",
-        "…",
-        *newest,
-    ]
+def test_first_conflict_stays_in_view_beside_the_newest_indexes():
+    header = lines_of(figure_7(common=90), 26, 20)[0]
+    assert header.split() == ["◄index", "94", "…", "101", "102"]
 
 
 def test_logs_carry_the_labels_of_the_subject():
@@ -91,19 +92,59 @@ def test_progress_of_the_subject_is_stated_if_it_has_no_columns(width, subject, 
     assert note in "".join(lines_of(state, width, 14, is_main=True))
 
 
-def test_a_long_listed_command_takes_the_room_that_a_short_one_leaves():
-    log = [*writes(3), members(1, (1, 2, 3, 4, 5), (1, 2, 3)), put(1, "x", "new")]
-    assert " 4:{1–3}►{1–5}  5:x=new" in "".join(lines_of(state_of([log]), 26, 4))
+@pytest.mark.parametrize("width", [26, 46, 120])
+def test_a_long_command_takes_no_column_from_the_others(width):
+    def columns(value):
+        return drawn(state_of([[*writes(30), put(1, "x", value), *writes(1)]]), width, 14)[
+            0
+        ].columns
+
+    assert columns("long" * 20) == columns("1")
+
+
+def test_spare_room_goes_to_a_long_command():
+    table, canvas = drawn(state_of([[put(1, "x", "1"), put(1, "name", "a long value")]]), 80, 14)
+    assert canvas.read(1, table.column(2).x, table.column(2).right) == "name=a long value"
 
 
 @pytest.mark.parametrize(
-    ("rival", "label"),
-    [(put(2, "y", "7"), " 5:t1 x=5 vs t2 y=7"), (put(2, "x", "5"), " x=5 ╯")],
+    ("entry", "lines"),
+    [
+        (put(1, "colour", "blue"), ["colour", "=blue"]),
+        (put(1, "x", "north"), ["x=", "north"]),
+        (members(1, (1, 2, 3, 4, 5), (1, 2, 3)), ["{1–3}►", "{1–5}"]),
+        (members(1, (1, 2, 3), learners=(4, 5)), ["{1–3}", "○4 5"]),
+    ],
 )
-def test_an_index_is_spelled_out_with_each_command_that_a_server_has_there(rival, label):
-    last = put(2, "z", "1")
-    state = state_of([[*writes(5), last], [*writes(4), rival, last]])
-    assert label in "".join(lines_of(state, 26, 7))
+def test_a_narrow_column_has_its_command_on_two_lines(entry, lines):
+    table, canvas = drawn(state_of([[*writes(5), entry]] * 3), 26, 14)
+    column = table.column(6)
+    assert [canvas.read(y, column.x, column.right).strip() for y in (1, 2)] == lines
+
+
+def test_under_load_entries_shrink_to_their_terms():
+    state = state_of([writes(50)] * 3)
+    with_commands = len(drawn(state, 46, 14)[0].columns)
+    state.view.load = "load 100/s"
+    assert len(drawn(state, 46, 14)[0].columns) > with_commands
+    assert "x=" not in "".join(lines_of(state, 46, 14))
+
+
+@pytest.mark.parametrize("width", [26, 46, 120])
+def test_the_legend_names_no_term(width):
+    lines = lines_of(state_of([[noop(14)]] * 3), width, 16)
+    (legend,) = (line for line in lines if "committed" in line)
+    assert "14" not in legend
+
+
+@pytest.mark.parametrize(
+    ("rival", "above", "below"),
+    [(put(2, "y", "7"), "", ["x=5", "y=7"]), (put(2, "x", "5"), "x=5", ["", ""])],
+)
+def test_a_command_is_said_once_unless_the_logs_disagree(rival, above, below):
+    table, canvas = drawn(state_of([writes(5), [*writes(4), rival]]), 26, 9)
+    assert command_above(table, canvas, 5) == above
+    assert [text_at(table, canvas, server, 5, below=1) for server in (1, 2)] == below
 
 
 @pytest.mark.parametrize("term", [1, 2])
@@ -116,15 +157,15 @@ def test_entry_that_no_rival_can_replace_is_never_called_uncommitted(term):
 
 def test_entry_is_bracketed_until_its_own_server_knows_it_committed():
     lines = lines_of(state_of([writes(2)] * 2, commits=[2, 1], leader=1), 41, 6)
-    assert line(lines, "S1").split() == ["S1", "★", "t1", "x=1", "t1", "x=2", "2"]
-    assert line(lines, "S2").split() == ["S2", "t1", "x=1", "[t1", "x=2]", "1"]
+    assert line(lines, "S1").split() == ["S1", "★", "t1", "t1", "2"]
+    assert line(lines, "S2").split() == ["S2", "t1", "[", "t1", "]", "1"]
 
 
 def test_crashed_server_has_no_commit_index_and_keeps_committed_entries():
     state = state_of([writes(2)] * 2, commits=[1, 1])
     crash(state.view.servers[2])
     shown = line(lines_of(state, 41, 6), "S2")
-    assert shown.split() == ["S2", "×", "t1", "x=1", "[t1", "x=2]", "–"]
+    assert shown.split() == ["S2", "×", "t1", "[", "t1", "]", "–"]
 
 
 def test_lagging_log_says_where_it_ends():
@@ -140,9 +181,9 @@ def test_snapshot_stands_for_compacted_entries():
     assert "snapshot to index 4 (t1)" in line(lines_of(state, 80, 7), "S1")
 
 
-def test_snapshot_is_named_in_a_shrunk_column():
+def test_snapshot_is_named_in_one_narrow_column():
     state = state_of([writes(8)] * 2, commits=[8, 8])
-    compact(state.view.servers[1], 4)
+    compact(state.view.servers[1], 6)
     assert "snap" in line(lines_of(state, 26, 7), "S1")
 
 
@@ -171,10 +212,10 @@ def test_partition_groups_rows_at_the_given_boundary():
     assert "on 2 of 5: not committed" in below
 
 
-def test_state_machines_keep_their_lines_if_the_given_boundary_leaves_no_room():
+def test_rows_keep_their_gaps_if_the_given_boundary_leaves_no_room():
     state = state_of([writes(1)] * 5, sides=[(1, 2), (3, 4, 5)])
-    state.view.servers[1].machine.state.apply(1, put(1, "x", "1"))
-    assert "".join(lines_of(state, 26, 12, boundaries=[3])).count("state ") == 5
+    table, _ = drawn(state, 26, 13, boundaries=[4])
+    assert [row.y for row in table.rows.shown] == [2, 4, 7, 9, 11]
 
 
 def test_remark_of_figure_8():
@@ -190,7 +231,6 @@ def test_remark_of_figure_8():
     state.lesson.subject = Subject(entries=frozenset({(5, 2)}))
     lines = lines_of(state, 100, 20, is_main=True)
     assert "on 1 of 5: not committed" in "".join(lines)
-    assert ["┃" in line(lines, name) for name in ("S2", "S5")] == [False, True]
 
 
 def test_remark_counts_both_halves_of_a_joint_configuration():
@@ -224,17 +264,12 @@ def test_under_load_followers_share_one_row_whose_last_entry_is_in_view():
     state.view.load = "load 100/s"
     lines = lines_of(state, 26, 18)
     assert "119" in lines[0]
-    assert "[t1 x=9]" in line(lines, "S2–15")
+    assert line(lines, "S2–15").endswith("[t1 ]")
 
 
-def test_log_that_is_one_wide_entry_behind_shows_its_last_term():
-    log = [members(1, (1, 2, 3), learners=(4, 5)), members(1, (1, 2, 3, 4, 5), (1, 2, 3))]
-    assert line(lines_of(state_of([log, log[:1]]), 26, 9), "S2").split() == ["S2", "[t1]"]
-
-
-def test_brackets_enclose_no_padding():
-    lines = lines_of(state_of([[put(1, "x", "2")], [put(2, "x", "long")]]), 30, 9)
-    assert "[t1 x=2]" in line(lines, "S1")
+def test_a_missing_entry_is_a_dot():
+    table, canvas = drawn(state_of([writes(2), writes(1)]), 26, 9)
+    assert text_at(table, canvas, 2, 2) == "·"
 
 
 def test_remark_says_committed_if_any_server_has_committed_the_entry():
@@ -250,3 +285,17 @@ def test_short_logs_beside_the_cluster_show_only_commit_index():
 def test_nine_servers_keep_a_row_each():
     table, _ = drawn(state_of([writes(2)] * 9, leader=1), 100, 14, is_main=True)
     assert len(table.rows.shown) == 9
+
+
+@pytest.mark.parametrize(
+    ("width", "heads"),
+    [
+        (120, ["S1 ★ LEADER  term 1", "S2 follower  term 1", "S3 × crashed term 1"]),
+        (80, ["S1 ★ term 1", "S2   term 1", "S3 × term 1"]),
+    ],
+)
+def test_a_head_in_the_main_picture_spells_out_the_term(width, heads):
+    state = state_of([writes(1)] * 3, leader=1)
+    crash(state.view.servers[3])
+    table, canvas = drawn(state, width, 14, is_main=True)
+    assert [canvas.read(row.y, 0, table.head.right).strip() for row in table.rows.shown] == heads

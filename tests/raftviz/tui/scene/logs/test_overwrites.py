@@ -1,5 +1,7 @@
 """A write that another leader's entry replaces is seen in the logs, and is seen to go."""
 
+import re
+
 import pytest
 
 from raft.core.events import EntriesAppended, EntriesTruncated, TimerKind
@@ -15,14 +17,14 @@ from tests.raftviz.tui.scenes import noop, put
 @pytest.mark.thorough
 @pytest.mark.parametrize("size", [(80, 24), (120, 30)])
 @pytest.mark.parametrize(
-    ("scene", "text"), [("rival-writes", "[t2 x=1]"), ("lost-write", "x=1 overwritten")]
+    ("scene", "pattern"), [("rival-writes", r"\[ +t2 +\].*\n.* x=1 "), ("lost-write", "x=1 overwr")]
 )
-async def test_the_default_layout_shows_both_writes(scene, text, size):
+async def test_the_default_layout_shows_both_writes(scene, pattern, size):
     opened = await prepare(SCENES[scene], frames=0)
     async with opened(size) as (pilot, _):
-        picture = "".join(segment.text for row in rows_of(pilot.app) for segment in row)
-    assert picture.count(text) == 2
-    assert picture.count("t3 x=2") >= 3
+        picture = "\n".join("".join(segment.text for segment in row) for row in rows_of(pilot.app))
+    assert len(re.findall(pattern, picture)) == 2
+    assert re.search("index .* 4 .*\n.* x=2 ", picture)
 
 
 @pytest.mark.thorough
@@ -43,9 +45,9 @@ async def test_the_note_stays_until_the_next_action(action, stays):
     [
         ([noop(1)], 1, None),
         ([put(1, "x", "1"), put(1, "y", "2")], 1, "x=1, y=2 overwritten"),
-        ([put(1, "x", "1")] * 9, 1, "9 entries overwritten"),
-        ([put(1, "x", "long" * 9)], 1, "x=longlongl… overwritten"),
-        ([put(1, "x", "1")], 20, "◄ x=1 overwritten"),
+        ([put(1, "x", "1")] * 9, 1, "9 entries lost"),
+        ([put(1, "x", "long" * 9)], 1, "x=longlongl… lost"),
+        ([put(1, "x", "1")], 20, "1:x=1 overwritten"),
     ],
 )
 def test_a_narrow_panel_names_the_lost_values(lost, replacements, note):
@@ -53,5 +55,7 @@ def test_a_narrow_panel_names_the_lost_values(lost, replacements, note):
     state.view.servers[1].timer.kind = TimerKind.ELECTION  # or the view would ignore its events
     appended = EntriesAppended(1, (put(2, "z", "0"),) * replacements)
     state.fold(Stream().events((1, EntriesTruncated(1)), (1, appended)), 0.0)
-    notes = [line.strip() for line in lines_of(state, 26, 12) if "overwritten" in line]
+    notes = [
+        line.strip() for line in lines_of(state, 26, 12) if re.search("overwritten|lost", line)
+    ]
     assert notes == ([note] if note else [])

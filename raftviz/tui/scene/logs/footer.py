@@ -1,0 +1,355 @@
+"""Draws the text below the rows: remarks on entries, the state machines, and the legend.
+
+Each text takes the first blank place that fits it, so the most important is drawn first.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Sequence
+from typing import NamedTuple, assert_never
+
+from rich.style import Style
+
+from raft.core.messages import ServerId
+from raft.wire.frames import FollowerProgress
+from raftviz.tui.draw.canvas import Canvas, Piece, Pieces, first_that_fits, width_of_pieces
+from raftviz.tui.draw.theme import Palette
+from raftviz.tui.scene.boundary import DASH
+from raftviz.tui.scene.cards.face import face_of, without
+from raftviz.tui.scene.legend import fault_items
+from raftviz.tui.scene.logs.cells import UNSYNCED_MARK
+from raftviz.tui.scene.logs.machines import equal_states, shows_machines, state_pieces
+from raftviz.tui.scene.logs.marks.mark import Legend
+from raftviz.tui.scene.logs.remarks import CommitStatus, Remark, remark_on
+from raftviz.tui.scene.logs.rows import DENSE, Section
+from raftviz.tui.scene.logs.table import GUTTER, LogTable, OwnCommand
+from raftviz.tui.scene.sides import Side, groups_of, sides_of
+from raftviz.tui.state.screen import ScreenState
+
+_SIDE_LABEL_MARGIN = 6
+"""The width that the label of a side leaves free, for its arrow and for some of the boundary."""
+_MAX_LINES = 6
+"""The footer stays within this many lines below the rows."""
+_SEPARATION = 2
+"""The blanks between two texts on one line."""
+_STATE_TITLE = "state "
+_STATE_SEPARATOR = " · "
+
+
+def draw_footer(
+    canvas: Canvas, state: ScreenState, table: LogTable, legends: Sequence[Legend]
+) -> None:
+    """Draw the texts for which the rows leave room. ``legends`` explain the marks on the rows.
+
+    If some servers have no row, the only text is their number.
+    """
+    rows = table.rows
+    hidden = state.lesson.hidden
+    if rows.hidden:
+        _draw_hidden_count(canvas, state.palette, rows.hidden)
+    if rows.hidden or not rows.sections:
+        return
+    # A remark could give away the answer to a lesson's question.
+    if not state.lesson.asks_prediction and "commit" not in hidden:
+        _draw_remarks(canvas, state, table)
+    if table.is_main and rows.boundaries and "sides" not in hidden:
+        _draw_side_labels(canvas, state, rows.boundaries)
+
+    footer = _Footer(canvas, table)
+    for item in _faults_legend(state, table):
+        footer.add([item])
+    explains = hidden.isdisjoint(("commit", "terms"))
+    if explains and table.is_main and not table.shows_progress and not state.lesson.is_touring:
+        footer.add(_progress_forms(state))
+    if shows_machines(state):
+        _draw_states(footer, state)
+    if explains:
+        footer.add(_marks_legend_forms(state.palette, legends), from_bottom=True)
+        _draw_legend(footer, state.palette, table)
+
+
+def _draw_hidden_count(canvas: Canvas, palette: Palette, hidden: int) -> None:
+    """State on the last line how many servers have no row."""
+    short = f"… {hidden} more"
+    wordings = [short] if hidden == 1 else [f"{short} servers", short]
+    text = first_that_fits(wordings, canvas.width - GUTTER)
+    canvas.text(GUTTER, canvas.height - 1, text, palette.warn)
+
+
+class _Gap(NamedTuple):
+    """A blank run of one line."""
+
+    x: int
+    y: int
+    width: int
+
+
+class _Footer:
+    """The lines below the last row, which texts share."""
+
+    def __init__(self, canvas: Canvas, table: LogTable) -> None:
+        self._canvas = canvas.verbatim()
+        self._lines = list(table.rows.sections[-1].below[:_MAX_LINES])
+        # Beside the cluster, the last row seldom needs its second line.
+        last_line = table.rows.shown[-1].y + 1
+        is_short = len(self._lines) < 2 and not table.is_main and table.rows.pitch != DENSE
+        if is_short and canvas.is_free(0, last_line, canvas.width):
+            self._lines.insert(0, last_line)
+
+    def gaps(self) -> list[_Gap]:
+        """Return the blank runs at the start and at the end of each line, from the top."""
+        canvas = self._canvas
+        gaps = []
+        for y in self._lines:
+            blanks = [character == " " for character in canvas.rows[y][0]]
+            if all(blanks):
+                gaps.append(_Gap(GUTTER, y, canvas.width - GUTTER))
+                continue
+            before = blanks.index(False) - GUTTER - _SEPARATION
+            after = blanks[::-1].index(False) - _SEPARATION
+            gaps += [_Gap(GUTTER, y, before), _Gap(canvas.width - after, y, after)]
+        return gaps
+
+    def draw(self, gap: _Gap, pieces: Pieces) -> None:
+        self._canvas.spans(gap.x, gap.y, pieces)
+
+    def add(self, forms: Iterable[Pieces], *, from_bottom: bool = False) -> bool:
+        """Draw the first of ``forms`` that fits in a gap. Return whether one did.
+
+        A text that is added ``from_bottom`` stays in place while those above it come and go.
+        """
+        gaps = self.gaps()
+        if from_bottom:
+            gaps.sort(key=lambda gap: -gap.y)
+        for pieces in forms:
+            for gap in gaps:
+                spare = gap.width - width_of_pieces(pieces)
+                if spare >= 0:
+                    indent = 0 if gap.x == GUTTER else spare  # far from the text on its left
+                    self._canvas.spans(gap.x + indent, gap.y, pieces)
+                    return True
+        return False
+
+
+# --- The sides of a partition --------------------------------------------------------------------
+
+
+def _draw_side_labels(canvas: Canvas, state: ScreenState, boundaries: Sequence[int]) -> None:
+    """Label each side of a partition, on the boundary above it or, for the first side, below it."""
+    first_side, *later_sides = sides_of(state.view)
+    x = _draw_side_label(canvas, state.palette, first_side, arrow="▲", x=0, y=boundaries[0])
+    for side, y in zip(later_sides, boundaries, strict=False):
+        _draw_side_label(canvas, state.palette, side, arrow="▼", x=x, y=y)
+        x = 0  # only the first boundary has two labels
+
+
+def _draw_side_label(
+    canvas: Canvas, palette: Palette, side: Side, *, arrow: str, x: int, y: int
+) -> int:
+    """Say whether a side has a majority, if that fits in half a line. Return the x after it."""
+    label = first_that_fits(side.labels, canvas.width // 2 - _SIDE_LABEL_MARGIN)
+    text = f" {arrow} {label} "
+    meets_remark = canvas.read(y, x, x + len(text)).strip(DASH) != ""
+    if not label or meets_remark:
+        return x
+    style = palette.style("success" if side.is_majority else "error", bold=True)
+    return canvas.text(x, y, text, style)
+
+
+# --- Remarks -------------------------------------------------------------------------------------
+
+
+def _draw_remarks(canvas: Canvas, state: ScreenState, table: LogTable) -> None:
+    """Say below each side how many servers store one of its entries.
+
+    A partition or a highlighted entry always calls for such a remark. Otherwise the logs have one
+    only if they are the main picture, show their commands, and the entry is on a minority or is
+    left uncommitted from an older term.
+    """
+    view = state.view
+    is_called_for = bool(table.rows.boundaries or state.lesson.subject.entries)
+    has_only_terms = bool(state.lesson.example) or table.own_command is OwnCommand.NOWHERE
+    if not is_called_for and (not table.is_main or has_only_terms):
+        return
+    for section, side in zip(table.rows.sections, groups_of(view), strict=False):
+        servers = [view.servers[server] for server in side]
+        remark = remark_on(state.shown, servers, state.lesson.subject)
+        if remark is not None and (is_called_for or _is_telling(remark, view.term)):
+            _draw_remark(canvas, state.palette, table, section, remark)
+
+
+def _is_telling(remark: Remark, current_term: int) -> bool:
+    """Return whether a remark on an entry's copies is worth showing unasked.
+
+    It is, unless the entry is committed, or is from the current term and on a majority, and so is
+    merely waiting for replies in flight.
+    """
+    match remark.status:
+        case CommitStatus.COMMITTED:
+            return False
+        case CommitStatus.PENDING | CommitStatus.REPLACEABLE:
+            return remark.term < current_term
+        case CommitStatus.ON_MINORITY:
+            return True
+        case _:
+            assert_never(remark.status)
+
+
+def _draw_remark(
+    canvas: Canvas, palette: Palette, table: LogTable, section: Section, remark: Remark
+) -> None:
+    """Draw a remark such as ``on 3 of 5: committed`` beside a pointer to its column."""
+    column = table.column(remark.log_index)
+    y = _line_for_remark(canvas, table, section)
+    if column is None or y is None:
+        return
+    style = _remark_style(remark, palette)
+    for text in remark.wordings:
+        # The pointer may be anywhere in its column.
+        right_x = min(column.middle, canvas.width - len(f"▲ {text}"))
+        left_x = max(column.middle - len(f"{text} "), 0)
+        if right_x >= column.x:
+            canvas.text(right_x, y, f"▲ {text}", style)
+            return
+        if left_x + len(f"{text} ") < column.right:
+            canvas.text(left_x, y, f"{text} ▲", style)
+            return
+
+
+def _line_for_remark(canvas: Canvas, table: LogTable, section: Section) -> int | None:
+    """Return the first spare line of a section, else its last line if blank, else its boundary."""
+    if section.below:
+        return section.below.start
+    last_line = section.below.start - 1
+    if canvas.is_free(0, last_line, canvas.width):
+        return last_line
+    return section.below.start if section.below.start in table.rows.boundaries else None
+
+
+def _remark_style(remark: Remark, palette: Palette) -> Style:
+    """Return the style of a remark. An entry whose fate is still open has its term's colour."""
+    match remark.status:
+        case CommitStatus.COMMITTED:
+            colour = "success"
+        case CommitStatus.PENDING | CommitStatus.REPLACEABLE:
+            colour = palette.colours(remark.term).full
+        case CommitStatus.ON_MINORITY:
+            colour = "error"
+        case _:
+            assert_never(remark.status)
+    return palette.style(colour, bold=True)
+
+
+# --- The state machines --------------------------------------------------------------------------
+
+
+def _draw_states(footer: _Footer, state: ScreenState) -> None:
+    """Draw each different state once: on a line of its own, or else all in the widest gap."""
+    groups = equal_states(state)
+    gaps = footer.gaps()
+    if not groups or not gaps:
+        return
+    dim = state.palette.dim
+    widest = max(gaps, key=lambda gap: gap.width)
+    lines = [gap for gap in gaps if (gap.x, gap.width) == (widest.x, widest.width)]
+    room = widest.width - len(_STATE_TITLE)
+    if len(groups) <= len(lines):
+        title = _STATE_TITLE
+        for gap, group in zip(lines, groups, strict=False):
+            if pieces := state_pieces(state, group, room):
+                footer.draw(gap, [(title, dim), *pieces])
+                title = " " * len(_STATE_TITLE)
+        return
+
+    line: list[Piece] = []
+    for number, group in enumerate(groups):
+        share = room // (len(groups) - number)
+        separator = _STATE_SEPARATOR if line else ""
+        pieces = state_pieces(state, group, share - len(separator))
+        if not pieces:  # some of the states alone would pass for all
+            footer.add([[("states differ", dim)]])
+            return
+        line += [(separator, dim), *pieces]
+        room -= len(separator) + width_of_pieces(pieces)
+    footer.draw(widest, [(_STATE_TITLE, dim), *line])
+
+
+# --- matchIndex and nextIndex --------------------------------------------------------------------
+
+
+def _progress_forms(state: ScreenState) -> list[Pieces]:
+    """Return ways to state the leader's matchIndex and nextIndex for the highlighted followers.
+
+    If a lesson highlights an index of every log, that is all followers.
+    """
+    view = state.view
+    if not view.leader or not view.settings.supports.full_state:
+        return []
+    subject = state.lesson.subject
+    highlighted = {*subject.servers, *(server for server, _ in subject.entries)}
+    records = view.servers[view.leader].progress.values()
+    shown = [record for record in records if record.follower in highlighted or None in highlighted]
+    wordings = _progress_wordings(view.leader, shown) if shown else ()
+    return [[(state.lesson.example.relabel(text), state.palette.text)] for text in wordings]
+
+
+def _progress_wordings(leader: ServerId, records: Sequence[FollowerProgress]) -> Sequence[str]:
+    """Return ways to state a leader's records of some followers, the longest first."""
+    in_full = "; ".join(
+        f"for S{record.follower}: matchIndex {record.match_index}, nextIndex {record.next_index}"
+        for record in records
+    )
+    pairs = "  ".join(
+        f"S{record.follower} {record.match_index}/{record.next_index}" for record in records
+    )
+    return f"S{leader} keeps {in_full}", f"matchIndex/nextIndex  {pairs}", f"match/next  {pairs}"
+
+
+# --- The legend ----------------------------------------------------------------------------------
+
+
+def _faults_legend(state: ScreenState, table: LogTable) -> list[Pieces]:
+    """Return each mark of a fault that the table shows, with its meaning."""
+    palette = state.palette
+    servers = [row.server for row in table.rows.shown]
+    indexes = [column.log_index for column in table.columns]
+    items: list[Pieces] = []
+    unsynced = [server for server in servers if any(index in server.unsynced for index in indexes)]
+    if unsynced:
+        is_lost = all(server.disk.lost_power for server in unsynced)
+        meaning = " not synced: lost" if is_lost else " not synced"
+        items.append([(UNSYNCED_MARK, palette.warn_bold), (meaning, palette.dim)])
+    if table.is_main and table.rows.pitch == DENSE:  # no line below a card names its fault
+        faces = [without(face_of(server, state.view), state.lesson.hidden) for server in servers]
+        items += fault_items(faces, palette)
+    return items
+
+
+def _marks_legend_forms(palette: Palette, legends: Sequence[Legend]) -> list[Pieces]:
+    """Return the long and the short explanation of the marks of AppendEntries."""
+    forms: list[Pieces] = []
+    for meanings in zip(*(legend.meanings for legend in legends), strict=True):
+        pieces: list[Piece] = []
+        for legend, meaning in zip(legends, meanings, strict=True):
+            separator = " " * _SEPARATION if pieces else ""
+            pieces += [(separator, palette.dim), (legend.sample, legend.style)]
+            pieces.append((f" {meaning}", palette.dim))
+        forms.append(pieces)
+    return forms
+
+
+def _draw_legend(footer: _Footer, palette: Palette, table: LogTable) -> None:
+    """Explain the cells, on one line or on two.
+
+    The sample cells are grey and empty. With a term, they would read as claims about that term.
+    """
+    committed = [("███ = known committed", palette.dim)]
+    uncommitted = [("[ ]", palette.strong), (" = not yet", palette.dim)]
+    both = [*committed, ("  ", palette.dim), *uncommitted]
+    is_bare = any(column.width < len("[t1]") for column in table.columns)
+    notation = [("  number" if is_bare else "  t", palette.strong), (" = term", palette.dim)]
+    if not footer.add([both + notation, both], from_bottom=True):
+        lines = [gap for gap in footer.gaps() if gap.width >= width_of_pieces(committed)]
+        if len(lines) >= len((committed, uncommitted)):
+            footer.draw(lines[-2], committed)
+            footer.draw(lines[-1], uncommitted)

@@ -1,0 +1,108 @@
+"""Places each row's marks: on the line below its entries or, if there is none, to their right."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Sequence
+
+from raftviz.tui.draw.canvas import Canvas, first_that_fits, width_of
+from raftviz.tui.scene.logs.marks.appends import draw_traveller, marks_of, travellers
+from raftviz.tui.scene.logs.marks.entries import overwrite_marks, skip_marks
+from raftviz.tui.scene.logs.marks.mark import Legend, Mark
+from raftviz.tui.scene.logs.marks.votes import vote_marks
+from raftviz.tui.scene.logs.rows import DENSE, LogRow
+from raftviz.tui.scene.logs.table import LogTable
+from raftviz.tui.state.screen import ScreenState
+
+
+def draw_marks(canvas: Canvas, state: ScreenState, table: LogTable) -> list[Legend]:
+    """Draw the marks of all rows that find a blank place. Return the legends that they need.
+
+    Only the main picture shows messages. Elsewhere, the cluster does.
+    """
+    if "terms" in state.lesson.hidden:
+        return []
+    shows_messages = table.is_main and "rpcs" not in state.lesson.hidden
+    moving = travellers(state, table) if shows_messages else []
+    votes = vote_marks(state) if shows_messages else {}
+    for traveller in moving:
+        draw_traveller(canvas, state, traveller)
+
+    legends = {}
+    for row in table.rows.shown:
+        of_messages = []
+        for traveller in moving:
+            if traveller.follower.y == row.y:
+                of_messages += marks_of(traveller, state, table)
+        vote = votes.get(row.server.id)
+        is_unanimous = all(votes.get(server.id) == vote for server in row.servers)
+        if vote is not None and is_unanimous and not of_messages:
+            of_messages.append(vote)
+        marks = [
+            *overwrite_marks(state, row.server, is_busy=bool(of_messages)),
+            *of_messages,
+            *skip_marks(state, table, row.server),
+        ]
+        draw = _draw_beside if table.rows.pitch == DENSE else _draw_below
+        for mark in draw(canvas, table, row, marks):
+            if mark.legend is not None:
+                legends[mark.legend.meanings] = mark.legend
+    return list(legends.values())
+
+
+def _draw_below(canvas: Canvas, table: LogTable, row: LogRow, marks: Sequence[Mark]) -> list[Mark]:
+    """Draw each mark in the longest wording that finds a blank place. Return those drawn."""
+    drawn = []
+    y = row.y + 1
+    for mark in marks:
+        for x, text in _places(canvas, table, mark):
+            margin = 0 if mark.fills_column else len(" ")
+            left = max(x - margin, table.head.right)
+            right = min(x + width_of(text) + margin, canvas.width)
+            is_inside = x >= table.head.right and x + width_of(text) <= canvas.width
+            if is_inside and canvas.is_free(left, y, right - left):
+                canvas.verbatim().text(x, y, text, mark.style)
+                drawn.append(mark)
+                break
+    return drawn
+
+
+def _places(canvas: Canvas, table: LogTable, mark: Mark) -> Iterator[tuple[int, str]]:
+    """Yield each x and text with which a mark can be drawn below its row, the best first.
+
+    A mark stays under its column. If that is out of view or taken, the mark names its index.
+    """
+    column = None if mark.log_index is None else table.column(mark.log_index)
+    if column is not None and mark.fills_column:
+        text = first_that_fits(mark.wordings, column.width)
+        if text:
+            spare = column.width - width_of(text)
+            yield column.x + spare // 2, text
+        return
+    for text in mark.wordings:
+        if column is not None:
+            spare = column.width - width_of(text)
+            for x in (column.x + spare // 2, column.x + spare, column.x):
+                yield max(min(x, canvas.width - width_of(text)), table.head.right), text
+        if not mark.fills_column:
+            named = _with_index(mark, text)
+            for x in range(table.head.right, canvas.width - width_of(named) + 1):
+                yield x, named
+
+
+def _with_index(mark: Mark, text: str) -> str:
+    return text if mark.log_index is None else f"{mark.log_index}:{text}"
+
+
+def _draw_beside(canvas: Canvas, table: LogTable, row: LogRow, marks: Sequence[Mark]) -> list[Mark]:
+    """Draw the marks one after another, to the right of all columns. Return those drawn."""
+    drawn = []
+    x = table.columns[-1].right if table.columns else table.right
+    right = table.right if table.numbers else canvas.width
+    for mark in marks:
+        x += len(" ")
+        text = first_that_fits((_with_index(mark, text) for text in mark.wordings), right - x)
+        if not text or not canvas.is_free(x, row.y, width_of(text)):
+            break
+        x = canvas.verbatim().text(x, row.y, text, mark.style)
+        drawn.append(mark)
+    return drawn

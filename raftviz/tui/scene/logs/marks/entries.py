@@ -1,0 +1,68 @@
+"""Marks the entries that a follower has deleted (§5.3), or that a state machine has skipped."""
+
+from __future__ import annotations
+
+from raft.core.messages import EntryKind
+from raftviz.model.key_value import is_placeholder
+from raftviz.model.server_view import ServerView
+from raftviz.tui.scene.logs.labels import labels_of
+from raftviz.tui.scene.logs.machines import is_fresh, shows_machines
+from raftviz.tui.scene.logs.marks.mark import Mark
+from raftviz.tui.scene.logs.table import LogTable, is_figure
+from raftviz.tui.state.screen import ScreenState
+
+_UNNAMED = "overwritten", "replaced", "gone"
+"""The forms of the mark that name no value, longest first."""
+_MAX_NAMED = 3
+"""The most values that a mark lists. More are counted."""
+_VALUE_LIMIT = 12
+"""The width to which a lost value is shortened."""
+
+
+def overwrite_marks(state: ScreenState, server: ServerView, *, is_busy: bool) -> list[Mark]:
+    """Mark any entries that were just deleted, and lost values until the user's next action.
+
+    The row ``is_busy`` if it shows a message or a vote, which an old mark must not displace.
+    """
+    truncated = server.log.truncated
+    is_news = is_fresh(truncated, server, state)
+    # A figure has no values, and an old mark could answer a lesson's question.
+    names_values = not is_figure(state) and not state.lesson.asks_prediction
+    names = _lost_values(state, server) if names_values else []
+    if names and (is_news or not is_busy):
+        first = min(state.shown.overwrites.deleted[server.id])
+    elif truncated is not None and is_news:
+        first = truncated.indexes.start
+    else:
+        return []
+    named = [f"{name} {verb}" for name in names for verb in ("overwritten", "lost")]
+    return [Mark((*named, *_UNNAMED), state.palette.fill_bad, first)]
+
+
+def _lost_values(state: ScreenState, server: ServerView) -> list[str]:
+    """Return ways to name the values that a server deleted, longest first; none without a value."""
+    deleted = state.shown.overwrites.deleted.get(server.id, {})
+    values = [
+        entry
+        for entry in deleted.values()
+        if entry.kind is not EntryKind.NOOP and not is_placeholder(entry)
+    ]
+    names = []
+    if 0 < len(values) <= _MAX_NAMED:
+        labels = labels_of(values, _VALUE_LIMIT)
+        names.append(", ".join(labels[entry] for entry in values))
+    if len(values) > 1:
+        names.append(f"{len(deleted)} entries")
+    return names
+
+
+def skip_marks(state: ScreenState, table: LogTable, server: ServerView) -> list[Mark]:
+    """Mark the entries that the state machine skipped, such as duplicates of a client's command."""
+    if not shows_machines(state):
+        return []
+    indexes = (column.log_index for column in table.columns)
+    return [
+        Mark(("skipped", "skip"), state.palette.fill_ask, index)
+        for index in indexes
+        if index in server.machine.state.skipped and server.log.has(index)
+    ]

@@ -1,0 +1,30 @@
+"""A mark: a short text about one row of the table, and usually about one of its indexes."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from typing import NamedTuple
+
+from rich.style import Style
+
+
+class Legend(NamedTuple):
+    """What the footer says about a mark that does not explain itself."""
+
+    sample: str
+    style: Style
+    meanings: tuple[str, str]
+    """The long explanation, and the short one."""
+
+
+class Mark(NamedTuple):
+    """A short text about a row."""
+
+    wordings: Sequence[str]
+    """The forms of the text, longest first."""
+    style: Style
+    log_index: int | None = None
+    """The index that the text is about, if any."""
+    fills_column: bool = False
+    """Whether the text stands for an entry, and so is drawn exactly in its column or not at all."""
+    legend: Legend | None = None
