@@ -146,7 +146,11 @@ class _FileOrScenario(click.Path):
 )
 @click.option("--from", type=ValueType(DURATION_SYNTAX), metavar="TIME", help="Where a gif starts.")
 @click.option("--until", type=ValueType(DURATION_SYNTAX), metavar="TIME", help="Where a gif ends.")
-@click.option("--scene", metavar="SCENE", help="A number, a title, a range like 2-4, or all.")
+@click.option(
+    "--scene",
+    metavar="SCENES",
+    help="Numbers, ranges or titles, like 1,4-6, or all. Logs also have parts, like figure,reason.",
+)
 @click.option(
     "--show",
     type=click.Choice(list(_PICTURES)),

@@ -33,7 +33,7 @@ from raftviz.export.figure.content import figure_of_problem
 from raftviz.export.scenario import SESSION_COMMENT
 from raftviz.recording.chapters import last_cluster, recorded_events
 from raftviz.script.loader import FOR_PROGRAM, load_script
-from raftviz.script.logs import problem_walkthrough
+from raftviz.script.logs import as_excerpt, problem_walkthrough
 from raftviz.script.parser import MAX_BYTES, ScriptError
 from raftviz.script.walkthrough import SHEBANG, Scene, Walkthrough
 from raftviz.slides.clips import Clip, SlidesError, recorded_span, script_span
@@ -145,7 +145,12 @@ def _script_clips(request: SlidesRequest) -> list[Clip]:
         clips = scene_clips(walkthrough, options, scenes, show)
     if by_milestones:
         return _divided(clips[0], request.scene)
-    return [script_span(clips, request.start or 0.0, request.end)] if request.is_timed else clips
+    if request.is_timed:
+        return [script_span(clips, request.start or 0.0, request.end)]
+    if walkthrough.logs:
+        excerpt = as_excerpt(walkthrough, scenes)
+        return [replace(clip, scene=scene) for clip, scene in zip(clips, excerpt, strict=True)]
+    return clips
 
 
 def _divided(run: Clip, choice: str | None) -> list[Clip]:

@@ -31,6 +31,7 @@ from raftviz.commands.clients import ClientCommand
 from raftviz.commands.language import is_blank, numbered_commands
 from raftviz.commands.scripts import Expect, Until
 from raftviz.diagnosis.origin import Origin
+from raftviz.exam.answers.parts import DeckPart
 from raftviz.model.explain.clients.requests import is_stranded
 from raftviz.model.text.typography import visible
 from raftviz.model.view import ClusterView
@@ -60,6 +61,8 @@ class Scene:
     example: Example = NO_EXAMPLE
     notes: tuple[str, ...] = ()
     """Sentences that tell the author how the scene's logs were read. No slide shows them."""
+    part: DeckPart | None = None
+    """What the scene contributes, if the walkthrough was written for given logs."""
 
     @property
     def annotated_caption(self) -> str:

@@ -28,12 +28,10 @@ def scene_advice(
 ) -> str:
     """Return what to export instead of these scenes: the first of them, or a span of one."""
     scenes = shown_scenes(walkthrough)
-    fitting = [clip.scene for clip in clips[: error.fitting_clips]]
-    numbers = [number for number, scene in enumerate(scenes, 1) if scene in fitting]
-    if len(numbers) == 1:
-        return f"this part fits: --scene {numbers[0]}"
+    fitting = [clip.scene.lines for clip in clips[: error.fitting_clips]]
+    numbers = [number for number, scene in enumerate(scenes, 1) if scene.lines in fitting]
     if numbers:
-        return f"this part fits: --scene {numbers[0]}-{numbers[-1]}"
+        return f"this part fits: --scene {scene_list(numbers)}"
     start = round(clips[error.fitting_clips].start, 3)
     try:
         # A span is cut from the last cluster of the whole script, so it is measured there.
@@ -44,6 +42,14 @@ def scene_advice(
     except SlidesError:
         pass  # no span can be exported
     return _DIVIDE
+
+
+def scene_list(numbers: Sequence[int]) -> str:
+    """Return ascending numbers in the syntax of ``--scene``, such as ``1,4-6``."""
+    firsts = [number for number in numbers if number - 1 not in numbers]
+    lasts = [number for number in numbers if number + 1 not in numbers]
+    ranges = zip(firsts, lasts, strict=True)
+    return ",".join(str(first) if first == last else f"{first}-{last}" for first, last in ranges)
 
 
 def _last_millisecond_before(time: float) -> float:

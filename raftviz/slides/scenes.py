@@ -35,9 +35,9 @@ def shown_scenes(walkthrough: Walkthrough) -> list[Scene]:
 def scene_clips(
     walkthrough: Walkthrough, options: LabOptions, wanted: Sequence[Scene], show: ShowProgress
 ) -> list[Clip]:
-    """Run a script in this process, and return the clips of some consecutive scenes.
+    """Run a script in this process, and return the clips of the wanted scenes.
 
-    Raises SlidesError and LabError.
+    They must be in the script's order. Raises SlidesError and LabError.
     """
     scenes = walkthrough.scenes[: walkthrough.scenes.index(wanted[-1]) + 1]
     _check_waiting(scenes)
@@ -46,7 +46,7 @@ def scene_clips(
     for number, position in enumerate(walkthrough.ends[: len(clips)]):
         if position <= walkthrough.opens_at:  # a set-up is not meant to be watched
             clips[number] = _still(clips[number])
-    return _starting_at(clips, scenes.index(wanted[0]))
+    return _only(clips, wanted)
 
 
 def _still(clip: Clip) -> Clip:
@@ -54,11 +54,17 @@ def _still(clip: Clip) -> Clip:
     return replace(clip, before=[*clip.before, *clip.events], events=(), start=clip.end)
 
 
-def _starting_at(clips: Sequence[Clip], number: int) -> list[Clip]:
-    """Return the clips from this one on. The events of the earlier ones lead up to it."""
-    skipped = [event for clip in clips[:number] for event in (*clip.before, *clip.events)]
-    first, *later = clips[number:]
-    return [replace(first, before=[*skipped, *first.before]), *later]
+def _only(clips: Sequence[Clip], wanted: Sequence[Scene]) -> list[Clip]:
+    """Return the clips of the wanted scenes. The events of a skipped one lead up to the next."""
+    kept = []
+    skipped: list[Event] = []
+    for clip in clips:
+        if clip.scene in wanted:
+            kept.append(replace(clip, before=[*skipped, *clip.before]))
+            skipped = []
+        else:
+            skipped += [*clip.before, *clip.events]
+    return kept
 
 
 def _check_waiting(scenes: Iterable[Scene]) -> None:

@@ -7,6 +7,7 @@ from __future__ import annotations
 
 from collections.abc import Iterable, Iterator
 from dataclasses import replace
+from typing import NamedTuple
 
 from raft.core.quorum import majority
 from raftviz.exam.answers import conclusions, staging
@@ -14,6 +15,7 @@ from raftviz.exam.answers.answer import LogsAnswer, find_run
 from raftviz.exam.answers.conclusions import Conclusion, EntryLoss
 from raftviz.exam.answers.leader import Repair, Request
 from raftviz.exam.answers.leader_report import hint_text
+from raftviz.exam.answers.parts import DeckPart
 from raftviz.exam.answers.problem import format_problem
 from raftviz.exam.answers.unseen import live_voters
 from raftviz.exam.logs import Log, Logs, last_term, recency, starts_with, with_log
@@ -22,28 +24,41 @@ from raftviz.exam.reading.labels import leadership
 from raftviz.exam.script import Director, ids, reboot
 from raftviz.exam.terms import LeaderTerm, election_text, replication_texts, term_text
 
+REWIND_NOTICE = "Back to the original logs and term. "
+"""How a caption starts if its scene is an alternative to the previous ones."""
 _PAIR = 2
 
 
-def scenes_before_arrival(answer: LogsAnswer) -> int:
-    """Return how many scenes precede that of the given logs: the start, and each past term."""
-    return 1 + len(answer.analysis.past)
+class WalkthroughScript(NamedTuple):
+    """The script of an answer, and the part to which each of its scenes belongs."""
+
+    text: str
+    parts: tuple[DeckPart, ...]
 
 
-def walkthrough_text(answer: LogsAnswer) -> str:
+def walkthrough_script(answer: LogsAnswer) -> WalkthroughScript:
     """Return a script with a scene for each term, and one for the logs, which must be possible.
 
     Further scenes show an acting leader's repairs. Without one, they show who cannot win, and then
     how an unsafe entry is lost, or else a winner. Each starts from the given logs and term.
     The last scenes show where the logs match, what is committed or safe, and how an entry is lost.
     """
-    return "".join(f"{line}\n" for line in _Writer(answer).lines())
+    writer = _Writer(answer)
+    text = "".join(f"{line}\n" for line in writer.lines())
+    return WalkthroughScript(text, tuple(writer.parts))
+
+
+def walkthrough_text(answer: LogsAnswer) -> str:
+    """Return the text of ``walkthrough_script``."""
+    return walkthrough_script(answer).text
 
 
 class _Writer:
     """Writes the scenes in order, while its director tracks the state of the servers."""
 
     def __init__(self, answer: LogsAnswer) -> None:
+        self.parts: list[DeckPart] = []
+        """The part of each scene that has been written."""
         self._answer = answer
         self._problem = answer.problem
         self._names = staging.live_names(answer.problem)
@@ -60,9 +75,9 @@ class _Writer:
         yield f"# Logs: {format_problem(self._problem)}"
         yield from self._start_scene()
         for term in answer.analysis.past:
-            yield from self._term_heading(term)
+            yield from self._term_heading(DeckPart.HISTORY, term)
             yield from self._checked(staging.past_commands(term, answer, director))
-        yield from _heading("The logs", " ".join(self._outlook()))
+        yield from self._heading(DeckPart.FIGURE, "The logs", " ".join(self._outlook()))
         yield from self._checked(staging.arrival_commands(answer, director))
         self._given_terms = dict(director.terms)
         if self._problem.acting_leader is None:
@@ -73,10 +88,16 @@ class _Writer:
         if any(self._problem.logs):
             yield from self._closing_scenes()
 
-    def _still_scene(self, conclusion: Conclusion) -> Iterator[str]:
+    def _heading(self, part: DeckPart, title: str, caption: str, subject: str = "") -> list[str]:
+        """Start a scene of a part, and return its comment."""
+        self.parts.append(part)
+        highlight = [f"# @subject {subject}"] if subject else []
+        return ["", f"# @scene {title}", *highlight, f"# {caption}"]
+
+    def _still_scene(self, part: DeckPart, conclusion: Conclusion) -> Iterator[str]:
         """Yield a scene that only shows the given logs."""
         caption = f"{self._rewind_notice()}{conclusion.caption}"
-        yield from _heading(conclusion.title, caption, conclusion.subject)
+        yield from self._heading(part, conclusion.title, caption, conclusion.subject)
         yield from self._rewind()
         yield f"expect leader == {self._problem.acting_leader or 0}"
 
@@ -89,17 +110,18 @@ class _Writer:
         logs = "All logs are empty"
         if names.hides(0):
             logs = f"All logs are equal before index {names.first_index}"
+        self.parts.append(DeckPart.HISTORY)
         yield from ("", "# @layout logs", "# @scene Start")
         yield f"# @example {staging.example_text(self._answer)}"
         yield f"# {logs}: servers that follow Figure 2 can reach the given logs from here."
         yield f"begin {staging.live_settings(self._answer)}"
         yield from staging.start_commands(self._answer, self._director)
 
-    def _term_heading(self, term: LeaderTerm, premise: str = "") -> list[str]:
+    def _term_heading(self, part: DeckPart, term: LeaderTerm, premise: str = "") -> list[str]:
         """Return the heading of a term that is about to be played."""
         caption = f"{premise.rstrip()} {term_text(term, self._director.logs, self._names)}".lstrip()
         subject = self._entries([(term.leader, len(term.log)), *term.sent])
-        return _heading(f"Term {term.term}", caption, subject)
+        return self._heading(part, f"Term {term.term}", caption, subject)
 
     def _entries(self, entries: Iterable[tuple[int, int]]) -> str:
         """Return the subject for pairs of a server and a position in its log, or 0 for none."""
@@ -152,7 +174,7 @@ class _Writer:
         if len(self._problem.logs) == _PAIR:
             yield from self._comparison_scene()
         yield from self._later_term_scene()
-        yield from self._winners_scene()
+        yield from self._winners_scene(DeckPart.REASON)
         for loser in self._losers():
             yield from self._defeat_scene(loser)
         yield from self._future_scenes() if self._answer.analysis.future else self._victory_scene()
@@ -163,7 +185,7 @@ class _Writer:
 
     def _rewind_notice(self) -> str:
         """Return how a caption starts if its scene is an alternative to the previous ones."""
-        return "Back to the original logs and term. " if self._has_moved_on else ""
+        return REWIND_NOTICE if self._has_moved_on else ""
 
     def _rewind(self) -> Iterator[str]:
         """Yield the command that returns to the given logs and term, if a scene has left them."""
@@ -198,7 +220,8 @@ class _Writer:
         """Yield a scene that compares the last entries of a pair of logs."""
         logs = self._problem.logs
         subject = self._entries((server, len(log)) for server, log in enumerate(logs, 1))
-        yield from _heading("More up-to-date", _comparison_text(logs, self._names), subject)
+        caption = _comparison_text(logs, self._names)
+        yield from self._heading(DeckPart.REASON, "More up-to-date", caption, subject)
         yield "expect leader == 0"
 
     def _later_term_scene(self) -> Iterator[str]:
@@ -212,10 +235,10 @@ class _Writer:
                 f"Raft cannot produce these logs by term {latest}: {obstacle}. "
                 "They arise only if a later leader replicates old entries."
             )
-            yield from _heading(f"Impossible in term {latest}", caption)
+            yield from self._heading(DeckPart.REASON, f"Impossible in term {latest}", caption)
             yield "expect leader == 0"
 
-    def _winners_scene(self) -> Iterator[str]:
+    def _winners_scene(self, part: DeckPart) -> Iterator[str]:
         """Yield a scene that names each possible winner's voters, if some server denies one."""
         names = self._names
         winners = self._winners()
@@ -234,7 +257,7 @@ class _Writer:
             who = "all running servers" if voters == self._up() else names.servers(voters)
             sentences.append(f"{names.servers(equals)} {verb} the votes of {who}.")
         subject = ", ".join(f"S{winner}" for winner in winners)
-        yield from self._still_scene(Conclusion("Who can win", " ".join(sentences), subject))
+        yield from self._still_scene(part, Conclusion("Who can win", " ".join(sentences), subject))
 
     def _defeat(self, candidate: int) -> Conclusion:
         """Say which more up-to-date servers deny a candidate its majority."""
@@ -253,7 +276,8 @@ class _Writer:
     def _defeat_scene(self, candidate: int) -> Iterator[str]:
         """Yield the scene in which a server campaigns, and loses."""
         defeat = self._defeat(candidate)
-        yield from _heading(defeat.title, self._rewind_notice() + defeat.caption, defeat.subject)
+        caption = self._rewind_notice() + defeat.caption
+        yield from self._heading(DeckPart.ELECTIONS, defeat.title, caption, defeat.subject)
         yield from self._rewind()
         self._has_moved_on = True
         yield from self._director.hold_election(candidate, self._next_term, self._up(candidate))
@@ -278,7 +302,8 @@ class _Writer:
             log=log,
             sent=tuple((server, len(log)) for server in behind),
         )
-        yield from self._term_heading(term, self._rewind_notice() + self._invention())
+        premise = self._rewind_notice() + self._invention()
+        yield from self._term_heading(DeckPart.ELECTIONS, term, premise)
         yield from self._rewind()
         self._has_moved_on = True
         yield from self._checked(self._director.take_office(term))
@@ -290,13 +315,13 @@ class _Writer:
         self._has_moved_on = True
         if down := self._problem.down:
             caption = f"No server is down after the restart of {self._names.servers(down)}."
-            yield from _heading("Restart", notice + caption)
+            yield from self._heading(DeckPart.REASON, "Restart", notice + caption)
             yield from preparation
             yield from (f"restart {server}" for server in down)
             preparation = []
             notice = ""
         for term in self._answer.analysis.future:
-            yield from self._term_heading(term, notice + self._invention())
+            yield from self._term_heading(DeckPart.REASON, term, notice + self._invention())
             notice = ""
             yield from self._checked([*preparation, *self._director.lead(term), "drop all"])
             preparation = reboot(term.leader)  # it leads until its scene has been seen
@@ -310,11 +335,11 @@ class _Writer:
         yield from self._match_scene()
         if leader is not None:
             yield from self._cluster_scene(conclusions.commitment(answer, leader, self._names))
-            yield from self._winners_scene()
+            yield from self._winners_scene(DeckPart.ELECTIONS)
             for loser in self._losers():
                 defeat = self._defeat(loser)
                 caption = f"In a new election, {defeat.caption}"
-                yield from self._still_scene(defeat._replace(caption=caption))
+                yield from self._still_scene(DeckPart.ELECTIONS, defeat._replace(caption=caption))
         elif len(self._problem.logs) <= _PAIR:
             return
         if answer.analysis.safe_index is not None:
@@ -334,12 +359,12 @@ class _Writer:
         else:
             owner = problem.leader or self._answer.newest
             match = conclusions.match_with(owner, problem.logs, self._names)
-        yield from self._still_scene(match)
+        yield from self._still_scene(DeckPart.MATCHING, match)
 
     def _cluster_scene(self, conclusion: Conclusion) -> Iterator[str]:
         """Yield the scene of a conclusion that depends on the invented logs too."""
         caption = f"{self._invention()} {conclusion.caption}".lstrip()
-        yield from self._still_scene(conclusion._replace(caption=caption))
+        yield from self._still_scene(DeckPart.REASON, conclusion._replace(caption=caption))
 
     def _loss_scenes(self, loss: EntryLoss) -> Iterator[str]:
         """Yield the election and the replication of each term that leads to an entry's loss."""
@@ -360,7 +385,8 @@ class _Writer:
                 given = self._answer.analysis.logs
                 sentences.append(conclusions.loss_text(loss.prefix, given, names))
                 subject = f"index {names.index(len(loss.prefix))}"
-            yield from _heading(f"Term {term.term}: replication", " ".join(sentences), subject)
+            title = f"Term {term.term}: replication"
+            yield from self._heading(DeckPart.REASON, title, " ".join(sentences), subject)
             yield from self._checked([*director.replicate(term), "drop all"])
 
     def _rival_scene(
@@ -380,7 +406,8 @@ class _Writer:
             sentences.append(f"Its log ended with the {last}: no voter's was more up-to-date.")
         electorate = (term.leader, *term.voters)
         subject = self._entries((server, len(logs[server - 1])) for server in electorate)
-        yield from _heading(f"Term {term.term}: election", " ".join(sentences), subject)
+        title = f"Term {term.term}: election"
+        yield from self._heading(DeckPart.REASON, title, " ".join(sentences), subject)
         commands += self._director.elect(term)
         if not term.sent:
             commands.append("drop all")
@@ -400,7 +427,7 @@ class _Writer:
             caption = _request_caption(follower, log, request, self._names)
             if number == len(repair.requests) and repair.log != director.logs[leader - 1]:
                 caption += " Its extra entries stay until a new entry conflicts with them."
-            yield from _heading(title, caption, f"S{leader}, S{follower}")
+            yield from self._heading(DeckPart.REPAIRS, title, caption, f"S{leader}, S{follower}")
             if number == 1:
                 yield f"fire {leader}"
                 if others:
@@ -409,12 +436,6 @@ class _Writer:
             yield f"deliver AppendEntriesReply {follower} -> {leader}"
         director.logs = with_log(director.logs, follower, repair.log)
         yield f"expect {director.condition}"
-
-
-def _heading(title: str, caption: str, subject: str = "") -> list[str]:
-    """Return the comment that starts a scene."""
-    highlight = [f"# @subject {subject}"] if subject else []
-    return ["", f"# @scene {title}", *highlight, f"# {caption}"]
 
 
 def _comparison_text(pair: Logs, names: Names) -> str:

@@ -5,7 +5,9 @@ from itertools import pairwise
 
 import pytest
 
+from raftviz.exam.answers.walkthrough import REWIND_NOTICE
 from raftviz.export.figure.drawing import figure_svg
+from raftviz.script.logs import as_excerpt, logs_walkthrough
 from tests.raftviz.cli.test_main import raftviz
 from tests.raftviz.export.test_figure import elements, words
 
@@ -18,6 +20,13 @@ Leader (term 8): 1 1 1 4 4 5 5 6 6 6
 (d): 1 1 1 4 4 5 5 6 6 6 7 7
 (e): 1 1 1 4 4 4 4
 (f): 1 1 1 2 2 2 3 3 3 3 3
+"""
+FIGURE_8_C = """\
+S1 (leader, term 4): 1 1 2 4
+S2: 1 1 2
+S3: 1 1 2
+S4: 1 1
+S5: 1 1 3 3 3
 """
 JOINT_CONSENSUS = """\
 #!raftviz run --servers 3
@@ -43,9 +52,10 @@ def deck(tmp_path, monkeypatch):
             file = tmp_path / "logs.txt"
             file.write_text(source, encoding="utf-8")
             source = str(file)
+        shots.clear()
         result = raftviz("export", source, "--to", "pdf", *options)
         assert result.exit_code == 0, (result.stderr, result.exception)
-        return shots
+        return list(shots)
 
     monkeypatch.setattr("raftviz.slides.formats.pdf_file", collect)
     return export
@@ -126,3 +136,55 @@ def test_a_second_election_in_one_term_is_marked_as_an_alternative(deck):
     captions = {shot.title: shot.caption for shot in deck("A: 1\nB: 1 2\nC: 1 3")}
     assert not captions["A cannot win"].startswith("Back to")
     assert captions["Term 4"].startswith("Back to the original logs and term. ")
+
+
+REASON = ["What is committed", "What is safe", "Term 5: election", "Term 5: replication"]
+
+
+@pytest.mark.thorough_variants
+@pytest.mark.parametrize(
+    ("source", "choice", "titles"),
+    [
+        (FIGURE_8_C, "figure,reason", ["The logs", *REASON]),
+        (FIGURE_8_C, "1,11,14-16", ["The logs", *REASON]),
+        (FIGURE_8_C, "what is safe, 1, Figure", ["The logs", "What is safe"]),
+        (
+            FIGURE_8_C,
+            "elections,matching",
+            ["Where the logs match", "Who can win", "S4 cannot win"],
+        ),
+        ("1 | 1 | 1\n", "history,1", ["Start", "Term 1", "The logs"]),
+        ("1 2 | 1\n", "figure,reason", ["The logs", "More up-to-date"]),
+        ("figure-7", "Terms 2, 3", ["Terms 2, 3"]),
+    ],
+    ids=["parts", "numbers", "any order", "other parts", "history", "no leader", "comma in title"],
+)
+def test_a_list_selects_scenes_in_the_order_of_the_deck(deck, source, choice, titles):
+    assert [shot.title for shot in deck(source, "--scene", choice)] == titles
+
+
+@pytest.mark.thorough
+@pytest.mark.parametrize(
+    ("source", "numbers"), [(FIGURE_8_C, [1, 5, 9, 11, 16]), ("figure-8", [2, 5, 8])]
+)
+def test_a_selected_page_shows_what_it_shows_in_the_whole_deck(deck, source, numbers):
+    whole = deck(source)
+    selected = deck(source, "--scene", ",".join(map(str, numbers)))
+    expected = [whole[number - 1].picture.rows for number in numbers]
+    assert [shot.picture.rows for shot in selected] == expected
+
+
+@pytest.mark.thorough_variants
+@pytest.mark.parametrize(("choice", "is_announced"), [("3,11", True), ("1,10", False)])
+def test_a_return_to_the_given_logs_is_announced_only_if_a_page_left_them(
+    deck, choice, is_announced
+):
+    _, second = deck(FIGURE_8_C, "--scene", choice)
+    assert second.caption.startswith(REWIND_NOTICE) == is_announced
+
+
+@pytest.mark.thorough_variants
+@pytest.mark.parametrize("logs", [FIGURE_8_C, FIGURE_7, "1 | 1 2 | 1 3", "1 2 | 1 | 1 3; down S1"])
+def test_an_excerpt_of_all_scenes_keeps_every_caption(logs):
+    walkthrough = logs_walkthrough(logs)
+    assert as_excerpt(walkthrough, walkthrough.scenes) == list(walkthrough.scenes)

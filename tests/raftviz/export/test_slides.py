@@ -11,11 +11,13 @@ import resvg_py
 from PIL import Image, ImageSequence
 
 from raftviz.api.trust import Trusted
+from raftviz.cli.scene_choice import LONG_DECK
 from raftviz.exam.answers.problem import read_problem
 from tests.journeys.audience import audience_of
 from tests.journeys.test_journeys import AT_ONCE, LECTURING, SMALL, TWO_LEADERS
 from tests.raftviz.cli.test_main import raftviz
 from tests.raftviz.export.test_export import STORY, record
+from tests.raftviz.export.test_pages import FIGURE_8_C
 from tests.raftviz.web.browser import CHROMIUM, browser
 
 FAILOVER = """\
@@ -121,6 +123,14 @@ def test_messages_that_a_script_delivers_travel(shots):
     ("text", "options", "error"),
     [
         (FAILOVER, "--to pdf --scene 3", "2  Failover"),
+        (FAILOVER, "--to pdf --scene 1,3", "'3' is not a number or an ascending range within 1-2"),
+        (FAILOVER, "--to pdf --scene 2-1", "'2-1' is not a number or an ascending range"),
+        (FAILOVER, "--to pdf --scene 1,,2", "--scene 1,,2: an item is empty"),
+        (FAILOVER, "--to pdf --scene 1,all", "'all' cannot be part of a list"),
+        (FAILOVER, "--to pdf --scene 1,reason", "no scene has the title 'reason'"),
+        (FAILOVER * 2, "--to pdf --scene failover", "several scenes have the title"),
+        ("1 | 1 | 1", "--to pdf --scene figure,repairs", "have no scene or part 'repairs'"),
+        ("1 | 1 | 1", "--to pdf --scene rason", "parts: history, figure, matching, reason."),
         (FAILOVER, "--to pdf --from 1s", "--from applies to gif"),
         (FAILOVER, "--to gif --from 2s --until 1s", "later than --from"),
         (FAILOVER, "--to gif --scene 1 --until 1s", "cannot be combined"),
@@ -342,6 +352,33 @@ def test_a_long_recording_is_exported_in_parts(shots, monkeypatch):
     export("a.raftviz --to pdf --scene 3-4")
     assert_pages(shots, "wins term 1", "x=1 succeeds", "crashed", "wins term")
     assert ["crashed" in text_of(shot) for shot in shots] == [False, False, True, True]
+    shots.clear()
+    export("a.raftviz --to pdf --scene 1,3")
+    assert_pages(shots, "wins term 1", "crashed")
+
+
+@pytest.mark.parametrize(
+    ("text", "advice"),
+    [
+        (FIGURE_8_C, "only the 5 of the figure and its reason, add --scene figure,reason"),
+        ("# A scene\nheal all\n" * LONG_DECK, "--scene 1,4-6"),
+        (
+            "wait settled\n" + "kill 1\nwait 10ms\nrestart 1\nwait 10ms\n" * LONG_DECK,
+            "--scene 1,4-6",
+        ),
+    ],
+    ids=["logs", "scenes", "milestones"],
+)
+@pytest.mark.thorough_variants
+def test_export_of_a_long_deck_says_how_to_select_scenes(script, shots, text, advice):
+    script.write_text(text)
+    assert advice in export("a.txt --to pdf")
+    assert "--scene" not in export("a.txt --to pdf --scene 1")
+
+
+@pytest.mark.thorough
+def test_export_of_a_short_deck_gives_no_advice(shots):
+    assert "--scene" not in export("a.txt --to pdf")
 
 
 @pytest.mark.thorough
