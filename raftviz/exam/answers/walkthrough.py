@@ -151,6 +151,8 @@ class _Writer:
             yield f"Index 1 stands for index {problem.table.first_index}."
         if problem.unseen:
             yield self._invention()
+        elif problem.acting_leader is None and len(problem.logs) == _PAIR:
+            yield from self._assumed_size()  # a pair is usually an excerpt of a larger cluster
         if self._answer.repairs:
             yield "How are the other logs repaired, and which entries are committed?"
         elif problem.acting_leader is None and analysis.future:
@@ -166,6 +168,12 @@ class _Writer:
             return ""
         logs = "an invented log" if len(unseen) == 1 else "invented logs"
         return f"This assumes {logs} for {self._names.servers(unseen)}."
+
+    def _assumed_size(self) -> Iterator[str]:
+        """Yield the sentence that takes the logs for the whole cluster, unless that is stated."""
+        problem = self._problem
+        if problem.stated_servers is None and not problem.unseen:
+            yield f"This assumes that these {problem.servers} servers are the whole cluster."
 
     # --- Elections -------------------------------------------------------------------------------
 
@@ -362,8 +370,8 @@ class _Writer:
         yield from self._still_scene(DeckPart.MATCHING, match)
 
     def _cluster_scene(self, conclusion: Conclusion) -> Iterator[str]:
-        """Yield the scene of a conclusion that depends on the invented logs too."""
-        caption = f"{self._invention()} {conclusion.caption}".lstrip()
+        """Yield the scene of a conclusion that depends on the cluster's size and invented logs."""
+        caption = " ".join([self._invention(), *self._assumed_size(), conclusion.caption]).lstrip()
         yield from self._still_scene(DeckPart.REASON, conclusion._replace(caption=caption))
 
     def _loss_scenes(self, loss: EntryLoss) -> Iterator[str]:
