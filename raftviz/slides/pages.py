@@ -17,6 +17,7 @@ from raftviz.export.figure.marks import (
 from raftviz.model.view import ClusterView, Flight
 from raftviz.slides.clips import Clip
 from raftviz.slides.playback import ClipPlayback
+from raftviz.slides.seats import bands_of_pages, sides_after
 from raftviz.slides.shots import BOTH, Shot, narration, slide_recorder
 from raftviz.tui.draw.layout import LOGS
 from raftviz.tui.output.svg import Rows
@@ -28,7 +29,8 @@ def page_shots(clips: Sequence[Clip], theme: str, pictures: tuple[str, ...]) -> 
     with slide_recorder(clips, theme, pictures or BOTH) as recorder:
         state = recorder.explorer.state
         playback = ClipPlayback(state)
-        for clip in clips:
+        for clip, bands in zip(clips, bands_of_pages(list(sides_after(clips))), strict=True):
+            state.lesson.bands = bands
             flights = list(state.view.flights.values())
             playback.skip(clip)
             scene = clip.scene

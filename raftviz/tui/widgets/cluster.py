@@ -24,7 +24,7 @@ from raftviz.tui.scene.cards.parts import draw_brackets
 from raftviz.tui.scene.clients import Client, clients_of, draw_client, wire_of
 from raftviz.tui.scene.frame import Frame
 from raftviz.tui.scene.legend import draw_legend, draw_summary
-from raftviz.tui.scene.seats import Seating, seating
+from raftviz.tui.scene.seats import Seating, seating_in_bands
 from raftviz.tui.scene.sides import Side, cluster_configuration, count, groups_of, sides_of
 from raftviz.tui.scene.wires.paint import (
     draw_chips,
@@ -142,7 +142,8 @@ class ClusterPanel(Panel):
         view = state.view
         split = state.selection.pending_split
         sides = sides_of(view, None if split is None else split.groups)
-        seats = seating(tuple(side.servers for side in sides), canvas.width, canvas.height)
+        groups = tuple(side.servers for side in sides)
+        seats = seating_in_bands(groups, state.lesson.bands, canvas.width, canvas.height)
         frame = self._frame(seats)
         self._glide.advance(seats, state.real_now if state.animation.enabled else None)
         state.animation.gliding = self._glide.is_moving
@@ -233,7 +234,7 @@ class ClusterPanel(Panel):
     def _seating(self) -> Seating:
         """Return the places of the cards at the panel's present size."""
         width, height = self.content_size
-        return seating(groups_of(self.state.view), width, height)
+        return seating_in_bands(groups_of(self.state.view), self.state.lesson.bands, width, height)
 
     def _frame(self, seats: Seating) -> Frame:
         """Return the state from which the wires and the messages on them are drawn."""

@@ -93,7 +93,7 @@ class PathFinder:
 
         That path has few options, so the paths between the cards keep clear of it.
         """
-        if self._seating.boundaries:
+        if self._seating.has_bands:
             return Footprint()
         (ring,) = self._seating.groups
         (client,) = self._seating.clients
@@ -125,7 +125,7 @@ class PathFinder:
         They leave the card's bottom edge to its other wires. The left one has to pass the client,
         so it decides the shape of both. The result is empty if there are no such paths.
         """
-        if self._seating.boundaries or len(self._cards) < MIN_SERVERS_FOR_MIRRORING:
+        if self._seating.has_bands or len(self._cards) < MIN_SERVERS_FOR_MIRRORING:
             return {}
         (ring,) = self._seating.groups
         top_server, right_server, *_, left_server = ring

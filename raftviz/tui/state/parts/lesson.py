@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from dataclasses import dataclass
 
+from raft.core.messages import ServerId
 from raftviz.script.example import NO_EXAMPLE, Example
 from raftviz.script.subject import NO_SUBJECT, Subject
 from raftviz.tui.draw.canvas import Piece, Pieces
@@ -31,6 +32,8 @@ class LessonPresentation:
     """What the current step of a lesson or walkthrough points at."""
     example: Example = NO_EXAMPLE
     """The labels and indexes of the typed logs that a lesson or walkthrough shows."""
+    bands: tuple[tuple[ServerId, ...], ...] = ()
+    """The servers that a deck seats together, whether or not a partition divides them now."""
     set_up_end: int = 0
     """The sequence number of the last event that set up the ``example``."""
     in_class: bool = False
