@@ -21,6 +21,7 @@ from raftviz.slides.seats import bands_of_pages, sides_after
 from raftviz.slides.shots import BOTH, Shot, narration, slide_recorder
 from raftviz.tui.draw.layout import LOGS
 from raftviz.tui.output.svg import Rows
+from raftviz.tui.state.screen import ScreenState
 
 
 def page_shots(clips: Sequence[Clip], theme: str, pictures: tuple[str, ...]) -> list[Shot]:
@@ -37,16 +38,17 @@ def page_shots(clips: Sequence[Clip], theme: str, pictures: tuple[str, ...]) -> 
             shows_only_logs = pictures == (LOGS,) if pictures else scene.layout == LOGS
             picture: Rows | LogsFigure
             if shows_only_logs and not state.is_guessed:
-                picture = _figure(clip, flights, state.view)
+                picture = _figure(clip, flights, state)
             else:
                 picture = recorder.screen()
             shots.append(Shot(scene.title, picture, scene.caption or narration(state)))
     return _with_one_layout(shots)
 
 
-def _figure(clip: Clip, flights: Sequence[Flight], view: ClusterView) -> LogsFigure:
+def _figure(clip: Clip, flights: Sequence[Flight], state: ScreenState) -> LogsFigure:
     """Return the logs after a clip. Short logs show their commands; an example brings its own."""
     scene = clip.scene
+    view = state.view
     longest = max((server.log.last_index for server in view.servers.values()), default=0)
     return figure_of_cluster(
         view,
@@ -54,6 +56,7 @@ def _figure(clip: Clip, flights: Sequence[Flight], view: ClusterView) -> LogsFig
         scene.example,
         commands=not scene.example and longest <= MAX_COLUMNS_WITH_COMMANDS,
         replies=_replies(clip, flights, view),
+        is_committed=state.shows_as_committed,
     )
 
 

@@ -2,16 +2,17 @@
 
 from __future__ import annotations
 
-from collections.abc import Collection, Mapping, Sequence
+from collections.abc import Callable, Collection, Mapping, Sequence
 from dataclasses import dataclass
 
 from raft.core.events import Role
 from raft.core.membership import Configuration, ConfigurationError
-from raft.core.messages import Entry, EntryKind
+from raft.core.messages import Entry, EntryKind, Term
 from raft.printable import printable
 from raftviz.exam.answers.problem import LogsProblem
 from raftviz.exam.reading.labels import leadership
 from raftviz.export.figure.marks import FigureReply, Replies
+from raftviz.model.active_faults.bundles import partition_of
 from raftviz.model.key_value import command_text
 from raftviz.model.server.log import LogView
 from raftviz.model.server_view import ServerView
@@ -25,6 +26,11 @@ MAX_COLUMNS_WITH_COMMANDS = 8
 MAX_COMMAND = 12
 """The most characters of a command in a box."""
 
+Sides = tuple[tuple[int, ...], ...]
+"""The servers on each side of a partition."""
+CommitTest = Callable[[ServerView, int, Term], bool]
+"""Returns whether a server's entry of some index and term is known to be committed."""
+
 
 @dataclass(frozen=True, slots=True)
 class FigureEntry:
@@ -33,7 +39,9 @@ class FigureEntry:
     term: int
     command: str = ""
     is_committed: bool = False
+    """Whether the entry is known to be committed. Its box is then filled, else outlined."""
     is_highlighted: bool = False
+    """Whether the entry is a subject, which shades its column."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -69,6 +77,8 @@ class FigureLayout:
     replies_left: int
     width: int
     height: int
+    has_commit_legend: bool = False
+    """Whether the first line below the rows explains filled and outlined entries."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -79,11 +89,21 @@ class LogsFigure:
     rows: tuple[FigureRow, ...]
     layout: FigureLayout | None = None
     """The layout that the figure shares with the others of a deck; None if it stands alone."""
+    sides: Sides = ()
+    """Empty unless the network is partitioned."""
+    has_fixed_order: bool = False
+    """Whether the rows keep the order of their source, even if that scatters a side."""
 
     @property
     def has_commits(self) -> bool:
         """Whether any entry is marked as committed, which calls for the legend."""
         return any(entry.is_committed for row in self.rows for entry in row.entries.values())
+
+    @property
+    def highlighted_indexes(self) -> set[int]:
+        """The indexes at which some log has a highlighted entry."""
+        entries = (item for row in self.rows for item in row.entries.items())
+        return {index for index, entry in entries if entry.is_highlighted}
 
 
 def figure_of_problem(problem: LogsProblem) -> LogsFigure:
@@ -118,6 +138,10 @@ def _leader_words(label: str, term: int | None) -> list[str]:
     return words
 
 
+def _is_within_commit_index(server: ServerView, index: int, term: Term) -> bool:
+    return index <= server.commit_index
+
+
 def figure_of_cluster(
     view: ClusterView,
     subject: Subject = NO_SUBJECT,
@@ -125,6 +149,7 @@ def figure_of_cluster(
     *,
     commands: bool = False,
     replies: Replies | None = None,
+    is_committed: CommitTest = _is_within_commit_index,
 ) -> LogsFigure:
     """Return a cluster's logs, with the highlights, labels and first index of a scene.
 
@@ -132,7 +157,9 @@ def figure_of_cluster(
     hide a configuration or a difference between two entries. Long logs are cut to their marked or
     latest entries.
     """
-    return _ClusterFigure(view, subject, example, replies or {}, commands=commands).figure()
+    return _ClusterFigure(
+        view, subject, example, replies or {}, is_committed, commands=commands
+    ).figure()
 
 
 class _ClusterFigure:
@@ -144,6 +171,7 @@ class _ClusterFigure:
         subject: Subject,
         example: Example,
         replies: Replies,
+        is_committed: CommitTest,
         *,
         commands: bool,
     ) -> None:
@@ -151,6 +179,7 @@ class _ClusterFigure:
         self._subject = subject
         self._example = example
         self._replies = replies
+        self._is_committed = is_committed
         self._servers = [view.servers[server] for server in sorted(view.servers)]
         self._checks = [reply.check for reply in replies.values() if reply.check is not None]
         self._shows_commits = not _invents_commits(self._servers, example)
@@ -161,7 +190,12 @@ class _ClusterFigure:
 
     def figure(self) -> LogsFigure:
         """Return the figure."""
-        return LogsFigure(self._indexes, tuple(map(self._row, self._servers)))
+        return LogsFigure(
+            self._indexes,
+            tuple(map(self._row, self._servers)),
+            sides=_sides(self._view),
+            has_fixed_order=bool(self._example or self._subject.labels),
+        )
 
     def _shown_indexes(self, columns: int) -> range:
         ends: list[int] = [server.log.last_index for server in self._servers]
@@ -201,16 +235,16 @@ class _ClusterFigure:
         return FigureEntry(
             entry.term,
             self._command(server, index, entry),
-            is_committed=self._shows_commits and index <= server.commit_index,
+            is_committed=self._shows_commits and self._is_committed(server, index, entry.term),
             is_highlighted=self._is_highlighted(server, index),
         )
 
     def _is_highlighted(self, server: ServerView, index: int) -> bool:
-        """Return whether an entry is the subject, or the leader's side of the only check."""
+        """Return whether an entry is the subject: by default, the leader's in the only check."""
+        if self._subject.entries:
+            return self._subject.has_entry(server.id, index)
         is_checked = {check.prev_log_index for check in self._checks} == {index}
-        if is_checked and server.id == self._view.leader:
-            return True
-        return self._subject.has_entry(server.id, index)
+        return is_checked and server.id == self._view.leader
 
     def _command(self, server: ServerView, index: int, entry: Entry) -> str:
         if entry.kind is EntryKind.CONFIGURATION:
@@ -220,6 +254,13 @@ class _ClusterFigure:
         if index in self._indexes_with_commands:
             return printable(command_text(entry), MAX_COMMAND)
         return ""
+
+
+def _sides(view: ClusterView) -> Sides:
+    """Return the sides of a cluster's partition, or nothing if all its servers are connected."""
+    cut = {ends for ends, link in view.links.items() if link.blocked}
+    sides, _ = partition_of(cut, tuple(view.servers))
+    return tuple(sides) if len(sides) > 1 else ()
 
 
 def _invents_commits(servers: Sequence[ServerView], example: Example) -> bool:

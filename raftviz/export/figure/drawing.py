@@ -1,4 +1,8 @@
-"""Draws a figure of logs as SVG, with only plain shapes and text, which any editor can open."""
+"""Draws a figure of logs as SVG, with only plain shapes and text, which any editor can open.
+
+The marks are those of the screen. A filled entry is known to be committed, and an outlined one is
+not. The subject is a shaded column, and a partition is a dashed line between rows.
+"""
 
 from __future__ import annotations
 
@@ -14,15 +18,22 @@ from raftviz.export.figure.layout import (
     EMPTY,
     GAP,
     HEADING,
+    INSET,
     LARGE,
     LEGEND,
+    LINE_HEIGHT,
     MARGIN,
     MARK_RADIUS,
     MARK_WIDTH,
     MEDIUM,
+    OUTLINE_LEGEND,
     PADDING,
+    SAMPLE_WIDTH,
     SMALL,
+    boundaries,
     layout_of,
+    legend_width,
+    partition_legend,
     row_top,
     text_width,
 )
@@ -32,13 +43,20 @@ FONTS = "Helvetica, Arial, 'Liberation Sans', 'DejaVu Sans', 'Noto Sans', sans-s
 MAX_ENLARGEMENT = 1 / 400
 """The largest scale per unit of a given width, which keeps a box within a tenth of that width."""
 
-_COMMIT_BAR = 2
-_THIN, _THICK = 1.5, 4.0
+_THIN, _OUTLINE, _THICK = 1.5, 2.0, 4.0
+_SAMPLE = 20
+"""The width of a mark in the legend."""
+_FILLED_SAMPLE = FigureEntry(term=1, is_committed=True)
+_OUTLINED_SAMPLE = FigureEntry(term=1)
+_DASHES = "8 4"
+_HEADING_HEIGHT = LINE_HEIGHT - GAP / 2
 _BASELINE = 0.36
 """How far the baseline lies below the middle of a digit, as a share of the font size."""
+_TERM_Y, _COMMAND_Y = 12, 28
+"""The middles of the two lines of an entry with a command, from the top of its box."""
 _SNAPSHOT = "snapshot"
 _GREEN, _RED, _BLUE = "#12925f", "#e0402a", "#2f81f7"
-"""The colours of success, refusal and nextIndex, which stand out on both white and black."""
+"""The colours of success, of a refusal or partition, and of nextIndex, on white or black."""
 _TICK = "m-4.5 0.5 l3 3 l6 -7"
 _CROSS = "m-3.5 -3.5 l7 7 m0 -7 l-7 7"
 _ARROWHEAD = "m0 -6 l9 12 h-18 z"
@@ -54,7 +72,23 @@ class FigureColours:
     dim: str = "#000000"
     """The colour of indexes, remarks, and the label of a server that is down."""
     term_fill: Callable[[int], str] | None = None
-    """Returns the colour of a term's boxes, on which ``ink`` must be readable."""
+    """Returns the colour of a term's committed entries, on which ``ink`` must be readable."""
+    term_outline: Callable[[int], str] | None = None
+    """Returns the colour of the outline of a term's other entries."""
+    filling: str = "#bbbbbb"
+    """The colour of a snapshot and, without ``term_fill``, of a committed entry."""
+    shade: str = "#eeeeee"
+    """The colour of a subject's column."""
+    deep_shade: str = "#777777"
+    """The colour around the entries of that column which the subject names."""
+
+    def of_entry(self, entry: FigureEntry) -> tuple[str, str]:
+        """Return the fill and the outline of an entry's box."""
+        if entry.is_committed:
+            fill = self.term_fill(entry.term) if self.term_fill else self.filling
+            return fill, fill
+        outline = self.term_outline(entry.term) if self.term_outline else self.ink
+        return self.background, outline
 
 
 BLACK_ON_WHITE = FigureColours()
@@ -103,21 +137,59 @@ class _Drawing:
 
     def elements(self) -> list[str]:
         """Return the SVG elements, from the top down."""
-        figure, dim = self._figure, self._colours.dim
-        y = MARGIN + MEDIUM / 2
-        elements = []
-        indexes = range(figure.indexes.start, max(self._edges))
-        if indexes:
-            elements.append(_text(HEADING, (self._layout.labels_right, y), MEDIUM, dim, "end"))
-        elements += (_text(str(index), (self._centre(index), y), MEDIUM, dim) for index in indexes)
-        for row in figure.rows:
-            top = row_top(self._layout.servers.index(row.server))
+        elements = [*self._shades(), *self._heading(), *self._partition()]
+        for row in self._figure.rows:
+            top = self._top(row)
             elements += ["<g>", *self._label(row, top), *self._log(row, top)]
             elements += [*self._reply(row, top), "</g>"]
-        if figure.has_commits:
-            y = self.height - MARGIN - SMALL / 2
-            elements.append(self._commit_bar(self._left, self._left + BOX, y - _COMMIT_BAR / 2))
-            elements.append(_text(LEGEND, (self._left + BOX, y), SMALL, dim, "start"))
+        return [*elements, *self._legend()]
+
+    def _top(self, row: FigureRow) -> int:
+        return row_top(self._layout.servers.index(row.server))
+
+    def _partition(self) -> list[str]:
+        """Return a dashed line above each row that is on another side than the previous one."""
+        tops = map(row_top, boundaries(self._figure.sides, self._layout.servers))
+        return [_dashes(MARGIN, self.width - MARGIN, top - GAP / 2) for top in tops]
+
+    def _shades(self) -> list[str]:
+        """Return the subject's columns. They are darker around the entries that it names."""
+        colours = self._colours
+        bottom = row_top(len(self._layout.servers)) - GAP / 2
+        indexes = sorted(self._figure.highlighted_indexes)
+        elements = [self._band(index, MARGIN, bottom, colours.shade) for index in indexes]
+        for row in self._figure.rows:
+            top = self._top(row) - GAP / 2
+            for index, entry in row.entries.items():
+                if entry.is_highlighted:
+                    elements.append(self._band(index, top, top + BOX + GAP, colours.deep_shade))
+        return elements
+
+    def _band(self, index: int, top: float, bottom: float, colour: str) -> str:
+        """Return a stretch of a column. Its crisp edges leave no seam beside another."""
+        left = self._edges[index]
+        width = self._edges[index + 1] - left
+        return (
+            f'<rect x="{left}" y="{top:g}" width="{width}" height="{bottom - top:g}" '
+            f'fill="{colour}" shape-rendering="crispEdges"/>'
+        )
+
+    def _heading(self) -> list[str]:
+        """Return the row of indexes, in which those of the subject are highlighted."""
+        colours = self._colours
+        indexes = range(self._figure.indexes.start, max(self._edges))
+        if not indexes:
+            return []
+        y = MARGIN + _HEADING_HEIGHT / 2
+        highlighted = self._figure.highlighted_indexes
+        elements = [_text(HEADING, (self._layout.labels_right, y), MEDIUM, colours.dim, "end")]
+        for index in indexes:
+            at = self._centre(index), y
+            if index in highlighted:
+                elements.append(self._band(index, MARGIN, MARGIN + _HEADING_HEIGHT, colours.ink))
+                elements.append(_text(str(index), at, MEDIUM, colours.background, bold=True))
+            else:
+                elements.append(_text(str(index), at, MEDIUM, colours.dim))
         return elements
 
     def _label(self, row: FigureRow, top: int) -> list[str]:
@@ -136,9 +208,8 @@ class _Drawing:
             elements.append(_text("…", (self._left - ELLIPSIS_WIDTH / 2, y), MEDIUM, dim))
         if row.compacted:
             elements += self._snapshot(row.compacted, top)
-        # Highlighted boxes come last, so that no neighbour covers their thick outline.
-        for index in sorted(row.entries, key=lambda index: row.entries[index].is_highlighted):
-            elements += self._entry(row.entries[index], index, top, is_down=row.is_down)
+        for index, entry in row.entries.items():
+            elements += self._entry(entry, index, top)
         if row.has_later:
             x = self._edges[self._figure.indexes.stop] + ELLIPSIS_WIDTH / 2
             elements.append(_text("…", (x, y), MEDIUM, dim))
@@ -177,7 +248,7 @@ class _Drawing:
         index = check.prev_log_index
         if index not in self._figure.indexes:
             return []
-        left, right = self._edges[index], self._edges[index + 1]
+        left, right = self._sides_of_box(index)
         colour = _GREEN if is_success else _RED
         frame = _box(left, right, top, "none", colour, _THICK)
         badge = _badge(right, top + PADDING, is_success=is_success)
@@ -193,37 +264,72 @@ class _Drawing:
         return [_arrowhead(self._centre(check.next_index), top + BOX)]
 
     def _snapshot(self, indexes: range, top: int) -> list[str]:
-        left, right = self._edges[indexes.start], self._edges[indexes.stop]
+        """Return one box for the compacted entries. It is filled, because they are committed."""
+        left = self._edges[indexes.start] + INSET
+        right = self._edges[indexes.stop] - INSET
         colours = self._colours
         name = _SNAPSHOT if text_width(_SNAPSHOT, SMALL) <= right - left else "snap"
         return [
-            _box(left, right, top, colours.background, colours.dim, _THIN),
-            _text(name, ((left + right) / 2, top + BOX / 2), SMALL, colours.dim),
+            _box(left, right, top, colours.filling, colours.filling, _OUTLINE),
+            _text(name, ((left + right) / 2, top + BOX / 2), SMALL, colours.ink),
         ]
 
-    def _entry(self, entry: FigureEntry, index: int, top: int, *, is_down: bool) -> list[str]:
+    def _entry(self, entry: FigureEntry, index: int, top: int) -> list[str]:
         colours = self._colours
-        left, right, x = self._edges[index], self._edges[index + 1], self._centre(index)
-        fill = colours.term_fill(entry.term) if colours.term_fill else colours.background
-        outline = colours.dim if is_down else colours.ink
-        elements = [
-            _box(left, right, top, fill, outline, _THICK if entry.is_highlighted else _THIN)
-        ]
-        term, bold = str(entry.term), entry.is_highlighted
+        left, right = self._sides_of_box(index)
+        x = self._centre(index)
+        fill, outline = colours.of_entry(entry)
+        elements = [_box(left, right, top, fill, outline, _OUTLINE)]
+        term = str(entry.term)
+        bold = entry.is_highlighted
         if entry.command:
-            elements.append(_text(term, (x, top + BOX / 4), MEDIUM, colours.ink, bold=bold))
-            elements.append(_text(entry.command, (x, top + BOX * 3 / 5), SMALL, colours.ink))
+            elements.append(_text(term, (x, top + _TERM_Y), MEDIUM, colours.ink, bold=bold))
+            elements.append(_text(entry.command, (x, top + _COMMAND_Y), SMALL, colours.ink))
         else:
             elements.append(_text(term, (x, top + BOX / 2), LARGE, colours.ink, bold=bold))
-        if entry.is_committed:
-            elements.append(self._commit_bar(left, right, top + BOX - PADDING - _COMMIT_BAR))
         return elements
 
-    def _commit_bar(self, left: int, right: int, top: float) -> str:
-        return (
-            f'<rect x="{left + GAP}" y="{top:g}" width="{right - left - 2 * GAP}" '
-            f'height="{_COMMIT_BAR}" fill="{self._colours.ink}"/>'
-        )
+    def _sides_of_box(self, index: int) -> tuple[int, int]:
+        """Return the left and the right edge of the box at an index."""
+        return self._edges[index] + INSET, self._edges[index + 1] - INSET
+
+    def _legend(self) -> list[str]:
+        """Return the lines below the rows, which explain the entries and then the partition."""
+        layout = self._layout
+        colours = self._colours
+        y = row_top(len(layout.servers)) - GAP + LINE_HEIGHT - SMALL / 2
+        elements = []
+        if layout.has_commit_legend:
+            second = MARGIN + legend_width(LEGEND)
+            elements.append(_sample(MARGIN, y, *colours.of_entry(_FILLED_SAMPLE)))
+            elements.append(self._explanation(LEGEND, MARGIN, y))
+            elements.append(_sample(second, y, *colours.of_entry(_OUTLINED_SAMPLE)))
+            elements.append(self._explanation(OUTLINE_LEGEND, second, y))
+            y += LINE_HEIGHT
+        if self._figure.sides:
+            text = partition_legend(self._figure, layout.servers)
+            elements.append(_dashes(MARGIN, MARGIN + _SAMPLE, y))
+            elements.append(self._explanation(text, MARGIN, y))
+        return elements
+
+    def _explanation(self, text: str, sample_left: int, y: float) -> str:
+        return _text(text, (sample_left + SAMPLE_WIDTH, y), SMALL, self._colours.dim, "start")
+
+
+def _sample(left: int, y: float, fill: str, outline: str) -> str:
+    """Return a small entry for the legend."""
+    return (
+        f'<rect x="{left}" y="{y - SMALL / 2:g}" width="{_SAMPLE}" height="{SMALL}" '
+        f'fill="{fill}" stroke="{outline}" stroke-width="{_THIN:g}"/>'
+    )
+
+
+def _dashes(left: int, right: int, y: float) -> str:
+    """Return the line of a partition."""
+    return (
+        f'<line x1="{left}" y1="{y:g}" x2="{right}" y2="{y:g}" stroke="{_RED}" '
+        f'stroke-width="{_OUTLINE:g}" stroke-dasharray="{_DASHES}"/>'
+    )
 
 
 def _badge(x: float, y: float, *, is_success: bool) -> str:

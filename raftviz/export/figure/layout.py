@@ -5,15 +5,17 @@ from __future__ import annotations
 import math
 import unicodedata
 from collections.abc import Sequence
-from itertools import accumulate, zip_longest
+from itertools import accumulate, pairwise, zip_longest
 
 from raft.printable import printable
-from raftviz.export.figure.content import FigureLayout, FigureRow, LogsFigure
+from raftviz.export.figure.content import FigureLayout, FigureRow, LogsFigure, Sides
 
 MARGIN = 10
 GAP = 10
 BOX = 40
 PADDING = 4
+INSET = 3
+"""The space between an entry's box and the edges of its column, in which the shade shows."""
 ELLIPSIS_WIDTH = 26
 MARK_RADIUS = 9
 MARK_WIDTH = 24
@@ -21,9 +23,12 @@ MARK_WIDTH = 24
 LARGE, MEDIUM, SMALL = 22, 17, 15
 HEADING = "log index"
 LEGEND = "known to be committed"
+OUTLINE_LEGEND = "not known to be committed"
+SAMPLE_WIDTH = 26
+"""The width of a mark's sample in the legend, including the gap after it."""
 EMPTY = "empty"
 
-_LINE_HEIGHT = 24
+LINE_HEIGHT = 24
 
 
 def layout_of(figures: Sequence[LogsFigure]) -> FigureLayout:
@@ -44,11 +49,15 @@ def layout_of(figures: Sequence[LogsFigure]) -> FigureLayout:
     if reply_widths:
         right = replies_left + MARK_WIDTH + max(reply_widths)
 
-    servers = tuple(sorted({row.server for row in rows}))
+    servers = _row_order(figures)
     bottom = row_top(len(servers)) - GAP
-    if any(figure.has_commits for figure in figures):
-        right = max(right, left + BOX + text_width(LEGEND, SMALL))
-        bottom += _LINE_HEIGHT
+    has_commit_legend = any(figure.has_commits for figure in figures)
+    if has_commit_legend:
+        right = max(right, MARGIN + legend_width(LEGEND) + legend_width(OUTLINE_LEGEND))
+        bottom += LINE_HEIGHT
+    if legends := [partition_legend(figure, servers) for figure in figures if figure.sides]:
+        right = max(right, MARGIN + max(map(legend_width, legends)))
+        bottom += LINE_HEIGHT
     return FigureLayout(
         servers=servers,
         labels_right=labels_right,
@@ -56,12 +65,65 @@ def layout_of(figures: Sequence[LogsFigure]) -> FigureLayout:
         replies_left=replies_left,
         width=right + MARGIN,
         height=bottom + MARGIN,
+        has_commit_legend=has_commit_legend,
     )
+
+
+def _row_order(figures: Sequence[LogsFigure]) -> tuple[int, ...]:
+    """Return one order of the servers for all figures, which keeps their sides together."""
+    by_number = tuple(sorted({row.server for figure in figures for row in figure.rows}))
+    if any(figure.has_fixed_order for figure in figures):
+        return by_number
+    partitions = list(dict.fromkeys(figure.sides for figure in figures if figure.sides))
+    by_sides = [_sorted_by_sides(by_number, [first, *partitions]) for first in partitions]
+
+    def lines_needed(order: Sequence[int]) -> int:
+        return sum(len(boundaries(sides, order)) for sides in partitions)
+
+    return min([by_number, *by_sides], key=lines_needed)
+
+
+def _sorted_by_sides(servers: Sequence[int], partitions: Sequence[Sides]) -> tuple[int, ...]:
+    """Sort servers by their side of the first partition, then of the second, and so on."""
+
+    def sides_of(server: int) -> list[int]:
+        return [_side_number(server, sides) for sides in partitions]
+
+    return tuple(sorted(servers, key=sides_of))
+
+
+def _side_number(server: int, sides: Sides) -> int:
+    """Return the position of a server's side. A server that joins the cluster later comes last."""
+    return next((number for number, side in enumerate(sides) if server in side), len(sides))
+
+
+def boundaries(sides: Sides, order: Sequence[int]) -> list[int]:
+    """Return the position of each row that is on another side than the row above it."""
+    present = [server for server in order if any(server in side for side in sides)]
+    return [
+        order.index(lower)
+        for upper, lower in pairwise(present)
+        if _side_number(upper, sides) != _side_number(lower, sides)
+    ]
+
+
+def partition_legend(figure: LogsFigure, order: Sequence[int]) -> str:
+    """Return what the dashed lines mean. If they run between a side's rows, it lists the sides."""
+    if len(boundaries(figure.sides, order)) < len(figure.sides):
+        return "partition"
+    labels = {row.server: row.label for row in figure.rows}
+    sides = (", ".join(labels[server] for server in side) for side in figure.sides)
+    return f"partition: {' | '.join(sides)}"
+
+
+def legend_width(text: str) -> int:
+    """Return the width of a mark's sample and its explanation."""
+    return SAMPLE_WIDTH + text_width(text, SMALL)
 
 
 def row_top(position: int) -> int:
     """Return the upper edge of a row's boxes. The first row has position 0."""
-    return MARGIN + _LINE_HEIGHT + position * (BOX + GAP)
+    return MARGIN + LINE_HEIGHT + position * (BOX + GAP)
 
 
 def _label_width(row: FigureRow) -> int:
@@ -79,7 +141,7 @@ def _column_width(figure: LogsFigure, index: int) -> int:
         *(text_width(str(entry.term), LARGE) for entry in entries),
         *(text_width(entry.command, SMALL) for entry in entries),
     ]
-    return max(BOX, max(widths) + 2 * PADDING)
+    return max(BOX, max(widths) + 2 * PADDING) + 2 * INSET
 
 
 def text_width(text: str, size: int) -> int:

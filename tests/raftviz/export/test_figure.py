@@ -6,6 +6,7 @@ import os
 import stat
 import struct
 import sys
+from dataclasses import replace
 from xml.etree import ElementTree
 
 import pytest
@@ -14,8 +15,9 @@ from raft.core.events import Role
 from raft.core.messages import Entry, EntryKind
 from raftviz import scenarios
 from raftviz.export.figure.content import FigureRow, LogsFigure, figure_of_cluster
-from raftviz.export.figure.drawing import FigureColours, figure_svg
+from raftviz.export.figure.drawing import BLACK_ON_WHITE, FigureColours, figure_svg
 from raftviz.export.figure.fonts import undrawable_character
+from raftviz.export.figure.layout import layout_of
 from raftviz.model.server.log import LogView
 from raftviz.model.server.process import ProcessView
 from raftviz.model.server_view import ServerView
@@ -33,6 +35,18 @@ def elements(svg, tag):
 
 def words(svg):
     return " ".join(text.text for text in elements(svg, "text"))
+
+
+def covers(box, text):
+    left, top, width, height = (float(box.get(name)) for name in ("x", "y", "width", "height"))
+    return left < float(text.get("x")) < left + width and top < float(text.get("y")) < top + height
+
+
+def top_down(svg):
+    """Return the labels and the legend of empty logs, with a hyphen for each dashed line."""
+    texts = [(float(text.get("y")), text.text) for text in elements(svg, "text")]
+    dashes = [(float(line.get("y1")), "-") for line in elements(svg, "line")]
+    return " ".join(text for _, text in sorted(texts + dashes) if text != "empty")
 
 
 def entries(*terms):
@@ -120,10 +134,58 @@ def test_a_slide_has_the_labels_and_indexes_of_its_example_and_no_commands():
     example = parse_example("S2 as (a), from index 2")
     figure = figure_of_cluster(view, parse_subject("S2 index 3"), example)
     svg = figure_svg(figure, FigureColours(term_fill=lambda term: f"#00000{term}"))
-    assert words(svg) == "log index 2 3 S1 leader, term 3 2 3 (a) down snap 3 known to be committed"
+    logs = "log index 2 3 S1 leader, term 3 2 3 (a) down snap 3"
+    assert words(svg) == f"{logs} known to be committed not known to be committed"
     assert [entry.is_committed for entry in figure.rows[0].entries.values()] == [True, False]
-    thick = [box.get("fill") for box in elements(svg, "rect") if box.get("stroke-width") == "4"]
-    assert thick == ["#000003"]
+    assert [row.entries[3].is_highlighted for row in figure.rows] == [False, True]
+
+
+def test_a_committed_entry_is_filled_and_any_other_is_outlined():
+    figure = figure_of_cluster(cluster({"log": LogView(entries(2, 3)), "commit_index": 1}))
+    colours = FigureColours(
+        term_fill=lambda term: f"#00000{term}", term_outline=lambda term: f"#f0000{term}"
+    )
+    (row,) = elements(figure_svg(figure, colours), "g")[1:]
+    boxes = [(box.get("fill"), box.get("stroke")) for box in row.findall("{*}rect")]
+    assert boxes == [("#000002", "#000002"), (colours.background, "#f00003")]
+
+
+def test_the_subject_is_a_shaded_column_with_a_highlighted_index():
+    view = cluster({"log": LogView(entries(1, 7))}, {"log": LogView(entries(1, 7))})
+    svg = figure_svg(figure_of_cluster(view, parse_subject("S1 index 2")))
+    rectangles = elements(svg, "rect")
+    (column,) = (box for box in rectangles if box.get("fill") == BLACK_ON_WHITE.shade)
+    (named,) = (box for box in rectangles if box.get("fill") == BLACK_ON_WHITE.deep_shade)
+    upper, lower = (text for text in elements(svg, "text") if text.text == "7")
+    assert [covers(column, text) for text in (upper, lower)] == [True, True]
+    assert [covers(named, text) for text in (upper, lower)] == [True, False]
+    inverted = [text for text in elements(svg, "text") if text.get("fill") == "#ffffff"]
+    assert [text.text for text in inverted] == ["2"]
+
+
+@pytest.mark.parametrize(
+    ("partitions", "has_fixed_order", "pages"),
+    [
+        (["", "12 34"], False, ["S1 S2 S3 S4", "S1 S2 - S3 S4 - partition"]),
+        (["", "13 24"], False, ["S1 S3 S2 S4", "S1 S3 - S2 S4 - partition"]),
+        (["134 2"], True, ["S1 - S2 - S3 S4 - partition: S1, S3, S4 | S2"]),
+        (
+            ["12 34", "14 23"],
+            False,
+            ["S1 S2 - S3 S4 - partition", "S1 - S2 S3 - S4 - partition: S1, S4 | S2, S3"],
+        ),
+    ],
+)
+def test_a_partition_is_a_dashed_line_between_rows_that_never_move(
+    partitions, has_fixed_order, pages
+):
+    rows = tuple(FigureRow(f"S{server}", {}, server=server) for server in range(1, 5))
+    figures = []
+    for partition in partitions:
+        sides = tuple(tuple(map(int, side)) for side in partition.split())
+        figures.append(LogsFigure(range(0), rows, sides=sides, has_fixed_order=has_fixed_order))
+    layout = layout_of(figures)
+    assert [top_down(figure_svg(replace(figure, layout=layout))) for figure in figures] == pages
 
 
 @pytest.mark.parametrize(

@@ -8,6 +8,8 @@ import pytest
 from raftviz.exam.answers.walkthrough import REWIND_NOTICE
 from raftviz.export.figure.drawing import figure_svg
 from raftviz.script.logs import as_excerpt, logs_walkthrough
+from raftviz.slides.seats import bands_of_pages
+from raftviz.tui.recorder.frames import FrameRecorder
 from tests.raftviz.cli.test_main import raftviz
 from tests.raftviz.export.test_figure import elements, words
 
@@ -27,6 +29,16 @@ S2: 1 1 2
 S3: 1 1 2
 S4: 1 1
 S5: 1 1 3 3 3
+"""
+PARTITIONS = """\
+# @scene Whole
+wait settled
+# @scene Split
+partition 1 3 | 2 4 5
+# @scene Healed
+heal
+# @scene Isolated
+isolate 5
 """
 JOINT_CONSENSUS = """\
 #!raftviz run --servers 3
@@ -100,7 +112,7 @@ def test_figure_7_shows_who_voted_and_where_each_log_matched(deck):
 def test_a_deck_has_one_scale_and_one_position(deck):
     positions = set()
     for svg in map(svg_of, deck("figure-8")):
-        _, first_entry, *_ = elements(svg, "rect")
+        first_entry = elements(svg, "g")[1].find("{*}rect")
         positions.add((elements(svg, "g")[0].get("transform"), first_entry.get("y")))
     assert len(positions) == 1
 
@@ -188,3 +200,69 @@ def test_a_return_to_the_given_logs_is_announced_only_if_a_page_left_them(
 def test_an_excerpt_of_all_scenes_keeps_every_caption(logs):
     walkthrough = logs_walkthrough(logs)
     assert as_excerpt(walkthrough, walkthrough.scenes) == list(walkthrough.scenes)
+
+
+def test_a_page_of_logs_draws_the_partition(deck):
+    shots = deck(PARTITIONS, "--show", "logs")
+    assert [shot.picture.sides for shot in shots[:3]] == [(), ((1, 3), (2, 4, 5)), ()]
+    assert [bool(elements(svg_of(shot), "line")) for shot in shots] == [False, True, False, True]
+
+
+@pytest.mark.thorough_variants
+@pytest.mark.parametrize("show", ["cluster", "both"])
+def test_cards_keep_their_places_from_page_to_page(deck, monkeypatch, show):
+    places = []
+    screen = FrameRecorder.screen
+
+    def noting_places(recorder):
+        rows = screen(recorder)
+        places.append(dict(recorder.explorer.panels.cluster._glide.places))
+        return rows
+
+    monkeypatch.setattr(FrameRecorder, "screen", noting_places)
+    shots = deck(PARTITIONS, "--show", show)
+    assert len(places[0]) == 5
+    assert places == [places[0]] * 4
+    texts = ["".join(segment.text for row in shot.picture for segment in row) for shot in shots]
+    assert ["partition" in text for text in texts] == [False, True, False, True]
+
+
+@pytest.mark.parametrize(
+    ("pages", "bands"),
+    [
+        (["123", "123"], ["123"] * 2),
+        (["123", "13 2", "123"], ["13 2"] * 3),
+        (["1 234", "1234", "124 3"], ["1 24 3"] * 3),
+        (["134 2", "1234", "124 3", "1234"], ["134 2", "134 2", "124 3", "124 3"]),
+        (["12 3", "1234"], ["12 3", "1234"]),
+    ],
+    ids=["whole", "one partition", "two partitions", "conflicting partitions", "new server"],
+)
+def test_seats_change_only_if_none_suit_all_pages(pages, bands):
+    def groups(text):
+        return tuple(tuple(map(int, side)) for side in text.split())
+
+    assert bands_of_pages([*map(groups, pages)]) == [*map(groups, bands)]
+
+
+@pytest.mark.thorough
+def test_a_crashed_servers_entries_are_filled_as_on_the_screen(deck):
+    (last,) = deck("figure-8", "--scene", "9")
+    crashed = last.picture.rows[0]
+    assert crashed.is_down
+    assert all(entry.is_committed for entry in crashed.entries.values())
+
+
+@pytest.mark.parametrize(
+    ("logs", "titles"),
+    [
+        ("leader: 1 1 1 2 3 | follower: 1 1 1 2", ["What is committed", "What is safe"]),
+        ("1 2 | 1", ["The logs"]),
+        ("1 2 | 1 | 1", ["What is safe"]),
+        ("leader: 1 2 | follower: 1; servers 2", []),
+        ("leader: 1 2 | follower: 1; servers 3", []),
+    ],
+)
+def test_a_conclusion_states_the_cluster_size_that_it_assumes(logs, titles):
+    scenes = logs_walkthrough(logs).scenes
+    assert [scene.title for scene in scenes if "the whole cluster" in scene.caption] == titles
