@@ -4,12 +4,17 @@ import re
 from itertools import pairwise
 
 import pytest
+from hypothesis import given
+from hypothesis import strategies as st
 
 from raftviz.exam.answers.walkthrough import REWIND_NOTICE
 from raftviz.export.figure.drawing import figure_svg
 from raftviz.script.logs import as_excerpt, logs_walkthrough
 from raftviz.slides.seats import bands_of_pages
+from raftviz.slides.shots import LARGE_CELLS, SMALL_CELLS
 from raftviz.tui.recorder.frames import FrameRecorder
+from raftviz.tui.scene.seats import seating, seating_in_bands
+from raftviz.tui.scene.wires.routes import Wiring
 from tests.raftviz.cli.test_main import raftviz
 from tests.raftviz.export.test_figure import elements, words
 
@@ -266,3 +271,28 @@ def test_a_crashed_servers_entries_are_filled_as_on_the_screen(deck):
 def test_a_conclusion_states_the_cluster_size_that_it_assumes(logs, titles):
     scenes = logs_walkthrough(logs).scenes
     assert [scene.title for scene in scenes if "the whole cluster" in scene.caption] == titles
+
+
+@pytest.mark.thorough
+@given(
+    pages=st.integers(2, 9).flatmap(
+        lambda servers: st.lists(
+            st.lists(st.integers(0, 2), min_size=servers, max_size=servers), min_size=1, max_size=3
+        )
+    ),
+    size=st.sampled_from([LARGE_CELLS, SMALL_CELLS, (62, 22)]),
+)
+def test_each_boundary_of_a_page_lies_between_the_cards_of_two_sides(pages, size):
+    def groups(sides):
+        numbered = list(enumerate(sides, 1))
+        return tuple(sorted({tuple(n for n, own in numbered if own == side) for side in sides}))
+
+    partitions = [groups([0] * len(pages[0])), *map(groups, pages)]
+    for sides, bands in zip(partitions, bands_of_pages(partitions), strict=True):
+        seats = seating_in_bands(sides, bands, *size)
+        assert seats.cards == seating(bands, *size).cards
+        assert bool(seats.boundaries) == bool(seating(sides, *size).boundaries)
+        for (upper, lower), row in zip(pairwise(sides), seats.boundaries, strict=False):
+            assert all(seats.cards[server].bottom <= row for server in upper)
+            assert all(seats.cards[server].y > row for server in lower)
+        Wiring(seats)
