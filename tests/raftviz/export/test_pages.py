@@ -4,8 +4,17 @@ import re
 from itertools import pairwise
 
 import pytest
+from hypothesis import given
+from hypothesis import strategies as st
 
+from raftviz.exam.answers.walkthrough import REWIND_NOTICE
 from raftviz.export.figure.drawing import figure_svg
+from raftviz.script.logs import as_excerpt, logs_walkthrough
+from raftviz.slides.seats import bands_of_pages
+from raftviz.slides.shots import LARGE_CELLS, SMALL_CELLS
+from raftviz.tui.recorder.frames import FrameRecorder
+from raftviz.tui.scene.seats import seating, seating_in_bands
+from raftviz.tui.scene.wires.routes import Wiring
 from tests.raftviz.cli.test_main import raftviz
 from tests.raftviz.export.test_figure import elements, words
 
@@ -18,6 +27,23 @@ Leader (term 8): 1 1 1 4 4 5 5 6 6 6
 (d): 1 1 1 4 4 5 5 6 6 6 7 7
 (e): 1 1 1 4 4 4 4
 (f): 1 1 1 2 2 2 3 3 3 3 3
+"""
+FIGURE_8_C = """\
+S1 (leader, term 4): 1 1 2 4
+S2: 1 1 2
+S3: 1 1 2
+S4: 1 1
+S5: 1 1 3 3 3
+"""
+PARTITIONS = """\
+# @scene Whole
+wait settled
+# @scene Split
+partition 1 3 | 2 4 5
+# @scene Healed
+heal
+# @scene Isolated
+isolate 5
 """
 JOINT_CONSENSUS = """\
 #!raftviz run --servers 3
@@ -43,9 +69,10 @@ def deck(tmp_path, monkeypatch):
             file = tmp_path / "logs.txt"
             file.write_text(source, encoding="utf-8")
             source = str(file)
+        shots.clear()
         result = raftviz("export", source, "--to", "pdf", *options)
         assert result.exit_code == 0, (result.stderr, result.exception)
-        return shots
+        return list(shots)
 
     monkeypatch.setattr("raftviz.slides.formats.pdf_file", collect)
     return export
@@ -90,7 +117,7 @@ def test_figure_7_shows_who_voted_and_where_each_log_matched(deck):
 def test_a_deck_has_one_scale_and_one_position(deck):
     positions = set()
     for svg in map(svg_of, deck("figure-8")):
-        _, first_entry, *_ = elements(svg, "rect")
+        first_entry = elements(svg, "g")[1].find("{*}rect")
         positions.add((elements(svg, "g")[0].get("transform"), first_entry.get("y")))
     assert len(positions) == 1
 
@@ -126,3 +153,146 @@ def test_a_second_election_in_one_term_is_marked_as_an_alternative(deck):
     captions = {shot.title: shot.caption for shot in deck("A: 1\nB: 1 2\nC: 1 3")}
     assert not captions["A cannot win"].startswith("Back to")
     assert captions["Term 4"].startswith("Back to the original logs and term. ")
+
+
+REASON = ["What is committed", "What is safe", "Term 5: election", "Term 5: replication"]
+
+
+@pytest.mark.thorough_variants
+@pytest.mark.parametrize(
+    ("source", "choice", "titles"),
+    [
+        (FIGURE_8_C, "figure,reason", ["The logs", *REASON]),
+        (FIGURE_8_C, "1,11,14-16", ["The logs", *REASON]),
+        (FIGURE_8_C, "what is safe, 1, Figure", ["The logs", "What is safe"]),
+        (
+            FIGURE_8_C,
+            "elections,matching",
+            ["Where the logs match", "Who can win", "S4 cannot win"],
+        ),
+        ("1 | 1 | 1\n", "history,1", ["Start", "Term 1", "The logs"]),
+        ("1 2 | 1\n", "figure,reason", ["The logs", "More up-to-date"]),
+        ("figure-7", "Terms 2, 3", ["Terms 2, 3"]),
+    ],
+    ids=["parts", "numbers", "any order", "other parts", "history", "no leader", "comma in title"],
+)
+def test_a_list_selects_scenes_in_the_order_of_the_deck(deck, source, choice, titles):
+    assert [shot.title for shot in deck(source, "--scene", choice)] == titles
+
+
+@pytest.mark.thorough
+@pytest.mark.parametrize(
+    ("source", "numbers"), [(FIGURE_8_C, [1, 5, 9, 11, 16]), ("figure-8", [2, 5, 8])]
+)
+def test_a_selected_page_shows_what_it_shows_in_the_whole_deck(deck, source, numbers):
+    whole = deck(source)
+    selected = deck(source, "--scene", ",".join(map(str, numbers)))
+    expected = [whole[number - 1].picture.rows for number in numbers]
+    assert [shot.picture.rows for shot in selected] == expected
+
+
+@pytest.mark.thorough_variants
+@pytest.mark.parametrize(("choice", "is_announced"), [("3,11", True), ("1,10", False)])
+def test_a_return_to_the_given_logs_is_announced_only_if_a_page_left_them(
+    deck, choice, is_announced
+):
+    _, second = deck(FIGURE_8_C, "--scene", choice)
+    assert second.caption.startswith(REWIND_NOTICE) == is_announced
+
+
+@pytest.mark.thorough_variants
+@pytest.mark.parametrize("logs", [FIGURE_8_C, FIGURE_7, "1 | 1 2 | 1 3", "1 2 | 1 | 1 3; down S1"])
+def test_an_excerpt_of_all_scenes_keeps_every_caption(logs):
+    walkthrough = logs_walkthrough(logs)
+    assert as_excerpt(walkthrough, walkthrough.scenes) == list(walkthrough.scenes)
+
+
+def test_a_page_of_logs_draws_the_partition(deck):
+    shots = deck(PARTITIONS, "--show", "logs")
+    assert [shot.picture.sides for shot in shots[:3]] == [(), ((1, 3), (2, 4, 5)), ()]
+    assert [bool(elements(svg_of(shot), "line")) for shot in shots] == [False, True, False, True]
+
+
+@pytest.mark.thorough_variants
+@pytest.mark.parametrize("show", ["cluster", "both"])
+def test_cards_keep_their_places_from_page_to_page(deck, monkeypatch, show):
+    places = []
+    screen = FrameRecorder.screen
+
+    def noting_places(recorder):
+        rows = screen(recorder)
+        places.append(dict(recorder.explorer.panels.cluster._glide.places))
+        return rows
+
+    monkeypatch.setattr(FrameRecorder, "screen", noting_places)
+    shots = deck(PARTITIONS, "--show", show)
+    assert len(places[0]) == 5
+    assert places == [places[0]] * 4
+    texts = ["".join(segment.text for row in shot.picture for segment in row) for shot in shots]
+    assert ["partition" in text for text in texts] == [False, True, False, True]
+
+
+@pytest.mark.parametrize(
+    ("pages", "bands"),
+    [
+        (["123", "123"], ["123"] * 2),
+        (["123", "13 2", "123"], ["13 2"] * 3),
+        (["1 234", "1234", "124 3"], ["1 24 3"] * 3),
+        (["134 2", "1234", "124 3", "1234"], ["134 2", "134 2", "124 3", "124 3"]),
+        (["12 3", "1234"], ["12 3", "1234"]),
+    ],
+    ids=["whole", "one partition", "two partitions", "conflicting partitions", "new server"],
+)
+def test_seats_change_only_if_none_suit_all_pages(pages, bands):
+    def groups(text):
+        return tuple(tuple(map(int, side)) for side in text.split())
+
+    assert bands_of_pages([*map(groups, pages)]) == [*map(groups, bands)]
+
+
+@pytest.mark.thorough
+def test_a_crashed_servers_entries_are_filled_as_on_the_screen(deck):
+    (last,) = deck("figure-8", "--scene", "9")
+    crashed = last.picture.rows[0]
+    assert crashed.is_down
+    assert all(entry.is_committed for entry in crashed.entries.values())
+
+
+@pytest.mark.parametrize(
+    ("logs", "titles"),
+    [
+        ("leader: 1 1 1 2 3 | follower: 1 1 1 2", ["What is committed", "What is safe"]),
+        ("1 2 | 1", ["The logs"]),
+        ("1 2 | 1 | 1", ["What is safe"]),
+        ("leader: 1 2 | follower: 1; servers 2", []),
+        ("leader: 1 2 | follower: 1; servers 3", []),
+    ],
+)
+def test_a_conclusion_states_the_cluster_size_that_it_assumes(logs, titles):
+    scenes = logs_walkthrough(logs).scenes
+    assert [scene.title for scene in scenes if "the whole cluster" in scene.caption] == titles
+
+
+@pytest.mark.thorough
+@given(
+    pages=st.integers(2, 9).flatmap(
+        lambda servers: st.lists(
+            st.lists(st.integers(0, 2), min_size=servers, max_size=servers), min_size=1, max_size=3
+        )
+    ),
+    size=st.sampled_from([LARGE_CELLS, SMALL_CELLS, (62, 22)]),
+)
+def test_each_boundary_of_a_page_lies_between_the_cards_of_two_sides(pages, size):
+    def groups(sides):
+        numbered = list(enumerate(sides, 1))
+        return tuple(sorted({tuple(n for n, own in numbered if own == side) for side in sides}))
+
+    partitions = [groups([0] * len(pages[0])), *map(groups, pages)]
+    for sides, bands in zip(partitions, bands_of_pages(partitions), strict=True):
+        seats = seating_in_bands(sides, bands, *size)
+        assert seats.cards == seating(bands, *size).cards
+        assert bool(seats.boundaries) == bool(seating(sides, *size).boundaries)
+        for (upper, lower), row in zip(pairwise(sides), seats.boundaries, strict=False):
+            assert all(seats.cards[server].bottom <= row for server in upper)
+            assert all(seats.cards[server].y > row for server in lower)
+        Wiring(seats)
