@@ -110,8 +110,8 @@ WHY_ROWS = 12
 """The rows that the why panel needs to show a broken rule above the correct rule."""
 ROOMY_WHY_ROWS = 16
 """The rows of the why panel with its border and the blank rows between its paragraphs."""
-DENSE_LOGS_EXTRA_ROWS = 2
-"""The rows that the densest logs need besides one per server: for their rule and the indexes."""
+DENSE_LOGS_EXTRA_ROWS = 3
+"""The rows that the densest logs need besides one per server: their rule, indexes and states."""
 LEGEND_ROWS = 2
 """The rows that the logs can do without when they are short of room."""
 SERVER_ROWS = 19
@@ -647,7 +647,7 @@ class _Arranger:
 
 
 def _fits_everything(body: Region) -> bool:
-    """Return whether all panels fit. Narrow logs need a second line for each state machine."""
+    """Return whether all panels fit. Narrow logs need more lines for their footer."""
     rows = EVERYTHING_ROWS if body.width >= BOXED_WIDTH else NARROW_EVERYTHING_ROWS
     return body.width >= EVERYTHING_WIDTH and body.height >= rows
 

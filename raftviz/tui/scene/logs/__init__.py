@@ -1,8 +1,8 @@
 """The table of logs: a grid with one row for each server, and one column for each log index.
 
 1. All columns have one width, and a long command is cut in its own column.
-2. A command stands once, above its column. If the logs disagree at that index, or the table has no
-   line for it, each entry has its own: below it beside the cluster, and otherwise inside it.
+2. Entries hold their commands while all of them have room for that. In longer logs, a command
+   stands once, above its column; only where the logs disagree does each entry keep its own.
 3. The entries are drawn first, and all else only where the canvas is still blank.
 
 ``rows`` and ``columns`` decide what is shown and where, ``table`` combines their results, and

@@ -19,7 +19,7 @@ from raftviz.tui.scene.logs.heads import draw_head
 from raftviz.tui.scene.logs.labels import labels_of, on_two_lines
 from raftviz.tui.scene.logs.marks.drawing import draw_marks
 from raftviz.tui.scene.logs.rows import INDEX_Y, LogRow
-from raftviz.tui.scene.logs.table import GUTTER, NUMBER_GAP, LogTable, OwnCommand
+from raftviz.tui.scene.logs.table import GUTTER, NUMBER_GAP, Commands, LogTable
 from raftviz.tui.state.screen import ScreenState
 
 _NO_NUMBER = "–"
@@ -164,7 +164,7 @@ class _Grid:
         table = self._table
         entries = table.logs.entries_at(column.log_index)
         commands = {(entry.kind, entry.data) for entry in entries}
-        has_room = table.rows.command_lines > 0 and table.own_command is not OwnCommand.NOWHERE
+        has_room = table.commands in (Commands.ABOVE_OR_BELOW, Commands.ABOVE_OR_INSIDE)
         return next(iter(entries)) if has_room and len(commands) == 1 else None
 
     def _draw_common_commands(self) -> None:
@@ -187,10 +187,10 @@ class _Grid:
         for column, common in self._common.items():
             if common is None:
                 entries |= table.logs.entries_at(column.log_index)
-        if not entries or table.own_command is OwnCommand.NOWHERE:
+        if not entries or table.commands is Commands.NOWHERE:
             return {}
         limit = table.columns[0].width
-        if table.own_command is OwnCommand.INSIDE:
+        if table.commands is not Commands.ABOVE_OR_BELOW:
             title = f"t{max(entry.term for entry in entries)} " if self._shows_terms else ""
             limit -= len(f"[{title}]")
         return labels_of(entries, limit)
@@ -228,7 +228,7 @@ class _Grid:
         if not self._shows_terms:
             title = command or "…"
             command = ""
-        elif self._table.own_command is OwnCommand.BELOW:
+        elif self._table.commands is Commands.ABOVE_OR_BELOW:
             colour = self._palette.colours(entry.term).full if server.process.alive else "rv-dim"
             style = self._palette.style(colour, on=self._background(column), bold=True)
             self._draw_centred(column, row.y + 1, command, style)

@@ -22,7 +22,7 @@ from raftviz.tui.scene.logs.machines import equal_states, shows_machines, state_
 from raftviz.tui.scene.logs.marks.mark import Legend
 from raftviz.tui.scene.logs.remarks import CommitStatus, Remark, remark_on
 from raftviz.tui.scene.logs.rows import DENSE, Section
-from raftviz.tui.scene.logs.table import GUTTER, LogTable, OwnCommand
+from raftviz.tui.scene.logs.table import GUTTER, Commands, LogTable
 from raftviz.tui.scene.sides import Side, groups_of, sides_of
 from raftviz.tui.state.screen import ScreenState
 
@@ -61,7 +61,7 @@ def draw_footer(
     explains = hidden.isdisjoint(("commit", "terms"))
     if explains and table.is_main and not table.shows_progress and not state.lesson.is_touring:
         footer.add(_progress_forms(state))
-    if shows_machines(state):
+    if shows_machines(state) and table.commands is not Commands.NOWHERE:
         _draw_states(footer, state)
     if explains:
         footer.add(_marks_legend_forms(state.palette, legends), from_bottom=True)
@@ -168,7 +168,7 @@ def _draw_remarks(canvas: Canvas, state: ScreenState, table: LogTable) -> None:
     """
     view = state.view
     is_called_for = bool(table.rows.boundaries or state.lesson.subject.entries)
-    has_only_terms = bool(state.lesson.example) or table.own_command is OwnCommand.NOWHERE
+    has_only_terms = bool(state.lesson.example) or table.commands is Commands.NOWHERE
     if not is_called_for and (not table.is_main or has_only_terms):
         return
     for section, side in zip(table.rows.sections, groups_of(view), strict=False):
@@ -200,7 +200,7 @@ def _draw_remark(
 ) -> None:
     """Draw a remark such as ``on 3 of 5: committed`` beside a pointer to its column."""
     column = table.column(remark.log_index)
-    y = _line_for_remark(canvas, table, section)
+    y = _line_for_remark(canvas, table, section, remark)
     if column is None or y is None:
         return
     style = _remark_style(remark, palette)
@@ -216,14 +216,21 @@ def _draw_remark(
             return
 
 
-def _line_for_remark(canvas: Canvas, table: LogTable, section: Section) -> int | None:
-    """Return the first spare line of a section, else its last line if blank, else its boundary."""
+def _line_for_remark(
+    canvas: Canvas, table: LogTable, section: Section, remark: Remark
+) -> int | None:
+    """Return the first spare line of a section, else its last line if blank, else its boundary.
+
+    The filling already says that an entry is committed, so that leaves the last line to the states.
+    """
+    next_line = section.below.start
     if section.below:
-        return section.below.start
-    last_line = section.below.start - 1
-    if canvas.is_free(0, last_line, canvas.width):
-        return last_line
-    return section.below.start if section.below.start in table.rows.boundaries else None
+        return next_line
+    has_boundary = next_line in table.rows.boundaries
+    may_take_last_line = has_boundary or remark.status is not CommitStatus.COMMITTED
+    if may_take_last_line and canvas.is_free(0, next_line - 1, canvas.width):
+        return next_line - 1
+    return next_line if has_boundary else None
 
 
 def _remark_style(remark: Remark, palette: Palette) -> Style:

@@ -81,6 +81,15 @@ class Rows(NamedTuple):
         """The rows from top to bottom."""
         return [row for section in self.sections for row in section.rows]
 
+    def without_command_lines(self) -> Rows:
+        """Return these rows with the first section moved up to the line of the indexes."""
+        if not self.sections:
+            return self
+        first, *others = self.sections
+        rows = tuple(row._replace(y=row.y - self.command_lines) for row in first.rows)
+        below = range(first.below.start - self.command_lines, first.below.stop)
+        return self._replace(command_lines=0, sections=(Section(rows, below), *others))
+
     def at(self, y: int) -> LogRow | None:
         """Return the row that covers line ``y``. A gap between rows belongs to the row above."""
         return next((row for row in self.shown if row.y <= y < row.y + self.pitch), None)

@@ -8,6 +8,7 @@ from math import ceil
 from statistics import median_low
 from typing import NamedTuple
 
+from raft.core.messages import EntryKind
 from raftviz.script.example import NO_EXAMPLE, Example
 from raftviz.tui.draw.canvas import width_of
 from raftviz.tui.scene.logs.columns import GAP, Column, Logs, Steps, capacity, place
@@ -53,7 +54,7 @@ _MAX_NAME_WIDTH = 8
 
 _FEWEST_COLUMNS = 3
 """The columns that stay in view even if their commands must be cut for that."""
-_MEASURED_COLUMNS = 6
+_MEASURED_COLUMNS = 10
 """The most important columns whose commands decide the width of all."""
 _SHORT_COMMAND = len("x=blue")
 _USUAL_COMMAND = len("colour=yellow")
@@ -64,11 +65,15 @@ _LONG_COMMAND = 32
 """The most width of a command, however much room there is."""
 
 
-class OwnCommand(enum.Enum):
-    """Where an entry has its command, if that does not stand above its column."""
+class Commands(enum.Enum):
+    """Where the entries' commands stand."""
 
-    BELOW = enum.auto()
     INSIDE = enum.auto()
+    """In each entry, after its term."""
+    ABOVE_OR_BELOW = enum.auto()
+    """Above their columns or, where the logs disagree, below each entry."""
+    ABOVE_OR_INSIDE = enum.auto()
+    """Above their columns or, where the logs disagree, in each entry."""
     NOWHERE = enum.auto()
     """The columns are too narrow for any command."""
 
@@ -93,7 +98,7 @@ class LogTable(NamedTuple):
     rows: Rows
     head: Head
     columns: Sequence[Column]
-    own_command: OwnCommand
+    commands: Commands
     numbers: Sequence[str]
     """The titles of the columns of numbers. They begin at ``right``, and are as wide as those."""
     right: int
@@ -140,45 +145,45 @@ def arrange(
     ``is_main`` says whether the logs are the main picture, rather than a panel beside the cluster.
     ``boundaries`` are the preferred lines between the sides of a partition.
     """
-    rows = _rows(state, height, boundaries, is_main=is_main)
+    spacings: Sequence[Spacing] = _MAIN_PICTURE if is_main else _BESIDE_CLUSTER
+    if is_figure(state) or "terms" in state.lesson.hidden:
+        spacings = _without_commands(spacings)
+    rows = _rows(state, height, spacings, boundaries)
     subject_indexes = {index for _, index in state.lesson.subject.entries}
     servers = [row.server for row in rows.shown]
     logs = Logs(servers, subject_indexes, first_index=state.lesson.example.first_index)
     head = _head(state, rows, width, is_main=is_main)
+    keeps_room_for_marks = is_main and rows.pitch == DENSE
+    room = width - head.right - (_ROOM_FOR_MARKS if keeps_room_for_marks else 0)
 
-    has_free_line = rows.pitch != DENSE and not is_main and "terms" not in state.lesson.hidden
-    own_command = OwnCommand.BELOW if has_free_line else OwnCommand.INSIDE
-    readable = _readable_steps(logs, rows, own_command, room=width - head.right)
+    commands, readable = _commands(state, logs, rows, room, is_main=is_main)
     steps = readable
     if is_figure(state) or state.view.load:
         steps = Steps(_narrowest_step(state, logs), readable.most)
-
-    if is_main and rows.pitch == DENSE:
-        numbers: Sequence[str] = ()
-        right = width - _ROOM_FOR_MARKS
-    else:
-        numbers = _numbers(state, logs, steps, width, room=width - head.right)
-        right = width - _width_of(numbers)
-    room = right - head.right
+    numbers = () if keeps_room_for_marks else _numbers(state, logs, commands, steps, width, room)
+    room -= _width_of(numbers)
 
     indexes = _indexes(state, logs, rows, capacity(room, steps.least), scrolled_to)
     columns = place(indexes, head.right, room, steps)
     if capacity(room, readable.least) < len(columns):
-        own_command = OwnCommand.NOWHERE
-    return LogTable(logs, rows, head, columns, own_command, numbers, right, is_main)
+        commands = Commands.NOWHERE
+    # Unused lines for commands keep the rows in place as the logs grow, unless they are scarce.
+    if commands is Commands.INSIDE and (logs.subject or rows.pitch == DENSE):
+        rows = rows.without_command_lines()
+    return LogTable(logs, rows, head, columns, commands, numbers, head.right + room, is_main)
 
 
 # --- Rows and their heads ------------------------------------------------------------------------
 
 
-def _rows(state: ScreenState, height: int, boundaries: Sequence[int], *, is_main: bool) -> Rows:
-    """Lay out the rows. The selected server and those of the subject keep their own.
+def _without_commands(spacings: Sequence[Spacing]) -> list[Spacing]:
+    return [spacing._replace(command_lines=0) for spacing in spacings]
 
-    A figure has no lines for commands. Nor have entries that show a command in place of their term.
-    """
-    spacings: Sequence[Spacing] = _MAIN_PICTURE if is_main else _BESIDE_CLUSTER
-    if is_figure(state) or "terms" in state.lesson.hidden:
-        spacings = [spacing._replace(command_lines=0) for spacing in spacings]
+
+def _rows(
+    state: ScreenState, height: int, spacings: Sequence[Spacing], boundaries: Sequence[int]
+) -> Rows:
+    """Lay out the rows. The selected server and those of the subject keep their own."""
     subject = state.lesson.subject
     prominent = {
         state.selection.chosen,
@@ -211,17 +216,21 @@ def _head(state: ScreenState, rows: Rows, width: int, *, is_main: bool) -> Head:
 # --- Numbers -------------------------------------------------------------------------------------
 
 
-def _numbers(state: ScreenState, logs: Logs, steps: Steps, width: int, room: int) -> Sequence[str]:
+def _numbers(
+    state: ScreenState, logs: Logs, commands: Commands, steps: Steps, width: int, room: int
+) -> Sequence[str]:
     """Return the most titles of numbers that leave the entries their share of ``width``.
 
-    ``room`` is for both. Short logs need less than their share, and a figure needs all its columns.
+    ``room`` is for both. A figure needs all its columns, and so do logs that hold their commands.
     The titles are spelled out only if that takes nothing from the entries.
     """
     if is_figure(state):
         needed = len(logs.everything) * (len(f"[t{_newest_term(logs)}]") + GAP)
     else:
-        share = max(int(width * _ENTRIES_SHARE), _FEWEST_COLUMNS * steps.least)
-        needed = min(len(logs.everything) * steps.least, share)
+        needed = len(logs.everything) * steps.least - GAP
+        if commands is not Commands.INSIDE or needed > room:
+            share = max(int(width * _ENTRIES_SHARE), _FEWEST_COLUMNS * steps.least)
+            needed = min(needed, share)
     has_progress = state.view.settings.supports.full_state and room >= _ROOM_FOR_PROGRESS
     for count in (len(_NUMBER_TITLES), 1) if has_progress else (1,):
         if room - _width_of(_NUMBER_TITLES[:count]) >= len(logs.everything) * steps.most:
@@ -239,30 +248,47 @@ def _width_of(titles: Sequence[str]) -> int:
 # --- Entries -------------------------------------------------------------------------------------
 
 
-def _readable_steps(logs: Logs, rows: Rows, own_command: OwnCommand, room: int) -> Steps:
-    """Return the limits on the step between columns whose commands can be read.
+def _commands(
+    state: ScreenState, logs: Logs, rows: Rows, room: int, *, is_main: bool
+) -> tuple[Commands, Steps]:
+    """Return where the commands stand, and the steps between columns at which they can be read.
 
     The longest command gets only room that is spare, so it pushes no column out of view.
     """
-    indexes = logs.most_important(_MEASURED_COLUMNS)
-    entries = [entry for index in indexes for entry in logs.entries_at(index)]
-    briefs = sorted(text_width(entry_text(entry, brief=True), _USUAL_COMMAND) for entry in entries)
-    usual = max(briefs[:-1], default=0)
-    fulls = (text_width(entry_text(entry, brief=False), _LONG_COMMAND) for entry in entries)
-    longest = max(fulls, default=0)
+    usual, longest = _command_widths(logs)
+    inside_extra = len(f"[t{_newest_term(logs)} ]") + GAP
+    whole_step = inside_extra + max(longest, len("x=1"))
+    if capacity(room, whole_step) >= len(logs.everything):
+        return Commands.INSIDE, Steps(whole_step, max(whole_step, _ROOMY_STEP))
 
-    is_any_own = logs.conflict is not None or rows.command_lines == 0
-    if is_any_own and own_command is OwnCommand.INSIDE:
-        extra = len(f"[t{_newest_term(logs)} ]") + GAP
+    if rows.command_lines == 0:
+        commands = Commands.INSIDE
+    elif is_main or rows.pitch == DENSE:  # the line below a row is for messages, or missing
+        commands = Commands.ABOVE_OR_INSIDE
+    else:
+        commands = Commands.ABOVE_OR_BELOW
+    has_conflict = logs.conflict is not None
+    if commands is Commands.INSIDE or (commands is Commands.ABOVE_OR_INSIDE and has_conflict):
+        extra = inside_extra
         floor = extra + len("x=1")
     else:
         extra = GAP
         floor = extra + _SHORT_COMMAND
-        if not is_any_own:
+        if not has_conflict:
             usual = ceil(usual / rows.command_lines)
     affordable = (room + GAP) // _FEWEST_COLUMNS
     least = max(min(extra + usual, affordable), floor, len(f" {logs.newest}") + GAP)
-    return Steps(least, most=max(extra + longest, least, _ROOMY_STEP))
+    return commands, Steps(least, most=max(extra + longest, least, _ROOMY_STEP))
+
+
+def _command_widths(logs: Logs) -> tuple[int, int]:
+    """Return the widths of the second longest command, if abbreviated, and of the longest."""
+    indexes = logs.most_important(_MEASURED_COLUMNS)
+    entries = [entry for index in indexes for entry in logs.entries_at(index)]
+    values = (entry for entry in entries if entry.kind is not EntryKind.NOOP)
+    briefs = sorted(text_width(entry_text(entry, brief=True), _USUAL_COMMAND) for entry in values)
+    fulls = (text_width(entry_text(entry, brief=False), _LONG_COMMAND) for entry in entries)
+    return max(briefs[:-1], default=0), max(fulls, default=0)
 
 
 def _narrowest_step(state: ScreenState, logs: Logs) -> int:

@@ -13,8 +13,7 @@ THREE = (1, 2, 3)
 ORIGINAL, ELSEWHERE = 7000, 8000
 """The ports to which a server's id is added."""
 SEVERAL_REDIALS = 5.0
-GIVE_UP = 60.0
-"""Simulated seconds."""
+GIVE_UP = 60.0  # not a deadline: simulated time
 
 
 class StoreWithDiskIds(MemoryStore):

@@ -111,14 +111,14 @@ ELECTIONS = {
     ),
     "paused-leader": Claims(
         before={"PAUSED": 1, "LEADER": 2, "put x=1": 1, "waiting…": 1},
-        after={r"S1 +\[t1 x=1\]": 1, "empty": 4, "LEADER": 1, card(1, 2): 1},
+        after={"S1 +" + pending("t1 x=1"): 1, "empty": 4, "LEADER": 1, card(1, 2): 1},
     ),
 }
 
 REPLICATION = {
     "one-write": Claims(
         before={"leader S1": 1, r"S\d [ ★] empty": 5},
-        after={committed("t1 x=1"): 5, "✓ OK": 1, "(state|1 ) x=1": 5},
+        after={committed("t1 x=1"): 5, "✓ OK": 1, "state x=1 on all": 1},
     ),
     "commit-index": Claims(
         before={pending("t1 x=1"): 5, "✓ (ok|success)": 4},
@@ -129,8 +129,8 @@ REPLICATION = {
         },
     ),
     "applied": Claims(
-        before={"(state|1 ) x=old": 3, "AppendEntries": 2, pending("t1 x=new"): 1},
-        after={committed("t1 x=new"): 1, r"S2 .*\[t1 x=new\](.*|\n.*state) x=old": 1},
+        before={"state x=old on all": 1, "AppendEntries": 2, "S1 ★.*" + pending(r"t1( x=new)?"): 1},
+        after={"x=new on S1": 1, "S2 .*" + pending("t1( x=new)?"): 1, "x=old on S2": 1},
     ),
     "match-index": Claims(
         before={row(2, r"\+t1 a=1"): 1, row(3, "a=1"): 0, pending("t1 b=2"): 1},
@@ -165,12 +165,12 @@ REPLICATION = {
         after={committed("t2 x=4"): 5, row(1, "overwritten"): 1},
     ),
     "fast-backtracking": Claims(
-        before={r"S1 ×(.*\[t1){3}": 1, "leader S3": 1},
-        after={committed("t2 z=2 +t3"): 5, "no-op": 1, row(1, "3 entries overwritten"): 1},
+        before={r"S1 ×(.*\[ *t1){3}": 1, "leader S3": 1},
+        after={"t2( z=2)? +t3( no-op)? +5": 5, row(1, "a=1, b=2, c=3 overwritten"): 1},
     ),
     "restart-all": Claims(
         before={"✓ OK": 1, "t1 x=precious": 5},
-        after={"✓ precious": 1, "t1 x=precious +t2": 5, "(state| ) x=precious": 5},
+        after={"✓ precious": 1, "t1 (x=precious)? +t2": 5, "x=precious on all": 1},
     ),
 }
 
@@ -189,13 +189,13 @@ LOG_REPAIR = {
         after={"S1 ★ term 8": 1, row("[45]", "denied"): 2, row("[2367]", "✓.* vote"): 4, r"\?": 0},
     ),
     "consistency-check": Claims(
-        before={row("[23]", "✓ vote"): 2, row(6, "✓ vote in flight"): 1, log(3, "1114"): 1},
-        midway=Midway(["step"], {row(3, r"heartbeat +t6\?"): 1}),
+        before={row("[23]", "✓ vote"): 2, row(6, "✓ (vote in flight|sent)"): 1, log(3, "1114"): 1},
+        midway=Midway(["step"], {row(3, r"t6\?"): 1}),
         after={row(3, "× rejected"): 1, progress(3, match=0, next_index=11): 1, r"t3\?": 0},
     ),
     "prev-log-index": Claims(
         before={row(3, "× rejected"): 1, log(1, LEADERS_LOG): 1, log(3, "1114"): 1, "checks": 0},
-        after={row(3, r"t6\? ?\+t?6"): 1, progress(3, match=0, next_index=10): 1},
+        after={row(3, r"t6\? *(10:)?\+t?6"): 1, progress(3, match=0, next_index=10): 1},
         after_on_terminal={r"t6\? the term that the leader checks for  \+ entry in flight": 1},
     ),
     "extra-entries": Claims(
@@ -204,14 +204,12 @@ LOG_REPAIR = {
             log("[2367]", LEADERS_LOG): 4,
             log(4, LEADERS_LOG + "6"): 1,
             log(5, LEADERS_LOG + "77"): 1,
-            row(7, r"(\*t4|overwritten)"): 1,
-            "!": 0,
+            row(7, "overwritten"): 1,
         },
-        after_on_terminal={r"\* overwritten": 1},
     ),
     "conflict": Claims(
-        before={log(1, LEADERS_LOG): 1, log(5, LEADERS_LOG + "77"): 1, "!|overwritten": 0},
-        after={log(r"\d", LEADERS_LOG + "8"): 7, row("[45]", r"(\*t8| overwritten)"): 2, "!": 0},
+        before={log(1, LEADERS_LOG): 1, log(5, LEADERS_LOG + "77"): 1, "overwritten": 0},
+        after={log(r"\d", LEADERS_LOG + "8"): 7, row("[45]", "overwritten"): 2},
     ),
     "delayed-message": Claims(
         before={"S3 ×": 1, row(2, r"\+t1 a=1"): 1, committed("t1 b=2"): 1},
@@ -228,7 +226,7 @@ LOG_REPAIR = {
             row(1, committed("t3 x=new")): 1,
             row(3, "t2 x=old"): 1,
         },
-        after={row(3, "✓ ok"): 1, pending("t2 x=old") + " +1 ": 1},
+        after={row(3, "✓ ok"): 1, pending("t2 x=old") + r"[ ·]+1\b": 1},
     ),
     "stale-term-rejection": Claims(
         before={

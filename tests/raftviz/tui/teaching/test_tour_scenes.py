@@ -13,7 +13,9 @@ LAPTOP = (120, 25)
 ON_CARD = r"(?<!t\d )(?<!put )(?<!copy )(?<!│ )"
 """Matches before a value, unless that is in a log, a client's request or a message."""
 CARDS_X1, CARDS_X2, CARDS_X4 = (f"{ON_CARD}x={value}" for value in (1, 2, 4))
-COMMITTED_X2, PENDING_X2 = r"t4 x=2(?!\])", r"\[t4 x=2\]"
+COMMITTED_X2, PENDING_X2 = r"t4 x=2(?! *\])", r"\[ *t4 x=2 *\]"
+PENDING_X3 = r"\[ *t6( x=3)? *\]"
+LOG_WITH_X4 = r"S\d [ ★] +t1 .* t7"
 WAITING_X3 = r"put x=3( |.*\n.*)waiting…"
 """Matches a client on one row or on two."""
 
@@ -30,31 +32,38 @@ CLAIMS = {
     "one-vote": {"CANDIDATE": 2, "voted for S2": 1, "voted for S5": 1},
     "split-vote": {"2 votes ●●○": 2, "no leader": 1},
     "new-term": {"LEADER": 1, "x=1 +t(erm )?4": 4},
-    "log": {PENDING_X2: 1, COMMITTED_X2: 0, "waiting…": 1, "on 1 of 5: not committed": 1},
+    "log": {PENDING_X2: 1, COMMITTED_X2: 0, "waiting…": 1, "1 of 5: (not |un)committed": 1},
     "commit": {PENDING_X2: 2, COMMITTED_X2: 1, "✓ OK": 1, "on 3 of 5: committed": 1, CARDS_X2: 1},
     "apply": {PENDING_X2: 0, COMMITTED_X2: 4, CARDS_X2: 4},
-    "crash": {"crashed": 1, "no leader": 1, r"S3 +t1 x=1 *$": 1, COMMITTED_X2: 4, r"\[t1 x": 0},
+    "crash": {
+        "crashed": 1,
+        "no leader": 1,
+        r"S3 +t1 x=1[ ·]*$": 1,
+        COMMITTED_X2: 4,
+        r"\[ *t1 x": 0,
+    },
     "behind": {
         "CANDIDATE": 1,
         "× (no: log )?behind": 3,
         "x=[12] +t(erm )?5": 4,
-        r"S3 ◇ +t1 x=1 *$": 1,
+        r"S3 ◇ +t1 x=1[ ·]*$": 1,
     },
     "up-to-date": {"LEADER": 1, COMMITTED_X2: 5, CARDS_X2: 5},
     "restart": {"crashed": 0, "follower": 4, COMMITTED_X2: 5},
     "partition": {"━ partition ━": 1, "minority 1 of 5": 1, "majority 4 of 5": 1, "LEADER": 1},
-    "minority": {r"\[t6 x=3\]": 1, WAITING_X3: 1, "1 of 5: (not |un)committed": 1},
+    "minority": {PENDING_X3: 1, WAITING_X3: 1, "1 of 5: (not |un)committed": 1},
     "majority": {"LEADER": 2, "x=2 +t(erm )?7": 4},
     "two-leaders": {
         WAITING_X3: 1,
         "put x=4 ✓ OK": 1,
-        "t7 x=4": 4,
+        LOG_WITH_X4: 4,
         CARDS_X4: 4,
-        "t7 x=4.*\n(.*\n){0,2}.*4 of 5: committed": 1,
-        "1 of 5: .*\n.*t7 x=4": 0,  # directly above it, the count would seem to be about x=4
+        LOG_WITH_X4 + ".*\n(.*\n){0,2}.*4 of 5: committed": 1,
+        # Directly above it, the count would seem to be about x=4.
+        "1 of 5: .*\n.*" + LOG_WITH_X4: 0,
     },
-    "heal": {"partition": 0, r"\[t6 x=3\]": 1, "t7 x=4": 4},
-    "repair": {"t6 x=3": 0, "t7 x=4": 5, CARDS_X4: 5, "LEADER": 1},
+    "heal": {"partition": 0, PENDING_X3: 1, LOG_WITH_X4: 4},
+    "repair": {PENDING_X3: 0, LOG_WITH_X4: 5, CARDS_X4: 5, "LEADER": 1},
 }
 """For each scene, how often each pattern occurs in the picture."""
 

@@ -100,7 +100,9 @@ def _draw_beside(canvas: Canvas, table: LogTable, row: LogRow, marks: Sequence[M
     right = table.right if table.numbers else canvas.width
     for mark in marks:
         x += len(" ")
-        text = first_that_fits((_with_index(mark, text) for text in mark.wordings), right - x)
+        # The marks of one request share the room.
+        wordings = mark.wordings[-1:] if mark.fills_column and len(marks) > 1 else mark.wordings
+        text = first_that_fits((_with_index(mark, text) for text in wordings), right - x)
         if not text or not canvas.is_free(x, row.y, width_of(text)):
             break
         x = canvas.verbatim().text(x, row.y, text, mark.style)

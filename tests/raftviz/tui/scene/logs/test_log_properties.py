@@ -28,7 +28,7 @@ from raftviz.tui.draw.canvas import Canvas, cells_of, width_of
 from raftviz.tui.draw.theme import THEMES, Palette
 from raftviz.tui.scene.logs.drawing import draw_grid
 from raftviz.tui.scene.logs.labels import entry_text, on_two_lines, shortened
-from raftviz.tui.scene.logs.table import OwnCommand, name_of
+from raftviz.tui.scene.logs.table import Commands, name_of
 from raftviz.tui.state.screen import ScreenState
 from tests import sample
 from tests.raftviz.tui.colour import contrast
@@ -153,7 +153,7 @@ def command_of(table, grid, server, index):
     if inside.startswith("["):
         inside = inside[1:-1].strip()
     _, _, own = inside.partition(" ")
-    if table.own_command is OwnCommand.BELOW:
+    if table.commands is Commands.ABOVE_OR_BELOW:
         own = text_at(table, grid, server, index, below=1)
     above = command_above(table, grid, index)
     assert bool(own) != bool(above), "a command stands in exactly one place"

@@ -104,7 +104,7 @@ def test_a_long_command_takes_no_column_from_the_others(width):
 
 def test_spare_room_goes_to_a_long_command():
     table, canvas = drawn(state_of([[put(1, "x", "1"), put(1, "name", "a long value")]]), 80, 14)
-    assert canvas.read(1, table.column(2).x, table.column(2).right) == "name=a long value"
+    assert text_at(table, canvas, 1, 2) == "[t1 name=a long value]"
 
 
 @pytest.mark.parametrize(
@@ -157,15 +157,15 @@ def test_entry_that_no_rival_can_replace_is_never_called_uncommitted(term):
 
 def test_entry_is_bracketed_until_its_own_server_knows_it_committed():
     lines = lines_of(state_of([writes(2)] * 2, commits=[2, 1], leader=1), 41, 6)
-    assert line(lines, "S1").split() == ["S1", "★", "t1", "t1", "2"]
-    assert line(lines, "S2").split() == ["S2", "t1", "[", "t1", "]", "1"]
+    assert line(lines, "S1").split() == ["S1", "★", "t1", "x=1", "t1", "x=2", "2"]
+    assert line(lines, "S2").split() == ["S2", "t1", "x=1", "[", "t1", "x=2", "]", "1"]
 
 
 def test_crashed_server_has_no_commit_index_and_keeps_committed_entries():
     state = state_of([writes(2)] * 2, commits=[1, 1])
     crash(state.view.servers[2])
     shown = line(lines_of(state, 41, 6), "S2")
-    assert shown.split() == ["S2", "×", "t1", "[", "t1", "]", "–"]
+    assert shown.split() == ["S2", "×", "t1", "x=1", "[", "t1", "x=2", "]", "–"]
 
 
 def test_lagging_log_says_where_it_ends():
