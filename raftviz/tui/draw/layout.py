@@ -110,8 +110,8 @@ WHY_ROWS = 12
 """The rows that the why panel needs to show a broken rule above the correct rule."""
 ROOMY_WHY_ROWS = 16
 """The rows of the why panel with its border and the blank rows between its paragraphs."""
-DENSE_LOGS_EXTRA_ROWS = 3
-"""The rows that the densest logs need besides one per server: their rule, indexes and states."""
+DENSE_LOGS_EXTRA_ROWS = 2
+"""The rows that the densest logs need besides one per server: for their rule and the indexes."""
 LEGEND_ROWS = 2
 """The rows that the logs can do without when they are short of room."""
 SERVER_ROWS = 19

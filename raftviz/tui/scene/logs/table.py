@@ -160,7 +160,8 @@ def arrange(
     steps = readable
     if is_figure(state) or state.view.load:
         steps = Steps(_narrowest_step(state, logs), readable.most)
-    numbers = () if keeps_room_for_marks else _numbers(state, logs, commands, steps, width, room)
+    needed = _room_before_numbers(state, logs, commands, steps.least, width)
+    numbers = () if keeps_room_for_marks else _numbers(state, logs, steps, room, needed)
     room -= _width_of(numbers)
 
     indexes = _indexes(state, logs, rows, capacity(room, steps.least), scrolled_to)
@@ -216,21 +217,29 @@ def _head(state: ScreenState, rows: Rows, width: int, *, is_main: bool) -> Head:
 # --- Numbers -------------------------------------------------------------------------------------
 
 
-def _numbers(
-    state: ScreenState, logs: Logs, commands: Commands, steps: Steps, width: int, room: int
-) -> Sequence[str]:
-    """Return the most titles of numbers that leave the entries their share of ``width``.
+def _room_before_numbers(
+    state: ScreenState, logs: Logs, commands: Commands, step: int, width: int
+) -> int:
+    """Return the room that the entries get in a table of ``width`` before any goes to numbers.
 
-    ``room`` is for both. A figure needs all its columns, and so do logs that hold their commands.
-    The titles are spelled out only if that takes nothing from the entries.
+    A figure needs all its columns, and so do entries that hold their commands. Other logs get their
+    share, or the columns from their first conflict on.
     """
     if is_figure(state):
-        needed = len(logs.everything) * (len(f"[t{_newest_term(logs)}]") + GAP)
-    else:
-        needed = len(logs.everything) * steps.least - GAP
-        if commands is not Commands.INSIDE or needed > room:
-            share = max(int(width * _ENTRIES_SHARE), _FEWEST_COLUMNS * steps.least)
-            needed = min(needed, share)
+        return len(logs.everything) * (len(f"[t{_newest_term(logs)}]") + GAP)
+    whole = len(logs.everything) * step - GAP
+    if commands is Commands.INSIDE and whole < width:
+        return whole
+    conflicting = 0 if logs.conflict is None else logs.newest - logs.conflict + 1
+    share = max(int(width * _ENTRIES_SHARE), max(_FEWEST_COLUMNS, conflicting) * step - GAP)
+    return min(whole, share)
+
+
+def _numbers(state: ScreenState, logs: Logs, steps: Steps, room: int, needed: int) -> Sequence[str]:
+    """Return the most titles of numbers that leave the entries ``needed`` of ``room``.
+
+    The titles are spelled out only if that takes nothing from the entries.
+    """
     has_progress = state.view.settings.supports.full_state and room >= _ROOM_FOR_PROGRESS
     for count in (len(_NUMBER_TITLES), 1) if has_progress else (1,):
         if room - _width_of(_NUMBER_TITLES[:count]) >= len(logs.everything) * steps.most:

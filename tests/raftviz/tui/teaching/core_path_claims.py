@@ -22,7 +22,7 @@ class Claims:
     """The claims of the explanation."""
     midway: Midway | None = None
     after_on_terminal: dict = field(default_factory=dict)
-    """The claims on the legend, for which a phone may have no line."""
+    """The claims on the footer of the logs, for which a phone may have no line."""
 
 
 HEAD = r"[ ★◇×] term \d"
@@ -118,7 +118,8 @@ ELECTIONS = {
 REPLICATION = {
     "one-write": Claims(
         before={"leader S1": 1, r"S\d [ ★] empty": 5},
-        after={committed("t1 x=1"): 5, "✓ OK": 1, "state x=1 on all": 1},
+        after={committed("t1 x=1"): 5, "✓ OK": 1},
+        after_on_terminal={"state x=1 on all": 1},
     ),
     "commit-index": Claims(
         before={pending("t1 x=1"): 5, "✓ (ok|success)": 4},
@@ -170,7 +171,8 @@ REPLICATION = {
     ),
     "restart-all": Claims(
         before={"✓ OK": 1, "t1 x=precious": 5},
-        after={"✓ precious": 1, "t1 (x=precious)? +t2": 5, "x=precious on all": 1},
+        after={"✓ precious": 1, "t1 (x=precious)? +t2": 5},
+        after_on_terminal={"x=precious on all": 1},
     ),
 }
 

@@ -57,7 +57,7 @@ CLAIMS = {
         WAITING_X3: 1,
         "put x=4 ✓ OK": 1,
         LOG_WITH_X4: 4,
-        CARDS_X4: 4,
+        CARDS_X4 + "(?! *$)": 4,  # not the command below an entry
         LOG_WITH_X4 + ".*\n(.*\n){0,2}.*4 of 5: committed": 1,
         # Directly above it, the count would seem to be about x=4.
         "1 of 5: .*\n.*" + LOG_WITH_X4: 0,
