@@ -97,7 +97,6 @@ def _log_symbols(palette: Palette) -> list[Symbol]:
     return [
         Symbol(" t1 x=1 ", committed, "term 1, known committed"),
         Symbol("[t2 x=3]", uncommitted, "term 2, not known yet"),
-        Symbol("    ·", palette.dim, "no entry at that index"),
         Symbol("t1? +t2", palette.fill_term(2), "prevLogTerm, new entry"),
         Symbol("no-op", palette.text, "a leader's first entry"),
     ]

@@ -45,7 +45,7 @@ async def copied(pilot: Pilot[None]) -> str:
         ("leader   pid", "", "leader   pid"),
         ("leader S2", "up", "leader S2   5 of 5 up"),
         ("S2 sends heartbeats", "", "S2 sends heartbeats"),
-        ("[t3 colour", "]", "[t3 colour=blue]"),
+        ("███ = known", "committed", "███ = known committed"),
     ],
 )
 async def test_marked_text_is_copied(first: str, last: str, text: str) -> None:
@@ -109,7 +109,7 @@ async def test_without_marked_text_the_same_key_leaves() -> None:
 
 async def test_the_end_of_marking_is_not_a_click() -> None:
     async with explorer(lab_of(replication())) as pilot:
-        await drag(pilot, "S3    t1", "S5    t1")
+        await drag(pilot, "index", "t1")
         assert pilot.app.screen.selections
         assert pilot.app.state.selection.chosen is None
 

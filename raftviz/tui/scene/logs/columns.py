@@ -16,6 +16,8 @@ from raftviz.model.server_view import ServerView
 
 GAP = 1
 """The blanks between two columns."""
+_NEWEST = 4
+"""The newest indexes that matter more than the last one at which conflicting logs agree."""
 _NARROWEST_WITH_GAP = len("[t1]") + GAP
 """The least step from one column to the next that has a gap. With less, the cells touch."""
 
@@ -78,8 +80,10 @@ class Logs:
         first_of_subject = min(self.subject, default=None)
         last_of_subject = max(self.subject, default=None)
         anchors = first_of_subject, self.newest, self.conflict, last_of_subject
-        by_importance = [index for index in anchors if index and index in self.everything]
-        by_importance += self.everything[::-1][:count]
+        newest_first = self.everything[::-1][:count]
+        last_agreed = None if self.conflict is None else self.conflict - 1
+        candidates = *anchors, *newest_first[:_NEWEST], last_agreed, *newest_first[_NEWEST:]
+        by_importance = (index for index in candidates if index and index in self.everything)
         return sorted(list(dict.fromkeys(by_importance))[:count])
 
     def ending_at(self, last: int, count: int) -> range:

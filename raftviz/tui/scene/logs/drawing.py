@@ -18,7 +18,7 @@ from raftviz.tui.scene.logs.footer import draw_footer
 from raftviz.tui.scene.logs.heads import draw_head
 from raftviz.tui.scene.logs.labels import labels_of, on_two_lines
 from raftviz.tui.scene.logs.marks.drawing import draw_marks
-from raftviz.tui.scene.logs.rows import INDEX_Y, LogRow
+from raftviz.tui.scene.logs.rows import DENSE, INDEX_Y, LogRow
 from raftviz.tui.scene.logs.table import GUTTER, NUMBER_GAP, Commands, LogTable
 from raftviz.tui.state.screen import ScreenState
 
@@ -93,6 +93,7 @@ class _Grid:
         self._shows_terms = "terms" not in state.lesson.hidden
         explains_numbers = "commit" not in state.lesson.hidden and not state.lesson.is_touring
         self._number_titles = table.numbers if explains_numbers else ()
+        self._entries = table.entries()
         self._common = {column: self._common_entry(column) for column in table.columns}
         """For each column whose command stands above it, an entry with that command."""
         self._own_labels = self._label_own_commands()
@@ -160,40 +161,43 @@ class _Grid:
     # --- Commands --------------------------------------------------------------------------------
 
     def _common_entry(self, column: Column) -> Entry | None:
-        """Return one of a column's entries if their command can stand above it, or else None."""
-        table = self._table
-        entries = table.logs.entries_at(column.log_index)
+        """Return one of a column's entries if their command stands above it, or else None."""
+        entries = self._table.logs.entries_at(column.log_index)
         commands = {(entry.kind, entry.data) for entry in entries}
-        has_room = table.commands in (Commands.ABOVE_OR_BELOW, Commands.ABOVE_OR_INSIDE)
-        return next(iter(entries)) if has_room and len(commands) == 1 else None
+        is_common = self._table.commands is Commands.ABOVE and len(commands) == 1
+        return next(iter(entries)) if is_common else None
 
     def _draw_common_commands(self) -> None:
-        """Draw below each index the command on which the logs agree, on up to two lines."""
-        columns = [column for column, entry in self._common.items() if entry is not None]
-        entries = [entry for entry in self._common.values() if entry is not None]
-        if not columns:
+        """Draw below each index the command on which the logs agree, on up to two lines.
+
+        A rule separates two commands that would read as one.
+        """
+        table = self._table
+        if table.commands is not Commands.ABOVE or not table.columns:
             return
-        width = columns[0].width
-        labels = labels_of(entries, limit=width * self._table.rows.command_lines)
-        for column, entry in zip(columns, entries, strict=True):
-            style = self._palette.style("foreground", on=self._background(column))
-            for y, line in enumerate(on_two_lines(labels[entry], width), start=INDEX_Y + 1):
-                self._draw_centred(column, y, line, style)
+        width = table.columns[0].width
+        labels = labels_of(self._entries, limit=width * table.rows.command_lines)
+        for column, entry in self._common.items():
+            if entry is not None:
+                style = self._palette.style("foreground", on=self._background(column))
+                for y, line in enumerate(on_two_lines(labels[entry], width), start=INDEX_Y + 1):
+                    self._draw_centred(column, y, line, style)
+        for y in range(INDEX_Y + 1, INDEX_Y + 1 + table.rows.command_lines):
+            for before, after in pairwise(table.columns):
+                ends = before.right - 1, after.x
+                if not any(self._canvas.is_free(x, y, 1) for x in ends):
+                    self._canvas.text(before.right, y, "│", self._palette.faint)
 
     def _label_own_commands(self) -> dict[Entry, str]:
-        """Return the command of each entry that shows its own, cut to fit below or inside it."""
+        """Return the command of each entry, cut to fit inside it or below it."""
         table = self._table
-        entries: set[Entry] = set()
-        for column, common in self._common.items():
-            if common is None:
-                entries |= table.logs.entries_at(column.log_index)
-        if not entries or table.commands is Commands.NOWHERE:
+        if not self._entries or table.commands is Commands.NOWHERE:
             return {}
         limit = table.columns[0].width
-        if table.commands is not Commands.ABOVE_OR_BELOW:
-            title = f"t{max(entry.term for entry in entries)} " if self._shows_terms else ""
-            limit -= len(f"[{title}]")
-        return labels_of(entries, limit)
+        if table.commands is Commands.INSIDE:
+            newest_term = max(entry.term for entry in self._entries)
+            limit -= len(f"[t{newest_term} ]" if self._shows_terms else "[]")
+        return labels_of(self._entries, limit)
 
     # --- The entries of a row --------------------------------------------------------------------
 
@@ -228,10 +232,8 @@ class _Grid:
         if not self._shows_terms:
             title = command or "…"
             command = ""
-        elif self._table.commands is Commands.ABOVE_OR_BELOW:
-            colour = self._palette.colours(entry.term).full if server.process.alive else "rv-dim"
-            style = self._palette.style(colour, on=self._background(column), bold=True)
-            self._draw_centred(column, row.y + 1, command, style)
+        elif self._table.commands is Commands.ABOVE:
+            self._draw_command_below(row, column, entry.term, command)
             command = ""
         cell = Cell(
             entry.term,
@@ -243,6 +245,13 @@ class _Grid:
             is_synced=index <= server.synced_index,
         )
         draw_cell(self._canvas.verbatim(), self._palette, self._slot(row, column), cell)
+
+    def _draw_command_below(self, row: LogRow, column: Column, term: int, command: str) -> None:
+        """Draw a command in its entry's colour, which ties it to the row above it."""
+        if self._table.rows.pitch != DENSE:
+            colour = self._palette.colours(term).full if row.server.process.alive else "rv-dim"
+            style = self._palette.style(colour, on=self._background(column), bold=True)
+            self._draw_centred(column, row.y + 1, command, style)
 
     def _draw_snapshot(self, row: LogRow) -> None:
         """Draw one grey cell across the columns that the server has compacted."""

@@ -10,19 +10,21 @@ from typing import NamedTuple, assert_never
 
 from rich.style import Style
 
-from raft.core.messages import ServerId
+from raft.core.messages import EntryKind, ServerId
 from raft.wire.frames import FollowerProgress
+from raftviz.model.server_view import ServerView
 from raftviz.tui.draw.canvas import Canvas, Piece, Pieces, first_that_fits, width_of_pieces
 from raftviz.tui.draw.theme import Palette
 from raftviz.tui.scene.boundary import DASH
 from raftviz.tui.scene.cards.face import face_of, without
 from raftviz.tui.scene.legend import fault_items
 from raftviz.tui.scene.logs.cells import UNSYNCED_MARK
+from raftviz.tui.scene.logs.labels import entry_text, text_fits
 from raftviz.tui.scene.logs.machines import equal_states, shows_machines, state_pieces
 from raftviz.tui.scene.logs.marks.mark import Legend
 from raftviz.tui.scene.logs.remarks import CommitStatus, Remark, remark_on
 from raftviz.tui.scene.logs.rows import DENSE, Section
-from raftviz.tui.scene.logs.table import GUTTER, Commands, LogTable
+from raftviz.tui.scene.logs.table import GUTTER, Commands, LogTable, name_of
 from raftviz.tui.scene.sides import Side, groups_of, sides_of
 from raftviz.tui.state.screen import ScreenState
 
@@ -63,9 +65,11 @@ def draw_footer(
         footer.add(_progress_forms(state))
     if shows_machines(state) and table.commands is not Commands.NOWHERE:
         _draw_states(footer, state)
+    footer.add(_snapshot_forms(state, table))
     if explains:
         footer.add(_marks_legend_forms(state.palette, legends), from_bottom=True)
         _draw_legend(footer, state.palette, table)
+        footer.add(_configuration_legend_forms(state.palette, table))
 
 
 def _draw_hidden_count(canvas: Canvas, palette: Palette, hidden: int) -> None:
@@ -281,6 +285,26 @@ def _draw_states(footer: _Footer, state: ScreenState) -> None:
     footer.draw(widest, [(_STATE_TITLE, dim), *line])
 
 
+# --- Snapshots -----------------------------------------------------------------------------------
+
+
+def _snapshot_forms(state: ScreenState, table: LogTable) -> list[Pieces]:
+    """Return ways to say where the snapshots end that have no column in view."""
+    first_shown = table.columns[0].log_index if table.columns else 0
+    holders: dict[int, list[ServerView]] = {}
+    for server in state.view.servers.values():
+        if server.log.snapshot is not None and server.log.first_index <= first_shown:
+            last_index, _ = server.log.snapshot
+            holders.setdefault(last_index, []).append(server)
+    if not holders or state.view.load:
+        return []
+    ends = ", ".join(
+        f"{last_index} on {name_of(tuple(servers), state.lesson.example)}"
+        for last_index, servers in sorted(holders.items())
+    )
+    return [[(f"{title} {ends}", state.palette.dim)] for title in ("snapshot to", "snap to")]
+
+
 # --- matchIndex and nextIndex --------------------------------------------------------------------
 
 
@@ -360,3 +384,17 @@ def _draw_legend(footer: _Footer, palette: Palette, table: LogTable) -> None:
         if len(lines) >= len((committed, uncommitted)):
             footer.draw(lines[-2], committed)
             footer.draw(lines[-1], uncommitted)
+
+
+def _configuration_legend_forms(palette: Palette, table: LogTable) -> list[Pieces]:
+    """Return ways to explain the notation of configurations, if one in view may be abbreviated."""
+    width = table.columns[0].width if table.columns else 0
+    texts = (
+        entry_text(entry, brief=False)
+        for entry in table.entries()
+        if entry.kind is EntryKind.CONFIGURATION
+    )
+    if table.commands is Commands.NOWHERE or all(text_fits(text, width) for text in texts):
+        return []
+    forms = "{voters} ○learners  {old}►{new} = joint", "{old}►{new} ○learners"
+    return [[(form, palette.dim)] for form in forms]

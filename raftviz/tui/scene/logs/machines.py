@@ -103,8 +103,10 @@ def _pair_pieces(state: ScreenState, group: Group, room: int) -> list[Piece]:
                 return [*pieces, ("…", palette.dim)]
             pieces.append((" ", palette.text))
             room -= len(" ")
-        text = clip(text, room - ellipsis_width)
-        pieces.append((text, palette.fill_ask if key in highlighted else palette.text))
+        style = palette.fill_ask if key in highlighted else palette.text
+        if width_of(text) + ellipsis_width > room:
+            return [(clip(text + " …", room), style)]
+        pieces.append((text, style))
         room -= width_of(text)
     return pieces
 

@@ -8,7 +8,7 @@ from math import ceil
 from statistics import median_low
 from typing import NamedTuple
 
-from raft.core.messages import EntryKind
+from raft.core.messages import Entry, EntryKind
 from raftviz.script.example import NO_EXAMPLE, Example
 from raftviz.tui.draw.canvas import width_of
 from raftviz.tui.scene.logs.columns import GAP, Column, Logs, Steps, capacity, place
@@ -48,6 +48,8 @@ _ROOM_FOR_MARKS = len(" 10 × rejected")
 """The width that dense rows keep for their marks, in place of numbers."""
 _ROOM_FOR_ROLES = 110
 """The least width of a main picture whose heads spell out the servers' roles."""
+_ROOM_FOR_COMMIT = 30
+"""The least width after the heads in which commitIndex keeps its column as the logs grow."""
 _ROOM_FOR_PROGRESS = 56
 """The least width after the heads in which matchIndex and nextIndex have columns."""
 _MAX_NAME_WIDTH = 8
@@ -70,10 +72,8 @@ class Commands(enum.Enum):
 
     INSIDE = enum.auto()
     """In each entry, after its term."""
-    ABOVE_OR_BELOW = enum.auto()
+    ABOVE = enum.auto()
     """Above their columns or, where the logs disagree, below each entry."""
-    ABOVE_OR_INSIDE = enum.auto()
-    """Above their columns or, where the logs disagree, in each entry."""
     NOWHERE = enum.auto()
     """The columns are too narrow for any command."""
 
@@ -110,6 +110,11 @@ class LogTable(NamedTuple):
     def shows_progress(self) -> bool:
         """Whether the numbers include matchIndex and nextIndex, in addition to commitIndex."""
         return len(self.numbers) > 1
+
+    def entries(self) -> set[Entry]:
+        """Return the different entries that are in view."""
+        indexes = (column.log_index for column in self.columns)
+        return {entry for index in indexes for entry in self.logs.entries_at(index)}
 
     def column(self, index: int) -> Column | None:
         """Return the column of a log index, if it is in view."""
@@ -156,7 +161,7 @@ def arrange(
     keeps_room_for_marks = is_main and rows.pitch == DENSE
     room = width - head.right - (_ROOM_FOR_MARKS if keeps_room_for_marks else 0)
 
-    commands, readable = _commands(state, logs, rows, room, is_main=is_main)
+    commands, readable = _commands(logs, rows, room, is_main=is_main)
     steps = readable
     if is_figure(state) or state.view.load:
         steps = Steps(_narrowest_step(state, logs), readable.most)
@@ -257,9 +262,7 @@ def _width_of(titles: Sequence[str]) -> int:
 # --- Entries -------------------------------------------------------------------------------------
 
 
-def _commands(
-    state: ScreenState, logs: Logs, rows: Rows, room: int, *, is_main: bool
-) -> tuple[Commands, Steps]:
+def _commands(logs: Logs, rows: Rows, room: int, *, is_main: bool) -> tuple[Commands, Steps]:
     """Return where the commands stand, and the steps between columns at which they can be read.
 
     The longest command gets only room that is spare, so it pushes no column out of view.
@@ -267,20 +270,18 @@ def _commands(
     usual, longest = _command_widths(logs)
     inside_extra = len(f"[t{_newest_term(logs)} ]") + GAP
     whole_step = inside_extra + max(longest, len("x=1"))
-    if capacity(room, whole_step) >= len(logs.everything):
+    commit_width = _width_of(_SHORT_NUMBER_TITLES[:1]) if room >= _ROOM_FOR_COMMIT else 0
+    if capacity(room - commit_width, whole_step) >= len(logs.everything):
         return Commands.INSIDE, Steps(whole_step, max(whole_step, _ROOMY_STEP))
 
-    if rows.command_lines == 0:
-        commands = Commands.INSIDE
-    elif is_main or rows.pitch == DENSE:  # the line below a row is for messages, or missing
-        commands = Commands.ABOVE_OR_INSIDE
-    else:
-        commands = Commands.ABOVE_OR_BELOW
     has_conflict = logs.conflict is not None
-    if commands is Commands.INSIDE or (commands is Commands.ABOVE_OR_INSIDE and has_conflict):
+    has_free_line = not is_main and rows.pitch != DENSE  # the main picture marks messages there
+    if rows.command_lines == 0 or (has_conflict and not has_free_line):
+        commands = Commands.INSIDE
         extra = inside_extra
         floor = extra + len("x=1")
     else:
+        commands = Commands.ABOVE
         extra = GAP
         floor = extra + _SHORT_COMMAND
         if not has_conflict:

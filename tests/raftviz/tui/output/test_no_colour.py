@@ -37,5 +37,5 @@ async def test_shapes_and_words_tell_roles_and_what_is_committed() -> None:
         for expected in ("◇", "CANDIDATE", "× crashed", "follower"):
             assert expected in text_of(pilot)
     async with explorer(lab_of(replication())) as pilot:
-        for expected in ("S2 ★", "★ LEADER", " t2  ", "[t3 z=7]"):
+        for expected in ("S2 ★", "★ LEADER", " t2  ", "[  t3   ]"):
             assert expected in text_of(pilot)

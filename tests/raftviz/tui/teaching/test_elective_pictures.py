@@ -11,7 +11,7 @@ from tests.raftviz.tui.harness import NARROW
 @pytest.mark.parametrize(
     ("name", "step_id", "mark"),
     [
-        ("members", "learner", "{1–3} learner 4"),
+        ("members", "learner", "○4"),
         ("members", "joint-consensus", "1/3 old, 3/5 new"),
         ("timeouts", "too-short", "delay 300 ms"),
     ],

@@ -44,10 +44,10 @@ async def test_title_caption_and_events_appear_only_with_the_answer(lesson, in_c
 
 
 @pytest.mark.thorough
-@pytest.mark.parametrize("layout", ["cluster", "logs"])
-async def test_verdicts_on_the_cluster_appear_only_with_the_answer(layout):
+@pytest.mark.parametrize(("layout", "on_card"), [("cluster", "broken"), ("logs", "breaks a rule")])
+async def test_verdicts_on_the_cluster_appear_only_with_the_answer(layout, on_card):
     scene = "freeze", "partition 1 2 3 | 4 5", "break vote-twice in 2"
-    verdicts = ["majority 3 of 5", "✓ safe", "BROKEN", "broken"]
+    verdicts = ["majority 3 of 5", "✓ safe", "BROKEN", on_card]
     async with student_of(lesson_of(replace(STEP, scene=scene, layout=layout)), NARROW) as student:
         student.app.state.animation.enabled = False
         await student.press("0")

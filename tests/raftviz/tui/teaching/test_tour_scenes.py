@@ -12,7 +12,9 @@ PHONE = (55, 28)
 LAPTOP = (120, 25)
 ON_CARD = r"(?<!t\d )(?<!put )(?<!copy )(?<!│ )"
 """Matches before a value, unless that is in a log, a client's request or a message."""
-CARDS_X1, CARDS_X2, CARDS_X4 = (f"{ON_CARD}x={value}" for value in (1, 2, 4))
+NOT_IN_TABLE = "(?! *$)"
+"""Excludes a command above or below the last column of the logs."""
+CARDS_X1, CARDS_X2, CARDS_X4 = (f"{ON_CARD}x={value}{NOT_IN_TABLE}" for value in (1, 2, 4))
 COMMITTED_X2, PENDING_X2 = r"t4 x=2(?! *\])", r"\[ *t4 x=2 *\]"
 PENDING_X3 = r"\[ *t6( x=3)? *\]"
 LOG_WITH_X4 = r"S\d [ ★] +t1 .* t7"
@@ -57,7 +59,7 @@ CLAIMS = {
         WAITING_X3: 1,
         "put x=4 ✓ OK": 1,
         LOG_WITH_X4: 4,
-        CARDS_X4 + "(?! *$)": 4,  # not the command below an entry
+        CARDS_X4: 4,
         LOG_WITH_X4 + ".*\n(.*\n){0,2}.*4 of 5: committed": 1,
         # Directly above it, the count would seem to be about x=4.
         "1 of 5: .*\n.*" + LOG_WITH_X4: 0,

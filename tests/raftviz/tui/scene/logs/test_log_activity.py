@@ -255,7 +255,7 @@ async def test_time_alone_redraws_the_logs_only_when_their_picture_changes(monke
 
 
 def test_a_deleted_entry_is_marked_beside_the_command_of_a_conflict():
-    rivals = [[put(2, "x", "1"), put(term, "y", str(term))] for term in (2, 3)]
+    rivals = [[*[put(2, "x", "1")] * 2, put(term, "y", str(term))] for term in (2, 3)]
     state = state_of(rivals)
     state.view.servers[1].log.truncated = LogChange(state.virtual, 2, range(1, 2))
     state.view.settings = replace(state.view.settings, heartbeat_interval=0.05)

@@ -153,7 +153,7 @@ def command_of(table, grid, server, index):
     if inside.startswith("["):
         inside = inside[1:-1].strip()
     _, _, own = inside.partition(" ")
-    if table.commands is Commands.ABOVE_OR_BELOW:
+    if table.commands is Commands.ABOVE and table.rows.pitch > 1:
         own = text_at(table, grid, server, index, below=1)
     above = command_above(table, grid, index)
     assert bool(own) != bool(above), "a command stands in exactly one place"

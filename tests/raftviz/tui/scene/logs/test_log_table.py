@@ -299,3 +299,24 @@ def test_a_head_in_the_main_picture_spells_out_the_term(width, heads):
     crash(state.view.servers[3])
     table, canvas = drawn(state, width, 14, is_main=True)
     assert [canvas.read(row.y, 0, table.head.right).strip() for row in table.rows.shown] == heads
+
+
+def test_the_footer_names_a_snapshot_that_is_out_of_view():
+    state = state_of([writes(20)] * 3, commits=[20] * 3)
+    for server in 1, 2:
+        compact(state.view.servers[server], 10)
+    assert "snapshot to 10 on S1–2" in "".join(lines_of(state, 26, 14))
+    assert "on S1–2" not in "".join(lines_of(state, 26, 14, scrolled_to=11))
+
+
+def test_cut_commands_differ_wherever_they_stand():
+    old = [*writes(2), put(1, "colour", "red")]
+    new = [*writes(2), noop(2), put(2, "colour", "blue")]
+    table, canvas = drawn(state_of([old, new]), 26, 6)
+    assert "red" in text_at(table, canvas, 1, 3, below=1)
+    assert "bl" in command_above(table, canvas, 4)
+
+
+def test_a_rule_separates_commands_that_would_read_as_one():
+    log = [*writes(5), put(1, "x", "long"), put(1, "y", "word")]
+    assert "x=long│y=word" in lines_of(state_of([log]), 26, 9)[1]
