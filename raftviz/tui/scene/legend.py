@@ -178,13 +178,13 @@ def _draw_items(
     canvas: Canvas, region: Region, items: Sequence[Pieces], *, ellipsis: Pieces
 ) -> None:
     """Centre as many items as fit in a row, followed by ``ellipsis`` if some are left out."""
-    shown = fitting_items(items, ellipsis, region.width)
+    shown = _fitting_items(items, ellipsis, region.width)
     x = region.x + (region.width - _width(shown)) // 2
     for item in shown:
         x = canvas.spans(x, region.y, item) + GAP
 
 
-def fitting_items(items: Sequence[Pieces], ellipsis: Pieces, width: int) -> list[Pieces]:
+def _fitting_items(items: Sequence[Pieces], ellipsis: Pieces, width: int) -> list[Pieces]:
     """Return the first items that fit ``width``, and ``ellipsis`` if only some of them do."""
     for count in range(len(items), 0, -1):
         shown = list(items[:count])

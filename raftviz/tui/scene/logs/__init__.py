@@ -2,7 +2,7 @@
 
 1. All columns have one width, and a long command is cut in its own column.
 2. Entries hold their commands while all of them have room for that. In longer logs, a command
-   stands once, above its column, and below each entry where the logs disagree. If a row has no
+   stands once, above its column, and below each entry from the first conflict on. If a row has no
    free line for that, the entries keep their commands, and fewer are in view.
 3. The entries are drawn first, and all else only where the canvas is still blank.
 

@@ -38,8 +38,8 @@ def draw_table(canvas: Canvas, state: ScreenState, table: LogTable, left: int = 
     draw_grid(canvas, state, table)
     for y in table.rows.boundaries:
         draw_dashes(canvas, y, state.palette, phase=left)
-    legend = draw_marks(canvas, state, table)
-    draw_footer(canvas, state, table, legend)
+    marks = draw_marks(canvas, state, table)
+    draw_footer(canvas, state, table, marks)
 
 
 def draw_grid(canvas: Canvas, state: ScreenState, table: LogTable) -> None:
@@ -47,33 +47,36 @@ def draw_grid(canvas: Canvas, state: ScreenState, table: LogTable) -> None:
     _Grid(canvas, state, table).draw()
 
 
-def _end_wordings(server: ServerView, newest: int, first_shown: int) -> Sequence[str]:
+def _end_wordings(
+    server: ServerView, newest: int, first_shown: int, *, shows_term: bool
+) -> Sequence[str]:
     """Return ways to say where a log ends, longest first. The longest log ends at ``newest``."""
     last = server.log.last_index
     if last == 0:
         return ("not reported", "?") if server.is_guessed else ("empty",)
     if last < first_shown:
         return f"ends before index {first_shown}", "–"
-    term = server.log.last_term
+    term = f" (t{server.log.last_term})" if shows_term else ""
     behind = newest - last
     return (
-        f"◄ ends at index {last} (t{term}), {entries_text(behind)} behind",
-        f"◄ ends at {last} (t{term}), {behind} behind",
-        f"◄ ends at {last} (t{term})",
+        f"◄ ends at index {last}{term}, {entries_text(behind)} behind",
+        f"◄ ends at {last}{term}, {behind} behind",
+        f"◄ ends at {last}{term}",
         f"◄ ends at {last}",
         f"◄ {last}",
     )
 
 
-def _snapshot_wordings(server: ServerView) -> Sequence[str]:
+def _snapshot_wordings(server: ServerView, *, shows_term: bool) -> Sequence[str]:
     """Return ways to name the snapshot that replaced a server's first entries, longest first."""
     if server.log.snapshot is not None:
         last_index, last_term = server.log.snapshot
     else:
         last_index = Index(server.log.first_index - 1)
         last_term = server.log.compacted.term_before
+    term = f" (t{last_term})" if shows_term else ""
     return (
-        f"snapshot to index {last_index} (t{last_term})",
+        f"snapshot to index {last_index}{term}",
         f"snapshot to {last_index}",
         f"snap to {last_index}",
         "snapshot",
@@ -153,7 +156,8 @@ class _Grid:
             self._canvas.text(title_x - 1, INDEX_Y, "◄", style)
         if columns and columns[-1].log_index < self._table.logs.newest:
             x = min(columns[-1].right, self._canvas.width - 1)
-            self._canvas.text(x, INDEX_Y, "►", style)
+            if self._canvas.is_free(x, INDEX_Y, 1):
+                self._canvas.text(x, INDEX_Y, "►", style)
         for before, after in pairwise(columns):
             if after.log_index > before.log_index + 1:
                 self._canvas.text(before.right, INDEX_Y, "…", style)
@@ -164,8 +168,9 @@ class _Grid:
         """Return one of a column's entries if their command stands above it, or else None."""
         entries = self._table.logs.entries_at(column.log_index)
         commands = {(entry.kind, entry.data) for entry in entries}
-        is_common = self._table.commands is Commands.ABOVE and len(commands) == 1
-        return next(iter(entries)) if is_common else None
+        conflict = self._table.logs.conflict
+        is_agreed = len(commands) == 1 and (conflict is None or column.log_index < conflict)
+        return next(iter(entries)) if is_agreed and self._table.commands is Commands.ABOVE else None
 
     def _draw_common_commands(self) -> None:
         """Draw below each index the command on which the logs agree, on up to two lines.
@@ -261,9 +266,10 @@ class _Grid:
         if not compacted:
             return
         width = compacted[-1].right - compacted[0].x
+        wordings = _snapshot_wordings(server, shows_term=self._shows_terms)
         cell = Cell(
             _GREY_TERM,
-            title=first_that_fits(_snapshot_wordings(server), width - len("[]")),
+            title=first_that_fits(wordings, width - len("[]")),
             command="",
             is_filled=True,
             is_faded=not server.process.alive,
@@ -276,7 +282,10 @@ class _Grid:
         """Say where a log ends if it ends before the first column. Its last term is in colour."""
         server = row.server
         table = self._table
-        wordings = _end_wordings(server, table.logs.newest, self._state.lesson.example.first_index)
+        first_shown = self._state.lesson.example.first_index
+        wordings = _end_wordings(
+            server, table.logs.newest, first_shown, shows_term=self._shows_terms
+        )
         text = first_that_fits(wordings, table.right - table.head.right)
         before, term, after = text.partition(f"t{server.log.last_term}")
         pieces = (

@@ -20,7 +20,8 @@ from raftviz.tui.scene.cards.face import face_of, without
 from raftviz.tui.scene.legend import fault_items
 from raftviz.tui.scene.logs.cells import UNSYNCED_MARK
 from raftviz.tui.scene.logs.labels import entry_text, text_fits
-from raftviz.tui.scene.logs.machines import equal_states, shows_machines, state_pieces
+from raftviz.tui.scene.logs.machines import equal_states, owners_of, shows_machines, state_pieces
+from raftviz.tui.scene.logs.marks.drawing import ForFooter
 from raftviz.tui.scene.logs.marks.mark import Legend
 from raftviz.tui.scene.logs.remarks import CommitStatus, Remark, remark_on
 from raftviz.tui.scene.logs.rows import DENSE, Section
@@ -38,10 +39,8 @@ _STATE_TITLE = "state "
 _STATE_SEPARATOR = " · "
 
 
-def draw_footer(
-    canvas: Canvas, state: ScreenState, table: LogTable, legends: Sequence[Legend]
-) -> None:
-    """Draw the texts for which the rows leave room. ``legends`` explain the marks on the rows.
+def draw_footer(canvas: Canvas, state: ScreenState, table: LogTable, marks: ForFooter) -> None:
+    """Draw the texts for which the rows leave room.
 
     If some servers have no row, the only text is their number.
     """
@@ -58,6 +57,9 @@ def draw_footer(
         _draw_side_labels(canvas, state, rows.boundaries)
 
     footer = _Footer(canvas, table)
+    for row, mark in marks.losses:
+        name = name_of(row.servers, state.lesson.example)
+        footer.add([(f"{name}: {text}", mark.style)] for text in mark.wordings)
     for item in _faults_legend(state, table):
         footer.add([item])
     explains = hidden.isdisjoint(("commit", "terms"))
@@ -67,7 +69,7 @@ def draw_footer(
         _draw_states(footer, state)
     footer.add(_snapshot_forms(state, table))
     if explains:
-        footer.add(_marks_legend_forms(state.palette, legends), from_bottom=True)
+        footer.add(_marks_legend_forms(state.palette, marks.legends), from_bottom=True)
         _draw_legend(footer, state.palette, table)
         footer.add(_configuration_legend_forms(state.palette, table))
 
@@ -208,7 +210,10 @@ def _draw_remark(
     if column is None or y is None:
         return
     style = _remark_style(remark, palette)
-    for text in remark.wordings:
+    entries = (row.server.log.entry(remark.log_index) for row in section.rows)
+    has_rivals = any(entry is not None and entry.term != remark.term for entry in entries)
+    which = f"t{remark.term} " if has_rivals else ""  # the entry above the pointer may be another
+    for text in (which + wording for wording in remark.wordings):
         # The pointer may be anywhere in its column.
         right_x = min(column.middle, canvas.width - len(f"▲ {text}"))
         left_x = max(column.middle - len(f"{text} "), 0)
@@ -267,7 +272,7 @@ def _draw_states(footer: _Footer, state: ScreenState) -> None:
     if len(groups) <= len(lines):
         title = _STATE_TITLE
         for gap, group in zip(lines, groups, strict=False):
-            if pieces := state_pieces(state, group, room):
+            if pieces := state_pieces(state, group, groups, room):
                 footer.draw(gap, [(title, dim), *pieces])
                 title = " " * len(_STATE_TITLE)
         return
@@ -276,7 +281,7 @@ def _draw_states(footer: _Footer, state: ScreenState) -> None:
     for number, group in enumerate(groups):
         share = room // (len(groups) - number)
         separator = _STATE_SEPARATOR if line else ""
-        pieces = state_pieces(state, group, share - len(separator))
+        pieces = state_pieces(state, group, groups, share - len(separator))
         if not pieces:  # some of the states alone would pass for all
             footer.add([[("states differ", dim)]])
             return
@@ -299,7 +304,7 @@ def _snapshot_forms(state: ScreenState, table: LogTable) -> list[Pieces]:
     if not holders or state.view.load:
         return []
     ends = ", ".join(
-        f"{last_index} on {name_of(tuple(servers), state.lesson.example)}"
+        f"{last_index} on {owners_of(state, servers)}"
         for last_index, servers in sorted(holders.items())
     )
     return [[(f"{title} {ends}", state.palette.dim)] for title in ("snapshot to", "snap to")]

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable
+from collections.abc import Iterable, Sequence
 from itertools import islice
 
 from raft.machine.kv import Get
@@ -11,10 +11,11 @@ from raftviz.model.key_value import commands_of
 from raftviz.model.server.log import LogChange
 from raftviz.model.server_view import ServerView
 from raftviz.tui.draw.canvas import Piece, clip, width_of
+from raftviz.tui.scene.logs.labels import ranges
 from raftviz.tui.scene.logs.rows import Group
-from raftviz.tui.scene.logs.table import name_of
 from raftviz.tui.state.screen import ScreenState
 
+_MAX_OWNERS_WIDTH = len("S1,3,5,7,9")
 _RECENT = 8
 """The most applied entries that are searched for the keys that were written last."""
 
@@ -68,14 +69,28 @@ def _has_same_state(server: ServerView, other: ServerView) -> bool:
     return server.machine.kv == other.machine.kv
 
 
-def state_pieces(state: ScreenState, group: Group, room: int) -> list[Piece]:
-    """Return a state and its servers, such as ``x=1 y=2 on S1–3``, at most ``room`` wide.
+def owners_of(state: ScreenState, servers: Sequence[ServerView]) -> str:
+    """Name some servers as ``all``, as ``S1–3,5`` or, if that is long, by their number."""
+    example = state.lesson.example
+    if len(servers) == len(state.view.servers):
+        return "all"
+    if example.labels:
+        names = ",".join(example.name(server.id) for server in servers)
+    else:
+        names = "S" + ranges((server.id for server in servers), shortest=2).replace(" ", ",")
+    is_short = width_of(names) <= _MAX_OWNERS_WIDTH or len(servers) == 1
+    return names if is_short else f"{len(servers)} servers"
+
+
+def state_pieces(
+    state: ScreenState, group: Group, groups: Sequence[Group], room: int
+) -> list[Piece]:
+    """Return the state of one of ``groups``, such as ``x=1 y=2 on S1–3``, at most ``room`` wide.
 
     The result is empty if not even the beginning of one pair fits.
     """
     palette = state.palette
-    is_everywhere = len(group) == len(state.view.servers)
-    owners = " on all" if is_everywhere else f" on {name_of(group, state.lesson.example)}"
+    owners = f" on {owners_of(state, group)}"
     room -= width_of(owners)
     server = group[0]
     if _is_unknown(server) or not server.machine.kv:
@@ -83,10 +98,11 @@ def state_pieces(state: ScreenState, group: Group, room: int) -> list[Piece]:
         return [(word + owners, palette.dim)] if len(word) <= room else []
     if room < len("x=1…"):
         return []
-    return [*_pair_pieces(state, group, room), (owners, palette.dim)]
+    keys = _keys_in_order(server, [other[0] for other in groups], room)
+    return [*_pair_pieces(state, group, keys, room), (owners, palette.dim)]
 
 
-def _pair_pieces(state: ScreenState, group: Group, room: int) -> list[Piece]:
+def _pair_pieces(state: ScreenState, group: Group, keys: list[bytes], room: int) -> list[Piece]:
     """Return as many key-value pairs as fit, and an ellipsis for the rest.
 
     The first pair is shortened if necessary. Those that a server has just written are highlighted.
@@ -95,7 +111,7 @@ def _pair_pieces(state: ScreenState, group: Group, room: int) -> list[Piece]:
     server = group[0]
     highlighted = {key for member in group for key in _just_written(member, state)}
     pieces: list[Piece] = []
-    for number, key in enumerate(_keys_in_order(server, room), start=1):
+    for number, key in enumerate(keys, start=1):
         text = _pair_text(server, key, room)
         ellipsis_width = len("…") if number < len(server.machine.kv) else 0
         if pieces:
@@ -116,8 +132,11 @@ def _pair_text(server: ServerView, key: bytes, limit: int) -> str:
     return f"{printable(key, limit)}={printable(server.machine.kv[key], limit)}"
 
 
-def _keys_in_order(server: ServerView, room: int) -> list[bytes]:
-    """Return the keys sorted if all pairs fit in ``room``, and else the latest written first."""
+def _keys_in_order(server: ServerView, others: Sequence[ServerView], room: int) -> list[bytes]:
+    """Return the keys sorted if all pairs fit in ``room``.
+
+    Otherwise those in which the ``others`` differ come first, and then the latest written.
+    """
     pairs = server.machine.kv
     if len(pairs) < room:
         keys = sorted(pairs)
@@ -127,7 +146,9 @@ def _keys_in_order(server: ServerView, room: int) -> list[bytes]:
         keys = list(islice(pairs, max(room, 0)))
     newest_first = range(server.machine.last_applied, 0, -1)
     recent = _written_keys(server, newest_first[:_RECENT])
-    return [key for key in dict.fromkeys(recent + keys) if key in pairs]
+    ordered = [key for key in dict.fromkeys(recent + keys) if key in pairs]
+    ordered.sort(key=lambda key: all(other.machine.kv.get(key) == pairs[key] for other in others))
+    return ordered
 
 
 def _just_written(server: ServerView, state: ScreenState) -> list[bytes]:

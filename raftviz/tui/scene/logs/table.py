@@ -45,7 +45,9 @@ _SHORT_NUMBER_TITLES = ("commit", "match", "next")
 _ENTRIES_SHARE = 0.55
 """The share of the table's width that the entries get before any goes to numbers."""
 _ROOM_FOR_MARKS = len(" 10 × rejected")
-"""The width that dense rows keep for their marks, in place of numbers."""
+"""The width that dense rows keep for their marks."""
+_WIDE = 70
+"""The least width of a main picture that keeps that room even if no lesson is about messages."""
 _ROOM_FOR_ROLES = 110
 """The least width of a main picture whose heads spell out the servers' roles."""
 _ROOM_FOR_COMMIT = 30
@@ -58,7 +60,10 @@ _FEWEST_COLUMNS = 3
 """The columns that stay in view even if their commands must be cut for that."""
 _MEASURED_COLUMNS = 10
 """The most important columns whose commands decide the width of all."""
+_SHORTEST_COMMAND = len("x=1")
+"""The least width of a command inside an entry."""
 _SHORT_COMMAND = len("x=blue")
+"""The least width of a command above or below an entry."""
 _USUAL_COMMAND = len("colour=yellow")
 """The most width of a command for which older columns leave the view."""
 _ROOMY_STEP = 11
@@ -73,9 +78,9 @@ class Commands(enum.Enum):
     INSIDE = enum.auto()
     """In each entry, after its term."""
     ABOVE = enum.auto()
-    """Above their columns or, where the logs disagree, below each entry."""
+    """Above their columns or, from the first conflict on, below each entry."""
     NOWHERE = enum.auto()
-    """The columns are too narrow for any command."""
+    """The columns are too narrow for any command. Such a table omits the states, too."""
 
 
 class Head(NamedTuple):
@@ -102,7 +107,7 @@ class LogTable(NamedTuple):
     numbers: Sequence[str]
     """The titles of the columns of numbers. They begin at ``right``, and are as wide as those."""
     right: int
-    """The first x after the room for entries."""
+    """The first x after the room for the entries, and for the marks of dense rows."""
     is_main: bool
     """Whether the logs are the main picture, rather than a panel beside the cluster."""
 
@@ -158,15 +163,19 @@ def arrange(
     servers = [row.server for row in rows.shown]
     logs = Logs(servers, subject_indexes, first_index=state.lesson.example.first_index)
     head = _head(state, rows, width, is_main=is_main)
-    keeps_room_for_marks = is_main and rows.pitch == DENSE
-    room = width - head.right - (_ROOM_FOR_MARKS if keeps_room_for_marks else 0)
+    marks_width = _marks_width(state, rows, width, is_main=is_main)
+    room = width - head.right - marks_width
 
-    commands, readable = _commands(logs, rows, room, is_main=is_main)
+    if scrolled_to is None:
+        widths = _command_widths(logs, logs.most_important(_MEASURED_COLUMNS))
+    else:
+        widths = _command_widths(logs, logs.ending_at(scrolled_to, _MEASURED_COLUMNS))
+    commands, readable = _commands(logs, rows, widths, room, is_main=is_main)
     steps = readable
-    if is_figure(state) or state.view.load:
+    if (is_figure(state) or state.view.load) and "terms" not in state.lesson.hidden:
         steps = Steps(_narrowest_step(state, logs), readable.most)
-    needed = _room_before_numbers(state, logs, commands, steps.least, width)
-    numbers = () if keeps_room_for_marks else _numbers(state, logs, steps, room, needed)
+    needed = _room_before_numbers(state, logs, commands, steps.least, width, room)
+    numbers = _numbers(state, logs, steps, room, needed)
     room -= _width_of(numbers)
 
     indexes = _indexes(state, logs, rows, capacity(room, steps.least), scrolled_to)
@@ -176,7 +185,8 @@ def arrange(
     # Unused lines for commands keep the rows in place as the logs grow, unless they are scarce.
     if commands is Commands.INSIDE and (logs.subject or rows.pitch == DENSE):
         rows = rows.without_command_lines()
-    return LogTable(logs, rows, head, columns, commands, numbers, head.right + room, is_main)
+    right = width - _width_of(numbers)
+    return LogTable(logs, rows, head, columns, commands, numbers, right, is_main)
 
 
 # --- Rows and their heads ------------------------------------------------------------------------
@@ -219,24 +229,33 @@ def _head(state: ScreenState, rows: Rows, width: int, *, is_main: bool) -> Head:
     return Head(GUTTER + label_width, text_width + 2 * len(" "))
 
 
+def _marks_width(state: ScreenState, rows: Rows, width: int, *, is_main: bool) -> int:
+    """Return the room after the entries for marks of messages, if no line below a row has it."""
+    has_messages = is_main and (width >= _WIDE or bool(state.lesson.subject.messages))
+    return _ROOM_FOR_MARKS if has_messages and rows.pitch == DENSE else 0
+
+
 # --- Numbers -------------------------------------------------------------------------------------
 
 
 def _room_before_numbers(
-    state: ScreenState, logs: Logs, commands: Commands, step: int, width: int
+    state: ScreenState, logs: Logs, commands: Commands, step: int, width: int, room: int
 ) -> int:
-    """Return the room that the entries get in a table of ``width`` before any goes to numbers.
+    """Return how much of ``room`` the entries get before any goes to numbers.
 
     A figure needs all its columns, and so do entries that hold their commands. Other logs get their
-    share, or the columns from their first conflict on.
+    share of the table's ``width``, or the columns from their first conflict on, if those fit.
     """
     if is_figure(state):
         return len(logs.everything) * (len(f"[t{_newest_term(logs)}]") + GAP)
     whole = len(logs.everything) * step - GAP
-    if commands is Commands.INSIDE and whole < width:
+    if commands is Commands.INSIDE and whole <= room:
         return whole
-    conflicting = 0 if logs.conflict is None else logs.newest - logs.conflict + 1
-    share = max(int(width * _ENTRIES_SHARE), max(_FEWEST_COLUMNS, conflicting) * step - GAP)
+    share = max(int(width * _ENTRIES_SHARE), _FEWEST_COLUMNS * step - GAP)
+    if logs.conflict is not None:
+        from_conflict = (logs.newest - logs.conflict + 1) * step - GAP
+        if from_conflict <= room:
+            share = max(share, from_conflict)
     return min(whole, share)
 
 
@@ -262,14 +281,29 @@ def _width_of(titles: Sequence[str]) -> int:
 # --- Entries -------------------------------------------------------------------------------------
 
 
-def _commands(logs: Logs, rows: Rows, room: int, *, is_main: bool) -> tuple[Commands, Steps]:
-    """Return where the commands stand, and the steps between columns at which they can be read.
+class _CommandWidths(NamedTuple):
+    """How wide the commands in view are."""
 
-    The longest command gets only room that is spare, so it pushes no column out of view.
-    """
-    usual, longest = _command_widths(logs)
-    inside_extra = len(f"[t{_newest_term(logs)} ]") + GAP
-    whole_step = inside_extra + max(longest, len("x=1"))
+    usual: int
+    """The second longest, which decides how many columns fit. So a single long one affects none."""
+    longest: int
+    """The longest, which gets only room that is spare."""
+
+
+def _command_widths(logs: Logs, indexes: Sequence[int]) -> _CommandWidths:
+    entries = [entry for index in indexes for entry in logs.entries_at(index)]
+    values = (entry for entry in entries if entry.kind is not EntryKind.NOOP)
+    briefs = sorted(text_width(entry_text(entry, brief=True), _USUAL_COMMAND) for entry in values)
+    fulls = (text_width(entry_text(entry, brief=False), _LONG_COMMAND) for entry in entries)
+    return _CommandWidths(usual=max(briefs[:-1], default=0), longest=max(fulls, default=0))
+
+
+def _commands(
+    logs: Logs, rows: Rows, widths: _CommandWidths, room: int, *, is_main: bool
+) -> tuple[Commands, Steps]:
+    """Return where the commands stand, and the steps between columns at which they can be read."""
+    around = len(f"[t{_newest_term(logs)} ]") + GAP
+    whole_step = around + max(widths.longest, _SHORTEST_COMMAND)
     commit_width = _width_of(_SHORT_NUMBER_TITLES[:1]) if room >= _ROOM_FOR_COMMIT else 0
     if capacity(room - commit_width, whole_step) >= len(logs.everything):
         return Commands.INSIDE, Steps(whole_step, max(whole_step, _ROOMY_STEP))
@@ -277,28 +311,18 @@ def _commands(logs: Logs, rows: Rows, room: int, *, is_main: bool) -> tuple[Comm
     has_conflict = logs.conflict is not None
     has_free_line = not is_main and rows.pitch != DENSE  # the main picture marks messages there
     if rows.command_lines == 0 or (has_conflict and not has_free_line):
-        commands = Commands.INSIDE
-        extra = inside_extra
-        floor = extra + len("x=1")
-    else:
-        commands = Commands.ABOVE
-        extra = GAP
-        floor = extra + _SHORT_COMMAND
-        if not has_conflict:
-            usual = ceil(usual / rows.command_lines)
-    affordable = (room + GAP) // _FEWEST_COLUMNS
-    least = max(min(extra + usual, affordable), floor, len(f" {logs.newest}") + GAP)
-    return commands, Steps(least, most=max(extra + longest, least, _ROOMY_STEP))
+        return Commands.INSIDE, _steps(logs, widths, room, around, _SHORTEST_COMMAND)
+    lines = 1 if has_conflict else rows.command_lines
+    wrapped = widths._replace(usual=ceil(widths.usual / lines))
+    return Commands.ABOVE, _steps(logs, wrapped, room, GAP, _SHORT_COMMAND)
 
 
-def _command_widths(logs: Logs) -> tuple[int, int]:
-    """Return the widths of the second longest command, if abbreviated, and of the longest."""
-    indexes = logs.most_important(_MEASURED_COLUMNS)
-    entries = [entry for index in indexes for entry in logs.entries_at(index)]
-    values = (entry for entry in entries if entry.kind is not EntryKind.NOOP)
-    briefs = sorted(text_width(entry_text(entry, brief=True), _USUAL_COMMAND) for entry in values)
-    fulls = (text_width(entry_text(entry, brief=False), _LONG_COMMAND) for entry in entries)
-    return max(briefs[:-1], default=0), max(fulls, default=0)
+def _steps(logs: Logs, widths: _CommandWidths, room: int, around: int, shortest: int) -> Steps:
+    """Return the steps for commands of at least ``shortest``, with ``around`` added to each."""
+    with_fewest_columns = (room + GAP) // _FEWEST_COLUMNS
+    for_command = max(min(around + widths.usual, with_fewest_columns), around + shortest)
+    least = max(for_command, len(f" {logs.newest}") + GAP)
+    return Steps(least, most=max(around + widths.longest, least, _ROOMY_STEP))
 
 
 def _narrowest_step(state: ScreenState, logs: Logs) -> int:

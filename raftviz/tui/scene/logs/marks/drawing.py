@@ -2,10 +2,12 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterator, Mapping, Sequence
+from typing import NamedTuple
 
+from raft.core.messages import ServerId
 from raftviz.tui.draw.canvas import Canvas, first_that_fits, width_of
-from raftviz.tui.scene.logs.marks.appends import draw_traveller, marks_of, travellers
+from raftviz.tui.scene.logs.marks.appends import Traveller, draw_traveller, marks_of, travellers
 from raftviz.tui.scene.logs.marks.entries import overwrite_marks, skip_marks
 from raftviz.tui.scene.logs.marks.mark import Legend, Mark
 from raftviz.tui.scene.logs.marks.votes import vote_marks
@@ -14,39 +16,57 @@ from raftviz.tui.scene.logs.table import LogTable
 from raftviz.tui.state.screen import ScreenState
 
 
-def draw_marks(canvas: Canvas, state: ScreenState, table: LogTable) -> list[Legend]:
-    """Draw the marks of all rows that find a blank place. Return the legends that they need.
+class ForFooter(NamedTuple):
+    """What the marks leave to the footer."""
+
+    legends: Sequence[Legend] = ()
+    losses: Sequence[tuple[LogRow, Mark]] = ()
+    """The marks of deleted entries that found no place on their rows."""
+
+
+def draw_marks(canvas: Canvas, state: ScreenState, table: LogTable) -> ForFooter:
+    """Draw the marks of all rows that find a blank place.
 
     Only the main picture shows messages. Elsewhere, the cluster does.
     """
     if "terms" in state.lesson.hidden:
-        return []
+        return ForFooter()
     shows_messages = table.is_main and "rpcs" not in state.lesson.hidden
     moving = travellers(state, table) if shows_messages else []
     votes = vote_marks(state) if shows_messages else {}
     for traveller in moving:
         draw_traveller(canvas, state, traveller)
 
-    legends = {}
+    legends: dict[tuple[str, str], Legend] = {}
+    losses = []
+    draw = _draw_beside if table.rows.pitch == DENSE else _draw_below
     for row in table.rows.shown:
-        of_messages = []
-        for traveller in moving:
-            if traveller.follower.y == row.y:
-                of_messages += marks_of(traveller, state, table)
-        vote = votes.get(row.server.id)
-        is_unanimous = all(votes.get(server.id) == vote for server in row.servers)
-        if vote is not None and is_unanimous and not of_messages:
-            of_messages.append(vote)
-        marks = [
-            *overwrite_marks(state, row.server, is_busy=bool(of_messages)),
-            *of_messages,
-            *skip_marks(state, table, row.server),
-        ]
-        draw = _draw_beside if table.rows.pitch == DENSE else _draw_below
-        for mark in draw(canvas, table, row, marks):
-            if mark.legend is not None:
-                legends[mark.legend.meanings] = mark.legend
-    return list(legends.values())
+        of_messages = _message_marks(state, table, row, moving, votes)
+        of_losses = overwrite_marks(state, row.server, is_busy=bool(of_messages))
+        of_skips = skip_marks(state, table, row.server)
+        drawn = draw(canvas, table, row, [*of_losses, *of_messages, *of_skips])
+        legends |= {mark.legend.meanings: mark.legend for mark in drawn if mark.legend}
+        losses += [(row, mark) for mark in of_losses if mark not in drawn]
+    return ForFooter(list(legends.values()), losses)
+
+
+def _message_marks(
+    state: ScreenState,
+    table: LogTable,
+    row: LogRow,
+    moving: Sequence[Traveller],
+    votes: Mapping[ServerId, Mark],
+) -> list[Mark]:
+    """Return the marks of a row's AppendEntries, or else of a vote that all its servers share."""
+    marks = []
+    for traveller in moving:
+        if traveller.follower.y == row.y:
+            marks += marks_of(traveller, state, table)
+    vote = votes.get(row.server.id)
+    is_unanimous = all(votes.get(server.id) == vote for server in row.servers)
+    if vote is not None and is_unanimous and not marks:
+        return [vote]
+    return marks
 
 
 def _draw_below(canvas: Canvas, table: LogTable, row: LogRow, marks: Sequence[Mark]) -> list[Mark]:
@@ -84,7 +104,7 @@ def _places(canvas: Canvas, table: LogTable, mark: Mark) -> Iterator[tuple[int, 
             for x in (column.x + spare // 2, column.x + spare, column.x):
                 yield max(min(x, canvas.width - width_of(text)), table.head.right), text
         if not mark.fills_column:
-            named = _with_index(mark, text)
+            named = text if mark.log_index is None else f"{text} at {mark.log_index}"
             for x in range(table.head.right, canvas.width - width_of(named) + 1):
                 yield x, named
 
@@ -96,7 +116,7 @@ def _with_index(mark: Mark, text: str) -> str:
 def _draw_beside(canvas: Canvas, table: LogTable, row: LogRow, marks: Sequence[Mark]) -> list[Mark]:
     """Draw the marks one after another, to the right of all columns. Return those drawn."""
     drawn = []
-    x = table.columns[-1].right if table.columns else table.right
+    x = table.columns[-1].right if table.columns else table.head.right + len("empty")
     right = table.right if table.numbers else canvas.width
     for mark in marks:
         x += len(" ")

@@ -283,3 +283,10 @@ def test_a_routine_heartbeat_is_drawn_only_as_the_subject(
     )
     state.view.flights[1] = Flight(1, heartbeat, sent=0, due=1)
     assert "".join(lines_of(state, 80, height, is_main=True)).count("heartbeat") == count
+
+
+def test_a_deleted_entry_of_a_dense_row_is_named_in_the_footer():
+    state = state_of([[put(2, "x", "1")] * 9] * 5)
+    state.view.servers[5].log.truncated = LogChange(state.virtual, 2, range(9, 10))
+    state.view.settings = replace(state.view.settings, heartbeat_interval=0.05)
+    assert "S5: overwritten" in "".join(lines_of(state, 44, 9))

@@ -139,7 +139,7 @@ def test_the_legend_names_no_term(width):
 
 @pytest.mark.parametrize(
     ("rival", "above", "below"),
-    [(put(2, "y", "7"), "", ["x=5", "y=7"]), (put(2, "x", "5"), "x=5", ["", ""])],
+    [(put(2, "y", "7"), "", ["x=5", "y=7"]), (put(1, "x", "5"), "x=5", ["", ""])],
 )
 def test_a_command_is_said_once_unless_the_logs_disagree(rival, above, below):
     table, canvas = drawn(state_of([writes(5), [*writes(4), rival]]), 26, 9)
@@ -314,9 +314,31 @@ def test_cut_commands_differ_wherever_they_stand():
     new = [*writes(2), noop(2), put(2, "colour", "blue")]
     table, canvas = drawn(state_of([old, new]), 26, 6)
     assert "red" in text_at(table, canvas, 1, 3, below=1)
-    assert "bl" in command_above(table, canvas, 4)
+    assert "bl" in text_at(table, canvas, 2, 4, below=1)
 
 
 def test_a_rule_separates_commands_that_would_read_as_one():
     log = [*writes(5), put(1, "x", "long"), put(1, "y", "word")]
     assert "x=long│y=word" in lines_of(state_of([log]), 26, 9)[1]
+
+
+def test_a_remark_names_the_term_of_its_entry_if_the_logs_disagree():
+    state = state_of([[noop(2)], [noop(2)], [noop(1)]], commits=[1, 1, 0])
+    state.lesson.subject = parse_subject("S1 index 1")
+    assert "▲ t2 on 2 of 3: committed" in "".join(lines_of(state, 80, 14, is_main=True))
+
+
+def test_states_that_are_cut_begin_with_their_difference():
+    state = state_of([writes(1)] * 2)
+    for server in state.view.servers.values():
+        for key in "abcdefg":
+            server.machine.state.apply(9, put(1, key, "1"))
+        server.machine.state.apply(9, put(1, "z", str(server.id)))
+    states = [row.replace("state", "").split() for row in lines_of(state, 26, 14) if " on " in row]
+    assert [pairs[0] for pairs in states] == ["z=1", "z=2"]
+
+
+def test_scrolled_columns_are_as_wide_as_their_own_commands():
+    log = [put(1, "username", f"number{number}") for number in range(20)] + writes(20)
+    table, canvas = drawn(state_of([log]), 60, 10, scrolled_to=8)
+    assert command_above(table, canvas, 8) == "username=number7"

@@ -24,7 +24,7 @@ async def test_the_default_layout_shows_both_writes(scene, pattern, size):
     async with opened(size) as (pilot, _):
         picture = "\n".join("".join(segment.text for segment in row) for row in rows_of(pilot.app))
     assert len(re.findall(pattern, picture)) == 2
-    assert re.search("index .* 4 .*\n.* x=2 ", picture)
+    assert re.search("(index .* 4|t3) .*\n.* x=2 ", picture)
 
 
 @pytest.mark.thorough
@@ -47,7 +47,7 @@ async def test_the_note_stays_until_the_next_action(action, stays):
         ([put(1, "x", "1"), put(1, "y", "2")], 1, "x=1, y=2 overwritten"),
         ([put(1, "x", "1")] * 9, 1, "9 entries lost"),
         ([put(1, "x", "long" * 9)], 1, "x=longlongl… lost"),
-        ([put(1, "x", "1")], 20, "1:x=1 overwritten"),
+        ([put(1, "x", "1")], 20, "x=1 overwritten at 1"),
     ],
 )
 def test_a_narrow_panel_names_the_lost_values(lost, replacements, note):
