@@ -112,6 +112,9 @@ SCENES = {
     "hundred-and-one": Run("timeout 1; wait 45ms; kill 7 40; wait 30ms", {"servers": 101}),
     "why": Run(f"{ELECTED}; kill 1; wait 110ms; timeout 3; wait 14ms; freeze", keys="2 y"),
     "diagram": Run(f"{ELECTED}; kill 1; wait 110ms; timeout 3; wait 45ms; freeze", keys="o"),
+    "diagram-rivals": Run(
+        f"{ELECTED}; kill 1; wait 110ms; timeout 2 3; wait 25ms; freeze", keys="o"
+    ),
     "help": Run(ELECTED, keys="question_mark"),
     "own-guessed": Run(f"wait leader != 0; put 1 7; {BEAT}", own_program(level=1), rate=1),
     "own-violation": Run(

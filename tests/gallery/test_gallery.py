@@ -34,6 +34,7 @@ EXPECTED = {
     "hundred-and-one": "99 of 101 up",
     "why": "Why",
     "diagram": "Messages over time",
+    "diagram-rivals": "✓ vote",
     "help": "Help",
     "own-guessed": "★ LEADER?",
     "own-violation": "× Leader Completeness",

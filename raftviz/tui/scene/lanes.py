@@ -1,15 +1,16 @@
 """Draws a sequence diagram: a lane for each server and an arrow for each message.
 
 Time runs downwards and is not to scale. Each instant with an event gets a band of rows: messages
-arrive in its first row and leave in its last. A request runs horizontally and then drops beside its
-receiver's lane. A reply drops beside its sender's lane first. A broadcast and its replies thus form
-two combs instead of crossing each other.
+arrive in its first rows and leave in its last (``lane_rows``). A request runs horizontally and then
+drops beside its receiver's lane. A reply drops beside its sender's lane first. A broadcast and its
+replies thus form two combs instead of crossing each other. Each drop has a column of its own, if
+the lanes leave room.
 """
 
 from __future__ import annotations
 
 import math
-from bisect import bisect_left
+from bisect import bisect_right
 from collections import defaultdict
 from collections.abc import Container, Iterable, Iterator, Mapping
 from dataclasses import dataclass, field
@@ -29,8 +30,9 @@ from raftviz.model.view import ClusterView
 from raftviz.model.words.durations import duration_text
 from raftviz.tui.draw.canvas import Canvas, first_that_fits, width_of
 from raftviz.tui.draw.theme import Palette
+from raftviz.tui.scene.lane_rows import DiagramRows, Fate, Passage
 from raftviz.tui.scene.wires.geometry import Cell
-from raftviz.tui.state.messages import Look, look_of
+from raftviz.tui.state.messages import look_of
 
 TIMES_WIDTH = 11
 """The width, in cells, of the sequence diagram's column of timestamps."""
@@ -51,6 +53,10 @@ DROP_OFFSET = 2
 """The columns between a lane and a wire that drops beside it, if the lanes leave room."""
 CHIP_MARGIN = 3
 """The columns between two lanes that a chip (a message's label) leaves to the lane and the drop."""
+MAX_LABEL_ROWS = 2
+"""The most rows that the labels of one server's events take at one instant."""
+ORIGIN = "●"
+"""Marks the sender's lane on a line that may cross other lanes."""
 LONG_TIME = 1000
 """The earliest simulated time, in seconds, whose timestamp has no room for its unit."""
 
@@ -59,6 +65,8 @@ _DOWN = 2
 _LEFT = 4
 _RIGHT = 8
 """The bits of a cell's connections: the directions in which wires leave it."""
+_VERTICAL = _UP | _DOWN
+_HORIZONTAL = _LEFT | _RIGHT
 _LIGHT = " │││─╯╮┤─╰╭├─┴┬┼"
 _HEAVY = " ┃┃┃━┛┓┫━┗┏┣━┻┳╋"
 """The box-drawing characters, indexed by a cell's connections."""
@@ -69,8 +77,7 @@ _NO_PROGRESS = ClusterView()
 class _Arrow(NamedTuple):
     """A message, and the shape of its wire in the diagram."""
 
-    transmission: Transmission
-    look: Look
+    passage: Passage
     start: Cell
     """The cell on the sender's lane."""
     drop_top: Cell
@@ -78,17 +85,26 @@ class _Arrow(NamedTuple):
     """The ends of the wire's vertical run."""
     tip: Cell
     """The cell beside the receiver's lane; ``drop_bottom`` if the message has not arrived."""
-    is_rightwards: bool
 
     @property
     def event(self) -> int:
         """The sequence number of the event that sent the message."""
-        return self.transmission.sent
+        return self.passage.event
+
+
+class _Label(NamedTuple):
+    """The label of a server's event."""
+
+    step: CausalEvent
+    text: str
+    x: int
+    row: int
+    """The row among those for the labels of the event's instant."""
 
 
 @dataclass(slots=True)
 class Lanes:
-    """Draws a window of the diagram. ``moments[first]`` is the time in the top row.
+    """Draws a window of the diagram. Call ``lay_out`` first, and then perhaps ``centre_on``.
 
     Events outside ``bright`` are dimmed. If ``bright`` is None, none are.
     """
@@ -98,9 +114,8 @@ class Lanes:
     servers: list[ServerId]
     moments: list[float]
     """The simulated times that get a band of rows, in order."""
-    first: int
     pitch: int
-    """The number of rows from one instant in ``moments`` to the next."""
+    """The least number of rows from one instant in ``moments`` to the next."""
     bottom: int
     """The canvas row just below the diagram. Nothing is drawn in or below it."""
     now: float
@@ -110,6 +125,11 @@ class Lanes:
     bright: Container[int] | None = None
     events: dict[Cell, int] = field(default_factory=dict)
     """Maps a (column, row) cell to the sequence number of the event drawn there, for clicks."""
+    _rows: DiagramRows = field(default_factory=lambda: DiagramRows(()))
+    _scrolled: int = 0
+    """The number of the diagram's rows above the window."""
+    _passages: list[Passage] = field(default_factory=list)
+    _labels: list[_Label] = field(default_factory=list)
     _joints: dict[Cell, int] = field(default_factory=dict)
     """The directions in which the wires connect each cell."""
     _taken: set[Cell] = field(default_factory=set)
@@ -132,12 +152,65 @@ class Lanes:
         """Return the column of a server's lane."""
         return TIMES_WIDTH + 1 + self.servers.index(server) * self.lane_width
 
-    def row(self, at: float) -> int:
-        """Return the first row for the time ``at``, which may be outside the visible window.
+    # --- Layout ------------------------------------------------------------------------------
 
-        The diagram is not to scale: each instant in ``moments`` gets ``pitch`` rows.
+    def lay_out(
+        self,
+        transmissions: Iterable[Transmission],
+        steps: Iterable[CausalEvent],
+        settings: ev.LabStarted,
+    ) -> None:
+        """Assign rows to the messages and the servers' events, and scroll to the last ones."""
+        self._passages = list(self._passages_of(transmissions))
+        self._labels = list(self._labels_of(steps, settings))
+        label_rows: dict[float, int] = defaultdict(int)
+        for label in self._labels:
+            label_rows[label.step.at] = max(label_rows[label.step.at], label.row + 1)
+        self._rows = DiagramRows.of(self.moments, self._passages, label_rows, self.pitch)
+        self._scrolled = max(self._rows.height - (self.bottom - TOP), 0)
+
+    def centre_on(self, event: CausalEvent) -> None:
+        """Scroll back until an event is in the middle of the window, unless it is below that."""
+        row = self._rows.departures.get(event.event, self._rows.labels[event.at])
+        centred = row - (self.bottom - TOP - 1) // 2
+        self._scrolled = max(min(self._scrolled, centred), 0)
+
+    def _y(self, row: int) -> int:
+        """Return the canvas row for a row of the diagram. It may be outside the window."""
+        return TOP + row - self._scrolled
+
+    def _passages_of(self, transmissions: Iterable[Transmission]) -> Iterator[Passage]:
+        """Yield the messages whose sender and receiver both have a lane."""
+        lanes = {server: lane for lane, server in enumerate(self.servers)}
+        for transmission in transmissions:
+            message = transmission.message
+            if message.src in lanes and message.dst in lanes:
+                look = look_of(message, _NO_PROGRESS)
+                until = transmission.at if transmission.ended else self.now
+                yield Passage(transmission, look, lanes[message.src], lanes[message.dst], until)
+
+    def _labels_of(self, steps: Iterable[CausalEvent], settings: ev.LabStarted) -> Iterator[_Label]:
+        """Yield the labels of the servers' events.
+
+        The labels of one server and instant follow each other. One that does not fit moves down.
         """
-        return TOP + (bisect_left(self.moments, at) - self.first) * self.pitch
+        latest: dict[tuple[ServerId, float], _Label] = {}
+        for step in steps:
+            forms = labels_for(step, settings)
+            if not forms or step.server not in self.servers:
+                continue
+            x = lane = self.column(step.server)
+            end = min(lane + self.lane_width - 1, self.canvas.width)
+            row = 0
+            if previous := latest.get((step.server, step.at)):
+                x = previous.x + width_of(previous.text) + 1
+                row = previous.row
+                if x + width_of(forms[0]) > end and row + 1 < MAX_LABEL_ROWS:
+                    x = lane
+                    row += 1
+            label = _Label(step, first_that_fits(forms, end - x), x, row)
+            latest[step.server, step.at] = label
+            yield label
 
     # --- Servers -----------------------------------------------------------------------------
 
@@ -155,15 +228,15 @@ class Lanes:
         coming = iter(steps)
         step = next(coming, None)
         for y in range(TOP, self.bottom):
-            index = self.first + (y - TOP) // self.pitch
-            at = self.moments[min(index, len(self.moments) - 1)]
+            index = bisect_right(self._rows.tops, self._scrolled + y - TOP) - 1
+            at = self.moments[index]
             while step is not None and step.at <= at:
                 if step.server in lanes:
                     lanes[step.server].apply(step.what)
                 step = next(coming, None)
             for server, lane in lanes.items():
                 self.canvas.text(self.column(server), y, lane.sign, lane.style(self.palette))
-            if self.row(at) == y:
+            if y == max(self._y(self._rows.tops[index]), TOP):
                 self._draw_time(y, index)
         self._draw_names(chosen)
 
@@ -180,51 +253,33 @@ class Lanes:
         at = self.moments[index]
         width = TIMES_WIDTH - 2  # a blank column on either side
         self.canvas.text(1, y, time_text(at).rjust(width), self.palette.dim)
-        if y > TOP:
+        if y > TOP + 1:  # the top row always has a timestamp
             wait = at - self.moments[index - 1]
             if wait > LONG_WAIT:
                 text = f"+{duration_text(wait)}"
                 self.canvas.text(1, y - 1, text.rjust(width), self.palette.faint)
 
-    def draw_steps(self, steps: Iterable[CausalEvent], settings: ev.LabStarted) -> None:
-        """Label the servers' events on their lanes, just above the row in which messages leave.
-
-        The labels of one server and instant follow each other. One that does not fit moves down.
-        """
-        next_free: dict[Cell, int] = {}  # by lane and row, the column for a further label
-        for step in steps:
-            forms = labels_for(step, settings)
-            y = self._departure_row(step.at) - 1
-            if not forms or step.server not in self.servers or not TOP <= y < self.bottom:
-                continue
-            lane = self.column(step.server)
-            next_lane = lane + self.lane_width
-            if (lane, y) in next_free and next_free[lane, y] + width_of(forms[0]) >= next_lane:
-                y += 1
-            x = next_free.get((lane, y), lane)
-            room = min(next_lane - 1, self.canvas.width) - x
-            text = first_that_fits(forms, room)
-            self._put(x, y, text, self._emphasised(step.event, self.palette.strong), step.event)
-            self._taken |= _cells_of(x, y, text)
-            next_free[lane, y] = x + width_of(text) + 1
-
-    def _departure_row(self, at: float) -> int:
-        """Return the last of the rows for the time ``at``, in which that time's messages leave."""
-        return self.row(at) + self.pitch - 1
+    def draw_steps(self) -> None:
+        """Label the servers' events on their lanes, just above the rows in which messages leave."""
+        for step, text, x, row in self._labels:
+            y = self._y(self._rows.labels[step.at] + row)
+            if TOP <= y < self.bottom:
+                self._put(x, y, text, self._emphasised(step.event, self.palette.strong), step.event)
+                self._taken |= _cells_of(x, y, text)
 
     # --- Messages ----------------------------------------------------------------------------
 
-    def draw_messages(self, transmissions: Iterable[Transmission]) -> None:
-        """Draw each message's wire, tip and chip. The selected message is drawn on top.
+    def draw_messages(self) -> None:
+        """Draw each message's wire, ends and chip. The selected message is drawn on top.
 
-        A later wire covers an earlier one, but a tip or a chip keeps the cells that it took first.
+        A later wire covers an earlier one, but an end or a chip keeps the cells that it took first.
         """
-        measured = (self._arrow(transmission) for transmission in transmissions)
-        arrows = sorted((arrow for arrow in measured if arrow is not None), key=self._prominence)
+        arrows = sorted(self._arrows(), key=self._prominence)
         for arrow in arrows:
             self._draw_wire(arrow)
         for arrow in reversed(arrows):
             self._draw_tip(arrow)
+            self._draw_origin(arrow)
         for arrow in reversed(arrows):
             if self._is_bright(arrow.event):
                 self._draw_chip(arrow)
@@ -233,98 +288,136 @@ class Lanes:
         """Return a sort key: dimmed messages first, then bright ones, and the selected one last."""
         return arrow.event == self.selected, self._is_bright(arrow.event)
 
-    def _arrow(self, transmission: Transmission) -> _Arrow | None:
-        """Return the shape of a message's wire, or None if it is out of sight.
+    def _arrows(self) -> Iterator[_Arrow]:
+        """Yield the wires that are in sight.
+
+        Of the drops beside one lane, the one that starts first or ends last is nearest to the
+        lane, so that they do not cross.
+        """
+        drops: dict[int, list[int]] = defaultdict(list)  # by slot, the last row in each column
+        for passage in sorted(self._passages, key=self._nesting):
+            top, end = self._ends_of(passage)
+            track = 0 if passage.is_instant else _take_track(drops[passage.drop_slot], top, end)
+            if end >= TOP and top < self.bottom:
+                yield self._arrow(passage, track)
+
+    def _ends_of(self, passage: Passage) -> tuple[int, int]:
+        """Return the canvas rows in which a wire starts and ends."""
+        departure = self._rows.departures[passage.event]
+        return self._y(departure), self._y(self._rows.arrivals.get(passage.event, departure))
+
+    def _nesting(self, passage: Passage) -> tuple[int, int]:
+        """Return a sort key: wires that start earlier come first, and then the longer ones."""
+        top, end = self._ends_of(passage)
+        return top, -end
+
+    def _arrow(self, passage: Passage, track: int) -> _Arrow:
+        """Return the shape of a wire whose drop has ``track`` columns of drops before its lane.
 
         The wire leaves the sender's lane (its vertical line), drops to the row of its arrival, and
         goes on to the receiver's lane. A request drops beside the receiver and a reply beside the
         sender, so that a broadcast and its replies do not cross.
         """
-        message = transmission.message
-        if message.src not in self.servers or message.dst not in self.servers:
-            return None
-        top = self._departure_row(transmission.left)
-        end = max(self.row(transmission.at if transmission.ended else self.now), top)
-        if end < TOP or top >= self.bottom:
-            return None
-        look = look_of(message, _NO_PROGRESS)
-        source = self.column(message.src)
-        target = self.column(message.dst)
-        forward = 1 if target > source else -1
-        offset = forward * min(DROP_OFFSET, self.lane_width - 1)
-        drop = target - offset if look.is_request else source + offset
-        has_arrived = transmission.ended and transmission.lost is None
+        top, end = self._ends_of(passage)
+        source = self.column(self.servers[passage.source])
+        target = self.column(self.servers[passage.target])
+        max_offset = max((self.lane_width - 1) // 2, DROP_OFFSET)  # the other half is a neighbour's
+        offset = passage.forward * min(DROP_OFFSET + track, max_offset, self.lane_width - 1)
+        drop = target - offset if passage.look.is_request else source + offset
         return _Arrow(
-            transmission,
-            look,
+            passage,
             start=(source, top),
             drop_top=(drop, top),
             drop_bottom=(drop, end),
-            tip=(target - forward if has_arrived else drop, end),
-            is_rightwards=target > source,
+            tip=(target - passage.forward if passage.fate is Fate.DELIVERED else drop, end),
         )
 
     def _draw_wire(self, arrow: _Arrow) -> None:
         """Draw a wire, joined to those that it meets. The selected one is heavy, and not joined.
 
         ``_joints`` collects, as bits, the directions in which wires leave each cell; they select
-        the box-drawing character. The cells in ``_taken`` hold labels, which stay visible.
+        the box-drawing character. Where two wires only cross, the vertical one is on top. The cells
+        in ``_taken`` hold labels, which stay visible.
         """
         style = self._wire_style(arrow)
         is_selected = arrow.event == self.selected
         for cell, own in _connections(arrow, self.bottom).items():
             if cell == arrow.start or cell in self._taken:
                 continue
-            joined = self._joints.get(cell, 0) | own
+            others = self._joints.get(cell, 0)
+            if own == _HORIZONTAL and others == _VERTICAL and not is_selected:
+                continue
+            joined = own if (own, others) == (_VERTICAL, _HORIZONTAL) else own | others
             self._joints[cell] = joined
             self._put(*cell, _HEAVY[own] if is_selected else _LIGHT[joined], style, arrow.event)
 
     def _draw_tip(self, arrow: _Arrow) -> None:
         """End a wire with × if its message was lost, ▼ if it is in flight, or else an arrowhead."""
-        if arrow.tip in self._taken:
-            return
         style = self._wire_style(arrow)
-        if arrow.transmission.lost is not None:
-            sign = "×"
-            style = self._emphasised(arrow.event, self.palette.bad_bold)
-        elif arrow.transmission.ended:
-            sign = "►" if arrow.is_rightwards else "◄"
-        else:
-            sign = "▼"
-        self._taken.add(arrow.tip)
-        self._put(*arrow.tip, sign, style, arrow.event)
+        match arrow.passage.fate:
+            case Fate.LOST:
+                sign = "×"
+                style = self._emphasised(arrow.event, self.palette.bad_bold)
+            case Fate.DELIVERED:
+                sign = "►" if arrow.passage.forward > 0 else "◄"
+            case Fate.IN_FLIGHT:
+                sign = "▼"
+        self._draw_end(arrow.tip, sign, style, arrow.event)
+
+    def _draw_origin(self, arrow: _Arrow) -> None:
+        """Mark the sender of a wire whose long horizontal run starts at a lane."""
+        if arrow.passage.look.is_request or arrow.passage.is_instant:
+            self._draw_end(arrow.start, ORIGIN, self._wire_style(arrow), arrow.event)
+
+    def _draw_end(self, cell: Cell, sign: str, style: Style, event: int) -> None:
+        if cell not in self._taken:
+            self._taken.add(cell)
+            self._put(*cell, sign, style, event)
 
     def _draw_chip(self, arrow: _Arrow) -> None:
         """Label a wire's long horizontal run next to its drop, with the longest form that fits.
 
         The drop is the wire's vertical run. The long run comes before it for a request, and after
-        it for a reply.
+        it for a reply. A chip covers another drop only if there is no other place for it.
         """
-        look = arrow.look
-        if look.is_request:
+        look = arrow.passage.look
+        style = self.palette.fill_term(look.term) if look.is_request else self.palette.fill_ask
+        own_corner = arrow.drop_top if look.is_request else arrow.drop_bottom
+        for may_cover in (0, _VERTICAL):
+            for (x, y), text in self._chip_places(arrow):
+                cells = _cells_of(x, y, text)
+                covered = {self._joints.get(cell, 0) for cell in cells - {own_corner}}
+                if cells.isdisjoint(self._taken) and covered <= {0, _HORIZONTAL, may_cover}:
+                    self._taken |= cells
+                    self._put(x, y, text, style, arrow.event)
+                    return
+
+    def _chip_places(self, arrow: _Arrow) -> Iterator[tuple[Cell, str]]:
+        """Yield each form of a wire's chip with each first cell that it can have, best first."""
+        passage = arrow.passage
+        if passage.look.is_request:
             x, y = arrow.drop_top
-            is_right_of_drop = not arrow.is_rightwards
-            style = self.palette.fill_term(look.term)
+            lane = self.column(self.servers[passage.target])
         else:
             x, y = arrow.drop_bottom
-            is_right_of_drop = arrow.is_rightwards
-            style = self.palette.fill_ask
-        room = self.lane_width - CHIP_MARGIN
-        for text, overlap in _chip_forms(look):
+            lane = self.column(self.servers[passage.source])
+        inner_drops = max(abs(x - lane) - DROP_OFFSET, 0)
+        room = self.lane_width - CHIP_MARGIN - inner_drops
+        for text, overlap in _chip_forms(passage):
+            if overlap and inner_drops:  # the chip would seem to belong to the next drop
+                continue
             width = width_of(text)
-            left = x + 1 - overlap if is_right_of_drop else x - width + overlap
-            cells = _cells_of(left, y, text)
-            if width <= room + overlap and cells.isdisjoint(self._taken):
-                self._taken |= cells
-                self._put(left, y, text, style, arrow.event)
-                return
+            for gap in range(-overlap, room - width + 1):  # the columns between chip and drop
+                left = x + 1 + gap if x > lane else x - gap - width
+                yield (left, y), text
 
     # --- Styles and cells --------------------------------------------------------------------
 
     def _wire_style(self, arrow: _Arrow) -> Style:
         """Return the style of a wire: the term's colour for a request, neutral for a reply."""
-        if arrow.look.is_request:
-            return self._emphasised(arrow.event, self.palette.term(arrow.look.term))
+        look = arrow.passage.look
+        if look.is_request:
+            return self._emphasised(arrow.event, self.palette.term(look.term))
         return self._emphasised(arrow.event, self.palette.dim)
 
     def _emphasised(self, event: int, style: Style) -> Style:
@@ -350,6 +443,19 @@ def _cells_of(x: int, y: int, text: str) -> set[Cell]:
     return {(column, y) for column in range(x, x + width_of(text))}
 
 
+def _take_track(last_rows: list[int], top: int, end: int) -> int:
+    """Reserve the first column that is free from row ``top`` on, and return its number.
+
+    ``last_rows`` has, for each column beside a lane, the last row that a drop takes in it.
+    """
+    for track, last_row in enumerate(last_rows):
+        if last_row < top:
+            last_rows[track] = end
+            return track
+    last_rows.append(end)
+    return len(last_rows) - 1
+
+
 def _connections(arrow: _Arrow, bottom: int) -> dict[Cell, int]:
     """Return the cells of a wire, each with the bits of the directions in which the wire leaves it.
 
@@ -369,13 +475,17 @@ def _connections(arrow: _Arrow, bottom: int) -> dict[Cell, int]:
     return connections
 
 
-def _chip_forms(look: Look) -> Iterator[tuple[str, int]]:
+def _chip_forms(passage: Passage) -> Iterator[tuple[str, int]]:
     """Yield the texts of a message's label, best first, each with an overlap in columns.
 
     The label stands beside its wire's vertical run, and the overlap moves it onto that run to gain
     room. Only a brief label may lose its padding, and then cover the wire's corner and the cell
-    beyond.
+    beyond. The wire of an undelivered reply does not lead to its receiver, so the label names it.
     """
+    look = passage.look
+    if not look.is_request and passage.fate is not Fate.DELIVERED:
+        for label in look.labels:
+            yield f"{label}→S{passage.transmission.message.dst}", 0
     for label in look.detailed:
         yield f" {label} ", 0
     for label in look.brief:

@@ -26,10 +26,10 @@ from raftviz.tui.state.screen import ScreenState
 from raftviz.tui.widgets.panel import Panel
 
 PITCH = 2
-"""The rows from one instant of the diagram to the next."""
+"""The least number of rows from one instant of the diagram to the next."""
 TALL_PITCH = 3
 TALL_ROWS = 16
-"""The minimum height for instants that are ``TALL_PITCH`` rows apart."""
+"""The minimum height for instants that are at least ``TALL_PITCH`` rows apart."""
 NEAR = 100
 """The most messages before the selected event, and the most after it, that the diagram lays out."""
 MAX_DETAILS = 14
@@ -194,8 +194,8 @@ class Diagram(Panel):
             lanes.draw_servers(state.view.servers, state.shown.causes.steps, state.selection.chosen)
         else:
             canvas.text(1, 1, self._empty_text(), state.palette.dim)
-        lanes.draw_steps(steps, state.view.settings)
-        lanes.draw_messages(self._transmissions())
+        lanes.draw_steps()
+        lanes.draw_messages()
         for y, (text, style) in enumerate(details, lanes.bottom):
             canvas.text(0, y, text, style, width=canvas.width)
 
@@ -234,33 +234,29 @@ class Diagram(Panel):
         """Return the lanes above row ``bottom``, at the latest instants or around the selection.
 
         A lane is a server's vertical line in the sequence diagram. The instants at which something
-        happens are ``pitch`` rows apart, however much time lies between them.
+        happens get the rows that they need, however much time lies between them.
         """
         state = self.state
-        moments = self._moments([*steps, lineage.event] if lineage else steps)
-        pitch = TALL_PITCH if bottom >= TALL_ROWS else PITCH
-        visible = max((bottom - 1) // pitch, 1)  # the top row holds the servers' names
-        first = len(moments) - visible
-        if lineage is not None:
-            centred = bisect_left(moments, lineage.event.at) - (visible - 1) // 2
-            first = min(first, centred)
-        return Lanes(
+        lanes = Lanes(
             canvas=canvas,
             palette=state.palette,
             servers=sorted(state.view.servers),
-            moments=moments,
-            first=max(first, 0),
-            pitch=pitch,
+            moments=self._moments([*steps, lineage.event] if lineage else steps),
+            pitch=TALL_PITCH if bottom >= TALL_ROWS else PITCH,
             bottom=bottom,
             now=state.virtual,
             selected=self._selected,
             bright=lineage.numbers() if lineage else None,
         )
+        lanes.lay_out(self._transmissions(), steps, state.view.settings)
+        if lineage is not None:
+            lanes.centre_on(lineage.event)
+        return lanes
 
     def _moments(self, events: list[CausalEvent]) -> list[float]:
         """Return the times of these events and of both ends of each visible message, in order.
 
-        Each time gets a row of the diagram. A message still in flight ends at the present.
+        Each time gets a band of rows. A message still in flight ends at the present.
         """
         now = self.state.virtual
         times = {event.at for event in events}

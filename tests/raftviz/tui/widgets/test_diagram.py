@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+import re
+
 import pytest
 
 from raft.core.events import (
@@ -16,7 +18,7 @@ from raft.core.events import (
     VoteCast,
     VoteReceived,
 )
-from raft.core.messages import Granted, Term
+from raft.core.messages import AlreadyVoted, Granted, Term
 from raftviz.model.events import (
     DropReason,
     MessageDelivered,
@@ -26,7 +28,10 @@ from raftviz.model.events import (
     OperationKind,
     ServerExited,
 )
+from raftviz.tui.state.screen import ScreenState
+from raftviz.tui.widgets.diagram import Diagram
 from tests.fake_lab import Emitted, FakeLab, cluster
+from tests.raftviz.tui.bars.drawing import drawn
 from tests.raftviz.tui.harness import MIDDLE, NARROW, WIDE, explorer, show, text_of
 from tests.raftviz.tui.scenes import append, ask, put, stored, vote
 
@@ -114,3 +119,71 @@ async def test_without_messages_every_key_does_nothing() -> None:
         await pilot.press("o", "up", "down", "left", "right")
         await show(pilot)
         assert "no message has been sent since this view opened" in text_of(pilot)
+
+
+SERVERS = range(1, 6)
+HOP = 0.01
+TALL = 40
+
+
+def rival_election(candidates, hop):
+    """Return the rows of a diagram in which all followers vote for the first of the candidates."""
+    requests = [ask(src, dst, 2) for src in candidates for dst in SERVERS if dst != src]
+    replies = []
+    for request in requests:
+        choice = request.dst if request.dst in candidates else candidates[0]
+        outcome = Granted() if choice == request.src else AlreadyVoted(choice)
+        replies.append(vote(request.dst, request.src, 2, outcome))
+    lab = FakeLab(*cluster(len(SERVERS), leader=1, term=1))
+    for turn, messages in enumerate((requests, replies)):
+        left = 1 + turn * hop
+        numbered = dict(enumerate(messages, 1 + turn * len(requests)))
+        lab.feed(*(MessageSent(n, sent, left + hop) for n, sent in numbered.items()), at=left)
+        lab.feed(*map(MessageDelivered, numbered), at=left + hop)
+    state = ScreenState()
+    state.fold(lab.emitted, 0.0)
+    return drawn(Diagram, state, 120, TALL)
+
+
+def servers_at(signs, row, names):
+    """Return the servers whose lanes are nearest to these signs in a row of the diagram."""
+    lanes = {server: names.index(f"S{server}") for server in SERVERS}
+    return {
+        min(lanes, key=lambda server: abs(lanes[server] - found.start()))
+        for found in re.finditer(f"[{signs}]", row)
+    }
+
+
+@pytest.mark.parametrize("hop", [HOP, 0])
+@pytest.mark.parametrize("candidates", [(2, 3), (5, 1), (3, 1, 4)])
+def test_each_candidate_has_a_row_of_requests_and_a_row_of_replies(candidates, hop):
+    names, *rows = rival_election(candidates, hop)
+    others = len(SERVERS) - 1
+    requests = [
+        (servers_at("●", row, names), row.count("RequestVote")) for row in rows if "Vote" in row
+    ]
+    assert requests == [({candidate}, others) for candidate in candidates]
+    replies = [
+        (servers_at("◄►", row, names), row.count("✓ vote"), row.count("× no vote"))
+        for row in rows
+        if "vote" in row
+    ]
+    followers = len(SERVERS) - len(candidates)
+    winner, *losers = candidates
+    assert replies[0] == ({winner}, followers, len(losers))
+    assert replies[1:] == [({loser}, 0, others) for loser in losers]
+
+
+def test_requests_to_one_server_drop_in_separate_columns():
+    rows = rival_election((1, 2), HOP)
+    [arrivals] = (row for row in rows if row.lstrip().startswith("1.010 s"))
+    assert arrivals.count("╰┴►") == len((3, 4, 5))
+
+
+def test_a_reply_that_has_not_arrived_names_its_receiver():
+    lab = FakeLab(*cluster(3, leader=1, term=1))
+    lab.feed(MessageSent(1, vote(3, 1, 2, Granted()), 1 + HOP), at=1)
+    lab.feed(MessageDropped(1, DropReason.SERVER_DOWN), at=1 + HOP)
+    state = ScreenState()
+    state.fold(lab.emitted, 0.0)
+    assert "✓ vote→S1×" in "".join(drawn(Diagram, state, 80, TALL))
