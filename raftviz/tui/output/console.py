@@ -2,13 +2,20 @@
 
 from __future__ import annotations
 
+from textual.drivers import win32
 from textual.drivers.windows_driver import WindowsDriver
 
+from raftviz.tui.output.paste import PasteParser
 from raftviz.tui.output.watchdog import WatchdogDriver
 
 
 class WindowsConsole(WatchdogDriver, WindowsDriver):
     """Drives the console on standard input and output."""
+
+    def start_application_mode(self) -> None:
+        """Take over the console. Textual hard-codes its parser, so its module is patched."""
+        vars(win32)["XTermParser"] = PasteParser
+        super().start_application_mode()
 
     @property
     def can_suspend(self) -> bool:

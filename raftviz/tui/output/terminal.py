@@ -18,6 +18,7 @@ from textual.drivers.linux_driver import LinuxDriver
 from raft.process.streams import PLAIN_CELLS
 from raft.system import terminal
 from raftviz.tui.output.ascii import WIDTH_QUERY, uses_ascii
+from raftviz.tui.output.paste import PasteParser
 from raftviz.tui.output.watchdog import WatchdogDriver
 
 HUNG_UP = 129
@@ -56,7 +57,8 @@ class Terminal(WatchdogDriver, LinuxDriver):
     def run_input_thread(self) -> None:
         """Read input, replacing bytes that are invalid in the terminal's encoding."""
         decoder = partial(codecs.getincrementaldecoder(terminal.encoding()), "replace")
-        # Textual hard-codes strict UTF-8, so patching its module is the only way to choose.
+        # Textual hard-codes strict UTF-8 and its parser, so patching is the only way to choose.
+        vars(linux_driver)["XTermParser"] = PasteParser
         vars(linux_driver)["getincrementaldecoder"] = lambda name: decoder
         super().run_input_thread()
 
