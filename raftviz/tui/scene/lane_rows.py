@@ -29,7 +29,7 @@ class Fate(Enum):
     LOST = auto()
 
 
-class Passage(NamedTuple):
+class LanePassage(NamedTuple):
     """A message between two lanes, which are counted from the left."""
 
     transmission: Transmission
@@ -92,7 +92,7 @@ class _Lines:
         self._lines: dict[tuple[_Owner, int], _Line] = defaultdict(_Line)
         self._on_link: Counter[tuple[_Owner, int, int]] = Counter()
 
-    def add(self, passage: Passage, owner: _Owner, start: int, end: int) -> None:
+    def add(self, passage: LanePassage, owner: _Owner, start: int, end: int) -> None:
         """Add a run between two slots. A further message on the same link gets a further line."""
         link = owner, passage.source, passage.target
         line = self._lines[owner, self._on_link[link]]
@@ -131,7 +131,7 @@ class DiagramRows:
     def of(
         cls,
         moments: Sequence[float],
-        passages: Iterable[Passage],
+        passages: Iterable[LanePassage],
         label_rows: Mapping[float, int],
         pitch: int,
     ) -> DiagramRows:
@@ -160,7 +160,7 @@ class DiagramRows:
             self.height += 1
 
 
-def _add_runs(passage: Passage, leaving: _Lines, arriving: _Lines) -> None:
+def _add_runs(passage: LanePassage, leaving: _Lines, arriving: _Lines) -> None:
     """Add a message's horizontal runs to the lines of the instants at its two ends."""
     source = passage.source * SLOTS_PER_LANE
     target = passage.target * SLOTS_PER_LANE

@@ -30,7 +30,7 @@ from raftviz.model.view import ClusterView
 from raftviz.model.words.durations import duration_text
 from raftviz.tui.draw.canvas import Canvas, first_that_fits, width_of
 from raftviz.tui.draw.theme import Palette
-from raftviz.tui.scene.lane_rows import DiagramRows, Fate, Passage
+from raftviz.tui.scene.lane_rows import DiagramRows, Fate, LanePassage
 from raftviz.tui.scene.wires.geometry import Cell
 from raftviz.tui.state.messages import look_of
 
@@ -77,7 +77,7 @@ _NO_PROGRESS = ClusterView()
 class _Arrow(NamedTuple):
     """A message, and the shape of its wire in the diagram."""
 
-    passage: Passage
+    passage: LanePassage
     start: Cell
     """The cell on the sender's lane."""
     drop_top: Cell
@@ -128,7 +128,7 @@ class Lanes:
     _rows: DiagramRows = field(default_factory=lambda: DiagramRows(()))
     _scrolled: int = 0
     """The number of the diagram's rows above the window."""
-    _passages: list[Passage] = field(default_factory=list)
+    _passages: list[LanePassage] = field(default_factory=list)
     _labels: list[_Label] = field(default_factory=list)
     _joints: dict[Cell, int] = field(default_factory=dict)
     """The directions in which the wires connect each cell."""
@@ -179,7 +179,7 @@ class Lanes:
         """Return the canvas row for a row of the diagram. It may be outside the window."""
         return TOP + row - self._scrolled
 
-    def _passages_of(self, transmissions: Iterable[Transmission]) -> Iterator[Passage]:
+    def _passages_of(self, transmissions: Iterable[Transmission]) -> Iterator[LanePassage]:
         """Yield the messages whose sender and receiver both have a lane."""
         lanes = {server: lane for lane, server in enumerate(self.servers)}
         for transmission in transmissions:
@@ -187,7 +187,7 @@ class Lanes:
             if message.src in lanes and message.dst in lanes:
                 look = look_of(message, _NO_PROGRESS)
                 until = transmission.at if transmission.ended else self.now
-                yield Passage(transmission, look, lanes[message.src], lanes[message.dst], until)
+                yield LanePassage(transmission, look, lanes[message.src], lanes[message.dst], until)
 
     def _labels_of(self, steps: Iterable[CausalEvent], settings: ev.LabStarted) -> Iterator[_Label]:
         """Yield the labels of the servers' events.
@@ -301,17 +301,17 @@ class Lanes:
             if end >= TOP and top < self.bottom:
                 yield self._arrow(passage, track)
 
-    def _ends_of(self, passage: Passage) -> tuple[int, int]:
+    def _ends_of(self, passage: LanePassage) -> tuple[int, int]:
         """Return the canvas rows in which a wire starts and ends."""
         departure = self._rows.departures[passage.event]
         return self._y(departure), self._y(self._rows.arrivals.get(passage.event, departure))
 
-    def _nesting(self, passage: Passage) -> tuple[int, int]:
+    def _nesting(self, passage: LanePassage) -> tuple[int, int]:
         """Return a sort key: wires that start earlier come first, and then the longer ones."""
         top, end = self._ends_of(passage)
         return top, -end
 
-    def _arrow(self, passage: Passage, track: int) -> _Arrow:
+    def _arrow(self, passage: LanePassage, track: int) -> _Arrow:
         """Return the shape of a wire whose drop has ``track`` columns of drops before its lane.
 
         The wire leaves the sender's lane (its vertical line), drops to the row of its arrival, and
@@ -475,7 +475,7 @@ def _connections(arrow: _Arrow, bottom: int) -> dict[Cell, int]:
     return connections
 
 
-def _chip_forms(passage: Passage) -> Iterator[tuple[str, int]]:
+def _chip_forms(passage: LanePassage) -> Iterator[tuple[str, int]]:
     """Yield the texts of a message's label, best first, each with an overlap in columns.
 
     The label stands beside its wire's vertical run, and the overlap moves it onto that run to gain
