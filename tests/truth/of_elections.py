@@ -212,10 +212,29 @@ def wins(real, server, term):
     return server.leads and server.term == term
 
 
+@claim("{share} voted for it")
+def voted_for_winner(real, server, share):
+    """A server may have votedFor without a granted reply: its reply waits, or it lost its disk."""
+    received = real.votes_received(server, server.term)
+    voted = real.ids(lambda machine: _has_vote(machine.memory, server))
+    replies = messages(real.sent, rpc.RequestVoteReply, dst=server.id, term=server.term)
+    replied = {reply.src for reply in replies if reply.outcome == rpc.Granted()}
+    least = server.share(received | (voted & replied))
+    most = server.share(received | voted)
+    return all(low <= stated <= high for low, stated, high in zip(least, share, most, strict=True))
+
+
 @claim("it got {share} votes, a majority")
 def got_votes(real, server, share):
-    received = len(real.votes_received(server, server.term))
-    return is_majority(share) and all(count <= received for count, _ in share)
+    received = real.votes_received(server, server.term)
+    is_everyone = voted_for_winner(real, server, share)
+    return is_majority(share) and share == server.share(received) and is_everyone
+
+
+@claim("the first {count} votes were a majority")
+def first_votes(real, server, count):
+    smallest = max(len(voters) // 2 + 1 for voters in server.electorates)
+    return smallest <= count <= len(real.votes_received(server, server.term))
 
 
 @claim("Split vote in term {term}", "no candidate can get a majority before a timeout")

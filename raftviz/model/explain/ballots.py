@@ -202,3 +202,14 @@ def is_connected(view: ClusterView, server: ServerId, other: ServerId) -> bool:
         link is not None and (link.cut or link.reset or link.stalled or link.loss >= 1)
         for link in links
     )
+
+
+def supporters_of(winner: ServerView, view: ClusterView) -> set[ServerId]:
+    """Return the voters that have voted for a server in its term, even if the vote is in flight."""
+    voted = {
+        server.id
+        for server in view.servers.values()
+        if (server.term, server.voted_for) == (winner.term, winner.id)
+    }
+    supporters = {*winner.election.granted, *winner.election.late_votes, *voted}
+    return supporters.intersection(voters_of(winner, view))

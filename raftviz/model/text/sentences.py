@@ -276,9 +276,8 @@ def of_tally(what: core.VoteReceived | core.PreVoteReceived, at: EventContext) -
         return sentence
     known = candidate.configuration
     voters = {*known.voters, *known.outgoing} or at.view.servers
-    return at.says(
-        f"{sentence.action} ({len({*candidate.election.granted, what.voter})} of {len(voters)})"
-    )
+    votes = {*candidate.election.granted, *candidate.election.late_votes, what.voter}
+    return at.says(f"{sentence.action} ({len(votes)} of {len(voters)})")
 
 
 def of_timer(what: core.TimerArmed, at: EventContext) -> Sentence:

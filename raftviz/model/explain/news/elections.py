@@ -10,7 +10,7 @@ from raft.core.events import Role, RoleReason
 from raft.core.messages import Granted, LogBehind, ServerId, StaleTerm
 from raft.core.words import vote_refusal
 from raftviz.model import events as ev
-from raftviz.model.explain.ballots import election_term
+from raftviz.model.explain.ballots import election_term, supporters_of
 from raftviz.model.explain.disks import has_waiting_replies
 from raftviz.model.explain.news.item import NewsContext
 from raftviz.model.explain.situation import split_vote
@@ -67,10 +67,19 @@ def _became_leader(what: core.RoleChanged, at: NewsContext) -> Statement:
         voters = {*server.election.granted, *server.election.late_votes}
         votes = f"it reports {share_text(voters, server, at.view)} votes" if voters else ""
         return at.says(f"becomes the leader of term {what.term}", votes, Weight.TURN)
-    votes = f"it got {share_text(server.election.granted, server, at.view)} votes"
-    if is_quorum(server.election.granted, server, at.view):
-        votes += ", a majority"
-    return at.says(f"wins term {what.term}", votes, Weight.TURN)
+    return at.says(f"wins term {what.term}", _winning_votes(server, at.view), Weight.TURN)
+
+
+def _winning_votes(leader: ServerView, view: ClusterView) -> str:
+    """Count a new leader's votes, including those that came, or will come, after it had won."""
+    counted = leader.election.granted
+    supporters = supporters_of(leader, view)
+    has_majority = is_quorum(counted, leader, view)
+    if has_majority and len(supporters) > len(counted):
+        share = share_text(supporters, leader, view)
+        return f"{share} voted for it; the first {len(counted)} votes were a majority"
+    votes = f"it got {share_text(counted, leader, view)} votes"
+    return f"{votes}, a majority" if has_majority else votes
 
 
 def _became_follower(reason: str, at: NewsContext) -> Statement | None:

@@ -121,7 +121,8 @@ def test_a_failover_in_slow_motion_is_told_in_order():
     assert told[crash + 1].endswith(
         "an election: its election timeout elapsed without a heartbeat."
     )
-    assert any(text.endswith("wins term 2: it got 3 of 5 votes, a majority.") for text in told)
+    victory = "wins term 2: 4 of 5 voted for it; the first 3 votes were a majority."
+    assert any(text.endswith(victory) for text in told)
     assert told[-1].endswith("leads with 4 of 5 voters: a majority is enough to commit entries.")
 
 

@@ -14,6 +14,7 @@ from raft.core.events import (
 )
 from raft.core.messages import Granted, Index, ServerId, Term
 from raftviz.model.events import ClockChanged, ServerExited, Verdict
+from tests.raftviz.tui.bars.drawing import state_of
 from tests.raftviz.tui.harness import NARROW, explorer, lab_of, show, text_of
 from tests.raftviz.tui.scenes import AT, noop, replication
 
@@ -63,3 +64,20 @@ async def test_a_new_headline_is_not_deferred_like_other_text(monkeypatch) -> No
         after = pilot.app.state.caption.line
         assert after.headline != before.headline
         assert after.headline in text_of(pilot)
+
+
+def test_the_caption_and_the_events_count_the_votes_that_came_after_the_win():
+    term = Term(4)
+    votes = [(3, VoteReceived(term, ServerId(voter), Granted())) for voter in (3, 4, 5, 1, 2)]
+    majority = 3
+    state = state_of(
+        replication(),
+        ClockChanged(AT, 0.0, 0.0),
+        (3, RoleChanged(Role.CANDIDATE, term, RoleReason.ELECTION_TIMEOUT)),
+        *votes[:majority],
+        (3, RoleChanged(Role.LEADER, term, RoleReason.WON_ELECTION)),
+        *votes[majority:],
+    )
+    assert state.statement.reason == "5 of 5 voted for it; the first 3 votes were a majority"
+    last_vote = state.live.causes.find(state.view.sequence)
+    assert last_vote.text == "S3 has the vote of S2 (5 of 5)"
