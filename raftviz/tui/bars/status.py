@@ -7,8 +7,11 @@ from typing import assert_never
 from textual.geometry import Offset
 
 from raft.core.quorum import majority
-from raftviz.api.lab import NOT_FORKING
+from raftviz.api.lab import NOT_FORKING, Answer
+from raftviz.commands import time as cmd
+from raftviz.commands.begin import Fork
 from raftviz.commands.clients import Cas, ClientCommand, Delete, Get, Put
+from raftviz.commands.language import try_parse
 from raftviz.model.events import OperationKind, Outcome
 from raftviz.model.explain.clients.requests import missed_write
 from raftviz.model.view import Flight, OperationView, RequestFlight
@@ -27,6 +30,8 @@ GAP = "  "
 """The further blanks before the next step, so that it does not read as part of the status."""
 BAR = 20
 """The width of the fork's progress bar, in cells."""
+_SETS_CLOCK = cmd.Rate | cmd.Freeze | cmd.Thaw | cmd.RunUntil | Fork
+"""The commands whose answer says whether time runs."""
 
 
 class Status(Panel):
@@ -160,10 +165,28 @@ class Status(Panel):
         if last.answer is None:
             return [command, (f"… {self._wait_reason()}", palette.dim)]
         answer = self.state.lesson.example.relabel(last.answer.text)
+        if self._is_overtaken(last, last.answer):
+            answer = ""
         if not last.answer.ok:
             return [command, ("× ", palette.bad), (answer, palette.bad)]
         mark = self._mark(last.operation)
         return [command, mark, (f" {answer}", palette.text)]
+
+    def _is_overtaken(self, last: CommandStatus, answer: Answer) -> bool:
+        """Return whether an answer describes a state that later events have ended.
+
+        A violation, a lesson or another viewer may freeze or resume time, and a client operation
+        that was pending in frozen time then ends.
+        """
+        has_rate_changed = 0 < answer.sequence < self.state.live.rate_changed_in
+        if last.operation is None:
+            return has_rate_changed and _describes_clock(last.text, answer)
+        operation = self._latest_operation(last.operation)
+        if operation is None or operation.invoked_in > answer.sequence:
+            return False
+        if operation.outcome is None:
+            return has_rate_changed
+        return operation.returned_in > answer.sequence
 
     def _wait_reason(self) -> str:
         """Return why a client operation is still pending, if the wait may be long."""
@@ -229,6 +252,14 @@ class Status(Panel):
 def _in_one_line(pieces: list[Piece]) -> list[Piece]:
     """Replace each line break with a separator. The canvas would show it as an escape."""
     return [(text.replace("\n", " · "), style) for text, style in pieces]
+
+
+def _describes_clock(text: str, answer: Answer) -> bool:
+    """Return whether the answer to the command with this text may say whether time runs."""
+    command = try_parse(text)
+    if answer.ok:
+        return isinstance(command, _SETS_CLOCK)
+    return isinstance(command, cmd.TimeCommand)  # such as a step while time runs
 
 
 def _kind_of(command: ClientCommand) -> OperationKind:

@@ -13,6 +13,7 @@ from raftviz.diagnosis.stalls.stall import ClusterStall
 from raftviz.model.active_faults import active_faults
 from raftviz.model.events import (
     FULL_SPEED,
+    ClockChanged,
     Event,
     LabStarted,
     OperationInvoked,
@@ -97,6 +98,8 @@ class Moment:
     """How fast time runs. The phase matters only at the automatic rate."""
     is_replayed: bool = False
     """Whether the events are being shown again, one instant at a time."""
+    rate_changed_in: int = 0
+    """The sequence number of the event in which time last froze, resumed or changed its rate."""
     _seen: float = 0.0
     """The lab's monotonic time at the last ``fold``."""
     _real_seen: float | None = None
@@ -206,6 +209,8 @@ class Moment:
         self.load.apply(event, view)
         self.overwrites.apply(event, view)
         self.pacer.apply(event, view)
+        if isinstance(event.what, ClockChanged) and _differ_in_rate(event.what, view.clock):
+            self.rate_changed_in = event.sequence
         view.apply(event)
         self.roles.apply(event, view)
         self._record_commits(event)
@@ -272,3 +277,8 @@ class Moment:
         for index in range(self.committed.last + 1, last + 1):
             entry = server.log.known_entry(index)
             self.committed.add(_UNKNOWN_TERM if entry is None else entry.term)
+
+
+def _differ_in_rate(new: ClockChanged, old: ClockChanged) -> bool:
+    """Return whether two clocks differ in their rate. A step changes only the time."""
+    return (new.rate, new.auto_rate) != (old.rate, old.auto_rate)

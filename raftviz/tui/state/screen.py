@@ -230,6 +230,7 @@ class ScreenState:
             self.selection.pending_cut,
             self.selection.pending_split,
             self.prompt.last_command,
+            self.live.rate_changed_in,
             self.prompt.notice,
             self.prompt.selection_hint,
             self.prompt.typing,

@@ -4,12 +4,20 @@ import pytest
 
 from raftviz.api.lab import Answer
 from raftviz.commands.language import try_parse
-from raftviz.model.events import OperationInvoked, OperationKind, OperationReturned, Outcome
+from raftviz.model.events import (
+    ClockChanged,
+    OperationInvoked,
+    OperationKind,
+    OperationReturned,
+    Outcome,
+)
 from raftviz.tui.bars.status import Status
 from raftviz.tui.state.parts.user import CommandStatus
+from raftviz.tui.state.screen import ScreenState
 from tests.raftviz.nested import set_nested
 from tests.raftviz.tui.bars.drawing import drawn, state_of, words
-from tests.raftviz.tui.scenes import replication
+from tests.raftviz.tui.harness import lab_of
+from tests.raftviz.tui.scenes import AT, replication
 
 
 @pytest.mark.parametrize(
@@ -50,3 +58,37 @@ def test_a_line_break_is_shown_as_a_separator(field, value):
     state = state_of(replication())
     set_nested(state, field, value)
     assert "first · second" in words(drawn(Status, state, 80))
+
+
+FROZEN, RUNNING, FASTER = (ClockChanged(AT, 0.0, rate) for rate in (0.0, 0.1, 1.0))
+INVOKED = OperationInvoked(99, OperationKind.PUT, b"k", b"1", 0)
+RETURNED = OperationReturned(99, Outcome.OK, found=False, value=b"", detail="")
+
+
+@pytest.mark.parametrize(
+    ("text", "ok", "before", "after", "stays"),
+    [
+        ("rate auto", True, [RUNNING], [FROZEN], False),
+        ("thaw", True, [RUNNING], [FASTER], False),
+        ("freeze", True, [FROZEN], [RUNNING], False),
+        ("fork 1s", True, [FROZEN], [RUNNING], False),
+        ("step", False, [RUNNING], [FROZEN], False),
+        ("put k 1", True, [FROZEN, INVOKED], [RUNNING], False),
+        ("put k 1", True, [FROZEN, INVOKED], [RETURNED], False),
+        ("freeze", True, [FROZEN], [FROZEN], True),
+        ("kill 1", True, [RUNNING], [FROZEN], True),
+        ("put k 1", True, [RUNNING, INVOKED, RETURNED], [FROZEN], True),
+    ],
+)
+def test_an_answer_goes_once_later_events_contradict_it(text, ok, before, after, stays):
+    lab = lab_of(replication())
+    lab.feed(*before, at=AT)
+    answer = Answer(ok, "answer", lab.emitted[-1].sequence)
+    lab.feed(*after, at=AT)
+    state = ScreenState()
+    state.fold(lab.emitted, 0.0)
+    operation = try_parse(text) if INVOKED in before else None
+    state.prompt.last_command = CommandStatus(text, answer, operation)
+    shown = words(drawn(Status, state, 80))
+    assert shown.startswith(f": {text}")
+    assert ("answer" in shown) == stays
