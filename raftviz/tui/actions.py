@@ -3,12 +3,14 @@
 from __future__ import annotations
 
 import os
-from collections.abc import Callable
+from collections import deque
+from collections.abc import Callable, Sequence
 from functools import cached_property
 from typing import TYPE_CHECKING, NamedTuple
 
 from textual.actions import SkipAction
 from textual.app import App
+from textual.worker import Worker
 
 from raft.system import terminal
 from raft.system.limits import CAN_LISTEN
@@ -61,6 +63,8 @@ if TYPE_CHECKING:
 PAST = "this is the past: f forks from here, Esc returns to the present"
 WATCHED_PAST = "this is the past: Esc returns to the present"
 PAST_WITHOUT_KEYS = "this is the past: return to the present first"
+KEPT_COMMANDS = 8
+"""The number of recent commands that ``take_back_since`` can reach."""
 _TYPED_ONLY = cmd.Share | cmd.ShareCommands | cmd.Save | ScreenCommand
 """The commands that open a port or write a file, which no lesson, link or guest may run."""
 
@@ -120,6 +124,7 @@ class Actions:
         self.lab: Lab | None = None
         self._fork = _LastFork()
         self._undo = Undo(app, panels, travel, self._answers)
+        self._sent: deque[Worker[Answer]] = deque(maxlen=KEPT_COMMANDS)
 
     # --- Commands ----------------------------------------------------------------------------
 
@@ -207,9 +212,20 @@ class Actions:
                 self._answers.refuse(text, reason)
                 return
             case _:
-                self._app.run_worker(self._perform_then(line, then), group="commands")
+                worker = self._app.run_worker(self._perform_then(line, then), group="commands")
+                self._sent.append(worker)
                 return
         then()
+
+    @property
+    def sent(self) -> Sequence[Worker[Answer]]:
+        """The latest commands that have gone to the lab, for ``take_back_since``."""
+        return tuple(self._sent)
+
+    def take_back_since(self, sent: Sequence[Worker[Answer]]) -> None:
+        """Undo the commands that have gone to the lab since ``sent`` was read."""
+        if later := [worker for worker in self._sent if worker not in sent]:
+            self._undo.take_back(later)
 
     @property
     def _notice_of_past(self) -> str:
@@ -227,12 +243,12 @@ class Actions:
         except ConditionError as error:
             self._answers.refuse(text, error.reason)
 
-    async def _perform_then(self, line: CommandText, then: Callable[[], object]) -> None:
+    async def _perform_then(self, line: CommandText, then: Callable[[], object]) -> Answer:
         """Send a command to the lab, and call ``then`` if it succeeds."""
         await self._undo.finished()  # the lab refuses commands while it forks
         answer = await self.perform(line)
         if not answer.ok:
-            return
+            return answer
         if isinstance(command := line.parsed, Fork):
             self._fork = _LastFork(origin=command.event, finished=answer.sequence)
             if command.change:
@@ -242,6 +258,7 @@ class Actions:
         elif isinstance(command, Kill | Partition):
             self._appearance.dismiss_invitation()
         then()
+        return answer
 
     async def perform(self, line: CommandText) -> Answer:
         """Send a command to the lab. The status line shows it as pending, then its answer."""
@@ -424,7 +441,7 @@ class Actions:
         """Kill the leader, as the invitation for first-time users proposes."""
         if self._state.live.view.leader is None:
             self._state.prompt.notice = (
-                "there is no leader yet; to kill another server, select it first"
+                "there was no leader yet; to kill another server, select it first"
             )
         else:
             self.run("kill leader")

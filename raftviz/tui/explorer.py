@@ -29,7 +29,7 @@ from raftviz.model.text.values import settings_text
 from raftviz.tui.actions import Actions
 from raftviz.tui.draw.theme import DARK, VARIABLES_IN_16, Palette
 from raftviz.tui.file_actions import FileActions
-from raftviz.tui.line_input import LineInput
+from raftviz.tui.line_input import LineInput, MissingColon
 from raftviz.tui.output.ascii import AMBIGUOUS, use_ascii
 from raftviz.tui.output.frame_rate import AWAKE, DOZE, TICK, FrameRate, ReachedRate, sweep
 from raftviz.tui.output.observed_app import ObservedApp
@@ -195,6 +195,7 @@ class Explorer(OrderedInputApp, WatchdogApp, ObservedApp):
         self.watch(self.panels.line, "value", self._line_input.text_changed, init=False)
         self.run_worker(self._receive_events(self._lab))
         self._key_filter = KeyFilter(self, self.state)
+        self._missing_colon = MissingColon(self, self.panels, self.actions, self.appearance)
         self._switching_lesson = asyncio.Lock()
         self._check_simulation(self._simulation, "run")
         if self._first:
@@ -605,11 +606,19 @@ class Explorer(OrderedInputApp, WatchdogApp, ObservedApp):
     async def route_input(self, event: UserInput) -> None:
         """Preprocess input before Textual dispatches it.
 
-        A paste goes to the command line. Every key except the copy key clears the text selection.
+        A paste goes to the command line and, outside a lesson, so does a command without its colon.
+        Every key except the copy key clears the text selection.
         """
         self._wake()
         if isinstance(event, Key):
-            key = self._key_filter.meaning_of(event, in_lesson=self.panels.lesson is not None)
+            in_lesson = self.panels.lesson is not None
+            self._missing_colon.follow(event)
+            if verb_start := self._missing_colon.verb_start:
+                self._missing_colon.take_back()
+                if not in_lesson:
+                    self.open_line(verb_start)
+                    return
+            key = self._key_filter.meaning_of(event, in_lesson=in_lesson)
             if key is None:
                 return
             if key.key not in COPY and self.screen.selections:

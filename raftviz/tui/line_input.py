@@ -3,16 +3,29 @@
 from __future__ import annotations
 
 import re
+from collections import deque
+from collections.abc import Sequence
+from typing import NamedTuple
 
 from textual.app import App
+from textual.events import Key
+from textual.worker import Worker
 
+from raftviz.api.lab import Answer
 from raftviz.api.trust import Trusted
+from raftviz.commands.language import TABLE
 from raftviz.commands.syntax.reader import CommandError
 from raftviz.tui.actions import Actions
 from raftviz.tui.panels import Panels
+from raftviz.tui.screens.dialog import Dialog
+from raftviz.tui.state.keyboard import shortcuts
+from raftviz.tui.state.preferences.appearance import Appearance, EarlierLook
 from raftviz.tui.state.screen import ScreenState
 
 FIND = re.compile(r"\s*find\s(?P<text>.*)", re.IGNORECASE)
+TELLING_LETTERS = 3
+"""The letters that identify a command. Two, such as p and o, may well be meant as shortcuts."""
+_VERB_STARTS = {spec.name[:TELLING_LETTERS] for spec in TABLE}
 
 
 class LineInput:
@@ -80,13 +93,78 @@ class LineInput:
         text = self._panels.line.value
         if found := FIND.match(text):
             self._state.display.search = found["text"].strip()
-        elif self._panels.lesson is not None and (repaired := _repair_doubled_get(text)):
+        elif repaired := _repair_doubled_get(text):
             self.open(repaired)
         self._update_hint()
 
     def _update_hint(self, error: CommandError | None = None) -> None:
         self._panels.hint.show(self._panels.line.value, error, self._panels.line.queued)
         self._panels.arrange_line(self._app.size)
+
+
+class _Letter(NamedTuple):
+    """A key, and the state of the screen before it acted as a shortcut."""
+
+    character: str
+    time: float
+    has_dialog: bool
+    look: EarlierLook
+    tab: str | None
+    sent: Sequence[Worker[Answer]]
+
+
+class MissingColon:
+    """Takes back what the first letters of a command without its colon have done as shortcuts.
+
+    A shortcut acts at once, so ``put`` has paused a server and switched the layout before its third
+    letter shows what the user means.
+    """
+
+    def __init__(
+        self, app: App[None], panels: Panels, actions: Actions, appearance: Appearance
+    ) -> None:
+        self._app = app
+        self._state = panels.state
+        self._panels = panels
+        self._actions = actions
+        self._appearance = appearance
+        self._letters: deque[_Letter] = deque(maxlen=TELLING_LETTERS)
+        """The latest keys since a pause."""
+
+    def follow(self, event: Key) -> None:
+        """Note a key, before it acts."""
+        has_paused = self._letters and event.time - self._letters[-1].time > shortcuts.WORD_PAUSE
+        if has_paused or self._state.prompt.typing:
+            self._letters.clear()
+        if not self._state.prompt.typing:
+            letter = _Letter(
+                character=event.character or " ",
+                time=event.time,
+                has_dialog=len(self._app.screen_stack) > 1,
+                look=self._appearance.look,
+                tab=self._panels.tab,
+                sent=self._actions.sent,
+            )
+            self._letters.append(letter)
+
+    @property
+    def verb_start(self) -> str:
+        """The latest keys, if they start a command outside a dialog; otherwise an empty string."""
+        typed = "".join(letter.character for letter in self._letters)
+        return typed if typed in _VERB_STARTS and not self._letters[0].has_dialog else ""
+
+    def take_back(self) -> None:
+        """Return the screen, the settings and the cluster to their state before ``verb_start``."""
+        first = self._letters[0]
+        self._letters.clear()
+        if isinstance(self._app.screen, Dialog):
+            self._app.screen.dismiss()
+        self._state.selection.pending_cut = None
+        self._state.prompt.last_command = None
+        self._state.prompt.notice = ""
+        self._panels.tab = first.tab
+        self._appearance.return_to(first.look)
+        self._actions.take_back_since(first.sent)
 
 
 def _repair_doubled_get(line: str) -> str | None:

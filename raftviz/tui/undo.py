@@ -7,6 +7,7 @@ from collections.abc import Callable, Sequence
 from typing import NamedTuple
 
 from textual.app import App
+from textual.worker import Worker
 
 from raftviz.api.lab import Answer, Lab, LabError
 from raftviz.commands.begin import Fork
@@ -28,6 +29,7 @@ POLL_SECONDS = 0.01
 class _Change(NamedTuple):
     """A command that changed the cluster."""
 
+    number: int
     text: str
     begun: Event
     follows_scene: bool
@@ -53,6 +55,28 @@ class Undo:
         if self._pending < MAX_PENDING:
             self._pending += 1
             self._app.run_worker(self._perform(text, then), group="commands")
+
+    def take_back(self, commands: Sequence[Worker[Answer]]) -> None:
+        """Undo, in the background, these commands that the user did not mean to give.
+
+        They may still await their answers. The status line reports only a failure.
+        """
+        self._app.run_worker(self._take_back(commands), group="commands")
+
+    async def _take_back(self, commands: Sequence[Worker[Answer]]) -> None:
+        async with self._turn:
+            answers = [await command.wait() for command in commands]
+            lab = self._travel.lab
+            try:
+                change = None if lab is None else await _first_change_of(lab, answers)
+                if lab is None or change is None:
+                    return
+                reason = self._refusal()
+                answer = Answer(False, reason) if reason else await self._fork_before(lab, change)
+            except LabError as error:
+                answer = Answer(False, str(error))
+        if not answer.ok and not self._state.prompt.notice:
+            self._state.prompt.notice = f"the first letters acted as keys: {answer.text}"
 
     async def finished(self) -> None:
         """Wait for the undos in progress."""
@@ -89,6 +113,11 @@ class Undo:
         is_lesson = self._panels.lesson is not None and not state.lesson.in_walkthrough
         if is_lesson and not change.follows_scene:
             return Answer(False, NOTHING_TO_UNDO)
+        return await self._fork_before(lab, change)
+
+    async def _fork_before(self, lab: Lab, change: _Change) -> Answer:
+        """Return to the moment before a change, and let time run on as it does now."""
+        state = self._state
         script = [f"fork event {change.begun.sequence - 1}"]
         if not state.frozen:
             clock = state.live.view.clock
@@ -114,24 +143,45 @@ async def _last_change(lab: Lab, end: int) -> _Change | None:
         past = await lab.recall(end)
         if not past.events or past.events[0].sequence > end:
             return None
-        if change := _last_change_in(past.events):
-            return change
+        if changes := _changes_in(past.events):
+            return changes[-1]
         end = past.events[0].sequence - past.unchanged_before - 1
         beginnings = (mark.event for mark in past.marks if mark.kind is MarkKind.BEGINNING)
         if end < max(beginnings, default=1):
             return None
 
 
-def _last_change_in(events: Sequence[Event]) -> _Change | None:
-    """Return the last change in a chapter. A command that caused no event changed nothing."""
+async def _first_change_of(lab: Lab, answers: Sequence[Answer]) -> _Change | None:
+    """Return the first change among the commands that got these answers, if there is one."""
+    for answer in answers:
+        if answer.ok:
+            past = await lab.recall(answer.sequence)
+            events = [event for event in past.events if event.sequence <= answer.sequence]
+            number = _last_answered(events)
+            for change in _changes_in(events):
+                if change.number == number:
+                    return change
+    return None
+
+
+def _last_answered(events: Sequence[Event]) -> int | None:
+    """Return the number of the last command that was answered. Those of chaos have none."""
+    for event in reversed(events):
+        if isinstance(event.what, CommandGiven) and event.what.number:
+            return event.what.number
+    return None
+
+
+def _changes_in(events: Sequence[Event]) -> list[_Change]:
+    """Return the changes in a chapter. A command that caused no event changed nothing."""
     changes: list[_Change] = []
     follows_scene = False
     for event in events:
         match event.what:
             case StepTaught():
                 follows_scene = True
-            case CommandBegun(text=text) if is_undoable(text):
-                changes.append(_Change(text, event, follows_scene))
+            case CommandBegun(number, text) if is_undoable(text):
+                changes.append(_Change(number, text, event, follows_scene))
             case CommandGiven() if changes and changes[-1].begun.sequence == event.sequence - 1:
                 changes.pop()
-    return changes[-1] if changes else None
+    return changes

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import os
 from collections.abc import Callable
+from typing import NamedTuple
 
 from textual.app import App
 
@@ -17,6 +18,16 @@ from raftviz.tui.state.screen import ScreenState
 
 THEME_PREFIX = "raftviz-"
 """What Textual's name for a theme of raftviz has before the name that users know."""
+
+
+class EarlierLook(NamedTuple):
+    """A look to which the screen can return."""
+
+    theme: str
+    layout: str
+    enlarged: str | None
+    saves: int
+    """The number of times that a setting had been saved."""
 
 
 class Appearance:
@@ -36,6 +47,8 @@ class Appearance:
         self.is_ascii = False
         self._has_chosen_ascii = False
         """Whether the user has turned ASCII mode on or off, rather than left it to the terminal."""
+        self._earlier_settings: list[str | None] = []
+        """The text of the settings before each time that one was saved."""
 
     def restore(self, overrides: Preferences, *, is_utf8: bool, may_invite: bool) -> None:
         """Apply the saved settings. The environment overrides them, and ``overrides`` both.
@@ -91,6 +104,23 @@ class Appearance:
         self._state.display.enlarged = None
         self._save("layout", name)
 
+    @property
+    def look(self) -> EarlierLook:
+        """The present look, for ``return_to``."""
+        display = self._state.display
+        saves = len(self._earlier_settings)
+        return EarlierLook(self._app.theme, display.layout, display.enlarged, saves)
+
+    def return_to(self, look: EarlierLook) -> None:
+        """Restore a theme and a layout, and take back all that has been saved since."""
+        self._app.theme = look.theme
+        self._state.display.layout = look.layout
+        self._state.display.enlarged = look.enlarged
+        replaced = self._earlier_settings[look.saves :]
+        if replaced and replaced[0] is not None:
+            self._store.restore(replaced[0])
+        self._changed()
+
     def set_ascii(self, *, on: bool) -> None:
         self.is_ascii = on
         self._has_chosen_ascii = True
@@ -121,6 +151,7 @@ class Appearance:
 
     def _save(self, key: str, new: Value) -> None:
         """Save one setting and report the change. A failure to save becomes the notice."""
+        self._earlier_settings.append(self._store.text())
         if problem := self._store.save(key, new):
             self._state.prompt.notice = problem
         self._changed()

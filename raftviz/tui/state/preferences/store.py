@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from abc import ABC, abstractmethod
 from collections.abc import Callable
+from contextlib import suppress
 
 from raftviz.tui.state.preferences.document import (
     NO_PREFERENCES,
@@ -34,6 +35,18 @@ class PreferenceStore(ABC):
         except PreferencesError as error:
             return f"not saved: {self._located(str(error))}"
         return ""
+
+    def text(self) -> str | None:
+        """Return the settings as they are stored, for ``restore``; None if they are unreadable."""
+        try:
+            return self._read()
+        except PreferencesError:
+            return None
+
+    def restore(self, text: str) -> None:
+        """Store an earlier ``text`` again, if the settings can be written."""
+        with suppress(PreferencesError):
+            self._edit(lambda _: text)
 
     def _located(self, problem: str) -> str:
         """Return a message that names the problem, and the place where the settings are kept."""

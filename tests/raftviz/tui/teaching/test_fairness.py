@@ -154,6 +154,8 @@ async def test_a_command_without_its_colon_gets_a_hint(line, monkeypatch):
         assert NEEDS_COLON in student.text()
         assert (app.theme, app.state.display.layout, store.load()) == before
         assert app.state.frozen
+        await student.until(lambda: not any(worker.group == "commands" for worker in app.workers))
+        assert not any(server.process.paused for server in app.state.view.servers.values())
         await student.press("s")
         assert await student.solve()
 
