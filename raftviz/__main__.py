@@ -6,6 +6,8 @@ import signal
 import sys
 from typing import NoReturn
 
+from raftviz.environment import start_notice
+
 
 def main() -> NoReturn:
     """Import the command line, run it, and exit the process.
@@ -16,8 +18,9 @@ def main() -> NoReturn:
     if signal.getsignal(signal.SIGINT) is signal.default_int_handler:
         signal.signal(signal.SIGINT, signal.SIG_DFL)
     gc.disable()  # imports create no garbage, and collecting costs a tenth of the start-up time
-    from raft.process import streams
-    from raftviz.cli.main import main
+    with start_notice.shown():
+        from raft.process import streams
+        from raftviz.cli.main import main
 
     gc.freeze()  # or the first collection would still visit all that was imported
     gc.enable()

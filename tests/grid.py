@@ -9,7 +9,7 @@ from rich.cells import cell_len
 PIECE = re.compile(
     r"(?P<text>[^\x00-\x1f]+)|\x1b\[(?P<y>\d+);(?P<x>\d+)H|\x1b\[(?P<style>[\d;]*)m"
     r"|\x1b(?:\[[0-?]*[ -/]*[@-~]|\][^\x07\x1b]*(?:\x07|\x1b\\)|[PX^_].*?\x1b\\|[^\[\]PX^_])"
-    r"|(?P<move>[\r\n])|[^\x1b]",
+    r"|(?P<move>[\r\n\x08])|[^\x1b]",
     re.DOTALL,
 )
 GROUND = re.compile(r"48;2;\d+;\d+;\d+")
@@ -42,6 +42,8 @@ class Grid:
                 self._style = piece["style"].removeprefix("0")
             elif piece["move"] == "\r":
                 self._x = 0
+            elif piece["move"] == "\b":
+                self._x = max(0, self._x - 1)
             elif piece["move"]:
                 self._y += 1
         self._rest = data[position:]

@@ -16,6 +16,7 @@ from raftviz.api.lab import NOT_FORKING, Answer, Lab, LabError
 from raftviz.cli.console import fail, failing_on, printable_lines, progress_bar, require_terminal
 from raftviz.cli.explorer import appearance_options, overrides
 from raftviz.cli.usage import subcommand
+from raftviz.environment import start_notice
 from raftviz.environment.exit_status import FAILED, PASSED
 
 if TYPE_CHECKING:
@@ -104,6 +105,7 @@ def do(context: click.Context, command: tuple[str, ...], lab: str | None) -> Non
 def _open(lab: str | None, *, watching: bool) -> int:
     require_terminal("raftviz do COMMAND, or raftviz watch --plain")
     socket = _find_socket(lab)
+    start_notice.show()
     from raftviz.api.client import LabClient
     from raftviz.tui import app
 

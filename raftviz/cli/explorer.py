@@ -27,6 +27,7 @@ from raftviz.cli.console import require_terminal
 from raftviz.cli.programs import with_protocol
 from raftviz.cli.usage import subcommand
 from raftviz.commands.screen import LAYOUT_NAMES, THEME_NAMES, alternatives
+from raftviz.environment import start_notice
 from raftviz.tui.state.preferences.document import NO_PREFERENCES, Preferences
 
 if TYPE_CHECKING:
@@ -145,6 +146,7 @@ def replay(context: click.Context, /, file: Path, in_process: bool, **given: Any
     if programs and in_process:
         raise click.UsageError("--program cannot be combined with --in-process")
     require_terminal("raftviz export FILE --to json")
+    start_notice.show()
     from raftviz.lab.launch.playback import RecordedLab
     from raftviz.tui import app
 
@@ -191,6 +193,7 @@ def explore(
     """
     require_terminal("raftviz run FILE")
     options = with_protocol(options)
+    start_notice.show()
     from raftviz.tui import app
 
     run = partial(app.run, options, guide, in_class=in_class, first=first, overrides=overrides())

@@ -22,6 +22,7 @@ from raftviz.cli.explorer import (
     share_command,
 )
 from raftviz.cli.usage import subcommand
+from raftviz.environment import start_notice
 from raftviz.environment.exit_status import FAILED, PASSED
 from raftviz.model.simulation import version_notice
 
@@ -129,7 +130,8 @@ def _open(
         raise click.UsageError("a lesson must be able to freeze time, which --real-time prevents")
     first = None if address is None else share_command(address, page)
     try:
-        options, loaded = with_lesson(options, load(name), settings.get("rate"))
+        with start_notice.shown():
+            options, loaded = with_lesson(options, load(name), settings.get("rate"))
     except LessonError as error:
         fail(str(error))
     return explore(options, loaded, in_class=in_class, first=first)

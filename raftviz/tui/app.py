@@ -20,6 +20,7 @@ from raftviz.api.client import LabClient
 from raftviz.api.lab import Lab, Past
 from raftviz.api.options import LabOptions
 from raftviz.api.trust import Trusted
+from raftviz.environment import start_notice
 from raftviz.model.simulation import SIMULATION_VERSION
 from raftviz.tui.state.preferences.document import NO_PREFERENCES, Preferences
 
@@ -122,6 +123,7 @@ async def _explore(
     if terminal.is_classic_console():
         explorer.appearance.default_to_ascii()
     use_ascii(explorer, explorer.appearance.is_ascii)  # before the driver writes anything
+    start_notice.erase()
     with ended_by(EXIT_SIGNALS, explorer.end):
         try:
             await explorer.run_async()

@@ -1,0 +1,44 @@
+"""A terminal shows that raftviz is starting, and keeps no trace of that."""
+
+import pytest
+
+from tests.grid import Grid
+from tests.raftviz.tui.output.pseudo_terminal import explorer_on_pty
+
+NOTICE = "Starting raftviz..."
+ENTERS_ITS_SCREEN = "\x1b[?1049h"
+REPORTS_AN_IMPORT = """
+import sys
+module = sys.argv.pop(1)
+
+def report(event, arguments):
+    if event == "import" and arguments[0] == module:
+        print("importing", flush=True)
+
+sys.addaudithook(report)
+from raftviz.__main__ import main
+main()
+"""
+
+
+def shown_before(terminal, text):
+    """Return what the terminal showed just before it received a text."""
+    terminal.read_until(text)
+    before, _, _ = terminal.seen.partition(text.encode())
+    grid = Grid()
+    grid.write(before.decode())
+    return grid.text.strip()
+
+
+@pytest.mark.parametrize("module", ["raftviz.cli.main", "raftviz.tui.explorer"])
+def test_the_notice_is_shown_during_a_slow_import(module):
+    with explorer_on_pty(program=("-c", REPORTS_AN_IMPORT, module)) as terminal:
+        assert shown_before(terminal, "importing") == NOTICE
+
+
+@pytest.mark.parametrize(
+    ("flag", "output"), [("--in-process", ENTERS_ITS_SCREEN), ("--help", "Usage")]
+)
+def test_the_notice_is_erased_before_other_output(flag, output):
+    with explorer_on_pty(flags=(flag,)) as terminal:
+        assert shown_before(terminal, output) == ""
