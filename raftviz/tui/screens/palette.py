@@ -29,6 +29,7 @@ if TYPE_CHECKING:
     from raftviz.search.results import SearchResult
 
 PLACEHOLDER = "Search keys and commands, or ask about Raft · Enter · Esc"
+LOADING = "loading the search …"
 TOPIC_WIDTH = 13
 NAME_WIDTH = 21
 KEY_WIDTH = 7
@@ -220,6 +221,8 @@ class PaletteScreen(CommandPalette, Dialog):
     async def hits(self, query: str) -> Hits:
         """Yield the rows for a query. The first commands do not wait for the search to load."""
         self._listed_query = query
+        field = self.query_one("#--input")
+        field.border_title = LOADING if query.split() else ""
         rows = self.matches(query)
         for hit in islice(rows, len(self._leading(query)[:ABOVE_DEFINITION])):
             yield hit
@@ -227,6 +230,7 @@ class PaletteScreen(CommandPalette, Dialog):
             await self._topics().load()
             if not self.is_active:  # the user closed the palette while the search loaded
                 return
+            field.border_title = ""
             self.query_one(CommandList).border_subtitle = self._topics().restriction
         for hit in rows:
             yield hit

@@ -1,5 +1,6 @@
 """The palette opens a search result at its place, as far as the viewer may."""
 
+import asyncio
 import subprocess
 import sys
 
@@ -8,7 +9,9 @@ import pytest
 from raftviz.exam.homework import Assignment, HandIn
 from raftviz.lesson.homework import SavedAnswers
 from raftviz.model.events import StepTaught
+from raftviz.search import catalogue
 from raftviz.search.results import InLesson, InWalkthrough
+from raftviz.tui.screens.palette import LOADING
 from raftviz.tui.teaching.finder import REPLACES_CLUSTER, SETTING_REPLACES_CLUSTER
 from tests.deadline import DEADLINE
 from tests.gallery.stage import settle
@@ -45,6 +48,19 @@ async def test_a_term_opens_the_glossary_at_its_entry():
     async with explorer(lab_of(replication()), NARROW) as pilot:
         await burst(pilot, "prevLogIndex", "enter")
         assert "prevLogIndex  §5.3" in text_of(pilot)
+
+
+async def test_the_palette_says_so_while_the_search_loads(monkeypatch):
+    is_loaded = asyncio.Event()
+    monkeypatch.setattr(catalogue, "load", is_loaded.wait)
+    monkeypatch.setattr(catalogue, "find", lambda query, with_excerpts: [])
+    async with explorer(lab_of(replication()), NARROW) as pilot, asyncio.timeout(DEADLINE):
+        await pilot.press("ctrl+p", "q")
+        while LOADING not in text_of(pilot):
+            await pilot.pause()
+        is_loaded.set()
+        while LOADING in text_of(pilot):
+            await pilot.pause()
 
 
 @pytest.mark.thorough
