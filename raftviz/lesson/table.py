@@ -59,7 +59,7 @@ class Source:
                 wrong = f"a dotted name of more than {MAX_KEY_PARTS} parts"
                 raise self.error(number, wrong, _EXAMPLES)
         try:
-            values = _loads(self._text(first, last))
+            values = self._values(first, last)
         except tomllib.TOMLDecodeError as error:
             found = re.search(r"line (\d+), column \d+\)$", str(error))
             line = int(found[1]) if found else last
@@ -69,6 +69,13 @@ class Source:
             line = first + bisect_left(lines, True, key=lambda n: self._is_too_much(first, n))
             raise self.error(line, "thousands of digits or brackets", _EXAMPLES) from None
         return Table(self, values, first, max(first, last))
+
+    def _values(self, first: int, last: int) -> dict[str, Any]:
+        """Parse these lines. Only an error needs the padding, which is slow to parse."""
+        try:
+            return _loads(self._text(first, last)[first - 1 :])
+        except tomllib.TOMLDecodeError:
+            return _loads(self._text(first, last))
 
     def _text(self, first: int, last: int) -> str:
         """Join these lines, padded so that line numbers in TOML errors match the file."""

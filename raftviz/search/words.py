@@ -120,6 +120,8 @@ MIN_STEM = 3
 """The fewest letters that remain of a word, so that "need" and "ring" keep their endings."""
 _ENDINGS = {"ies": "y", "ied": "y", "ss": "ss", "s": "", "ing": "", "ed": ""}
 _WORD = re.compile(r"\d+(?:\.\d+)+|[^\W_]+")
+_ANY_PHRASE = re.compile(r"\b(?:" + "|".join(PHRASES) + ")")
+"""Most texts have no phrase, and one search tells that much sooner than one for each phrase."""
 _CAMEL_HUMP = re.compile(r"(?<=[a-z])(?=[A-Z])")
 _DOUBLED_END = re.compile(r"(?<=..)(.)\1$")
 _IDENTIFIER = re.compile(r"\b[A-Z]?[a-z]+(?:[A-Z][a-z]+)+")
@@ -156,8 +158,9 @@ def words_of(text: str) -> list[str]:
     """
     identifiers = [name.lower() for name in _IDENTIFIER.findall(text)]
     text = _CAMEL_HUMP.sub(" ", text).lower()
-    for phrase, word in PHRASES.items():
-        text = re.sub(phrase, word, text)
+    if _ANY_PHRASE.search(text):
+        for phrase, word in PHRASES.items():
+            text = re.sub(phrase, word, text)
     words = [word for word in _WORD.findall(text) if word not in STOP_WORDS]
     return words + [name for name in identifiers if name not in words]
 
