@@ -52,10 +52,13 @@ export function menu(dialog, button, act) {
       part("nav").replaceChildren(...value.tabs.map(button));
       part("dl").replaceChildren(...(value.fields ?? []).flatMap(field));
       part(".rows").replaceChildren(...Object.entries(value.groups).map(group));
-      if (focused) part(`[name="${CSS.escape(focused)}"]`)?.focus();
-      if (!opens) return;
-      hasFirstClick = false;
-      dialog.showModal();
+      if (opens) {
+        hasFirstClick = false;
+        dialog.showModal();
+      }
+      // Enter takes the default row, as on the terminal's command line, unless the reader has moved on.
+      const kept = focused && !opens ? part(`[name="${CSS.escape(focused)}"]`) : null;
+      (kept ?? part(".rows .main"))?.focus();
     },
     menuNotes: (notes) => part(".notes").replaceChildren(...notes.map((note) => text("p", note))),
     serverState: (state) => (part("pre").textContent = state),

@@ -144,7 +144,8 @@ class ChromiumPage(Page):
 
     def press(self, key: str) -> None:
         code = KEY_CODES.get(key, ord(key[0].upper()))
-        text = {"text": key} if len(key) == 1 else {}
+        character = "\r" if key == "Enter" else key  # without it, Enter presses no button
+        text = {"text": character} if len(character) == 1 else {}
         common = {"key": key, "windowsVirtualKeyCode": code}
         self.ask("Input.dispatchKeyEvent", type="keyDown", **common, **text)
         self.ask("Input.dispatchKeyEvent", type="keyUp", **common)
