@@ -177,6 +177,8 @@ class Controls:
         text = self._state.palette.text
         colours = [colour.get_truecolor().hex for colour in (text.color, text.bgcolor) if colour]
         now: dict[str, object] = {"colours": colours, "homework": self.homework is not None}
+        now["theme"] = self._explorer.appearance.theme
+        now["inClass"] = self._state.lesson.in_class
         lesson = self._explorer.panels.lesson
         is_presented = self._state.lesson.in_class or self._state.lesson.in_walkthrough
         now["isReading"] = lesson is not None and not is_presented

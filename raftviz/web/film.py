@@ -3,7 +3,8 @@
 A film is a JSON object, compressed with zlib, that maps a lesson's name to its scenes, one for each
 step. A scene has the step's ``id`` and ``sheet``, and the ``number`` by which links may name it. A
 recorded one also has ``frames``: pairs of a time in milliseconds and a frame of ``Mirror``, of
-which the first is whole. The tour has one more scene, without an id: its ending.
+which the first is whole. The tour has one more scene, without an id: its ending. The colours are
+those of ``film_colours.RECORDED``.
 """
 
 from __future__ import annotations
@@ -25,6 +26,7 @@ from raftviz.tui.teaching.guides.tour import HEAD_START
 from raftviz.tui.teaching.sheet import Kind, LessonSheet
 from raftviz.tui.teaching.sheet_json import encode_sheet
 from raftviz.tui.teaching.stages import Parts, Reading, Stage, block, for_reader
+from raftviz.web.film_colours import RECORDED
 from raftviz.web.start import Page
 
 Scene = dict[str, Any]
@@ -135,6 +137,9 @@ class _Camera:
         recorder.follow(page.main, lambda: page.explorer)
         assert page.explorer is not None
         self._explorer = explorer = page.explorer
+        explorer.register_theme(RECORDED)
+        recorder.wait_until(lambda: explorer.is_running)
+        recorder.call(lambda: setattr(explorer, "theme", RECORDED.name))
         recorder.wait_until(lambda: explorer.is_ready)
         self._mirror = mirror = Mirror(size.columns, size.rows, explorer.state.palette.text)
         vars(explorer)["observe_update"] = lambda update: mirror.apply(update, explorer.console)

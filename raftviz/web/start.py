@@ -19,6 +19,7 @@ from textual.driver import Driver
 from raft.printable import printable
 from raftviz.api.lab import Lab, LabError, RecordingError
 from raftviz.api.options import LabOptions
+from raftviz.commands.screen import THEME_NAMES
 from raftviz.lesson.library import TOUR
 from raftviz.lesson.saved_progress import LEGACY_FILE, LessonProgress, ProgressStore
 from raftviz.model.explain.narrator import WORDS_PER_SECOND
@@ -29,6 +30,7 @@ from raftviz.tui.output.page import PageDriver, PageTerminal
 from raftviz.tui.recorder.loop import SLICE, PageLoop
 from raftviz.tui.screens.text import TextScreen
 from raftviz.tui.state.motion import STILL
+from raftviz.tui.state.preferences.document import Preferences
 from raftviz.tui.state.preferences.store import MemoryStore
 from raftviz.web.address import (
     MAX_SHOWN,
@@ -111,6 +113,7 @@ class Page:
         self._browser = _Browser(say, download, show)
         self._address = address
         self._is_picture_only = False
+        self._theme: str | None = None
         self._keep = keep
         self._fetch = fetch
         self._recordings: asyncio.Queue[bytes] = asyncio.Queue()
@@ -149,6 +152,15 @@ class Page:
         if self.explorer is not None:
             self.explorer.panels.picture_only = is_picture_only
         self.loop.call_soon_threadsafe(self.screen.resize, columns, rows)
+
+    def set_theme(self, name: str) -> None:
+        """Take the theme that the page shows, without saving it. An unknown name is ignored."""
+        if name not in THEME_NAMES:
+            return
+        self._theme = name
+        if self.explorer is not None:
+            switch = partial(self.explorer.appearance.set_theme, name, save=False)
+            self.loop.call_soon_threadsafe(self.explorer.call_later, switch)
 
     def follow(self, step: int | None = None) -> None:
         """Catch up with the opening, which covers the explorer, and ``show`` when that is done.
@@ -210,6 +222,7 @@ class Page:
             new_lab=partial(self._start_again, request.options),
             open_progress=lambda: self._progress,
             preferences=self._preferences,
+            overrides=Preferences(theme=self._theme),
             in_class=request.in_class,
             invite=not (is_guest or request.guide or request.recording or request.commands),
             simulation=request.options.simulation,

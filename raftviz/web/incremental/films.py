@@ -11,14 +11,18 @@ from pathlib import Path
 from raftviz.lesson import library
 from raftviz.lesson.curriculum import core_path
 from raftviz.lesson.curriculum.listing import following, listed_names
-from raftviz.web import film
+from raftviz.web import film, film_colours
 from raftviz.web.incremental.cache import BuildCache, Files
 
 
 def record(folder: str, cache_folder: str, program: str) -> None:
-    """Write all films into a folder. The other arguments are those of the ``BuildCache``."""
+    """Write all films, and their colours in each theme, into a folder.
+
+    The other arguments are those of the ``BuildCache``.
+    """
     cache = BuildCache(Path(cache_folder), program)
     films: dict[str, dict[str, object]] = defaultdict(dict)
+    films["themes"] |= film_colours.translations()
     for lesson in listed_names():
         parts = cache.reuse(_inputs(lesson), partial(_record_lesson, lesson))
         for name, part in parts.items():

@@ -1,6 +1,7 @@
 // What the page shows without Python: the whole tour, a lesson's text and first picture, or a picture
 // of a cluster. raftviz.web.film records them. xterm.js is too large to wait for.
 import { Projector } from "./projector.js";
+import { Themes } from "./themes.js";
 
 const at = (id) => document.getElementById(id);
 const TOUR = "tour";
@@ -13,17 +14,22 @@ const TOUR_KEYS = {
 };
 const BUTTON_KEYS = ["Enter", " "]; // They continue, unless a button or a link has the focus.
 
-async function download(film, lesson) {
+async function download(film) {
   const { body } = await fetch(`${film}.film`);
-  const lessons = await new Response(body.pipeThrough(new DecompressionStream("deflate"))).json();
-  return Object.hasOwn(lessons, lesson) ? lessons[lesson] : [];
+  return new Response(body.pipeThrough(new DecompressionStream("deflate"))).json();
 }
 
-function scenesOf(film, lesson) {
-  return download(film, lesson).catch((error) => {
+// Return a film's content. If it cannot be loaded, report that, and return an empty one.
+function contentOf(film) {
+  return download(film).catch((error) => {
     guard.report([`${film}.film`], `Cannot load ${film}.film: ${error.message}`);
-    return [];
+    return {};
   });
+}
+
+async function scenesOf(film, lesson) {
+  const lessons = await contentOf(film);
+  return Object.hasOwn(lessons, lesson) ? lessons[lesson] : [];
 }
 
 // Return the parsed text of a stored file, or undefined if it is missing or damaged.
@@ -60,9 +66,11 @@ export class Opening {
   step = 0; // the tour's step on screen, from 1; 0 outside the tour
   guess; // the letter that the reader has chosen in a lesson's question
   onstep; // called when the tour's step has changed
+  ontheme; // called when the reader has chosen a theme by key
   onfinish; // called when the reader continues beyond the tour's ending
   #sheet = new SheetView(at("opening-sheet"), (letter) => this.#choose(letter));
-  #projector = new Projector(at("film"), (share) => this.#showProgress(share));
+  #projector = new Projector(at("film"), (share) => this.#showProgress(share), (colour) => this.#themes.translate(colour));
+  #themes;
   #scenes = [];
   #scene;
   #screen; // the class of screen for which the scenes were recorded
@@ -83,13 +91,25 @@ export class Opening {
     return JSON.stringify({ at: this.#scene.id ?? "", done: [...this.#done] });
   }
 
+  // The name of the theme in which the films play.
+  get theme() {
+    return this.#themes.name;
+  }
+
+  set theme(name) {
+    this.#themes.select(name);
+    this.#projector.repaint();
+  }
+
   // Show the first scene of a link. "kept" has the stored files, and "screen" is "desktop" or "phone".
   async open(address, kept, screen) {
     this.#screen = screen;
     const query = new URLSearchParams(address);
     const lesson = OTHER_CONTENT.some((name) => query.has(name)) ? null : query.get("lesson");
     const film = lesson === TOUR ? TOUR : "lessons";
+    const themes = contentOf("themes");
     if (lesson) this.#scenes = await scenesOf(`${film}-${screen}`, lesson);
+    this.#themes = new Themes(await themes, kept.settings);
     const unsaved = lesson === TOUR ? parsed(kept.scenes) : undefined;
     const progress = unsaved ?? parsed(kept.progress)?.lessons?.[lesson];
     const first = firstStep(this.#scenes, query, progress?.at);
@@ -112,8 +132,8 @@ export class Opening {
   async changeScreen(screen) {
     if (!this.step || screen === this.#screen) return;
     this.#screen = screen;
-    const scenes = await download(`${TOUR}-${screen}`, TOUR).catch(() => []); // Offline, the present film stays.
-    if (!this.step || !scenes.length) return;
+    const { [TOUR]: scenes } = await download(`${TOUR}-${screen}`).catch(() => ({})); // Offline, the present film stays.
+    if (!this.step || !scenes) return;
     this.#scenes = scenes;
     this.#play(scenes[this.step - 1]);
   }
@@ -150,10 +170,17 @@ export class Opening {
       const { key, target, ctrlKey, metaKey, altKey } = event;
       const hasKeys = this.step && !at("loading").hidden && !document.querySelector("dialog[open]");
       const button = BUTTON_KEYS.includes(key) && target === document.body ? "continue" : TOUR_KEYS[key];
-      if (!hasKeys || !button || ctrlKey || metaKey || altKey) return;
+      const theme = this.#themes.byKey[key];
+      if (!hasKeys || !(button || theme) || ctrlKey || metaKey || altKey) return;
       event.preventDefault();
-      at(button).click();
+      if (button) at(button).click();
+      else this.#chooseTheme(theme);
     };
+  }
+
+  #chooseTheme(name) {
+    this.theme = name;
+    this.ontheme?.();
   }
 
   #play(scene) {

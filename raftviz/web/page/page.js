@@ -1,7 +1,9 @@
 // The main thread: hosts the terminal, forwards input to the worker, and logs events as text.
+import { BusySign } from "./busy.js";
 import { controls, opensTab } from "./controls.js";
 import { SignIn } from "./homework.js";
 import { Opening } from "./opening.js";
+import { colourPage } from "./themes.js";
 
 const MAX_SENTENCES = 200; // in the text log
 const STORED = "raftviz "; // precedes the name of each file in localStorage
@@ -15,6 +17,7 @@ const STAGES = ["Loading Python …", "Loading the explorer …", "Starting the 
 
 const at = (id) => document.getElementById(id);
 const opening = new Opening();
+const busy = new BusySign(at("busy"));
 let held = []; // the explorer's output while the opening covers it; null afterwards
 const unsaid = []; // its sentences for the log in that time
 let colours; // its theme
@@ -23,7 +26,13 @@ const unstored = {}; // the files that the browser has refused to store; they la
 let isRunning = false; // whether the explorer has started, and has not ended
 let announceTerminal;
 const terminalIsReady = new Promise((resolve) => (announceTerminal = resolve));
-const act = (...words) => worker.postMessage({ act: words });
+const act = (action, argument) => ask({ act: [action, argument] }, action === "search" ? "Searching …" : undefined);
+
+// Send Python the reader's input. "label" is what the page says if the answer is slow.
+function ask(message, label) {
+  const input = isRunning ? busy.expect(label) : undefined;
+  worker.postMessage({ ...message, input });
+}
 
 function stored() {
   try {
@@ -37,7 +46,7 @@ function stored() {
 // Have Python open a query string, once the terminal is set up. "upload" is a hand-in to continue.
 async function start(address, upload) {
   await terminalIsReady;
-  worker.postMessage({ start: { address, kept: JSON.stringify(stored()), upload } });
+  ask({ start: { address, kept: JSON.stringify(stored()), upload, theme: opening.theme } });
 }
 
 // Return the query string to open. A first visit to the bare address starts with the tour.
@@ -194,13 +203,14 @@ const parts = {
   isTouring: (is) => (at("skip").hidden = !is),
   colours([ink, ground]) {
     colours = [ink, ground];
-    if (held) return; // The films have the default theme.
-    const root = document.documentElement;
-    root.style.setProperty("--ink", ink);
-    root.style.setProperty("--ground", ground);
-    root.classList.toggle("light", parseInt(ground.slice(1, 3), 16) > 128);
+    if (held) return; // The opening decides the theme, and the explorer may lag behind.
+    colourPage({ ink, ground });
     screen.setColours({ ink, ground });
   },
+  theme(name) {
+    if (!held) opening.theme = name;
+  },
+  inClass: (is) => document.body.classList.toggle("in-class", is),
 };
 
 // The handlers of the worker's messages, by key.
@@ -209,7 +219,9 @@ const handlers = {
     at("stage").textContent = STAGES[number];
     at("progress").value = number + 1;
   },
+  rested: (input) => busy.finish(input),
   draw(text) {
+    busy.noteFrame();
     const drawn = () => worker.postMessage({ drawn: true });
     if (held?.push(text)) drawn();
     else screen.write(text, drawn);
@@ -273,6 +285,7 @@ const handlers = {
   },
   over(why) {
     isRunning = false;
+    busy.finish();
     at("lessons").disabled = at("terms").disabled = at("student").disabled = true;
     opening.close();
     at("loading").hidden = false;
@@ -287,6 +300,7 @@ const signIn = new URLSearchParams(address).has("homework") ? new SignIn(address
 // If another tab saves this homework, this tab would overwrite those answers with older ones.
 addEventListener("storage", ({ key }) => signIn?.file && key === STORED + signIn.file && location.reload());
 document.body.classList.toggle("stacked", STACKED.matches);
+parts.inClass(new URLSearchParams(address).has("class"));
 at("skip").hidden = new URLSearchParams(address).get("lesson") !== "tour";
 at("skip").onclick = (event) => {
   handlers.keep({ name: "tour", text: "skipped" });
@@ -296,13 +310,14 @@ at("skip").onclick = (event) => {
 await opening.open(address, kept, screenClass());
 
 const worker = new Worker(new URL("./worker.js", import.meta.url), { type: "module" });
-const send = (typed) => worker.postMessage({ typed });
+const send = (typed) => ask({ typed });
 worker.onmessage = ({ data }) => {
   for (const [what, value] of Object.entries(data)) handlers[what](value);
 };
 worker.onerror = (event) => handlers.failed(event.message ?? "its worker does not start");
 if (opening.step) followTour();
 else worker.postMessage({ follow: 0 });
+opening.ontheme = () => worker.postMessage({ theme: opening.theme });
 opening.onstep = () => {
   dropStepFromAddress();
   followTour();
@@ -316,7 +331,7 @@ addEventListener("keydown", takeShortcut);
 STACKED.onchange = adapt;
 at("list").onclose = at("sign-in").onclose = () => terminal.focus();
 at("share").onclick = () => {
-  worker.postMessage({ share: true });
+  ask({ share: true });
   terminal.focus();
 };
 at("in-words").onclick = ({ target }) => {

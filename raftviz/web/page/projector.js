@@ -15,6 +15,7 @@ export class Projector {
   #area;
   #canvas;
   #onprogress;
+  #translate;
   #frames = [];
   #shown = 0; // how many of the frames are on the canvas
   #looks = [];
@@ -22,11 +23,13 @@ export class Projector {
   #timer;
 
   // "area" holds the canvas. "onprogress" takes the share of the scene that has been played.
-  constructor(area, onprogress) {
+  // "translate" returns the colour in which a recorded one is painted.
+  constructor(area, onprogress, translate) {
     this.#area = area;
     this.#canvas = area.querySelector("canvas");
     this.#onprogress = onprogress;
-    new ResizeObserver(() => this.#repaint()).observe(area);
+    this.#translate = translate;
+    new ResizeObserver(() => this.repaint()).observe(area);
   }
 
   // Show the first frame at once, and each of the others at its time.
@@ -52,13 +55,14 @@ export class Projector {
     clearTimeout(this.#timer);
   }
 
-  #repaint() {
+  repaint() {
     for (const [, frame] of this.#frames.slice(0, this.#shown)) this.#paint(frame);
   }
 
   #paint({ size, ground, known, looks, runs }) {
-    if (size) this.#clear(size, ground[1]);
-    this.#looks.splice(known, looks.length, ...looks);
+    if (size) this.#clear(size, this.#translate(ground[1]));
+    const translated = looks.map(([ink, back, flags]) => [this.#translate(ink), this.#translate(back), flags]);
+    this.#looks.splice(known, looks.length, ...translated);
     for (let run = 0; run < runs.length; run += 4) {
       const [x, y, look, [...cells]] = runs.slice(run, run + 4);
       cells.forEach((glyph, n) => glyph && this.#painter.paint(x + n, y, glyph, cells[n + 1] === "" ? 2 : 1, ...this.#looks[look]));

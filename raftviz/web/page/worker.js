@@ -7,7 +7,8 @@ const CLASS_ENDED = 4000; // the WebSocket close code, as in raftviz.share.serve
 const here = new URL("./", import.meta.url).href;
 const turns = new MessageChannel(); // setTimeout would wait for 4 ms each time
 let successor; // opens the next page once the current one has quit
-let page, size, followed, seen, timer, drawing = "", undrawn = 0, requested = false;
+let input; // the number of the reader's latest input, until Python has come to rest after it
+let page, theme, size, followed, seen, timer, drawing = "", undrawn = 0, requested = false;
 
 function requestTurn() {
   if (requested || undrawn > MAX_UNDRAWN) return;
@@ -40,6 +41,10 @@ turns.port1.onmessage = () => {
     postMessage({ draw: drawing });
     drawing = "";
     undrawn += 1;
+  }
+  if (input && wait > 0 && !successor) {
+    postMessage({ rested: input });
+    input = undefined;
   }
   if (wait < 0 && successor) successor();
   else if (wait < 0) postMessage({ over: "" });
@@ -129,6 +134,7 @@ function signIn({ sign_in }, { address, kept, upload }) {
 
 // Open an address. If a page is open, it quits first.
 async function start(request) {
+  theme = request.theme;
   const module = await program;
   if (!module) return;
   const isHomework = new URLSearchParams(request.address).has("homework");
@@ -150,12 +156,17 @@ function openPage({ Page }, address, kept) {
   const request = (name) => void fetchRecording(name).catch(fail);
   page = Page(address, size[0], size[1], draw, say, requestTurn, keep, kept, download, show, request);
   page.resized(...size);
+  page.set_theme(theme);
   follow();
   if (address === "?watch") watch(page);
   requestTurn();
 }
 
 onmessage = ({ data }) => {
+  if (data.input) {
+    input = data.input;
+    requestTurn();
+  }
   if (data.start) {
     start(data.start).catch(fail);
   } else if (data.drawn) {
@@ -171,6 +182,9 @@ onmessage = ({ data }) => {
     followed = data.follow; // also while Python loads
     seen = data.seen;
     if (page) follow();
+  } else if (data.theme) {
+    theme = data.theme; // also while Python loads
+    page?.set_theme(theme);
   } else if (data.resized) {
     size = data.resized; // also while Python loads
     page?.resized(...size);

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import json
+import os
 import subprocess
 import sys
 
@@ -10,7 +11,11 @@ import pytest
 
 from raftviz import lesson
 from raftviz.lesson.curriculum.core_path import COMPOSED
+from raftviz.tui.draw.theme import THEMES, Palette
+from raftviz.tui.state.preferences.appearance import THEME_PREFIX
 from raftviz.tui.teaching.guides.tour import HEAD_START
+from raftviz.web.build import PAGE_TERMINAL
+from raftviz.web.film_colours import RECORDED, colours_of, translations
 
 # In a process of its own, because recording replaces the clock.
 RECORD = """
@@ -25,8 +30,16 @@ json.dump(film.{call}, sys.__stdout__)
 
 def record(call, names=("tour", "figure-8")):
     program = RECORD.format(call=call, names=names)
-    done = subprocess.run([sys.executable, "-c", program], capture_output=True, check=True)
+    command = [sys.executable, "-c", program]
+    done = subprocess.run(command, capture_output=True, check=True, env=os.environ | PAGE_TERMINAL)
     return json.loads(done.stdout)
+
+
+def untranslated_colours(scenes):
+    """Return the colours of these scenes that would stay as they are in every theme."""
+    frames = [frame for scene in scenes for _, frame in scene.get("frames", ())]
+    used = {colour for frame in frames for look in frame["looks"] for colour in look[:2]}
+    return used - set(colours_of(Palette.of(RECORDED)))
 
 
 def test_the_tour_moves_at_once_and_later_steps_wait_for_the_reader(tmp_path, monkeypatch):
@@ -36,7 +49,16 @@ def test_the_tour_moves_at_once_and_later_steps_wait_for_the_reader(tmp_path, mo
     assert first["frames"][0][1]["size"] == second["frames"][0][1]["size"] == [55, 28]
     assert len([at for at, _ in first["frames"] if 0 < at < 500]) >= 3
     assert second["frames"][-1][0] > 1000 * HEAD_START
+    assert untranslated_colours([first, second]) == set()
+    assert RECORDED.success.lower() in json.dumps(second), "the client's OK has the film's colour"
     assert list(tmp_path.iterdir()) == [], "the user's progress is left alone"
+
+
+@pytest.mark.parametrize("theme", THEMES, ids=lambda theme: theme.name)
+def test_each_recorded_colour_has_one_translation(theme):
+    translation = translations()[theme.name.removeprefix(THEME_PREFIX)]["colours"]
+    translated = [translation[colour] for colour in colours_of(Palette.of(RECORDED))]
+    assert translated == colours_of(Palette.of(theme))
 
 
 @pytest.mark.thorough

@@ -25,6 +25,20 @@ SCREENS = {"laptop": (1366, 768), "phone": (390, 664)}
 CLUSTER = "?seed=7&rate=0.2"
 LIVE = "document.getElementById('loading')?.hidden"
 LOGS = "[...document.getElementById('logs').rows].slice(1).map((row) => row.textContent)"
+SLOW_WORKER = """{
+    let held;
+    window.holdMessages = () => (held = []);
+    window.releaseMessages = () => {
+        const deliveries = held;
+        held = undefined;
+        for (const deliver of deliveries) deliver();
+    };
+    const { set } = Object.getOwnPropertyDescriptor(Worker.prototype, "onmessage");
+    Object.defineProperty(Worker.prototype, "onmessage", { set(handle) {
+        set.call(this, (event) => (held ? held.push(() => handle(event)) : handle(event)));
+    } });
+}"""
+"""Lets a test hold back the worker's messages, as if Python were in a long call."""
 
 
 class User:
@@ -72,6 +86,39 @@ def test_the_classic_demo_takes_at_most_ten_clicks(user):
     user.see_logs_with("term 1", 5)
     play_classic_demo(user)
     assert user.clicks <= 10
+
+
+@pytest.mark.parametrize("user", ["laptop"], indirect=True)
+def test_enter_sends_the_proposed_write(user):
+    user.open(CLUSTER)
+    user.see_logs_with("term 1", 5)
+    for entry, buttons in (
+        (", x=1", ["#keys [name=put]"]),
+        (", x=2", ["#keys [name=actions]", "#menu [name=put]"]),
+    ):
+        for button in buttons:
+            user.click(button)
+        user.page.until(in_sight("#menu .rows .main"))
+        user.page.press("Enter")
+        user.see_logs_with(entry, 5)
+
+
+@pytest.mark.parametrize("user", ["phone"], indirect=True)
+def test_a_slow_answer_is_announced_until_it_comes(user):
+    page = user.page
+    page.ask("Page.addScriptToEvaluateOnNewDocument", source=SLOW_WORKER)
+    user.open(CLUSTER)
+    page.evaluate("holdMessages()")
+    user.click("#terms")
+    page.until(written("#busy", "Working"))
+    page.evaluate("releaseMessages()")
+    page.until(f"{in_sight('#search input')} && document.querySelector('#busy:empty')")
+    page.evaluate("holdMessages(); document.querySelector('#search input').focus()")
+    for key in "quorum":
+        page.press(key)
+    page.until(written("#search #busy", "Searching"))
+    page.evaluate("releaseMessages()")
+    page.until(f"{written('#search dt', 'glossary')} && document.querySelector('#busy:empty')")
 
 
 def play_classic_demo(user):

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import json
 import shutil
+import zlib
 from collections.abc import Iterator
 from importlib.util import find_spec
 from string import ascii_uppercase
@@ -12,10 +13,12 @@ import pytest
 
 from raftviz import lesson
 from raftviz.lesson.ids import former_steps
+from raftviz.tui.draw.theme import DARK, HIGH_CONTRAST, LIGHT
 from tests.bench.opening import RATE, SCREENS, WATCH
 from tests.raftviz.web.browser import CHROMIUM, HAS_PICTURE, ROWS, browser, drawn
 from tests.raftviz.web.firefox import FIREFOX, firefox
 from tests.raftviz.web.host import Link, served
+from tests.raftviz.web.test_film import untranslated_colours
 
 pytestmark = [
     pytest.mark.slow,
@@ -41,6 +44,8 @@ SLOW_START = """addEventListener("DOMContentLoaded", () => {
 STEPS = lesson.load("tour").steps
 TOUR_BUDGET = 200_000
 """The bytes that the whole tour may need, from a host that does not compress."""
+BACK_ROW_TYPE = 30
+"""The size, in pixels, of the captions of The Secret Lives of Data at 1280×720."""
 
 
 @pytest.fixture
@@ -109,6 +114,63 @@ def test_the_whole_tour_plays_without_python(page_folder, tmp_path, screen):
     assert left == pytest.approx((width - picture_width) / 2, abs=1)
     assert picture_width > 0.8 * width
     assert sum(size for _, size in link.sent) < TOUR_BUDGET
+
+
+def test_in_class_every_caption_is_large_and_the_picture_keeps_its_width(address, tmp_path):
+    caption = "document.querySelector('#opening-sheet p')"
+    with browser(tmp_path) as page:
+        page.resize(1280, 720)
+        page.open(f"{address}?lesson=tour&class")
+        for number in range(1, len(STEPS) + 1):
+            page.until(scene(number))
+            size = page.evaluate(f"parseFloat(getComputedStyle({caption}).fontSize)")
+            assert size >= BACK_ROW_TYPE
+            assert page.evaluate(fits()), f"the text of scene {number} is cut off"
+            _, _, picture_width, _ = box(page, "#film canvas")
+            assert picture_width > 0.9 * 1280
+            page.click("#continue")
+        assert page.evaluate(fits()), "the ending is cut off"
+        assert page.evaluate("document.getElementById('stage').checkVisibility()")
+
+
+def has_theme(theme, picture="#film canvas"):
+    """Return the condition that the page and its picture have the background of a theme."""
+    red, green, blue = bytes.fromhex(theme.background.removeprefix("#"))
+    return f"""((canvas) => {{
+        if (!canvas?.checkVisibility() || !canvas.width) return false;
+        const copy = new OffscreenCanvas(1, 1).getContext("2d");
+        copy.drawImage(canvas, 1 - canvas.width, 1 - canvas.height);
+        return copy.getImageData(0, 0, 1, 1).data.join() === "{red},{green},{blue},255"
+            && getComputedStyle(document.body).backgroundColor === "rgb({red}, {green}, {blue})";
+    }})(document.querySelector({picture!r}))"""
+
+
+def test_the_films_and_the_explorer_share_their_theme(address, link, tmp_path):
+    saved = """localStorage['raftviz settings'] = 'version = 1\\ntheme = "light"\\n'"""
+    with browser(tmp_path) as page:
+        page.ask("Page.addScriptToEvaluateOnNewDocument", source=saved)
+        page.open(f"{address}?lesson=figure-8")
+        page.until(has_theme(LIGHT))
+        page.open(f"{address}?lesson=tour&step={STEPS[-1].id}")
+        page.until(f"{scene(len(STEPS))} && {has_theme(LIGHT)}")
+        for key, theme in (("l", DARK), ("l", LIGHT), ("*", HIGH_CONTRAST)):
+            page.press(key)
+            page.until(has_theme(theme))
+        page.press("n")
+        link.has_python.set()
+        page.until(f"{LIVE} && {has_theme(HIGH_CONTRAST, '#screen canvas')}")
+        page.press("l")
+        page.until(has_theme(LIGHT, "#screen canvas"))
+        page.press("N")
+        page.until(f"{scene(len(STEPS))} && {has_theme(LIGHT)}")
+        assert page.errors == []
+
+
+def test_every_colour_of_every_film_follows_the_theme(page_folder):
+    for file in page_folder.glob("*.film"):
+        if file.stem != "themes":
+            for name, scenes in json.loads(zlib.decompress(file.read_bytes())).items():
+                assert untranslated_colours(scenes) == set(), (file.name, name)
 
 
 def test_links_and_reloads_open_their_scene_without_python(address, tmp_path):

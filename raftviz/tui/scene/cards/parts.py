@@ -20,7 +20,7 @@ from raftviz.tui.draw.canvas import (
     fit_or_clip,
     fit_or_overflow,
 )
-from raftviz.tui.draw.theme import Palette, mix
+from raftviz.tui.draw.theme import Palette, TermColours, mix
 from raftviz.tui.scene.cards.face import Body, CardStatus, Face
 from raftviz.tui.scene.sides import Count
 
@@ -37,7 +37,7 @@ HIGH_BAR = "▀"
 """The character of a timer that replaces a card's bottom edge."""
 GAUGE = "▁▂▃▄▅▆"
 """The characters of a timer of one cell, which drains by height, from empty to full."""
-_FADE_STEPS = 3
+FADE_STEPS = 3
 """The shades that a cell of a bar passes through, so that the bar drains smoothly."""
 
 # The rows of the boxes, as for ``draw_box``.
@@ -270,13 +270,13 @@ class Timer:
         """Return the cells of the time that remains, one cell that fades, and the elapsed ones."""
         colours = palette.colours(term)
         width = self.region.width
-        full_cells, steps = divmod(round(share * width * _FADE_STEPS), _FADE_STEPS)
+        full_cells, steps = divmod(round(share * width * FADE_STEPS), FADE_STEPS)
         elapsed_cells = width - full_cells - 1
         pieces = []
         if full_cells > 0:
             pieces.append((self.characters * full_cells, remaining))
         if full_cells < width:
-            shade = mix(colours.track, colours.bar, steps / _FADE_STEPS)
+            shade = fading_colour(colours, steps)
             pieces.append((self.characters, palette.style(shade, on=self.on)))
         if elapsed_cells > 0:
             elapsed = palette.style(colours.track, on=self.on)
@@ -318,3 +318,8 @@ def draw_brackets(canvas: Canvas, region: Region, palette: Palette) -> None:
     else:
         mark_row(region.y, "┏", "┓")
         mark_row(region.bottom - 1, "┗", "┛")
+
+
+def fading_colour(colours: TermColours, steps: int) -> str:
+    """Return the colour of a timer's cell that has that many of ``FADE_STEPS`` left."""
+    return mix(colours.track, colours.bar, steps / FADE_STEPS)
