@@ -227,7 +227,9 @@ const handlers = {
     else screen.write(text, drawn);
   },
   show(changes) {
-    for (const [name, value] of Object.entries(JSON.parse(changes))) parts[name](value);
+    const changed = JSON.parse(changes);
+    if (changed.search) busy.finish(); // Python goes on to build the index, while the reader reads.
+    for (const [name, value] of Object.entries(changed)) parts[name](value);
   },
   say(sentence) {
     if (at("screen").inert) return unsaid.push(sentence);
