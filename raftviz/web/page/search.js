@@ -7,7 +7,9 @@ export function search(dialog, button, act, onchoose) {
   const field = dialog.querySelector("input");
   const results = dialog.querySelector("div");
   field.oninput = () => act("search", field.value);
-  field.onkeydown = ({ key }) => key === "Enter" && results.focus(); // This closes a touch keyboard.
+  field.onkeydown = ({ key }) => {
+    if (key === "Enter") results.focus(); // This closes a touch keyboard.
+  };
   results.addEventListener("click", ({ target }) => {
     if (!target.matches("button")) return;
     dialog.close();
