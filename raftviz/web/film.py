@@ -20,13 +20,13 @@ from raftviz import lesson
 from raftviz.lesson.ids import former_steps
 from raftviz.lesson.library import TOUR
 from raftviz.tui.output.mirror import Mirror
+from raftviz.tui.recorder.film_colours import RECORDED
 from raftviz.tui.recorder.frames import FrameRecorder, frame_recorder
 from raftviz.tui.state.messages import LINGER
 from raftviz.tui.teaching.guides.tour import HEAD_START
 from raftviz.tui.teaching.sheet import Kind, LessonSheet
 from raftviz.tui.teaching.sheet_json import encode_sheet
 from raftviz.tui.teaching.stages import Parts, Reading, Stage, block, for_reader
-from raftviz.web.film_colours import RECORDED
 from raftviz.web.start import Page
 
 Scene = dict[str, Any]

@@ -11,7 +11,8 @@ from pathlib import Path
 from raftviz.lesson import library
 from raftviz.lesson.curriculum import core_path
 from raftviz.lesson.curriculum.listing import following, listed_names
-from raftviz.web import film, film_colours
+from raftviz.tui.recorder import film_colours
+from raftviz.web import film
 from raftviz.web.incremental.cache import BuildCache, Files
 
 

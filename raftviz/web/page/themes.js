@@ -1,5 +1,5 @@
-// The theme of the page and of its films while the explorer is covered. raftviz.web.film_colours
-// provides each theme's colours.
+// The theme of the page and of its films while the explorer is covered.
+// raftviz.tui.recorder.film_colours provides each theme's colours.
 const DEFAULT = "dark";
 const SAVED = /^theme = "([a-z-]+)"/m; // as the explorer writes its settings
 const MID_GREY = 128;

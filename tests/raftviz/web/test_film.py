@@ -12,10 +12,10 @@ import pytest
 from raftviz import lesson
 from raftviz.lesson.curriculum.core_path import COMPOSED
 from raftviz.tui.draw.theme import THEMES, Palette
+from raftviz.tui.recorder.film_colours import RECORDED, colours_of, translations
 from raftviz.tui.state.preferences.appearance import THEME_PREFIX
 from raftviz.tui.teaching.guides.tour import HEAD_START
 from raftviz.web.build import PAGE_TERMINAL
-from raftviz.web.film_colours import RECORDED, colours_of, translations
 
 # In a process of its own, because recording replaces the clock.
 RECORD = """

@@ -1,7 +1,7 @@
 """Lets one recording of a film play in every theme, by translating its colours.
 
-A film is recorded in a theme in which each colour has one meaning. ``page/themes.js`` then replaces
-each colour with the one that has the same meaning in the reader's theme.
+A film is recorded in a theme in which each colour has one meaning. The web page's ``themes.js``
+then replaces each colour with the one that has the same meaning in the reader's theme.
 """
 
 from __future__ import annotations
