@@ -258,5 +258,7 @@ def _changes(y: int, row: Row, old: Row) -> Iterator[Span]:
 
 
 def _is_alike(char: str, style: Style, other: Style) -> bool:
-    """Return whether a character looks the same in both styles. A blank shows only background."""
-    return style is other or (char == " " and style.bgcolor == other.bgcolor)
+    """Return whether a character looks the same in both styles. A blank shows no text colour."""
+    if style is other:
+        return True
+    return char == " " and style.bgcolor == other.bgcolor and style.underline == other.underline

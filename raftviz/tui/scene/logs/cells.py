@@ -40,7 +40,7 @@ class Cell(NamedTuple):
     is_faded: bool = False
     """Whether the cell is dimmed, which means that its server is down."""
     is_subject: bool = False
-    """Whether the text is underlined, which means that a lesson is about the entry."""
+    """Whether the text is underlined, because a lesson or the caption is about the entry."""
     is_synced: bool = True
 
 

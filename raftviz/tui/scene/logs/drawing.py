@@ -240,13 +240,17 @@ class _Grid:
         elif self._table.commands is Commands.ABOVE:
             self._draw_command_below(row, column, entry.term, command)
             command = ""
+        is_filled = self._state.shows_as_committed(server, index, entry.term)
+        subject = self._state.lesson.subject
+        if not subject and not is_filled and self._table.is_main:
+            subject = self._state.caption.subject  # it changes too often for a small panel
         cell = Cell(
             entry.term,
             title,
             command,
-            is_filled=self._state.shows_as_committed(server, index, entry.term),
+            is_filled=is_filled,
             is_faded=not server.process.alive,
-            is_subject=self._state.lesson.subject.has_entry(server.id, index),
+            is_subject=subject.has_entry(server.id, index),
             is_synced=index <= server.synced_index,
         )
         draw_cell(self._canvas.verbatim(), self._palette, self._slot(row, column), cell)

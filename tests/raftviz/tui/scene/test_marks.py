@@ -131,3 +131,10 @@ def test_the_mark_of_a_fault_is_explained_below_small_cards_and_flat_heads():
     draw_summary(canvas, Region(0, 0, 54, 1), faces_of(state.view, ()), state.palette)
     assert "S1! clock ×2" in canvas.read(0, 0, 54)
     assert "S1! clock ×2" in words(lines_of(state, 120, 6, is_main=True))
+
+
+def test_an_underline_ends_with_its_text():
+    palette = replicated().palette
+    canvas = Canvas(12, 1, palette.text)
+    draw_cell(canvas, palette, CellSlot(0, 0, 12), Cell(1, "t1", "", False, is_subject=True))
+    assert [segment.text for segment in canvas.strip(0) if segment.style.underline] == ["t1"]
