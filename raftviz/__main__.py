@@ -4,6 +4,7 @@ import gc
 import os
 import signal
 import sys
+from contextlib import nullcontext
 from typing import NoReturn
 
 from raftviz.environment import start_notice
@@ -18,7 +19,9 @@ def main() -> NoReturn:
     if signal.getsignal(signal.SIGINT) is signal.default_int_handler:
         signal.signal(signal.SIGINT, signal.SIG_DFL)
     gc.disable()  # imports create no garbage, and collecting costs a tenth of the start-up time
-    with start_notice.shown():
+    # With arguments, a program may read the output, so each subcommand decides about the notice.
+    is_explorer = len(sys.argv) == 1
+    with start_notice.shown() if is_explorer else nullcontext():
         from raft.process import streams
         from raftviz.cli.main import main
 

@@ -155,13 +155,14 @@ class MissingColon:
 
     def take_back(self) -> None:
         """Return the screen, the settings and the cluster to their state before ``verb_start``."""
-        first = self._letters[0]
+        first, second, _ = self._letters
         self._letters.clear()
         if isinstance(self._app.screen, Dialog):
             self._app.screen.dismiss()
         self._state.selection.pending_cut = None
         self._state.prompt.last_command = None
-        self._state.prompt.notice = ""
+        keys = f"{first.character} and {second.character}"
+        self._state.prompt.notice = f"{keys} began a command, so their effects are undone"
         self._panels.tab = first.tab
         self._appearance.return_to(first.look)
         self._actions.take_back_since(first.sent)

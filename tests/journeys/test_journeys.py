@@ -82,7 +82,8 @@ def write_to_both_sides(audience, pause):
         waits = f"put x=1 waits: {old} reaches no majority"
         beats = f"{old} appends x=1", waits, f"{new} appends x=2", f"{new} commits index", waits
         check_beats(audience, asked, *beats, seconds=GLANCE)
-        assert audience.picture.shows(r"\[t\d+ x=1\]"), audience.picture.text
+        uncommitted = r"\[ *t\d+( x=1 *\]| *\].*\n.* x=1 )"  # the command is inside, or below
+        assert audience.picture.shows(uncommitted), audience.picture.text
     return old
 
 

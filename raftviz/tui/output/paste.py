@@ -16,6 +16,7 @@ from textual.message import Message
 
 PASTE_PAUSE = 1.0
 """The real seconds without input after which a paste ends without its end marker."""
+_ESCAPE = "\x1b"
 _CTRL_C = r"\x03|\x1b\[99;\d+u"
 """Ctrl-C as a control character, and in kitty's keyboard protocol."""
 _MOUSE_OR_FOCUS = r"\x1b\[(?:<[\d;]+[Mm]|[IO])"
@@ -91,14 +92,15 @@ class PasteParser(XTermParser):
     def _resume(self, data: str) -> str:
         """Return the first input after a paste that ended early, without that paste's end marker.
 
-        Late text before the marker is returned as a paste, so that it never acts as shortcuts.
+        Late text is returned as a paste, so that it does not act as shortcuts.
         """
         missing = self._missing_end
         self._missing_end = ""
         if data.startswith(missing):
             return data.removeprefix(missing)
         late, end, _ = data.partition(BRACKETED_PASTE_END)
-        if end and BRACKETED_PASTE_START not in late:
+        is_text = len(late) > 1 and not late.startswith(_ESCAPE)  # keys arrive one at a time
+        if (end or is_text) and BRACKETED_PASTE_START not in late:
             return BRACKETED_PASTE_START + data
         return data
 

@@ -30,15 +30,23 @@ def shown_before(terminal, text):
     return grid.text.strip()
 
 
-@pytest.mark.parametrize("module", ["raftviz.cli.main", "raftviz.tui.explorer"])
-def test_the_notice_is_shown_during_a_slow_import(module):
-    with explorer_on_pty(program=("-c", REPORTS_AN_IMPORT, module)) as terminal:
+@pytest.mark.parametrize(
+    ("module", "arguments"),
+    [("raftviz.cli.main", "del sys.argv[1:]"), ("raftviz.tui.explorer", "")],
+    ids=["bare", "with flags"],
+)
+def test_the_notice_is_shown_during_a_slow_import(module, arguments):
+    program = REPORTS_AN_IMPORT.replace("sys.addaudithook", f"{arguments}\nsys.addaudithook")
+    with explorer_on_pty(program=("-c", program, module)) as terminal:
         assert shown_before(terminal, "importing") == NOTICE
 
 
-@pytest.mark.parametrize(
-    ("flag", "output"), [("--in-process", ENTERS_ITS_SCREEN), ("--help", "Usage")]
-)
-def test_the_notice_is_erased_before_other_output(flag, output):
-    with explorer_on_pty(flags=(flag,)) as terminal:
-        assert shown_before(terminal, output) == ""
+def test_the_notice_is_erased_before_the_screen_opens():
+    with explorer_on_pty(flags=("--in-process",)) as terminal:
+        assert shown_before(terminal, ENTERS_ITS_SCREEN) == ""
+
+
+def test_output_that_a_program_may_read_has_no_notice():
+    with explorer_on_pty(flags=("--help",)) as terminal:
+        terminal.read_until("Usage")
+        assert NOTICE.encode() not in terminal.seen

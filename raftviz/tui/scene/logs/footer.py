@@ -228,18 +228,17 @@ def _draw_remark(
 def _line_for_remark(
     canvas: Canvas, table: LogTable, section: Section, remark: Remark
 ) -> int | None:
-    """Return the first spare line of a section, else its last line if blank, else its boundary.
+    """Return the line after a section's rows; if lines are scarce, its last one or its boundary.
 
-    The filling already says that an entry is committed, so that leaves the last line to the states.
+    The filling already says that an entry is committed, so that leaves an only line to the states.
     """
     next_line = section.below.start
-    if section.below:
-        return next_line
-    has_boundary = next_line in table.rows.boundaries
-    may_take_last_line = has_boundary or remark.status is not CommitStatus.COMMITTED
-    if may_take_last_line and canvas.is_free(0, next_line - 1, canvas.width):
+    has_next_line = bool(section.below) or next_line in table.rows.boundaries
+    is_scarce = len(section.below) < (1 if table.is_main else 2)
+    is_worth_last_line = has_next_line or remark.status is not CommitStatus.COMMITTED
+    if is_scarce and is_worth_last_line and canvas.is_free(0, next_line - 1, canvas.width):
         return next_line - 1
-    return next_line if has_boundary else None
+    return next_line if has_next_line else None
 
 
 def _remark_style(remark: Remark, palette: Palette) -> Style:

@@ -88,4 +88,7 @@ def _activity(face: Face, palette: Palette, width: int) -> Pieces:
         styles = parts.card_styles(face, palette)
         blank = " ", styles.name
         return [blank, *parts.tally_spans(face, styles, width - 2 * len(" ")), blank]
-    return parts.note_spans(face, palette, width)
+    note = parts.note_spans(face, palette, width)
+    if face.faults:
+        return note
+    return [(text, palette.dim) for text, _ in note]  # a tint would join the cards of all rows

@@ -50,6 +50,7 @@ def parse(monkeypatch):
         ((f"{START}put", LONG, END, "k"), ["'put'", "k"]),
         ((f"{START}put\r", LONG, f"kill{END}k"), ["'put\r'", "'kill'", "k"]),
         ((f"{START}put", LONG, f"k{START}get{END}"), ["'put'", "k", "'get'"]),
+        ((f"{START}put", LONG, "quick ", SHORT, f"x{END}"), ["'put'", "'quick x'"]),
         ((f"{START}put", CTRL_C), ["'put'", "ctrl+c"]),
         ((f"{START}put", KITTY_CTRL_C), ["'put'", "ctrl+c"]),
         ((f"{START}put", MOUSE_MOVE, "k"), ["'put'", "k"]),
