@@ -70,7 +70,9 @@ def draw_cell(canvas: Canvas, palette: Palette, slot: CellSlot, cell: Cell) -> N
         command_style += _UNDERLINE
     command = f" {cell.command}" if cell.command else ""
     indent = (slot.width - width_of(cell.title + command)) // 2
-    canvas.spans(slot.x + indent, slot.y, ((cell.title, title_style), (command, command_style)))
+    x = canvas.text(slot.x + indent, slot.y, cell.title, title_style)
+    if command:
+        canvas.text(x, slot.y, command, command_style)
 
 
 def _colours_of(cell: Cell, slot: CellSlot, palette: Palette) -> _CellColours:

@@ -96,6 +96,8 @@ class _Grid:
         self._shows_terms = "terms" not in state.lesson.hidden
         explains_numbers = "commit" not in state.lesson.hidden and not state.lesson.is_touring
         self._number_titles = table.numbers if explains_numbers else ()
+        self._touch = any(before.right == after.x for before, after in pairwise(table.columns))
+        """Whether the columns have no gaps."""
         self._entries = table.entries()
         self._common = {column: self._common_entry(column) for column in table.columns}
         """For each column whose command stands above it, an entry with that command."""
@@ -196,7 +198,7 @@ class _Grid:
     def _label_own_commands(self) -> dict[Entry, str]:
         """Return the command of each entry, cut to fit inside it or below it."""
         table = self._table
-        if not self._entries or table.commands is Commands.NOWHERE:
+        if not self._entries or table.commands is Commands.NOWHERE or all(self._common.values()):
             return {}
         limit = table.columns[0].width
         if table.commands is Commands.INSIDE:
@@ -224,15 +226,15 @@ class _Grid:
 
     def _slot(self, row: LogRow, column: Column) -> CellSlot:
         """Return the place of the cell where a row and a column cross."""
-        columns = self._table.columns
-        touches = len(columns) > 1 and columns[0].right == columns[1].x
-        return CellSlot(column.x, row.y, column.width, touches, self._background(column))
+        return CellSlot(column.x, row.y, column.width, self._touch, self._background(column))
 
     def _draw_entry(self, row: LogRow, column: Column, entry: Entry) -> None:
         """Draw an entry's cell. Until a lesson introduces terms, the command takes their place."""
         server = row.server
         index = column.log_index
-        title = first_that_fits((f"t{entry.term}", str(entry.term)), column.width - len("[]"))
+        title = f"t{entry.term}"
+        if len(f"[{title}]") > column.width:
+            title = str(entry.term)
         command = "" if self._common[column] else self._own_labels.get(entry, "")
         if not self._shows_terms:
             title = command or "…"
@@ -257,7 +259,7 @@ class _Grid:
 
     def _draw_command_below(self, row: LogRow, column: Column, term: int, command: str) -> None:
         """Draw a command in its entry's colour, which ties it to the row above it."""
-        if self._table.rows.pitch != DENSE:
+        if command and self._table.rows.pitch != DENSE:
             colour = self._palette.colours(term).full if row.server.process.alive else "rv-dim"
             style = self._palette.style(colour, on=self._background(column), bold=True)
             self._draw_centred(column, row.y + 1, command, style)

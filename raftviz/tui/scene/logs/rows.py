@@ -55,6 +55,8 @@ class LogRow(NamedTuple):
     @property
     def server(self) -> ServerView:
         """The server that stands for the row. The others have at least its entries."""
+        if len(self.servers) == 1:
+            return self.servers[0]
         return min(self.servers, key=lambda server: (server.log.last_index, server.commit_index))
 
 

@@ -51,7 +51,7 @@ _WIDE = 70
 _ROOM_FOR_ROLES = 110
 """The least width of a main picture whose heads spell out the servers' roles."""
 _ROOM_FOR_COMMIT = 30
-"""The least width after the heads in which commitIndex keeps its column as the logs grow."""
+"""The least width after the heads in which commitIndex keeps its column beside the cluster."""
 _ROOM_FOR_PROGRESS = 56
 """The least width after the heads in which matchIndex and nextIndex have columns."""
 _MAX_NAME_WIDTH = 8
@@ -304,7 +304,8 @@ def _commands(
     """Return where the commands stand, and the steps between columns at which they can be read."""
     around = len(f"[t{_newest_term(logs)} ]") + GAP
     whole_step = around + max(widths.longest, _SHORTEST_COMMAND)
-    commit_width = _width_of(_SHORT_NUMBER_TITLES[:1]) if room >= _ROOM_FOR_COMMIT else 0
+    keeps_commit = not is_main and room >= _ROOM_FOR_COMMIT
+    commit_width = _width_of(_SHORT_NUMBER_TITLES[:1]) if keeps_commit else 0
     if capacity(room - commit_width, whole_step) >= len(logs.everything):
         return Commands.INSIDE, Steps(whole_step, max(whole_step, _ROOMY_STEP))
 

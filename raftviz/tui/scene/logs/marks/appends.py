@@ -25,7 +25,7 @@ from raftviz.model.view import Flight
 from raftviz.tui.draw.canvas import Canvas
 from raftviz.tui.draw.theme import Palette
 from raftviz.tui.scene.logs.labels import labels_of
-from raftviz.tui.scene.logs.marks.mark import Legend, Mark
+from raftviz.tui.scene.logs.marks.mark import Legend, RowMark
 from raftviz.tui.scene.logs.marks.votes import vote_marks
 from raftviz.tui.scene.logs.rows import LogRow
 from raftviz.tui.scene.logs.table import Commands, LogTable
@@ -135,8 +135,8 @@ def draw_traveller(canvas: Canvas, state: ScreenState, traveller: Traveller) -> 
         canvas.text(0, traveller.y, sign, style)
 
 
-def marks_of(traveller: Traveller, state: ScreenState, table: LogTable) -> list[Mark]:
-    """Return the marks that a message puts on its follower's row, the most important first."""
+def marks_of(traveller: Traveller, state: ScreenState, table: LogTable) -> list[RowMark]:
+    """Return the marks of a message on its follower's row, the most important first."""
     message = traveller.message
     if isinstance(message, AppendEntries):
         return _request_marks(message, traveller.follower.server, state, table)
@@ -149,14 +149,14 @@ def marks_of(traveller: Traveller, state: ScreenState, table: LogTable) -> list[
 
 def _request_marks(
     request: AppendEntries, follower: ServerView, state: ScreenState, table: LogTable
-) -> list[Mark]:
+) -> list[RowMark]:
     """Mark a request's consistency check and its entries. Name a heartbeat that is the subject."""
     palette = state.palette
     marks = []
     if request.prev_log_index > 0:
         question = f"t{request.prev_log_term}?"
         meanings = "the term that the leader checks for", "check"
-        check = Mark(
+        check = RowMark(
             (f"prev {question}", question),
             palette.fill_ask,
             request.prev_log_index,
@@ -171,9 +171,11 @@ def _request_marks(
             style = palette.fill_term(entry.term)
             wordings = _offer_wordings(entry, column.width, table)
             legend = Legend("+", style, ("entry in flight", "sent"))
-            marks.append(Mark(wordings, style, column.log_index, fills_column=True, legend=legend))
+            marks.append(
+                RowMark(wordings, style, column.log_index, fills_column=True, legend=legend)
+            )
     if not request.entries and state.lesson.subject.has_message(request):
-        marks.append(Mark(_heartbeat_labels(request, follower), palette.fill_ask))
+        marks.append(RowMark(_heartbeat_labels(request, follower), palette.fill_ask))
     return marks
 
 
@@ -196,15 +198,15 @@ def _heartbeat_labels(heartbeat: AppendEntries, follower: ServerView) -> Sequenc
     return ("heartbeat",)
 
 
-def _outcome_mark(reply: AppendEntriesReply, palette: Palette) -> Mark:
+def _outcome_mark(reply: AppendEntriesReply, palette: Palette) -> RowMark:
     """Return a reply's outcome, at the index that it concerns. The last wording is its sign."""
     match reply.outcome:
         case Appended(match_index):
             style = palette.style("rv-ink", on="success", bold=True)
-            return Mark(("✓ ok", "✓"), style, log_index=match_index or None)
+            return RowMark(("✓ ok", "✓"), style, log_index=match_index or None)
         case Mismatch(prev_log_index):
-            return Mark(("× rejected", "×"), palette.fill_bad, prev_log_index)
+            return RowMark(("× rejected", "×"), palette.fill_bad, prev_log_index)
         case StaleTerm():
-            return Mark(("× rejected", "×"), palette.fill_bad)
+            return RowMark(("× rejected", "×"), palette.fill_bad)
         case _:
             assert_never(reply.outcome)

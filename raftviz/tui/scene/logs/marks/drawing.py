@@ -9,7 +9,7 @@ from raft.core.messages import ServerId
 from raftviz.tui.draw.canvas import Canvas, first_that_fits, width_of
 from raftviz.tui.scene.logs.marks.appends import Traveller, draw_traveller, marks_of, travellers
 from raftviz.tui.scene.logs.marks.entries import overwrite_marks, skip_marks
-from raftviz.tui.scene.logs.marks.mark import Legend, Mark
+from raftviz.tui.scene.logs.marks.mark import Legend, RowMark
 from raftviz.tui.scene.logs.marks.votes import vote_marks
 from raftviz.tui.scene.logs.rows import DENSE, LogRow
 from raftviz.tui.scene.logs.table import LogTable
@@ -20,7 +20,7 @@ class ForFooter(NamedTuple):
     """What the marks leave to the footer."""
 
     legends: Sequence[Legend] = ()
-    losses: Sequence[tuple[LogRow, Mark]] = ()
+    losses: Sequence[tuple[LogRow, RowMark]] = ()
     """The marks of deleted entries that found no place on their rows."""
 
 
@@ -55,8 +55,8 @@ def _message_marks(
     table: LogTable,
     row: LogRow,
     moving: Sequence[Traveller],
-    votes: Mapping[ServerId, Mark],
-) -> list[Mark]:
+    votes: Mapping[ServerId, RowMark],
+) -> list[RowMark]:
     """Return the marks of a row's AppendEntries, or else of a vote that all its servers share."""
     marks = []
     for traveller in moving:
@@ -69,7 +69,9 @@ def _message_marks(
     return marks
 
 
-def _draw_below(canvas: Canvas, table: LogTable, row: LogRow, marks: Sequence[Mark]) -> list[Mark]:
+def _draw_below(
+    canvas: Canvas, table: LogTable, row: LogRow, marks: Sequence[RowMark]
+) -> list[RowMark]:
     """Draw each mark in the longest wording that finds a blank place. Return those drawn."""
     drawn = []
     y = row.y + 1
@@ -86,7 +88,7 @@ def _draw_below(canvas: Canvas, table: LogTable, row: LogRow, marks: Sequence[Ma
     return drawn
 
 
-def _places(canvas: Canvas, table: LogTable, mark: Mark) -> Iterator[tuple[int, str]]:
+def _places(canvas: Canvas, table: LogTable, mark: RowMark) -> Iterator[tuple[int, str]]:
     """Yield each x and text with which a mark can be drawn below its row, the best first.
 
     A mark stays under its column. If that is out of view or taken, the mark names its index.
@@ -109,11 +111,13 @@ def _places(canvas: Canvas, table: LogTable, mark: Mark) -> Iterator[tuple[int, 
                 yield x, named
 
 
-def _with_index(mark: Mark, text: str) -> str:
+def _with_index(mark: RowMark, text: str) -> str:
     return text if mark.log_index is None else f"{mark.log_index}:{text}"
 
 
-def _draw_beside(canvas: Canvas, table: LogTable, row: LogRow, marks: Sequence[Mark]) -> list[Mark]:
+def _draw_beside(
+    canvas: Canvas, table: LogTable, row: LogRow, marks: Sequence[RowMark]
+) -> list[RowMark]:
     """Draw the marks one after another, to the right of all columns. Return those drawn."""
     drawn = []
     x = table.columns[-1].right if table.columns else table.head.right + len("empty")

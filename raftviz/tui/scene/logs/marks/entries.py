@@ -7,7 +7,7 @@ from raftviz.model.key_value import is_placeholder
 from raftviz.model.server_view import ServerView
 from raftviz.tui.scene.logs.labels import labels_of
 from raftviz.tui.scene.logs.machines import is_fresh, shows_machines
-from raftviz.tui.scene.logs.marks.mark import Mark
+from raftviz.tui.scene.logs.marks.mark import RowMark
 from raftviz.tui.scene.logs.table import LogTable, is_figure
 from raftviz.tui.state.screen import ScreenState
 
@@ -19,7 +19,7 @@ _VALUE_LIMIT = 12
 """The width to which a lost value is shortened."""
 
 
-def overwrite_marks(state: ScreenState, server: ServerView, *, is_busy: bool) -> list[Mark]:
+def overwrite_marks(state: ScreenState, server: ServerView, *, is_busy: bool) -> list[RowMark]:
     """Mark any entries that were just deleted, and lost values until the user's next action.
 
     The row ``is_busy`` if it shows a message or a vote, which an old mark must not displace.
@@ -36,7 +36,7 @@ def overwrite_marks(state: ScreenState, server: ServerView, *, is_busy: bool) ->
     else:
         return []
     named = [f"{name} {verb}" for name in names for verb in ("overwritten", "lost")]
-    return [Mark((*named, *_UNNAMED), state.palette.fill_bad, first)]
+    return [RowMark((*named, *_UNNAMED), state.palette.fill_bad, first)]
 
 
 def _lost_values(state: ScreenState, server: ServerView) -> list[str]:
@@ -56,13 +56,13 @@ def _lost_values(state: ScreenState, server: ServerView) -> list[str]:
     return names
 
 
-def skip_marks(state: ScreenState, table: LogTable, server: ServerView) -> list[Mark]:
+def skip_marks(state: ScreenState, table: LogTable, server: ServerView) -> list[RowMark]:
     """Mark the entries that the state machine skipped, such as duplicates of a client's command."""
     if not shows_machines(state):
         return []
     indexes = (column.log_index for column in table.columns)
     return [
-        Mark(("skipped", "skip"), state.palette.fill_ask, index)
+        RowMark(("skipped", "skip"), state.palette.fill_ask, index)
         for index in indexes
         if index in server.machine.state.skipped and server.log.has(index)
     ]

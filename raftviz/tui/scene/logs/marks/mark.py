@@ -17,7 +17,7 @@ class Legend(NamedTuple):
     """The long explanation, and the short one."""
 
 
-class Mark(NamedTuple):
+class RowMark(NamedTuple):
     """A short text about a row."""
 
     wordings: Sequence[str]

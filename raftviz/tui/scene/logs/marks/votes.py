@@ -9,11 +9,11 @@ from raftviz.model.explain.ballots import BallotStage, BallotState, ballots_of, 
 from raftviz.model.server_view import ServerView
 from raftviz.model.view import ClusterView
 from raftviz.script.subject import Subject
-from raftviz.tui.scene.logs.marks.mark import Mark
+from raftviz.tui.scene.logs.marks.mark import RowMark
 from raftviz.tui.state.screen import ScreenState
 
 
-def vote_marks(state: ScreenState) -> dict[ServerId, Mark]:
+def vote_marks(state: ScreenState) -> dict[ServerId, RowMark]:
     """Return the marks of the newest election whose messages are the subject, by voter."""
     if not state.lesson.subject.messages:
         return {}
@@ -56,19 +56,19 @@ def _is_subject(ballot: BallotState, candidate: ServerId, subject: Subject) -> b
     return names_reply and ballot.stage in (BallotStage.REPLY_IN_FLIGHT, BallotStage.ANSWERED)
 
 
-def _mark(ballot: BallotState, candidate: ServerView, state: ScreenState) -> Mark:
+def _mark(ballot: BallotState, candidate: ServerView, state: ScreenState) -> RowMark:
     """Describe a request in flight, a reply in flight, or a reply that has arrived."""
     palette = state.palette
     vote = "pre-vote" if candidate.role is Role.PRE_CANDIDATE else "vote"
     if ballot.outcome is None:
         name = state.lesson.example.name(candidate.id)
-        return Mark((f"{vote} for {name}?", f"{vote}?", "?"), palette.fill_ask)
+        return RowMark((f"{vote} for {name}?", f"{vote}?", "?"), palette.fill_ask)
     if not isinstance(ballot.outcome, Granted):
         reason = short_vote_refusal(ballot.outcome)
-        return Mark((f"× {vote} denied: {reason}", "× denied", "×"), palette.fill_bad)
+        return RowMark((f"× {vote} denied: {reason}", "× denied", "×"), palette.fill_bad)
     granted = palette.style("rv-ink", on="success", bold=True)
     if ballot.stage is BallotStage.REPLY_IN_FLIGHT:
-        return Mark((f"✓ {vote} in flight", "✓ sent", "✓…"), granted)
+        return RowMark((f"✓ {vote} in flight", "✓ sent", "✓…"), granted)
     if ballot.voter in candidate.election.late_votes:
-        return Mark(("✓ vote, after the win", "✓ late vote", "✓"), granted)
-    return Mark((f"✓ {vote}", "✓"), granted)
+        return RowMark(("✓ vote, after the win", "✓ late vote", "✓"), granted)
+    return RowMark((f"✓ {vote}", "✓"), granted)
