@@ -196,8 +196,12 @@ class Cluster:
             counts = not (status.forgotten or status.recovering)
             return counts and expected[-1] in process.journal.records
 
+        def missing() -> list[bytes]:
+            return sorted(set(expected) - set(process.journal.records))
+
         who = f"server {process.command.server}, {when}"
         if not await happens(is_caught_up, RECOVERY_SECONDS):
             self.fail(Violation.LEFT_BEHIND, who)
-        if lost := sorted(set(expected) - set(process.journal.records)):
-            self.fail(Violation.LOST, f"{lost} on {who}")
+        # Concurrent writes may be acknowledged in another order than that of the log.
+        if not await happens(lambda: not missing(), RECOVERY_SECONDS):
+            self.fail(Violation.LOST, f"{missing()} on {who}")
