@@ -24,7 +24,7 @@ from raftviz.tui.scene.logs.machines import equal_states, owners_of, shows_machi
 from raftviz.tui.scene.logs.marks.drawing import ForFooter
 from raftviz.tui.scene.logs.marks.mark import Legend
 from raftviz.tui.scene.logs.remarks import CommitStatus, Remark, remark_on
-from raftviz.tui.scene.logs.rows import DENSE, Section
+from raftviz.tui.scene.logs.rows import DENSE, Group, Section
 from raftviz.tui.scene.logs.table import GUTTER, Commands, LogTable, name_of
 from raftviz.tui.scene.sides import Side, groups_of, sides_of
 from raftviz.tui.state.screen import ScreenState
@@ -264,18 +264,29 @@ def _draw_states(footer: _Footer, state: ScreenState) -> None:
     gaps = footer.gaps()
     if not groups or not gaps:
         return
-    dim = state.palette.dim
     widest = max(gaps, key=lambda gap: gap.width)
     lines = [gap for gap in gaps if (gap.x, gap.width) == (widest.x, widest.width)]
-    room = widest.width - len(_STATE_TITLE)
     if len(groups) <= len(lines):
-        title = _STATE_TITLE
-        for gap, group in zip(lines, groups, strict=False):
-            if pieces := state_pieces(state, group, groups, room):
-                footer.draw(gap, [(title, dim), *pieces])
-                title = " " * len(_STATE_TITLE)
-        return
+        _draw_states_below_each_other(footer, state, groups, lines)
+    else:
+        _draw_states_on_one_line(footer, state, groups, widest)
 
+
+def _draw_states_below_each_other(
+    footer: _Footer, state: ScreenState, groups: Sequence[Group], lines: Sequence[_Gap]
+) -> None:
+    title = _STATE_TITLE
+    for gap, group in zip(lines, groups, strict=False):
+        if pieces := state_pieces(state, group, groups, gap.width - len(title)):
+            footer.draw(gap, [(title, state.palette.dim), *pieces])
+            title = " " * len(_STATE_TITLE)
+
+
+def _draw_states_on_one_line(
+    footer: _Footer, state: ScreenState, groups: Sequence[Group], gap: _Gap
+) -> None:
+    dim = state.palette.dim
+    room = gap.width - len(_STATE_TITLE)
     line: list[Piece] = []
     for number, group in enumerate(groups):
         share = room // (len(groups) - number)
@@ -286,7 +297,7 @@ def _draw_states(footer: _Footer, state: ScreenState) -> None:
             return
         line += [(separator, dim), *pieces]
         room -= len(separator) + width_of_pieces(pieces)
-    footer.draw(widest, [(_STATE_TITLE, dim), *line])
+    footer.draw(gap, [(_STATE_TITLE, dim), *line])
 
 
 # --- Snapshots -----------------------------------------------------------------------------------

@@ -155,21 +155,13 @@ def arrange(
     ``is_main`` says whether the logs are the main picture, rather than a panel beside the cluster.
     ``boundaries`` are the preferred lines between the sides of a partition.
     """
-    spacings: Sequence[Spacing] = _MAIN_PICTURE if is_main else _BESIDE_CLUSTER
-    if is_figure(state) or "terms" in state.lesson.hidden:
-        spacings = _without_commands(spacings)
-    rows = _rows(state, height, spacings, boundaries)
-    subject_indexes = {index for _, index in state.lesson.subject.entries}
-    servers = [row.server for row in rows.shown]
-    logs = Logs(servers, subject_indexes, first_index=state.lesson.example.first_index)
+    rows = _rows(state, height, _spacings(state, is_main=is_main), boundaries)
+    logs = _logs_of(state, rows)
     head = _head(state, rows, width, is_main=is_main)
     marks_width = _marks_width(state, rows, width, is_main=is_main)
     room = width - head.right - marks_width
 
-    if scrolled_to is None:
-        widths = _command_widths(logs, logs.most_important(_MEASURED_COLUMNS))
-    else:
-        widths = _command_widths(logs, logs.ending_at(scrolled_to, _MEASURED_COLUMNS))
+    widths = _command_widths(logs, scrolled_to)
     commands, readable = _commands(logs, rows, widths, room, is_main=is_main)
     steps = readable
     if (is_figure(state) or state.view.load) and "terms" not in state.lesson.hidden:
@@ -192,8 +184,18 @@ def arrange(
 # --- Rows and their heads ------------------------------------------------------------------------
 
 
-def _without_commands(spacings: Sequence[Spacing]) -> list[Spacing]:
-    return [spacing._replace(command_lines=0) for spacing in spacings]
+def _spacings(state: ScreenState, *, is_main: bool) -> Sequence[Spacing]:
+    """Return the spacings to try. Figures, and entries without terms, need no line for commands."""
+    spacings: Sequence[Spacing] = _MAIN_PICTURE if is_main else _BESIDE_CLUSTER
+    if is_figure(state) or "terms" in state.lesson.hidden:
+        return [spacing._replace(command_lines=0) for spacing in spacings]
+    return spacings
+
+
+def _logs_of(state: ScreenState, rows: Rows) -> Logs:
+    servers = [row.server for row in rows.shown]
+    subject_indexes = {index for _, index in state.lesson.subject.entries}
+    return Logs(servers, subject_indexes, first_index=state.lesson.example.first_index)
 
 
 def _rows(
@@ -290,7 +292,12 @@ class _CommandWidths(NamedTuple):
     """The longest, which gets only room that is spare."""
 
 
-def _command_widths(logs: Logs, indexes: Sequence[int]) -> _CommandWidths:
+def _command_widths(logs: Logs, scrolled_to: int | None) -> _CommandWidths:
+    indexes: Sequence[int]
+    if scrolled_to is None:
+        indexes = logs.most_important(_MEASURED_COLUMNS)
+    else:
+        indexes = logs.ending_at(scrolled_to, _MEASURED_COLUMNS)
     entries = [entry for index in indexes for entry in logs.entries_at(index)]
     values = (entry for entry in entries if entry.kind is not EntryKind.NOOP)
     briefs = sorted(text_width(entry_text(entry, brief=True), _USUAL_COMMAND) for entry in values)
