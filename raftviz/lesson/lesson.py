@@ -15,7 +15,7 @@ from raftviz.script.example import NO_EXAMPLE, Example
 
 MAX_ERROR_PART = 300
 """The length limit for each part of an error message, which may quote the file."""
-FORMAT = 5
+FORMAT = 6
 """The newest lesson format. A file that states no format has format 1."""
 LAYOUTS = ("cluster", "logs")
 """The pictures that a step can put in the foreground. The first is the default."""
@@ -47,6 +47,10 @@ class Question:
     """Whether the question can stand alone in a quiz, with only its step's text and scene."""
     numbers: tuple[int, ...] = ()
     """The values for ``saved_as``, if they differ from the indexes of the choices."""
+    is_prediction: bool = False
+    """Whether the verdict waits until the step's goal is reached or skipped."""
+    withholds_captions: bool = False
+    """Whether a prediction hides the captions until the goal, and not only until the first move."""
 
     @property
     def saved_as(self) -> Sequence[int]:
@@ -137,6 +141,11 @@ class Step:
     """Whether the step belongs to a tour, and so plays its ``solution`` by itself."""
     example: Example = NO_EXAMPLE
     """The labels and indexes of the logs with which the scene starts."""
+
+    @property
+    def has_prediction(self) -> bool:
+        """Whether the step's task comes between the reader's guess and the verdict on it."""
+        return self.question is not None and self.question.is_prediction
 
 
 @dataclass(frozen=True, slots=True)

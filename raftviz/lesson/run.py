@@ -69,6 +69,8 @@ class LessonRun:
     """Why the current goal is no longer reachable, or None if it may still be."""
     violation: str | None
     """How the attempt has violated ``rules``, or None if it has not."""
+    is_past_verdict: bool
+    """Whether the caller has left the verdict on a prediction for the explanation."""
 
     def __init__(
         self,
@@ -119,6 +121,8 @@ class LessonRun:
         self._scene: asyncio.Task[None] | None = None
         self._freezing: asyncio.Task[object] | None = None
         self._referee: Referee | None = None
+        self._skipped_tasks: set[int] = set()
+        """The indexes of the steps whose task the reader has skipped in any attempt."""
         self._reset_attempt()
 
     def _reset_attempt(self) -> None:
@@ -126,6 +130,7 @@ class LessonRun:
         self.goal_met = False
         self.lost = None
         self.violation = None
+        self.is_past_verdict = False
         self._start: Mapping[str, Any] | None = None
         """The variables of conditions at the end of the scene; None until the scene is set."""
         self._goal: Condition | None = None
@@ -162,6 +167,19 @@ class LessonRun:
         given = {index: choice for index, choice in self.answers.items() if choice is not None}
         skipped = self.answers.keys() - given.keys()
         return LessonProgress.of(self.lesson, Position(at, self.done - skipped, given))
+
+    @property
+    def final_reading(self) -> LessonProgress:
+        """The progress to keep of a finished lesson: its done steps, and its unjudged guesses."""
+        reading = self.reading
+        judged = self.done | self._skipped_tasks
+        unjudged = {
+            step.id
+            for index, step in enumerate(self.lesson.steps)
+            if step.has_prediction and index not in judged
+        }
+        guesses = {name: guess for name, guess in reading.answers.items() if name in unjudged}
+        return LessonProgress(done=reading.done, answers=guesses)
 
     def resume(self, reading: LessonProgress) -> int:
         """Restore saved progress, and return the index of the step to continue with."""
@@ -482,6 +500,16 @@ class LessonRun:
         is_over = self.goal_met or self._skipped_task or self.revisits
         return not self.asks and (self.step.goal is None or is_over)
 
+    @property
+    def awaits_verdict(self) -> bool:
+        """Whether a prediction is closed, and its goal is neither reached nor skipped."""
+        return self.step.has_prediction and not (self.asks or self.explains)
+
+    @property
+    def has_begun_task(self) -> bool:
+        """Whether the reader has made a move, or has set frozen time in motion."""
+        return self.goal_met or (self._referee is not None and self._referee.has_begun)
+
     def is_past_question(self, index: int) -> bool:
         """Return whether an answer has led on to a step's task, which it never does in a quiz."""
         return index in self.answers and not self._is_quiz
@@ -491,9 +519,10 @@ class LessonRun:
         self.answers.setdefault(self.index, choice)
 
     def answer(self, choice: int) -> None:
-        """Record the index of the reader's choice. Ignore a second answer or an invalid index."""
+        """Record the index of the reader's choice. Ignore an invalid index or a closed question."""
         question = self.step.question
-        if question and self.index not in self.answers and 0 <= choice < len(question.choices):
+        is_open = self.index not in self.answers and not self._skipped_question
+        if question and is_open and 0 <= choice < len(question.choices):
             self.answers[self.index] = choice
             if self.step.goal is None:
                 self.done.add(self.index)
@@ -503,8 +532,10 @@ class LessonRun:
         if self.asks and self.step.task is not None:
             self._skipped_question = True
             return True
-        if self.step.explanation and not (self.asks or self.explains):
+        has_sequel = self.step.explanation or self.step.has_prediction
+        if has_sequel and not (self.asks or self.explains):
             self._skipped_task = True
+            self._skipped_tasks.add(self.index)
             return True
         if self.step.question is None and self.step.goal is None:
             self.done.add(self.index)  # a step that is only text is complete once it is read

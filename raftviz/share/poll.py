@@ -16,6 +16,12 @@ class Poll:
     choices: tuple[str, ...]
     answer: int | None = None
     """The index of the correct choice, or None until it is revealed. Revealing it ends the vote."""
+    is_closed: bool = False
+    """Whether the vote has ended before the answer is revealed, because an experiment decides."""
+
+    @property
+    def takes_votes(self) -> bool:
+        return self.answer is None and not self.is_closed
 
 
 @dataclass(slots=True)
@@ -45,7 +51,7 @@ class Ballot:
         A client that keeps reconnecting under new ids therefore cannot lock others out.
         """
         poll = self.poll
-        if poll is None or poll.answer is not None or number != self.number:
+        if poll is None or not poll.takes_votes or number != self.number:
             return
         if not 0 <= choice < len(poll.choices):
             return
@@ -63,7 +69,7 @@ class Ballot:
         return tuple(map(chosen.count, range(len(self.poll.choices)))) if self.poll else ()
 
     def public_state(self) -> dict[str, object] | None:
-        """Return the question to send to guests, or None. Vote counts come only with the answer."""
+        """Return the question to send to guests, or None. Vote counts come once the vote ends."""
         poll = self.poll
         if poll is None:
             return None
@@ -72,6 +78,8 @@ class Ballot:
             "text": poll.question,
             "choices": poll.choices,
         }
+        if not poll.takes_votes:
+            ask["votes"] = self.votes
         if poll.answer is not None:
-            ask |= {"answer": poll.answer, "votes": self.votes}
+            ask["answer"] = poll.answer
         return ask

@@ -50,6 +50,7 @@ from raftviz.tui.state.keys import (
     Key,
     offered,
 )
+from raftviz.tui.state.parts.lesson import Withheld
 from raftviz.tui.state.preferences.appearance import Appearance
 from raftviz.tui.state.time_travel import TimeTravel
 from raftviz.tui.undo import Undo
@@ -369,12 +370,9 @@ class Actions:
         )
 
     def _is_examining(self) -> bool:
-        guide = self._panels.lesson
-        if guide is None:  # a watcher cannot tell whether the teacher's question is open
+        if self._panels.lesson is None:  # a watcher cannot tell if the teacher's question is open
             return self._state.lab.watching and self._state.live.view.lesson_step is not None
-        from raftviz.tui.teaching.lesson import LessonPanel
-
-        return isinstance(guide, LessonPanel) and guide.is_examining
+        return Withheld.ANSWERS in self._state.lesson.hidden
 
     # --- Sharing -----------------------------------------------------------------------------
 

@@ -4,6 +4,7 @@ import argparse
 import asyncio
 import sys
 from pathlib import Path
+from string import ascii_uppercase
 
 from raftviz.lesson import LessonError, load
 from raftviz.tui.output.screenshot import png_of, svg_of
@@ -20,6 +21,7 @@ def arguments():
     add("--png", type=Path, metavar="DIR", help="also save each whole screen as a picture")
     add("--full", action="store_true", help="print the whole screen on every page")
     add("--wrong", action="store_true", help="give wrong answers, which take more room")
+    add("--blind", action="store_true", help="print only each question and its last picture")
     return parser
 
 
@@ -42,11 +44,25 @@ class Transcript:
         if step.goal is not None:
             await self.read(f"{number}-task", whole=None if question else -1)
             print(f"--- typed: {' · '.join(step.solution)}")
-            if not await student.solve():
+            if not await student.solve(after_line=self.print_caption):
                 self.problems.append(f"step {number}: the solution did not reach the goal")
                 await self.read(f"{number}-STUCK", whole=-1)
                 await student.press("n")
-        await self.read(f"{number}-explanation", whole=0)
+        if step.has_prediction:
+            await self.read(f"{number}-verdict", whole=0)
+            if not step.explanation:
+                return
+            await student.press("n")
+        await self.read(f"{number}-explanation", whole=None if step.has_prediction else 0)
+
+    def print_caption(self, line):
+        """Print the caption that the student reads on the way to the goal."""
+        if not self.student.run.explains:
+            print(f"--- caption after `{line}`: {self.caption()}")
+
+    def caption(self):
+        panel = self.student.app.screen.query_one(CaptionLine)
+        return self.student.text(panel.region).strip() if panel.display else ""
 
     async def read(self, name, whole):
         """Print each page of the box. The page with index ``whole`` has the whole screen."""
@@ -66,10 +82,41 @@ class Transcript:
 
     def check_caption(self, name):
         """Note a problem if the caption on the screen is not a whole sentence."""
-        panel = self.student.app.screen.query_one(CaptionLine)
-        caption = self.student.text(panel.region).strip() if panel.display else ""
+        caption = self.caption()
         if caption and ("…" in caption or not caption.endswith(".")):
             self.problems.append(f"{name}: the caption is cut off: {caption}")
+
+
+class BlindTranscript(Transcript):
+    """Prints each question with the picture at its goal, and nothing that names the answer."""
+
+    async def play_step(self, number):
+        student = self.student
+        step = student.run.step
+        if step.question is not None:
+            await student.answer(0)
+        if step.goal is not None and not await student.solve():
+            self.problems.append(f"step {number}: the solution did not reach the goal")
+        if step.question is not None:
+            order = "prediction" if step.has_prediction else "verdict at once"
+            print(f"\n{'=' * 12} {student.run.lesson.name} {number} ({order})")
+            print(step.narrative, step.question.text, sep="\n")
+            for letter, choice in zip(ascii_uppercase, step.question.choices, strict=False):
+                print(f"  {letter}  {choice}")
+            print(self.picture())
+        while not student.panel.guide.flow.view(student.run).is_last:
+            await student.press("n")
+        await self.read(f"{number}-explanation", whole=None)
+
+    def picture(self):
+        """Return the screen without the lesson's box and the footer."""
+        box = self.student.panel.region
+        rows = self.student.text().splitlines()
+        return "\n".join([*rows[: box.y], *rows[box.bottom : -1]])
+
+    async def read(self, name, whole):
+        async for _ in self.student.pages():
+            pass
 
 
 async def play(given):
@@ -78,7 +125,8 @@ async def play(given):
     if given.png:
         given.png.mkdir(parents=True, exist_ok=True)
     async with student_of(lesson, tuple(map(int, given.size.split("x")))) as student:
-        transcript = Transcript(student, given)
+        student.app.state.animation.enabled = False
+        transcript = (BlindTranscript if given.blind else Transcript)(student, given)
         for number in given.step or range(1, len(lesson.steps) + 1):
             if given.step:
                 await student.press("j", *str(number), "enter")

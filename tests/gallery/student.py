@@ -82,8 +82,8 @@ class Student:
     async def answer(self, choice):
         await self.press(ascii_lowercase[choice])
 
-    async def solve(self):
-        """Type the step's solution, and wait for the explanation. Return whether it appeared."""
+    async def solve(self, after_line=lambda line: None):
+        """Type the step's solution, and wait for its goal. Return whether it was reached."""
         for line in self.run.step.solution:
             if self.run.explains:
                 break
@@ -91,6 +91,7 @@ class Student:
                 await self._watch(line)
             else:
                 await self.type(line)
+            after_line(line)
         await self.wait(lambda: self.run.explains)
         return self.run.explains
 

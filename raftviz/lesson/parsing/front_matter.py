@@ -25,7 +25,7 @@ _ADDED_IN_FORMAT = {
         2: ("id", "subject", "moves", "allow", "holds", "premise", "conceal"),
         4: ("reveal", "par", "revision", "play"),
     },
-    "question": {2: ("quiz",), 4: ("numbers", "shuffle")},
+    "question": {2: ("quiz",), 4: ("numbers", "shuffle"), 6: ("verdict", "captions")},
 }
 
 

@@ -48,6 +48,10 @@ Each is chosen with a letter key, and the letters after E are bound to other act
 """
 ANY_LEADER = -1
 """The value of ``leader`` in a step that leaves the election to the seed."""
+AT_ONCE = "at-once"
+AFTER_FIRST_MOVE = "after-first-move"
+AFTER_TASK = "after-task"
+"""The moments at which a question's ``verdict`` and its ``captions`` can appear."""
 
 
 def read_ids(source: Source, sections: list[StepSection], version: int) -> list[str]:
@@ -170,6 +174,9 @@ def _refuse_incomplete(source: Source, table: Table, step: Step) -> None:
         raise source.error(step.line, f"nothing leads to what stands below {RULE}", right)
     if step.goal is not None and step.task is None:
         raise table.error("goal", "has no task", 'add task = "…": what the reader should do')
+    if step.has_prediction and step.goal is None:
+        wrong = f'verdict = "{AFTER_TASK}" in a step without a goal'
+        raise source.error(step.line, wrong, 'add goal = "…", or remove verdict')
     for key, value in (("moves", step.moves), ("conceal", step.conceal), ("par", step.par)):
         if value and step.goal is None:
             raise table.error(key, "has no effect without a goal", 'add goal = "…", or remove it')
@@ -239,9 +246,21 @@ def read_question(table: Table | None, version: int) -> Question | None:
     if table.flag("shuffle", default=version >= 4):
         # Unlike random.shuffle, a hash gives the same order in every version of Python.
         order.sort(key=lambda index: hashlib.sha256(f"{index} {text}".encode()).digest())
+    is_prediction = table.choice("verdict", (AT_ONCE, AFTER_TASK), AT_ONCE) == AFTER_TASK
+    captions = table.choice("captions", (AFTER_FIRST_MOVE, AFTER_TASK), AFTER_FIRST_MOVE)
+    if table.has("captions") and not is_prediction:
+        right = f'add verdict = "{AFTER_TASK}", or remove it'
+        raise table.error("captions", "has no effect once the verdict is shown", right)
     table.finish()
-    shown = tuple(visible(choices[index]) for index in order)
-    question = Question(visible(text), shown, order.index(answer - 1), visible(why), quiz)
+    question = Question(
+        text=visible(text),
+        choices=tuple(visible(choices[index]) for index in order),
+        answer=order.index(answer - 1),
+        why=visible(why),
+        quiz=quiz,
+        is_prediction=is_prediction,
+        withholds_captions=captions == AFTER_TASK,
+    )
     saved = tuple(saved_as[index] for index in order)
     return question if saved == tuple(question.saved_as) else replace(question, numbers=saved)
 

@@ -79,8 +79,13 @@ def _interleave(groups: Iterable[list[int]]) -> list[int]:
 
 
 def _standalone(item: QuizItem) -> Step:
-    """Return the step with its lesson's servers, seed and rate as its own settings."""
+    """Return the step with its lesson's servers, seed and rate as its own settings.
+
+    A quiz gives every verdict at once, and then plays the proof.
+    """
     lesson, step = item
+    if step.question is not None:
+        step = replace(step, question=replace(step.question, is_prediction=False))
     begin = language.parse_settings(step.settings)
     seed = lesson.seed if begin.seed is None else begin.seed
     begin = replace(begin, servers=begin.servers or lesson.servers, seed=seed)

@@ -150,6 +150,8 @@ class Referee:
         """The notice that a fork has led to a state that this attempt never had."""
         self._has_forked = False
         """Whether a fork has occurred that ``catch_up`` has yet to follow."""
+        self._has_moved_time = False
+        """Whether the student has stepped, or resumed time."""
         self._result: _Result | None = None
         """The moment at which the goal was reached; None before it."""
         self._has_moved_on = False
@@ -159,6 +161,11 @@ class Referee:
     def pending_moves(self) -> tuple[str, ...]:
         """The patterns of the commands that the task requires and the student has yet to give."""
         return tuple(self._task.moves[index].text for index in self._tally.pending)
+
+    @property
+    def has_begun(self) -> bool:
+        """Whether the student has made a move, or has set frozen time in motion."""
+        return self._tally.begun or self._has_moved_time
 
     @property
     def needs_only_time(self) -> bool:
@@ -213,6 +220,8 @@ class Referee:
         command = cmd.try_parse(text)
         if self._result is not None and not isinstance(command, Freeze):
             self._has_moved_on = True
+        if isinstance(command, Advance | RunUntil | StepCommand | StepUntil | Thaw):
+            self._has_moved_time = True
         if (action := as_action(command)) is not None:
             self._record(action, number, time)
 

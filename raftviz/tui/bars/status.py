@@ -19,6 +19,7 @@ from raftviz.model.words.durations import duration_text
 from raftviz.model.words.servers import end_text
 from raftviz.tui.draw.canvas import Canvas, Piece, width_of, width_of_pieces
 from raftviz.tui.state.messages import look_of, next_due
+from raftviz.tui.state.parts.lesson import Withheld
 from raftviz.tui.state.parts.user import CommandStatus
 from raftviz.tui.widgets.panel import Panel
 
@@ -234,7 +235,7 @@ class Status(Panel):
         """Describe the message or timer that the next step will process."""
         state, palette = self.state, self.state.palette
         due = next_due(state.view)
-        if due is None or state.lesson.asks_prediction or "rpcs" in state.lesson.hidden:
+        if due is None or state.lesson.hidden & {Withheld.NEXT_STEP, "rpcs"}:
             return []
         at, what = due
         when = f" in {duration_text(at - state.virtual)}"

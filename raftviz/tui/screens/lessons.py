@@ -125,7 +125,8 @@ class StepsScreen(_ListScreen):
 def _step_row(run: LessonRun, index: int) -> Text:
     """Return a step's title or, while that could answer it, its question. Done steps get a mark."""
     step = run.lesson.steps[index]
-    if step.question is None or run.is_past_question(index) or index in run.done:
+    is_judged = run.is_past_question(index) and not step.has_prediction
+    if step.question is None or is_judged or index in run.done:
         label = printable(step.title)
     else:
         one_line = " ".join(step.question.text.replace("`", "").split())

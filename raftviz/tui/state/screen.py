@@ -252,7 +252,6 @@ class ScreenState:
             id(self.shown),
             self.past and self.past.view.sequence,
             self.shown.pace.phase,
-            self.lesson.asks_prediction,
             self.lesson.hidden,
             self.lesson.holds_picture,
             self.ending.reason,

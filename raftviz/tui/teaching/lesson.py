@@ -24,6 +24,7 @@ from raftviz.share.poll import Poll
 from raftviz.tui.draw.layout import AUTO
 from raftviz.tui.screens.lessons import StepsScreen
 from raftviz.tui.state.keys import Button, next_in_cycle
+from raftviz.tui.state.parts.lesson import Withheld
 from raftviz.tui.state.screen import SETTING_UP, ScreenState
 from raftviz.tui.teaching.buttons import (
     AGAIN,
@@ -41,17 +42,13 @@ from raftviz.tui.teaching.buttons import (
 from raftviz.tui.teaching.guides.guide import LessonGuide
 from raftviz.tui.teaching.guides.reader import NOT_YET
 from raftviz.tui.teaching.guides.roles import GuideHost, PollState
+from raftviz.tui.teaching.hiding import NOTHING, hidden_in
 from raftviz.tui.teaching.pages.box import Box, rows_needed
 from raftviz.tui.teaching.sheet import Blocks, Kind, LessonSheet, next_button
 from raftviz.tui.teaching.sheet_panel import SheetPanel
-from raftviz.tui.teaching.stages import Parts, Reading, Stage, block
+from raftviz.tui.teaching.stages import BEFORE_THE_ANSWER, Parts, Reading, Stage, block, heading_of
 
 UNANSWERED = "choose an answer, or press n again to skip the question"
-BEFORE_THE_ANSWER = Stage.TEXT, Stage.QUESTION, Stage.CHOICES, Stage.VOTES
-VERDICTS = frozenset({"safety", "broken", "sides"})
-"""The parts of the screen that judge the cluster, and so could answer an open question."""
-HIDDEN_IN_TOUR = frozenset({"rate", "safety"})
-"""The rate would say "frozen" above a moving picture, and no scene explains the verdict."""
 MAX_TITLE = 100
 """The most characters of a title that are sent to other viewers."""
 MAX_NOTES = 1200
@@ -94,6 +91,8 @@ class LessonPanel(SheetPanel):
         """Whether the reader has pressed next once at the open question."""
         self._measured_rows: dict[tuple[int | None, int], int] = {}
         """The results of ``rows_wanted``, by step index (None after the last step) and width."""
+        self._paged_stage: Stage | None = None
+        """The stage whose pages the pager counts."""
         self.guide = make_guide(self)
 
     @property
@@ -159,7 +158,6 @@ class LessonPanel(SheetPanel):
         self.stop()
         self.state.lesson.subject = NO_SUBJECT
         self.state.lesson.example = NO_EXAMPLE
-        self.state.lesson.asks_prediction = False
         self.state.lesson.hidden = frozenset()
         chosen = self.state.lesson.step_layout
         self.state.display.layout = self._earlier_layout if chosen == AUTO else chosen
@@ -190,6 +188,9 @@ class LessonPanel(SheetPanel):
         run = self.run
         if run is None:
             return
+        if self._stage(run) is not self._paged_stage:
+            self._paged_stage = self._stage(run)
+            self.pager.reset()
         self.guide.record.save(run, is_finished=self.is_finished)
         if run.ready and not self.state.frozen and run.is_waiting != self._is_waiting:
             self.run_worker(self._announce(run), group="announcement")
@@ -208,17 +209,18 @@ class LessonPanel(SheetPanel):
         self.state.set_up(on=self._is_unwatched(run))
         subject = run.step.subject if run.ready and not self.is_finished else ""
         self.state.lesson.subject = resolve_subject(subject, self.state.live.view.leader)
-        self.state.conceal_faults(on=not self.is_finished and self.guide.flow.view(run).conceals)
-        self.state.lesson.asks_prediction = self._awaits_answer(run)
-        self.state.lesson.hidden = frozenset() if self.is_finished else run.step.hidden
-        if (
-            self.state.lesson.asks_prediction and not run.step.conceal
-        ):  # a diagnosis needs its symptoms
-            self.state.lesson.hidden |= VERDICTS
+        self.state.lesson.hidden = self._hidden(run)
+        self.state.conceal_faults(on=Withheld.FAULTS in self.state.lesson.hidden)
         if self.guide.is_tour:
             self.state.lesson.is_touring = not self.is_finished
-            if self.state.lesson.hidden:
-                self.state.lesson.hidden |= HIDDEN_IN_TOUR
+
+    def _hidden(self, run: LessonRun) -> frozenset[str]:
+        """Return what the screen hides now. A quiz withholds answers until it has all of them."""
+        hidden = NOTHING if self.is_finished else hidden_in(self._stage(run), run)
+        is_answered = self.is_finished and len(run.answers) == len(run.lesson.steps)
+        if self.guide.quiz_answers is not None and not is_answered:
+            return hidden | {Withheld.ANSWERS}
+        return hidden
 
     def _is_unwatched(self, run: LessonRun) -> bool:
         """Return whether the lab prepares the step or hurries through it, without animation."""
@@ -234,18 +236,6 @@ class LessonPanel(SheetPanel):
         """Return whether the step has a question whose answer is still to come."""
         has_question = run.step.question is not None and not self.is_finished
         return has_question and self._stage(run) in BEFORE_THE_ANSWER
-
-    @property
-    def is_examining(self) -> bool:
-        """Whether the reader is in a quiz, or faces a question, a challenge or a hidden fault."""
-        run = self.run
-        if run is None:
-            return False
-        is_quiz = self.guide.quiz_answers is not None
-        if self.is_finished:  # the reader can return to a question that they skipped
-            return is_quiz and len(run.answers) < len(run.lesson.steps)
-        is_challenged = run.step.par > 0 and not run.goal_met
-        return is_quiz or is_challenged or run.conceals or self._awaits_answer(run)
 
     def refusal(self, command: Command) -> str:
         """Return why the reader must not give the lab a command now; empty if they may."""
@@ -452,7 +442,7 @@ class LessonPanel(SheetPanel):
         state = self.guide.flow.view(run).poll
         if state is PollState.HIDDEN:
             return None
-        return _poll_of(run.step.question, is_revealed=state is PollState.REVEALED)
+        return _poll_of(run.step.question, state)
 
     def _turnout(self) -> Blocks:
         """Return a remark on how many guests have voted, without revealing for what."""
@@ -484,6 +474,7 @@ class LessonPanel(SheetPanel):
             prompt=parts.prompt,
             buttons=self._buttons(run),
             folded=parts.folded,
+            outcome=parts.outcome,
             lesson=title,
             needs=self._needs(run),
             variables=_keys_of_store((*run.step.scene, *run.step.solution)),
@@ -500,12 +491,13 @@ class LessonPanel(SheetPanel):
         )
 
     def _heading(self, run: LessonRun) -> str:
-        """Return the step's title, unless its question is open: the title could answer that."""
+        """Return the step's title, or its stage while the title could answer the question."""
         if self._is_skip_requested:
             return "Not answered yet"
+        view = self.guide.flow.view(run)
         if self._awaits_answer(run) and not (run.ready or self.error):
             return "Setting the scene …"  # the picture does not yet show what the text says
-        return "Question" if self._awaits_answer(run) else run.step.title
+        return heading_of(run.step, view.stage, view.answer)
 
     def _current_parts(self, run: LessonRun) -> Parts:
         """Return the text of the step's stage (question, task or explanation), or its error."""
@@ -665,8 +657,9 @@ def _notes(step: Step) -> list[str]:
     return lines
 
 
-def _poll_of(question: Question, *, is_revealed: bool) -> Poll:
+def _poll_of(question: Question, state: PollState) -> Poll:
     """Return a question in plain text, for guests. It has the answer only if that is revealed."""
     text = printable(" ".join(question.text.replace("`", "").split()))
     choices = tuple(printable(choice.replace("`", "")) for choice in question.choices)
-    return Poll(text, choices, question.answer if is_revealed else None)
+    answer = question.answer if state is PollState.REVEALED else None
+    return Poll(text, choices, answer, is_closed=state is PollState.CLOSED)

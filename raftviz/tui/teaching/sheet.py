@@ -85,26 +85,31 @@ class LessonSheet:
     """The step's keys of the store. In backticks, they do not stand for keys of the keyboard."""
     is_playing: bool | None = None
     """Whether a tour's scene is still playing; None outside a tour."""
+    outcome: Blocks = ()
+    """The few words that say that the goal is reached. A terminal puts them beside the title."""
 
     @property
     def text(self) -> str:
         """The text of all blocks, with the folded ones last."""
-        return "\n\n".join(block.text for block in (*self.premise, *self.prompt, *self.folded))
+        blocks = *self.outcome, *self.premise, *self.prompt, *self.folded
+        return "\n\n".join(block.text for block in blocks)
 
     @property
     def spoken_lines(self) -> list[str]:
         """The paragraphs as plain text, for screen readers."""
         texts = [f"step {self.step} of {self.steps}: {self.title}" if self.step else self.title]
-        for block in (*self.premise, *self.prompt):
+        for block in (*self.outcome, *self.premise, *self.prompt):
             texts += _spoken(block).split("\n\n")
         plain = (re.sub(r"[*`\\]", "", " ".join(text.split())) for text in texts)
         return [text for text in plain if text]
 
 
 def _spoken(block: Block) -> str:
-    """Return a block's text. A choice's text begins with its letter, and its verdict if known."""
+    """Return a block's text. A choice's text begins with its letter, and its mark if it has one."""
     if not block.letter:
         return block.text
     if block.mark in (ChoiceMark.RIGHT, ChoiceMark.WRONG):
         return f"{block.letter} is {block.mark}: {block.text}"
+    if block.mark is ChoiceMark.GUESSED:
+        return f"{block.letter} is the guess: {block.text}"
     return f"{block.letter}: {block.text}"

@@ -27,7 +27,7 @@ def encode_sheet(sheet: LessonSheet) -> dict[str, Any]:
         "step": sheet.step,
         "steps": sheet.steps,
         "folded": [_block(block) for block in sheet.folded],
-        "premise": [_block(block) for block in sheet.premise],
+        "premise": [_block(block) for block in (*sheet.outcome, *sheet.premise)],
         "prompt": [_block(block) for block in sheet.prompt],
     }
 

@@ -18,17 +18,22 @@ from raftviz.tui.bars.header import short_title
 from raftviz.tui.teaching.sheet import Block, Blocks, ChoiceMark, Kind, split_at_code
 
 
-class Stage(enum.IntEnum):
-    """The stages of a step, in order. A single reader sees only CHOICES, TASK and EXPLANATION."""
+class Stage(enum.Enum):
+    """The stages of a step. A single reader sees none before CHOICES, and no VOTES."""
 
     TEXT = enum.auto()
     QUESTION = enum.auto()
     CHOICES = enum.auto()
     VOTES = enum.auto()
     """How the class voted. It is skipped if there are no votes."""
-    VERDICT = enum.auto()
     TASK = enum.auto()
+    VERDICT = enum.auto()
+    """A prediction's verdict follows the task. Any other precedes it, or shares its page."""
     EXPLANATION = enum.auto()
+
+
+BEFORE_THE_ANSWER = Stage.TEXT, Stage.QUESTION, Stage.CHOICES, Stage.VOTES
+"""The stages in which a step's question is open, or still to come."""
 
 
 class Parts(NamedTuple):
@@ -40,6 +45,8 @@ class Parts(NamedTuple):
     """What the reader takes in first."""
     prompt: Blocks = ()
     """What the reader then acts on."""
+    outcome: Blocks = ()
+    """The few words that say that the goal is reached, to stand beside the title."""
 
 
 class Reading(NamedTuple):
@@ -62,6 +69,21 @@ def block(kind: Kind, text: str | None) -> Blocks:
     return (Block(kind, "\n".join(map(printable, text.splitlines()))),) if text else ()
 
 
+def heading_of(step: Step, stage: Stage, guess: int | None) -> str:
+    """Return the title of a stage. The step's own title could answer its question, so it waits."""
+    question = step.question
+    if question is not None and stage in BEFORE_THE_ANSWER:
+        return "Question"
+    if question is None or not question.is_prediction or stage is Stage.EXPLANATION:
+        return step.title
+    if guess is None:
+        return "Experiment" if stage is Stage.TASK else "Verdict"
+    letter = ascii_uppercase[guess]
+    if stage is Stage.TASK:
+        return f"Experiment (guess: {letter})"
+    return f"Verdict: {letter} was {'right' if guess == question.answer else 'wrong'}"
+
+
 def for_reader(step: Step, stage: Stage, reading: Reading) -> Parts:
     """Return what a single reader sees in one stage of a step.
 
@@ -71,7 +93,9 @@ def for_reader(step: Step, stage: Stage, reading: Reading) -> Parts:
     """
     if step.question is not None and stage is Stage.CHOICES:
         return _asking(step, step.question, reading)
-    folded, premise = _after_question(step, reading)
+    if step.question is not None and stage is Stage.VERDICT:
+        return _verdict(step, step.question, reading)
+    folded, premise = _after_question(step, stage, reading)
     task = block(Kind.TASK, step.task)
     if stage is Stage.TASK or not step.explanation:
         if reading.notice:
@@ -81,21 +105,41 @@ def for_reader(step: Step, stage: Stage, reading: Reading) -> Parts:
     explanation = block(Kind.TEXT, step.explanation)
     if step.goal is None:
         return Parts(folded=folded, premise=(*reading.notice, *premise, *explanation), prompt=task)
-    outcome = reading.notice or reading.status
-    return Parts(folded=(*folded, *premise, *task), premise=(*outcome, *explanation))
+    return _explaining(step, reading)._replace(folded=(*folded, *premise, *task))
 
 
-def _after_question(step: Step, reading: Reading) -> tuple[Blocks, Blocks]:
+def _after_question(step: Step, stage: Stage, reading: Reading) -> tuple[Blocks, Blocks]:
     """Return the finished text and the text to read now, for a step without an open question."""
     text = block(Kind.TEXT, step.narrative)
     question = step.question
     if question is None:
         return (), text
     asked = block(Kind.QUESTION, question.text)
-    if reading.answer is None:  # skipped, but a letter still answers it
-        return (*text, *asked, *_choices(question, None)), ()
+    if question.is_prediction and stage is Stage.TASK:
+        guess = _marked(_choices(question, reading.answer))
+        return text, (*asked, *guess)
     verdict = _marked(_choices(question, reading.answer, reading.votes, judged=True))
     return (*text, *asked), (*verdict, *_why(question))
+
+
+def _verdict(step: Step, question: Question, reading: Reading) -> Parts:
+    """Return the page that judges a prediction: the question, the guess, the answer and why."""
+    verdict = _marked(_choices(question, reading.answer, reading.votes, judged=True))
+    return Parts(
+        folded=(*block(Kind.TEXT, step.narrative), *block(Kind.TASK, step.task)),
+        premise=(*block(Kind.QUESTION, question.text), *verdict),
+        prompt=(*_why(question), *reading.notice),
+    )
+
+
+def _explaining(step: Step, reading: Reading) -> Parts:
+    """Return the explanation, below a notice or the status. A reached goal takes no row of it."""
+    explanation = block(Kind.TEXT, step.explanation)
+    if reading.notice:
+        return Parts(premise=(*reading.notice, *explanation))
+    outcome = tuple(remark for remark in reading.status if remark.kind is Kind.GOOD)
+    remarks = (remark for remark in reading.status if remark not in outcome)
+    return Parts(premise=(*remarks, *explanation), outcome=outcome)
 
 
 def for_class(step: Step, stage: Stage, reading: Reading) -> Parts:
@@ -105,13 +149,13 @@ def for_class(step: Step, stage: Stage, reading: Reading) -> Parts:
     room. A notice says how the cluster disagrees with the text.
     """
     notice = reading.notice
-    outcome = notice or reading.status
     if stage is Stage.TASK:
         hints = _hints(reading) if notice else ()
         instruction = hints or block(Kind.TASK, step.task)
-        return Parts(prompt=(*instruction, *outcome))
+        outcome = notice or reading.status
+        return Parts(premise=_prediction_of_class(step, reading), prompt=(*instruction, *outcome))
     if stage is Stage.EXPLANATION:
-        return Parts(premise=(*outcome, *block(Kind.TEXT, step.explanation)))
+        return _explaining(step, reading)
     text = block(Kind.TEXT, step.narrative)
     question = step.question
     if stage is Stage.TEXT or question is None:
@@ -125,6 +169,15 @@ def for_class(step: Step, stage: Stage, reading: Reading) -> Parts:
     votes = reading.votes if stage is Stage.VOTES else ()
     choices = _choices(question, reading.answer, votes)
     return Parts(folded=text, premise=notice, prompt=(*asked, *choices, *reading.turnout))
+
+
+def _prediction_of_class(step: Step, reading: Reading) -> Blocks:
+    """Return the prediction that the task decides, if any, with the guess and the votes."""
+    question = step.question
+    if question is None or not question.is_prediction:
+        return ()
+    choices = _choices(question, reading.answer, reading.votes)
+    return *block(Kind.QUESTION, question.text), *choices
 
 
 def for_quiz(step: Step, stage: Stage, reading: Reading) -> Parts:

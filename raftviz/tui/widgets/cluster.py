@@ -33,6 +33,7 @@ from raftviz.tui.scene.wires.paint import (
     link_at,
     message_at,
 )
+from raftviz.tui.state.parts.lesson import Withheld
 from raftviz.tui.state.screen import ScreenState
 from raftviz.tui.widgets.panel import Panel
 
@@ -152,7 +153,7 @@ class ClusterPanel(Panel):
         clients = [] if cards_only else clients_of(view, seats, can_write=self._can_write)
         backdrop = _Backdrop(
             seats=seats,
-            sides=() if "sides" in state.lesson.hidden else sides,
+            sides=() if Withheld.SIDES in state.lesson.hidden else sides,
             faces=faces,
             clients=clients,
             palette=state.palette,

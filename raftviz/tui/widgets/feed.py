@@ -22,6 +22,7 @@ from raftviz.script.example import Example
 from raftviz.tui.draw.canvas import Canvas, clip, width_of
 from raftviz.tui.draw.theme import Palette
 from raftviz.tui.state.feed import FeedFilter, FeedLine, on_screen
+from raftviz.tui.state.parts.lesson import Withheld
 from raftviz.tui.widgets.panel import MIN_WRAP, NOTE_MARGINS, Panel, draw_note
 
 MARK = 3
@@ -106,7 +107,8 @@ class Feed(Panel):
         There are none while a lesson asks for a prediction, because they could give it away.
         """
         state = self.state
-        if state.lesson.asks_prediction or (state.lesson.example and state.lesson.is_setting_up):
+        is_withheld = Withheld.REASONS in state.lesson.hidden
+        if is_withheld or (state.lesson.example and state.lesson.is_setting_up):
             return ()
         lines = state.shown.history.lines(
             verbose=state.display.verbose,

@@ -18,6 +18,7 @@ from textual.widget import Widget
 from raft.core.messages import ServerId
 from raftviz.tui.draw.canvas import Canvas, Span, clip, width_of
 from raftviz.tui.output.cells import clear_line_cache, writable, write
+from raftviz.tui.state.parts.lesson import Withheld
 from raftviz.tui.state.screen import ScreenState
 
 _DETAILS = "roles", "terms", "logs", "commit", "rpcs"
@@ -149,7 +150,7 @@ class Panel(Widget):
         """
         palette = self.state.palette
         canvas = self.state.new_canvas(size.width, size.height)
-        if self.state.lesson.asks_prediction and self.id in EXPLAINING:
+        if Withheld.REASONS in self.state.lesson.hidden and self.id in EXPLAINING:
             draw_note(canvas, 0, clip(WITHHELD, size.width - NOTE_MARGINS), palette.fill_key)
         else:
             self.draw(canvas.verbatim() if self.VERBATIM else canvas)

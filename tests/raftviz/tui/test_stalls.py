@@ -3,6 +3,7 @@
 import pytest
 
 from raftviz.tui.screens.menu import MenuScreen
+from raftviz.tui.state.parts.lesson import Withheld
 from tests.raftviz.tui.harness import show, text_of
 from tests.raftviz.tui.test_gestures import command
 from tests.raftviz.tui.test_mouse import click
@@ -116,5 +117,5 @@ async def test_a_lesson_hides_the_cause_with_its_faults_and_the_stall_with_its_c
         assert "No leader for" in text_of(pilot)
         assert "disk" not in text_of(pilot)
         await pilot.press("escape")
-        state.lesson.asks_prediction = True
+        state.lesson.hidden = frozenset({Withheld.CAPTIONS})
         await until(pilot, lambda: "stalled" not in text_of(pilot))

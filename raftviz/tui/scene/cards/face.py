@@ -18,6 +18,7 @@ from raftviz.model.view import ClusterView
 from raftviz.script.example import Example
 from raftviz.tui.draw.canvas import fit_or_clip
 from raftviz.tui.scene.sides import Count, cluster_configuration, count
+from raftviz.tui.state.parts.lesson import Withheld
 
 
 class Body(enum.Enum):
@@ -154,7 +155,7 @@ def without(face: Face, hidden: Collection[str]) -> Face:
     has_process = face.status.body is not Body.DASHED
     if "roles" in hidden and has_process:
         face = replace(face, status=CardStatus.SERVER, tally=(), activities=())
-    if "broken" in hidden:
+    if Withheld.BROKEN in hidden:
         faults = (note for note in face.faults if note not in (_BREAKS_ONE_RULE, _BREAKS_RULES))
         face = replace(face, faults=tuple(faults))
     has_timer = face.has_timer and "timers" not in hidden

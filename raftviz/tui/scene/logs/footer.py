@@ -27,6 +27,7 @@ from raftviz.tui.scene.logs.remarks import CommitStatus, Remark, remark_on
 from raftviz.tui.scene.logs.rows import DENSE, Group, Section
 from raftviz.tui.scene.logs.table import GUTTER, Commands, LogTable, name_of
 from raftviz.tui.scene.sides import Side, groups_of, sides_of
+from raftviz.tui.state.parts.lesson import Withheld
 from raftviz.tui.state.screen import ScreenState
 
 _SIDE_LABEL_MARGIN = 6
@@ -50,10 +51,9 @@ def draw_footer(canvas: Canvas, state: ScreenState, table: LogTable, marks: ForF
         _draw_hidden_count(canvas, state.palette, rows.hidden)
     if rows.hidden or not rows.sections:
         return
-    # A remark could give away the answer to a lesson's question.
-    if not state.lesson.asks_prediction and "commit" not in hidden:
+    if hidden.isdisjoint((Withheld.REMARKS, "commit")):
         _draw_remarks(canvas, state, table)
-    if table.is_main and rows.boundaries and "sides" not in hidden:
+    if table.is_main and rows.boundaries and Withheld.SIDES not in hidden:
         _draw_side_labels(canvas, state, rows.boundaries)
 
     footer = _Footer(canvas, table)

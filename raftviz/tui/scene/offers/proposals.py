@@ -11,6 +11,7 @@ from raftviz.commands.language import try_parse
 from raftviz.model.events import OperationKind
 from raftviz.model.server_view import ServerView
 from raftviz.tui.scene.sides import Side, sides_of
+from raftviz.tui.state.parts.lesson import Withheld
 from raftviz.tui.state.screen import ScreenState
 
 MAX_DIGITS = 9
@@ -43,7 +44,7 @@ def proposals(verb: str, state: ScreenState) -> list[Proposal]:
         return [Proposal(str(request), "the client finds the leader", is_default=True)]
     last_request = {operation.server: operation.id for operation in view.operations}
     default = min(leaders, key=lambda leader: last_request.get(leader.id, 0))
-    shown_sides = () if "sides" in state.lesson.hidden or len(sides) == 1 else sides
+    shown_sides = () if Withheld.SIDES in state.lesson.hidden or len(sides) == 1 else sides
     return [
         Proposal(
             command=str(replace(request, server=(leader.id,))),

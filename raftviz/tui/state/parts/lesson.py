@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import enum
 from dataclasses import dataclass
 
 from raft.core.messages import ServerId
@@ -10,16 +11,37 @@ from raftviz.script.subject import NO_SUBJECT, Subject
 from raftviz.tui.draw.canvas import Piece, Pieces
 
 
+class Withheld(enum.StrEnum):
+    """The parts of the screen that a lesson hides only for some stages of a step."""
+
+    CAPTIONS = "withheld captions"
+    """Unlike captions that a lesson has not yet introduced, these keep their room on a phone."""
+    REASONS = "reasons"
+    """The events, the decisions and the message diagram."""
+    REMARKS = "remarks"
+    """The remarks on the logs, and the names of overwritten values."""
+    NEXT_STEP = "next step"
+    """The preview of the message or timer that is due."""
+    SAFETY = "safety"
+    BROKEN = "broken"
+    """The marks of a broken rule."""
+    SIDES = "sides"
+    """The labels "majority" and "minority"."""
+    FAULTS = "faults"
+    """The injected faults, which the reader is to diagnose."""
+    ANSWERS = "answers"
+    """The search's results from steps and scenes."""
+    RATE = "rate"
+
+
 @dataclass(slots=True)
 class LessonPresentation:
     """What the open lesson or walkthrough hides, labels and points at; by default, nothing."""
 
     hidden: frozenset[str] = frozenset()
-    """The parts of the screen that a lesson has not yet introduced."""
+    """The parts of the screen that a lesson has not yet introduced, or that are ``Withheld``."""
     is_touring: bool = False
     """Whether a tour is being shown. Its cards then hold their servers' values."""
-    asks_prediction: bool = False
-    """Whether a lesson's question is open, which a caption, an event or a preview could answer."""
     is_setting_up: bool = False
     """Whether a lesson or a walkthrough is setting a scene, which is not meant to be watched."""
     repeats_scene: bool = False
@@ -51,7 +73,7 @@ class LessonPresentation:
 
     @property
     def hides_captions(self) -> bool:
-        return self.asks_prediction or "captions" in self.hidden
+        return not self.hidden.isdisjoint((Withheld.CAPTIONS, "captions"))
 
     def relabelled(self, pieces: Pieces) -> list[Piece]:
         """Return pieces of text with the example's labels, to be measured and drawn verbatim."""

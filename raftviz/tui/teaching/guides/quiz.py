@@ -71,14 +71,11 @@ class QuizFlow:
     def view(self, run: LessonRun) -> StageView:
         if run.index in run.answers:
             answer = run.answers[run.index]
-            return StageView(
-                Stage.EXPLANATION, answer, PollState.REVEALED, conceals=False, is_last=True
-            )
+            return StageView(Stage.EXPLANATION, answer, PollState.REVEALED, is_last=True)
         asking = StageView(
             Stage.CHOICES,
             self._guess,
             PollState.OPEN,
-            conceals=run.step.conceal,
             is_last=False,
             next_label="reveal" if self._state.lesson.in_class else None,
             refusal="answer first: the cluster then shows why",

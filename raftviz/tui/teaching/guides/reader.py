@@ -23,20 +23,27 @@ NOTICE_LOOKS = {
 
 
 class ReaderFlow:
-    """Shows the question, the task and the explanation, as the run reaches them."""
+    """Shows the question, the task and the explanation, as the run reaches them.
+
+    The verdict on a prediction is a stage of its own, after the task.
+    """
 
     def stages(self, step: Step) -> list[Stage]:
+        if step.has_prediction:
+            return [Stage.CHOICES, Stage.TASK, Stage.VERDICT, Stage.EXPLANATION]
         return [Stage.CHOICES, Stage.TASK, Stage.EXPLANATION]
 
     def view(self, run: LessonRun) -> StageView:
-        if run.asks:
-            stage = Stage.CHOICES
-            poll = PollState.OPEN
-        else:
-            stage = Stage.EXPLANATION if run.explains else Stage.TASK
-            poll = PollState.REVEALED if run.index in run.answers else PollState.HIDDEN
-        answer = run.answers.get(run.index)
-        return StageView(stage, answer, poll, conceals=run.conceals, is_last=run.explains)
+        stage = _stage_of(run)
+        precedes_explanation = stage is Stage.VERDICT and bool(run.step.explanation)
+        return StageView(
+            stage,
+            run.answers.get(run.index),
+            _poll_state(run),
+            is_last=run.explains and not precedes_explanation,
+            next_label="explanation" if precedes_explanation else None,
+            can_retreat=run.is_past_verdict,
+        )
 
     def enter(self, run: LessonRun, index: int) -> None:
         run.revisit_if_done(index)
@@ -45,10 +52,32 @@ class ReaderFlow:
         run.answer(choice)
 
     def advance(self, run: LessonRun) -> bool:
+        if _stage_of(run) is Stage.VERDICT and run.step.explanation:
+            run.is_past_verdict = True
+            return True
         return run.pass_by()
 
     def retreat(self, run: LessonRun) -> None:
-        """Do nothing: a reader goes back by whole steps."""
+        """Go back to the verdict. Otherwise a reader goes back by whole steps."""
+        run.is_past_verdict = False
+
+
+def _stage_of(run: LessonRun) -> Stage:
+    """Return a single reader's stage. A step that is revisited opens at its explanation."""
+    if run.asks:
+        return Stage.CHOICES
+    if not run.explains:
+        return Stage.TASK
+    if run.step.has_prediction and not (run.is_past_verdict or run.revisits):
+        return Stage.VERDICT
+    return Stage.EXPLANATION
+
+
+def _poll_state(run: LessonRun) -> PollState:
+    """Return what guests see of the question while they watch a single reader."""
+    if run.asks:
+        return PollState.OPEN
+    return PollState.CLOSED if run.awaits_verdict else PollState.REVEALED
 
 
 class ProgressRecord:
@@ -64,12 +93,10 @@ class ProgressRecord:
         return left_at if requested is None else requested
 
     def save(self, run: LessonRun, *, is_finished: bool) -> None:
-        """Save the progress if it has changed. A finished lesson keeps only its done steps."""
+        """Save the progress if it has changed."""
         if self._store is None:
             return
-        progress = run.reading
-        if is_finished:
-            progress = LessonProgress(done=progress.done)
+        progress = run.final_reading if is_finished else run.reading
         if progress != self._saved:
             self._saved = progress
             self._store.save(run.lesson.name, progress)
@@ -106,8 +133,9 @@ def _status(run: LessonRun, stage: Stage, hint: str | None) -> Blocks:
 
 
 def restart_step(host: GuideHost, run: LessonRun) -> None:
-    """Restart the step. Forget the answer too, unless a warning about the cluster is shown."""
-    if notice_of(run) and not host.is_finished:
+    """Restart the step. Forget the answer too, unless it is unjudged or a notice is shown."""
+    keeps_answer = run.awaits_verdict or bool(notice_of(run))
+    if keeps_answer and not host.is_finished:
         host.reset_step(run.index)
     else:
         run.ask_again()

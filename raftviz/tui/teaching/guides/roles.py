@@ -18,6 +18,8 @@ class PollState(enum.Enum):
 
     HIDDEN = enum.auto()
     OPEN = enum.auto()
+    CLOSED = enum.auto()
+    """The vote has ended, and the answer is not yet revealed."""
     REVEALED = enum.auto()
 
 
@@ -28,8 +30,6 @@ class StageView(NamedTuple):
     answer: int | None
     """The index of the choice that is shown as the answer or the guess."""
     poll: PollState
-    conceals: bool
-    """Whether the screen hides the step's injected faults."""
     is_last: bool
     """Whether the step has nothing more to show."""
     next_label: str | None = None

@@ -6,7 +6,7 @@ from raftviz.lesson import LessonRun, Step
 from raftviz.tui.state.screen import ScreenState
 from raftviz.tui.teaching.guides.guide import LessonGuide
 from raftviz.tui.teaching.guides.roles import PollState, StageView
-from raftviz.tui.teaching.stages import Stage, for_class
+from raftviz.tui.teaching.stages import BEFORE_THE_ANSWER, Stage, for_class
 
 OPEN = Stage.CHOICES, Stage.VOTES
 """The slides on which answers are accepted."""
@@ -28,7 +28,8 @@ def class_guide(state: ScreenState) -> LessonGuide:
 class SlideFlow:
     """Shows a lesson as slides, driven by next and back: the only keys of a presenter remote.
 
-    An answer is recorded as the class's guess, and checked on the verdict slide.
+    An answer is recorded as the class's guess, and checked on the verdict slide. For a prediction,
+    that slide follows the task: the class votes, the servers decide, and the teacher reveals.
     """
 
     def __init__(self, state: ScreenState) -> None:
@@ -44,9 +45,13 @@ class SlideFlow:
             slides += [Stage.QUESTION, Stage.CHOICES]
             if any(self._state.sharing.votes) or self._slide is Stage.VOTES:
                 slides.append(Stage.VOTES)
-            slides.append(Stage.VERDICT)
-        if step.task:
-            slides.append(Stage.TASK)
+        if step.has_prediction:
+            slides += [Stage.TASK, Stage.VERDICT]
+        else:
+            if step.question:
+                slides.append(Stage.VERDICT)
+            if step.task:
+                slides.append(Stage.TASK)
         if step.explanation:
             slides.append(Stage.EXPLANATION)
         return slides
@@ -56,8 +61,7 @@ class SlideFlow:
         return StageView(
             self._slide,
             self._guess,
-            self._poll_state(),
-            conceals=self._conceals(run),
+            self._poll_state(run.step),
             is_last=following is None,
             next_label=None if following is None else _label_of(following),
             can_retreat=self._slide is not Stage.TEXT,
@@ -85,27 +89,30 @@ class SlideFlow:
         return True
 
     def retreat(self, run: LessonRun) -> None:
-        self._slide = max(slide for slide in self.stages(run.step) if slide < self._slide)
+        slides = self.stages(run.step)
+        self._slide = slides[slides.index(self._slide) - 1]
 
     def skip_past_question(self, run: LessonRun) -> None:
-        """On a slide after the question, close the question that a new scene has reopened."""
-        if run.asks and self._slide >= Stage.TASK:
+        """From the task's slide on, close the question that a new scene has reopened."""
+        is_task_ahead = Stage.TASK in self._slides_ahead(run.step)
+        if run.asks and not (is_task_ahead or self._slide in BEFORE_THE_ANSWER):
             run.pass_by()
 
     def _following(self, run: LessonRun) -> Stage | None:
         """Return the step's next slide, or None on its last."""
-        later = (slide for slide in self.stages(run.step) if slide > self._slide)
-        return next(later, None)
+        return next(iter(self._slides_ahead(run.step)), None)
 
-    def _conceals(self, run: LessonRun) -> bool:
-        """Return whether faults stay hidden: until the goal, or the slide that reveals them."""
-        reveal = Stage.VERDICT if run.step.goal is None else Stage.EXPLANATION
-        return run.step.conceal and not run.goal_met and self._slide < reveal
+    def _slides_ahead(self, step: Step) -> list[Stage]:
+        """Return the slides that follow the current one."""
+        slides = self.stages(step)
+        return slides[slides.index(self._slide) + 1 :]
 
-    def _poll_state(self) -> PollState:
-        """Return whether guests can vote on the question, see its answer, or see nothing of it."""
+    def _poll_state(self, step: Step) -> PollState:
+        """Return what guests see of the question on the current slide."""
         if self._slide in OPEN:
             return PollState.OPEN
+        if self._slide is Stage.TASK and step.has_prediction:
+            return PollState.CLOSED
         return PollState.REVEALED if self._slide is Stage.VERDICT else PollState.HIDDEN
 
 

@@ -333,6 +333,10 @@ def _draw_title(canvas: Canvas, palette: Palette, sheet: LessonSheet, width: int
     title_end = canvas.text(MARGIN, y, sheet.title, strong, width=width - len(count) - 1)
     if sheet.is_playing is not None:
         title_end = _draw_playback(canvas, palette, Offset(title_end, y), sheet.is_playing)
+    for outcome in sheet.outcome:
+        success = palette.style("success", on=GROUND)
+        room = count_x - DOTS_GAP - title_end
+        title_end = canvas.text(title_end, y, f"  ✓ {outcome.text}", success, width=room)
     dots_x = count_x - DOTS_GAP - sheet.steps
     if title_end + DOTS_GAP <= dots_x:
         _draw_dots(canvas, palette, sheet, Offset(dots_x, y))

@@ -81,14 +81,14 @@ async def test_skipping_a_question_takes_a_second_press(is_quiz, key):
     async with student_of(lesson, NARROW) as student:
         state = student.app.state
         await student.press(key)
-        assert state.lesson.asks_prediction
+        assert state.lesson.hides_captions
         for expected in ("Not answered yet", "n skip anyway", QUESTION.text):
             assert expected in student.box
         assert UNANSWERED in student.text()
         await student.press("s", key)
-        assert state.lesson.asks_prediction, "a reset withdraws the first press"
+        assert state.lesson.hides_captions, "a reset withdraws the first press"
         await student.press(key)
-        assert not state.lesson.asks_prediction
+        assert not state.lesson.hides_captions
         assert "Not answered yet" not in student.box
         assert UNANSWERED not in student.text()
 

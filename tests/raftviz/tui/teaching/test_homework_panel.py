@@ -59,7 +59,7 @@ async def test_no_proof_is_shown_for_an_answer_that_was_not_saved(answers):
         answers.path.write_text("my thesis")
         await student.press("a", "a")
         assert "left unchanged" in student.app.state.prompt.notice
-        assert student.app.state.lesson.asks_prediction
+        assert student.app.state.lesson.hides_captions
         answers.path.unlink()
         await student.press("b", "b")
     assert read_hand_in(answers.path, WEEK).answers == {0: 1}

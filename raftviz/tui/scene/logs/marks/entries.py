@@ -9,6 +9,7 @@ from raftviz.tui.scene.logs.labels import labels_of
 from raftviz.tui.scene.logs.machines import is_fresh, shows_machines
 from raftviz.tui.scene.logs.marks.mark import RowMark
 from raftviz.tui.scene.logs.table import LogTable, is_figure
+from raftviz.tui.state.parts.lesson import Withheld
 from raftviz.tui.state.screen import ScreenState
 
 _UNNAMED = "overwritten", "replaced", "gone"
@@ -27,7 +28,7 @@ def overwrite_marks(state: ScreenState, server: ServerView, *, is_busy: bool) ->
     truncated = server.log.truncated
     is_news = is_fresh(truncated, server, state)
     # A figure has no values, and an old mark could answer a lesson's question.
-    names_values = not is_figure(state) and not state.lesson.asks_prediction
+    names_values = not is_figure(state) and Withheld.REMARKS not in state.lesson.hidden
     names = _lost_values(state, server) if names_values else []
     if names and (is_news or not is_busy):
         first = min(state.shown.overwrites.deleted[server.id])

@@ -6,6 +6,7 @@ from raft.core.events import ConfigurationChanged
 from raft.wire.frames import FollowerProgress
 from raftviz.script.subject import Subject, parse_subject
 from raftviz.tui.scene.logs.labels import entry_text, shortened
+from raftviz.tui.state.parts.lesson import Withheld
 from tests.raftviz.tui.scene.logs.pictures import (
     command_above,
     compact,
@@ -225,9 +226,9 @@ def test_remark_of_figure_8():
     assert "on 3 of 5, yet not committed (from an older term)" in "".join(
         lines_of(state, 100, 20, is_main=True)
     )
-    state.lesson.asks_prediction = True
+    state.lesson.hidden = frozenset({Withheld.REMARKS})
     assert "on 3 of 5" not in "".join(lines_of(state, 100, 20, is_main=True))
-    state.lesson.asks_prediction = False
+    state.lesson.hidden = frozenset()
     state.lesson.subject = Subject(entries=frozenset({(5, 2)}))
     lines = lines_of(state, 100, 20, is_main=True)
     assert "on 1 of 5: not committed" in "".join(lines)
