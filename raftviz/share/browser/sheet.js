@@ -13,7 +13,7 @@ class SheetView {
   #step;
   #blocks = new Set();
 
-  // "choose" takes the letter of an answer. Without it, open questions are left out.
+  // "choose" takes the letter of an answer. Without it, a poll shows the choices until their verdict.
   constructor(root, choose) {
     [this.#root, this.#choose] = [root, choose];
     root.classList.add("sheet");
@@ -27,7 +27,8 @@ class SheetView {
     const { title, step, steps, folded, premise, prompt } = sheet;
     const isOpen = ({ kind, mark }) => kind === "choice" && (mark === "open" || mark === "guessed");
     const isAsking = prompt.some(isOpen);
-    const blocks = [...premise, ...(isAsking && !this.#choose ? [] : prompt)];
+    const inPoll = this.#choose ? [] : [...(isAsking ? prompt : []), ...premise.filter(isOpen)];
+    const blocks = [...premise, ...prompt].filter((block) => !inPoll.includes(block));
     const elements = blocks.map((block) => this.#block(block, isAsking && isOpen(block)));
     const heading = SheetView.#element("h2", [title]);
     if (step) heading.append(SheetView.#element("small", [`${step} of ${steps}`]));
@@ -59,6 +60,7 @@ class SheetView {
     if (kind !== "choice") return Object.assign(text, { className: kind });
     const choice = SheetView.#element(isOpen ? "button" : "div", []);
     choice.append(SheetView.#element("b", [`${SheetView.#VERDICTS[mark] ?? ""} ${letter}`.trim()]), text);
+    if (mark === "guessed") choice.append(SheetView.#element("small", ["guess"]));
     choice.className = `choice ${mark}`;
     if (isOpen) choice.onclick = () => this.#choose(letter);
     return choice;

@@ -23,8 +23,6 @@ from raftviz.tui.state.parts.lesson import Withheld
 from raftviz.tui.state.parts.user import CommandStatus
 from raftviz.tui.widgets.panel import Panel
 
-MIN_STATUS = 30
-"""The cells that a long status keeps when the next step is shown beside it."""
 BLANKS = 3
 """The blank cells of the line: one at each end, and one more after the status."""
 GAP = "  "
@@ -90,20 +88,19 @@ class Status(Panel):
     def _next_step_beside(self, status: list[Piece], width: int) -> list[Piece]:
         """Return the preview of the next step, or nothing if it is not due or does not fit.
 
-        The preview names the next message or timer, and is due only while time is frozen.
+        The preview names the next message or timer, and is due only while time is frozen. It never
+        truncates the status.
         """
         state = self.state
         # The audience of a walkthrough follows its script, until the presenter gives a command.
         is_scripted = state.lesson.in_walkthrough and state.prompt.last_command is None
         if not state.frozen or state.ending.reason or is_scripted or state.selection.pending_split:
             return []
-        answer = state.prompt.last_command.answer if state.prompt.last_command else None
-        is_refusal = answer is not None and not answer.ok
-        kept = width_of_pieces(status)
-        if not is_refusal:  # a refusal is never truncated for the sake of the preview
-            kept = min(kept, MIN_STATUS)
         next_step = state.lesson.relabelled(self._next_due())
-        return next_step if kept + width_of_pieces(next_step) + BLANKS <= width else []
+        room = width - width_of_pieces(status) - BLANKS
+        without_time = next_step[:-1]
+        fitting = (form for form in (next_step, without_time) if width_of_pieces(form) <= room)
+        return next(fitting, [])
 
     def _status(self) -> list[Piece]:
         """Return the most urgent of the things that the line has to say.
@@ -232,7 +229,7 @@ class Status(Panel):
         return None
 
     def _next_due(self) -> list[Piece]:
-        """Describe the message or timer that the next step will process."""
+        """Describe the message or timer that the next step will process, with its time last."""
         state, palette = self.state, self.state.palette
         due = next_due(state.view)
         if due is None or state.lesson.hidden & {Withheld.NEXT_STEP, "rpcs"}:

@@ -15,6 +15,7 @@ from textual.binding import Binding, BindingType
 from raftviz import lesson
 from raftviz.commands.availability import refusal
 from raftviz.commands.viewer import Learn
+from raftviz.lesson.glossary import mentioned_in
 from raftviz.script.shipped import scenario_walkthrough
 from raftviz.script.walkthrough import Walkthrough
 from raftviz.search import catalogue
@@ -70,8 +71,11 @@ class ResultScreen(TextScreen):
 
 
 def _is_asked_for_by_name(place: ResultPlace | None, query: str) -> bool:
-    """Return False for an entry of the glossary whose term does not contain the query."""
-    return not isinstance(place, InGlossary) or query.strip().lower() in place.term.lower()
+    """Return False for an entry of the glossary if the query does not name its term."""
+    if not isinstance(place, InGlossary):
+        return True
+    is_part_of_term = query.strip().lower() in place.term.lower()
+    return is_part_of_term or any(entry.term == place.term for entry in mentioned_in(query))
 
 
 @dataclass(frozen=True, slots=True)

@@ -7,14 +7,12 @@ from __future__ import annotations
 
 from collections.abc import Awaitable, Callable, Sequence
 from functools import lru_cache, partial
-from string import ascii_uppercase
 
-from raft.printable import abridged, printable
+from raft.printable import printable
 from raftviz.api.lab import Lab
 from raftviz.commands.clients import ClientCommand
 from raftviz.commands.language import Command, try_parse
-from raftviz.commands.teach import Teach
-from raftviz.lesson import Lesson, LessonRun, Outline, Question, SceneError, Step
+from raftviz.lesson import Lesson, LessonRun, Outline, SceneError
 from raftviz.lesson.curriculum.listing import following
 from raftviz.lesson.referee.moves import ANY
 from raftviz.model.events import Event
@@ -26,6 +24,7 @@ from raftviz.tui.screens.lessons import StepsScreen
 from raftviz.tui.state.keys import Button, next_in_cycle
 from raftviz.tui.state.parts.lesson import Withheld
 from raftviz.tui.state.screen import SETTING_UP, ScreenState
+from raftviz.tui.teaching.audience import poll_of, teach_command
 from raftviz.tui.teaching.buttons import (
     AGAIN,
     BACK,
@@ -41,7 +40,7 @@ from raftviz.tui.teaching.buttons import (
 )
 from raftviz.tui.teaching.guides.guide import LessonGuide
 from raftviz.tui.teaching.guides.reader import NOT_YET
-from raftviz.tui.teaching.guides.roles import GuideHost, PollState
+from raftviz.tui.teaching.guides.roles import GuideHost
 from raftviz.tui.teaching.hiding import NOTHING, hidden_in
 from raftviz.tui.teaching.pages.box import Box, rows_needed
 from raftviz.tui.teaching.sheet import Blocks, Kind, LessonSheet, next_button
@@ -49,10 +48,6 @@ from raftviz.tui.teaching.sheet_panel import SheetPanel
 from raftviz.tui.teaching.stages import BEFORE_THE_ANSWER, Parts, Reading, Stage, block, heading_of
 
 UNANSWERED = "choose an answer, or press n again to skip the question"
-MAX_TITLE = 100
-"""The most characters of a title that are sent to other viewers."""
-MAX_NOTES = 1200
-"""The most characters of the teacher's notes that are sent to other viewers."""
 
 
 class LessonPanel(SheetPanel):
@@ -198,7 +193,7 @@ class LessonPanel(SheetPanel):
     def _announce(self, run: LessonRun) -> Awaitable[object]:
         """Tell the lab and its viewers of the step, and whether the reader waits for its goal."""
         self._is_waiting = run.is_waiting
-        return self._lab.command(_teach_command(run))
+        return self._lab.command(teach_command(run))
 
     def direct_screen(self) -> None:
         """Highlight the step's subject, and hide what would give its answer away."""
@@ -439,10 +434,7 @@ class LessonPanel(SheetPanel):
         run = self.run
         if run is None or run.step.question is None or self.error or self.is_finished:
             return None
-        state = self.guide.flow.view(run).poll
-        if state is PollState.HIDDEN:
-            return None
-        return _poll_of(run.step.question, state)
+        return poll_of(run.step.question, self.guide.flow.view(run).poll)
 
     def _turnout(self) -> Blocks:
         """Return a remark on how many guests have voted, without revealing for what."""
@@ -629,37 +621,3 @@ def _keys_of_store(commands: tuple[str, ...]) -> frozenset[str]:
     return frozenset(
         printable(command.key) for command in parsed if isinstance(command, ClientCommand)
     )
-
-
-def _teach_command(run: LessonRun) -> str:
-    """Return the ``teach`` command that publishes the current step, its notes and answers."""
-    step = run.step
-    # The title of a step with a question could answer it, so it goes into the notes.
-    heading = run.progress if step.question else f"{run.progress}: {step.title}"
-    title = abridged(run.lesson.title, MAX_TITLE)
-    notes = "\n".join(_notes(step))[:MAX_NOTES]
-    return str(Teach(title, abridged(heading, MAX_TITLE), notes, run.is_waiting))
-
-
-def _notes(step: Step) -> list[str]:
-    """Return the lines that only the teacher sees."""
-    question = step.question
-    lines = []
-    if question is not None:
-        lines.append(step.title)
-    if step.notes:
-        lines.append(step.notes)
-    if question is not None:
-        letter = ascii_uppercase[question.answer]
-        lines.append(f"Answer: {letter}  {question.choices[question.answer]}")
-    if step.solution:
-        lines.append(f"Solution: {' · '.join(step.solution)}")
-    return lines
-
-
-def _poll_of(question: Question, state: PollState) -> Poll:
-    """Return a question in plain text, for guests. It has the answer only if that is revealed."""
-    text = printable(" ".join(question.text.replace("`", "").split()))
-    choices = tuple(printable(choice.replace("`", "")) for choice in question.choices)
-    answer = question.answer if state is PollState.REVEALED else None
-    return Poll(text, choices, answer, is_closed=state is PollState.CLOSED)

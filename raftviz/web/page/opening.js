@@ -198,7 +198,7 @@ export class Opening {
     at("continue").classList.toggle("main", hasEnded);
   }
 
-  // Mark a choice. The explorer gives the verdict when it takes over.
+  // Mark a choice. The explorer records it when it takes over.
   #choose(letter) {
     this.guess = letter;
     const { sheet } = this.#scene;

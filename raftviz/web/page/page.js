@@ -270,7 +270,7 @@ const handlers = {
     at("class").hidden = false;
   },
   asked(question) {
-    const open = question && question.answer === undefined;
+    const open = question && question.votes === undefined;
     at("class").textContent = open ? `Vote: ${question.text}` : "Back to the class";
   },
   ended() {

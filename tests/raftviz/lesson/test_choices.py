@@ -56,3 +56,17 @@ def test_invalid_numbers_are_reported(numbers):
 def test_numbers_need_format_4():
     with pytest.raises(LessonError, match="numbers: needs lesson format 4"):
         lesson_with("numbers = [1, 2, 4]", version=3)
+
+
+@pytest.mark.parametrize(
+    ("keys", "version", "message"),
+    [
+        ('verdict = "after-task"', 5, "verdict: needs lesson format 6"),
+        ('verdict = "later"', 6, "verdict: .*at-once.*after-task"),
+        ('verdict = "after-task"', 6, 'verdict = "after-task" in a step without a goal; add goal'),
+        ('captions = "after-task"', 6, "captions: has no effect .*; add verdict"),
+    ],
+)
+def test_a_prediction_that_cannot_work_is_reported(keys, version, message):
+    with pytest.raises(LessonError, match=message):
+        lesson_with(keys, version=version)

@@ -68,12 +68,13 @@ async def test_each_guest_has_one_vote_and_sees_how_the_room_voted(room: ShareSe
         await guests[1].vote(2)  # who changes his mind has still one vote
         await until(lambda: room.ballot.votes == (1, 1, 1))
 
-        room.ballot.ask(replace(POLL, answer=1))
-        await guests[2].vote(1)  # too late
-        room.send_screen(lambda: picture("abcd"), "")
-        await guests[0].hear()
-        assert guests[0].ask["votes"] == [1, 1, 1]
-        assert guests[0].ask["answer"] == 1
+        for ended in (replace(POLL, is_closed=True), replace(POLL, answer=1)):
+            room.ballot.ask(ended)
+            room.ballot.vote("latecomer", 1, 1)
+            room.send_screen(lambda: picture("abcd"), "")
+            await guests[0].hear()
+            assert guests[0].ask["votes"] == [1, 1, 1]
+            assert guests[0].ask.get("answer") == ended.answer
         room.ballot.ask(Poll("And now?", ("yes", "no")))
         assert room.ballot.votes == (0, 0)
 

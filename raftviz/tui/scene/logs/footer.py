@@ -34,6 +34,9 @@ _SIDE_LABEL_MARGIN = 6
 """The width that the label of a side leaves free, for its arrow and for some of the boundary."""
 _MAX_LINES = 6
 """The footer stays within this many lines below the rows."""
+_MEANINGS = "known committed", "not yet"
+_MEANINGS_IN_TOUR = "committed", "unconfirmed"
+"""What the legend says of a filled entry, and of one in brackets."""
 _SEPARATION = 2
 """The blanks between two texts on one line."""
 _STATE_TITLE = "state "
@@ -70,7 +73,7 @@ def draw_footer(canvas: Canvas, state: ScreenState, table: LogTable, marks: ForF
     footer.add(_snapshot_forms(state, table))
     if explains:
         footer.add(_marks_legend_forms(state.palette, marks.legends), from_bottom=True)
-        _draw_legend(footer, state.palette, table)
+        _draw_legend(footer, state, table)
         footer.add(_configuration_legend_forms(state.palette, table))
 
 
@@ -384,13 +387,16 @@ def _marks_legend_forms(palette: Palette, legends: Sequence[Legend]) -> list[Pie
     return forms
 
 
-def _draw_legend(footer: _Footer, palette: Palette, table: LogTable) -> None:
+def _draw_legend(footer: _Footer, state: ScreenState, table: LogTable) -> None:
     """Explain the cells, on one line or on two.
 
     The sample cells are grey and empty. With a term, they would read as claims about that term.
+    A tour also fills a restarted server's entries, although its commitIndex is 0.
     """
-    committed = [("███ = known committed", palette.dim)]
-    uncommitted = [("[ ]", palette.strong), (" = not yet", palette.dim)]
+    palette = state.palette
+    filled, bracketed = _MEANINGS_IN_TOUR if state.lesson.is_touring else _MEANINGS
+    committed = [(f"███ = {filled}", palette.dim)]
+    uncommitted = [("[ ]", palette.strong), (f" = {bracketed}", palette.dim)]
     both = [*committed, ("  ", palette.dim), *uncommitted]
     is_bare = any(column.width < len("[t1]") for column in table.columns)
     notation = [("  number" if is_bare else "  t", palette.strong), (" = term", palette.dim)]

@@ -5,7 +5,8 @@ from __future__ import annotations
 from raftviz.lesson import LessonRun, Step
 from raftviz.tui.state.screen import ScreenState
 from raftviz.tui.teaching.guides.guide import LessonGuide
-from raftviz.tui.teaching.guides.roles import PollState, StageView
+from raftviz.tui.teaching.guides.reader import restart_step
+from raftviz.tui.teaching.guides.roles import GuideHost, PollState, StageView
 from raftviz.tui.teaching.stages import BEFORE_THE_ANSWER, Stage, for_class
 
 OPEN = Stage.CHOICES, Stage.VOTES
@@ -18,6 +19,7 @@ def class_guide(state: ScreenState) -> LessonGuide:
     return LessonGuide(
         "class",
         flow=flow,
+        restart=flow.restart,
         after_scene=flow.skip_past_question,
         parts=for_class,
         marks_guesses=True,
@@ -92,6 +94,13 @@ class SlideFlow:
         slides = self.stages(run.step)
         self._slide = slides[slides.index(self._slide) - 1]
 
+    def restart(self, host: GuideHost, run: LessonRun) -> None:
+        """Restart the step. Until a prediction is revealed, only its experiment starts again."""
+        if self._is_experiment(run.step) and not host.is_finished:
+            host.reset_step(run.index)
+        else:
+            restart_step(host, run)
+
     def skip_past_question(self, run: LessonRun) -> None:
         """From the task's slide on, close the question that a new scene has reopened."""
         is_task_ahead = Stage.TASK in self._slides_ahead(run.step)
@@ -107,11 +116,15 @@ class SlideFlow:
         slides = self.stages(step)
         return slides[slides.index(self._slide) + 1 :]
 
+    def _is_experiment(self, step: Step) -> bool:
+        """Return whether the current slide is the task that decides a prediction."""
+        return self._slide is Stage.TASK and step.has_prediction
+
     def _poll_state(self, step: Step) -> PollState:
         """Return what guests see of the question on the current slide."""
         if self._slide in OPEN:
             return PollState.OPEN
-        if self._slide is Stage.TASK and step.has_prediction:
+        if self._is_experiment(step):
             return PollState.CLOSED
         return PollState.REVEALED if self._slide is Stage.VERDICT else PollState.HIDDEN
 

@@ -11,7 +11,7 @@ from raftviz.tui.state.keys import KEYS
 from raftviz.tui.state.screen import ScreenState
 from tests.cases import only
 from tests.raftviz.tui.bars.test_command_line import type_in
-from tests.raftviz.tui.harness import MIDDLE, NARROW, WIDE, explorer, lab_of, show, text_of
+from tests.raftviz.tui.harness import NARROW, WIDE, explorer, lab_of, show, text_of
 from tests.raftviz.tui.scenes import frozen, replication
 
 SIZES = [WIDE, NARROW]
@@ -92,11 +92,12 @@ async def test_the_hint_for_a_command_being_typed_is_not_cut_off() -> None:
 
 
 @pytest.mark.thorough_variants
-@pytest.mark.parametrize("ok", [True, False])
-async def test_a_refusal_takes_the_room_of_the_next_step(ok: bool) -> None:
+@pytest.mark.parametrize(("length", "ok"), [(55, True), (55, False), (5, True)])
+async def test_a_long_answer_takes_the_room_of_the_next_step(length: int, ok: bool) -> None:
     lab = lab_of(frozen())
-    lab.react("kill 2", answer=LONG[:55], ok=ok)
-    async with explorer(lab, MIDDLE) as pilot:
+    lab.react("kill 2", answer=LONG[:length], ok=ok)
+    async with explorer(lab, NARROW) as pilot:
         await type_in(pilot, "kill 2", "enter")
         line = text_of(pilot).splitlines()[-2]
-        assert ("next step: " in line, LONG[:55] in line) == (ok, not ok)
+        assert LONG[:length] in line
+        assert ("next step: " in line) == (length == 5)

@@ -103,10 +103,9 @@ async def test_a_phone_says_what_is_in_flight():
 
 
 @pytest.mark.thorough
-async def test_the_newest_state_is_shown_and_the_status_keeps_its_distance():
+async def test_the_newest_state_is_shown():
     async with studying("figure-8", NARROW) as student:
         await open_step(student, "committed-indirectly")
         await answer(student)
         await student.solve()
         assert re.search("state .*z=gold.* on S1", student.text())
-        assert "Enter shows all   next step" in student.text()

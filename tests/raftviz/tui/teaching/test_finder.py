@@ -120,6 +120,18 @@ async def test_no_step_or_scene_is_quoted_while_the_reader_is_examined(name):
         assert {result.is_excerpt for result in finder.find("split vote")} == {False}
 
 
+@pytest.mark.thorough
+async def test_a_word_can_be_looked_up_while_a_question_is_open():
+    async with live_explorer() as (_, pilot):
+        finder = pilot.app.actions.finder
+        finder.open(InLesson("elections"))
+        await settle(pilot)
+        assert finder.restriction
+        assert finder.find("what is a term")[0].title == "term"
+        titles = [result.title for result in finder.find("how do the others notice a dead leader")]
+        assert "election timeout" not in titles
+
+
 def quotes_steps(app):
     return any(result.is_excerpt for result in app.actions.finder.find("split vote"))
 

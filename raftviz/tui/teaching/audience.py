@@ -1,0 +1,52 @@
+"""What others get of a lesson's step: the teacher's notes, and the guests' poll."""
+
+from __future__ import annotations
+
+from string import ascii_uppercase
+
+from raft.printable import abridged, printable
+from raftviz.commands.teach import Teach
+from raftviz.lesson import LessonRun, Question, Step
+from raftviz.share.poll import Poll
+from raftviz.tui.teaching.guides.roles import PollState
+
+MAX_TITLE = 100
+"""The most characters of a title that are sent to other viewers."""
+MAX_NOTES = 1200
+"""The most characters of the teacher's notes that are sent to other viewers."""
+
+
+def teach_command(run: LessonRun) -> str:
+    """Return the ``teach`` command that publishes the current step, its notes and answers."""
+    step = run.step
+    # The title of a step with a question could answer it, so it goes into the notes.
+    heading = run.progress if step.question else f"{run.progress}: {step.title}"
+    title = abridged(run.lesson.title, MAX_TITLE)
+    notes = "\n".join(_notes(step))[:MAX_NOTES]
+    return str(Teach(title, abridged(heading, MAX_TITLE), notes, run.is_waiting))
+
+
+def _notes(step: Step) -> list[str]:
+    """Return the lines that only the teacher sees."""
+    question = step.question
+    lines = []
+    if question is not None:
+        lines.append(step.title)
+    if step.notes:
+        lines.append(step.notes)
+    if question is not None:
+        letter = ascii_uppercase[question.answer]
+        lines.append(f"Answer: {letter}  {question.choices[question.answer]}")
+    if step.solution:
+        lines.append(f"Solution: {' · '.join(step.solution)}")
+    return lines
+
+
+def poll_of(question: Question, state: PollState) -> Poll | None:
+    """Return a question in plain text, for guests. It has the answer only if that is revealed."""
+    if state is PollState.HIDDEN:
+        return None
+    text = printable(" ".join(question.text.replace("`", "").split()))
+    choices = tuple(printable(choice.replace("`", "")) for choice in question.choices)
+    answer = question.answer if state is PollState.REVEALED else None
+    return Poll(text, choices, answer, is_closed=state is PollState.CLOSED)

@@ -1,0 +1,195 @@
+"""A prediction: the guess, the experiment, the verdict and the explanation, in that order."""
+
+import json
+from dataclasses import replace
+
+import pytest
+
+from raftviz.lesson import LessonRun, load, names
+from raftviz.lesson.quiz.questions import compose, eligible
+from raftviz.lesson.saved_progress import ProgressStore
+from raftviz.tui.state.parts.lesson import Withheld
+from raftviz.tui.state.screen import ScreenState
+from raftviz.tui.teaching.audience import poll_of
+from raftviz.tui.teaching.guides.guide import LessonGuide
+from raftviz.tui.teaching.guides.slides import class_guide
+from raftviz.tui.teaching.pages.box import Box, paginate
+from raftviz.tui.teaching.sheet import LessonSheet
+from raftviz.tui.teaching.sheet_json import encode_sheet
+from raftviz.tui.teaching.stages import Reading, Stage, heading_of
+from tests.cases import slow
+from tests.gallery.student import student_of
+from tests.raftviz.tui.harness import NARROW
+from tests.raftviz.tui.teaching import test_guidance
+
+QUESTION = replace(test_guidance.QUESTION, is_prediction=True)
+STEP = replace(
+    test_guidance.STEP,
+    question=QUESTION,
+    task="Kill S2 and S3.",
+    goal="!s2.alive && !s3.alive",
+    solution=("kill 2", "kill 3"),
+)
+LESSON = replace(test_guidance.LESSON, steps=(STEP, replace(STEP, id="again")))
+BOX_AT_80X24 = Box(80, 7)
+GUIDES = {"reader": lambda: LessonGuide("lesson"), "class": lambda: class_guide(ScreenState())}
+
+
+def revealed_in(sheet, poll):
+    """Return the media that mark the right choice."""
+    pages = paginate(sheet, BOX_AT_80X24).pages
+    rows = [row for page in pages for row in (*page.left, *page.right) if row.letter]
+    is_marked = {
+        "terminal": any("✓" in row.runs[0].text for row in rows),
+        "page": '"mark": "right"' in json.dumps(encode_sheet(sheet)),
+        "screen reader": any(line[1:].startswith(" is right:") for line in sheet.spoken_lines),
+        "poll": poll is not None and poll.answer is not None,
+    }
+    return {medium for medium, marked in is_marked.items() if marked}
+
+
+EVERYWHERE = {"terminal", "page", "screen reader", "poll"}
+
+
+def revealed_to(student):
+    return revealed_in(student.panel.sheet, student.panel.poll)
+
+
+def stages_when_skipping(lesson, index, guide, guess):
+    """Guess, and then only advance. Yield each stage with its sheet and its poll."""
+    run = LessonRun(lesson, None, None)
+    run.start_at(index)
+    guide.flow.enter(run, index)
+    while True:
+        view = guide.flow.view(run)
+        parts = guide.parts(run.step, view.stage, Reading(answer=view.answer))
+        sheet = LessonSheet(heading_of(run.step, view.stage, view.answer), **parts._asdict())
+        yield view.stage, sheet, poll_of(run.step.question, view.poll)
+        if view.stage is Stage.CHOICES and view.answer != guess:
+            guide.flow.choose(run, guess)
+        elif not guide.flow.advance(run):
+            return
+
+
+@pytest.mark.thorough_variants
+@pytest.mark.parametrize("mode", GUIDES)
+def test_no_prediction_is_revealed_before_its_task_is_skipped(mode):
+    checked = 0
+    for lesson in map(load, names()):
+        for index, step in enumerate(lesson.steps):
+            for guess in (None, 0) if step.has_prediction else ():
+                stages = list(stages_when_skipping(lesson, index, GUIDES[mode](), guess))
+                verdict = [stage for stage, _, _ in stages].index(Stage.VERDICT)
+                assert stages[verdict - 1][0] is Stage.TASK
+                for stage, sheet, poll in stages[:verdict]:
+                    assert not revealed_in(sheet, poll), (step.id, stage)
+                    assert step.question.why[:40] not in sheet.text, (step.id, stage)
+                    assert sheet.title != step.title or stage is Stage.TEXT, (step.id, stage)
+                assert revealed_in(*stages[verdict][1:]) == EVERYWHERE, step.id
+                checked += 1
+    assert checked > 200
+
+
+@pytest.mark.parametrize("name", [slow(name) for name in names()])
+async def test_no_prediction_is_revealed_before_its_goal_is_reached(name):
+    async with student_of(load(name), NARROW) as student:
+
+        def check(line):
+            assert student.run.goal_met or not revealed_to(student), (student.run.step.id, line)
+
+        for number, step in enumerate(student.run.lesson.steps, 1):
+            if step.has_prediction:
+                await student.press("j", *str(number), "enter", "a")
+                assert not revealed_to(student), step.id
+                assert await student.solve(after_line=check), step.id
+                assert revealed_to(student) == EVERYWHERE, step.id
+
+
+async def test_the_verdict_follows_the_experiment_on_a_page_of_its_own():
+    async with student_of(LESSON, NARROW) as student:
+        await student.press("a", "b")
+        for expected in ("Experiment (guess: A)", QUESTION.text, "► A No.", STEP.task):
+            assert expected in student.box
+        assert "A is the guess: No." in student.panel.spoken_lines
+        assert student.panel.poll.is_closed
+        await student.type("kill 2")
+        assert not revealed_to(student)
+        await student.type("kill 3")
+        for expected in ("Verdict: A was wrong", "× A No.", "✓ B Yes.", QUESTION.why):
+            assert expected in student.box
+        assert STEP.explanation not in student.box
+        await student.press("n")
+        assert f"{STEP.title}  ✓ goal reached" in student.box
+        assert STEP.explanation in student.box
+        await student.press("N")
+        assert "Verdict: A was wrong" in student.box
+
+
+@pytest.mark.thorough
+@pytest.mark.parametrize("withholds_captions", [False, True])
+async def test_captions_wait_for_the_first_move_or_for_the_goal(withholds_captions):
+    step = replace(STEP, question=replace(QUESTION, withholds_captions=withholds_captions))
+    async with student_of(replace(LESSON, steps=(step,)), NARROW) as student:
+        state = student.app.state
+        await student.press("a")
+        assert state.lesson.hidden >= {Withheld.CAPTIONS, Withheld.SIDES}
+        await student.type("kill 2")
+        assert (state.statement is None) == withholds_captions
+        assert Withheld.ANSWERS in state.lesson.hidden
+        await student.type("kill 3")
+        assert not state.lesson.hidden
+
+
+@pytest.mark.thorough
+async def test_a_guess_is_kept_until_it_is_judged(tmp_path):
+    progress = ProgressStore(tmp_path / "progress.json")
+    async with student_of(LESSON, NARROW, progress=progress) as student:
+        await student.press("b", "s")
+        assert "Experiment (guess: B)" in student.box
+        await student.press("j")
+        assert STEP.title not in student.text()
+        await student.press("2", "enter", "b", "n")
+        assert "Verdict: B was right" in student.box
+        assert "that you skipped" in student.box
+        await student.press("n", "n")
+        assert "The lesson is finished." in student.box
+    assert progress.load(LESSON.name).answers == {STEP.id: 1}
+    async with student_of(LESSON, NARROW, progress=progress) as student:
+        assert "Experiment (guess: B)" in student.box
+        await student.solve()
+        await student.press("s")
+        assert student.run.asks
+
+
+@pytest.mark.thorough
+@pytest.mark.parametrize("lesson", [LESSON, test_guidance.LESSON], ids=["prediction", "at once"])
+async def test_a_letter_does_not_answer_a_skipped_question(lesson):
+    async with student_of(lesson, NARROW) as student:
+        await student.press("n", "n", "b")
+        assert student.run.answers == {}
+        assert bool(revealed_to(student)) is not lesson.steps[0].has_prediction
+
+
+@pytest.mark.thorough
+async def test_the_room_votes_the_servers_decide_and_the_teacher_reveals():
+    async with student_of(LESSON, (100, 28), in_class=True) as student:
+        student.app.state.sharing.votes = 7, 3
+        await student.press("n", "n", "a", "n", "n")
+        await student.solve()
+        for expected in ("goal reached", QUESTION.text, "► A No.", " 7 █"):
+            assert expected in student.box
+        assert student.panel.poll.is_closed
+        assert not revealed_to(student)
+        await student.press("s")
+        assert "Experiment (guess: A)" in student.box
+        assert await student.solve()
+        await student.press("n")
+        assert revealed_to(student) == EVERYWHERE
+
+
+@pytest.mark.thorough
+async def test_a_quiz_judges_a_prediction_at_once():
+    async with student_of(compose(eligible([LESSON])), NARROW) as student:
+        await student.press("a")
+        assert revealed_to(student) == EVERYWHERE
+        assert STEP.title in student.box
