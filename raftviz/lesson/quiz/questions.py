@@ -12,6 +12,7 @@ from raftviz.commands import language
 from raftviz.commands.syntax.reader import format_rate
 from raftviz.lesson.lesson import FORMAT, Lesson, Step
 from raftviz.lesson.library import course, load, outlines
+from raftviz.lesson.quiz.former_questions import as_released
 from raftviz.model.pace import rate_fields
 
 
@@ -37,7 +38,7 @@ def eligible(lessons: Iterable[Lesson] | None = None) -> list[QuizItem]:
     if lessons is None:  # a teacher's course must not change the questions of a seed
         lessons = (load(outline.name) for outline in outlines() if outline.name not in course())
     return [
-        QuizItem(lesson, step)
+        QuizItem(lesson, as_released(lesson.name, step))
         for lesson in lessons
         for step in lesson.steps
         if step.question is not None and step.question.quiz and step.goal is not None
