@@ -42,7 +42,7 @@ class ServerKind(Protocol):
     ) -> list[Verdict]:
         """Return the verdicts on a property of Figure 3 that ``event`` has violated."""
 
-    def causes_of(self, verdict: Verdict, view: ClusterView) -> list[Verdict]:
+    def causes_of(self, verdict: Verdict, event: Event, view: ClusterView) -> list[Verdict]:
         """Return the verdicts on earlier acts that led up to a run's first violation."""
 
     def advice(self, property_: Property, act: Event) -> str:
@@ -61,7 +61,7 @@ def server_kind(settings: LabStarted, source_lines: SourceLines | None = None) -
     # A lab of built-in servers starts sooner without these modules.
     from raftviz.diagnosis.programs.servers import ProgramServers
 
-    return ProgramServers(source_lines or SourceLines(), real_time=settings.real_time)
+    return ProgramServers(source_lines or SourceLines())
 
 
 class Checker:
@@ -104,7 +104,7 @@ class Checker:
         if not found:
             return found
         is_first_violation = found[0].violated and not self._violated
-        causes = self._kind.causes_of(found[0], view) if is_first_violation else []
+        causes = self._kind.causes_of(found[0], event, view) if is_first_violation else []
         return self._keep_new([*causes, *found])
 
     def _keep_new(self, verdicts: list[Verdict]) -> list[Verdict]:

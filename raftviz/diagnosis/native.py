@@ -23,7 +23,7 @@ class NativeServers:
         self._evidence = EvidenceLog()
 
     def check_rules(self, event: Event, view: ClusterView) -> ProtocolViolation | None:
-        self._evidence.record(event)
+        self._evidence.apply(event)
         return self._protocol.apply(event, view)
 
     def rule_verdict(
@@ -49,7 +49,7 @@ class NativeServers:
         )
         return [verdict]
 
-    def causes_of(self, verdict: Verdict, view: ClusterView) -> list[Verdict]:
+    def causes_of(self, verdict: Verdict, event: Event, view: ClusterView) -> list[Verdict]:
         return []
 
     def advice(self, property_: Property, act: Event) -> str:

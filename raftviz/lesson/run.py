@@ -361,7 +361,7 @@ class LessonRun:
         if is_later or isinstance(event.what, CommandBegun):
             self._judge()
         if self._referee is not None:
-            self._referee.before(event)
+            self._referee.apply(event)
 
     def _enforce_rules(self, event: Event, view: ClusterView) -> None:
         """End the attempt if the event violates a rule."""

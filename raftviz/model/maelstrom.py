@@ -10,11 +10,12 @@ import json
 import re
 from collections.abc import Container, Iterator, Mapping, Sequence
 from functools import lru_cache
-from typing import Any, NamedTuple
+from typing import Any, NamedTuple, get_args
 
-from raft.core.messages import Entry, EntryKind, Term
+from raft.core.messages import Entry, EntryKind, Message, Term
 from raft.printable import printable
 from raft.wire.frames import JsonMessage, PeerMessage
+from raftviz.model.messages.rpc import REPLY_TO, Rpc
 
 OP_PREFIX = b'{"op":'
 """The start of the data of a reported entry. No command of the built-in server starts with it."""
@@ -25,11 +26,14 @@ MAX_DEPTH = 64
 """The deepest nesting of JSON that is interpreted. Formatting a deeper value could overflow the
 stack."""
 
+_RPC_OF_CLASS = {message: Rpc(message.__name__) for message in get_args(Message)}
 _REQUESTS = {
-    "RequestPreVote": r"(request)?prevotes?",
-    "RequestVote": r"(request)?votes?",
-    "AppendEntries": r"append(entries|entry|logs?)?|(log)?replicat(e|ion)|heartbeat|log(?=re[qs])",
-    "InstallSnapshot": r"(install)?snapshot",
+    Rpc.REQUEST_PRE_VOTE: r"(request)?prevotes?",
+    Rpc.REQUEST_VOTE: r"(request)?votes?",
+    Rpc.APPEND_ENTRIES: (
+        r"append(entries|entry|logs?)?|(log)?replicat(e|ion)|heartbeat|log(?=re[qs])"
+    ),
+    Rpc.INSTALL_SNAPSHOT: r"(install)?snapshot",
 }
 _REQUEST_SUFFIX = r"(request|req|args|rpc)?"
 _REPLY_SUFFIX = r"(request|rpc)?(ok|res|resp|response|result|reply|ack)"
@@ -47,20 +51,20 @@ _VOTE_FIELDS = {
     "lastLogIndex": _LAST_INDEX,
     "lastLogTerm": _LAST_TERM,
 }
-_FIELDS: Mapping[str, Mapping[str, tuple[str, ...]]] = {
-    "RequestVote": _VOTE_FIELDS,
-    "RequestPreVote": _VOTE_FIELDS,
-    "RequestVoteReply": {"voteGranted": _ACCEPTED},
-    "RequestPreVoteReply": {"voteGranted": _ACCEPTED},
-    "AppendEntries": {
+_FIELDS: Mapping[Rpc | None, Mapping[str, tuple[str, ...]]] = {
+    Rpc.REQUEST_VOTE: _VOTE_FIELDS,
+    Rpc.REQUEST_PRE_VOTE: _VOTE_FIELDS,
+    Rpc.REQUEST_VOTE_REPLY: {"voteGranted": _ACCEPTED},
+    Rpc.REQUEST_PRE_VOTE_REPLY: {"voteGranted": _ACCEPTED},
+    Rpc.APPEND_ENTRIES: {
         "leaderId": _LEADER,
         "prevLogIndex": _PREV_INDEX,
         "prevLogTerm": _PREV_TERM,
         "entries[]": _ENTRIES,
         "leaderCommit": _LEADER_COMMIT,
     },
-    "AppendEntriesReply": {"success": _ACCEPTED},
-    "InstallSnapshot": {
+    Rpc.APPEND_ENTRIES_REPLY: {"success": _ACCEPTED},
+    Rpc.INSTALL_SNAPSHOT: {
         "leaderId": _LEADER,
         "lastIncludedIndex": ("lastincludedindex", "lastindex"),
         "lastIncludedTerm": ("lastincludedterm", "lastterm"),
@@ -79,29 +83,31 @@ def _letters(name: str) -> str:
 
 
 @lru_cache(maxsize=256)
-def paper_name(kind: str) -> str | None:
-    """Return the paper's name for a message type such as ``request_vote_ok``; None if unknown."""
+def rpc_named(kind: str) -> Rpc | None:
+    """Return the RPC of a message type such as ``request_vote_ok``; None if unknown."""
     letters = _letters(kind)
     for name, pattern in _REQUESTS.items():
         if re.fullmatch(f"({pattern}){_REQUEST_SUFFIX}", letters):
             return name
         if re.fullmatch(f"({pattern}){_REPLY_SUFFIX}", letters):
-            return f"{name}Reply"
+            return REPLY_TO[name]
     return None
 
 
-def paper_name_of(message: JsonMessage) -> str | None:
-    """Return the paper's name for a message. A bare ``vote`` may be a request or its reply."""
+def rpc_of(message: PeerMessage) -> Rpc | None:
+    """Return a message's RPC, if it is known. A bare ``vote`` may be a request or a reply."""
+    if not isinstance(message, JsonMessage):
+        return _RPC_OF_CLASS[type(message)]
     if _letters(message.kind) == "vote":
         is_reply = is_accepted(message) is not None or "in_reply_to" in body_of(message)
-        return "RequestVoteReply" if is_reply else "RequestVote"
-    return paper_name(message.kind)
+        return Rpc.REQUEST_VOTE_REPLY if is_reply else Rpc.REQUEST_VOTE
+    return rpc_named(message.kind)
 
 
 def type_name(message: PeerMessage) -> str:
     """Return the name by which commands and link rules select a message, such as RequestVote."""
     if isinstance(message, JsonMessage):
-        return paper_name_of(message) or message.kind
+        return str(rpc_of(message) or message.kind)
     return type(message).__name__
 
 
@@ -110,7 +116,7 @@ def paper_field_name(message: JsonMessage, name: str) -> str | None:
     letters = _letters(name)
     if letters == "term":
         return letters
-    fields = _FIELDS.get(type_name(message), {})
+    fields = _FIELDS.get(rpc_of(message), {})
     return next((known for known, usual in fields.items() if letters in usual), None)
 
 

@@ -17,7 +17,7 @@ from raft.core import events as core
 from raft.core.events import ConfigurationChanged, MessageIgnored, Role, VoteReceived
 from raft.core.messages import Index, InstallSnapshot, RequestVoteReply, ServerId, Term
 from raft.core.value import value
-from raft.wire.frames import Consistency, ObservationsLost, PeerMessage, ServerState
+from raft.wire.frames import Consistency, ObservationsLost, ServerState
 from raftviz.model import events as ev
 from raftviz.model.faults import (
     ChaosChanged,
@@ -28,6 +28,8 @@ from raftviz.model.faults import (
     ServerRemoved,
 )
 from raftviz.model.link_rules import CLIENT, LinkRules
+from raftviz.model.messages.journal import Flight, Journal, Transmission
+from raftviz.model.messages.rpc import Rpc
 from raftviz.model.server_view import (
     CORE_HANDLERS,
     HOST_HANDLERS,
@@ -39,7 +41,6 @@ from raftviz.model.storage.prefix import CompactedPrefix
 from raftviz.model.storage.wipes import Wipes
 
 OPERATIONS_KEPT = 500
-LANDED_KEPT = 100
 PRINTS_KEPT = 200
 _LEADER = Role.LEADER  # looking up a member of an enum is slow
 
@@ -53,25 +54,6 @@ class LinkView(LinkRules):
 
 
 @value
-class Flight:
-    """A message in flight: ``sent`` and, unless it is held, ``due`` at these simulated times."""
-
-    message_id: int
-    message: PeerMessage
-    sent: float
-    due: float
-    held: bool = False
-
-    @property
-    def src(self) -> ServerId:
-        return self.message.src
-
-    @property
-    def dst(self) -> ServerId:
-        return self.message.dst
-
-
-@value
 class RequestFlight:
     """A request or reply in flight between a client and a server; see ``Flight``."""
 
@@ -82,15 +64,6 @@ class RequestFlight:
     sent: float
     due: float
     held: bool = False
-
-
-@value
-class Landed:
-    """A message that was delivered at time ``at``, or dropped then for the reason ``lost``."""
-
-    flight: Flight
-    at: float
-    lost: ev.DropReason | None
 
 
 @value
@@ -169,10 +142,8 @@ class ClusterView:
     """The simulated time of the latest event."""
     monotonic: float = 0.0
     """The ``monotonic_time`` of the latest event."""
-    recent: deque[Landed] = field(
-        default_factory=lambda: deque(maxlen=LANDED_KEPT), compare=False, repr=False
-    )
-    """The last messages that arrived or were lost, newest last; ``as_events`` leaves them out."""
+    journal: Journal = field(default_factory=Journal, compare=False, repr=False)
+    """The latest messages and won elections; ``as_events`` leaves out all that has ended."""
     chunks: dict[ServerId, InstallSnapshot] = field(default_factory=dict, compare=False, repr=False)
     """The last snapshot chunk that was delivered to each server; ``as_events`` leaves them out."""
     prints: dict[ServerId, deque[ev.Event]] = field(default_factory=dict, compare=False, repr=False)
@@ -264,8 +235,13 @@ class ClusterView:
         """Return a message that is in flight, or was recently delivered or dropped."""
         if (flight := self.flights.get(message_id)) is not None:
             return flight
-        landed = (arrival.flight for arrival in reversed(self.recent))
+        landed = (ended.flight for ended in reversed(self.journal.recent))
         return next((flight for flight in landed if flight.message_id == message_id), None)
+
+    def reported_term(self, server_id: ServerId) -> int:
+        """Return the term that a server has reported; 0 if it is unknown or only guessed."""
+        server = self.servers.get(server_id)
+        return server.term if server and not server.is_guessed else 0
 
     def operation(self, operation_id: int) -> OperationView | None:
         """Return the operation with this id, or None if it is no longer kept."""
@@ -396,8 +372,13 @@ class ClusterView:
             if server.role is _LEADER and server.term != led_term:
                 server.election.won_at = event.virtual_time
 
+    def _role_changed(self, event: ev.Event, what: core.RoleChanged) -> None:
+        if what.role is _LEADER:
+            self.journal.add_win(what.term, event)
+        self._server_reported(event, what)
+
     def _lab_started(self, event: ev.Event, what: ev.LabStarted) -> None:
-        empty = ClusterView(replace(what, servers=()))
+        empty = ClusterView(replace(what, servers=()), journal=Journal(self.journal.kept))
         for view_field in fields(self):
             setattr(self, view_field.name, getattr(empty, view_field.name))
         self.servers = {server: ServerView(server) for server in what.servers}
@@ -464,10 +445,14 @@ class ClusterView:
     def _message_sent(self, event: ev.Event, what: ev.MessageSent) -> None:
         flight = Flight(what.message_id, what.message, event.virtual_time, what.due)
         self.flights[what.message_id] = flight
+        self.journal.add_sending(Transmission(flight, event, self.reported_term(flight.src)))
 
     def _message_duplicated(self, event: ev.Event, what: ev.MessageDuplicated) -> None:
         copy, sent = what.copy_id, event.virtual_time
         self._change_flight(what.message_id, message_id=copy, sent=sent, due=what.due, held=False)
+        if original := self.journal.in_flight.get(what.message_id):
+            flight = self.flights[copy]
+            self.journal.add_sending(Transmission(flight, event, original.sender_term, original))
 
     def _message_held(self, event: ev.Event, what: ev.MessageHeld) -> None:
         self._change_flight(what.message_id, held=True)
@@ -485,10 +470,10 @@ class ClusterView:
     def _message_ignored(self, event: ev.Event, what: MessageIgnored) -> None:
         """Record a vote that arrived after the election was won, which the core ignores."""
         server = self.servers.get(event.source)
-        if server is None or server.role is not Role.LEADER or what.kind != "RequestVoteReply":
+        if server is None or server.role is not Role.LEADER or what.kind != Rpc.REQUEST_VOTE_REPLY:
             return
         wanted = what.src, server.id, server.term
-        for reply in (landed.flight.message for landed in reversed(self.recent)):
+        for reply in (ended.message for ended in reversed(self.journal.recent)):
             if isinstance(reply, RequestVoteReply) and (reply.src, reply.dst, reply.term) == wanted:
                 server.apply(VoteReceived(reply.term, reply.src, reply.outcome))
                 return
@@ -505,9 +490,9 @@ class ClusterView:
             self.requests.pop(what.message_id, None)
             return
         message = flight.message
-        lost = what.reason if isinstance(what, ev.MessageDropped) else None
-        self.recent.append(Landed(flight, event.virtual_time, lost))
-        if isinstance(message, InstallSnapshot) and lost is None and message.data and message.size:
+        self.journal.add_ending(flight, event, self.reported_term(message.dst))
+        is_delivered = isinstance(what, ev.MessageDelivered)
+        if isinstance(message, InstallSnapshot) and is_delivered and message.data and message.size:
             self.chunks[message.dst] = message
 
     def _operation_invoked(self, event: ev.Event, what: ev.OperationInvoked) -> None:
@@ -593,6 +578,7 @@ _HANDLERS: dict[type, Callable[[ClusterView, ev.Event, Any], None]] = {
     **dict.fromkeys(_STATELESS, ClusterView._ignore),
     **dict.fromkeys(_REPORTS, ClusterView._server_reported),
     **dict.fromkeys(HOST_HANDLERS, ClusterView._server_changed),
+    core.RoleChanged: ClusterView._role_changed,
     ev.LabStarted: ClusterView._lab_started,
     ev.ClockChanged: ClusterView._clock_changed,
     ev.Printed: ClusterView._printed,

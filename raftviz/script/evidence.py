@@ -77,8 +77,8 @@ class Evidence:
         self._timed_out_leader: Event | None = None
         """The latest event in which a leader became a candidate."""
 
-    def note(self, event: Event) -> None:
-        """Remember a warning, or a change of role that Raft lacks. Call this before ``apply``."""
+    def apply(self, event: Event) -> None:
+        """Remember a warning, or a change of role that Raft lacks."""
         match event.what:
             case Warned(text=text):
                 self._warn(text)

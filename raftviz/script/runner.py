@@ -16,7 +16,7 @@ from raftviz.api.lab import Lab
 from raftviz.commands.clients import ClientCommand
 from raftviz.commands.scripts import Expect, Until, Wait
 from raftviz.commands.syntax.reader import MAX_ECHO, format_duration
-from raftviz.diagnosis.liveness_bugs.activity import Activity, LivenessBug
+from raftviz.diagnosis.liveness_bugs.activity import KEPT, Activity, LivenessBug
 from raftviz.diagnosis.liveness_bugs.watch import HopelessWait, liveness_bugs
 from raftviz.diagnosis.origin import Origin
 from raftviz.diagnosis.stalls.announcer import report_lines
@@ -28,6 +28,7 @@ from raftviz.model.checkers.linearizability import LINEARIZABILITY, Histories
 from raftviz.model.checkers.properties import SafetyProperty
 from raftviz.model.events import (
     Event,
+    LabStarted,
     OperationInvoked,
     OperationReturned,
     Outcome,
@@ -39,6 +40,7 @@ from raftviz.model.events import (
 from raftviz.model.explain.statement import has_guesses
 from raftviz.model.faults import DiskDamaged, RuleBroken, RuleMended
 from raftviz.model.key_value import PLACEHOLDER_KEY
+from raftviz.model.messages.journal import Journal
 from raftviz.model.text.events import describe, verdict_text
 from raftviz.model.text.faults import broken_text
 from raftviz.model.text.json import event_json
@@ -76,7 +78,7 @@ class Transcript:
     events: TextIO | None = None
     comparable: bool = False
 
-    def event(self, event: Event, view: ClusterView) -> None:
+    def write_event(self, event: Event, view: ClusterView) -> None:
         """Write an event, if events are wanted. ``view`` already includes it."""
         if self.events is not None:
             line = event_json(event, view.broken, comparable=self.comparable)
@@ -132,7 +134,7 @@ class ScriptRunner:
     def __init__(
         self, lab: Lab, lines: Script, transcript: Transcript, *, searching: bool = False
     ) -> None:
-        self.view = ClusterView()
+        self.view = ClusterView(journal=Journal(KEPT))
         self.histories = Histories(keeps_long=True)
         """The histories of client operations, kept to check linearizability. A history that is too
         long to check during the run is checked at the end."""
@@ -295,10 +297,13 @@ class ScriptRunner:
         self.histories.apply(event)
         if self._stalls is not None:
             self._stalls.apply(event, self.view)
+        has_programs = self.view.settings.maelstrom or type(event.what) is LabStarted
+        if has_programs:
+            self._activity.apply(event, self.view)
         self.view.apply(event)
-        if self.view.settings.maelstrom:
-            self._activity.note(event)
-        self._transcript.event(event, self.view)
+        if has_programs:
+            self._activity.settle(self.view)
+        self._transcript.write_event(event, self.view)
         for callback in self._after_event:
             callback()
 
@@ -314,7 +319,7 @@ class ScriptRunner:
 
     def _note(self, event: Event) -> None:
         """Report one of the ``_NOTABLE`` events, and fail the run if it shows a bug."""
-        self._evidence.note(event)
+        self._evidence.apply(event)
         if isinstance(event.what, _ALWAYS_REPORTED) or (
             isinstance(event.what, ServerExited) and not event.what.expected
         ):

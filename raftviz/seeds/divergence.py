@@ -15,10 +15,9 @@ from random import Random
 
 from raft.core.events import Role
 from raft.core.messages import ServerId
-from raftviz.diagnosis.deliveries import DeliveryRecord
-from raftviz.diagnosis.liveness_bugs.activity import KEPT
+from raftviz.diagnosis.deliveries import MessageStep, arrivals_after
 from raftviz.diagnosis.liveness_bugs.slowness import AGREEMENT_SECONDS, restarted_timer, slow_backup
-from raftviz.model.events import Event, MessageDelivered, Outcome
+from raftviz.model.events import Outcome
 from raftviz.model.view import ClusterView
 from raftviz.seeds.episodes import LOSSY_REPLICATION
 from raftviz.seeds.terms import Await, Steps, partition
@@ -50,16 +49,8 @@ class DivergentLogs:
         self._delay = delay
         self._now = now
         self._keys = count(FIRST_KEY)
-        self._record = DeliveryRecord(max_steps=KEPT, max_inbox=0)
         self._has_agreed = False
         """Whether the latest ``_agree`` succeeded."""
-
-    def note(self, event: Event) -> None:
-        """Record an event, which the view has already applied."""
-        if type(event.what) is MessageDelivered and self._view.recent:
-            flight = self._view.recent[-1].flight
-            if flight.message_id == event.what.message_id:
-                self._record.add_arrival(event, flight, self._view)
 
     def steps(self) -> Steps:
         """Yield the episode. It ends with a wait for repairs, so that slowness fails no check."""
@@ -93,16 +84,17 @@ class DivergentLogs:
         group = [*outdated, heir]
         yield partition(group, self._view)
         yield from LOSSY_REPLICATION
-        self._record.clear()
+        first_event = self._view.sequence
         yield from self._campaign_against(heir, rival=outdated[0])
         was_passive = not self._campaigns(heir)
         start = self._now()  # the forced timeouts have ended, so the time is now the program's
         yield from self._agree(group, PATIENCE_SECONDS)
-        slowness = self._describe_slowness(self._now() - start)
-        timer = restarted_timer(self._record.steps, heir) if was_passive else None
+        arrivals = arrivals_after(first_event, self._view.journal)
+        slowness = self._describe_slowness(self._now() - start, arrivals)
+        timer = restarted_timer(arrivals, heir) if was_passive else None
         self.warning = "; ".join(filter(None, (slowness, timer))) or None
 
-    def _describe_slowness(self, seconds: float) -> str | None:
+    def _describe_slowness(self, seconds: float, arrivals: list[MessageStep]) -> str | None:
         """Say where the time went, if the latest agreement took longer than the course allows."""
         if seconds <= AGREEMENT_SECONDS:
             return None
@@ -112,7 +104,7 @@ class DivergentLogs:
             f"network {took} {seconds:.1f} s, and the course's tests report "
             f'"failed to reach agreement" after {AGREEMENT_SECONDS:g} s'
         )
-        backup = slow_backup(self._record.steps)
+        backup = slow_backup(arrivals)
         return f"{summary}; {backup}" if backup else summary
 
     def _campaign_against(self, heir: ServerId, rival: ServerId) -> Steps:

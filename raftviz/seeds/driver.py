@@ -18,7 +18,6 @@ from raft.core.events import Role
 from raft.core.messages import Entry, ServerId
 from raftviz.commands.language import parse
 from raftviz.commands.scripts import Until
-from raftviz.model.events import Event
 from raftviz.model.view import ClusterView
 from raftviz.script.parser import Line
 from raftviz.seeds.divergence import DivergentLogs
@@ -164,11 +163,6 @@ class Driver:
     def too_slow(self) -> str | None:
         """Where the time went, if the run has timed an agreement that took too long."""
         return self._divergence.warning if self._divergence else None
-
-    def note(self, event: Event) -> None:
-        """Record an event of the run, which the view has already applied."""
-        if self._divergence:
-            self._divergence.note(event)
 
     def batches(self, view: ClusterView) -> _Batches:
         """Yield the lines of the run. The caller plays each batch, and updates ``view``.

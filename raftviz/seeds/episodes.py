@@ -22,6 +22,7 @@ from enum import Flag, auto
 from random import Random
 
 from raftviz.lab.commands.chaos import Chaos
+from raftviz.model.messages.rpc import Rpc
 from raftviz.model.view import ClusterView
 from raftviz.seeds.late_messages import LateMessages
 from raftviz.seeds.terms import NEXT_PART, Steps, Terms, contested_election
@@ -41,14 +42,17 @@ RANDOM_ROUNDS = 8
 
 UNRELIABLE = (
     "reorder all 20%",
-    *(f"duplicate {kind} all -> all 20%" for kind in ("AppendEntries", "AppendEntriesReply")),
+    *(
+        f"duplicate {kind} all -> all 20%"
+        for kind in (Rpc.APPEND_ENTRIES, Rpc.APPEND_ENTRIES_REPLY)
+    ),
 )
 """The steps that make all links unreliable. A forwarded write must not be duplicated."""
 
 LOSSY_REPLICATION = tuple(
     f"{fault} {kind} all -> all 10%"
     for fault in ("loss", "reorder")
-    for kind in ("AppendEntries", "AppendEntriesReply")
+    for kind in (Rpc.APPEND_ENTRIES, Rpc.APPEND_ENTRIES_REPLY)
 )
 """The steps that lose as many of these messages as MIT 6.5840's unreliable network does."""
 

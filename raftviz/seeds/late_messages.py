@@ -21,15 +21,19 @@ from typing import assert_never
 
 from raft.core.messages import ServerId
 from raftviz.commands.syntax.spec import Links
-from raftviz.model.maelstrom import type_name
-from raftviz.model.view import ClusterView, Flight
+from raftviz.model.maelstrom import rpc_of, type_name
+from raftviz.model.messages.journal import Flight
+from raftviz.model.messages.rpc import Rpc
+from raftviz.model.view import ClusterView
 from raftviz.seeds.terms import ANSWER_DELAYS, Await, Steps, Terms, end_preemption, partition
 from raftviz.seeds.workload import KEYS, Workload
 
-_APPENDS = frozenset(("AppendEntries", "AppendEntriesReply"))
-_VOTES = frozenset(("RequestVote", "RequestVoteReply", "RequestPreVote", "RequestPreVoteReply"))
+_APPENDS = frozenset((Rpc.APPEND_ENTRIES, Rpc.APPEND_ENTRIES_REPLY))
+_VOTES = frozenset(
+    (Rpc.REQUEST_VOTE, Rpc.REQUEST_VOTE_REPLY, Rpc.REQUEST_PRE_VOTE, Rpc.REQUEST_PRE_VOTE_REPLY)
+)
 _FIGURE_2 = _APPENDS | _VOTES
-RAFT_RPCS = _FIGURE_2 | {"InstallSnapshot", "InstallSnapshotReply"}
+RAFT_RPCS = _FIGURE_2 | {Rpc.INSTALL_SNAPSHOT, Rpc.INSTALL_SNAPSHOT_REPLY}
 """The only types that are duplicated. A program need not survive a copy of a forwarded request,
 unless it gives that a type that stands for one of these, such as ``append``."""
 
@@ -479,7 +483,7 @@ class LateMessages:
         yield from self._terms.elect([this.follower, *self._others(this.follower)])
         this.leader = self._leader
         this.follower = self._rng.choice(self._others(this.leader))
-        replies = _link("AppendEntriesReply", [this.follower], [this.leader])
+        replies = _link(Rpc.APPEND_ENTRIES_REPLY, [this.follower], [this.leader])
         yield f"hold {replies}"
         yield from self._compact_beyond(self._view.servers[this.leader].log.last_index)
         held = yield from self._hold(this, copy_share=0)
@@ -497,13 +501,13 @@ class LateMessages:
         yield from self._settle()
         leader = self._leader
         follower = self._rng.choice(self._others(leader))
-        replies = _link("AppendEntriesReply", self._others(leader), [leader])
-        appends = _link("AppendEntries", [leader], [follower])
-        snapshots = _link("InstallSnapshot", [leader], [follower])
+        replies = _link(Rpc.APPEND_ENTRIES_REPLY, self._others(leader), [leader])
+        appends = _link(Rpc.APPEND_ENTRIES, [leader], [follower])
+        snapshots = _link(Rpc.INSTALL_SNAPSHOT, [leader], [follower])
 
         def is_snapshot_sent() -> bool:
             flights = (flight for flight in self._view.flights.values() if flight.dst == follower)
-            return any(type_name(flight.message) == "InstallSnapshot" for flight in flights)
+            return any(rpc_of(flight.message) is Rpc.INSTALL_SNAPSHOT for flight in flights)
 
         # The follower stores the batch, but does not learn that it is committed.
         yield f"hold {replies}"

@@ -10,7 +10,7 @@ from collections.abc import Iterable, Mapping
 from dataclasses import dataclass, field, replace
 from typing import Any, NamedTuple
 
-from raft.core.events import Role, RoleChanged
+from raft.core.events import RoleChanged
 from raft.core.messages import ServerId
 from raft.core.words import role_name
 from raft.printable import printable
@@ -103,20 +103,13 @@ class SeedResult:
 
 @dataclass(frozen=True, slots=True)
 class RunHighlights(Transcript):
-    """A transcript that keeps the warnings, and the events in which a server becomes the leader."""
+    """A transcript that keeps the warnings, each with the events before it."""
 
-    won: list[Event] = field(default_factory=list)
     warnings: list[RunWarning] = field(default_factory=list)
     recent: deque[Event] = field(default_factory=lambda: deque(maxlen=PRELUDE_EVENTS))
-    driver: Driver | None = None
-    """The driver of the run, which gets every event."""
 
-    def event(self, event: Event, view: ClusterView) -> None:
-        if self.driver:
-            self.driver.note(event)
-        if type(event.what) is RoleChanged and event.what.role is Role.LEADER:
-            self.won.append(event)
-        elif type(event.what) is Warned:
+    def write_event(self, event: Event, view: ClusterView) -> None:
+        if type(event.what) is Warned:
             text = event.what.text
             self.warnings.append(RunWarning(text, event.virtual_time, self._prelude(text)))
         if type(event.what) in (RoleChanged, Printed):
@@ -155,7 +148,7 @@ def ignores_timeout(options: LabOptions) -> bool:
     view = runner.view
     if runner.failure:
         return False
-    has_sent = bool(view.flights or view.recent)
+    has_sent = bool(view.journal.messages)
     return not has_sent and view.servers[ServerId(1)].term == 0
 
 
@@ -208,7 +201,7 @@ load 1 clients put 100% keys 1
 wait {format_duration(round(timeout, 3))}"""
     view = play(options, read_script(script.encode(), options.servers)).view
     ops = (reported_op(entry) for server in view.servers.values() for entry in server.log.entries)
-    messages = (landed.flight.message for landed in view.recent)
+    messages = (ended.message for ended in view.journal.recent)
     bodies = (body_of(message) for message in messages if isinstance(message, JsonMessage))
     return _contains_write([*ops, *bodies])
 
@@ -229,7 +222,7 @@ def _contains_write(value: object) -> bool:
 def run(plan: BasePlan) -> SeedResult:
     """Run a plan on a new lab. Raises LabError."""
     driver = Driver(plan) if isinstance(plan, ProgramPlan) and plan.episodes else None
-    highlights = RunHighlights(io.StringIO(), driver=driver)
+    highlights = RunHighlights(io.StringIO())
     if driver:
         runner = play(plan.options, driver.batches, highlights)
         plan = driver.plan  # now with the steps that the driver has drawn
@@ -246,7 +239,7 @@ def run(plan: BasePlan) -> SeedResult:
         undecided=runner.histories.undecided,
         refused=refused,
         faults=_count_faults(plan, last_played, refused),
-        leaders=len(highlights.won),
+        leaders=runner.view.journal.win_count,
         warnings=tuple(highlights.warnings) if plan.options.programs else (),
         unmet=_unmet_expectation(runner.failure, plan),
         too_slow=driver.too_slow if driver and runner.failure is None else None,

@@ -11,10 +11,9 @@ from raftviz.export.figure.marks import (
     Replies,
     answered_appends,
     repair_replies,
-    sent_messages,
     vote_replies,
 )
-from raftviz.model.view import ClusterView, Flight
+from raftviz.model.view import ClusterView
 from raftviz.slides.clips import Clip
 from raftviz.slides.playback import ClipPlayback
 from raftviz.slides.seats import bands_of_pages, sides_after
@@ -32,20 +31,19 @@ def page_shots(clips: Sequence[Clip], theme: str, pictures: tuple[str, ...]) -> 
         playback = ClipPlayback(state)
         for clip, bands in zip(clips, bands_of_pages(list(sides_after(clips))), strict=True):
             state.lesson.bands = bands
-            flights = list(state.view.flights.values())
             playback.skip(clip)
             scene = clip.scene
             shows_only_logs = pictures == (LOGS,) if pictures else scene.layout == LOGS
             picture: Rows | LogsFigure
             if shows_only_logs and not state.is_guessed:
-                picture = _figure(clip, flights, state)
+                picture = _figure(clip, state)
             else:
                 picture = recorder.screen()
             shots.append(Shot(scene.title, picture, scene.caption or narration(state)))
     return _with_one_layout(shots)
 
 
-def _figure(clip: Clip, flights: Sequence[Flight], state: ScreenState) -> LogsFigure:
+def _figure(clip: Clip, state: ScreenState) -> LogsFigure:
     """Return the logs after a clip. Short logs show their commands; an example brings its own."""
     scene = clip.scene
     view = state.view
@@ -55,24 +53,20 @@ def _figure(clip: Clip, flights: Sequence[Flight], state: ScreenState) -> LogsFi
         scene.subject,
         scene.example,
         commands=not scene.example and longest <= MAX_COLUMNS_WITH_COMMANDS,
-        replies=_replies(clip, flights, view),
+        replies=_replies(clip, view),
         is_committed=state.shows_as_committed,
     )
 
 
-def _replies(clip: Clip, flights: Sequence[Flight], view: ClusterView) -> Replies:
-    """Return the replies of a clip's election or, if it has none, those of its repair.
-
-    The ``flights`` are from the end of the previous clip, and the ``view`` from this one's.
-    """
+def _replies(clip: Clip, view: ClusterView) -> Replies:
+    """Return the replies of a clip's election or, if it has none, those of its repair."""
     example = clip.scene.example
     if votes := vote_replies(clip.events, view, example):
         return {} if example.invents_votes(view.term) else votes
-    if view.leader is None:
+    if view.leader is None or not clip.events:
         return {}
     leader = view.servers[view.leader]
-    earlier = [*(flight.message for flight in flights), *sent_messages(clip.before)]
-    answered = answered_appends(earlier, clip.events, leader)
+    answered = answered_appends(view.journal, clip.events[0].sequence, leader)
     return repair_replies(answered, leader, clip.scene.subject)
 
 

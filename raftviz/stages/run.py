@@ -169,7 +169,7 @@ def _probe(options: LabOptions) -> _Probe:
             return _Probe(lacking, hangs=True)
         servers = runner.view.servers.values()
         # A program that crashes or sends nothing is not excused from the election.
-        is_active = runner.view.recent and all(server.process.alive for server in servers)
+        is_active = runner.view.journal.ended and all(server.process.alive for server in servers)
         is_hidden = not any(server.term and server.role is not Role.FOLLOWER for server in servers)
         lacks_roles = any(server.is_guessed for server in servers) or (is_active and is_hidden)
         if lacks_roles and not options.is_go_lab:  # there, GetState() always reports them

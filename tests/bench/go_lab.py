@@ -45,7 +45,7 @@ class EventTexts(Transcript):
 
     texts: list[str] = field(default_factory=list)
 
-    def event(self, event, view):
+    def write_event(self, event, view):
         record = json.loads(event_json(event, comparable=True))
         fields = record["event"]
         for name in UNCOMPARED_FIELDS.get(fields["type"], ()):

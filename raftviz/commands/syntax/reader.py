@@ -26,7 +26,7 @@ from raftviz.commands.syntax.quantities import (
     unit_pattern,
 )
 from raftviz.model.link_rules import CLIENT, MESSAGE_KINDS
-from raftviz.model.maelstrom import paper_name
+from raftviz.model.maelstrom import rpc_named
 from raftviz.model.pace import AUTO, StatedRate
 from raftviz.model.text.quoting import blanked
 from raftviz.model.text.typography import CLOSING_QUOTES, INVISIBLE, STRING, normalize
@@ -396,7 +396,7 @@ class Reader:
         if not word.value:
             raise ReadingError(word.column, OWN_KIND)
         name = printable(word.value)
-        return paper_name(name) or name
+        return str(rpc_named(name) or name)
 
     def choice(self, words: Mapping[str, T], expected: str) -> T:
         """Consume one of the keys of ``words`` and return its value."""

@@ -15,7 +15,7 @@ from raftviz.commands.clients import ClientCommand
 from raftviz.commands.language import try_parse
 from raftviz.commands.load import LoadCommand
 from raftviz.commands.servers import Preempt
-from raftviz.diagnosis.deliveries import DeliveryRecord, MessageStep
+from raftviz.diagnosis.deliveries import MessageStep, arrivals_after
 from raftviz.diagnosis.liveness_bugs.hindrances import is_late
 from raftviz.diagnosis.origin import Origin
 from raftviz.diagnosis.progress import FAULT_EVENTS, followed_leader, is_answer
@@ -25,7 +25,7 @@ from raftviz.model.server_view import ServerView
 from raftviz.model.view import ClusterView
 
 KEPT = 20_000
-"""The number of deliveries, and of changes of state, that are kept."""
+"""The number of changes of state that are kept, and of messages that a journal should keep."""
 
 
 class LivenessBugKind(enum.Enum):
@@ -120,7 +120,9 @@ class Activity:
     def __init__(self, view: ClusterView) -> None:
         self.view = view
         self.calm_since = 0.0
-        self._record = DeliveryRecord(max_steps=KEPT, max_inbox=0)
+        self._calm_from = 0
+        """The sequence number of the event that set ``calm_since``."""
+        self._unsettled: ev.Event | None = None
         self.transitions: deque[Transition] = deque(maxlen=KEPT)
         self.first_sent: Origin | None = None
         """The sending of the run's first message."""
@@ -140,8 +142,17 @@ class Activity:
         self._stalled_until = 0.0
         """When the stalls of ``preempt`` end, which no event marks."""
 
-    def note(self, event: ev.Event) -> None:
-        """Record an event, which the view has already applied."""
+    def apply(self, event: ev.Event, view: ClusterView) -> None:
+        """Take the next event. It counts from the next call of this method or of ``settle``."""
+        self.settle(view)
+        self._unsettled = event
+
+    def settle(self, view: ClusterView) -> None:
+        """Record the latest event, now that ``view`` has applied it."""
+        self.view = view
+        event, self._unsettled = self._unsettled, None
+        if event is None:
+            return
         what = event.what
         if type(what) is EntriesAppended:
             self.appenders.add(event.source)
@@ -157,13 +168,13 @@ class Activity:
             self.last_sent = Origin(event.virtual_time, what.message.src)
             self.first_sent = self.first_sent or self.last_sent
         elif type(what) is ev.MessageDelivered:
-            self._note_delivery(event, what.message_id)
+            self._note_delivery(event)
         elif type(what) is ev.OperationReturned and is_answer(what):
             self.last_success = event.virtual_time
         elif type(what) is TimerArmed:
             self.reports_timers |= what.interval > 0
         elif _is_disturbance(what):
-            self._start_over(event.virtual_time)
+            self._start_over(event)
         elif event.source in self.view.servers:
             self._note_state(self.view.servers[event.source], event.virtual_time)
 
@@ -172,22 +183,16 @@ class Activity:
         if isinstance(command, Preempt):
             self._stalled_until = max(self._stalled_until, now + command.seconds)
 
-    def _start_over(self, now: float) -> None:
-        self.calm_since = max(now, self._stalled_until)
-        self._record.clear()
+    def _start_over(self, event: ev.Event) -> None:
+        self.calm_since = max(event.virtual_time, self._stalled_until)
+        self._calm_from = event.sequence
         self.transitions.clear()
         self._states = {server.id: RaftState.of(server) for server in self.view.servers.values()}
 
-    def _note_delivery(self, event: ev.Event, message_id: int) -> None:
-        if not self.view.recent:
-            return
-        flight = self.view.recent[-1].flight
-        if flight.message_id != message_id:
-            return
-        if is_late(flight, self.view):
-            self._start_over(event.virtual_time)  # a delay acts until its last message arrives
-        elif event.virtual_time >= self._stalled_until:
-            self._record.add_arrival(event, flight, self.view)
+    def _note_delivery(self, event: ev.Event) -> None:
+        for latest in self.view.journal.ended[-1:]:
+            if latest.ending is event and is_late(latest.flight, self.view):
+                self._start_over(event)  # a delay acts until its last message arrives
 
     def _note_state(self, server: ServerView, time: float) -> None:
         """Record a change of state. The events of one report make a single transition."""
@@ -209,7 +214,8 @@ class Activity:
     @property
     def deliveries(self) -> Sequence[MessageStep]:
         """The arrivals of messages, oldest first."""
-        return self._record.steps
+        arrivals = arrivals_after(self._calm_from, self.view.journal)
+        return [arrival for arrival in arrivals if arrival.time >= self._stalled_until]
 
     @property
     def running(self) -> list[ServerView]:

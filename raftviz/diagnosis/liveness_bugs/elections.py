@@ -17,6 +17,7 @@ from raftviz.diagnosis.liveness_bugs.activity import (
     Transition,
 )
 from raftviz.model.maelstrom import is_accepted
+from raftviz.model.messages.rpc import Rpc
 from raftviz.model.server_view import ServerView
 from raftviz.model.text.values import clock_text
 from raftviz.model.words.durations import duration_text
@@ -35,8 +36,13 @@ RECENT_TIMEOUTS = 3
 """The number of election timeouts for which the loss of a leader explains a failure."""
 SAME_TIMEOUT = 1e-4
 """The seconds by which two election timeouts may differ, and still count as equal."""
-_VOTE_REPLIES = "RequestVoteReply", "RequestPreVoteReply"
-_REPLICATION = "AppendEntries", "AppendEntriesReply", "InstallSnapshot", "InstallSnapshotReply"
+_VOTE_REPLIES = Rpc.REQUEST_VOTE_REPLY, Rpc.REQUEST_PRE_VOTE_REPLY
+_REPLICATION = (
+    Rpc.APPEND_ENTRIES,
+    Rpc.APPEND_ENTRIES_REPLY,
+    Rpc.INSTALL_SNAPSHOT,
+    Rpc.INSTALL_SNAPSHOT_REPLY,
+)
 _TIMER_QUESTIONS = {
     Role.CANDIDATE: "does a candidate restart its election timer, and act when it expires? (§5.2)",
     Role.FOLLOWER: "does a follower's election timer run, also after it steps down? (§5.2)",
@@ -124,7 +130,7 @@ def failed_elections(activity: Activity) -> LivenessBug | None:
     replies = [
         delivery
         for delivery in activity.deliveries
-        if delivery.sent > since and delivery.kind in _VOTE_REPLIES
+        if delivery.sent > since and delivery.rpc in _VOTE_REPLIES
     ]
     if outdated := _outdated_requests(activity, since):
         return outdated
@@ -149,7 +155,7 @@ def failed_elections(activity: Activity) -> LivenessBug | None:
         origins.insert(0, refusals[0].sending)
     elif not activity.deliveries:
         text += ": the candidates send no message"
-    elif not replies and any(delivery.kind == "RequestVote" for delivery in activity.deliveries):
+    elif not replies and any(delivery.rpc is Rpc.REQUEST_VOTE for delivery in activity.deliveries):
         text += ": the requests for votes arrive, but no reply to them"
     return LivenessBug(
         LivenessBugKind.LOST_ELECTIONS,
@@ -254,7 +260,7 @@ def ignored_term(activity: Activity) -> LivenessBug | None:
             first = ignored[0]
             text = (
                 f"S{server.id} stays a {role_name(server.role)} in term {server.term} after "
-                f"{len(ignored)} messages with a higher term, the first being the {first.kind} of "
+                f"{len(ignored)} messages with a higher term, the first being the {first.rpc} of "
                 f"term {first.message.term} from S{first.message.src}; a higher term in any "
                 "request or reply must make it a follower in that term (§5.1)"
             )
@@ -270,9 +276,9 @@ def _outdates(delivery: MessageStep, server: ServerView) -> bool:
     message = delivery.message
     if message.dst != server.id or message.term <= server.term or server.is_guessed:
         return False
-    if delivery.kind == "RequestVoteReply":
+    if delivery.rpc is Rpc.REQUEST_VOTE_REPLY:
         return is_accepted(message) is False
-    return delivery.kind in _REPLICATION
+    return delivery.rpc in _REPLICATION
 
 
 def _ignored_majorities(activity: Activity, replies: list[MessageStep]) -> LivenessBug | None:
@@ -281,7 +287,7 @@ def _ignored_majorities(activity: Activity, replies: list[MessageStep]) -> Liven
     deciding: dict[tuple[ServerId, int], MessageStep] = {}
     for reply in replies:
         vote = reply.message
-        if reply.kind == "RequestVoteReply" and is_accepted(vote) and not reply.is_stale:
+        if reply.rpc is Rpc.REQUEST_VOTE_REPLY and is_accepted(vote) and not reply.is_stale:
             election = vote.dst, vote.term
             voters[election] |= {vote.src, vote.dst}
             if len(voters[election]) >= activity.majority:
@@ -337,7 +343,7 @@ def _outdated_requests(activity: Activity, since: float) -> LivenessBug | None:
         return 0 < request.message.term < term
 
     recent = (delivery for delivery in activity.deliveries if delivery.sent > since)
-    requests = [delivery for delivery in recent if delivery.kind == "RequestVote"]
+    requests = [delivery for delivery in recent if delivery.rpc is Rpc.REQUEST_VOTE]
     latest = requests[-CONCLUSIVE_ROUNDS:]
     if len(latest) < CONCLUSIVE_ROUNDS or not all(map(is_outdated, latest)):
         return None

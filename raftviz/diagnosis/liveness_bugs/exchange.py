@@ -19,6 +19,7 @@ from raftviz.model.maelstrom import (
     previous_index,
     values_named,
 )
+from raftviz.model.messages.rpc import Rpc
 from raftviz.model.text.messages import own_fields
 
 NOTABLE_REPEATS = 5
@@ -51,14 +52,14 @@ class Exchange:
 
     def with_leader_commit(self) -> list[tuple[MessageStep, int]]:
         """Return the AppendEntries that state a leaderCommit, each with its value."""
-        appends = (request for request in self.requests if request.kind == "AppendEntries")
+        appends = (request for request in self.requests if request.rpc is Rpc.APPEND_ENTRIES)
         pairs = ((request, leader_commit(request.message)) for request in appends)
         return [(request, commit) for request, commit in pairs if commit is not None]
 
     def repeated_snapshot(self) -> LivenessBug | None:
         """Describe a snapshot that is sent again and again, while no message says anything new."""
         repeated = _since_last_news(self.requests)
-        snapshots = [request for request in repeated if request.kind == "InstallSnapshot"]
+        snapshots = [request for request in repeated if request.rpc is Rpc.INSTALL_SNAPSHOT]
         if len(snapshots) < NOTABLE_REPEATS:
             return None
         first = snapshots[0]
@@ -89,7 +90,7 @@ class Exchange:
         if not repeated:
             return None
         rejections = [
-            reply for reply in self._after(repeated[0]) if reply.kind == "AppendEntriesReply"
+            reply for reply in self._after(repeated[0]) if reply.rpc is Rpc.APPEND_ENTRIES_REPLY
         ]
         if len(rejections) < NOTABLE_REPEATS:
             return None
@@ -132,7 +133,7 @@ class Exchange:
 
     def success_up_to(self, index: int) -> MessageStep | None:
         """Return the first reply whose own field reports a match up to an index, or beyond."""
-        answers = (reply for reply in self.replies if reply.kind == "AppendEntriesReply")
+        answers = (reply for reply in self.replies if reply.rpc is Rpc.APPEND_ENTRIES_REPLY)
         return next((reply for reply in answers if _acknowledges(reply.message, index)), None)
 
     def _after(self, request: MessageStep) -> list[MessageStep]:
@@ -141,7 +142,7 @@ class Exchange:
 
     def _since_last_success(self) -> list[MessageStep]:
         """Return the requests after the last AppendEntries that the follower did not reject."""
-        answers = (reply for reply in self.replies if reply.kind == "AppendEntriesReply")
+        answers = (reply for reply in self.replies if reply.rpc is Rpc.APPEND_ENTRIES_REPLY)
         successes = (reply.sent for reply in answers if is_accepted(reply.message) is not False)
         last_success = max(successes, default=-math.inf)
         return [request for request in self.requests if request.time > last_success]
@@ -204,7 +205,7 @@ def _keeps_resending(requests: list[MessageStep]) -> bool:
 
 
 def _is_heartbeat(request: MessageStep) -> bool:
-    return request.kind == "AppendEntries" and entry_count(request.message) == 0
+    return request.rpc is Rpc.APPEND_ENTRIES and entry_count(request.message) == 0
 
 
 def _since_last_news(messages: list[MessageStep]) -> list[MessageStep]:

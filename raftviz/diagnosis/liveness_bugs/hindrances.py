@@ -11,7 +11,8 @@ from raftviz.diagnosis.progress import COLLISION_SHARE, are_timeouts_too_alike
 from raftviz.model.active_faults import ActiveFault, active_faults
 from raftviz.model.explain.statement import is_quorum
 from raftviz.model.link_rules import CLIENT, Harm, LinkRules
-from raftviz.model.view import ClusterView, Flight, RequestFlight
+from raftviz.model.messages.journal import Flight
+from raftviz.model.view import ClusterView, RequestFlight
 
 _TOLERATED = Harm.REORDERS, Harm.COPIES, Harm.DELAYS
 """What Raft makes progress under. A delay is judged by its length instead."""

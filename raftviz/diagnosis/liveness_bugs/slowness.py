@@ -9,6 +9,7 @@ from itertools import pairwise
 from raft.core.messages import ServerId
 from raftviz.diagnosis.deliveries import MessageStep
 from raftviz.model.maelstrom import is_accepted, previous_index
+from raftviz.model.messages.rpc import Rpc
 
 AGREEMENT_SECONDS = 10.0
 """The time after which the course's tests report "failed to reach agreement"."""
@@ -26,11 +27,11 @@ def restarted_timer(arrivals: Sequence[MessageStep], voter: ServerId) -> str | N
     The text states no time, because the seed decides how long that series lasts.
     """
     own = [step for step in arrivals if step.message.src == voter]
-    campaign = next((step for step in own if step.kind == "RequestVote"), None)
+    campaign = next((step for step in own if step.rpc is Rpc.REQUEST_VOTE), None)
     if campaign is None:
         return None  # its timer may not run at all
     earlier = [step for step in own if step.sent < campaign.sent]
-    refusals = _refusals(earlier, "RequestVoteReply")
+    refusals = _refusals(earlier, Rpc.REQUEST_VOTE_REPLY)
     if len(refusals) < NOTABLE_STEPS:
         return None
     return (
@@ -43,7 +44,7 @@ def restarted_timer(arrivals: Sequence[MessageStep], voter: ServerId) -> str | N
 def slow_backup(arrivals: Sequence[MessageStep]) -> str | None:
     """Describe the longest search for the entry at which two logs match, if it took long."""
     by_link: defaultdict[tuple[ServerId, ServerId], list[MessageStep]] = defaultdict(list)
-    for rejection in _refusals(arrivals, "AppendEntriesReply"):
+    for rejection in _refusals(arrivals, Rpc.APPEND_ENTRIES_REPLY):
         if not rejection.is_stale:
             by_link[rejection.message.dst, rejection.message.src].append(rejection)
     rejections = max(by_link.values(), key=len, default=[])
@@ -63,13 +64,13 @@ def slow_backup(arrivals: Sequence[MessageStep]) -> str | None:
     )
 
 
-def _refusals(arrivals: Sequence[MessageStep], kind: str) -> list[MessageStep]:
-    return [step for step in arrivals if step.kind == kind and is_accepted(step.message) is False]
+def _refusals(arrivals: Sequence[MessageStep], rpc: Rpc) -> list[MessageStep]:
+    return [step for step in arrivals if step.rpc is rpc and is_accepted(step.message) is False]
 
 
 def _backs_up_by_one(arrivals: Sequence[MessageStep], leader: ServerId, follower: ServerId) -> bool:
     """Return whether a leader tried consecutive indexes. A very long request shows no index."""
-    requests = (step.message for step in arrivals if step.kind == "AppendEntries")
+    requests = (step.message for step in arrivals if step.rpc is Rpc.APPEND_ENTRIES)
     on_link = (request for request in requests if (request.src, request.dst) == (leader, follower))
     indexes = {index for index in map(previous_index, on_link) if index is not None}
     strides = [higher - lower for lower, higher in pairwise(sorted(indexes))]

@@ -2,11 +2,13 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Iterator
+from collections import defaultdict, deque
+from collections.abc import Container, Iterable, Iterator, Sequence
+from itertools import chain
 
 from raft.core.messages import ServerId
 from raft.wire.frames import JsonMessage, PeerMessage
-from raftviz.diagnosis.deliveries import DeliveryRecord
+from raftviz.diagnosis.deliveries import MessageStep
 from raftviz.model.events import Event
 from raftviz.model.maelstrom import (
     certain_entry_count,
@@ -15,51 +17,81 @@ from raftviz.model.maelstrom import (
     leader_commit,
     previous_index,
     previous_term,
-    type_name,
+    rpc_of,
 )
+from raftviz.model.messages.journal import Flight
+from raftviz.model.messages.rpc import FROM_LEADERS, Rpc
 from raftviz.model.server_view import ServerView
+from raftviz.model.view import ClusterView
 
+KEPT_ARRIVALS = 500
+"""The number of recent messages that are kept for each program that received them."""
 _NOT_FROM_LEADERS = (
-    "RequestPreVote",
-    "RequestPreVoteReply",
-    "RequestVote",
-    "RequestVoteReply",
-    "AppendEntriesReply",
-    "InstallSnapshotReply",
+    Rpc.REQUEST_PRE_VOTE,
+    Rpc.REQUEST_PRE_VOTE_REPLY,
+    Rpc.REQUEST_VOTE,
+    Rpc.REQUEST_VOTE_REPLY,
+    Rpc.APPEND_ENTRIES_REPLY,
+    Rpc.INSTALL_SNAPSHOT_REPLY,
 )
 """The types of message that change no log."""
 
 
 class Inboxes:
-    """Draws conclusions from the inboxes of a ``DeliveryRecord``.
+    """The latest arrivals at each server. The lab sees these, however late a program reports.
 
-    The lab sees these for itself, however late a program reports.
+    Verdicts rest on them, so they are kept apart from the journal. Each inbox has its own limit, so
+    that the traffic of others cannot empty an isolated server's.
     """
 
-    def __init__(self, deliveries: DeliveryRecord) -> None:
-        self._deliveries = deliveries
+    def __init__(self) -> None:
+        self._inboxes: defaultdict[ServerId, deque[MessageStep]] = defaultdict(
+            lambda: deque(maxlen=KEPT_ARRIVALS)
+        )
         self._first_indexes: set[int] = set()
         """The indexes, 0 or 1, that requests have implied for the first entry of a log."""
 
-    def learn_numbering(self, message: PeerMessage, sender: ServerView | None) -> None:
-        """Learn from a delivered message how the programs number their entries."""
+    def add_arrival(self, event: Event, flight: Flight, view: ClusterView) -> None:
+        """Keep an arrival, and learn from it how the programs number their entries."""
+        message = flight.message
+        if isinstance(message, JsonMessage):
+            step = MessageStep(event, message, flight.sent, view.reported_term(message.dst))
+            self._inboxes[message.dst].append(step)
+        sender = view.servers.get(message.src)
         if sender and (first_index := _implied_first_index(message, sender)) is not None:
             self._first_indexes.add(first_index)
+
+    def of(self, server: ServerId) -> Sequence[MessageStep]:
+        """Return the kept arrivals at a server, oldest first."""
+        return self._inboxes.get(server, ())
+
+    def is_whole(self, server: ServerId) -> bool:
+        """Return whether all messages that a server has received are still kept."""
+        return len(self.of(server)) < KEPT_ARRIVALS
+
+    def arrival_texts(self, sequences: Container[int]) -> dict[int, str]:
+        """Return the description of each kept arrival with one of these sequence numbers."""
+        steps = chain.from_iterable(self._inboxes.values())
+        return {
+            step.event.sequence: step.arrival_text
+            for step in steps
+            if step.event.sequence in sequences
+        }
 
     def last_acknowledgements(self, commit: Event, senders: Iterable[ServerId]) -> list[Event]:
         """Return the arrival of each sender's last successful reply before a leader's commit."""
         last = {
             step.message.src: step.event
-            for step in self._deliveries.inbox(commit.source)
+            for step in self.of(commit.source)
             if step.event.sequence < commit.sequence
-            and step.kind == "AppendEntriesReply"
+            and step.rpc is Rpc.APPEND_ENTRIES_REPLY
             and not is_rejection(step.message)
         }
         return [last[sender] for sender in senders if sender in last]
 
     def may_have_later_term(self, server: ServerId, term: int) -> bool:
         """Return whether a kept message may have moved a server to a term after ``term``."""
-        messages = (step.message for step in self._deliveries.inbox(server))
+        messages = (step.message for step in self.of(server))
         return any(
             message.term > term or _may_be_from_later_leader(message, term) for message in messages
         )
@@ -67,7 +99,7 @@ class Inboxes:
     def may_have_brought(self, server: ServerId, index: int, term: int) -> bool:
         """Return whether a kept message may have brought a server the entry of this term."""
         stated_index = self._lowest_stated(index)
-        messages = (step.message for step in reversed(self._deliveries.inbox(server)))
+        messages = (step.message for step in reversed(self.of(server)))
         return any(_may_carry(message, stated_index, term) for message in messages)
 
     def possible_senders(
@@ -77,7 +109,7 @@ class Inboxes:
         stated_index = self._lowest_stated(index)
         senders: set[ServerId] = set()
         for receiver in receivers:
-            for step in self._deliveries.inbox(receiver):
+            for step in self.of(receiver):
                 if step.message.src not in senders and _may_carry(step.message, stated_index, term):
                     senders.add(step.message.src)
         return senders
@@ -89,22 +121,22 @@ class Inboxes:
 
     def ends_with_append(self, server: ServerId) -> bool:
         """Return whether the latest message to a server is an AppendEntries request."""
-        inbox = self._deliveries.inbox(server)
-        return bool(inbox) and inbox[-1].kind == "AppendEntries"
+        inbox = self.of(server)
+        return bool(inbox) and inbox[-1].rpc is Rpc.APPEND_ENTRIES
 
     def announcements(self, server: ServerId) -> Iterator[int]:
         """Yield each readable leaderCommit that a server has received, the latest first."""
         offset = 1 if 0 in self._first_indexes else 0
-        for step in reversed(self._deliveries.inbox(server)):
-            stated = leader_commit(step.message) if step.kind == "AppendEntries" else None
+        for step in reversed(self.of(server)):
+            stated = leader_commit(step.message) if step.rpc is Rpc.APPEND_ENTRIES else None
             if stated is not None:
                 yield stated + offset
 
     def may_have_later_leader(self, server: ServerId, term: int) -> bool:
         """Return whether a leader of a term after ``term`` may have reached a server."""
-        messages = (step.message for step in self._deliveries.inbox(server))
+        messages = (step.message for step in self.of(server))
         has_heard = any(_may_be_from_later_leader(message, term) for message in messages)
-        return has_heard or not self._deliveries.has_whole_inbox(server)
+        return has_heard or not self.is_whole(server)
 
 
 def is_rejection(message: PeerMessage) -> bool:
@@ -115,7 +147,7 @@ def is_rejection(message: PeerMessage) -> bool:
 def _may_be_from_later_leader(message: PeerMessage, term: int) -> bool:
     """Return whether a leader of a term after ``term`` may have sent a message."""
     may_be_later = message.term > term or not message.term
-    return may_be_later and type_name(message) not in _NOT_FROM_LEADERS
+    return may_be_later and rpc_of(message) not in _NOT_FROM_LEADERS
 
 
 def _may_carry(message: PeerMessage, index: int, term: int) -> bool:
@@ -123,14 +155,14 @@ def _may_carry(message: PeerMessage, index: int, term: int) -> bool:
 
     An unknown type may. So may an InstallSnapshot, to which some programs add the rest of the log.
     """
-    name = type_name(message)
-    if name in _NOT_FROM_LEADERS:
+    rpc = rpc_of(message)
+    if rpc in _NOT_FROM_LEADERS:
         return False
-    if name not in ("AppendEntries", "InstallSnapshot") or not message.term:
+    if rpc not in FROM_LEADERS or not message.term:
         return True
     if message.term < term:
         return False
-    if name == "InstallSnapshot" or not isinstance(message, JsonMessage):
+    if rpc is Rpc.INSTALL_SNAPSHOT or not isinstance(message, JsonMessage):
         return True
     previous = previous_index(message)
     count = certain_entry_count(message)
@@ -141,7 +173,7 @@ def _may_carry(message: PeerMessage, index: int, term: int) -> bool:
 
 def _implied_first_index(message: PeerMessage, sender: ServerView) -> int | None:
     """Return the index of a log's first entry, 0 or 1, if an AppendEntries request implies it."""
-    if not isinstance(message, JsonMessage) or type_name(message) != "AppendEntries":
+    if not isinstance(message, JsonMessage) or rpc_of(message) is not Rpc.APPEND_ENTRIES:
         return None
     index = previous_index(message)
     if index is None or index > 0:

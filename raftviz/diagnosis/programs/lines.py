@@ -30,7 +30,7 @@ class ActLines:
         self._rewrites: dict[ServerId, Event] = {}
         """The latest deletion or installation of a snapshot by each server."""
 
-    def record(self, event: Event) -> None:
+    def apply(self, event: Event) -> None:
         """Keep the line of a server's report, if that is an act whose line was named."""
         if isinstance(event.what, core.EntriesTruncated | core.SnapshotInstalled):
             self._rewrites[event.source] = event

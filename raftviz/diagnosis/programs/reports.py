@@ -17,7 +17,6 @@ from typing import NamedTuple, assert_never
 from raft.core import events as core
 from raft.core.messages import Entry, ServerId
 from raft.wire.frames import PeerMessage, ServerState
-from raftviz.diagnosis.deliveries import DeliveryRecord
 from raftviz.diagnosis.programs.deletions import (
     ONLY_CONFLICTS,
     Deletions,
@@ -38,7 +37,8 @@ from raftviz.model.checkers.protocol import (
 )
 from raftviz.model.checkers.safety import Violation
 from raftviz.model.faults import DiskDamaged
-from raftviz.model.maelstrom import type_name
+from raftviz.model.maelstrom import rpc_of
+from raftviz.model.messages.rpc import PRE_VOTES
 from raftviz.model.server_view import ServerView
 from raftviz.model.text.values import clock_text
 from raftviz.model.view import ClusterView
@@ -50,8 +50,6 @@ NOTHING_SAVED = f"{ADVICE}, and programs written for Maelstrom keep nothing on d
 KEEP_VOTE = "votedFor may be reset only when the term rises, or a server may vote twice in a term"
 KEPT_COMMITS = 100
 """How many commits, and how many doubtful ones, are kept to explain the loss of their entries."""
-_PRE_VOTES = "RequestPreVote", "RequestPreVoteReply"
-"""The messages that may state a term which their sender has not entered."""
 
 
 class _Saved(enum.Enum):
@@ -180,8 +178,7 @@ class ProgramAdvice:
 class ReportChecker:
     """Checks the protocol properties in a lab of Maelstrom programs."""
 
-    def __init__(self, deliveries: DeliveryRecord) -> None:
-        """``deliveries`` must get each arrival from the caller."""
+    def __init__(self) -> None:
         self._records: defaultdict[ServerId, _Reporter] = defaultdict(_Reporter)
         self._view = ClusterView()
         self.highest_commit = 0
@@ -192,8 +189,7 @@ class ReportChecker:
         """The latest commits that only late reports could justify, by index, with the holders."""
         self._backed: deque[tuple[_Commit, set[ServerId]]] = deque(maxlen=KEPT_COMMITS)
         """The latest commits, each with the servers on whose copies it relied."""
-        self._deliveries = deliveries
-        self.inboxes = Inboxes(deliveries)
+        self.inboxes = Inboxes()
         self._knows_logs = True
         """False once a program has declared its log a guess."""
         self.advice = ProgramAdvice()
@@ -209,7 +205,7 @@ class ReportChecker:
                 self._sent(event, message)
             case ev.MessageDelivered(number) if flight := view.flights.get(number):
                 if flight.dst in view.servers:
-                    self.inboxes.learn_numbering(flight.message, view.servers.get(flight.src))
+                    self.inboxes.add_arrival(event, flight, view)
                     return self._delivered(view.servers[flight.dst])
             case ev.ServerSpawned(server_id):
                 known = self._records[server_id]
@@ -363,7 +359,7 @@ class ReportChecker:
         if server.is_guessed:
             return
         term = server.term
-        if message.term > term and type_name(message) not in _PRE_VOTES:
+        if message.term > term and rpc_of(message) not in PRE_VOTES:
             known.is_unreliable = True  # it reports a change after the messages that it causes
         if not term or message.term != term:
             return
@@ -594,7 +590,7 @@ class ReportChecker:
 
     def may_have_received(self, server: ServerId, index: int, term: int) -> bool:
         """Return whether a message may have brought a server an entry that it has not reported."""
-        is_known = self._deliveries.has_whole_inbox(server) or self._records[server].is_trusted()
+        is_known = self.inboxes.is_whole(server) or self._records[server].is_trusted()
         return not is_known or self.inboxes.may_have_brought(server, index, term)
 
     def _minority_commit(self, commit: _Commit, holders: set[ServerId]) -> ProtocolViolation:

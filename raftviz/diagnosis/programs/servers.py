@@ -2,13 +2,13 @@
 
 from __future__ import annotations
 
+from collections import deque
 from collections.abc import Sequence
 from dataclasses import replace
 
 from raft.core.events import CommitAdvanced, EntriesTruncated, RoleChanged, VoteCast
 from raft.core.messages import ServerId
 from raft.wire.frames import ServerState
-from raftviz.diagnosis.deliveries import DeliveryRecord
 from raftviz.diagnosis.programs.acts import UnconfirmedCommits, find_act
 from raftviz.diagnosis.programs.followers import FollowerCommits
 from raftviz.diagnosis.programs.lines import ActLines
@@ -32,13 +32,18 @@ from raftviz.model.checkers.properties import (
 )
 from raftviz.model.checkers.protocol import Act, ProtocolViolation
 from raftviz.model.checkers.safety import Violation
-from raftviz.model.events import Event, MessageDelivered, MessageSent, OperationInvoked, Verdict
+from raftviz.model.events import (
+    Event,
+    MessageDelivered,
+    OperationInvoked,
+    ServerSpawned,
+    Verdict,
+)
+from raftviz.model.faults import DiskDamaged
 from raftviz.model.view import ClusterView
 
-KEPT_STEPS = 6000
-"""The number of recent sendings and arrivals that are kept."""
-KEPT_DELIVERIES = 500
-"""The number of recent messages that are kept for each Maelstrom program that received them."""
+KEPT_MISHAPS = 1000
+"""The number of starts of processes, and of damaged disks, that are kept."""
 _ACTS = EntriesTruncated, CommitAdvanced, VoteCast
 """The events in the proof against a program that are quoted with the messages that caused them."""
 _LOSSES = (
@@ -52,13 +57,10 @@ _LOSSES = (
 class ProgramServers:
     """The ``ServerKind`` whose messages the lab does not interpret. It checks their reports."""
 
-    def __init__(self, source_lines: SourceLines, *, real_time: bool) -> None:
-        # In real time, the events of two servers may arrive out of order. Only inboxes are certain.
-        max_steps = 0 if real_time else KEPT_STEPS
-        self._deliveries = DeliveryRecord(max_steps=max_steps, max_inbox=KEPT_DELIVERIES)
-        self._reports = ReportChecker(self._deliveries)
+    def __init__(self, source_lines: SourceLines) -> None:
+        self._reports = ReportChecker()
         self._followers = FollowerCommits(self._reports)
-        self._rpcs = RpcHistory(self._deliveries)
+        self._mishaps: deque[Event] = deque(maxlen=KEPT_MISHAPS)
         self._evidence = EvidenceLog()
         self._losses = LossLog()
         self._lines = ActLines(source_lines)
@@ -72,16 +74,13 @@ class ProgramServers:
 
     def _record(self, event: Event, view: ClusterView) -> None:
         """Keep an event if a later verdict may rest on it."""
-        self._evidence.record(event)
-        self._rpcs.record(event)
+        self._evidence.apply(event)
         server = view.servers.get(event.source)
         if server:
-            self._lines.record(event)
+            self._lines.apply(event)
         match event.what:
-            case MessageSent(message=message):
-                self._deliveries.add_sending(event, message, view)
-            case MessageDelivered(number) if flight := view.flights.get(number):
-                self._deliveries.add_arrival(event, flight, view)
+            case ServerSpawned() | DiskDamaged():
+                self._mishaps.append(event)
             case EntriesTruncated(from_index=index) if server:
                 self._losses.record_deletion(event, index, server)
             case ServerState() as state if server and self._reports.restarts(event):
@@ -92,17 +91,18 @@ class ProgramServers:
             case OperationInvoked() as operation:
                 self._writes.record_invocation(operation)
 
-    def causes_of(self, verdict: Verdict, view: ClusterView) -> list[Verdict]:
+    def causes_of(self, verdict: Verdict, event: Event, view: ClusterView) -> list[Verdict]:
         """Return a verdict on an RPC that led up to a run's first violation, if that is a loss."""
         if verdict.promise not in _LOSSES:
             return []
-        act = outdated_vote(self._rpcs) or accepted_stale_request(self._rpcs)
+        rpcs = self._rpcs(event, view)
+        act = outdated_vote(rpcs) or accepted_stale_request(rpcs)
         if act is None:
             return []
         broken = act.violation
         text = f"{broken.text}, and later {verdict.promise} is violated: {broken.advice}"
         steps = [*broken.proof, act.event]
-        proof = quote_events(steps, act.event, view, self._deliveries.texts(steps))
+        proof = quote_events(steps, act.event, view, self._arrival_texts(steps, rpcs))
         origins = (act.event.sequence, *verdict.origins)
         return [verdict_on(broken.property, text, proof=proof, origins=origins)]
 
@@ -110,7 +110,7 @@ class ProgramServers:
         self, violation: ProtocolViolation, event: Event, view: ClusterView
     ) -> Verdict:
         """Return the verdict on a rule of Figure 2 that ``event`` has broken."""
-        violation = with_stale_cause(Act(event, violation), self._rpcs)
+        violation = with_stale_cause(Act(event, violation), self._rpcs(event, view))
         is_unelected = violation.property is ProtocolProperty.ELECTED
         if is_unelected and (fault := self._election_fault([event.source], event, view)):
             proof = (*violation.proof, *fault.proof)
@@ -128,7 +128,7 @@ class ProgramServers:
         """Return why one of the ``leaders`` had no right to the term that ``win`` has won."""
         if not isinstance(win.what, RoleChanged):
             return None
-        return election_fault(self._rpcs, leaders, win.what.term, len(view.servers))
+        return election_fault(self._rpcs(win, view), leaders, win.what.term, len(view.servers))
 
     def safety_verdicts(
         self, violation: Violation, event: Event, view: ClusterView
@@ -163,7 +163,7 @@ class ProgramServers:
             act = self._followers.behind(violation)
         if act is None:
             return [verdict]
-        broken = with_stale_cause(act, self._rpcs)
+        broken = with_stale_cause(act, self._rpcs(event, view))
         verdict_on_act = verdict_on(
             broken.property,
             f"{broken.text}; so {text}{self._advice_on(broken, act.event)}",
@@ -215,12 +215,20 @@ class ProgramServers:
         for act in acts:
             is_restart = isinstance(act.what, ServerState) and not (act is last and last_step)
             if not is_restart:  # no message causes one
-                inbox = self._deliveries.inbox(act.source)
+                inbox = self._reports.inboxes.of(act.source)
                 events += (step.event for step in inbox if step.leads_to(act))
-        wording = self._losses.restart_texts() | self._deliveries.texts(events)
+        wording = self._losses.restart_texts() | self._arrival_texts(events, self._rpcs(last, view))
         if last_step:
             wording[last.sequence] = last_step
         return quote_events(events, last, view, wording)
+
+    def _rpcs(self, event: Event, view: ClusterView) -> RpcHistory:
+        return RpcHistory(event, view, self._mishaps)
+
+    def _arrival_texts(self, events: Sequence[Event], rpcs: RpcHistory) -> dict[int, str]:
+        """Describe the arrivals among the events. An inbox may reach further back than ``rpcs``."""
+        sequences = {event.sequence for event in events}
+        return self._reports.inboxes.arrival_texts(sequences) | rpcs.arrival_texts(sequences)
 
     def _advice_on(self, violation: ProtocolViolation, act: Event) -> str:
         """Return the advice and the line that end the verdict on a rule that ``act`` broke."""

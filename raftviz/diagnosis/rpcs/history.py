@@ -1,44 +1,51 @@
-"""The latest RPCs of a cluster of programs, beside its won elections and its restarts."""
+"""The RPCs of a cluster of programs, beside its won elections and its restarts."""
 
 from __future__ import annotations
 
-from collections import deque
+from collections.abc import Container, Sequence
+from functools import cached_property
 
 from raft.core.events import Role, RoleChanged
 from raft.core.messages import ServerId
-from raftviz.diagnosis.deliveries import DeliveryRecord, MessageStep
+from raftviz.diagnosis.deliveries import MessageStep, matched_steps
 from raftviz.model import events as ev
 from raftviz.model.faults import DiskDamaged
-
-KEPT_CHANGES = 500
-"""The number of won elections, of starts of processes, and of damaged disks that are kept."""
-FROM_LEADERS = "AppendEntries", "InstallSnapshot"
+from raftviz.model.messages.journal import TermWon
+from raftviz.model.view import ClusterView
 
 
 class RpcHistory:
-    """The won elections and the starts between the steps of a ``DeliveryRecord``."""
+    """What the journal shows at the time of a verdict. No message is parsed until it is needed."""
 
-    def __init__(self, deliveries: DeliveryRecord) -> None:
-        self.deliveries = deliveries
-        self._wins: deque[tuple[int, ev.Event]] = deque(maxlen=KEPT_CHANGES)
-        """The events in which servers became leaders, each after its term."""
-        self._starts: deque[tuple[ServerId, ev.Event]] = deque(maxlen=KEPT_CHANGES)
-        self._damages: deque[tuple[ServerId, ev.Event]] = deque(maxlen=KEPT_CHANGES)
+    def __init__(self, event: ev.Event, view: ClusterView, mishaps: Sequence[ev.Event]) -> None:
+        """``view`` precedes ``event``. ``mishaps`` are starts of processes, and damaged disks."""
+        self._view = view
+        self._mishaps = mishaps
+        self._wins = list(view.journal.wins)
+        if isinstance(event.what, RoleChanged) and event.what.role is Role.LEADER:
+            self._wins.append(TermWon(event.what.term, event))
 
-    def record(self, event: ev.Event) -> None:
-        """Keep an event if it is a won election, a start or damage to a disk."""
-        match event.what:
-            case RoleChanged(Role.LEADER, term):
-                self._wins.append((term, event))
-            case ev.ServerSpawned(server):
-                self._starts.append((server, event))
-            case DiskDamaged(server):
-                self._damages.append((server, event))
-
-    @property
+    @cached_property
     def steps(self) -> list[MessageStep]:
-        """The kept steps, oldest first, in which the replies name their requests."""
-        return self.deliveries.matched_steps
+        """The kept steps, oldest first, in which the replies name their requests.
+
+        In real time there are none, because the events of two servers may arrive out of order.
+        """
+        return [] if self._view.settings.real_time else matched_steps(self._view.journal)
+
+    def covers(self, term: int) -> bool:
+        """Return whether the steps reach back to before a term, so that an absence is evidence."""
+        if not self.steps:
+            return False
+        return self._view.journal.has_all_messages or 0 < self.steps[0].message.term < term
+
+    def arrival_texts(self, sequences: Container[int]) -> dict[int, str]:
+        """Return the description of each arrival with one of these numbers, marked if stale."""
+        return {
+            step.event.sequence: step.arrival_text + step.stale_mark
+            for step in self.steps
+            if step.event.sequence in sequences and step.is_arrival
+        }
 
     def arrivals_before(self, act: ev.Event) -> list[MessageStep]:
         """Return the arrivals at a server that precede its report at the same instant."""
@@ -59,12 +66,21 @@ class RpcHistory:
         self, server: ServerId, first: MessageStep, last: MessageStep
     ) -> ev.Event | None:
         """Return the start of a new process of a server between two steps, if there was one."""
-        between = range(first.event.sequence, last.event.sequence)
-        starts = (event for started, event in self._starts if started == server)
-        return next((event for event in starts if event.sequence in between), None)
+        return self._first_between(ev.ServerSpawned, server, first, last)
 
     def is_damaged_between(self, server: ServerId, first: MessageStep, last: MessageStep) -> bool:
         """Return whether the lab damaged a server's disk between two steps."""
-        between = range(first.event.sequence, last.event.sequence)
-        damages = (event for damaged, event in self._damages if damaged == server)
-        return any(event.sequence in between for event in damages)
+        return self._first_between(DiskDamaged, server, first, last) is not None
+
+    def _first_between(
+        self,
+        kind: type[ev.ServerSpawned | DiskDamaged],
+        server: ServerId,
+        first: MessageStep,
+        last: MessageStep,
+    ) -> ev.Event | None:
+        for event in self._mishaps:
+            is_between = first.event.sequence <= event.sequence < last.event.sequence
+            if is_between and isinstance(event.what, kind) and event.what.server == server:
+                return event
+        return None

@@ -6,10 +6,11 @@ from typing import NamedTuple
 
 from raft.core.messages import ServerId
 from raftviz.diagnosis.deliveries import MessageStep
-from raftviz.diagnosis.rpcs.history import FROM_LEADERS, RpcHistory
+from raftviz.diagnosis.rpcs.history import RpcHistory
 from raftviz.model.checkers.properties import ProtocolProperty
 from raftviz.model.checkers.protocol import Act, ProtocolViolation
 from raftviz.model.maelstrom import LogEnd, candidate_log_end, entry_count, request_log_end
+from raftviz.model.messages.rpc import FROM_LEADERS, Rpc
 
 COMPARE_LOGS = (
     "a voter must refuse a candidate whose last term is lower than its own, "
@@ -34,16 +35,16 @@ def outdated_vote(history: RpcHistory) -> Act | None:
                 del shown[step.server]
         elif end := _end_shown_by(step):
             known = shown.get(step.server)
-            if not known or known.end <= end or step.kind == "RequestVote":
+            if not known or known.end <= end or step.rpc is Rpc.REQUEST_VOTE:
                 shown[step.server] = _Shown(end, step)
-        elif step.kind == "RequestVoteReply" and step.is_success and step.server in shown:
+        elif step.rpc is Rpc.REQUEST_VOTE_REPLY and step.is_success and step.server in shown:
             found = _check_vote(history, step, shown[step.server]) or found
     return found
 
 
 def _may_delete(arrival: MessageStep, entry: LogEnd) -> bool:
     """Return whether a request may make its receiver delete an entry."""
-    if arrival.kind not in FROM_LEADERS or arrival.is_stale:
+    if arrival.rpc not in FROM_LEADERS or arrival.is_stale:
         return False
     previous = request_log_end(arrival.message)
     if previous is None or entry_count(arrival.message):
@@ -58,11 +59,11 @@ def _end_shown_by(sent: MessageStep) -> LogEnd | None:
     """
     if sent.call_term < sent.server_term:
         return None  # the log may have changed since the message was made
-    if sent.kind == "RequestVote":
+    if sent.rpc is Rpc.REQUEST_VOTE:
         return candidate_log_end(sent.message)
-    if sent.kind == "AppendEntries":
+    if sent.rpc is Rpc.APPEND_ENTRIES:
         return request_log_end(sent.message)
-    if sent.kind == "AppendEntriesReply" and sent.is_success and sent.request:
+    if sent.rpc is Rpc.APPEND_ENTRIES_REPLY and sent.is_success and sent.request:
         request = sent.request.message
         return request_log_end(request) if entry_count(request) else None
     return None

@@ -5,10 +5,11 @@ from __future__ import annotations
 from dataclasses import replace
 
 from raft.core.events import CommitAdvanced, EntriesTruncated
-from raftviz.diagnosis.rpcs.history import FROM_LEADERS, RpcHistory
+from raftviz.diagnosis.rpcs.history import RpcHistory
 from raftviz.model.checkers.properties import ProtocolProperty
 from raftviz.model.checkers.protocol import Act, ProtocolViolation
 from raftviz.model.maelstrom import entry_count
+from raftviz.model.messages.rpc import FROM_LEADERS, Rpc
 
 REJECT_STALE = "a server in any role must reject a request whose term is lower than its own"
 IGNORE_LATE_SNAPSHOT = (
@@ -22,7 +23,7 @@ def accepted_stale_request(history: RpcHistory) -> Act | None:
     """Return the latest reply that accepts entries from the leader of an earlier term."""
     for reply in reversed(history.steps):
         request = reply.request
-        if reply.is_arrival or not request or request.kind != "AppendEntries":
+        if reply.is_arrival or not request or request.rpc is not Rpc.APPEND_ENTRIES:
             continue
         if request.is_stale and reply.is_success and entry_count(request.message):
             text = (
@@ -55,16 +56,16 @@ def _with_stale_request(deletion: Act, history: RpcHistory) -> ProtocolViolation
     """Name the request at which a server deleted entries, if it was stale or a snapshot."""
     broken = deletion.violation
     requests = [
-        step for step in history.arrivals_before(deletion.event) if step.kind in FROM_LEADERS
+        step for step in history.arrivals_before(deletion.event) if step.rpc in FROM_LEADERS
     ]
-    current = {request.kind for request in requests if not request.is_stale}
-    if current == {"InstallSnapshot"}:
+    current = {request.rpc for request in requests if not request.is_stale}
+    if current == {Rpc.INSTALL_SNAPSHOT}:
         text = f"{broken.text}, at an InstallSnapshot"
         return replace(broken, text=text, advice=IGNORE_LATE_SNAPSHOT, overrides_advice=True)
     if current or not requests:
         return broken
     last = requests[-1]
-    cause = f"at an {last.kind} of term {last.call_term}, although it is in term {last.server_term}"
+    cause = f"at an {last.rpc} of term {last.call_term}, although it is in term {last.server_term}"
     text = f"{broken.text}, {cause}"
     return replace(broken, text=text, advice=REJECT_STALE, overrides_advice=True)
 

@@ -11,6 +11,7 @@ from raftviz.diagnosis.deliveries import MessageStep
 from raftviz.diagnosis.rpcs.history import RpcHistory
 from raftviz.model.events import Event
 from raftviz.model.maelstrom import is_accepted
+from raftviz.model.messages.rpc import Rpc
 
 STEP_DOWN = "a higher term in any request or reply must make a server a follower"
 SAME_TERM = "a vote counts only if its receiver is still a candidate in the term of the request"
@@ -65,7 +66,7 @@ def election_fault(
 
     Return None if the messages do not show that.
     """
-    if not _has_readable_votes(history) or not history.deliveries.covers(term):
+    if not _has_readable_votes(history) or not history.covers(term):
         return None
     wins = filter(None, (history.win(leader, term) for leader in leaders))
     tallies = [_count(history, term, win) for win in wins]
@@ -79,8 +80,8 @@ def election_fault(
 
 def _has_readable_votes(history: RpcHistory) -> bool:
     """Return whether requests for votes state their terms, and replies their decisions."""
-    requests = [step for step in history.steps if step.kind == "RequestVote"]
-    replies = [step for step in history.steps if step.kind == "RequestVoteReply"]
+    requests = [step for step in history.steps if step.rpc is Rpc.REQUEST_VOTE]
+    replies = [step for step in history.steps if step.rpc is Rpc.REQUEST_VOTE_REPLY]
     has_terms = bool(requests) and all(request.message.term for request in requests)
     decisions = (is_accepted(reply.message) is not None and reply.call_term for reply in replies)
     return has_terms and bool(replies) and all(decisions)
@@ -92,9 +93,9 @@ def _count(history: RpcHistory, term: int, win: Event) -> _Tally:
     for step in history.steps:
         if step.server != win.source or step.event.sequence > win.sequence:
             continue
-        if request and step.is_arrival and step.kind == "RequestVoteReply":
+        if request and step.is_arrival and step.rpc is Rpc.REQUEST_VOTE_REPLY:
             replies.append(step)
-        elif not step.is_arrival and (step.kind, step.message.term) == ("RequestVote", term):
+        elif not step.is_arrival and (step.rpc, step.message.term) == (Rpc.REQUEST_VOTE, term):
             request = request or step
     return _Tally(term, win, request, replies)
 
@@ -105,12 +106,12 @@ def _never_stood(history: RpcHistory, tally: _Tally) -> ElectionFault:
     arrivals = history.arrivals_before(tally.win)
     proof = (tally.win, *(arrival.event for arrival in arrivals))
     for step in reversed(arrivals):
-        message = f"the {step.kind or 'message'} from S{step.message.src}"
+        message = f"the {step.rpc or 'message'} from S{step.message.src}"
         raises_term = step.server_term < step.message.term == tally.term
         if raises_term and (earlier := history.win(tally.leader, step.server_term)):
             text += f": it led term {step.server_term}, and kept its role at {message}"
             return ElectionFault(text, STEP_DOWN, (*proof, earlier))
-        if step.kind == "RequestVoteReply" and step.is_success:
+        if step.rpc is Rpc.REQUEST_VOTE_REPLY and step.is_success:
             text += f": it counted the vote of S{step.message.src} from term {step.call_term}"
             return ElectionFault(text, SAME_TERM, proof)
     return ElectionFault(text, f"{STEP_DOWN}, and {SAME_TERM}", proof)

@@ -29,8 +29,6 @@ class StallDetector:
         self._examiner: StallExaminer | None = None
         self._activity: Activity | None = None
         """The record that explains a Maelstrom program's own mistakes."""
-        self._unnoted: Event | None = None
-        """The latest event, which ``_activity`` gets once the view has applied it."""
 
     def apply(self, event: Event, view: ClusterView) -> None:
         """Record the next event. ``LabStarted`` resets the detector."""
@@ -43,14 +41,7 @@ class StallDetector:
             return
         self._record.apply(event, view)
         if self._activity is not None:
-            self._update_activity(view)
-            self._unnoted = event
-
-    def _update_activity(self, view: ClusterView) -> None:
-        if self._activity is not None and self._unnoted is not None:
-            self._activity.view = view
-            self._activity.note(self._unnoted)
-            self._unnoted = None
+            self._activity.apply(event, view)
 
     def stall(self, view: ClusterView, now: float) -> ClusterStall | None:
         """Return the stall at the simulated time ``now``; None if there is none."""
@@ -64,5 +55,6 @@ class StallDetector:
             from raftviz.diagnosis.stalls.examiner import StallExaminer
 
             self._examiner = StallExaminer(record, self._activity)
-        self._update_activity(view)
+        if self._activity is not None:
+            self._activity.settle(view)
         return self._examiner.stall(found, view, now)

@@ -76,7 +76,7 @@ class Obstacle:
         """The probability that a message that meets this obstacle gets past it."""
         return 1.0 if self.fault is None else self.fault.pass_rate(self.rule)
 
-    def affects(self, link: LinkId, kind: str) -> bool:
+    def affects(self, link: LinkId, kind: str | None) -> bool:
         """Return whether a message of this type meets the obstacle on this link."""
         return link in self.links and self.kind in ("", kind) and kind not in self.links[link]
 

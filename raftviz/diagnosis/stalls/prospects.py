@@ -17,10 +17,10 @@ from raftviz.diagnosis.stalls.stall import StallFactor
 from raftviz.model.explain.ballots import voters_of
 from raftviz.model.explain.statement import is_quorum
 from raftviz.model.link_rules import CLIENT, Distribution
+from raftviz.model.messages.rpc import REPLY_TO, Rpc
 from raftviz.model.pace import INSTANT
 from raftviz.model.view import ClusterView
 
-VOTE, PRE_VOTE, APPEND = "RequestVote", "RequestPreVote", "AppendEntries"
 ABSENCES = StallFactor.DOWN, StallFactor.PAUSED, StallFactor.LOST_STATE
 
 
@@ -108,7 +108,7 @@ class ClusterProspects:
     def _limit(self, timeouts: TimeoutRange) -> float:
         return timeouts.longest if self.odds is HOPELESS else timeouts.shortest
 
-    def passage(self, src: ServerId, dst: ServerId, kind: str) -> Passage:
+    def passage(self, src: ServerId, dst: ServerId, kind: Rpc | None) -> Passage:
         """Return what a message of this type can expect."""
         chance, spread = 1.0, 0.0
         seconds = 0.0 if CLIENT in (src, dst) else self._least_delay
@@ -123,10 +123,10 @@ class ClusterProspects:
             spread = max(spread, 2 * rule.jitter, queued)
         return Passage(chance, seconds, spread)
 
-    def round_trip(self, src: ServerId, dst: ServerId, kind: str) -> float:
+    def round_trip(self, src: ServerId, dst: ServerId, kind: Rpc | None) -> float:
         """Return the seconds that a request and its reply travel; infinity if they get lost."""
         request = self.passage(src, dst, kind)
-        reply = self.passage(dst, src, f"{kind}Reply")
+        reply = self.passage(dst, src, None if kind is None else REPLY_TO[kind])
         if request.chance * reply.chance < self.odds.delivery:
             return math.inf
         return request.seconds + reply.seconds
@@ -143,8 +143,10 @@ class ClusterProspects:
 
     def ballot_seconds(self, candidate: ServerId, voter: ServerId) -> float:
         """Return the time from a candidate's request until it has one voter's reply."""
-        pre_vote = self.round_trip(candidate, voter, PRE_VOTE) if self.pre_vote else 0.0
-        return max(self.round_trip(candidate, voter, VOTE), pre_vote) + self.write_seconds(voter)
+        pre_vote = self.round_trip(candidate, voter, Rpc.REQUEST_PRE_VOTE) if self.pre_vote else 0.0
+        return max(
+            self.round_trip(candidate, voter, Rpc.REQUEST_VOTE), pre_vote
+        ) + self.write_seconds(voter)
 
     def vote_seconds(self, candidate: ServerId, voters: list[ServerId] | None = None) -> float:
         """Return how long a majority of votes takes. Candidate and voter each write to disk."""
@@ -215,9 +217,9 @@ class ClusterProspects:
         servers = self.view.servers
         replies = {}
         for peer in self.present:
-            travel = self.round_trip(leader, peer, APPEND)
+            travel = self.round_trip(leader, peer, Rpc.APPEND_ENTRIES)
             if servers[peer].log.last_index + 1 < servers[leader].log.first_index:
-                travel = max(travel, self.round_trip(leader, peer, "InstallSnapshot"))
+                travel = max(travel, self.round_trip(leader, peer, Rpc.INSTALL_SNAPSHOT))
             replies[peer] = travel + self.write_seconds(peer)
         return replies | {leader: self.write_seconds(leader)}
 
@@ -233,12 +235,12 @@ class ClusterProspects:
     def heartbeat_gap(self, follower: ServerId, leader: ServerId) -> float:
         """Return the longest time between the arrivals of two successive heartbeats."""
         interval = self.view.settings.heartbeat_interval / self.clock(leader)
-        return interval + self.passage(leader, follower, APPEND).spread
+        return interval + self.passage(leader, follower, Rpc.APPEND_ENTRIES).spread
 
     def hears(self, follower: ServerId, leader: ServerId) -> bool:
         """Return whether a leader's heartbeats keep a follower from timing out."""
         timeouts = self.timeouts_of(follower)
-        passage = self.passage(leader, follower, APPEND)
+        passage = self.passage(leader, follower, Rpc.APPEND_ENTRIES)
         gap = self.heartbeat_gap(follower, leader)
         if max(gap, passage.seconds) >= self._limit(timeouts):
             return False
@@ -259,10 +261,12 @@ class ClusterProspects:
     def _term_reaches(self, candidate: ServerId, leader: ServerId) -> bool:
         informed = [candidate]
         if not self.check_quorum:
-            informed += (s for s in self.present if self.passage(candidate, s, VOTE).chance)
+            informed += (
+                s for s in self.present if self.passage(candidate, s, Rpc.REQUEST_VOTE).chance
+            )
         return leader in informed or any(
-            self.passage(leader, peer, APPEND).chance
-            and self.passage(peer, leader, f"{APPEND}Reply").chance
+            self.passage(leader, peer, Rpc.APPEND_ENTRIES).chance
+            and self.passage(peer, leader, Rpc.APPEND_ENTRIES_REPLY).chance
             for peer in informed
         )
 
@@ -285,7 +289,7 @@ class ClusterProspects:
 
     def client_seconds(self, server: ServerId) -> float:
         """Return how long a client's request to a server and the reply travel."""
-        return self.round_trip(CLIENT, server, "")
+        return self.round_trip(CLIENT, server, None)
 
     def can_answer(self, leader: ServerId) -> bool:
         """Return whether a client would get an answer from the leader."""

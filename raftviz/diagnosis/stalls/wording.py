@@ -9,7 +9,7 @@ from dataclasses import replace
 from raft.core.messages import ServerId
 from raft.printable import printable
 from raftviz.diagnosis.stalls.obstacles import Obstacle
-from raftviz.diagnosis.stalls.prospects import ABSENCES, APPEND, VOTE, ClusterProspects
+from raftviz.diagnosis.stalls.prospects import ABSENCES, ClusterProspects
 from raftviz.diagnosis.stalls.record import TimeoutRange
 from raftviz.diagnosis.stalls.stall import StallCause, StallFactor
 from raftviz.model.active_faults.bundles import bundles_of, partition_of
@@ -23,6 +23,7 @@ from raftviz.model.link_rules import (
     delay_text,
     share_text,
 )
+from raftviz.model.messages.rpc import Rpc
 from raftviz.model.pace import INSTANT
 from raftviz.model.text.messages import SHORT
 from raftviz.model.view import ClusterView
@@ -234,7 +235,9 @@ def _stale_log(blamed: ClusterProspects, connected: list[ServerId]) -> StallCaus
         brief = text = f"only {who} reach {majority}, with stale logs"
     else:
         [stale] = connected
-        reached = (s for s in blamed.present if blamed.round_trip(stale, s, VOTE) < math.inf)
+        reached = (
+            s for s in blamed.present if blamed.round_trip(stale, s, Rpc.REQUEST_VOTE) < math.inf
+        )
         newest = max((servers[peer] for peer in reached), key=lambda server: server.log.recency)
         own = servers[stale]
         brief = f"only {who} reaches {majority}, but its log is stale"
@@ -278,7 +281,7 @@ def turnover_cause(blamed: ClusterProspects, leader: ServerId) -> StallCause:
         return _cause(blamed, "heartbeats do not reach a majority in time")
     first = disruptors[0]
     who = f"S{first} times" if len(disruptors) == 1 else "followers time"
-    passage = blamed.passage(leader, first, APPEND)
+    passage = blamed.passage(leader, first, Rpc.APPEND_ENTRIES)
     if passage.chance < 1:
         effect = f"{who} out without heartbeats, which deposes each leader"
         return _cause(blamed, effect, StallFactor.DISRUPTION)
@@ -302,6 +305,6 @@ def answer_cause(blamed: ClusterProspects, leader: ServerId) -> StallCause:
     if seconds < math.inf:
         effect = f"an answer from {who} takes {duration_text(seconds)}"
         return _cause(blamed, effect, seconds=seconds)
-    if blamed.passage(CLIENT, leader, "").chance == 1:
+    if blamed.passage(CLIENT, leader, None).chance == 1:
         return _cause(blamed, f"answers from {who} do not arrive")
     return _cause(blamed, f"requests do not reach {who}")

@@ -11,17 +11,17 @@ from dataclasses import dataclass
 
 from raft.core.events import VoteCast
 from raft.core.messages import (
-    Appended,
     AppendEntries,
     AppendEntriesReply,
     Granted,
-    Mismatch,
     ServerId,
 )
 from raft.core.words import short_vote_refusal
-from raft.wire.frames import FollowerProgress, PeerMessage
-from raftviz.model.events import Event, MessageSent
+from raft.wire.frames import FollowerProgress
+from raftviz.model.events import Event
+from raftviz.model.messages.journal import Journal
 from raftviz.model.server_view import ServerView
+from raftviz.model.text.messages import MessageKind, kind_of
 from raftviz.model.view import ClusterView
 from raftviz.script.example import Example
 from raftviz.script.subject import Subject
@@ -97,39 +97,20 @@ class AnsweredAppend:
 
 
 def answered_appends(
-    earlier: Iterable[PeerMessage], events: Iterable[Event], leader: ServerView
+    journal: Journal, first_event: int, leader: ServerView
 ) -> dict[ServerId, list[AnsweredAppend]]:
-    """Return the leader's requests that each follower answered during the events, in order.
-
-    ``earlier`` holds the messages that were sent before the events.
-    """
-    requests = [message for message in earlier if isinstance(message, AppendEntries)]
+    """Return the leader's requests that each follower has answered since an event, in order."""
     answered: dict[ServerId, list[AnsweredAppend]] = {}
-    for message in sent_messages(events):
-        if isinstance(message, AppendEntries):
-            requests.append(message)
-        elif isinstance(message, AppendEntriesReply) and message.term == leader.term:
-            request = next((sent for sent in reversed(requests) if _answers(message, sent)), None)
-            if request is not None and request.src == leader.id:
-                append = AnsweredAppend(request, isinstance(message.outcome, Appended))
-                answered.setdefault(message.src, []).append(append)
+    for sent, received in journal.requests_by_reply().items():
+        reply, request = sent.message, received.message
+        if sent.sent_in < first_event or sent.original is not None:
+            continue
+        is_from_leader = (request.src, request.term) == (leader.id, leader.term)
+        is_checked = isinstance(reply, AppendEntriesReply) and reply.term == leader.term
+        if is_from_leader and is_checked and isinstance(request, AppendEntries):
+            append = AnsweredAppend(request, kind_of(reply) is MessageKind.APPEND_OK)
+            answered.setdefault(reply.src, []).append(append)
     return answered
-
-
-def sent_messages(events: Iterable[Event]) -> list[PeerMessage]:
-    """Return the messages that servers sent to each other during the events."""
-    return [event.what.message for event in events if isinstance(event.what, MessageSent)]
-
-
-def _answers(reply: AppendEntriesReply, request: AppendEntries) -> bool:
-    """Return whether a reply reports the outcome of this request's consistency check."""
-    if (reply.src, reply.term, reply.round) != (request.dst, request.term, request.round):
-        return False
-    if isinstance(reply.outcome, Mismatch):
-        return reply.outcome.prev_log_index == request.prev_log_index
-    if isinstance(reply.outcome, Appended):
-        return reply.outcome.match_index == _last_index(request)
-    return False
 
 
 def repair_replies(

@@ -14,7 +14,8 @@ from raft.core.messages import Term
 from raft.wire.frames import JsonMessage
 from raftviz.lab.maelstrom.lines import is_count
 from raftviz.model.events import RoleGuessed
-from raftviz.model.maelstrom import paper_name_of, values_named
+from raftviz.model.maelstrom import rpc_of, values_named
+from raftviz.model.messages.rpc import FROM_LEADERS, PRE_VOTES, Rpc
 
 _TERM_FIELDS = ("term", "currentterm", "leaderterm", "candidateterm", "cterm")
 
@@ -29,13 +30,14 @@ def term_of(body: Mapping[str, Any]) -> Term:
 
 def next_guess(last: RoleGuessed, sent: JsonMessage) -> RoleGuessed:
     """Return the guess after the program has sent a message."""
-    name, term = paper_name_of(sent), sent.term or last.term
-    if name is None or "PreVote" in name or term < last.term:
+    rpc = rpc_of(sent)
+    term = sent.term or last.term
+    if rpc is None or rpc in PRE_VOTES or term < last.term:
         return last  # a pre-vote states a term that its sender has not entered
-    if name in ("AppendEntries", "InstallSnapshot"):
+    if rpc in FROM_LEADERS:
         return RoleGuessed(Role.LEADER, term)
-    if name == "RequestVote":
+    if rpc is Rpc.REQUEST_VOTE:
         has_won = last == RoleGuessed(Role.LEADER, sent.term)
         return last if has_won else RoleGuessed(Role.CANDIDATE, term)
-    has_leader = name == "AppendEntriesReply" and last.role is Role.CANDIDATE
+    has_leader = rpc is Rpc.APPEND_ENTRIES_REPLY and last.role is Role.CANDIDATE
     return RoleGuessed(Role.FOLLOWER, term) if term > last.term or has_leader else last

@@ -68,7 +68,7 @@ class _Student:
         self._accepted: dict[int, str] = {}
         """The commands since the scene that the lab did not refuse, by number."""
 
-    def observe(self, event: Event) -> None:
+    def apply(self, event: Event) -> None:
         """Keep track of the commands that the lab accepts."""
         match event.what:
             case CommandBegun(number, text):
@@ -167,7 +167,7 @@ async def _student_at(on: LessonLab, index: int) -> AsyncIterator[_Student]:
 
     def observe(event: Event) -> None:
         if student is not None:
-            student.observe(event)
+            student.apply(event)
 
     async with headless(on, observe=observe) as player:
         await player.run.go(index)

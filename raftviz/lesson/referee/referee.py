@@ -191,7 +191,7 @@ class Referee:
 
     # --- Events ------------------------------------------------------------------------------
 
-    def before(self, event: ev.Event) -> None:
+    def apply(self, event: ev.Event) -> None:
         """Take note of an event that is about to be applied to the view.
 
         The referee follows the student's commands, and keeps the cluster's past states so that it

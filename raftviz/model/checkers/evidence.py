@@ -47,7 +47,7 @@ class EvidenceLog:
         """The event in which each server last granted or denied a vote."""
         self._log_events: deque[Event] = deque(maxlen=KEPT_EVENTS)
 
-    def record(self, event: Event) -> None:
+    def apply(self, event: Event) -> None:
         """Keep the event if it is a change of a log, a won election or a vote."""
         what = event.what
         if isinstance(what, _LOG_EVENTS):

@@ -18,7 +18,8 @@ from raft.core.messages import (
 )
 from raft.core.value import value
 from raft.wire.frames import JsonMessage, PeerMessage
-from raftviz.model.maelstrom import is_accepted, paper_name_of
+from raftviz.model.maelstrom import is_accepted, rpc_of
+from raftviz.model.messages.rpc import Rpc
 from raftviz.model.server_view import ServerView
 from raftviz.model.view import ClusterView
 
@@ -113,10 +114,10 @@ def _program_ballots(candidate: ServerView, view: ClusterView) -> list[BallotSta
     for message, has_arrived in _recent_messages(view):
         if not isinstance(message, JsonMessage) or message.term < candidate.term:
             continue
-        name = paper_name_of(message)
-        if name == "RequestVote" and message.src == me and not has_arrived:
+        rpc = rpc_of(message)
+        if rpc is Rpc.REQUEST_VOTE and message.src == me and not has_arrived:
             seen.setdefault(message.dst, BallotState(message.dst, BallotStage.REQUEST_IN_FLIGHT))
-        elif name == "RequestVoteReply" and message.dst == me:
+        elif rpc is Rpc.REQUEST_VOTE_REPLY and message.dst == me:
             seen[message.src] = _ballot_in_reply(message, has_arrived=has_arrived)
     voters = voters_of(candidate, view)
     if me not in seen and me not in candidate.election.votes:
@@ -126,9 +127,9 @@ def _program_ballots(candidate: ServerView, view: ClusterView) -> list[BallotSta
 
 def _recent_messages(view: ClusterView) -> Iterator[tuple[PeerMessage, bool]]:
     """Yield the delivered messages, then those in flight, each with whether it has arrived."""
-    for landed in view.recent:
-        if landed.lost is None:
-            yield landed.flight.message, True
+    for ended in view.journal.recent:
+        if ended.is_delivered:
+            yield ended.message, True
     for flight in view.flights.values():
         yield flight.message, False
 

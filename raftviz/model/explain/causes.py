@@ -9,7 +9,7 @@ sender named in a server's event identifies the message that caused it.
 from __future__ import annotations
 
 from bisect import bisect_left
-from collections.abc import Iterator
+from collections.abc import Container, Iterator
 from dataclasses import dataclass, field
 
 from raft.core import events as core
@@ -19,7 +19,9 @@ from raft.machine.kv import Cas, Command, Delete, Put, Value
 from raft.wire.frames import JsonMessage, PeerMessage, ServerState
 from raftviz.model import events as ev
 from raftviz.model.key_value import commands_of
-from raftviz.model.maelstrom import CACHED, body_of, is_reply_to, paper_name_of
+from raftviz.model.maelstrom import CACHED, body_of, is_reply_to, rpc_of
+from raftviz.model.messages.journal import Journal, Transmission
+from raftviz.model.messages.rpc import FROM_LEADERS, REPLIES, Rpc
 from raftviz.model.server_view import LAB
 from raftviz.model.text.messages import MessageKind, kind_of
 from raftviz.model.view import ClusterView
@@ -28,7 +30,6 @@ NO_EVENT = 0
 """Stands for an event that is unknown or has not happened. Sequence numbers start at 1."""
 KEPT_CAUSES = 10_000
 """The number of recent events whose causes are always kept. Older ones are dropped in batches."""
-KEPT_MESSAGES = 3000
 KEPT_STEPS = 300
 KEPT_REQUESTS = 500
 _ELECTION_PRELUDE = 3
@@ -51,31 +52,6 @@ class CausalEvent:
 
 
 @dataclass(slots=True)
-class Transmission:
-    """The record of one message, from when it was sent until it was delivered or ``lost``."""
-
-    message_id: int
-    message: PeerMessage
-    text: str
-    routine: bool
-    """Whether the message is a heartbeat or the reply to one."""
-    sent: int
-    """The sequence number of the event that sent the message."""
-    left: float
-    due: float
-    ended: int = NO_EVENT
-    """The sequence number of the delivery or drop; 0 while the message is in flight."""
-    at: float = 0.0
-    """The simulated time, in seconds, at which the message was delivered or dropped."""
-    lost: ev.DropReason | None = None
-
-    @property
-    def is_delivered(self) -> bool:
-        """Whether the message has reached its receiver."""
-        return self.ended != NO_EVENT and self.lost is None
-
-
-@dataclass(slots=True)
 class _Instant:
     """The messages that ``arrived`` at one server at the simulated time ``at``.
 
@@ -89,24 +65,23 @@ class _Instant:
     @property
     def only_arrival(self) -> int:
         """The event that sent the message that arrived; 0 if none or several arrived."""
-        return self.arrived[0].sent if len(self.arrived) == 1 else NO_EVENT
+        return self.arrived[0].sent_in if len(self.arrived) == 1 else NO_EVENT
 
 
-_FROM_LEADER = (msg.AppendEntries, msg.InstallSnapshot)
-_TRIGGERS: dict[type, tuple[str | None, tuple[type, ...]]] = {
-    core.VoteCast: ("candidate", (msg.RequestVote,)),
-    core.PreVoteCast: ("candidate", (msg.RequestPreVote,)),
-    core.VoteReceived: ("voter", (msg.RequestVoteReply,)),
-    core.PreVoteReceived: ("voter", (msg.RequestPreVoteReply,)),
-    core.ProgressChanged: ("follower", (msg.AppendEntriesReply, msg.InstallSnapshotReply)),
-    core.EntriesAppended: (None, _FROM_LEADER),
-    core.EntriesTruncated: (None, _FROM_LEADER),
-    core.SnapshotInstalled: (None, _FROM_LEADER),
-    core.CommitAdvanced: (None, _FROM_LEADER),
+_TRIGGERS: dict[type, tuple[str | None, Container[Rpc | None]]] = {
+    core.VoteCast: ("candidate", (Rpc.REQUEST_VOTE,)),
+    core.PreVoteCast: ("candidate", (Rpc.REQUEST_PRE_VOTE,)),
+    core.VoteReceived: ("voter", (Rpc.REQUEST_VOTE_REPLY,)),
+    core.PreVoteReceived: ("voter", (Rpc.REQUEST_PRE_VOTE_REPLY,)),
+    core.ProgressChanged: ("follower", (Rpc.APPEND_ENTRIES_REPLY, Rpc.INSTALL_SNAPSHOT_REPLY)),
+    core.EntriesAppended: (None, FROM_LEADERS),
+    core.EntriesTruncated: (None, FROM_LEADERS),
+    core.SnapshotInstalled: (None, FROM_LEADERS),
+    core.CommitAdvanced: (None, FROM_LEADERS),
 }
-"""Maps a type of server event to the message types that can cause it.
+"""Maps a type of server event to the RPCs that can cause it.
 
-Each value is (the event's field that names the message's sender or None, the message types).
+Each value is (the event's field that names the message's sender or None, the RPCs).
 """
 _CHAINED = (
     core.RoleChanged,
@@ -128,13 +103,6 @@ _ANSWERED = (
     core.SnapshotInstalled,
 )
 """The event types that a server emits while handling a request, and that cause its reply."""
-_REPLIES = (
-    msg.RequestVoteReply,
-    msg.RequestPreVoteReply,
-    msg.AppendEntriesReply,
-    msg.InstallSnapshotReply,
-    msg.ReadIndexReply,
-)
 _ROUTINE = (
     ev.MessageDelivered,
     core.Applied,
@@ -154,18 +122,7 @@ _STEPS = (
     ev.ServerPaused,
     ev.ServerResumed,
 )
-_PAPER_TYPES: dict[str, type] = {
-    "RequestPreVote": msg.RequestPreVote,
-    "RequestPreVoteReply": msg.RequestPreVoteReply,
-    "RequestVote": msg.RequestVote,
-    "RequestVoteReply": msg.RequestVoteReply,
-    "AppendEntries": msg.AppendEntries,
-    "AppendEntriesReply": msg.AppendEntriesReply,
-    "InstallSnapshot": msg.InstallSnapshot,
-    "InstallSnapshotReply": msg.InstallSnapshotReply,
-}
-"""The class of message for each name that ``paper_name_of`` returns."""
-_PROMPTS = (msg.RequestPreVoteReply, JsonMessage)
+_PROMPTS = (Rpc.REQUEST_PRE_VOTE_REPLY, None)
 """The messages that can make a program start an election: a pre-vote, or an unknown type."""
 _SPONTANEOUS = (
     core.RoleReason.STARTED,
@@ -180,12 +137,12 @@ class Causes:
     """A record of the latest events, oldest first, each linked to the event that caused it."""
 
     events: list[CausalEvent] = field(default_factory=list)
-    messages: list[Transmission] = field(default_factory=list)
     steps: list[CausalEvent] = field(default_factory=list)
     """The events in which a process or a role changes, or a leader appends or commits."""
     crashes: dict[ServerId, int] = field(default_factory=dict)
     """The sequence number of each server's latest unexpected exit."""
-    _in_flight: dict[int, Transmission] = field(default_factory=dict)
+    notable: set[int] = field(default_factory=set)
+    """The ids of the journal's messages, except heartbeats and the replies that changed nothing."""
     _instants: dict[ServerId, _Instant] = field(default_factory=dict)
     _delivered: dict[ServerId, Transmission] = field(default_factory=dict)
     """The latest message that each server received."""
@@ -210,19 +167,22 @@ class Causes:
 
     def apply(self, event: ev.Event, view: ClusterView, text: str) -> None:
         """Record an event with its description ``text``; ``view`` is the cluster just before it."""
+        if len(self.events) > 2 * KEPT_CAUSES:
+            del self.events[:KEPT_CAUSES]
+            self.notable &= {known.flight.message_id for known in view.journal.messages}
         what = event.what
         server = event.source
+        in_flight = view.journal.in_flight
         match what:
-            case ev.MessageSent(number, message, due):
+            case ev.MessageSent(number, message):
                 cause = self._send_cause(message, event.virtual_time, view)
                 server = message.src
-                self._send(number, message, event, due, text, cause)
+                self._classify(number, message, cause)
             case ev.MessageDelivered(number) | ev.MessageDropped(number):
-                cause, server = self._end(number, event)
-            case ev.MessageDuplicated(number, copy, due) if number in self._in_flight:
-                transmission = self._in_flight[number]
-                cause = transmission.sent
-                self._send(copy, transmission.message, event, due, transmission.text, cause)
+                cause, server = self._end(in_flight.get(number), event)
+            case ev.MessageDuplicated(number, copy) if number in in_flight:
+                cause = in_flight[number].sent_in
+                self._classify(copy, in_flight[number].message, cause)
             case ev.OperationInvoked() | ev.OperationReturned():
                 cause = self._operation_cause(what, event)
             case _ if server:
@@ -239,8 +199,6 @@ class Causes:
             self.steps.append(node)
             if len(self.steps) > 2 * KEPT_STEPS:
                 del self.steps[:KEPT_STEPS]
-        if len(self.events) > 2 * KEPT_CAUSES:
-            del self.events[:KEPT_CAUSES]
 
     def _is_leader_step(self, node: CausalEvent) -> bool:
         """Return whether the event is an append or a commit by a leader."""
@@ -283,41 +241,30 @@ class Causes:
 
     # --- Messages ----------------------------------------------------------------------------
 
-    def _send(
-        self, number: int, message: PeerMessage, event: ev.Event, due: float, text: str, cause: int
-    ) -> None:
-        """Record that the message ``number`` is in flight because of the event ``cause``."""
+    def _classify(self, number: int, message: PeerMessage, cause: int) -> None:
+        """Note whether the message ``number``, which the event ``cause`` has sent, is notable."""
         kind = kind_of(message)
-        routine = kind is MessageKind.HEARTBEAT
+        is_routine = kind is MessageKind.HEARTBEAT
         if kind in (MessageKind.APPEND_OK, MessageKind.APPEND_REPLY):
             answered = self.find(cause)
-            routine = answered is None or _is_routine_request(answered.what)
-        transmission = Transmission(
-            number, message, text, routine, sent=event.sequence, left=event.virtual_time, due=due
-        )
-        self._in_flight[number] = transmission
-        self.messages.append(transmission)
-        if len(self.messages) > 2 * KEPT_MESSAGES:
-            del self.messages[:KEPT_MESSAGES]
+            is_routine = answered is None or _is_routine_request(answered.what)
+        if not is_routine:
+            self.notable.add(number)
 
-    def _end(self, number: int, event: ev.Event) -> tuple[int, ServerId]:
+    def _end(self, transmission: Transmission | None, event: ev.Event) -> tuple[int, ServerId]:
         """Record a delivery or drop. Return the event that sent the message, and the receiver."""
-        transmission = self._in_flight.pop(number, None)
         if transmission is None:
             return NO_EVENT, LAB
-        transmission.ended = event.sequence
-        transmission.at = event.virtual_time
         src, dst = transmission.message.src, transmission.message.dst
         if isinstance(event.what, ev.MessageDropped):
-            transmission.lost = event.what.reason
             self._first_drops.setdefault((src, dst), event.sequence)
-            return transmission.sent, dst
+            return transmission.sent_in, dst
         self._first_drops.pop((src, dst), None)
         self._delivered[dst] = transmission
         self._instant(dst, event.virtual_time).arrived.append(transmission)
-        if _type_of(transmission.message) not in _REPLIES:
-            self._answers[dst, src] = transmission.sent
-        return transmission.sent, dst
+        if rpc_of(transmission.message) not in REPLIES:
+            self._answers[dst, src] = transmission.sent_in
+        return transmission.sent_in, dst
 
     def _instant(self, server: ServerId, at: float, slack: float = 0.0) -> _Instant:
         instant = self._instants.get(server)
@@ -326,9 +273,9 @@ class Causes:
         return instant
 
     def _send_cause(self, message: PeerMessage, at: float, view: ClusterView) -> int:
-        if view.settings.real_time and (request := self._request_named_by(message)):
+        if view.settings.real_time and (request := _request_named_by(message, view.journal)):
             return request
-        if _type_of(message) in _REPLIES:
+        if rpc_of(message) in REPLIES:
             return self._answers.get((message.src, message.dst), NO_EVENT)
         latest_append = self._appended.get(message.src)
         if isinstance(message, msg.AppendEntries) and message.entries and latest_append:
@@ -340,17 +287,7 @@ class Causes:
             return NO_EVENT
         if instant.latest_cause:
             return instant.latest_cause
-        return instant.only_arrival if _type_of(message) is JsonMessage else NO_EVENT
-
-    def _request_named_by(self, reply: PeerMessage) -> int:
-        """Return the event that sent the request in a program's ``in_reply_to``; 0 if unknown."""
-        if not isinstance(reply, JsonMessage) or "in_reply_to" not in body_of(reply):
-            return NO_EVENT
-        for transmission in reversed(self.messages[-CACHED:]):  # older ones would be parsed again
-            request = transmission.message
-            if isinstance(request, JsonMessage) and is_reply_to(request, reply):
-                return transmission.sent
-        return NO_EVENT
+        return instant.only_arrival if rpc_of(message) is None else NO_EVENT
 
     # --- Servers -----------------------------------------------------------------------------
 
@@ -368,9 +305,9 @@ class Causes:
         if view.settings.real_time and not instant.arrived and server in self._delivered:
             trigger = _find_trigger(what, [self._delivered[server]])  # a slow program
         if isinstance(what, core.MessageIgnored):
-            return trigger.sent if trigger else NO_EVENT
-        first_arrival = instant.arrived[0].sent if instant.arrived else NO_EVENT
-        cause = trigger.sent if trigger else (instant.latest_cause or first_arrival)
+            return trigger.sent_in if trigger else NO_EVENT
+        first_arrival = instant.arrived[0].sent_in if instant.arrived else NO_EVENT
+        cause = trigger.sent_in if trigger else (instant.latest_cause or first_arrival)
         if isinstance(what, core.RoleChanged | ev.RoleGuessed):
             if (reason := _reason_of(what, instant)) in _SPONTANEOUS:
                 cause = self._timeout_cause(server, reason, view)
@@ -397,7 +334,7 @@ class Causes:
         if isinstance(what, _CHAINED) and (trigger or not _is_own_vote(event)):
             instant.latest_cause = event.sequence
         elif trigger is not None:
-            instant.latest_cause = trigger.sent
+            instant.latest_cause = trigger.sent_in
 
     def _adopt(self, server: ServerId, event: ev.Event) -> None:
         """Make an election the cause of the events that just preceded it, such as the new term."""
@@ -471,6 +408,17 @@ class Causes:
         return LAB
 
 
+def _request_named_by(reply: PeerMessage, journal: Journal) -> int:
+    """Return the event that sent the request in a program's ``in_reply_to``; 0 if unknown."""
+    if not isinstance(reply, JsonMessage) or "in_reply_to" not in body_of(reply):
+        return NO_EVENT
+    for transmission in reversed(journal.messages[-CACHED:]):  # older ones would be parsed again
+        request = transmission.message
+        if isinstance(request, JsonMessage) and is_reply_to(request, reply):
+            return transmission.sent_in
+    return NO_EVENT
+
+
 def _command_of(write: ev.OperationInvoked) -> Command:
     """Return the command that a client's write adds to the log."""
     if write.kind is ev.OperationKind.PUT:
@@ -490,12 +438,6 @@ def _is_own_vote(event: ev.Event) -> bool:
     return isinstance(what, core.VoteReceived | core.PreVoteReceived) and what.voter == event.source
 
 
-def _type_of(message: PeerMessage) -> type:
-    """Return a message's class, or the class that a program's JSON message stands for."""
-    name = paper_name_of(message) if isinstance(message, JsonMessage) else None
-    return _PAPER_TYPES[name] if name else type(message)
-
-
 def _is_routine_request(what: ev.Payload) -> bool:
     """Return whether the event that an acknowledgement answers is a request without effect."""
     match what:
@@ -508,7 +450,7 @@ def _reason_of(what: core.RoleChanged | ev.RoleGuessed, instant: _Instant) -> co
     """Return why a role changed. A program campaigns on a timeout, unless it was prompted."""
     if isinstance(what, core.RoleChanged) and what.reason is not core.RoleReason.REPORTED:
         return what.reason
-    is_prompted = any(_type_of(arrival.message) in _PROMPTS for arrival in instant.arrived)
+    is_prompted = any(rpc_of(arrival.message) in _PROMPTS for arrival in instant.arrived)
     is_timeout = what.role is core.Role.CANDIDATE and not is_prompted
     return core.RoleReason.ELECTION_TIMEOUT if is_timeout else core.RoleReason.REPORTED
 
@@ -525,4 +467,4 @@ def _triggers(message: PeerMessage, what: ev.Payload) -> bool:
         case core.TermChanged(term) | core.RoleChanged(core.Role.FOLLOWER, term):
             return message.term == term
     sender, kinds = _TRIGGERS.get(type(what), (None, ()))
-    return _type_of(message) in kinds and (sender is None or getattr(what, sender) == message.src)
+    return rpc_of(message) in kinds and (sender is None or getattr(what, sender) == message.src)

@@ -22,6 +22,7 @@ from raftviz.model.explain.statement import (
     rules_for,
     share_text,
 )
+from raftviz.model.messages.rpc import Rpc
 from raftviz.model.presentation import Weight
 from raftviz.model.server_view import ServerView
 from raftviz.model.view import ClusterView
@@ -192,9 +193,10 @@ def _serves_load(leader: ServerView, view: ClusterView) -> bool:
 def _is_silent(leader: ServerView, view: ClusterView) -> bool:
     """Return whether the leader has sent nothing lately, as far as the known messages go back."""
     since = view.time - MISSED_HEARTBEATS * view.settings.heartbeat_interval / leader.host.clock
-    if not view.recent or view.recent[0].at > since:
+    recent = view.journal.recent
+    if not recent or recent[0].ended_at > since:
         return False
-    landed = (arrival.flight for arrival in reversed(view.recent))
+    landed = (ended.flight for ended in reversed(recent))
     flights = chain(view.flights.values(), landed)
     return not any(flight.src == leader.id and flight.sent >= since for flight in flights)
 
@@ -202,7 +204,7 @@ def _is_silent(leader: ServerView, view: ClusterView) -> bool:
 def _effect_of_heartbeats(leader: ServerView, view: ClusterView) -> str:
     unreliable = []
     for voter in voters_of(leader, view):
-        link = rules_for("AppendEntries", leader.id, voter, view)
+        link = rules_for(Rpc.APPEND_ENTRIES, leader.id, voter, view)
         if link.held or link.loss:
             unreliable.append(voter)
     if unreliable:

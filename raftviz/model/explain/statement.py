@@ -10,6 +10,7 @@ from raft.core.messages import ServerId
 from raft.core.value import value
 from raftviz.model.explain.ballots import electorates
 from raftviz.model.link_rules import LinkRules
+from raftviz.model.messages.rpc import REPLY_TO, Rpc
 from raftviz.model.presentation import Weight
 from raftviz.model.server_view import ServerView
 from raftviz.model.view import ClusterView
@@ -93,10 +94,10 @@ def is_cut_off(other: ServerId, server: ServerView, view: ClusterView) -> bool:
 
     Messages that are only held can pass.
     """
-    request = "AppendEntries" if server.role is Role.LEADER else "RequestVote"
+    request = Rpc.APPEND_ENTRIES if server.role is Role.LEADER else Rpc.REQUEST_VOTE
     if _is_broken(rules_for(request, server.id, other, view)):
         return True
-    return _is_broken(rules_for(f"{request}Reply", other, server.id, view))
+    return _is_broken(rules_for(REPLY_TO[request], other, server.id, view))
 
 
 def _is_broken(link: LinkRules) -> bool:

@@ -49,12 +49,12 @@ def cause_of(causes: Causes, origin: CausalEvent, view: ClusterView) -> tuple[Se
     if isinstance(origin.what, ev.MessageDelivered):
         delivered = (
             transmission.message
-            for transmission in causes.messages
-            if transmission.ended == origin.event
+            for transmission in view.journal.ended
+            if transmission.ended_in == origin.event
         )
         summary += [f"  {message_text(message)}" for message in delivered]
     else:
-        summary += _suspect_lines(_suspects(causes, origin, server, view))
+        summary += _suspect_lines(_suspects(origin, server, view))
     return server, [*summary, "", f"Everything that S{server} does at this instant:", *turn]
 
 
@@ -62,7 +62,7 @@ def turn_of(causes: Causes, origin: CausalEvent, view: ClusterView) -> tuple[Ser
     """Return the server in whose turn an event arose (0 if unknown), and that turn as lines."""
     server, at = _actor(causes, origin)
     since = _start_of_turn(at, view)
-    lines = _arrivals(causes, server, since, at)
+    lines = _arrivals(view, server, since, at)
     if server and not lines:
         lines.append(f"S{server} receives no message from another server at this instant")
     for node in causes.events:
@@ -79,11 +79,11 @@ def _start_of_turn(at: float, view: ClusterView) -> float:
     return at - REAL_TIME_SLACK if view.settings.real_time else at
 
 
-def _arrivals(causes: Causes, server: ServerId, since: float, until: float) -> list[str]:
+def _arrivals(view: ClusterView, server: ServerId, since: float, until: float) -> list[str]:
     """Return the lines for the programs' messages that reached a server between two times."""
     lines = []
-    for transmission in causes.messages:
-        is_in_turn = transmission.message.dst == server and since <= transmission.at <= until
+    for transmission in view.journal.messages:
+        is_in_turn = transmission.message.dst == server and since <= transmission.ended_at <= until
         if transmission.is_delivered and is_in_turn:
             lines += _received(transmission.message)
     return lines
@@ -135,15 +135,13 @@ def _is_worth_listing(node: CausalEvent) -> bool:
     return True
 
 
-def _suspects(
-    causes: Causes, origin: CausalEvent, server: ServerId, view: ClusterView
-) -> list[PeerMessage]:
+def _suspects(origin: CausalEvent, server: ServerId, view: ClusterView) -> list[PeerMessage]:
     """Return the messages that ``server`` had just received, and that can explain ``origin``."""
     since = _start_of_turn(origin.at, view)
     suspects = []
-    for transmission in sorted(causes.messages, key=lambda transmission: transmission.ended):
-        was_delivered = transmission.is_delivered and transmission.ended < origin.event
-        is_in_turn = transmission.message.dst == server and transmission.at >= since
+    for transmission in view.journal.ended:
+        was_delivered = transmission.is_delivered and transmission.ended_in < origin.event
+        is_in_turn = transmission.message.dst == server and transmission.ended_at >= since
         if was_delivered and is_in_turn and _can_cause(transmission.message, origin.what):
             suspects.append(transmission.message)
     return suspects

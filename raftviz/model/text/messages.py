@@ -5,30 +5,23 @@ from __future__ import annotations
 import enum
 import json
 from functools import lru_cache
-from typing import assert_never
 
 from raft.core.messages import (
     Appended,
     AppendEntries,
     AppendEntriesReply,
     Granted,
-    InstallSnapshot,
-    InstallSnapshotReply,
     Message,
-    ReadIndex,
-    ReadIndexReply,
-    RequestPreVote,
     RequestPreVoteReply,
-    RequestVote,
     RequestVoteReply,
     ServerId,
-    TimeoutNow,
 )
 from raft.core.words import entries_text, message_line
 from raft.printable import printable
 from raft.wire.frames import JsonMessage, PeerMessage
 from raftviz.model import events as ev
 from raftviz.model import maelstrom
+from raftviz.model.messages.rpc import Rpc
 from raftviz.model.presentation import Sentence
 from raftviz.model.text.nouns import plural
 from raftviz.model.words.servers import servers_text
@@ -75,67 +68,49 @@ class MessageKind(enum.Enum):
 VOTE_REQUESTS = MessageKind.REQUEST_VOTE, MessageKind.REQUEST_PRE_VOTE
 """The kinds of message that ask for a vote or a pre-vote."""
 
-_JSON_KINDS: dict[tuple[str | None, bool | None], MessageKind] = {
-    ("RequestVote", None): MessageKind.REQUEST_VOTE,
-    ("RequestVoteReply", None): MessageKind.VOTE_REPLY,
-    ("RequestVoteReply", True): MessageKind.VOTE_GRANTED,
-    ("RequestVoteReply", False): MessageKind.VOTE_REFUSED,
-    ("RequestPreVote", None): MessageKind.REQUEST_PRE_VOTE,
-    ("RequestPreVoteReply", None): MessageKind.PRE_VOTE_REPLY,
-    ("RequestPreVoteReply", True): MessageKind.PRE_VOTE_GRANTED,
-    ("RequestPreVoteReply", False): MessageKind.PRE_VOTE_REFUSED,
-    ("AppendEntries", None): MessageKind.APPEND,
-    ("AppendEntriesReply", None): MessageKind.APPEND_REPLY,
-    ("AppendEntriesReply", True): MessageKind.APPEND_OK,
-    ("AppendEntriesReply", False): MessageKind.APPEND_REFUSED,
-    ("InstallSnapshot", None): MessageKind.SNAPSHOT,
-    ("InstallSnapshotReply", None): MessageKind.SNAPSHOT_OK,
+_KINDS: dict[tuple[Rpc | None, bool | None], MessageKind] = {
+    (Rpc.REQUEST_VOTE, None): MessageKind.REQUEST_VOTE,
+    (Rpc.REQUEST_VOTE_REPLY, None): MessageKind.VOTE_REPLY,
+    (Rpc.REQUEST_VOTE_REPLY, True): MessageKind.VOTE_GRANTED,
+    (Rpc.REQUEST_VOTE_REPLY, False): MessageKind.VOTE_REFUSED,
+    (Rpc.REQUEST_PRE_VOTE, None): MessageKind.REQUEST_PRE_VOTE,
+    (Rpc.REQUEST_PRE_VOTE_REPLY, None): MessageKind.PRE_VOTE_REPLY,
+    (Rpc.REQUEST_PRE_VOTE_REPLY, True): MessageKind.PRE_VOTE_GRANTED,
+    (Rpc.REQUEST_PRE_VOTE_REPLY, False): MessageKind.PRE_VOTE_REFUSED,
+    (Rpc.APPEND_ENTRIES, None): MessageKind.APPEND,
+    (Rpc.APPEND_ENTRIES_REPLY, None): MessageKind.APPEND_REPLY,
+    (Rpc.APPEND_ENTRIES_REPLY, True): MessageKind.APPEND_OK,
+    (Rpc.APPEND_ENTRIES_REPLY, False): MessageKind.APPEND_REFUSED,
+    (Rpc.INSTALL_SNAPSHOT, None): MessageKind.SNAPSHOT,
+    (Rpc.INSTALL_SNAPSHOT_REPLY, None): MessageKind.SNAPSHOT_OK,
+    (Rpc.READ_INDEX, None): MessageKind.READ_INDEX,
+    (Rpc.READ_INDEX_REPLY, None): MessageKind.READ_INDEX_OK,
+    (Rpc.TIMEOUT_NOW, None): MessageKind.TIMEOUT_NOW,
 }
-"""The kind of a program's message, by its name in the paper and its outcome, if it states one."""
+"""The kind of a message, by its RPC and whether it reports a success, if it says."""
 
 
 def kind_of(message: PeerMessage) -> MessageKind:
     """Classify a message for display."""
     match message:
-        case AppendEntries():
-            return MessageKind.APPEND if message.entries else MessageKind.HEARTBEAT
-        case AppendEntriesReply():
-            is_appended = isinstance(message.outcome, Appended)
-            return MessageKind.APPEND_OK if is_appended else MessageKind.APPEND_REFUSED
+        case AppendEntries() if not message.entries:
+            return MessageKind.HEARTBEAT
         case JsonMessage():
             return _json_kind(message)
-        case RequestVote():
-            return MessageKind.REQUEST_VOTE
-        case RequestVoteReply():
-            is_granted = isinstance(message.outcome, Granted)
-            return MessageKind.VOTE_GRANTED if is_granted else MessageKind.VOTE_REFUSED
-        case RequestPreVote():
-            return MessageKind.REQUEST_PRE_VOTE
-        case RequestPreVoteReply():
-            is_granted = isinstance(message.outcome, Granted)
-            return MessageKind.PRE_VOTE_GRANTED if is_granted else MessageKind.PRE_VOTE_REFUSED
-        case TimeoutNow():
-            return MessageKind.TIMEOUT_NOW
-        case InstallSnapshot():
-            return MessageKind.SNAPSHOT
-        case InstallSnapshotReply():
-            return MessageKind.SNAPSHOT_OK
-        case ReadIndex():
-            return MessageKind.READ_INDEX
-        case ReadIndexReply():
-            return MessageKind.READ_INDEX_OK
-        case _:
-            assert_never(message)
+        case AppendEntriesReply() | RequestVoteReply() | RequestPreVoteReply():
+            is_success = isinstance(message.outcome, (Appended, Granted))
+            return _KINDS[maelstrom.rpc_of(message), is_success]
+    return _KINDS[maelstrom.rpc_of(message), None]
 
 
 @lru_cache(maxsize=maelstrom.CACHED)
 def _json_kind(message: JsonMessage) -> MessageKind:
     """Classify a Maelstrom program's message by its type and the outcome that it states."""
-    name = maelstrom.paper_name_of(message)
-    if name == "AppendEntries" and maelstrom.entry_count(message) == 0:
+    rpc = maelstrom.rpc_of(message)
+    if rpc is Rpc.APPEND_ENTRIES and maelstrom.entry_count(message) == 0:
         return MessageKind.HEARTBEAT
-    without_outcome = _JSON_KINDS.get((name, None), MessageKind.OTHER)
-    return _JSON_KINDS.get((name, maelstrom.is_accepted(message)), without_outcome)
+    without_outcome = _KINDS.get((rpc, None), MessageKind.OTHER)
+    return _KINDS.get((rpc, maelstrom.is_accepted(message)), without_outcome)
 
 
 def entries_in(message: PeerMessage) -> int:

@@ -14,7 +14,8 @@ from raftviz.commands.clients import Cas, ClientCommand, Delete, Get, Put
 from raftviz.commands.language import try_parse
 from raftviz.model.events import OperationKind, Outcome
 from raftviz.model.explain.clients.requests import missed_write
-from raftviz.model.view import Flight, OperationView, RequestFlight
+from raftviz.model.messages.journal import Flight
+from raftviz.model.view import OperationView, RequestFlight
 from raftviz.model.words.durations import duration_text
 from raftviz.model.words.servers import end_text
 from raftviz.tui.draw.canvas import Canvas, Piece, width_of, width_of_pieces

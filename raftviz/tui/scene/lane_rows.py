@@ -14,7 +14,7 @@ from dataclasses import dataclass, field
 from enum import Enum, auto
 from typing import NamedTuple
 
-from raftviz.model.explain.causes import Transmission
+from raftviz.model.messages.journal import Transmission
 from raftviz.tui.state.messages import Look
 
 SLOTS_PER_LANE = 3
@@ -42,18 +42,18 @@ class LanePassage(NamedTuple):
     @property
     def event(self) -> int:
         """The sequence number of the event that sent the message."""
-        return self.transmission.sent
+        return self.transmission.sent_in
 
     @property
     def fate(self) -> Fate:
         if self.transmission.is_delivered:
             return Fate.DELIVERED
-        return Fate.LOST if self.transmission.ended else Fate.IN_FLIGHT
+        return Fate.LOST if self.transmission.ending else Fate.IN_FLIGHT
 
     @property
     def is_instant(self) -> bool:
         """Whether the wire ends at the instant at which it starts, and so lies in one row."""
-        return self.until <= self.transmission.left
+        return self.until <= self.transmission.flight.sent
 
     @property
     def forward(self) -> int:
@@ -139,7 +139,7 @@ class DiagramRows:
         leaving: dict[float, _Lines] = defaultdict(_Lines)
         arriving: dict[float, _Lines] = defaultdict(_Lines)
         for passage in passages:
-            _add_runs(passage, leaving[passage.transmission.left], arriving[passage.until])
+            _add_runs(passage, leaving[passage.transmission.flight.sent], arriving[passage.until])
         rows = cls(moments)
         for at in moments:
             top = rows.height

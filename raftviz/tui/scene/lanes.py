@@ -23,8 +23,9 @@ from raft.core import events as core
 from raft.core.messages import EntryKind, ServerId
 from raft.wire.frames import ServerState
 from raftviz.model import events as ev
-from raftviz.model.explain.causes import CausalEvent, Transmission
+from raftviz.model.explain.causes import CausalEvent
 from raftviz.model.key_value import command_text
+from raftviz.model.messages.journal import Transmission
 from raftviz.model.server_view import ServerView
 from raftviz.model.view import ClusterView
 from raftviz.model.words.durations import duration_text
@@ -186,7 +187,7 @@ class Lanes:
             message = transmission.message
             if message.src in lanes and message.dst in lanes:
                 look = look_of(message, _NO_PROGRESS)
-                until = transmission.at if transmission.ended else self.now
+                until = transmission.ended_at if transmission.ending else self.now
                 yield LanePassage(transmission, look, lanes[message.src], lanes[message.dst], until)
 
     def _labels_of(self, steps: Iterable[CausalEvent], settings: ev.LabStarted) -> Iterator[_Label]:

@@ -14,8 +14,8 @@ from textual.containers import Vertical, VerticalScroll
 from textual.widgets import OptionList, Static
 
 from raft.wire.frames import JsonMessage
+from raftviz.model.messages.journal import Flight
 from raftviz.model.text.messages import message_text
-from raftviz.model.view import Flight
 from raftviz.model.words.durations import duration_text
 from raftviz.tui.scene.offers.menus import OfMessage, obstacle_of
 from raftviz.tui.scene.offers.message_fields import fields_of, heading_of
@@ -232,7 +232,7 @@ def _to_keep(state: ScreenState, clicked_id: int | None) -> list[Flight]:
     view = state.view
     flights = sorted(view.flights.values(), key=arrival)
     if not flights:
-        flights = [landed.flight for landed in view.recent][-MAX_RECENT:]
+        flights = [ended.flight for ended in view.journal.ended[-MAX_RECENT:]]
     clicked = None if clicked_id is None else view.flight(clicked_id)
     if clicked is not None and clicked not in flights:
         flights.insert(0, clicked)

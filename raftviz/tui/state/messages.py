@@ -31,8 +31,9 @@ from raftviz.model.events import (
 )
 from raftviz.model.key_value import command_text, is_placeholder
 from raftviz.model.maelstrom import body_of
+from raftviz.model.messages.journal import Flight
 from raftviz.model.text.messages import MessageKind, entries_in, kind_of
-from raftviz.model.view import ClusterView, Flight, RequestFlight
+from raftviz.model.view import ClusterView, RequestFlight
 
 LINGER = 0.8
 """The real seconds that a message stays visible after it is dropped or, unless it could be followed

@@ -181,7 +181,7 @@ class Moment:
         return max(now - self._seen, 0.0) / min(self.pace.rate, FULL_SPEED)
 
     def _apply(self, event: Event, shown_at: float) -> None:
-        """Pass one event to every part of the moment. Most parts need the view before the event.
+        """Pass one event to every part of the moment.
 
         While a lesson conceals faults, a message that a fault dropped vanishes without a trace.
         """
@@ -211,8 +211,9 @@ class Moment:
         self.pacer.apply(event, view)
         if isinstance(event.what, ClockChanged) and _differ_in_rate(event.what, view.clock):
             self.rate_changed_in = event.sequence
-        view.apply(event)
         self.roles.apply(event, view)
+        view.apply(event)
+        self.roles.settle(view)
         self._record_commits(event)
 
     def _skips_placeholder(self, event: Event, what: OperationInvoked | OperationReturned) -> bool:

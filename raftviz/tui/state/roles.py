@@ -64,19 +64,25 @@ class RoleHistory:
         self._anchors: list[_Anchor] = []
         self._anchor_gap = FIRST_ANCHOR_GAP
         self._next_anchor = 0.0
+        self._changed: ServerId | None = None
+        """The server whose phase or term the latest event may have changed."""
 
     def apply(self, event: ev.Event, view: ClusterView) -> None:
-        """Record an event's time, and any change of a server's role or term, for the timeline.
-
-        ``view`` is the state after the event.
-        """
-        if view.time >= self._next_anchor:
-            self._anchor(view.time, event.sequence)
+        """Record an event's time. A change of role or term counts from the following ``settle``."""
+        now = max(view.time, event.virtual_time)
+        if now >= self._next_anchor:
+            self._anchor(now, event.sequence)
         what = event.what
         if type(what) in _FROM_SERVER:
-            self._record(event.source, view)
+            self._changed = event.source
         elif isinstance(what, _ABOUT_SERVER):
-            self._record(what.server, view)
+            self._changed = what.server
+
+    def settle(self, view: ClusterView) -> None:
+        """Record the latest event's change, now that ``view`` has applied it."""
+        if self._changed is not None:
+            self._record(self._changed, view)
+            self._changed = None
 
     def event_at(self, time: float) -> int | None:
         """Return the number of an event shortly before ``time``; None if none is known."""

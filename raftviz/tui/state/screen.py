@@ -13,9 +13,10 @@ from raftviz.diagnosis.stalls.stall import ClusterStall
 from raftviz.model.events import Event, LabStarted
 from raftviz.model.explain.decisions import Decisions
 from raftviz.model.explain.statement import Statement
+from raftviz.model.messages.journal import Flight
 from raftviz.model.server_view import ServerView
 from raftviz.model.text.values import program_warnings
-from raftviz.model.view import ClusterView, Flight
+from raftviz.model.view import ClusterView
 from raftviz.tui.draw.canvas import Canvas
 from raftviz.tui.draw.theme import DARK, Palette
 from raftviz.tui.state.caption import Caption

@@ -11,8 +11,8 @@ from textual.message import Message
 
 from raft.core.messages import EntryKind, ServerId
 from raftviz.model.key_value import command_text
+from raftviz.model.messages.journal import Flight
 from raftviz.model.server_view import ServerView
-from raftviz.model.view import Flight
 from raftviz.script.example import Example
 from raftviz.tui.draw.canvas import Canvas, Span
 from raftviz.tui.draw.theme import Palette

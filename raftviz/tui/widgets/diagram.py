@@ -18,10 +18,13 @@ from raft.core.messages import Entry, ServerId
 from raft.printable import printable
 from raft.wire.frames import JsonMessage, PeerMessage
 from raftviz.model import events as ev
-from raftviz.model.explain.causes import CausalEvent, Transmission
+from raftviz.model.explain.causes import CausalEvent
 from raftviz.model.key_value import command_text
+from raftviz.model.messages.journal import Transmission
+from raftviz.model.text.messages import message_text
 from raftviz.tui.draw.canvas import Canvas, Piece
 from raftviz.tui.scene.lanes import Lanes, labels_for, time_text
+from raftviz.tui.state.concealment import is_injected_loss
 from raftviz.tui.state.screen import ScreenState
 from raftviz.tui.widgets.panel import Panel
 
@@ -92,7 +95,7 @@ class Diagram(Panel):
 
         The selected event need not be a message, so the count starts from its neighbours.
         """
-        shown = [transmission.sent for transmission in self._transmissions()]  # sequence numbers
+        shown = [transmission.sent_in for transmission in self._transmissions()]  # sequence numbers
         if not shown:
             return
         if not self._selected:
@@ -133,7 +136,7 @@ class Diagram(Panel):
     def _transmissions(self) -> list[Transmission]:
         """Return the messages near the selected event that pass the filters."""
         state = self.state
-        messages = state.shown.causes.messages
+        messages = state.view.journal.messages
         filters = (
             state.display.search,
             state.selection.chosen,
@@ -145,7 +148,7 @@ class Diagram(Panel):
             return self._found
         if self._selected:
             split = bisect_right(
-                messages, self._selected, key=lambda transmission: transmission.sent
+                messages, self._selected, key=lambda transmission: transmission.sent_in
             )
         else:
             split = len(messages)
@@ -160,14 +163,17 @@ class Diagram(Panel):
 
         Routine messages, such as heartbeats, pass only in verbose mode or when selected.
         """
+        moment = self.state.shown
+        if moment.conceals and transmission.ending and is_injected_loss(transmission.ending.what):
+            return False
         is_listed = (
             self.state.display.verbose
-            or not transmission.routine
-            or transmission.sent == self._selected
+            or transmission.flight.message_id in moment.causes.notable
+            or transmission.sent_in == self._selected
         )
-        return is_listed and self._matches(
-            transmission.text, transmission.message.src, transmission.message.dst
-        )
+        message = transmission.message
+        text = message_text(message) if self.state.display.search else ""
+        return is_listed and self._matches(text, message.src, message.dst)
 
     def _matches(self, text: str, *servers: ServerId) -> bool:
         """Return whether an event involves the chosen server and matches the search."""
@@ -222,7 +228,7 @@ class Diagram(Panel):
 
     def _empty_text(self) -> str:
         """Return why the diagram has nothing to show."""
-        if not self.state.shown.causes.messages:
+        if not self.state.view.journal.messages:
             return "no message has been sent since this view opened"
         if self.state.display.search:
             return f"nothing matches: {self.state.display.search}"
@@ -261,8 +267,8 @@ class Diagram(Panel):
         now = self.state.virtual
         times = {event.at for event in events}
         for transmission in self._transmissions():
-            times.add(transmission.left)
-            times.add(transmission.at if transmission.ended else now)
+            times.add(transmission.flight.sent)
+            times.add(transmission.ended_at if transmission.ending else now)
         return sorted(times)
 
     def _details(self, lineage: _Lineage, size: Size) -> list[Piece]:

@@ -70,7 +70,7 @@ def watch_lines(options, lines):
     viewer = Viewer()
 
     class Watching(Transcript):
-        def event(self, event, view):
+        def write_event(self, event, view):
             viewer.apply(event)
 
     async def play(lab):

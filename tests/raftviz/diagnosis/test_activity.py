@@ -11,6 +11,7 @@ def test_silence_counts_only_from_the_end_of_the_labs_stalls():
     activity = Activity(programs.view)
     commands = ev.CommandBegun(1, "preempt all 5s"), ev.CommandBegun(2, "heal")
     for event in programs.stream.events(*commands):
-        activity.note(event)
+        activity.apply(event, programs.view)
+    activity.settle(programs.view)
     assert liveness_bugs(activity, now=4.0) == []
     assert {bug.since for bug in liveness_bugs(activity, now=9.0)} == {5.0}

@@ -110,7 +110,7 @@ def test_a_snapshot_of_an_earlier_term_brings_no_entry_of_a_later_one():
 
 
 def test_a_forgotten_message_may_have_brought_the_entry(monkeypatch):
-    monkeypatch.setattr("raftviz.diagnosis.programs.servers.KEPT_DELIVERIES", 2)
+    monkeypatch.setattr("raftviz.diagnosis.programs.inboxes.KEPT_ARRIVALS", 2)
     programs = elected()
     programs.append(1)
     for carried in (["a"], [], []):

@@ -8,11 +8,12 @@ import pytest
 from raft.wire.frames import JsonMessage
 from raftviz.diagnosis.liveness_bugs.exchange import Exchange
 from raftviz.lab.maelstrom.guess import term_of
+from raftviz.model.maelstrom import rpc_of
 
 
 def delivered(kind, body):
     message = JsonMessage(1, 2, 1, kind, json.dumps({"body": body}))
-    return SimpleNamespace(kind=kind, message=message)
+    return SimpleNamespace(rpc=rpc_of(message), message=message)
 
 
 @pytest.mark.parametrize("name", ["leader_term", "LeaderTerm", "leader-term"])

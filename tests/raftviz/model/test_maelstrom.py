@@ -272,7 +272,9 @@ def test_prints_and_state_changes_are_linked_to_their_messages():
         *election,
     ]
     assert why("S1 commits up to 2")[0] == "S2 → S1  append_entries_ok"
-    assert [transmission.routine for transmission in causes.messages] == [False] * 4 + [True] * 2
+    view = folded(program_run())
+    is_notable = [sent.flight.message_id in causes.notable for sent in view.journal.messages]
+    assert is_notable == [True] * 4 + [False] * 2
 
 
 def test_a_request_that_arrives_during_a_timeout_is_not_its_cause():

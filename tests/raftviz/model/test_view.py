@@ -71,14 +71,9 @@ from raftviz.model.events import (
 )
 from raftviz.model.key_value import KnownMachine, command_text
 from raftviz.model.link_rules import LinkRules
+from raftviz.model.messages.journal import RECENT, Flight
 from raftviz.model.storage import prefix
-from raftviz.model.view import (
-    LANDED_KEPT,
-    OPERATIONS_KEPT,
-    ClusterView,
-    Flight,
-    LinkView,
-)
+from raftviz.model.view import OPERATIONS_KEPT, ClusterView, LinkView
 from tests.fake_lab import Emitted, Stream, cluster, entries, server_state, spawned, started
 from tests.raftviz.model.simulated import SimulatedLab
 
@@ -214,7 +209,7 @@ def test_a_new_cluster_resets_the_view() -> None:
     flights = [MessageSent(1, heartbeat(), 0.1), MessageSent(2, heartbeat(), 0.1)]
     view = folded(*cluster(5, leader=2, term=3), *flights, MessageDelivered(1), started(3))
     assert list(view.servers) == [1, 2, 3]
-    assert (view.flights, list(view.recent)) == ({}, [])
+    assert (view.flights, view.journal.ended) == ({}, [])
     assert view.clock == ClockChanged(0.0, 0.0, 0.0)
     assert view.leader is None
     assert view.servers[S1].process.pid == 0
@@ -546,12 +541,10 @@ def test_messages_fly_land_and_get_lost() -> None:
     view.apply(stream.event(MessageDropped(2, DropReason.LINK_CUT), 1.6))
     view.apply(stream.event(MessageDelivered(99), 1.6))
     assert list(view.flights) == [3]
-    assert [(landed.flight.message_id, landed.at, landed.lost) for landed in view.recent] == [
-        (1, 1.5, None),
-        (2, 1.6, DropReason.LINK_CUT),
-    ]
+    fates = [(ended.ended_at, ended.is_delivered) for ended in view.journal.ended]
+    assert fates == [(1.5, True), (1.6, False)]
     assert view.flight(3) == view.flights[3]
-    assert view.flight(2) == view.recent[1].flight
+    assert view.flight(2) == view.journal.ended[1].flight
     assert view.flight(99) is None
 
 
@@ -608,7 +601,7 @@ def test_client_traffic_is_visible_on_links_that_have_rules() -> None:
 
 def test_the_view_keeps_a_bounded_number_of_delivered_messages() -> None:
     emitted = [w for n in range(300) for w in (MessageSent(n, heartbeat(), 1), MessageDelivered(n))]
-    assert len(folded(*cluster(3), *emitted).recent) == LANDED_KEPT
+    assert len(folded(*cluster(3), *emitted).journal.recent) == RECENT
 
 
 def test_links() -> None:

@@ -12,6 +12,7 @@ from raft.printable import printable
 from raft.wire.frames import JsonMessage, PeerMessage
 from raftviz.model import maelstrom
 from raftviz.model.key_value import command_text
+from raftviz.model.messages.rpc import REPLY_TO, Rpc
 from raftviz.model.text.messages import LONG, SHORT, own_fields, position_text
 from raftviz.model.text.nouns import plural
 
@@ -20,14 +21,15 @@ MAX_ENTRIES = 3
 MAX_PROGRAM_FIELDS = 20
 """The most fields that are listed of a program's message, which may have any number."""
 
-_SOURCES = {
-    "RequestVote": "Figure 2",
-    "AppendEntries": "Figure 2",
-    "InstallSnapshot": "Figure 13",
-    "RequestPreVote": "thesis §9.6",
-    "TimeoutNow": "thesis §3.10",
-    "ReadIndex": "thesis §6.4",
+_SOURCES: dict[Rpc | None, str] = {
+    Rpc.REQUEST_VOTE: "Figure 2",
+    Rpc.APPEND_ENTRIES: "Figure 2",
+    Rpc.INSTALL_SNAPSHOT: "Figure 13",
+    Rpc.REQUEST_PRE_VOTE: "thesis §9.6",
+    Rpc.TIMEOUT_NOW: "thesis §3.10",
+    Rpc.READ_INDEX: "thesis §6.4",
 }
+_SOURCES |= {reply: _SOURCES[request] for request, reply in REPLY_TO.items()}
 """Where each RPC is described."""
 
 
@@ -47,7 +49,7 @@ def heading_of(message: PeerMessage) -> str:
     """Return a heading such as ``S1 → S2  AppendEntries (Figure 2)``."""
     name = maelstrom.type_name(message)
     heading = f"S{message.src} → S{message.dst}  {printable(name, 2 * SHORT)}"
-    source = _SOURCES.get(name.removesuffix("Reply"))
+    source = _SOURCES.get(maelstrom.rpc_of(message))
     return heading if source is None else f"{heading} ({source})"
 
 

@@ -26,8 +26,9 @@ from typing import NamedTuple
 from raft.core.events import Role
 from raft.core.messages import ServerId
 from raftviz.model.events import DropReason
+from raftviz.model.messages.journal import Flight
 from raftviz.model.text.messages import VOTE_REQUESTS, MessageKind, kind_of
-from raftviz.model.view import ClusterView, Flight
+from raftviz.model.view import ClusterView
 from raftviz.script.example import Example
 from raftviz.tui.scene.frame import Frame
 from raftviz.tui.scene.wires.chips import Place, Placer

@@ -16,7 +16,7 @@ from raftviz.api.shebang import shebang_line
 from raftviz.cli.programs import with_protocol
 from raftviz.lab.maelstrom.probe import STARTS_IF_EXACT
 from raftviz.model import events as ev
-from raftviz.model.maelstrom import paper_name
+from raftviz.model.maelstrom import rpc_named
 from raftviz.recording.replay_plan import ReplayPlan
 from raftviz.seeds.report import opening_command
 from tests.programs import python_program
@@ -117,7 +117,7 @@ async def test_the_sender_of_log_request_is_guessed_to_lead():
 
 def test_the_names_of_the_cambridge_lecture_notes_are_recognized():
     names = ("VoteRequest", "VoteResponse", "LogRequest", "log_response", "log", "log_ok")
-    assert [paper_name(name) for name in names] == [
+    assert [rpc_named(name) for name in names] == [
         *("RequestVote", "RequestVoteReply", "AppendEntries", "AppendEntriesReply"),
         *(None, None),
     ]

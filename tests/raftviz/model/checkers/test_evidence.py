@@ -19,7 +19,7 @@ FOLLOWS = 1, core.RoleChanged(core.Role.FOLLOWER, 2, core.RoleReason.HIGHER_TERM
 def recorded(*emitted):
     log = EvidenceLog()
     for event in Stream().events(*emitted):
-        log.record(event)
+        log.apply(event)
     return log
 
 

@@ -29,7 +29,7 @@ from raftviz.model.events import (
     ServerPaused,
 )
 from raftviz.model.link_rules import CLIENT
-from raftviz.model.view import Flight
+from raftviz.model.messages.journal import Flight
 from raftviz.tui.state.messages import LINGER, LOST, look_of, next_due, progress
 from raftviz.tui.state.screen import ScreenState
 from tests.fake_lab import Emitted, Stream, spawned

@@ -20,8 +20,8 @@ from raft.core.messages import (
     Mismatch,
     StaleTerm,
 )
+from raftviz.model.messages.journal import Flight
 from raftviz.model.server_view import ServerView
-from raftviz.model.view import Flight
 from raftviz.tui.draw.canvas import Canvas
 from raftviz.tui.draw.theme import Palette
 from raftviz.tui.scene.logs.labels import labels_of

@@ -6,8 +6,8 @@ from dataclasses import replace
 import pytest
 
 from raft.core.messages import AppendEntries
+from raftviz.model.messages.journal import Flight
 from raftviz.model.server.log import LogChange
-from raftviz.model.view import Flight
 from raftviz.script.subject import parse_subject
 from raftviz.tui.draw.layout import BOX, LOGS, RULE, Situation, arrange
 from raftviz.tui.output.screenshot import rows_of

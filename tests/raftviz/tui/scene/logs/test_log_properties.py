@@ -21,8 +21,8 @@ from raft.core.messages import (
 )
 from raft.machine.batch import encode_batch
 from raft.wire.frames import FollowerProgress
+from raftviz.model.messages.journal import Flight
 from raftviz.model.server.log import LogChange
-from raftviz.model.view import Flight
 from raftviz.script.subject import Subject
 from raftviz.tui.draw.canvas import Canvas, cells_of, width_of
 from raftviz.tui.draw.theme import THEMES, Palette

@@ -1,0 +1,1 @@
+"""The messages between servers: their kinds, and the journal of a run."""
