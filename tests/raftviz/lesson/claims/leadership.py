@@ -1,18 +1,14 @@
 """The claims of the lessons on PreVote, membership and leadership transfer."""
 
-from tests.raftviz.lesson.claims.vocabulary import (
-    LEADS_AGAIN,
-    ONE_ROUND_TRIP,
-    WAITING,
-    WRITTEN,
-    ExplainedInWhy,
-)
+from tests.raftviz.lesson.claims.vocabulary import WAITING, WRITTEN, ExplainedInWhy
+
+PENDING = "size(operations.filter(o, o.outcome == 'pending'))"
 
 PRE_VOTE = {
-    "disruptive-server": "last.id > start.last.id && took > 100 && term > start.term",
+    "disruptive-server": f"{PENDING} >= 4 && term > start.term && leader in [1, 2, 3, 4]",
     "leader-stickiness": "'request_vote 5>2' in sent && s2.term == start.term && leader == 1",
-    "higher-term-reply": ExplainedInWhy(
-        LEADS_AGAIN, "'append_refused 5>1' in sent && s1.term > start.s5.term"
+    "higher-term-reply": (
+        "'append_refused 5>1' in sent && leader == 0 && s1.term == s5.term && s2.term == 1"
     ),
     "pre-vote": "s5.role == 'pre-candidate' && s5.term == start.term && elapsed > 600",
     "pre-vote-request": "'pre_vote_refused 2>5' in sent && leader == 1 && term == start.term",
@@ -32,17 +28,14 @@ MEMBERS = {
     "candidate-configuration": "leader == 2 && s3.voted_for == 2 && s4.voted_for == 2",
     "started-too-early": "s4.role == 'candidate' && s1.role == 'follower'",
     "crashed-members": f"voters == [1, 2, 3] && !s3.alive && {WRITTEN}",
-    "leader-removed": ExplainedInWhy(
-        "S1 steps down only after S3 has returned",
-        "'append 1>3' in sent && s3.commit >= 2 && leader > 1",
-    ),
+    "leader-removed": "leader == 1 && s2.log == s1.log && commit == 1 && elapsed > 600",
     "unique-ids": "s3.alive && s3.log == s1.log && s1.log == start.s1.log",
 }
 HANDING_OVER = {
-    "timeout-now": "'timeout_now 1>3' in sent && leader == 3 && term == start.term + 1",
-    "catch-up-first": "leader == 3 && s3.last_index == s1.last_index + 1 && last.outcome != 'ok'",
-    "permission": "leader == 3 && elapsed < 150",
-    "distant-leader": f"leader == 2 && {WRITTEN} && {ONE_ROUND_TRIP}",
+    "timeout-now": "'timeout_now 1>3' in sent && s3.role == 'candidate' && term == start.term + 1",
+    "catch-up-first": f"'timeout_now 1>3' in sent && s3.log == s1.log && {PENDING} >= 1",
+    "permission": "leader == 3 && elapsed < 150 && s1.role == 'leader'",
+    "distant-leader": "leader == 2 && commit > start.commit && took <= 20",
     "graceful-stop": "!s1.alive && leader > 2 && !('timeout_now 1>2' in sent)",
     "rolling-restart": "servers.all(s, s.broken == []) && term == start.term + 1",
 }
@@ -54,5 +47,5 @@ CLAIMS = {
 }
 UNDECIDED = {
     ("members", "two-at-once"): "rate == 0.0 && leaders == 1 && s3.commit < s3.last_index",
-    ("members", "joint-consensus"): "rate == 0.0 && leaders == 1 && term == 1",
+    ("members", "joint-consensus"): "rate == 0.0 && leaders == 1 && s3.term == 1",
 }
