@@ -14,7 +14,7 @@ STABLE_STORAGE = {
     "reply-after-fsync": f"term > start.term && {READ} && last.answer == '1'",
     "leader-disk": f"{WRITTEN} && {ONE_ROUND_TRIP}",
     "voted-for": "'vote_refused 3>4' in sent && s3.voted_for == 2",
-    "current-term": "'append_refused 3>1' in sent && s3.log == [] && s1.role == 'follower'",
+    "current-term": "'append_refused 3>1' in sent && s3.log == [] && s3.term == 2",
     "step-down": "s1.term == 2 && s1.voted_for == 0 && s1.leader == 0",
     "volatile-state": "s1.alive && s1.log[0].command == 'x=1' && s1.commit == 0 && !has(s1.kv.x)",
     "torn-write": "s3.leader == 1 && 'append 1>3' in sent && s3.log == s1.log",
@@ -23,7 +23,7 @@ STABLE_STORAGE = {
 LOST_DISK = {
     "empty-disk": f"leader > 1 && {NOT_FOUND}",
     "lost-votes": "s3.voted_for == 1 && leaders == 2 && 'Election Safety' in violated",
-    "waiting": "leader == 1 && last.answer == '1'",
+    "waiting": "leader == 1 && s3.voted_for == 1 && s2.forgotten && s2.voted_for == 0",
     "not-counted": ExplainedInWhy(
         "the guard makes a write wait for S2", "last.outcome == 'unknown' && s2.alive"
     ),
@@ -46,15 +46,20 @@ DEBUGGING = {
     ),
     "two-leaders": "'One Vote a Term' in violated && !s3.alive && alive == 4",
     "acknowledged-too-early": ExplainedInWhy(
-        "S1 then sends S4 the entry again", "violated == ['Stable Storage'] && s4.log == s1.log"
+        "S1 then sends S4 the entry again",
+        "violated == ['Stable Storage'] && s4.log == s1.log && match[4] == s1.last_index",
     ),
-    "committed-too-early": "'Log Matching' in violated && s4.kv.c == '3' && !has(s4.kv.b)",
+    "committed-too-early": (
+        "'Log Matching' in violated && s4.kv.c == '3' && !has(s4.kv.b) && !s4.forgotten"
+    ),
     "order-of-events": ExplainedInWhy("The lab has one clock", "leader == 2"),
     "rare-failure": ExplainedInWhy("every replay elects the same server", "leader == 4"),
 }
 PRODUCTION = {
     "monitoring": f"match[3] < match[2] && {WRITTEN} && {ONE_ROUND_TRIP} && term == start.term",
-    "backup": ExplainedInWhy("S3 starts with an empty disk", "start.s3.log == [] && s3.alive"),
+    "backup": ExplainedInWhy(
+        "S3 starts with an empty disk", "start.s3.log == [] && s3.alive && s3.forgotten"
+    ),
     "wide-area": "leader != 0 && servers.all(s, s.clock < 1.0) && elapsed > 300",
 }
 
