@@ -94,6 +94,7 @@ class BlindTranscript(Transcript):
         student = self.student
         step = student.run.step
         if step.question is not None:
+            await self.read(f"{number}-question", whole=None)
             await student.answer(0)
         if step.goal is not None and not await student.solve():
             self.problems.append(f"step {number}: the solution did not reach the goal")
