@@ -28,11 +28,13 @@ LOG_REPAIR = {
         before={row("[23]", "✓ vote"): 2, row(6, "✓ (vote in flight|sent)"): 1, log(3, "1114"): 1},
         midway=Midway(["step"], {row(3, r"t6\?"): 1}),
         after={row(3, "× rejected"): 1, progress(3, match=0, next_index=11): 1, r"t3\?": 0},
+        after_on_terminal={row(3, "10:× rejected"): 1, row("[67]", r"10:prev t6\?"): 2},
     ),
     "prev-log-index": Claims(
         before={row(3, "× rejected"): 1, log(1, LEADERS_LOG): 1, log(3, "1114"): 1, "checks": 0},
-        after={row(3, r"t6\? *(10:)?\+t?6"): 1, progress(3, match=0, next_index=10): 1},
-        after_on_terminal={r"t6\? the term that the leader checks for  \+ entry in flight": 1},
+        midway=Midway(["step"], {row(3, r"t6\? *(10:)?\+t?6"): 1}),
+        after={row(3, "× rejected"): 1, progress(3, match=0, next_index=10): 1},
+        after_on_terminal={row(3, "9:× rejected"): 1},
     ),
     "extra-entries": Claims(
         before={log(5, LEADERS_LOG + "77"): 1, row(5, r"t6\?"): 1, r"t3\?": 0},
@@ -41,6 +43,8 @@ LOG_REPAIR = {
             log(4, LEADERS_LOG + "6"): 1,
             log(5, LEADERS_LOG + "77"): 1,
             row(7, "overwritten"): 1,
+            log(1, LEADERS_LOG): 1,
+            progress(5, match=10, next_index=11): 1,
         },
     ),
     "conflict": Claims(
@@ -49,12 +53,16 @@ LOG_REPAIR = {
     ),
     "delayed-message": Claims(
         before={"S3 ×": 1, row(2, r"\+t1 a=1"): 1, committed("t1 b=2"): 1},
-        after={row(2, "t1 a=1.*t1 b=2"): 1, row(2, "✓ ok"): 1},
+        after={row(2, "t1 a=1.*t1 b=2"): 1, row(2, "✓ ok"): 1, row(2, "a=1.*a=1"): 0},
     ),
     "heartbeat-check": Claims(
-        before={"S2 ×": 1, row(3, r"t1\? +heartbeat"): 1, "t3 x=new": 1},
+        before={"S2 ×": 1, row(3, r"t1\? +heartbeat"): 1, progress(3, match=0, next_index=2): 1},
         midway=Midway(["step"], {row(3, "✓ ok"): 1}),
-        after={progress(3, match=1, next_index=2): 1, pending("t3 x=new"): 1},
+        after={
+            progress(3, match=1, next_index=2): 1,
+            row(1, pending("t3 x=new") + " *" + pending("t3 y=new")): 1,
+            row(3, pending("t2 x=old") + " +·"): 1,
+        },
     ),
     "leader-commit": Claims(
         before={
@@ -72,7 +80,7 @@ LOG_REPAIR = {
             row(3, "heartbeat from term 1"): 1,
         },
         midway=Midway(["step"], {row(3, "× rejected +in term 2"): 1}),
-        after={"S1   term 2": 1, "★": 0},
+        after={"S1   term 2": 1, "★": 0, "heartbeat": 0},
     ),
     "stale-reply": Claims(
         before={"S1 ★ term 3": 1, row("[13]", "t3 d=4"): 2, row(2, "✓ ok +in term 1"): 1},
@@ -92,6 +100,7 @@ FIGURE_8 = {
             row(2, "denied"): 1,
             row("[34]", "✓ vote"): 2,
             "2 of 5: not comm": 1,
+            row(5, RED): 0,
         },
     ),
     "on-a-majority": Claims(
@@ -101,7 +110,7 @@ FIGURE_8 = {
     "overwritten": Claims(
         before={row("[123]", RED): 3, "S1 ×": 1, f"S5 ◇ term 4.*{BLUE}": 1},
         midway=Midway(VOTES_FOR_S5, {row("[234]", "✓ vote"): 3}),
-        after={pending(BLUE): 4, row("[23]", "overwritten"): 2},
+        after={"S5 ★ term 5": 1, pending(BLUE): 4, row("[23]", "overwritten"): 2, RED: 1},
     ),
     "without-the-rule": Claims(
         before={f"S1 ×.*{committed(RED)}": 1, RED: 3, row(5, BLUE): 1},
@@ -113,16 +122,20 @@ FIGURE_8 = {
     ),
     "too-late": Claims(
         before={f"S1 ×.*{committed(GOLD)}": 1, row("[123]", f"{RED}.*{GOLD}"): 3, row(5, BLUE): 1},
-        midway=Midway(VOTES_FOR_S5, {row("[23]", "denied: newer log"): 2, row(4, "✓ vote"): 1}),
-        after={"S[23] ★": 1, BLUE: 0, row(5, "overwritten"): 1},
+        after={
+            "S5 ◇ term 5": 1,
+            row("[23]", "denied: newer log"): 2,
+            row(4, "✓ vote"): 1,
+            row("[23]", f"{pending(RED)} *{pending(GOLD)}"): 2,
+        },
     ),
     "idle-leader": Claims(
         before={"S1 ×": 1, "S2 ★ term 2": 1, pending("t1 x=1"): 2},
-        after={row(2, committed("t1 x=1 +t2 y=2")): 1},
+        after={pending("t1 x=1"): 5, progress("[345]", match=1, next_index=2): 3},
     ),
     "no-op": Claims(
         before={"S1 ×": 1, "S2 ◇ term 2": 1, pending("t1 x=1"): 2},
-        after={row(2, committed("t1 x=1 +t2 no-op")): 1},
+        after={row(2, committed("t1 x=1 +t2 no-op")): 1, "on 3 of 5: committed": 1},
     ),
 }
 
