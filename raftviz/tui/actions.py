@@ -126,6 +126,7 @@ class Actions:
         self._fork = _LastFork()
         self._undo = Undo(app, panels, travel, self._answers)
         self._sent: deque[Worker[Answer]] = deque(maxlen=KEPT_COMMANDS)
+        self._state.prompt.task_needs = self._task_needs
 
     # --- Commands ----------------------------------------------------------------------------
 
@@ -303,6 +304,10 @@ class Actions:
 
     # --- Lessons -----------------------------------------------------------------------------
 
+    def _task_needs(self) -> tuple[str, ...]:
+        guide = self._panels.lesson
+        return () if guide is None else guide.sheet.needs
+
     def _press_lessons(self) -> None:
         """Open the list of lessons or, while first-time users are invited to it, the first one."""
         if self._state.invitation.is_shown:
@@ -438,9 +443,8 @@ class Actions:
     def _accept_invitation(self) -> None:
         """Kill the leader, as the invitation for first-time users proposes."""
         if self._state.live.view.leader is None:
-            self._state.prompt.notice = (
-                "there was no leader yet; to kill another server, select it first"
-            )
+            reason = "there was no leader yet; press k again once one is elected"
+            self._answers.refuse("kill leader", reason)
         else:
             self.run("kill leader")
 

@@ -13,6 +13,7 @@ from raftviz.tui.draw.theme import THEMES
 from raftviz.tui.explorer import Explorer
 from raftviz.tui.state.preferences.document import Preferences
 from raftviz.tui.state.preferences.store import MemoryStore
+from tests.fake_lab import cluster
 from tests.raftviz.tui.harness import NARROW, lab_of, promise, show, text_of
 from tests.raftviz.tui.scenes import replication
 
@@ -151,6 +152,16 @@ async def test_the_invitation_outlasts_a_refused_kill_and_leads_to_the_first_les
         assert pilot.app.panels.lesson is not None
         assert len(pilot.app.screen_stack) == 1
     assert store.load()[0].invitation is False
+
+
+async def test_a_kill_before_the_first_election_is_answered_like_a_refused_command():
+    lab = lab_of([(0.0, told) for told in cluster(3)])
+    async with started(MemoryStore(), lab) as pilot:
+        await pilot.press("k")
+        await show(pilot)
+        [status] = [line for line in text_of(pilot).splitlines() if "no leader yet" in line]
+        assert "kill leader" in status
+    assert lab.commands == []
 
 
 async def test_a_watcher_is_not_invited_and_dismisses_nothing():

@@ -7,7 +7,9 @@ from typing import NamedTuple
 
 from raft.core.events import Role
 from raftviz.commands.clients import Get, Put
-from raftviz.commands.language import try_parse
+from raftviz.commands.language import Command, try_parse
+from raftviz.commands.syntax.reader import CommandError
+from raftviz.commands.targets import select
 from raftviz.model.events import OperationKind
 from raftviz.model.server_view import ServerView
 from raftviz.tui.scene.sides import Side, sides_of
@@ -29,8 +31,8 @@ class Proposal(NamedTuple):
 def proposals(verb: str, state: ScreenState) -> list[Proposal]:
     """Return the proposals for "put" or "get"; none for any other text.
 
-    During a partition, or with several leaders, each leader gets one. The default is the leader
-    that has waited longest for a request, so that two writes go to different sides.
+    During a partition, or with several leaders, each leader gets one. So does the server that a
+    lesson's task names for the request, and that one is the default.
     """
     if verb not in ("put", "get") or state.is_read_only:
         return []
@@ -40,24 +42,58 @@ def proposals(verb: str, state: ScreenState) -> list[Proposal]:
     leaders = [server for server in view.servers.values() if server.role is Role.LEADER]
     leaders.sort(key=lambda leader: leader.term)
     sides = sides_of(view)
-    if not leaders or len(leaders) == len(sides) == 1:
+    named = _named_by_task(verb, state)
+    if named is None and (not leaders or len(leaders) == len(sides) == 1):
         return [Proposal(str(request), "the client finds the leader", is_default=True)]
-    last_request = {operation.server: operation.id for operation in view.operations}
-    default = min(leaders, key=lambda leader: last_request.get(leader.id, 0))
+    default = named or _default_leader(leaders, state)
+    destinations = leaders if default.role is Role.LEADER else [default, *leaders]
     shown_sides = () if Withheld.SIDES in state.lesson.hidden or len(sides) == 1 else sides
     return [
         Proposal(
-            command=str(replace(request, server=(leader.id,))),
-            remark=_destination(leader, shown_sides),
-            is_default=leader is default,
+            command=str(replace(request, server=(server.id,))),
+            remark=_destination(server, shown_sides),
+            is_default=server is default,
         )
-        for leader in leaders
+        for server in destinations
     ]
 
 
-def _destination(leader: ServerView, sides: tuple[Side, ...]) -> str:
-    labels = [side.label for side in sides if leader.id in side.servers]
-    return ", ".join([f"to S{leader.id}", f"leader of term {leader.term}", *labels])
+def _named_by_task(verb: str, state: ScreenState) -> ServerView | None:
+    """Return the server to which the task's next move sends this kind of request, if any."""
+    for need in state.prompt.task_needs():
+        words = need.split()
+        if words[0] != verb or not words[-1].startswith("@"):
+            continue
+        probe = try_parse(f"get x {words[-1]}")  # a pattern with wildcards is no command
+        if isinstance(probe, Get) and probe.server is not None:
+            server = select(probe.server, state.view)
+            return None if server is None else state.view.servers.get(server)
+    return None
+
+
+def _default_leader(leaders: list[ServerView], state: ScreenState) -> ServerView:
+    """Return the leader that the user selected, or else the one that has waited longest.
+
+    No leader is the default right after a request to it, so that two writes go to different sides.
+    """
+    last = _last_command(state)
+    just_asked = last.server if isinstance(last, Put | Get) else None
+    for leader in leaders:
+        if leader.id == state.selection.chosen and just_asked != (leader.id,):
+            return leader
+    last_request = {operation.server: operation.id for operation in state.view.operations}
+    return min(leaders, key=lambda leader: last_request.get(leader.id, 0))
+
+
+def _last_command(state: ScreenState) -> Command | CommandError | None:
+    status = state.prompt.last_command
+    return None if status is None else try_parse(status.text)
+
+
+def _destination(server: ServerView, sides: tuple[Side, ...]) -> str:
+    role = f"leader of term {server.term}" if server.role is Role.LEADER else "as the task says"
+    labels = [side.label for side in sides if server.id in side.servers]
+    return ", ".join([f"to S{server.id}", role, *labels])
 
 
 def _latest_key(state: ScreenState) -> bytes:
@@ -76,9 +112,8 @@ def _next_value(key: bytes, state: ScreenState) -> bytes:
     view = state.view
     values = [operation.value for operation in view.operations if operation.key == key]
     values += [server.machine.kv.get(key, b"") for server in view.servers.values()]
-    if state.prompt.last_command is not None:  # the view may not have its operation yet
-        sent = try_parse(state.prompt.last_command.text)
-        if isinstance(sent, Put) and sent.key == key:
-            values.append(sent.value)
+    sent = _last_command(state)  # the view may not have its operation yet
+    if isinstance(sent, Put) and sent.key == key:
+        values.append(sent.value)
     numbers = [int(value) for value in values if value.isdigit() and len(value) <= MAX_DIGITS]
     return b"%d" % (max(numbers, default=0) + 1)

@@ -2,7 +2,8 @@
 
 from __future__ import annotations
 
-from dataclasses import dataclass
+from collections.abc import Callable
+from dataclasses import dataclass, field
 
 from raft.core.messages import ServerId
 from raft.core.value import value
@@ -63,6 +64,8 @@ class PromptState:
     """A status message from the screen itself. The next command clears it."""
     selection_hint: str = ""
     """The status message while text is selected with the mouse; otherwise empty."""
+    task_needs: Callable[[], tuple[str, ...]] = field(default=tuple, compare=False)
+    """A function that returns the next moves of a lesson's task, such as ``put * * @1``."""
 
 
 @dataclass(slots=True)

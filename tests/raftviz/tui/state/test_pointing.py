@@ -76,3 +76,36 @@ def test_two_leaders_take_turns_as_the_default(asked, defaults):
     offered = proposals("put", screen(*LED, leader(2, 2), put(1, server=asked)))
     assert [proposal.is_default for proposal in offered] == defaults
     assert offered[0].remark == "to S1, leader of term 1"
+
+
+def default_of(verb, state):
+    [command] = [proposal.command for proposal in proposals(verb, state) if proposal.is_default]
+    return command
+
+
+@pytest.mark.parametrize(
+    ("verb", "need", "command"),
+    [
+        ("put", "put * * @1", "put x 2 @1"),
+        ("put", "put y red @1", "put x 2 @1"),
+        ("put", "put * * @3", "put x 2 @3"),
+        ("get", "get x stale @1", "get x @1"),
+        ("get", "put * * @1", "get x @2"),
+        ("put", "put * * @*", "put x 2 @2"),
+        ("put", "put * * @9", "put x 2 @2"),
+        ("put", "put", "put x 2 @2"),
+    ],
+)
+def test_the_default_goes_to_the_server_that_the_task_names(verb, need, command):
+    state = screen(*LED, leader(2, 2), put(1, server=1))
+    state.selection.chosen = 2
+    state.prompt.task_needs = lambda: (need, "step")
+    assert default_of(verb, state) == command
+
+
+@pytest.mark.parametrize(("last", "command"), [("freeze", "get x @1"), ("put x 1 @1", "get x @2")])
+def test_the_selected_leader_is_the_default_unless_it_was_just_asked(last, command):
+    state = screen(*LED, leader(2, 2), put(1, server=1))
+    state.selection.chosen = 1
+    state.prompt.last_command = CommandStatus(last, None)
+    assert default_of("get", state) == command

@@ -11,6 +11,7 @@ from raftviz.lesson.saved_progress import LessonProgress, ProgressStore
 from raftviz.model.events import Verdict
 from raftviz.tui.state.concealment import concealed
 from raftviz.tui.teaching.guides.proofs import ProofPlayback
+from raftviz.web.menus import Menus
 from tests.cases import slow
 from tests.fake_lab import Stream
 from tests.gallery.student import student_of
@@ -69,6 +70,24 @@ async def test_a_sheet_names_what_its_task_needs_unless_that_is_the_puzzle():
         assert student.panel.sheet.needs == ("kill 2", "step")
         await student.press(*"nn")
         assert (student.panel.sheet.step, student.panel.sheet.needs) == (2, ("step",))
+
+
+async def test_a_write_by_keys_or_by_buttons_goes_to_the_leader_that_the_task_names():
+    step = replace(
+        STEP,
+        scene=("isolate 1", "timeout 2", "wait leader == 2", "freeze", "put x 1 @1"),
+        question=None,
+        goal="s1.last_index > start.s1.last_index",
+        moves=("put * * @1",),
+        solution=("put x 2 @1",),
+    )
+    async with student_of(replace(LESSON, servers=3, steps=(step,)), NARROW) as student:
+        menus = Menus(student.app.state, student.app.actions.gestures)
+        menus.open("put")
+        rows = menus.describe(in_lesson=True)["groups"][""]
+        assert [button.argument for button, *_ in rows if button.is_primary] == ["put x 2 @1"]
+        await student.press("w", "enter")
+        assert student.app.state.prompt.last_command.text == "put x 2 @1"
 
 
 @pytest.mark.thorough
