@@ -177,7 +177,7 @@ class SafetyChecker:
         elif not still_leads:
             self._elected[term] = _Witness(server, self._logs[server].tip)
         # A server that lost its term may win it again, and must have what it committed in it.
-        wins_again = election is not None and not still_leads
+        wins_again = election is not None and election.server == server and not still_leads
         last_binding_term = term if wins_again else term - 1
         binding_terms = [
             commit_term for commit_term in self._committed if commit_term <= last_binding_term
