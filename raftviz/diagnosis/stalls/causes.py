@@ -81,12 +81,28 @@ class CauseSearch:
     def _among_faults(self, odds: Odds) -> Attribution | None:
         actual = replace(self._actual, odds=odds)
         for need in self._needs(odds):
-            blamed = narrowed(actual, need.is_met)
+            blamed = narrowed(actual, partial(self._is_no_explanation, actual, need))
             if blamed is not None:
                 cause = need.describe(blamed)
                 offers = tuple(self._remedies(actual, need, cause))
                 return Attribution(cause, tuple(fault_evidence(actual, blamed)), offers)
         return None
+
+    def _is_no_explanation(
+        self, actual: ClusterProspects, need: _Need, subset: ClusterProspects
+    ) -> bool:
+        """Return whether a subset of the actual faults fails to explain an unmet need.
+
+        A fault can make up for another, as slow clocks do for slow votes. A subset without that
+        remedy would blame a problem that the cluster does not have.
+        """
+        if need.is_met(subset):
+            return True
+        return self._symptom.kind is StallKind.NO_LEADER and any(
+            actual.collects_votes(server) and not subset.collects_votes(server)
+            for server in actual.eligible
+            if actual.clock(server) < subset.clock(server)
+        )
 
     def _needs(self, odds: Odds) -> Iterator[_Need]:
         record, view = self._record, self._view
