@@ -1,9 +1,11 @@
-"""States what waits for a slow disk, and what a power cut took. Only synced data is "stored"."""
+"""States what waits for a slow disk, and what a disk has lost. Only synced data is "stored"."""
 
 from __future__ import annotations
 
+from typing import NamedTuple
+
 from raft.core.messages import ServerId
-from raftviz.model.explain.statement import Statement, is_quorum
+from raftviz.model.explain.statement import Statement, forgotten_among, is_quorum, share_text
 from raftviz.model.presentation import Weight
 from raftviz.model.server_view import ServerView
 from raftviz.model.storage.power import lost_entries
@@ -42,8 +44,8 @@ def commit_awaiting_disks(leader: ServerView, view: ClusterView) -> Statement | 
     if entry is None or leader.host.broken:
         return None
     slow = syncing(leader, index, view)
-    if not slow:
-        return None
+    if not slow or any(view.servers[server].host.broken for server in slow):
+        return None  # a server that breaks a rule may acknowledge before it syncs
     stored = storing(leader, index, view)
     if is_quorum(stored, leader, view) or not is_quorum(stored | slow, leader, view):
         return None
@@ -54,6 +56,25 @@ def commit_awaiting_disks(leader: ServerView, view: ClusterView) -> Statement | 
         term=entry.term,
         entries=frozenset({(None, index)}),
     )
+
+
+class Reason(NamedTuple):
+    """The reason of a statement, and the same in fewer words."""
+
+    text: str
+    brief: str
+
+
+def lost_data_reason(
+    present: set[ServerId], observer: ServerView, view: ClusterView
+) -> Reason | None:
+    """Blame lost disks, if the ``present`` servers would be a majority but for those."""
+    forgotten = forgotten_among(present, view)
+    counting = present - forgotten
+    if is_quorum(counting, observer, view) or not is_quorum(present, observer, view):
+        return None
+    loss = f"{names_of(forgotten)} lost stored data"
+    return Reason(f"{loss}, which leaves {share_text(counting, observer, view)} voters", loss)
 
 
 def has_waiting_requests(server: ServerView) -> bool:

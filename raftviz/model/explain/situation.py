@@ -8,12 +8,20 @@ from raft.core.events import Role
 from raftviz.model.events import Outcome
 from raftviz.model.explain.ballots import candidates_of, election_term, voters_of
 from raftviz.model.explain.clients.requests import unanswered_request
-from raftviz.model.explain.disks import commit_awaiting_disks, has_waiting_requests, storing
+from raftviz.model.explain.disks import (
+    commit_awaiting_disks,
+    has_waiting_requests,
+    lost_data_reason,
+    storing,
+)
+from raftviz.model.explain.prospects import is_only_committer, last_committable, may_win
 from raftviz.model.explain.statement import (
     GUESSED,
     Statement,
-    can_commit,
+    connected_to,
+    forgotten_among,
     has_guesses,
+    is_connected_to_quorum,
     is_cut_off,
     is_quorum,
     known_holders,
@@ -117,8 +125,7 @@ def _of_rivals(leaders: list[ServerView], view: ClusterView) -> Statement:
         return _stuck(f"{names} lead term {newest.term}", "that violates Election Safety (§5.2)")
     verb = "has" if len(older) == 1 else "have"
     unaware = f"{names_of(leader.id for leader in older)} {verb} not heard of term {newest.term}"
-    able_to_commit = [leader.id for leader in leaders if can_commit(leader, view)]
-    if able_to_commit == [newest.id]:
+    if is_only_committer(newest, view):
         headline = f"Only S{newest.id} can commit"
         return Statement(headline, f"it has a majority. {unaware}", Weight.TURN, newest.term)
     headline = f"{names_of(leader.id for leader in leaders)} act as leaders"
@@ -134,8 +141,7 @@ def _of_leader(leader: ServerView, view: ClusterView) -> Statement:
     if leader.process.paused:
         return _stuck(f"{me}, the leader, is paused", "it sends no heartbeats and commits nothing")
     if not is_quorum(reached, leader, view):
-        stuck = _stuck(f"{me} cannot commit", f"it reaches only {share} voters, not a majority")
-        return stuck.or_briefly(f"it reaches only {share} voters")
+        return _of_leader_without_majority(leader, view)
     if newer := [server for server in reached if view.servers[server].term > term]:
         reason = f"it steps down when it hears from S{min(newer)}, whose term is higher"
         return Statement(f"{me}'s term is over", reason, term=term)
@@ -155,11 +161,29 @@ def _of_leader(leader: ServerView, view: ClusterView) -> Statement:
     return _of_healthy_leader(leader, view)
 
 
+def _of_leader_without_majority(leader: ServerView, view: ClusterView) -> Statement:
+    """State what the leader cannot commit, and blame lost disks or else its reach."""
+    last = last_committable(leader, view)
+    if leader.host.broken:  # it may commit without a majority
+        headline = f"S{leader.id} leads term {leader.term}"
+    elif last is None:
+        headline = f"S{leader.id} cannot commit"
+    else:
+        headline = f"S{leader.id} cannot commit past index {last}"
+    connected = connected_to(leader, view)
+    if lost := lost_data_reason(connected, leader, view):
+        return _stuck(headline, lost.text).or_briefly(lost.brief)
+    share = share_text(connected, leader, view)
+    stuck = _stuck(headline, f"it reaches only {share} voters, not a majority")
+    return stuck.or_briefly(f"it reaches only {share} voters")
+
+
 def _of_healthy_leader(leader: ServerView, view: ClusterView) -> Statement:
     """State what a leader that reaches all voters is doing."""
     me = f"S{leader.id}"
     term = leader.term
-    if len(view.servers) == 1:
+    has_followers = bool(leader.progress) or len(voters_of(leader, view)) > 1
+    if not has_followers:
         return Statement(f"{me} leads alone", "it is a majority by itself", term=term)
     if _serves_load(leader, view):
         reason = "it commits each write once a majority stores it"
@@ -247,12 +271,23 @@ def _syncs_own_vote(server: ServerView) -> bool:
     return is_unsynced and has_waiting_requests(server)
 
 
+def _why_nobody_can_win(view: ClusterView) -> str:
+    """Blame lost disks if some server is connected to a majority, and otherwise their reach."""
+    for server in view.servers.values():
+        if is_connected_to_quorum(server, view):
+            forgotten = forgotten_among(connected_to(server, view), view)
+            return f"{names_of(forgotten)} lost stored data, and cannot vote"
+    return "no server reaches a majority of the voters"
+
+
 def _without_leader(view: ClusterView) -> Statement:
-    if not any(reaches_quorum(server, view) for server in view.servers.values()):
-        return _stuck("No leader can be elected", "no server reaches a majority of the voters")
+    if not any(may_win(server, view) for server in view.servers.values()):
+        # A server that breaks a rule may win without a majority.
+        headline = "There is no leader" if view.broken else "No leader can be elected"
+        return _stuck(headline, _why_nobody_can_win(view))
     if (split := split_vote(view)) is not None:
         return split
-    hopeful = [server for server in candidates_of(view) if reaches_quorum(server, view)]
+    hopeful = [server for server in candidates_of(view) if may_win(server, view)]
     if not hopeful:
         return Statement("There is no leader", "the first server to time out starts an election")
     asking = [server for server in hopeful if not _syncs_own_vote(server)]

@@ -94,24 +94,39 @@ def is_cut_off(other: ServerId, server: ServerView, view: ClusterView) -> bool:
     Messages that are only held can pass.
     """
     request = "AppendEntries" if server.role is Role.LEADER else "RequestVote"
-    if _is_broken(rules_for(request, server.id, other, view)):
+    if is_broken(rules_for(request, server.id, other, view)):
         return True
-    return _is_broken(rules_for(f"{request}Reply", other, server.id, view))
+    return is_broken(rules_for(f"{request}Reply", other, server.id, view))
 
 
-def _is_broken(link: LinkRules) -> bool:
+def is_broken(link: LinkRules) -> bool:
+    """Return whether no message gets through a link. Messages that are only held do."""
     return link.cut or link.reset or link.stalled or link.loss >= 1
+
+
+def connected_to(server: ServerView, view: ClusterView) -> set[ServerId]:
+    """Return the servers that can answer this one, and itself, even if they lost stored data."""
+    return {
+        other.id
+        for other in view.servers.values()
+        if other.process.is_running and not is_cut_off(other.id, server, view)
+    }
+
+
+def is_connected_to_quorum(server: ServerView, view: ClusterView) -> bool:
+    """Return whether the server runs and a majority can answer it, whether or not they count."""
+    return server.process.is_running and is_quorum(connected_to(server, view), server, view)
+
+
+def forgotten_among(servers: Collection[ServerId], view: ClusterView) -> set[ServerId]:
+    """Return those servers that lost stored data, and so neither vote nor count yet."""
+    return {server for server in servers if view.servers[server].forgotten}
 
 
 def reached_by(server: ServerView, view: ClusterView) -> set[ServerId]:
     """Return the servers that can answer this one and count toward a majority, and itself."""
-    return {
-        other.id
-        for other in view.servers.values()
-        if other.process.is_running
-        and not other.forgotten
-        and not is_cut_off(other.id, server, view)
-    }
+    connected = connected_to(server, view)
+    return connected - forgotten_among(connected, view)
 
 
 def reaches_quorum(server: ServerView, view: ClusterView) -> bool:

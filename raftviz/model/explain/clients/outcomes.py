@@ -10,7 +10,7 @@ from raft.core.messages import Entry, ServerId, Term
 from raft.machine import kv
 from raftviz.model import events as ev
 from raftviz.model.explain.clients.requests import outcome_of
-from raftviz.model.explain.statement import Statement, reaches_quorum
+from raftviz.model.explain.statement import Statement, is_connected_to_quorum
 from raftviz.model.key_value import commands_of
 from raftviz.model.presentation import Weight
 from raftviz.model.server_view import ServerView
@@ -104,7 +104,7 @@ class RequestOutcomes:
             if is_placed or write.server not in (0, leader.id):
                 continue
             if any(_is_command_of(write, command) for command in commands_of(entry)):
-                in_minority = not reaches_quorum(leader, view)
+                in_minority = not is_connected_to_quorum(leader, view)
                 self._placements[write.id] = _Placement(leader.id, index, entry.term, in_minority)
 
     def statement(self, view: ClusterView) -> Statement | None:

@@ -8,10 +8,12 @@ from raft.core.events import Role
 from raft.printable import printable
 from raft.wire.frames import Consistency
 from raftviz.model.events import OperationKind, Outcome
+from raftviz.model.explain.prospects import is_only_committer
 from raftviz.model.explain.statement import (
     Statement,
     can_commit,
     has_guesses,
+    is_connected_to_quorum,
     reached_by,
     reaches_quorum,
 )
@@ -71,6 +73,8 @@ def _of_minority(operation: OperationView, view: ClusterView) -> Statement | Non
     if ended_before_faults or operation.consistency is Consistency.STALE:
         return None
     asked = view.servers[operation.asked]
+    if is_connected_to_quorum(asked, view):
+        return None  # lost disks are to blame, and the leader's situation says so
     obstacle = (
         f"S{asked.id} is paused" if asked.process.paused else f"S{asked.id} reaches no majority"
     )
@@ -78,8 +82,10 @@ def _of_minority(operation: OperationView, view: ClusterView) -> Statement | Non
     needs_confirmation = is_read and asked.role is Role.LEADER and not asked.process.paused
     if needs_confirmation:
         reason = f"{obstacle} to confirm that it still leads"  # §8
-    elif is_stranded(operation, view):
-        reason = f"{obstacle}. Only S{view.leader} can commit"
+    elif view.leader is not None and is_stranded(operation, view):
+        reason = obstacle
+        if is_only_committer(view.servers[view.leader], view):
+            reason = f"{obstacle}. Only S{view.leader} can commit"
     else:
         return None  # that no server can commit matters more
     name = operation_text(operation)

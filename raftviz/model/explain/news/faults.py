@@ -6,7 +6,7 @@ from raft.core import events as core
 from raft.core.events import Role
 from raft.printable import printable
 from raftviz.model import events as ev
-from raftviz.model.explain.disks import power_cut
+from raftviz.model.explain.disks import lost_data_reason, power_cut
 from raftviz.model.explain.news.item import NewsContext
 from raftviz.model.explain.statement import Statement, is_quorum, share_text
 from raftviz.model.faults import (
@@ -34,6 +34,8 @@ def of_exit(what: ev.ServerExited, at: NewsContext) -> Statement | None:
     if not is_quorum(running, at.server, at.view):
         reason = f"that leaves {share} voters running, which is not a majority"
         brief = f"{share} voters are no majority"
+    elif lost := lost_data_reason(running, at.server, at.view):
+        reason, brief = lost
     elif at.role_before is Role.LEADER:
         led = "appeared to lead" if at.server.is_guessed else "was the leader"
         reason = f"it {led}, so its heartbeats have stopped"

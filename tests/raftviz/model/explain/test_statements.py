@@ -24,7 +24,9 @@ def reported(before, event, *later):
 
 def test_a_server_that_lost_its_disk_does_not_count_toward_a_majority():
     lost = [(server, core.PromisesForgotten(True)) for server in (2, 3)]
-    assert situation_of(folded(*LED, *lost)).text == ALONE
+    assert situation_of(folded(*LED, *lost)).text == (
+        "S1 cannot commit: S2 and S3 lost stored data, which leaves 1 of 3 voters."
+    )
 
 
 @pytest.mark.parametrize("links", [[(1, 2), (1, 3)], [(2, 1), (3, 1)]], ids=["requests", "replies"])
