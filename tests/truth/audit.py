@@ -1,15 +1,19 @@
-"""Runs commands in an in-process lab, and checks the screen's text whenever the lab is idle."""
+"""Runs commands or a lesson in an in-process lab, and checks the screen's text at each instant."""
 
 import asyncio
 import re
 from collections import Counter
+from contextlib import contextmanager
 from copy import copy
 from dataclasses import dataclass, field
 from unittest.mock import patch
 
 from raftviz.api.options import LabOptions
 from raftviz.lab import run
+from raftviz.lab.laboratory import Laboratory
 from raftviz.lab.launch.batch import run_batch
+from raftviz.lesson import load
+from raftviz.lesson.rehearsal import headless, on_new_lab
 from raftviz.model.explain.in_flight import replication_in_flight
 from raftviz.model.explain.situation import situation_of
 from raftviz.script.subject import NO_SUBJECT
@@ -18,11 +22,20 @@ from raftviz.tui.scene.logs.footer import _progress_wordings
 from raftviz.tui.scene.logs.remarks import remark_on
 from raftviz.tui.scene.sides import sides_of
 from raftviz.tui.state.screen import ScreenState
-from tests.truth import of_elections, of_faults, of_panels, of_replication, of_requests  # noqa: F401
-from tests.truth.claims import CLAUSE_END, verdicts
+from tests.truth import (  # noqa: F401 - each module registers its claims
+    of_elections,
+    of_faults,
+    of_panels,
+    of_replication,
+    of_requests,
+    of_violations,
+)
+from tests.truth.claims import CLAUSE_END, Prediction, has_claim, verdicts
 from tests.truth.of_stalls import clauses_of
 from tests.truth.reality import Reality
 
+PREFACE = re.compile("(?<= wiped), ")
+"""The end of the words that name the wipes behind a violation."""
 NOT_VERDICTS = {"name", "title", "rate", "time", "options", "lag"}
 """The items of the header that say nothing about the cluster's state."""
 ROUTINE = {"MessageSent", "MessageDelivered", "MessageDropped", "TimerArmed", "RuleApplied"}
@@ -54,10 +67,13 @@ class Findings:
 class Auditor:
     """Folds a lab's events into a screen's state, and compares its text with the reality."""
 
-    def __init__(self, context, options):
-        self.findings = Findings()
-        self.error = None
+    def __init__(self, context, options, findings, place):
+        self.findings = findings
+        self._place = place
         self.real = Reality(context, options)
+        self._predictions = {}
+        """Each open ``Prediction`` with its text, by its claim's name and its subject."""
+        self._faults = None
         self._state = ScreenState()
         self._header = Header(self._state, id="header")
         self._events = context.view.as_events()
@@ -68,6 +84,7 @@ class Auditor:
         if not events:
             return
         self.real.observe(events)
+        self._check_predictions()
         self._state.fold(events, events[-1].monotonic_time)
         moment = self._state.shown
         statements = {moment.caption.line}
@@ -102,7 +119,14 @@ class Auditor:
             is_quoted = form.reason.startswith("exit status")
             reasons = [form.reason] if is_quoted else CLAUSE_END.split(form.reason)
             self.findings.clauses.update([form.headline, *reasons])
-            self._check([form.headline, *reasons], index=index, term=statement.term)
+            clauses = [part for text in (form.headline, *reasons) for part in PREFACE.split(text)]
+            clauses = [clause for clause in clauses if not self._only_quotes_a_verdict(clause)]
+            self._check(clauses, index=index, term=statement.term)
+
+    def _only_quotes_a_verdict(self, clause):
+        """Return whether a clause is a checker's evidence, for which there is no claim."""
+        quoted = clause[1:].rstrip("…")  # a headline capitalises it
+        return not has_claim(clause) and any(quoted in text for text in self.real.verdicts)
 
     def _check_stall(self, stall):
         causes = (stall.cause.text, stall.cause.brief) if stall.cause else ()
@@ -141,26 +165,86 @@ class Auditor:
                 )
 
     def _check(self, clauses, **known):
-        real, findings = self.real, self.findings
-        for name, holds in verdicts(clauses, real, **known):
-            findings.checked[name] += 1
+        for name, holds in verdicts(clauses, self.real, **known):
+            self.findings.checked[name] += 1
             if not holds:
-                findings.false[name] += 1
-                where = f"seed {real.options.seed} at {real.now:.3f} s after {real.commands[-5:]}"
-                findings.examples.setdefault(name, f"{': '.join(clauses)} ({where})")
+                self._note_false(name, ": ".join(clauses))
+            elif isinstance(holds, Prediction):
+                self._predictions.setdefault((name, holds.subject), (holds, ": ".join(clauses)))
 
-    def watch(self, loop):
-        """Look whenever the lab's loop has no work left, and keep an error for the caller."""
+    def _check_predictions(self):
+        """Compare the open predictions with what has happened. A changed fault ends them."""
+        faults = self.real.faults
+        has_changed, self._faults = faults != self._faults, faults
+        for (name, subject), (prediction, text) in list(self._predictions.items()):
+            if has_changed and not prediction.is_forever:
+                del self._predictions[name, subject]
+            elif prediction.is_refuted():
+                del self._predictions[name, subject]
+                self._note_false(name, f"{text}, which was refuted later")
+
+    def _note_false(self, name, text):
+        real = self.real
+        self.findings.false[name] += 1
+        where = f"{self._place} at {real.now:.3f} s after {real.commands[-5:]}"
+        self.findings.examples.setdefault(name, f"{text} ({where})")
+
+
+class Audit:
+    """Gives each cluster that a lab starts an ``Auditor``, and collects their findings."""
+
+    def __init__(self):
+        self.findings = Findings()
+        self.place = ""
+        """Where the next cluster belongs, for the report of a false claim."""
+        self._auditor = None
+        self._error = None
+        self._watched_loops = set()
+
+    @contextmanager
+    def watching(self):
+        """Audit the clusters that start in this context, each until it is stopped."""
+        dispatcher, stop_cluster = run.Dispatcher, Laboratory._stop_cluster
+
+        def audited_dispatcher(context, log_line):
+            options = log_line.__self__.options
+            place = self.place or f"seed {options.seed}"
+            self._auditor = Auditor(context, options, self.findings, place)
+            self._watch(context.cluster._backend._scheduler.inner_loop)
+            return dispatcher(context, log_line)
+
+        async def unaudited_stop(laboratory):
+            self._auditor = None
+            await stop_cluster(laboratory)
+
+        with (
+            patch.object(run, "Dispatcher", audited_dispatcher),
+            patch.object(Laboratory, "_stop_cluster", unaudited_stop),
+        ):
+            yield
+        self.raise_any_error()
+
+    def raise_any_error(self):
+        """Raise the first exception of a check, which the lab's loop must not see."""
+        if self._error:
+            raise self._error
+
+    def _watch(self, loop):
+        """Look whenever the lab's loop has no work left."""
+        if loop in self._watched_loops:
+            return
+        self._watched_loops.add(loop)
         wake_idle_waiters = loop.wake_idle_waiters
 
         def look_and_wake():
             try:
-                self.look()
+                if self._auditor:
+                    self._auditor.look()
             except Exception as error:
-                self.error = self.error or error
+                self._error = self._error or error
             return wake_idle_waiters()
 
-        return patch.object(loop, "wake_idle_waiters", look_and_wake)
+        loop.wake_idle_waiters = look_and_wake
 
 
 def audit(script, **settings):
@@ -170,28 +254,51 @@ def audit(script, **settings):
     earlier fault has taken its target.
     """
     options = LabOptions(**{"servers": 5, "seed": 1, "in_process": True, "rate": 1.0, **settings})
+    session = Audit()
 
     async def play(lab):
-        context = dispatcher.call_args.args[0]
-        auditor = Auditor(context, options)
         tasks = [asyncio.ensure_future(_discard_events(lab))]
-        with auditor.watch(context.cluster._backend._scheduler.inner_loop):
-            for command in script.split("; "):
-                tasks.append(asyncio.ensure_future(lab.command(command.rstrip(" &?"))))
-                if "&" not in command:
-                    answer = await tasks[-1]
-                    assert answer.ok or command.endswith("?"), f"{command}: {answer.text}"
-                    if answer.ok:
-                        auditor.findings.accepted.add(command.rstrip("?"))
-                if auditor.error:
-                    raise auditor.error
+        for command in script.split("; "):
+            tasks.append(asyncio.ensure_future(lab.command(command.rstrip(" &?"))))
+            if "&" not in command:
+                answer = await tasks[-1]
+                assert answer.ok or command.endswith("?"), f"{command}: {answer.text}"
+                if answer.ok:
+                    session.findings.accepted.add(command.rstrip("?"))
+            session.raise_any_error()
         for task in tasks:
             task.cancel()
         await asyncio.wait(tasks)
-        return auditor.findings
 
-    with patch.object(run, "Dispatcher", wraps=run.Dispatcher) as dispatcher:
-        return asyncio.run(run_batch(options, play))
+    with session.watching():
+        asyncio.run(run_batch(options, play))
+    return session.findings
+
+
+def audit_lesson(name):
+    """Play the scene and the solution of each step of a lesson, and return the ``Findings``."""
+    session = Audit()
+
+    async def play(on):
+        for index, step in enumerate(on.lesson.steps):
+            if any(_is_replayed(step, later) for later in on.lesson.steps[index + 1 :]):
+                continue
+            session.place = f"step {step.id}"
+            async with headless(on) as (lesson_run, _):
+                await lesson_run.go(index)
+                await lesson_run.solve()
+            session.raise_any_error()
+
+    with session.watching():
+        on_new_lab(load(name), play)
+    return session.findings
+
+
+def _is_replayed(step, later):
+    """Return whether a later step's scene plays this whole step again, as it does in a tour."""
+    played = (*step.scene, *step.solution)
+    is_same_cluster = (step.settings, step.leader) == (later.settings, later.leader)
+    return step.plays and is_same_cluster and later.scene[: len(played)] == played
 
 
 async def _discard_events(lab):

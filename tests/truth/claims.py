@@ -2,10 +2,13 @@
 
 A claim is a regular expression for a whole clause, and a function that checks it. The function gets
 the ``Reality``, and by name the placeholders of its own clause and of the clauses before it.
+It returns whether the clause is true. If the clause is about the future, as "cannot" is, and
+holds so far, the function returns a ``Prediction``, which the rest of the run can refute.
 """
 
 import inspect
 import re
+from collections.abc import Callable
 from functools import cache
 from itertools import product
 from re import _parser as regex
@@ -34,6 +37,16 @@ class Claim(NamedTuple):
     @property
     def name(self):
         return self.check.__name__
+
+
+class Prediction(NamedTuple):
+    """What a clause rules out, for as long as the faults stay the same."""
+
+    subject: object
+    """What tells it from the other predictions of its claim. A repetition adds nothing."""
+    is_refuted: Callable[[], bool]
+    is_forever: bool = False
+    """Whether it also outlasts a change of the faults, as "never" does."""
 
 
 class Names(NamedTuple):
@@ -72,7 +85,7 @@ def numbers_in(text):
 
 
 def verdicts(clauses, real, **known):
-    """Yield the name of each clause's claim, and whether it holds. No claim counts as false."""
+    """Yield the name of each clause's claim, and what that returns. No claim counts as false."""
     for clause in filter(None, clauses):
         found, groups = _claim_of(clause)
         if found is None:
@@ -80,7 +93,7 @@ def verdicts(clauses, real, **known):
             return
         known |= {name: _read(name, text, real) for name, text in groups.items() if text}
         arguments = {name: known[name] for name in found.parameters if name in known}
-        holds = bool(found.check(real, **arguments))
+        holds = found.check(real, **arguments) or False
         yield found.name, holds
         if not holds:
             return

@@ -2,7 +2,7 @@
 
 from raft.core import messages as rpc
 from raft.core.events import Role
-from tests.truth.claims import claim
+from tests.truth.claims import Prediction, claim
 from tests.truth.reality import EPSILON, is_majority, messages
 
 REQUESTS = rpc.AppendEntries | rpc.InstallSnapshot
@@ -245,7 +245,8 @@ def split_vote(real, term):
         voters = {machine.id for machine in real if _has_vote(machine.memory, rival)}
         if rival.is_majority(rival.core.votes | (voters | undecided) & real.reach(rival)):
             return False
-    return len(rivals) > 1 and term not in real.winners
+    is_open = len(rivals) > 1 and term not in real.winners
+    return is_open and Prediction(term, is_refuted=lambda: term in real.winners)
 
 
 # --- Who leads ---------------------------------------------------------------------------------
@@ -261,9 +262,15 @@ def election_possible(real):
     return any(map(real.has_majority, real))
 
 
-@claim("No leader can be elected", "no server reaches a majority of the voters")
+@claim("No leader can be elected")
 def election_impossible(real):
-    return not real.leaders and not election_possible(real)
+    is_hopeless = not real.leaders and not election_possible(real)
+    return is_hopeless and Prediction(None, is_refuted=lambda: bool(real.leaders))
+
+
+@claim("no server reaches a majority of the voters")
+def nobody_reaches_a_majority(real):
+    return not any(map(real.is_connected_to_majority, real))
 
 
 def _can_commit(real, leader):
@@ -273,7 +280,12 @@ def _can_commit(real, leader):
 
 @claim("Only {server} can commit", "it has a majority")
 def only_one_commits(real, server):
-    return [leader for leader in real.leaders if _can_commit(real, leader)] == [server]
+    if [leader for leader in real.leaders if _can_commit(real, leader)] != [server]:
+        return False
+    rivals = [leader for leader in real.leaders if leader is not server]
+    watches = [rival.watch_commits() for rival in rivals]
+    subject = tuple((rival.id, rival.term) for rival in rivals)
+    return Prediction(subject, is_refuted=lambda: any(has_committed() for has_committed in watches))
 
 
 @claim("{names} act as leaders")

@@ -15,7 +15,9 @@ def all_down(real):
 
 @claim("only their synced terms, votes and logs survive, on disk")
 def committed_entries_survive(real):
-    return all(real.storing(index, term) for index, term in real.committed.items())
+    """Committed entries survive, unless a server skips fsync or a disk is wiped."""
+    survive = all(real.storing(index, term) for index, term in real.committed.items())
+    return survive or real.has_broken_a_rule or real.has_wiped_a_disk
 
 
 @claim("{server} crashed")
@@ -48,7 +50,10 @@ def exit_status(real, server, text):
 def survivors(real, server, share, verdict):
     running = real.ids(lambda machine: machine.runs)
     is_counted = any(machine.share(running) == share for machine in real)
-    return is_counted and is_majority(share) == (verdict == "still")
+    if verdict != "still":
+        return is_counted and not is_majority(share)
+    able = real.ids(lambda machine: machine.runs and not machine.core.has_forgotten)
+    return is_counted and is_majority(share) and any(machine.is_majority(able) for machine in real)
 
 
 @claim("it was the leader(?:, so its heartbeats have stopped)?")
@@ -180,7 +185,7 @@ def flipped(real, server):
     return not server.reading.is_new
 
 
-@claim(".*(?:wiped|deleted|removed|gone)")
+@claim("(?![Aa]fter ).*(?:wiped|deleted|removed|gone)")
 def wiped(real, server):
     return server.reading.is_new
 
@@ -202,6 +207,14 @@ def disk_faults(real, server, text):
 @claim("{server} lost stored data", "it neither votes nor counts until it has recovered")
 def forgotten(real, server):
     return server.alive and server.core.recovering
+
+
+@claim("{names} lost stored data(?:, and cannot vote|, which leaves {share} voters)?")
+def too_many_forgotten(real, names, share=None):
+    wiped = real.ids(lambda machine: machine.runs and machine.core.has_forgotten)
+    able = real.ids(lambda machine: machine.runs) - wiped
+    shares = [machine.share(voters) for machine in real for voters in (able, real.reach(machine))]
+    return names.among(wiped) and (share is None or (share in shares and not is_majority(share)))
 
 
 @claim("{server} has recovered", "it votes and counts toward a majority again")

@@ -122,9 +122,20 @@ def copies(real, share, index, term):
         lambda machine: not machine.alive and (machine.reading.damage or machine.reading.torn)
     )
     return any(
-        _is_between(machine.share(storing - unsure), share, machine.share(storing))
+        _is_between(machine.share(holders - unsure), share, machine.share(holders))
+        for holders in _by_content(real, storing, index, term)
         for machine in real
     )
+
+
+def _by_content(real, storing, index, term):
+    """Group the holders of an entry by its content, which two leaders of one term can vary."""
+    if len(real.winners.get(term, ())) < 2:
+        return [storing]
+    groups = defaultdict(set)
+    for server in storing:
+        groups[real.machines[server].durable.entry(index)].add(server)
+    return list(groups.values())
 
 
 def _is_between(least, share, most):
@@ -135,7 +146,7 @@ def _is_between(least, share, most):
 
 @claim("committed")
 def committed(real, index, term):
-    return real.committed.get(index) == term
+    return real.is_committed(index, term)
 
 
 @claim("not committed")

@@ -2,9 +2,9 @@
 
 from raft.core import messages as rpc
 from raftviz.model.key_value import command_text, is_placeholder
-from tests.truth.claims import claim, numbers_in
+from tests.truth.claims import Prediction, claim, numbers_in
 from tests.truth.of_elections import REQUESTS
-from tests.truth.reality import messages
+from tests.truth.reality import is_majority, messages
 
 SERVING_SECONDS = 1.0
 """The interval over which the header measures the load."""
@@ -13,13 +13,19 @@ MISSED_HEARTBEATS = 2
 # --- The leader --------------------------------------------------------------------------------
 
 
-@claim("{server} cannot commit")
-def cannot_commit(real, server):
-    return server.leads and not real.has_majority(server)
+@claim("{server} cannot commit(?: past index {last})?")
+def cannot_commit(real, server, last=None):
+    is_stuck = server.leads and not real.has_majority(server)
+    return is_stuck and Prediction((server.id, server.term, last), server.watch_commits(last))
 
 
-@claim("it reaches only {share} voters(?:, not a majority)?", "{server} leads with {share} voters")
+@claim("it reaches only {share} voters(?:, not a majority)?")
 def reaches(real, server, share):
+    return not is_majority(share) and server.share(real.connected(server)) == share
+
+
+@claim("{server} leads with {share} voters")
+def leads_with(real, server, share):
     return server.leads and server.share(real.reach(server)) == share
 
 
@@ -65,7 +71,8 @@ def sends_heartbeats(real, server):
 
 @claim("its heartbeats are overdue")
 def heartbeats_overdue(real, server):
-    return not _has_sent(real, server, intervals=1)
+    has_followers = server.core.progress.keys() - {server.id}
+    return has_followers and not _has_sent(real, server, intervals=1)
 
 
 @claim("its AppendEntries wait for its disk")

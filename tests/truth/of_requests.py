@@ -3,7 +3,7 @@
 from raftviz.model.events import Outcome
 from raftviz.model.key_value import command_text
 from raftviz.model.link_rules import CLIENT
-from tests.truth.claims import claim
+from tests.truth.claims import Prediction, claim
 
 
 def _calls(real, operation, outcome):
@@ -25,6 +25,11 @@ def failed(real, operation):
 @claim(r"(?P<text>server \d+:? .*|it says that .*)")
 def quotes_the_reply(real, operation, text):
     return any(text in call.reply.detail for call in failed(real, operation))
+
+
+@claim("{server} is dead")
+def is_dead(real, operation, server):
+    return quotes_the_reply(real, operation, f"S{server.id} is dead")
 
 
 @claim(
@@ -63,7 +68,7 @@ def waits(real, operation):
 
 @claim("{server} reaches no majority(?P<as_leader> to confirm that it still leads)?")
 def reaches_no_majority(real, server, as_leader=None):
-    return (server.leads or not as_leader) and not real.has_majority(server)
+    return (server.leads or not as_leader) and not real.is_connected_to_majority(server)
 
 
 @claim("the client's link to {server} is blocked")
@@ -97,7 +102,18 @@ def _has_deleted(machine, name):
 @claim(r"(?:(?P<kept>\S+) survives, )?(?P<lost>\S+) (?:was|and \d+ more were) overwritten")
 def overwritten(real, lost, kept=None):
     is_gone = any(_has_deleted(machine, lost) for machine in real) and not _is_committed(real, lost)
-    return is_gone and (kept is None or _is_committed(real, kept))
+    if not is_gone or (kept is not None and not _is_committed(real, kept)):
+        return False
+    entries = {
+        (index, entry.term)
+        for machine in real
+        for first, deleted in machine.deleted.items()
+        for index, entry in enumerate(deleted, first)
+        if _holds(entry, lost)
+    }
+    return Prediction(
+        lost, is_refuted=lambda: not entries.isdisjoint(real.committed.items()), is_forever=True
+    )
 
 
 @claim(r"{server}'s (?P<lost>\S+) (?:was|and \d+ more were) overwritten")

@@ -1,11 +1,13 @@
 """The claims of a stall: its verdict in the header, its headline, its faults and their effect."""
 
 import re
+from collections import defaultdict
 
 from raft.core.events import Role
+from raft.core.messages import RequestVote
 from raftviz.model.link_rules import CLIENT
 from tests.truth.claims import claim, has_claim, numbers_in
-from tests.truth.reality import REPLICATION, VOTING, is_majority
+from tests.truth.reality import REPLICATION, VOTING, is_majority, messages
 
 ROUNDING = 0.006
 """The seconds by which a printed duration may be off."""
@@ -245,6 +247,20 @@ def election_timeouts(real, timeouts, server=None):
         machine.core.config.election_timeout_max / machine.host.clock.factor for machine in machines
     )
     return any(abs(stated - timeout) < ROUNDING for timeout in longest)
+
+
+@claim(r"timeouts of (?P<timeouts>(?:[\d.]+(?: m?s)? to )?[\d.]+ m?s) are too alike")
+def alike_timeouts(real, timeouts):
+    shortest, longest = real.options.election_timeout
+    return election_timeouts(real, timeouts) and longest - shortest < longest / 2
+
+
+@claim("candidates start together and split the vote")
+def votes_split(real):
+    candidates = defaultdict(set)
+    for request in messages(real.sent, RequestVote):
+        candidates[request.term].add(request.src)
+    return any(len(ids) > 1 and term not in real.winners for term, ids in candidates.items())
 
 
 @claim(f"a vote takes {{duration}}, (?:but candidates wait only|and rivals start after) {TIMEOUTS}")

@@ -1,21 +1,23 @@
 """What is really the case in an in-process lab: its cores, disks, network and clients.
 
-Nothing here reads a ``ClusterView`` or a server's events. Only the clients' operations and the
-commands come from the event stream, which is their original record.
+Nothing here reads a ``ClusterView`` or a server's events. Only the clients' operations, the
+commands and the verdicts come from the event stream, which is their original record.
 """
 
 from dataclasses import dataclass
+from itertools import combinations
 from typing import NamedTuple
 
 from raft.core.events import Role
 from raft.core.messages import Granted, RequestVoteReply
 from raft.storage.reading import Reader, read_directory
 from raft.testing.disk import Fate, SimulatedDisk
-from raftviz.model.events import CommandBegun, OperationInvoked, OperationReturned, Outcome
+from raftviz.model.events import CommandBegun, OperationInvoked, OperationReturned, Outcome, Verdict
 
 EPSILON = 1e-6
 REPLICATION = "AppendEntries", "AppendEntriesReply"
 VOTING = "RequestVote", "RequestVoteReply"
+PRE_VOTING = "RequestPreVote", "RequestPreVoteReply"
 
 
 class Persistent(NamedTuple):
@@ -51,6 +53,15 @@ class Passage(NamedTuple):
     message: object
 
 
+class Commit(NamedTuple):
+    """An entry that a server committed while in the term ``in_term``. None is a compacted one."""
+
+    index: int
+    term: int
+    entry: object
+    in_term: int
+
+
 @dataclass
 class Call:
     """A client's operation."""
@@ -59,6 +70,9 @@ class Call:
     began: float
     minority: set
     """The servers that reached no majority when it began."""
+    first_event: int
+    last_event: int | None = None
+    """The sequence numbers of its events, which order the calls of one instant."""
     reply: OperationReturned | None = None
     ended: float | None = None
 
@@ -76,6 +90,10 @@ class Machine:
         """The present standing, and the last one with another role or term."""
         self.changed_at = 0.0
         self.starts = 0
+        self.restarted_at = []
+        """The last log index at each restart."""
+        self.commits_seen = 0
+        """The commitIndex up to which ``Reality.commits`` has this process's commits."""
         self.paused_at = None
         self.lost_power = False
         self.deleted = {}
@@ -90,7 +108,10 @@ class Machine:
         if self.alive and self.disk.user is not self.process:
             self.process = self.disk.user
             self.core = self.process._running.core
+            if self.starts:
+                self.restarted_at.append(self.core.log.last_index)
             self.starts += 1
+            self.commits_seen = 0
             self.lost_power = False
             self.memory = Persistent()
         self.paused = self.alive and self.process.paused
@@ -169,6 +190,15 @@ class Machine:
         members = self.core.configuration
         return [set(voters) for voters in (members.outgoing, members.voters) if voters]
 
+    def watch_commits(self, past=None):
+        """Return a function that tells whether this leader has since committed in its term.
+
+        Only entries after the index ``past`` count; by default, after its present commitIndex.
+        """
+        core, term = self.core, self.term
+        last = core.commit_index if past is None else past
+        return lambda: (core.role, core.term) == (Role.LEADER, term) and core.commit_index > last
+
     def share(self, servers):
         """Return how many of the voters are among ``servers``, as a (count, total) for each set."""
         return [(len(voters & set(servers)), len(voters)) for voters in self.electorates]
@@ -179,6 +209,17 @@ class Machine:
 
 def is_majority(share):
     return bool(share) and all(count > total // 2 for count, total in share)
+
+
+def _diverge(log, other):
+    """Return whether two logs differ at or before an index at which their terms are equal."""
+    differ = False
+    first = max(log.compacted, other.compacted) + 1
+    for index in range(first, min(log.last_index, other.last_index) + 1):
+        differ = differ or log.entry(index) != other.entry(index)
+        if differ and log.entry(index).term == other.entry(index).term:
+            return True
+    return False
 
 
 class Reality:
@@ -193,7 +234,16 @@ class Reality:
         self.sent, self.delivered, self.commands = [], [], []
         self.calls = {}
         self.committed = {}
-        """The term of each entry that some core has committed, by index."""
+        """The term of the first entry that some core has committed, by index."""
+        self.commits = {}
+        """Each server's first ``Commit`` of an entry, by (server, index, term)."""
+        self.has_broken_a_rule = False
+        self.logs_have_diverged = False
+        """Whether two logs have ever violated Log Matching."""
+        self.incomplete_leaders = set()
+        """Each (leader, its term, index, term) of a committed entry that a later leader lacked."""
+        self.verdicts = []
+        """The texts of the checkers' verdicts, which captions quote."""
         self.committed_at = 0.0
         self.winners = {}
         """The servers that have led each term."""
@@ -228,6 +278,8 @@ class Reality:
             for index in range(len(self.committed) + 1, machine.core.commit_index + 1):
                 self.committed[index] = machine.terms_held.get(index, machine.term)
                 self.committed_at = self.now
+            self._observe_commits(machine)
+        self._observe_violations()
         for leader in self.leaders:
             followers = (
                 machine for machine in self if machine.runs and machine.core.leader == leader.id
@@ -237,6 +289,37 @@ class Reality:
                 self.led_at, self.led_term = self.now, leader.term
         self._observe_clients(events)
 
+    def _observe_commits(self, machine):
+        for index in range(machine.commits_seen + 1, machine.core.commit_index + 1):
+            entry = machine.memory.entry(index)
+            term = entry.term if entry else self.committed[index]
+            commit = Commit(index, term, entry, machine.term)
+            self.commits.setdefault((machine.id, index, term), commit)
+        machine.commits_seen = machine.core.commit_index
+
+    def _observe_violations(self):
+        """Compare the logs. That is slow, and needless while the cluster is left intact."""
+        if any(machine.host.broken for machine in self):
+            self.has_broken_a_rule = True
+        if not (self.has_broken_a_rule or any(machine.starts > 1 for machine in self)):
+            return
+        for leader in self.leaders:
+            if self.has_broken_a_rule or leader.changed_at == self.now:
+                self._note_missing_entries(leader)
+        if self.has_broken_a_rule or any(len(ids) > 1 for ids in self.winners.values()):
+            logs = combinations((machine.memory for machine in self), 2)
+            self.logs_have_diverged |= any(_diverge(*pair) for pair in logs)
+
+    def _note_missing_entries(self, leader):
+        for index, term, _, in_term in self.commits.values():
+            if in_term < leader.term and not self.holds(leader.memory, index, term):
+                self.incomplete_leaders.add((leader.id, leader.term, index, term))
+
+    def is_committed(self, index, term):
+        return any((server, index, term) in self.commits for server in self.machines) or (
+            self.committed.get(index) == term
+        )
+
     def _observe_clients(self, events):
         for event in events:
             match event.what:
@@ -244,12 +327,16 @@ class Reality:
                     self.commands.append(begun.text)
                     if begun.text.startswith("load"):
                         self.load_began = event.virtual_time
+                case Verdict() as verdict:
+                    self.verdicts.append(verdict.text)
                 case OperationInvoked() as request:
                     minority = self.ids(lambda machine: not self.has_majority(machine))
-                    self.calls[request.operation_id] = Call(request, event.virtual_time, minority)
+                    call = Call(request, event.virtual_time, minority, event.sequence)
+                    self.calls[request.operation_id] = call
                 case OperationReturned() as reply:
                     call = self.calls[reply.operation_id]
                     call.reply, call.ended = reply, event.virtual_time
+                    call.last_event = event.sequence
 
     def __iter__(self):
         return iter(self.machines.values())
@@ -267,6 +354,17 @@ class Reality:
     def in_flight(self):
         return [flight.message for flight in self.fabric.traffic.flights.values()]
 
+    @property
+    def has_wiped_a_disk(self):
+        return any(command.startswith("disk") and "wipe" in command for command in self.commands)
+
+    @property
+    def faults(self):
+        """A value that changes when a server or a link fails or is repaired, or the voters do."""
+        servers = [(machine.starts, machine.runs, machine.electorates) for machine in self]
+        links = [(link.rules, dict(link.by_kind)) for link in self.fabric.links.values()]
+        return servers, links
+
     def rules(self, src, dst, kind=""):
         return self.fabric.links[src, dst].of(kind)
 
@@ -278,23 +376,33 @@ class Reality:
         both = self.rules(machine.id, other, request), self.rules(other, machine.id, reply)
         return any(link.cut or link.reset or link.stalled or link.loss == 1 for link in both)
 
+    def connected(self, machine):
+        """Return the servers that answer this one, whether or not their answers count."""
+        return self.ids(lambda other: other.runs and not self.is_cut_off(machine, other.id))
+
     def reach(self, machine):
-        able = self.ids(lambda other: other.runs and not other.core.has_forgotten)
-        return {other for other in able if not self.is_cut_off(machine, other)}
+        """Return the servers whose answers to this one count toward a majority."""
+        return self.connected(machine) - self.ids(lambda other: other.core.has_forgotten)
+
+    def is_connected_to_majority(self, machine):
+        return machine.runs and machine.is_majority(self.connected(machine))
 
     def responders(self, server, kinds):
         """Return the servers that a request can reach, and whose replies can return."""
-        request, reply = kinds
         able = self.ids(lambda machine: machine.runs and not machine.core.has_forgotten)
+        exchanges = [kinds]
+        if kinds == VOTING and self.options.pre_vote:
+            exchanges.append(PRE_VOTING)
         if kinds == VOTING:
             able -= self.ids(lambda machine: machine.core.recovering)
         return {
             other
             for other in able
             if other == server.id
-            or not (
+            or not any(
                 self.rules(server.id, other, request).blocked
                 or self.rules(other, server.id, reply).blocked
+                for request, reply in exchanges
             )
         }
 

@@ -142,6 +142,37 @@ STAGED = {
     "wiped candidate": (
         "kill 3; disk 3 wipe; reset 3 all; restart 3; timeout 3; heal all; wait 500ms"
     ),
+    "two wiped disks": (
+        "kill 2 3; disk 2 3 wipe; restart 2 3; wait 400ms; get x @1 &; wait 20ms; kill 1; "
+        "restart 1; wait 400ms"
+    ),
+    "crash beside a wiped disk": (
+        "kill 3; disk 3 wipe; hold 2 -> 1; restart 3; wait 100ms; kill 2; wait 20ms"
+    ),
+    "deposed leader commits": (
+        "cut 1 3; delay 2 -> 1 60ms; put y 2 @1 &; wait 15ms; timeout 2; wait 100ms"
+    ),
+    "stranded write": (
+        "cut 1 3; delay 2 -> 1 60ms; put y 2 @1 &; wait 15ms; cut 1 -> 2; timeout 2; wait 100ms"
+    ),
+    "skipped fsync": (
+        "break fsync-skipped in 2; wait settled; isolate 3; put x 2; power 2; heal all; kill 1; "
+        "restart 2; wait leader != 0; get x"
+    ),
+    "every disk wiped": "kill all; disk 1 2 3 wipe; restart all; wait 10ms",
+    "two logs in one term": (
+        "break vote-twice; cut 1 2; timeout 1 2; wait 25ms; put y 1 @1 &; put y 2 @2 &; wait 5ms"
+    ),
+    "counted replicas": (
+        "break older-terms-committed; wait settled; hold AppendEntriesReply all -> 1; "
+        "put y 2 &; wait 30ms; timeout 2; wait 100ms"
+    ),
+    "half is a quorum": (
+        "remove 3; break half-is-a-quorum; partition 1 | 2; wait leaders == 2; put y 2 @1"
+    ),
+    "first learner": "remove 3; remove 2; wait 400ms; add 4 as learner",
+    "last acknowledgement": "cut 1 3; put y 2 @1 &; wait 15ms; cut 1 -> 2; wait 400ms",
+    "last vote": "kill 1; timeout 2; wait 15ms; cut 2 -> 3; wait 400ms",
 }
 STALLS = {
     "slow network": "delay 400ms; wait 2s",
@@ -153,11 +184,15 @@ STALLS = {
     "no client link": "cut client all; put y 2 &; wait 1500ms",
     "stale log": "isolate 3; put y 2; kill 1; heal all; cut RequestVote 2 -> 3; wait 1500ms",
     "leader without a majority": "add 4; kill 4; cut 1 3; wait 2s",
+    "slower clocks": "delay 150ms; kill 1; restart 1; wait 1500ms; clock all x0.2; wait 1s",
+    "equal timeouts": "kill 1; wait 1500ms",
     "chaos": "load 5/s; chaos on every 200ms; wait 1500ms",
 }
 SETTINGS = {
     "slow leader": {"textbook": True},
     "old term": {"textbook": True},
+    "counted replicas": {"textbook": True},
+    "equal timeouts": {"election_timeout": (0.15, 0.15)},
     "leader without a majority": {"pre_vote": True},
 }
 

@@ -6,18 +6,30 @@ from pathlib import Path
 
 import pytest
 
+from raftviz.lesson import names
+from raftviz.lesson.curriculum import core_path
 from tests.cases import slow
+from tests.truth.audit import audit_lesson
 from tests.truth.claims import CLAIMS, claimed_clauses, verdicts
 from tests.truth.runs import FAULTS, STAGED, STALLS, seeded, staged
 from tests.truth.unaudited import UNAUDITED
 from tests.truth.wordings import Module, wordings, wordings_in
 from tests.workers import in_turn
 
-USUAL_RUNS = {"classic demo", "split vote", "slow votes", "power cut", "slow network"}
+USUAL_RUNS = {
+    "classic demo",
+    "split vote",
+    "slow votes",
+    "power cut",
+    "slow network",
+    "deposed leader commits",
+}
 """The staged runs in the usual suite. With ``USUAL_SEED``, they take about six seconds."""
 USUAL_SEED = 1
 THOROUGH_SEEDS = range(2, 7)
 SLOW_SEEDS = range(7, 201)
+USUAL_LESSON = "majorities"
+LESSONS = sorted({*names(), *core_path.PARTS})
 
 
 def thorough(*values):
@@ -26,6 +38,12 @@ def thorough(*values):
 
 def staged_case(name, *values):
     return pytest.param(name, *values) if name in USUAL_RUNS else thorough(name, *values)
+
+
+def lesson_case(name):
+    if name == USUAL_LESSON:
+        return name
+    return thorough(name) if name in core_path.PARTS else slow(name)
 
 
 @pytest.fixture(scope="session")
@@ -80,6 +98,13 @@ def test_no_claim_is_false_in_a_staged_run(name, findings_of):
 )
 def test_no_claim_is_false_under_load_and_every_kind_of_fault(seed, findings_of):
     assert findings_of(seeded, seed).examples == {}
+
+
+@pytest.mark.parametrize("name", [lesson_case(name) for name in LESSONS])
+def test_no_claim_is_false_in_a_lesson(name):
+    findings = audit_lesson(name)
+    assert findings.checked
+    assert findings.examples == {}
 
 
 @pytest.mark.thorough
@@ -169,6 +194,14 @@ POINTS = [
     ("late heal", "y=2 and 1 more were overwritten: S1 was in a minority."),
     ("repeated write", "S1's y=2 was overwritten: S1 was in a minority."),
     ("partition after the write", "y=1 was overwritten: S1 could not commit y=1."),
+    ("deposed leader commits", "S1 and S2 act as leaders: S1 has not heard of term 2."),
+    ("last acknowledgement", "S1 cannot commit past index 3: it reaches only 1 of 3 voters."),
+    (
+        "two wiped disks",
+        "S1 cannot commit: S2 and S3 lost stored data, which leaves 1 of 3 voters.",
+    ),
+    ("two wiped disks", "No leader can be elected: S2 and S3 lost stored data, and cannot vote."),
+    ("crash beside a wiped disk", "S2 crashed: S3 lost stored data, which leaves 1 of 3 voters."),
 ]
 
 

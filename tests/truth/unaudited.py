@@ -22,8 +22,5 @@ UNAUDITED = {
     "their data directories": PROGRAM,
     "The servers are starting": "the audit begins when the servers have started",
     "is undecided": "the linearizability checker must exhaust its search on a single key",
-    "it lost its persistent state": (
-        "it is shown for a wiped leader, whose run commits two entries at one index, and Reality "
-        "records only one"
-    ),
+    "it lost its persistent state": "it is shown only for a wiped leader, which no run stages",
 }
