@@ -2,7 +2,7 @@
 
 Explanations and proofs may change. To pin the quizzes of a release, run
 ``python -m tests.compatibility.test_quiz_seeds NAME``. Release 3e46f83e writes the same file as
-348488fd.
+348488fd. The file of ba288a88 has only the request for all questions of the lessons.
 """
 
 import json
@@ -26,6 +26,7 @@ REQUESTS = (
     "--seed 42 --questions 25",
     "--seed 7 --source lessons",
     "--seed 1 --source lessons --questions 40",
+    "--seed 1 --source lessons --questions 150",
     "--seed 7 --source generated --questions 7",
     "?quiz=0",
     "?quiz=7",

@@ -34,6 +34,7 @@ from pathlib import Path
 import pytest
 
 from raftviz.lesson import LessonRun, load
+from raftviz.lesson.curriculum.former_questions import as_answered
 from raftviz.lesson.ids import former_steps
 from raftviz.lesson.saved_progress import LessonProgress, ProgressStore
 from raftviz.web.address import parse_link
@@ -114,7 +115,7 @@ def test_all_progress_in_a_built_in_lesson_is_migrated(name, tmp_path):
 
 @pytest.mark.parametrize(("name", "saved"), json.loads(BY_ID.read_text())["lessons"].items())
 def test_progress_by_id_leads_to_the_same_steps(name, saved):
-    lesson = load(name)
+    lesson = as_answered(load(name), saved["answers"])
     position = ProgressStore(BY_ID).load(name).position_in(lesson)
     assert LessonProgress.of(lesson, position) == LessonProgress(
         saved["at"], frozenset(saved["done"]), still_valid(name, saved["answers"])
@@ -123,7 +124,7 @@ def test_progress_by_id_leads_to_the_same_steps(name, saved):
 
 @pytest.mark.parametrize(("name", "saved"), json.loads(LATEST.read_text())["lessons"].items())
 def test_the_latest_releases_progress_keeps_every_step_and_answer(name, saved):
-    lesson = load(name)
+    lesson = as_answered(load(name), saved["answers"])
     position = ProgressStore(LATEST).load(name).position_in(lesson)
     progress = LessonProgress.of(lesson, position)
     assert (progress.at, progress.answers) == (saved["at"], saved["answers"])
@@ -136,7 +137,7 @@ def test_a_released_answer_keeps_its_meaning_or_is_asked_again(name):
     for step, released in QUESTIONS[name].items():
         wrong = []  # the released and the current wording of each wrong choice
         for choice, wording in enumerate(released["choices"]):
-            run = LessonRun(lesson, None, None)
+            run = LessonRun(as_answered(lesson, {step: choice}), None, None)
             run.index = run.resume(LessonProgress(step, frozenset({step}), {step: choice}))
             assert (run.step.id, run.done) == (step, {run.index})
             assert run.asks == (not still_valid(name, {step: choice})), (step, wording)
@@ -159,7 +160,8 @@ def test_a_released_answer_keeps_its_meaning_or_is_asked_again(name):
     ids=["built-in", "own"],
 )
 def test_a_lesson_resumes_and_is_then_saved_by_id(name, file, tmp_path):
-    store, lesson = store_beside("9a1ba67/course.json", tmp_path), load(file)
+    store = store_beside("9a1ba67/course.json", tmp_path)
+    lesson = as_answered(load(file), store.load(name).answers)
     ids = [step.id for step in lesson.steps]
     released = [ids.index(step_id) for step_id in former_steps(name) or ids]
     position = store.load(name).position_in(lesson)

@@ -10,9 +10,9 @@ from typing import NamedTuple
 
 from raftviz.commands import language
 from raftviz.commands.syntax.reader import format_rate
+from raftviz.lesson.curriculum.former_questions import as_released
 from raftviz.lesson.lesson import FORMAT, Lesson, Step
 from raftviz.lesson.library import course, load, outlines
-from raftviz.lesson.quiz.former_questions import as_released
 from raftviz.model.pace import rate_fields
 
 

@@ -7,9 +7,10 @@ import pytest
 from raftviz.lesson import load, names
 from raftviz.lesson.curriculum import core_path
 from raftviz.tui.state.screen import ScreenState
+from raftviz.tui.teaching.guides.reader import NOT_YET, ReaderFlow
 from raftviz.tui.teaching.pages.box import Box, paginate
-from raftviz.tui.teaching.sheet import LessonSheet
-from raftviz.tui.teaching.stages import Reading, Stage, for_reader
+from raftviz.tui.teaching.sheet import Kind, LessonSheet
+from raftviz.tui.teaching.stages import Reading, Stage, block, for_reader
 
 KEYS = {
     "step": ".",
@@ -51,14 +52,31 @@ def test_an_elective_is_mentioned_only_as_optional(name):
                 assert "optional" in sentence, step.id
 
 
+def pages_to_read(step, stage, guess):
+    status = block(Kind.GOOD, "goal reached") if stage is Stage.EXPLANATION else NOT_YET
+    parts = for_reader(step, stage, Reading(answer=guess, status=status))
+    pages = paginate(LessonSheet("", **parts._asdict()), BOX_AT_80X24)
+    return len(pages.pages) - pages.first
+
+
 @pytest.mark.thorough_variants
 @pytest.mark.parametrize("name", core_path.LESSONS)
-def test_each_question_is_on_one_page_with_its_situation_and_choices(name):
-    def page_count(step):
-        parts = for_reader(step, Stage.CHOICES, Reading())
-        return len(paginate(LessonSheet("Question", **parts._asdict()), BOX_AT_80X24).pages)
+def test_each_stage_is_on_one_page_whatever_the_guess(name):
+    too_long = set()
+    for step in load(name).steps:
+        for stage in ReaderFlow().stages(step):
+            guesses = [None] if stage is Stage.CHOICES else range(len(step.question.choices))
+            if any(pages_to_read(step, stage, guess) > 1 for guess in guesses):
+                too_long.add((step.id, stage))
+    assert too_long == set()
 
-    assert [step.id for step in load(name).steps if step.question and page_count(step) > 1] == []
+
+@pytest.mark.parametrize("name", core_path.LESSONS)
+def test_a_step_that_cites_figure_2_shows_its_rule(name):
+    for step in load(name).steps:
+        prose = f"{step.narrative}\n{step.explanation}"
+        if "Figure 2" in " ".join(f"{prose} {step.question} {step.task}".split()):
+            assert re.search("^> ", prose, re.MULTILINE), step.id
 
 
 def test_the_command_line_completes_each_part_of_the_path():

@@ -54,7 +54,6 @@ TYPED = {
     "timeouts/lost-heartbeat": ["loss all 10%"],
     "timeouts/too-short": ["delay 300ms"],
     "timing/choose": ["begin timeouts 200ms..600ms seed 3"],
-    "timing/little-randomness": ["delay 1ms"],
     "timing/shortest": ["delay 1 30ms"],
     "unknown-outcome/read-back": ["get x @2", "get x @2"],
     "unknown-outcome/retry": ["put x red"],

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from raftviz.lesson.curriculum import core_path
+from raftviz.lesson.curriculum.former_questions import as_answered
 from raftviz.lesson.quiz.questions import Quiz
 from raftviz.lesson.saved_progress import ProgressStore
 from raftviz.tui.teaching.guides.guide import LessonGuide
@@ -21,6 +22,8 @@ def guide_for(host: GuideHost, progress: ProgressStore | None) -> LessonGuide:
         return tour_guide(host, progress)
     if host.state.lesson.in_class:
         return class_guide(host.state)
+    if progress is not None:
+        host.lesson = as_answered(lesson, progress.load(lesson.name).answers)
     return LessonGuide("lesson", record=ProgressRecord(progress))
 
 

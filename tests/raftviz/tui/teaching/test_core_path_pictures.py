@@ -95,10 +95,12 @@ async def test_a_phone_says_what_is_in_flight():
     async with studying("replication", PHONE) as student:
         await open_step(student, "applied")
         await answer(student)
+        await student.type("advance 1ms")
         assert "S1 sends entries to S2 and S3" in student.text()
     async with studying("log-repair", PHONE) as student:
         await open_step(student, "prev-log-index")
         await answer(student)
+        await student.type("advance 1ms")
         assert "S3's reply is in flight: the check failed at index" in student.text()
 
 

@@ -7,7 +7,7 @@ import pytest
 
 from raftviz.lesson import LessonRun, load, names
 from raftviz.lesson.quiz.questions import compose, eligible
-from raftviz.lesson.saved_progress import ProgressStore
+from raftviz.lesson.saved_progress import LessonProgress, ProgressStore
 from raftviz.tui.state.parts.lesson import Withheld
 from raftviz.tui.state.screen import ScreenState
 from raftviz.tui.teaching.audience import poll_of
@@ -193,3 +193,12 @@ async def test_a_quiz_judges_a_prediction_at_once():
         await student.press("a")
         assert revealed_to(student) == EVERYWHERE
         assert STEP.title in student.box
+
+
+@pytest.mark.thorough
+async def test_a_saved_answer_is_shown_with_the_question_that_it_answered(tmp_path):
+    progress = ProgressStore(tmp_path / "progress.json")
+    progress.save("replication", LessonProgress("backtracking", answers={"backtracking": 1}))
+    async with student_of(load("replication"), NARROW, progress=progress) as student:
+        assert "✓ A Three times" in student.box
+    assert progress.load("replication").answers == {"backtracking": 1}

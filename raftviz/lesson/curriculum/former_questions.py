@@ -1,0 +1,54 @@
+"""The released questions that a built-in lesson has since changed.
+
+A quiz asks them, because teachers hand out its seed. A lesson shows one to a student whose saved
+answer is to a choice that no longer exists.
+"""
+
+from __future__ import annotations
+
+import tomllib
+from collections.abc import Mapping
+from dataclasses import replace
+from functools import cache
+from importlib.resources import files
+from typing import Any
+
+from raftviz.lesson.lesson import Lesson, Question, Step
+from raftviz.lesson.library import course
+
+FILE = "former_questions.toml"
+
+
+def as_released(lesson: str, step: Step) -> Step:
+    """Return a step of the lesson with this name, with its question as it was released."""
+    former = _former_questions().get(lesson, {}).get(step.id)
+    if former is None or lesson in course():  # a teacher's lesson may replace a built-in one
+        return step
+    question = Question(
+        text=former["text"],
+        choices=tuple(former["choices"]),
+        answer=former["answer"] - 1,
+        why=former["why"],
+        numbers=tuple(number - 1 for number in former["numbers"]),
+    )
+    return replace(step, question=question)
+
+
+def as_answered(lesson: Lesson, answers: Mapping[str, int]) -> Lesson:
+    """Return the lesson with the former question wherever a saved answer is only to that."""
+    steps = []
+    for step in lesson.steps:
+        former = as_released(lesson.name, step)
+        answer = answers.get(step.id)
+        needs_former = _has_choice(former, answer) and not _has_choice(step, answer)
+        steps.append(former if needs_former else step)
+    return replace(lesson, steps=tuple(steps))
+
+
+def _has_choice(step: Step, saved: int | None) -> bool:
+    return step.question is not None and saved in step.question.saved_as
+
+
+@cache
+def _former_questions() -> dict[str, dict[str, Any]]:
+    return tomllib.loads((files(__package__) / FILE).read_text(encoding="utf-8"))
