@@ -103,8 +103,7 @@ class LessonRun:
         self.answers: dict[int, int | None] = {} if quiz_answers is None else quiz_answers
         """The index of the reader's choice, by the index of the step; None if a quiz skipped it."""
         self._is_quiz = quiz_answers is not None
-        self.revisits = False
-        """Whether the caller wants the explanation shown at once, for a step that is done."""
+        self._revisited: int | None = None
         self._lab = lab
         self._view = view
         self._settle_timeout = patience
@@ -121,8 +120,8 @@ class LessonRun:
         self._scene: asyncio.Task[None] | None = None
         self._freezing: asyncio.Task[object] | None = None
         self._referee: Referee | None = None
-        self._skipped_tasks: set[int] = set()
-        """The indexes of the steps whose task the reader has skipped in any attempt."""
+        self._unjudged: set[int] = set()
+        """The indexes of the steps whose guess awaits its verdict."""
         self._reset_attempt()
 
     def _reset_attempt(self) -> None:
@@ -150,6 +149,15 @@ class LessonRun:
         return f"step {self.index + 1} of {len(self.lesson.steps)}"
 
     @property
+    def revisits(self) -> bool:
+        """Whether the caller wants the explanation shown at once, for a step that is done."""
+        return self._revisited == self.index
+
+    @revisits.setter
+    def revisits(self, revisits: bool) -> None:
+        self._revisited = self.index if revisits else None
+
+    @property
     def ready(self) -> bool:
         """Whether the cluster is set up for the current step. Only then is the goal evaluated."""
         return self._start is not None
@@ -172,12 +180,7 @@ class LessonRun:
     def final_reading(self) -> LessonProgress:
         """The progress to keep of a finished lesson: its done steps, and its unjudged guesses."""
         reading = self.reading
-        judged = self.done | self._skipped_tasks
-        unjudged = {
-            step.id
-            for index, step in enumerate(self.lesson.steps)
-            if step.has_prediction and index not in judged
-        }
+        unjudged = {self.lesson.steps[index].id for index in self._unjudged}
         guesses = {name: guess for name, guess in reading.answers.items() if name in unjudged}
         return LessonProgress(done=reading.done, answers=guesses)
 
@@ -186,6 +189,8 @@ class LessonRun:
         position = reading.position_in(self.lesson)
         self.done |= position.done
         self.answers.update(position.answers)
+        begun = position.answers.keys() - position.done
+        self._unjudged |= {index for index in begun if self.lesson.steps[index].has_prediction}
         return position.at
 
     def start_at(self, index: int) -> None:
@@ -198,7 +203,8 @@ class LessonRun:
         """Before going to a step, have its explanation shown at once if the step is done."""
         step = self.lesson.steps[index]
         is_done = index in self.done and (step.question is None or index in self.answers)
-        self.revisits = is_done and bool(step.goal and step.explanation)
+        is_revisit = is_done and step.goal and step.explanation and index not in self._unjudged
+        self._revisited = index if is_revisit else None
 
     def end_revisit(self) -> None:
         """Show the step's task, also if the step is done."""
@@ -400,6 +406,7 @@ class LessonRun:
             rules.goal_reached(self._replica)
         self.goal_met = True
         self.lost = None
+        self._unjudged.discard(self.index)
         self.complete_step()
         if self._referee is not None:
             self._referee.goal_reached()
@@ -524,6 +531,8 @@ class LessonRun:
         is_open = self.index not in self.answers and not self._skipped_question
         if question and is_open and 0 <= choice < len(question.choices):
             self.answers[self.index] = choice
+            if self.awaits_verdict:
+                self._unjudged.add(self.index)
             if self.step.goal is None:
                 self.done.add(self.index)
 
@@ -535,7 +544,7 @@ class LessonRun:
         has_sequel = self.step.explanation or self.step.has_prediction
         if has_sequel and not (self.asks or self.explains):
             self._skipped_task = True
-            self._skipped_tasks.add(self.index)
+            self._unjudged.discard(self.index)
             return True
         if self.step.question is None and self.step.goal is None:
             self.done.add(self.index)  # a step that is only text is complete once it is read
@@ -544,6 +553,7 @@ class LessonRun:
     def ask_again(self) -> None:
         """Forget the answer to the step's question."""
         self.answers.pop(self.index, None)
+        self._unjudged.discard(self.index)
 
     # --- Scenes ------------------------------------------------------------------------------
 

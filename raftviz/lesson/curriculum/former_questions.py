@@ -15,6 +15,7 @@ from typing import Any
 
 from raftviz.lesson.lesson import Lesson, Question, Step
 from raftviz.lesson.library import course
+from raftviz.lesson.saved_progress import LessonProgress
 
 FILE = "former_questions.toml"
 
@@ -36,17 +37,13 @@ def as_released(lesson: str, step: Step) -> Step:
 
 def as_answered(lesson: Lesson, answers: Mapping[str, int]) -> Lesson:
     """Return the lesson with the former question wherever a saved answer is only to that."""
-    steps = []
-    for step in lesson.steps:
-        former = as_released(lesson.name, step)
-        answer = answers.get(step.id)
-        needs_former = _has_choice(former, answer) and not _has_choice(step, answer)
-        steps.append(former if needs_former else step)
+    progress = LessonProgress(answers=answers)
+    released = replace(lesson, steps=tuple(as_released(lesson.name, step) for step in lesson.steps))
+    steps = list(lesson.steps)
+    still_answered = progress.position_in(lesson).answers
+    for index in progress.position_in(released).answers.keys() - still_answered.keys():
+        steps[index] = released.steps[index]
     return replace(lesson, steps=tuple(steps))
-
-
-def _has_choice(step: Step, saved: int | None) -> bool:
-    return step.question is not None and saved in step.question.saved_as
 
 
 @cache

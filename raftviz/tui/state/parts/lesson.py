@@ -12,7 +12,10 @@ from raftviz.tui.draw.canvas import Piece, Pieces
 
 
 class Withheld(enum.StrEnum):
-    """The parts of the screen that a lesson hides only for some stages of a step."""
+    """The parts of the screen that a lesson hides only for some stages of a step.
+
+    A field of the header is hidden if its name is one of the values.
+    """
 
     CAPTIONS = "withheld captions"
     """Unlike captions that a lesson has not yet introduced, these keep their room on a phone."""

@@ -134,7 +134,11 @@ def _status(run: LessonRun, stage: Stage, hint: str | None) -> Blocks:
 
 def restart_step(host: GuideHost, run: LessonRun) -> None:
     """Restart the step. Forget the answer too, unless it is unjudged or a notice is shown."""
-    keeps_answer = run.awaits_verdict or bool(notice_of(run))
+    restart(host, run, keeps_answer=run.awaits_verdict or bool(notice_of(run)))
+
+
+def restart(host: GuideHost, run: LessonRun, *, keeps_answer: bool) -> None:
+    """Set the step's scene again, and either stay at the stage or return to the question."""
     if keeps_answer and not host.is_finished:
         host.reset_step(run.index)
     else:

@@ -14,7 +14,10 @@ from raftviz.tui.teaching.guides.tour import tour_guide
 
 
 def guide_for(host: GuideHost, progress: ProgressStore | None) -> LessonGuide:
-    """Return the guide for the host's lesson. Without ``progress``, no progress is saved."""
+    """Return the guide for the host's lesson. Without ``progress``, no progress is saved.
+
+    If saved answers are to former questions, the host gets a lesson with those questions.
+    """
     lesson = host.lesson
     if isinstance(lesson, Quiz):
         return _guide_for_quiz(host, lesson, progress)

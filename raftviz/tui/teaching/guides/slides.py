@@ -5,7 +5,7 @@ from __future__ import annotations
 from raftviz.lesson import LessonRun, Step
 from raftviz.tui.state.screen import ScreenState
 from raftviz.tui.teaching.guides.guide import LessonGuide
-from raftviz.tui.teaching.guides.reader import restart_step
+from raftviz.tui.teaching.guides.reader import notice_of, restart
 from raftviz.tui.teaching.guides.roles import GuideHost, PollState, StageView
 from raftviz.tui.teaching.stages import BEFORE_THE_ANSWER, Stage, for_class
 
@@ -95,11 +95,9 @@ class SlideFlow:
         self._slide = slides[slides.index(self._slide) - 1]
 
     def restart(self, host: GuideHost, run: LessonRun) -> None:
-        """Restart the step. Until a prediction is revealed, only its experiment starts again."""
-        if self._is_experiment(run.step) and not host.is_finished:
-            host.reset_step(run.index)
-        else:
-            restart_step(host, run)
+        """Restart the step, but stay on the slide before a prediction's verdict or at a notice."""
+        is_unjudged = run.step.has_prediction and Stage.VERDICT in self._slides_ahead(run.step)
+        restart(host, run, keeps_answer=is_unjudged or bool(notice_of(run)))
 
     def skip_past_question(self, run: LessonRun) -> None:
         """From the task's slide on, close the question that a new scene has reopened."""
@@ -116,15 +114,11 @@ class SlideFlow:
         slides = self.stages(step)
         return slides[slides.index(self._slide) + 1 :]
 
-    def _is_experiment(self, step: Step) -> bool:
-        """Return whether the current slide is the task that decides a prediction."""
-        return self._slide is Stage.TASK and step.has_prediction
-
     def _poll_state(self, step: Step) -> PollState:
         """Return what guests see of the question on the current slide."""
         if self._slide in OPEN:
             return PollState.OPEN
-        if self._is_experiment(step):
+        if self._slide is Stage.TASK and step.has_prediction:
             return PollState.CLOSED
         return PollState.REVEALED if self._slide is Stage.VERDICT else PollState.HIDDEN
 

@@ -162,6 +162,26 @@ async def test_a_guess_is_kept_until_it_is_judged(tmp_path):
 
 
 @pytest.mark.thorough
+async def test_a_guess_in_a_second_reading_waits_for_its_own_experiment(tmp_path):
+    progress = ProgressStore(tmp_path / "progress.json")
+    progress.save(LESSON.name, LessonProgress(done=frozenset(step.id for step in LESSON.steps)))
+    async with student_of(LESSON, NARROW, progress=progress) as student:
+        await student.press("b", "j", "2", "enter", "N")
+        assert "Experiment (guess: B)" in student.box
+
+
+@pytest.mark.thorough
+async def test_going_back_to_a_finished_step_reveals_nothing_of_the_open_one():
+    async with student_of(LESSON, NARROW) as student:
+        await student.press("b")
+        await student.solve()
+        await student.press("n", "n", "b")
+        student.panel.back()
+        assert student.run.index == 1
+        assert not revealed_to(student)
+
+
+@pytest.mark.thorough
 @pytest.mark.parametrize("lesson", [LESSON, test_guidance.LESSON], ids=["prediction", "at once"])
 async def test_a_letter_does_not_answer_a_skipped_question(lesson):
     async with student_of(lesson, NARROW) as student:
@@ -174,7 +194,9 @@ async def test_a_letter_does_not_answer_a_skipped_question(lesson):
 async def test_the_room_votes_the_servers_decide_and_the_teacher_reveals():
     async with student_of(LESSON, (100, 28), in_class=True) as student:
         student.app.state.sharing.votes = 7, 3
-        await student.press("n", "n", "a", "n", "n")
+        await student.press("n", "n", "b", "s")
+        assert "► B Yes." in student.box
+        await student.press("n", "a", "n")
         await student.solve()
         for expected in ("goal reached", QUESTION.text, "► A No.", " 7 █"):
             assert expected in student.box
@@ -185,6 +207,8 @@ async def test_the_room_votes_the_servers_decide_and_the_teacher_reveals():
         assert await student.solve()
         await student.press("n")
         assert revealed_to(student) == EVERYWHERE
+        await student.press("s")
+        assert QUESTION.text not in student.box
 
 
 @pytest.mark.thorough
