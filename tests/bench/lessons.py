@@ -82,6 +82,9 @@ class Student:
         if not self.run.explains:
             await self.pilot.press("n")  # skips the task
             await self.turn_pages("skipped")
+        if self.step.has_prediction and self.step.explanation:
+            await self.pilot.press("n")  # leaves the verdict
+            await self.read("explanation")
         await self.pilot.press("n")
         return self.played
 

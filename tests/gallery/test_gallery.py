@@ -41,7 +41,7 @@ EXPECTED = {
     "figure-7": "Figure 7",
     "figure-8": "on 3 of 5, yet not committed",
     "lesson": " A  ",
-    "lesson-logs": "✓ C Yes",
+    "lesson-logs": "Experiment (guess: A)",
     "class": "n reveal",
 }
 """A text that each scene shows at 80×24."""

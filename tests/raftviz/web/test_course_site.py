@@ -34,7 +34,7 @@ def take_the_lesson(page, address):
     assert page.evaluate(SMALL_BUTTONS) == []
     page.click("#list a", "Majorities of ours")
     page.click("#sheet button.choice", "S1 and S2")
-    page.until("document.querySelector('#sheet .choice.right')")
+    page.until("document.querySelector('#sheet .choice.guessed')")
 
 
 def hand_in(page, address, inbox):

@@ -188,4 +188,4 @@ def test_the_tours_buttons_are_in_sight_and_the_next_lesson_keeps_its_look(user)
     is_centred = "(row) => Math.abs(row.indexOf('LEADER') / row.length - 0.5) < 0.1"
     page.until(f"{ROWS}.some({is_centred})")
     page.press("a")
-    page.until("document.querySelector('#sheet :is(.right, .wrong)')")
+    page.until("document.querySelector('#sheet .guessed')")

@@ -90,7 +90,7 @@ def test_the_classic_demo_a_typo_a_stall_and_a_lesson(user, page):
     user.click("#lessons")
     page.click("#list li a", "Elections")
     page.click("#sheet button.choice", question.choices[question.answer])
-    page.until("document.querySelector('#sheet .choice.right')")
+    page.until("document.querySelector('#sheet .choice.guessed')")
 
 
 @on_a_phone

@@ -121,9 +121,9 @@ def test_the_page_loads_and_a_phone_takes_a_lesson(address: str, tmp_path: Path)
         page.until("document.querySelector('#sheet button.choice')")
         assert page.evaluate(SMALL_BUTTONS) == []
         page.click("#sheet button.choice", first.question.choices[first.question.answer])
-        page.until("document.querySelector('#sheet .choice.right')")
-        assert page.evaluate(written("#sheet", first.title))
-        assert not page.evaluate(drawn(first.title))
+        page.until("document.querySelector('#sheet .choice.guessed')")
+        page.until(written("#sheet", "Experiment"))
+        assert not page.evaluate(drawn("Experiment"))
         assert page.evaluate("document.documentElement.scrollWidth") == 390
         page.click("#terms")
         page.until(f"{written('#search h3', 'In this step')} && {written('#search', 'heartbeat')}")

@@ -48,9 +48,9 @@ def page(tmp_path) -> Iterator[ChromiumPage]:
 
 
 def answer_wrongly(page, question):
-    """Choose a wrong answer, whose verdict is the longer one, and wait for that."""
+    """Choose a wrong answer, whose verdict is the longer one, and wait for its mark."""
     page.click("#sheet button.choice b", "B" if question.answer == 0 else "A")
-    page.until("document.querySelector('#sheet .choice.wrong')")
+    page.until("document.querySelector('#sheet .choice:is(.wrong, .guessed)')")
 
 
 @pytest.mark.parametrize(("name", "index"), [("replication", 9), ("elections", 8)])
