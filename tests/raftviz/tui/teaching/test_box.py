@@ -15,7 +15,9 @@ PALETTE = Palette.of(DARK)
 
 
 def letters(rows):
-    return "".join(run.text for row in rows for run in row.runs).replace(" ", "")
+    """Return the text without its spaces, and without the bar before each row of a quotation."""
+    text = "".join(run.text for row in rows for run in row.runs)
+    return text.replace(" ", "").replace("▌", "")
 
 
 def sheets_of(name):

@@ -93,6 +93,8 @@ async def test_a_step_opens_only_after_the_warning_is_accepted():
         assert pilot.app.panels.lesson.position == ("timeouts", 5)
         assert pilot.app.actions.finder.restriction
         await pilot.press("c")
+        assert pilot.app.actions.finder.restriction, "the experiment is still to come"
+        await pilot.press("n")
         assert not pilot.app.actions.finder.restriction
 
 
