@@ -141,9 +141,13 @@ def grant(real, names, other):
 
 
 @claim(
-    "(?:it|they) had no other vote, and {other}'s log is up-to-date",
-    "it asked first, with an up-to-date log",
+    "(?:it had |they had )?no other vote in term {term}, and {other}'s log is up-to-date",
 )
+def only_vote_in_term(real, names, other, term):
+    return term == other.term and only_vote(real, names, other)
+
+
+@claim("it asked first, with an up-to-date log")
 def only_vote(real, names, other):
     replies = messages(real.sent, rpc.RequestVoteReply, term=other.term, outcome=rpc.Granted())
     return all(reply.dst == other.id for reply in replies if reply.src in names.ids)
@@ -278,7 +282,13 @@ def _can_commit(real, leader):
     return leader.runs and leader.is_majority(real.reach(leader) & loyal)
 
 
-@claim("Only {server} can commit", "it has a majority")
+@claim("{names} can commit nothing more")
+def deposed_commit_nothing(real, names):
+    *deposed, newest = real.leaders
+    return names.are({leader.id for leader in deposed}) and only_one_commits(real, newest)
+
+
+@claim("Only {server} can commit", "{server} has a majority")
 def only_one_commits(real, server):
     if [leader for leader in real.leaders if _can_commit(real, leader)] != [server]:
         return False

@@ -124,10 +124,13 @@ def _of_rivals(leaders: list[ServerView], view: ClusterView) -> Statement:
         names = names_of(leader.id for leader in leaders if leader.term == newest.term)
         return _stuck(f"{names} lead term {newest.term}", "that violates Election Safety (§5.2)")
     verb = "has" if len(older) == 1 else "have"
-    unaware = f"{names_of(leader.id for leader in older)} {verb} not heard of term {newest.term}"
+    deposed = names_of(leader.id for leader in older)
+    unaware = f"{deposed} {verb} not heard of term {newest.term}"
     if is_only_committer(newest, view):
-        headline = f"Only S{newest.id} can commit"
-        return Statement(headline, f"it has a majority. {unaware}", Weight.TURN, newest.term)
+        headline = f"{deposed} can commit nothing more"
+        majority = f"S{newest.id} has a majority"
+        statement = Statement(headline, f"{majority}. {unaware}", Weight.TURN, newest.term)
+        return statement.or_briefly(majority)
     headline = f"{names_of(leader.id for leader in leaders)} act as leaders"
     return Statement(headline, unaware, Weight.TURN, newest.term)
 

@@ -160,15 +160,17 @@ def _pre_vote_granted(candidate: ServerView, at: NewsContext) -> Statement:
 def _votes_granted(candidate: ServerView, at: NewsContext) -> Statement:
     """State this server's vote together with the other votes that the candidate has been given."""
     voters = _voters_for(candidate, at.view) or [at.server.id]
+    conditions = f"no other vote in term {candidate.term}, and S{candidate.id}'s log is up-to-date"
     if len(voters) == 1:
         action = f"grants S{candidate.id} its vote"
-        pronoun = "it"
+        reason = f"it had {conditions}"
+        brief = conditions
     else:
         action = f"grant S{candidate.id} their votes"
-        pronoun = "they"
-    reason = f"{pronoun} had no other vote, and S{candidate.id}'s log is up-to-date"
+        reason = f"they had {conditions}"
+        brief = "it asked first, with an up-to-date log"
     statement = Statement(f"{names_of(voters)} {action}", at.by_the_rules(reason), Weight.EVENT)
-    return statement.or_briefly("it asked first, with an up-to-date log")
+    return statement.or_briefly(brief)
 
 
 def _voters_for(candidate: ServerView, view: ClusterView) -> list[ServerId]:

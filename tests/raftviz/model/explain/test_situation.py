@@ -76,7 +76,7 @@ SITUATIONS = {
     "when it hears from S2": [*LED, state(2, term=2), state(3, term=2)],
     "S1 and S2 lead term 1": [*LED, leader(2, 1)],
     "S2 and S3 lead term 2": [*LED, leader(2, 2), leader(3, 2)],
-    "Only S2 can commit: it has a majority. S1 has not": REPLACED,
+    "S1 can commit nothing more: S2 has a majority. S1 has not": REPLACED,
     "S1 and S2 act as leaders": [*LED, leader(2, 2)],
     "index 1 yet: S2 and S3 have not synced it": [*UNCOMMITTED, unsynced(2), unsynced(3)],
     "index 1 yet: S2 has not synced it": [*UNCOMMITTED, unsynced(2), state(3)],
