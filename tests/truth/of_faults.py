@@ -49,7 +49,8 @@ def exit_status(real, server, text):
 )
 def survivors(real, server, share, verdict):
     running = real.ids(lambda machine: machine.runs)
-    is_counted = any(machine.share(running) == share for machine in real)
+    current = [leader for leader in real.leaders if leader.term >= server.term]
+    is_counted = any(machine.share(running) == share for machine in current or real)
     if verdict != "still":
         return is_counted and not is_majority(share)
     able = real.ids(lambda machine: machine.runs and not machine.core.has_forgotten)

@@ -146,7 +146,12 @@ def uncommitted(real, server, index):
 def store(real, names, text, index, term):
     entries = [real.machines[holder].memory.entry(index) for holder in names.ids]
     is_named = all(_is_named(entry, text) for entry in entries if entry)
-    return is_named and names.among(real.storing(index, term))
+    storing = real.storing(index, term)
+    in_view = real.ids(
+        lambda machine: machine.alive and _is_named(machine.memory.entry(index), text)
+    )
+    omits_a_copy = not names.ids and names.size < len(storing & in_view)
+    return is_named and names.among(storing) and not omits_a_copy
 
 
 @claim("(?:its log matches|their logs match)(?: the leader's up)? to index {index}")
@@ -214,6 +219,18 @@ def rejects(real, server):
 def lacks(real, server, index):
     leader = real.machines[server.core.leader]
     return not real.holds(server.memory, index, leader.terms_held.get(index))
+
+
+@claim("{server} ignores {other}'s reply")
+def ignores_reply(real, server, other):
+    replies = messages(real.delivered, rpc.AppendEntriesReply, src=other.id, dst=server.id)
+    return server.leads and any(reply.term < server.term for reply in replies)
+
+
+@claim("it was sent in term {term}, which is over")
+def stale_reply(real, server, other, term):
+    replies = messages(real.delivered, rpc.AppendEntriesReply, src=other.id, dst=server.id)
+    return term < server.term and any(reply.term == term for reply in replies)
 
 
 @claim("{server} deleted its entries from index {index}")

@@ -122,6 +122,15 @@ STAGED = {
         "hold AppendEntriesReply all -> 1; put y 2 &; wait 30ms; timeout 2; wait 100ms; "
         "timeout 1; wait 25ms; release all; wait 100ms"
     ),
+    "stale reply": (
+        "hold AppendEntriesReply 3 -> 1; wait 70ms; timeout 2; wait 100ms; timeout 1; wait 100ms; "
+        "release all; wait 20ms"
+    ),
+    "five copies": "add 4; add 5; wait 100ms; put y 2",
+    "crash under a new configuration": (
+        "add 4 as learner; add 5 as learner; wait settled; promote 4 5 &; "
+        "wait s1.last_index == 6; kill 2; kill 3"
+    ),
     "placeholder entry": "delete _placeholder",
     "split vote": "kill 1; timeout 2 3; wait 30ms",
     "two winners": "break vote-twice; cut 1 2; timeout 1 2; wait 25ms; mend",

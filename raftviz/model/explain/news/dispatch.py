@@ -51,6 +51,9 @@ def news_of(event: ev.Event, view: ClusterView) -> News | None:
     elif isinstance(what, NAMING_A_SERVER):
         about = what.server
     server = view.servers.get(about)
+    if isinstance(what, core.MessageIgnored):
+        stale = _stale_reply(what, server, view) if server else None
+        return News(event, about, Role.LEADER, stale_term=stale.term) if stale else None
     if isinstance(what, ev.ServerSpawned) and (server is None or server.process.exit is None):
         return None
     if isinstance(what, core.CommitAdvanced) and server and what.index < server.commit_index:
@@ -60,6 +63,23 @@ def news_of(event: ev.Event, view: ClusterView) -> News | None:
     if isinstance(what, core.EntriesTruncated) and server:
         return News(event, about, server.role, deleted=_first_command(server, what.from_index))
     return News(event, about, server.role if server else Role.FOLLOWER)
+
+
+def _stale_reply(
+    what: core.MessageIgnored, server: ServerView, view: ClusterView
+) -> AppendEntriesReply | None:
+    """Return the ignored message, if it is a reply that reached a leader from an earlier term."""
+    if server.role is not Role.LEADER or what.kind != AppendEntriesReply.__name__:
+        return None
+    for landed in reversed(view.recent):
+        if landed.at < view.recent[-1].at:  # several replies may have arrived together
+            break
+        reply = landed.flight.message
+        if landed.lost is not None or not isinstance(reply, AppendEntriesReply):
+            continue
+        if (reply.src, reply.dst) == (what.src, server.id) and reply.term < server.term:
+            return reply
+    return None
 
 
 def _first_command(server: ServerView, from_index: int) -> Entry | None:
@@ -110,6 +130,7 @@ _OF_SERVER: dict[type, Callable[[Any, NewsContext], Statement | None]] = {
     RuleBroken: faults.of_rule_change,
     RuleMended: faults.of_rule_change,
     ev.MessageSent: logs.of_rejection,
+    core.MessageIgnored: logs.of_stale_reply,
     core.PromisesForgotten: faults.of_lost_state,
     core.RoleChanged: elections.of_role_change,
     ev.RoleGuessed: elections.of_role_guess,

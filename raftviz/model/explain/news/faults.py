@@ -17,6 +17,7 @@ from raftviz.model.faults import (
     ServerClockChanged,
 )
 from raftviz.model.presentation import Weight
+from raftviz.model.server_view import ServerView
 from raftviz.model.storage.text import wipe_preface
 from raftviz.model.text.faults import disk_text
 from raftviz.model.text.messages import LONG
@@ -30,11 +31,12 @@ def of_exit(what: ev.ServerExited, at: NewsContext) -> Statement | None:
         details = wipe_preface(what, at.view) + printable(what.details, LONG)
         return at.says(what.unexpected_verb, details, Weight.TURN, is_bad=True)
     running = {server.id for server in at.view.servers.values() if server.process.is_running}
-    share = share_text(running, at.server, at.view)
-    if not is_quorum(running, at.server, at.view):
+    observer = _authority_on_voters(at)
+    share = share_text(running, observer, at.view)
+    if not is_quorum(running, observer, at.view):
         reason = f"that leaves {share} voters running, which is not a majority"
         brief = f"{share} voters are no majority"
-    elif lost := lost_data_reason(running, at.server, at.view):
+    elif lost := lost_data_reason(running, observer, at.view):
         reason, brief = lost
     elif at.role_before is Role.LEADER:
         led = "appeared to lead" if at.server.is_guessed else "was the leader"
@@ -50,6 +52,14 @@ def of_exit(what: ev.ServerExited, at: NewsContext) -> Statement | None:
     action = "stopped" if at.server.process.has_stopped else "crashed"
     statement = at.says(action, reason, Weight.TURN, is_bad=True)
     return statement.or_briefly(brief)
+
+
+def _authority_on_voters(at: NewsContext) -> ServerView:
+    """Return the leader, whose configuration may be newer than this server's, or else this one."""
+    if at.view.leader is None:
+        return at.server
+    leader = at.view.servers[at.view.leader]
+    return leader if leader.term >= at.server.term else at.server
 
 
 def of_restart(what: ev.ServerSpawned, at: NewsContext) -> Statement | None:

@@ -47,6 +47,8 @@ class News(NamedTuple):
     """Whether the event is an exit that a power cut caused."""
     may_be_torn: bool = False
     """Whether the disk was set to tear a write, which the server then never reports."""
+    stale_term: int = 0
+    """The term of the reply that the server ignored; 0 for any other event."""
 
     @property
     def is_fault(self) -> bool:

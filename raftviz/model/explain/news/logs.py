@@ -18,7 +18,7 @@ from raftviz.model.key_value import command_text, is_placeholder
 from raftviz.model.presentation import Weight
 from raftviz.model.server_view import ServerView
 from raftviz.model.text.messages import SHORT
-from raftviz.model.words.servers import names_of
+from raftviz.model.words.servers import IN_CAPTION, names_of
 
 _CONFIGURATION_WIDTH = len("members 1 2 3 4 5 → 1 2 3 4 5 6 7")
 
@@ -73,8 +73,10 @@ def _being_synced(
 
 
 def _replicated(entry: Entry, index: int, leader: ServerView, at: NewsContext) -> Statement:
-    """State which followers store the leader's entry at ``index``."""
-    holders = storing(leader, index, at.view) - {leader.id}
+    """Name the followers that store the leader's entry at ``index``, or count all its copies."""
+    copies = storing(leader, index, at.view)
+    followers = copies - {leader.id}
+    holders = followers if len(followers) <= IN_CAPTION else copies
     verb = "stores" if len(holders) == 1 else "store"
     logs = "its log matches" if len(holders) == 1 else "their logs match"
     statement = Statement(
@@ -138,6 +140,14 @@ def of_rejection(what: ev.MessageSent, at: NewsContext) -> Statement | None:
     reason = f"it lacks the leader's entry at index {index}"
     entries = frozenset({(at.server.id, index), (leader.id, index)})
     return at.says("rejects AppendEntries", reason, Weight.NEWS, entries=entries)
+
+
+def of_stale_reply(what: core.MessageIgnored, at: NewsContext) -> Statement | None:
+    """State that a leader has ignored a reply to the AppendEntries of an earlier term."""
+    if at.server.role is not Role.LEADER:
+        return None
+    reason = f"it was sent in term {at.news.stale_term}, which is over"
+    return at.says(f"ignores S{what.src}'s reply", reason, Weight.EVENT)
 
 
 def of_truncation(what: core.EntriesTruncated, at: NewsContext) -> Statement | None:
