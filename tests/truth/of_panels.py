@@ -1,5 +1,6 @@
 """The claims of the header, and of the notes on the logs."""
 
+import re
 from collections import defaultdict
 
 from raft.core.messages import Granted, RequestVoteReply
@@ -91,6 +92,7 @@ def has_faults(real):
             for machine in real
         )
         or any(command.startswith(("chaos", "delay")) for command in real.commands)
+        or any(flight.held for flight in real.fabric.traffic.flights.values())
     )
 
 
@@ -129,13 +131,27 @@ def copies(real, share, index, term):
 
 
 def _by_content(real, storing, index, term):
-    """Group the holders of an entry by its content, which two leaders of one term can vary."""
+    """Group the holders of an entry by its content, which two leaders of one term can vary.
+
+    Until it is committed, equal entries of two such leaders are not copies of each other either.
+    """
     if len(real.winners.get(term, ())) < 2:
         return [storing]
     groups = defaultdict(set)
     for server in storing:
         groups[real.machines[server].durable.entry(index)].add(server)
-    return list(groups.values())
+    if real.is_committed(index, term):
+        return list(groups.values())
+    return [group - _of_rivals(real, holder, term) for group in groups.values() for holder in group]
+
+
+def _of_rivals(real, holder, term):
+    """Return the servers that are, or follow, another leader of ``term`` than ``holder`` does."""
+    led = (machine for machine in real if machine.alive and machine.term == term)
+    leader_of = {machine.id: machine.core.leader for machine in led if machine.core.leader}
+    if holder not in leader_of:
+        return set()
+    return {server for server, leader in leader_of.items() if leader != leader_of[holder]}
 
 
 def _is_between(least, share, most):
@@ -164,8 +180,13 @@ def replaceable(real, share, index, term):
     return commit_pending(real, share, index, term) and any(machine.term > term for machine in real)
 
 
-@claim(r"(?P<verdict>majority|minority|no majority) {share}(?: \(.*\))?")
-def side_label(real, side, verdict, share):
+@claim(r"(?P<verdict>majority|minority|no majority) {share}(?: \({text}\))?")
+def side_label(real, side, verdict, share, text=""):
+    stated_down = re.search(r"(\d+) down", text)
+    if stated_down and int(stated_down[1]) > len(
+        side & real.ids(lambda machine: not machine.alive)
+    ):
+        return False
     others = real.machines.keys() - side
     is_apart = all(real.rules(src, dst).blocked for src in side for dst in others)
     able = side & real.ids(lambda machine: machine.runs and not machine.core.has_forgotten)

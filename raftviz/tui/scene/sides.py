@@ -63,7 +63,10 @@ class Side:
     counts: tuple[Count, ...]
     """The voters that can vote: one count, or the old and the new in a joint configuration."""
     down: int = 0
-    """The voters on this side that do not count: dead, paused, or without their stored state."""
+    """The dead voters on this side. Like the next two groups, they do not count."""
+    paused: int = 0
+    forgotten: int = 0
+    """The running voters that have lost their stored state."""
     non_voters: int = 0
     """The servers on this side that are learners, or not members."""
     is_partly_cut: bool = False
@@ -94,6 +97,10 @@ class Side:
         notes = ["partly cut"] if self.is_partly_cut else []
         if self.down:
             notes.append(f"{self.down} down")
+        if self.paused:
+            notes.append(f"{self.paused} paused")
+        if self.forgotten:
+            notes.append(f"{self.forgotten} lost state")
         if self.non_voters:
             notes.append(f"{self.non_voters} non-voting")
         explained = [f"{self.label} ({', '.join(notes)})"] if notes else []
@@ -130,7 +137,7 @@ def sides_of(view: ClusterView, groups: Groups | None = None) -> tuple[Side, ...
 def _side(view: ClusterView, group: Group, unreached: _Unreached) -> Side:
     """Count the servers of one connected component by that component's own configuration.
 
-    A server that has lost its persistent state (``forgotten``) cannot vote, so it counts as down.
+    A server that has lost its persistent state (``forgotten``) cannot vote, so it does not count.
     """
     configuration = _configuration(view, group)
     servers = (view.servers[server] for server in group)
@@ -143,10 +150,13 @@ def _side(view: ClusterView, group: Group, unreached: _Unreached) -> Side:
         is_deadlocked = not any(
             _can_lead(view, view.servers[server], able - unreached[server]) for server in able
         )
+    uncounted = [view.servers[voter].process for voter in voters - able]
     return Side(
         servers=group,
         counts=counts,
-        down=len(voters - able),
+        down=sum(1 for process in uncounted if not process.alive),
+        paused=sum(1 for process in uncounted if process.alive and process.paused),
+        forgotten=sum(1 for process in uncounted if process.is_running),
         non_voters=len(group) - len(voters),
         is_partly_cut=is_partly_cut,
         is_deadlocked=is_deadlocked,

@@ -124,6 +124,8 @@ def _remark_on_entry(moment: Moment, server: ServerView, index: int) -> Remark:
         for other in view.servers.values()
         if other.disk.damage is None and _holds(other, entry, index, is_committed=is_committed)
     }
+    if not is_committed:
+        holders -= _under_rival_leaders(view, server, entry.term)
     synced = {holder for holder in holders if index <= view.servers[holder].synced_index}
     own = server.configuration
     counts = count(synced, own if own.voters else cluster_configuration(view))
@@ -136,6 +138,26 @@ def _remark_on_entry(moment: Moment, server: ServerView, index: int) -> Remark:
     else:
         status = CommitStatus.PENDING
     return Remark(index, entry.term, counts, status, unsynced=len(holders - synced))
+
+
+def _under_rival_leaders(view: ClusterView, server: ServerView, term: Term) -> set[ServerId]:
+    """Return the servers that have another leader in ``term`` than ``server`` has.
+
+    There are none unless Election Safety is violated. Two such leaders may append equal entries,
+    such as their no-ops, but neither counts the other's as a copy.
+    """
+    own = _leader_in(term, server)
+    if own is None:
+        return set()
+    others = view.servers.values()
+    return {other.id for other in others if _leader_in(term, other) not in (None, own)}
+
+
+def _leader_in(term: Term, server: ServerView) -> ServerId | None:
+    """Return the leader of a live server that is in ``term``. A leader is its own."""
+    if not server.process.alive or server.term != term:
+        return None
+    return server.id if server.role is Role.LEADER else server.leader
 
 
 def _is_committed(moment: Moment, entry: Entry, index: int) -> bool:

@@ -50,7 +50,10 @@ def test_servers_that_cannot_vote_are_not_counted():
         server.configuration = members(range(1, 7), learners=(7,))
     kill(view.servers[2])
     view.servers[3].process.paused = view.servers[4].forgotten = True
-    assert labels(view) == ["minority 2 of 6 (3 down)", "minority 1 of 6 (1 non-voting)"]
+    assert labels(view) == [
+        "minority 2 of 6 (1 down, 1 paused, 1 lost state)",
+        "minority 1 of 6 (1 non-voting)",
+    ]
 
 
 def test_half_is_no_majority():
