@@ -30,6 +30,8 @@ def overwrite_marks(state: ScreenState, server: ServerView, *, is_busy: bool) ->
     # A figure has no values, and an old mark could answer a lesson's question.
     names_values = not is_figure(state) and Withheld.REMARKS not in state.lesson.hidden
     names = _lost_values(state, server) if names_values else []
+    if names_values and is_news and not names:
+        names = _lost_no_op(state, server)
     if names and (is_news or not is_busy):
         first = min(state.shown.overwrites.deleted[server.id])
     elif truncated is not None and is_news:
@@ -55,6 +57,19 @@ def _lost_values(state: ScreenState, server: ServerView) -> list[str]:
     if len(values) > 1:
         names.append(f"{len(deleted)} entries")
     return names
+
+
+def _lost_no_op(state: ScreenState, server: ServerView) -> list[str]:
+    """Return ways to name the deleted no-ops, longest first.
+
+    Without a name, the mark would seem to be about the entry that has taken their place.
+    """
+    deleted = list(state.shown.overwrites.deleted.get(server.id, {}).values())
+    if not deleted or any(entry.kind is not EntryKind.NOOP for entry in deleted):
+        return []
+    if len(deleted) > 1:
+        return [f"{len(deleted)} no-ops"]
+    return [f"t{deleted[0].term} no-op", "no-op"]
 
 
 def skip_marks(state: ScreenState, table: LogTable, server: ServerView) -> list[RowMark]:

@@ -1,6 +1,7 @@
 """A write that another leader's entry replaces is seen in the logs, and is seen to go."""
 
 import re
+from dataclasses import replace
 
 import pytest
 
@@ -59,3 +60,12 @@ def test_a_narrow_panel_names_the_lost_values(lost, replacements, note):
         line.strip() for line in lines_of(state, 26, 12) if re.search("overwritten|lost", line)
     ]
     assert notes == ([note] if note else [])
+
+
+def test_a_fresh_mark_names_the_no_op_that_a_restored_entry_has_replaced():
+    state = state_of([[noop(2)]])
+    state.view.settings = replace(state.view.settings, heartbeat_interval=0.05)
+    state.view.servers[1].timer.kind = TimerKind.ELECTION
+    appended = EntriesAppended(1, (put(1, "x", "1"),))
+    state.fold(Stream().events((1, EntriesTruncated(1)), (1, appended)), 0.0)
+    assert "t2 no-op overwritten" in "".join(lines_of(state, 80, 12))
