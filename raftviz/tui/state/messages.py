@@ -147,7 +147,8 @@ def look_of(message: PeerMessage, view: ClusterView) -> Look:
         case msg.InstallSnapshot(last_index=index):
             return _usual(message, f"InstallSnapshot 1–{index}")
         case msg.InstallSnapshotReply(installed=True, last_index=index):
-            return Look(LookKind.REPLY, term, ("✓ installed", *_OK), (f"✓ installed {index}",))
+            # A follower that is already past the snapshot replies the same, but installs nothing.
+            return Look(LookKind.REPLY, term, ("✓ has it", *_OK), (f"✓ has 1–{index}",))
         case msg.InstallSnapshotReply():
             return Look(LookKind.ROUTINE_REPLY, term, ("✓ chunk", "✓"))
         case msg.TimeoutNow():
