@@ -10,7 +10,8 @@ from raftviz.commands.syntax.reader import Servers
 from raftviz.commands.targets import CommandRefused, resolve
 from raftviz.lab.cluster.context import Context
 from raftviz.lab.cluster.operations import Operation
-from raftviz.model.events import OperationKind
+from raftviz.model.events import OperationKind, OperationReturned, Outcome
+from raftviz.model.link_rules import CLIENT
 from raftviz.model.words.servers import listed
 
 
@@ -22,8 +23,29 @@ class ClientHandler:
 
     async def execute(self, command: cmd.ClientCommand) -> Awaitable[str]:
         """Start an operation, and return an awaitable of its outcome. Raises CommandRefused."""
-        operations = self._context.operations
-        return operations.outcome(operations.begin(self._operation(command)))
+        operation = self._operation(command)
+        first_asked = self._context.view.leader
+        returned: list[OperationReturned] = []
+        task = self._context.operations.begin(operation, then=returned.append)
+
+        async def answer() -> str:
+            text = await self._context.operations.outcome(task)
+            if returned and returned[0].outcome is Outcome.UNKNOWN:
+                server = self._context.view.answerer(operation.server, first_asked)
+                return self._blame_link_to(server) or text
+            return text
+
+        return answer()
+
+    def _blame_link_to(self, server: ServerId | None) -> str | None:
+        """Explain an unknown outcome by the client's link to ``server``, if that is blocked.
+
+        The client's own error says that the server took the command, which it may never have seen.
+        """
+        link = self._context.view.client_links.get((CLIENT, server)) if server else None
+        if link is None or not link.blocked:
+            return None
+        return f"the outcome is unknown: the link to S{server} is blocked"
 
     def _operation(self, command: cmd.ClientCommand) -> Operation:
         server = None if command.server is None else self._one(command.server)
