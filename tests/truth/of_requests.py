@@ -22,7 +22,7 @@ def failed(real, operation):
     return _calls(real, operation, Outcome.FAILED)
 
 
-@claim(r"(?P<text>server \d+:? .*|it says that .*)")
+@claim(r"(?P<text>server \d+:? .*|no leader answered .*|it says that .*)")
 def quotes_the_reply(real, operation, text):
     return any(text in call.reply.detail for call in failed(real, operation))
 
