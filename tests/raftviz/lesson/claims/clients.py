@@ -1,10 +1,10 @@
 """The claims of the lessons on clients, snapshots and timing."""
 
-from tests.raftviz.lesson.claims.vocabulary import NOT_FOUND, ONE_ROUND_TRIP, READ, ExplainedInWhy
+from tests.raftviz.lesson.claims.vocabulary import READ, ExplainedInWhy
 
 UNKNOWN_OUTCOME = {
     "lost-reply": "operations[0].outcome == 'unknown' && last.answer == '1' && commit == 3",
-    "same-error": f"operations[0].outcome == 'unknown' && {NOT_FOUND}",
+    "same-error": "last.outcome == 'unknown' && !s1.alive && s2.last_index == 1",
     "removed-yet-committed": f"leader == 2 && {READ} && last.answer == '1'",
     "definite-failure": "last.outcome == 'failed' && servers.all(s, !has(s.kv.x))",
     "read-back": "operations.filter(o, o.kind == 'get').map(o, o.found) == [false, true]",
@@ -17,20 +17,22 @@ UNKNOWN_OUTCOME = {
 }
 READS = {
     "stale-leader": "last.kind == 'get' && last.server == 1 && last.outcome == 'failed'",
-    "read-index": f"{READ} && {ONE_ROUND_TRIP} && s1.log == start.s1.log",
+    "read-index": "last.outcome == 'pending' && 'append_ok 2>1' in sent && s1.log == start.s1.log",
     "stale-follower": "last.answer == 'old' && 'heartbeat 1>3' in sent && s3.kv.x == 'new'",
     "follower-read": "'read_index_ok 1>3' in sent && last.server == 3 && s1.log == start.s1.log",
     "committed-not-applied": "s3.last_index == 3 && s3.applied == 2 && last.outcome == 'pending'",
-    "new-leader": "last.answer == 'new' && s2.log[s2.commit - 1].term == s2.term",
+    "new-leader": (
+        "last.outcome == 'pending' && s2.commit < 4"
+        " && ['3', '4', '5'].all(id, ('append_refused ' + id + '>2') in sent)"
+    ),
     "lease": ExplainedInWhy(
         "Here the rates are equal", f"servers.all(s, s.clock == 1.0) && {READ} && sent == []"
     ),
     "clock-skew": f"{READ} && last.server == 1 && last.answer == 'old'",
 }
 SNAPSHOTS = {
-    "compaction": ExplainedInWhy(
-        "all five use the same threshold",
-        "servers.all(s, s.snapshot == 5) && !sent.exists(m, m.startsWith('snapshot'))",
+    "compaction": (
+        "servers.map(s, s.snapshot) == [5, 6, 6, 6, 6] && !sent.exists(m, m.startsWith('snapshot'))"
     ),
     "restart-all": f"{READ} && last.answer == 'precious'",
     "crash-before-truncation": "s3.snapshot == 5 && s3.applied == 6 && 'append 1>3' in sent",

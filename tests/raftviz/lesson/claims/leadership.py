@@ -23,7 +23,9 @@ MEMBERS = {
     "joint-consensus": f"leader in [1, 2] && {WRITTEN} && s3.commit == start.s3.commit",
     "both-phases": f"{WRITTEN} && s1.log[4].command == 'x=1' && s1.commit == 6",
     "second-phase": "!s2.alive && !s3.alive && s1.commit == 5 && size(voters) == 5",
-    "one-at-a-time": "size(voters) == 5 && !s1.log.exists(e, e.command.contains('→'))",
+    "one-at-a-time": (
+        "size(voters) == 5 && s3.last_index == 1 && !s1.log.exists(e, e.command.contains('→'))"
+    ),
     "removed-server": f"voters == [1, 2] && {WAITING} && s1.commit == start.s1.commit",
     "candidate-configuration": "leader == 2 && s3.voted_for == 2 && s4.voted_for == 2",
     "started-too-early": "s4.role == 'candidate' && s1.role == 'follower'",

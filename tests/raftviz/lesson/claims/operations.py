@@ -47,7 +47,7 @@ DEBUGGING = {
     "two-leaders": "'One Vote a Term' in violated && !s3.alive && alive == 4",
     "acknowledged-too-early": ExplainedInWhy(
         "S1 then sends S4 the entry again",
-        "violated == ['Stable Storage'] && s4.log == s1.log && match[4] == s1.last_index",
+        "violated == ['Stable Storage'] && s4.last_index == 1 && 'append 1>4' in sent",
     ),
     "committed-too-early": (
         "'Log Matching' in violated && s4.kv.c == '3' && !has(s4.kv.b) && !s4.forgotten"

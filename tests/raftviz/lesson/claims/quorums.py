@@ -42,7 +42,9 @@ PARTITIONS = {
     ),
 }
 QUIZ = {
-    "on-a-majority": "[s3, s5].all(s, s.log[1] == s1.log[1] && s.log[2] != s1.log[2])",
+    "on-a-majority": (
+        "[s3, s5].all(s, s.log[1] == s1.log[1] && s.log[2] != s1.log[2] && s.commit > 2)"
+    ),
     "possible-logs": "s1.log.map(e, e.term) == [1, 1, 1, 1, 1, 1] && leader > 1",
     "up-to-date": "leader == 1 && s2.voted_for != 1 && s2.log == s1.log && violated == []",
     "forgotten-vote": "leaders == 2 && s1.term == s3.term && s2.voted_for == 3",
