@@ -23,7 +23,7 @@ READS = {
     "committed-not-applied": "s3.last_index == 3 && s3.applied == 2 && last.outcome == 'pending'",
     "new-leader": (
         "last.outcome == 'pending' && s2.commit < 4"
-        " && ['3', '4', '5'].all(id, ('append_refused ' + id + '>2') in sent)"
+        " && 'heartbeat 2>3' in sent && size(sent.filter(m, m.endsWith('>2'))) >= 3"
     ),
     "lease": ExplainedInWhy(
         "Here the rates are equal", f"servers.all(s, s.clock == 1.0) && {READ} && sent == []"
