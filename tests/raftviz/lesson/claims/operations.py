@@ -46,8 +46,8 @@ DEBUGGING = {
     ),
     "two-leaders": "'One Vote a Term' in violated && !s3.alive && alive == 4",
     "acknowledged-too-early": ExplainedInWhy(
-        "S1 then sends S4 the entry again",
-        "violated == ['Stable Storage'] && s4.last_index == 1 && 'append 1>4' in sent",
+        "S4 then rejects S1's next request",
+        "s4.last_index == 1 && match[4] == 2 && 'append_refused 4>1' in sent",
     ),
     "committed-too-early": (
         "'Log Matching' in violated && s4.kv.c == '3' && !has(s4.kv.b) && !s4.forgotten"

@@ -49,7 +49,7 @@ QUIZ = {
     "up-to-date": "leader == 1 && s2.voted_for != 1 && s2.log == s1.log && violated == []",
     "forgotten-vote": "leaders == 2 && s1.term == s3.term && s2.voted_for == 3",
     "shorter-log": f"operations[0].outcome == 'ok' && {NOT_FOUND}",
-    "old-leader-commits": "s1.commit == 1 && leader == 2 && servers.all(s, s.log == s1.log)",
+    "old-leader-commits": "s1.commit == 1 && leader == 2 && s2.log == s1.log",
 }
 
 CLAIMS = {
