@@ -2,7 +2,7 @@
 
 from raft.core import messages as rpc
 from raft.core.events import Role
-from tests.truth.claims import claim
+from tests.truth.claims import Prediction, claim
 from tests.truth.reality import EPSILON, is_majority, messages
 
 REQUESTS = rpc.AppendEntries | rpc.InstallSnapshot
@@ -141,9 +141,13 @@ def grant(real, names, other):
 
 
 @claim(
-    "(?:it|they) had no other vote, and {other}'s log is up-to-date",
-    "it asked first, with an up-to-date log",
+    "(?:it had |they had )?no other vote in term {term}, and {other}'s log is up-to-date",
 )
+def only_vote_in_term(real, names, other, term):
+    return term == other.term and only_vote(real, names, other)
+
+
+@claim("it asked first, with an up-to-date log")
 def only_vote(real, names, other):
     replies = messages(real.sent, rpc.RequestVoteReply, term=other.term, outcome=rpc.Granted())
     return all(reply.dst == other.id for reply in replies if reply.src in names.ids)
@@ -245,7 +249,8 @@ def split_vote(real, term):
         voters = {machine.id for machine in real if _has_vote(machine.memory, rival)}
         if rival.is_majority(rival.core.votes | (voters | undecided) & real.reach(rival)):
             return False
-    return len(rivals) > 1 and term not in real.winners
+    is_open = len(rivals) > 1 and term not in real.winners
+    return is_open and Prediction(term, is_refuted=lambda: term in real.winners)
 
 
 # --- Who leads ---------------------------------------------------------------------------------
@@ -261,9 +266,15 @@ def election_possible(real):
     return any(map(real.has_majority, real))
 
 
-@claim("No leader can be elected", "no server reaches a majority of the voters")
+@claim("No leader can be elected")
 def election_impossible(real):
-    return not real.leaders and not election_possible(real)
+    is_hopeless = not real.leaders and not election_possible(real)
+    return is_hopeless and Prediction(None, is_refuted=lambda: bool(real.leaders))
+
+
+@claim("no server reaches a majority of the voters")
+def nobody_reaches_a_majority(real):
+    return not any(map(real.is_connected_to_majority, real))
 
 
 def _can_commit(real, leader):
@@ -271,9 +282,20 @@ def _can_commit(real, leader):
     return leader.runs and leader.is_majority(real.reach(leader) & loyal)
 
 
-@claim("Only {server} can commit", "it has a majority")
+@claim("{names} can commit nothing more")
+def deposed_commit_nothing(real, names):
+    *deposed, newest = real.leaders
+    return names.are({leader.id for leader in deposed}) and only_one_commits(real, newest)
+
+
+@claim("Only {server} can commit", "{server} has a majority")
 def only_one_commits(real, server):
-    return [leader for leader in real.leaders if _can_commit(real, leader)] == [server]
+    if [leader for leader in real.leaders if _can_commit(real, leader)] != [server]:
+        return False
+    rivals = [leader for leader in real.leaders if leader is not server]
+    watches = [rival.watch_commits() for rival in rivals]
+    subject = tuple((rival.id, rival.term) for rival in rivals)
+    return Prediction(subject, is_refuted=lambda: any(has_committed() for has_committed in watches))
 
 
 @claim("{names} act as leaders")

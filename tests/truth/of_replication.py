@@ -2,9 +2,9 @@
 
 from raft.core import messages as rpc
 from raftviz.model.key_value import command_text, is_placeholder
-from tests.truth.claims import claim, numbers_in
+from tests.truth.claims import Prediction, claim, numbers_in
 from tests.truth.of_elections import REQUESTS
-from tests.truth.reality import messages
+from tests.truth.reality import is_majority, messages
 
 SERVING_SECONDS = 1.0
 """The interval over which the header measures the load."""
@@ -13,13 +13,19 @@ MISSED_HEARTBEATS = 2
 # --- The leader --------------------------------------------------------------------------------
 
 
-@claim("{server} cannot commit")
-def cannot_commit(real, server):
-    return server.leads and not real.has_majority(server)
+@claim("{server} cannot commit(?: past index {last})?")
+def cannot_commit(real, server, last=None):
+    is_stuck = server.leads and not real.has_majority(server)
+    return is_stuck and Prediction((server.id, server.term, last), server.watch_commits(last))
 
 
-@claim("it reaches only {share} voters(?:, not a majority)?", "{server} leads with {share} voters")
+@claim("it reaches only {share} voters(?:, not a majority)?")
 def reaches(real, server, share):
+    return not is_majority(share) and server.share(real.connected(server)) == share
+
+
+@claim("{server} leads with {share} voters")
+def leads_with(real, server, share):
     return server.leads and server.share(real.reach(server)) == share
 
 
@@ -65,7 +71,8 @@ def sends_heartbeats(real, server):
 
 @claim("its heartbeats are overdue")
 def heartbeats_overdue(real, server):
-    return not _has_sent(real, server, intervals=1)
+    has_followers = server.core.progress.keys() - {server.id}
+    return has_followers and not _has_sent(real, server, intervals=1)
 
 
 @claim("its AppendEntries wait for its disk")
@@ -139,7 +146,12 @@ def uncommitted(real, server, index):
 def store(real, names, text, index, term):
     entries = [real.machines[holder].memory.entry(index) for holder in names.ids]
     is_named = all(_is_named(entry, text) for entry in entries if entry)
-    return is_named and names.among(real.storing(index, term))
+    storing = real.storing(index, term)
+    in_view = real.ids(
+        lambda machine: machine.alive and _is_named(machine.memory.entry(index), text)
+    )
+    omits_a_copy = not names.ids and names.size < len(storing & in_view)
+    return is_named and names.among(storing) and not omits_a_copy
 
 
 @claim("(?:its log matches|their logs match)(?: the leader's up)? to index {index}")
@@ -207,6 +219,18 @@ def rejects(real, server):
 def lacks(real, server, index):
     leader = real.machines[server.core.leader]
     return not real.holds(server.memory, index, leader.terms_held.get(index))
+
+
+@claim("{server} ignores {other}'s reply")
+def ignores_reply(real, server, other):
+    replies = messages(real.delivered, rpc.AppendEntriesReply, src=other.id, dst=server.id)
+    return server.leads and any(reply.term < server.term for reply in replies)
+
+
+@claim("it was sent in term {term}, which is over")
+def stale_reply(real, server, other, term):
+    replies = messages(real.delivered, rpc.AppendEntriesReply, src=other.id, dst=server.id)
+    return term < server.term and any(reply.term == term for reply in replies)
 
 
 @claim("{server} deleted its entries from index {index}")

@@ -6,18 +6,30 @@ from pathlib import Path
 
 import pytest
 
+from raftviz.lesson import names
+from raftviz.lesson.curriculum import core_path
 from tests.cases import slow
+from tests.truth.audit import audit_lesson
 from tests.truth.claims import CLAIMS, claimed_clauses, verdicts
 from tests.truth.runs import FAULTS, STAGED, STALLS, seeded, staged
 from tests.truth.unaudited import UNAUDITED
 from tests.truth.wordings import Module, wordings, wordings_in
 from tests.workers import in_turn
 
-USUAL_RUNS = {"classic demo", "split vote", "slow votes", "power cut", "slow network"}
+USUAL_RUNS = {
+    "classic demo",
+    "split vote",
+    "slow votes",
+    "power cut",
+    "slow network",
+    "deposed leader commits",
+}
 """The staged runs in the usual suite. With ``USUAL_SEED``, they take about six seconds."""
 USUAL_SEED = 1
 THOROUGH_SEEDS = range(2, 7)
 SLOW_SEEDS = range(7, 201)
+USUAL_LESSON = "majorities"
+LESSONS = sorted({*names(), *core_path.PARTS})
 
 
 def thorough(*values):
@@ -26,6 +38,12 @@ def thorough(*values):
 
 def staged_case(name, *values):
     return pytest.param(name, *values) if name in USUAL_RUNS else thorough(name, *values)
+
+
+def lesson_case(name):
+    if name == USUAL_LESSON:
+        return name
+    return thorough(name) if name in core_path.PARTS else slow(name)
 
 
 @pytest.fixture(scope="session")
@@ -80,6 +98,13 @@ def test_no_claim_is_false_in_a_staged_run(name, findings_of):
 )
 def test_no_claim_is_false_under_load_and_every_kind_of_fault(seed, findings_of):
     assert findings_of(seeded, seed).examples == {}
+
+
+@pytest.mark.parametrize("name", [lesson_case(name) for name in LESSONS])
+def test_no_claim_is_false_in_a_lesson(name):
+    findings = audit_lesson(name)
+    assert findings.checked
+    assert findings.examples == {}
 
 
 @pytest.mark.thorough
@@ -137,7 +162,7 @@ def test_no_run_shows_an_unaudited_wording(shown_clauses):
         ('at.says("steps down", "it is tired")', ["it is tired"]),
         ('at.says("steps")', ["steps"]),
         ('at.says(f"wins term {term}" if won else f"loses term {term}")', ["loses term {}"]),
-        ('reason = "it has a majority; it is happy"', ["it is happy"]),
+        ('reason = "it needs a majority; it is happy"', ["it is happy"]),
         ("""reason = f"its timeouts elapse {'sooner' if fast else 'oddly'}" """, ["oddly"]),
         ('pace = "sooner"; reason = f"its timeouts elapse {pace}"', []),
         ('reason += ", by luck"', [", by luck"]),
@@ -163,12 +188,23 @@ POINTS = [
     ("classic demo", "put y=1 waits: S1 reaches no majority."),
     ("classic demo", "get y stale returned no value: that is outdated."),
     ("classic demo", "y=2 survives, y=1 was overwritten: S1 was in a minority."),
+    ("stale reply", "S1 ignores S3's reply: it was sent in term 1, which is over."),
+    ("five copies", "5 servers store y=2: their logs match to index 7."),
+    ("crash under a new configuration", "S3 crashed: 3 of 5 voters are still a majority."),
     ("client cut off", "get x waits: the client's link to S2 is blocked."),
     ("read in a minority", "get x failed: S1 reaches no majority."),
     ("late heal", "put y=2 got no answer: S1 reaches no majority; the client has given up."),
     ("late heal", "y=2 and 1 more were overwritten: S1 was in a minority."),
     ("repeated write", "S1's y=2 was overwritten: S1 was in a minority."),
     ("partition after the write", "y=1 was overwritten: S1 could not commit y=1."),
+    ("deposed leader commits", "S1 and S2 act as leaders: S1 has not heard of term 2."),
+    ("last acknowledgement", "S1 cannot commit past index 3: it reaches only 1 of 3 voters."),
+    (
+        "two wiped disks",
+        "S1 cannot commit: S2 and S3 lost stored data, which leaves 1 of 3 voters.",
+    ),
+    ("two wiped disks", "No leader can be elected: S2 and S3 lost stored data, and cannot vote."),
+    ("crash beside a wiped disk", "S2 crashed: S3 lost stored data, which leaves 1 of 3 voters."),
 ]
 
 

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from raftviz.lesson.curriculum import core_path
+from raftviz.lesson.curriculum.former_questions import as_answered
 from raftviz.lesson.quiz.questions import Quiz
 from raftviz.lesson.saved_progress import ProgressStore
 from raftviz.tui.teaching.guides.guide import LessonGuide
@@ -13,7 +14,10 @@ from raftviz.tui.teaching.guides.tour import tour_guide
 
 
 def guide_for(host: GuideHost, progress: ProgressStore | None) -> LessonGuide:
-    """Return the guide for the host's lesson. Without ``progress``, no progress is saved."""
+    """Return the guide for the host's lesson. Without ``progress``, no progress is saved.
+
+    If saved answers are to former questions, the host gets a lesson with those questions.
+    """
     lesson = host.lesson
     if isinstance(lesson, Quiz):
         return _guide_for_quiz(host, lesson, progress)
@@ -21,6 +25,8 @@ def guide_for(host: GuideHost, progress: ProgressStore | None) -> LessonGuide:
         return tour_guide(host, progress)
     if host.state.lesson.in_class:
         return class_guide(host.state)
+    if progress is not None:
+        host.lesson = as_answered(lesson, progress.load(lesson.name).answers)
     return LessonGuide("lesson", record=ProgressRecord(progress))
 
 
