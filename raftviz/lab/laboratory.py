@@ -29,7 +29,7 @@ from raftviz.lab.replayer import Replayer
 from raftviz.lab.run import REPLACED, ClusterRun, EventCounter
 from raftviz.model.events import Warned
 from raftviz.model.text.values import unused_programs
-from raftviz.recording.chapters import Recorder
+from raftviz.recording.chapters import Recorder, recorder_for_fork
 from raftviz.recording.replay_plan import ReplayPlan
 
 NOT_REPRODUCIBLE = "not all servers run in lockstep: time is real, and this run cannot be repeated"
@@ -113,11 +113,9 @@ class Laboratory:
         Stops every server before returning. Raises ServerStartError if a server of this first
         cluster does not start.
         """
-        loop = asyncio.get_running_loop()
-        self._failed = loop.create_future()
+        self._failed = asyncio.get_running_loop().create_future()
         if self._stream.recorder is not None:
-            # The recorder warns while it stores an event; the warning must follow that event.
-            self._stream.recorder.warn = lambda text: loop.call_soon(self.warn, text)
+            self._stream.recorder.warn = self._warn_after_event
         async with asyncio.TaskGroup() as tasks:
             try:
                 await self._start_cluster(options)
@@ -149,6 +147,37 @@ class Laboratory:
         """Emit a warning about the lab itself, which a replay will not repeat."""
         with self._events.excluding():
             self._stream.emit(Warned(text))
+
+    def _warn_after_event(self, text: str) -> None:
+        """Emit a warning of the recorder after the event that it is storing."""
+        self._failed.get_loop().call_soon(self.warn, text)
+
+    def is_followed_by(self, checkpoint: Laboratory) -> bool:
+        """Return whether ``checkpoint`` has replayed only what this lab has run."""
+        if self.replayer is None or checkpoint.replayer is None:
+            return False
+        is_behind = checkpoint._events.count <= self._events.count
+        return is_behind and checkpoint.replayer.is_prefix_of(self.replayer.plan)
+
+    @property
+    def can_lend_history(self) -> bool:
+        """Whether enough history is left for a fork. A recording file needs the whole cluster."""
+        recorder = self._stream.recorder
+        if recorder is None or self._options.record is None:
+            return True
+        return recorder.has_all_after(self._events.start)
+
+    def borrow_history(self, original: Laboratory, after: int) -> None:
+        """Take the events that this lab has replayed from the recording of ``original``.
+
+        They are numbered from ``after + 1`` on.
+        """
+        self._events.adopt_numbers(original._events)
+        if (lender := original._stream.recorder) is not None:
+            chapters = lender.excerpt(self._stream.sequence)
+            self._stream.recorder = recorder_for_fork(self._options, chapters)
+            self._stream.recorder.warn = self._warn_after_event
+        self.renumber(after - self._events.start)
 
     def renumber(self, by: int) -> None:
         """Add ``by`` to all sequence numbers so far, so that they continue another stream."""

@@ -88,11 +88,9 @@ class Replayer:
     def is_prefix_of(self, plan: ReplayPlan) -> bool:
         """Return whether the run so far is the start of ``plan``, so a replay can continue it."""
         run = self._run
-        recorder, submitted = run.stream.recorder, len(run.submissions)
+        submitted = len(run.submissions)
         if run.options != plan.options:
             return False
-        if plan.options.record is not None and recorder is not None and recorder.is_truncated:
-            return False  # the recording file needs every event
         actual, planned = (
             [(submission.simulated_time, submission.text) for submission in submissions[:submitted]]
             for submissions in (run.submissions, plan.submissions)

@@ -59,6 +59,21 @@ class EventCounter:
         """Return the count right after the event with this sequence number."""
         return sequence - self.start - bisect_right(self._excluded, sequence)
 
+    def sequence_at(self, count: int) -> int:
+        """Return the sequence number of the event that has brought the count to ``count``."""
+        sequence = self.start + count
+        for excluded in self._excluded:
+            if excluded <= sequence:
+                sequence += 1
+        return sequence
+
+    def adopt_numbers(self, original: EventCounter) -> None:
+        """Give the events so far their numbers in the run that they replay. The count stays."""
+        last = original.sequence_at(self.count)
+        self.start = original.start
+        self._excluded = [sequence for sequence in original._excluded if sequence < last]
+        self._stream.sequence = last
+
     @contextmanager
     def excluding(self) -> Iterator[None]:
         """Do not count the events emitted in this context: a replay will not emit them."""

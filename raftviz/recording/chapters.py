@@ -152,6 +152,11 @@ class Chapter:
         marks = [replace(mark, event=mark.event + by) for mark in self.marks]
         return replace(self, first=self.first + by, shift=self.shift + by, marks=marks)
 
+    def up_to(self, last: int) -> Chapter:
+        """Return a trusted chapter without the events after the sequence number ``last``."""
+        marks = [mark for mark in self.marks if mark.event <= last]
+        return replace(self, pieces=[_cut_after(self.pieces, last - self.shift)], marks=marks)
+
 
 class Recorder:
     """The writer of a lab's recording: all events go to ``file``, and the newest stay in memory.
@@ -333,21 +338,39 @@ class Recorder:
         """Whether the first events of the stream are no longer in memory."""
         return bool(self.chapters and self.chapters[0].first)
 
+    def has_all_after(self, event: int) -> bool:
+        """Return whether all events after this sequence number are still in memory."""
+        return not self.chapters or self.chapters[0].first <= event
+
+    def excerpt(self, last: int) -> list[Chapter]:
+        """Return what is in memory of the last cluster, up to the sequence number ``last``."""
+        self._write_piece()
+        known = last_cluster(list(self.chapters))
+        chapters = [chapter for chapter in known if chapter.first < last]
+        if chapters:
+            chapters[-1] = chapters[-1].up_to(last)
+        return chapters
+
     def renumber(self, by: int, view: ClusterView) -> None:
         """Add ``by`` to all sequence numbers in memory, in preparation for ``take_over``.
 
-        No chapter is dropped until then. The caller must have renumbered ``view`` already.
+        The caller must have renumbered ``view`` already.
         """
         self._write_piece()
         self.chapters = deque(chapter.renumbered(by) for chapter in self.chapters)
-        self._limit = math.inf
         self._start_chapter(view.sequence, view.time, view.as_events(with_prints=True))
 
     def take_over(self, other: Recorder) -> None:
-        """Take the file and the chapters of ``other``, and append this recorder's chapters."""
+        """Take the file and the chapters of ``other``, and append this recorder's chapters.
+
+        If this recorder lacks the beginning of its cluster, it drops the chapters of ``other``,
+        which are older still. So the history has no gap.
+        """
         self._write_piece()
         other._write_piece()
-        recorded, self.chapters, self._size = self.chapters, other.chapters, other._size
+        recorded, self.chapters, self._size = self.chapters, deque(), 0
+        if recorded[0].is_beginning:
+            self.chapters, self._size = other.chapters, other._size
         self._file, self._limit, other._file = other._file, other._limit, None
         self._file_size, self._file_records = other._file_size, other._file_records
         for chapter in recorded:
@@ -384,11 +407,29 @@ def _leading_quiet_events(chapters: list[Chapter]) -> int:
 
 def _shifted(pieces: list[bytes], by: int) -> bytes:
     """Add ``by`` to the sequence numbers of trusted frames, by patching them without decoding."""
-    frames, at = bytearray(zlib.decompressobj().decompress(b"".join(pieces))), 0
-    while at < len(frames):
-        _NUMBER.pack_into(frames, at + _OFFSET, _NUMBER.unpack_from(frames, at + _OFFSET)[0] + by)
-        at += frame_size(frames[at : at + HEADER_SIZE])
+    frames = _unpacked(pieces)
+    for at, sequence in _numbers_in(frames):
+        _NUMBER.pack_into(frames, at + _OFFSET, sequence + by)
     return zlib.compress(frames, 1)
+
+
+def _cut_after(pieces: list[bytes], last: int) -> bytes:
+    """Return the trusted frames up to the sequence number ``last``, without decoding them."""
+    frames = _unpacked(pieces)
+    later = (at for at, sequence in _numbers_in(frames) if sequence > last)
+    return zlib.compress(frames[: next(later, len(frames))], 1)
+
+
+def _unpacked(pieces: list[bytes]) -> bytearray:
+    return bytearray(zlib.decompressobj().decompress(b"".join(pieces)))
+
+
+def _numbers_in(frames: bytearray) -> Iterator[tuple[int, int]]:
+    """Yield the byte offset and the sequence number of each trusted frame."""
+    at = 0
+    while at < len(frames):
+        yield at, _NUMBER.unpack_from(frames, at + _OFFSET)[0]
+        at += frame_size(frames[at : at + HEADER_SIZE])
 
 
 _NUMBER = struct.Struct("<Q")
@@ -404,6 +445,11 @@ def recorder_for(options: LabOptions, chapters: Iterable[Chapter] = ()) -> Recor
         return Recorder(options.record.value.open("wb"), chapters=chapters)
     except OSError as error:  # an error from a write lacks the file name
         raise OSError(error.errno, error.strerror, str(options.record.value)) from None
+
+
+def recorder_for_fork(options: LabOptions, chapters: Iterable[Chapter] = ()) -> Recorder:
+    """Return a fork's recorder until its ``take_over``. A file will need every event."""
+    return Recorder(limit=MAX_BYTES if options.record is None else math.inf, chapters=chapters)
 
 
 def chapter_of(chapters: Iterable[Chapter], event: int) -> Chapter | None:

@@ -12,6 +12,9 @@ Some checkpoints *trail* the run at fixed distances. Others are *parked* just be
 changes, where ``undo`` forks. A checkpoint has no fixed role: at a new change, the nearest one
 moves up to it, and the one that was parked at the oldest change goes back to trailing.
 
+A checkpoint records nothing, because the current lab has the same events. A fork borrows those, so
+the history is in memory only once.
+
 Distances are measured in events, because the cost of a replay is proportional to them.
 """
 
@@ -130,8 +133,13 @@ class Checkpoints:
     async def take(self, plan: ReplayPlan) -> LabInstance | None:
         """Remove and return the most advanced checkpoint from which ``plan`` can go on, if any."""
         async with self._working:
+            if self._current is None or not self._current.laboratory.can_lend_history:
+                return None
+            current = self._current.laboratory
             for checkpoint in self._all:
-                if checkpoint.is_usable_for(plan):
+                # Just after a fork, a checkpoint may still follow the run that was replaced.
+                follows = current.is_followed_by(checkpoint.lab.laboratory)
+                if follows and checkpoint.is_usable_for(plan):
                     self._all.remove(checkpoint)
                     return checkpoint.lab
         return None
@@ -164,6 +172,8 @@ class Checkpoints:
             return False
         self._duty_cycle = DUTY_CYCLE
         run = self._current.laboratory.replayer
+        if not self._current.laboratory.can_lend_history:
+            self._abandoned = run
         plan = None if run is None or run is self._abandoned else run.plan
         if plan is not None and not _gets_checkpoints(plan.options):
             plan = None

@@ -13,7 +13,6 @@ Viewers stay attached. The second lab continues the sequence numbers and the rec
 from __future__ import annotations
 
 import asyncio
-import math
 from collections.abc import Callable
 
 from raftviz.api.lab import NOT_FORKING, Answer, LabError, first_error
@@ -22,7 +21,7 @@ from raftviz.lab.backends.base import ServerStartError
 from raftviz.lab.fork.checkpoints import Checkpoints
 from raftviz.lab.fork.instance import LabEnvironment, LabInstance
 from raftviz.lab.laboratory import LabHandle, Laboratory
-from raftviz.recording.chapters import Recorder
+from raftviz.recording.chapters import Recorder, recorder_for_fork
 from raftviz.recording.replay_plan import FORK_CANCELLED, ForkRequest, ReplayPlan
 
 SUSPENDED_SPEED = 1e-9
@@ -48,7 +47,7 @@ class Switchover:
         self.on_progress: Callable[[float], object] = lambda fraction: None
         """A callback that receives the progress of a fork from 0 to 1, and ``NOT_FORKING`` when the
         fork has ended."""
-        self.checkpoints = Checkpoints(lambda plan: self._start_lab(plan.options, Recorder()))
+        self.checkpoints = Checkpoints(lambda plan: self._start_lab(plan.options, None))
         self._keeps_checkpoints = keeps_checkpoints
         self._new_environment = new_environment
         self._on_switch = on_switch
@@ -179,9 +178,9 @@ class Switchover:
         try:
             on_progress = await self._verify_baseline(plan, self.on_progress)
             if (new := await self.checkpoints.take(plan)) is not None:
-                new.laboratory.renumber(after)
+                new.laboratory.borrow_history(old.laboratory, after)
             else:
-                recorder = None if stream.recorder is None else Recorder(limit=math.inf)
+                recorder = None if stream.recorder is None else recorder_for_fork(self._options)
                 new = await self._start_lab(plan.options, recorder, after)
             answer = await _replay_or_close(new, plan, on_progress)
         except (ServerStartError, LabError, OSError) as error:

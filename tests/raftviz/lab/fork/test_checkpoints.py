@@ -24,7 +24,8 @@ from raftviz.lab.fork import checkpoints
 from raftviz.lab.launch import embedded
 from raftviz.lab.launch.embedded import EmbeddedLab
 from raftviz.lab.launch.processes import ProcessEnvironments
-from raftviz.recording.chapters import open_recording, recorded_events
+from raftviz.recording import chapters
+from raftviz.recording.chapters import Recorder, open_recording, recorded_events
 from raftviz.tui.undo import _last_change
 from tests.raftviz.lab.fork.test_begin import cluster_events
 from tests.systems import needs_zygote
@@ -89,6 +90,64 @@ async def test_a_fork_takes_the_nearest_checkpoint_and_records_the_whole_run():
         assert [event.sequence for event in before + again] == [*range(1, again[-1].sequence + 1)]
         nearest, _ = await kept(lab)
         assert nearest is states[1], "the other one moves up, and a new one comes behind it"
+
+
+@pytest.fixture
+def short_history(monkeypatch):
+    """Limit a lab's history to a few chapters."""
+    monkeypatch.setattr(chapters, "CHAPTER_EVENTS", 20)
+    monkeypatch.setattr(chapters, "CHAPTER_SHARE", 0)
+    monkeypatch.setattr(Recorder.__init__, "__defaults__", (None, 8000, ()))
+
+
+def recorded_numbers(lab):
+    recorder = lab.handle.stream.recorder
+    if recorder is None:
+        return []
+    recorder.chapter(0)  # flushes the newest events
+    return [event.sequence for event in recorded_events(recorder.chapters)]
+
+
+async def test_the_history_is_in_memory_only_once():
+    async with after(SCRIPT) as (lab, states):
+        assert len(states) == checkpoints.MAX_WITH_PROCESSES
+        kept_events = sum(len(recorded_numbers(each)) for each in (lab._current, *states))
+        assert kept_events == lab._current.handle.stream.sequence
+
+
+@pytest.mark.usefixtures("short_history")
+@pytest.mark.parametrize("distance", [1, 6], ids=["within the history", "before it"])
+async def test_a_short_history_has_no_gap_after_a_fork(distance, monkeypatch):
+    monkeypatch.setattr(checkpoints, "DISTANCE", distance)
+    async with after("wait 3s\nfreeze") as (lab, states):
+        assert (await lab.command("fork now")).ok
+        assert lab._current is states[0]
+        numbers = recorded_numbers(lab._current)
+        assert numbers == [*range(numbers[0], lab._current.handle.stream.sequence + 1)]
+
+
+@pytest.mark.usefixtures("short_history")
+async def test_a_file_gets_all_of_a_fork_although_the_history_is_short(tmp_path):
+    async with after(SCRIPT, record=Trusted(tmp_path / "run")) as (lab, states):
+        assert states == []
+        assert (await lab.command("fork now")).ok
+        last = lab._current.handle.stream.sequence
+    recorded = recorded_events(open_recording(tmp_path / "run"))
+    assert [event.sequence for event in recorded] == [*range(1, last + 1)]
+
+
+async def test_a_borrowed_history_keeps_its_numbers_around_warnings_of_the_lab():
+    async with after("wait 500ms\nfreeze") as (lab, _):
+        lab._current.laboratory.warn("a replay does not repeat this")
+        await give(lab, ("thaw", *LECTURE))
+        for expected in ("kill 2", "restart 1"):
+            text, replayed = await undo(lab)
+            assert (text, replayed < replayer.MARK_EVENTS) == (expected, True)
+        assert recorded_numbers(lab._current) == [
+            *range(1, lab._current.handle.stream.sequence + 1)
+        ]
+        original, *forks = map(cluster_events, await clusters_of(lab))
+        assert [original[: len(fork)] for fork in forks] == forks
 
 
 @pytest.mark.thorough
