@@ -183,7 +183,8 @@ class Driver:
             if episode.needs in self._offers(late):
                 yield from self._play_episode(episode, context)
                 if episode.keeps_leader:
-                    may_stay_down = [server for server in self._servers if server != view.leader]
+                    stay_up = {view.leader, *context.spared}
+                    may_stay_down = [server for server in self._servers if server not in stay_up]
                     break
         else:
             if self._rng.random() < AFTERMATH_SHARE:

@@ -17,10 +17,11 @@ of a ``preempt``.
 from __future__ import annotations
 
 from collections.abc import Callable
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from enum import Flag, auto
 from random import Random
 
+from raft.core.messages import ServerId
 from raftviz.lab.commands.chaos import Chaos
 from raftviz.model.messages.rpc import Rpc
 from raftviz.model.view import ClusterView
@@ -84,6 +85,8 @@ class EpisodeContext:
     timeout: float
     """The longest election timeout, in network delays."""
     late: LateMessages
+    spared: set[ServerId] = field(default_factory=set)
+    """The servers that a ``keeps_leader`` episode needs in the recovery, besides the leader."""
 
     def terms(self) -> Terms:
         return Terms(self.rng, self.view, self.timeout)
@@ -289,6 +292,15 @@ EPISODES = (
         "lost-replies",
         "timeout {a}; 6; cut {b},{c} -> {a}" + "; {burst} @{a}; 1..4" * 12,
         turns=2,
+        keeps_leader=True,
+    ),
+    # Its turns follow those of the other episode that must come last, so no seed has both.
+    Episode(
+        "conflicting-snapshot",
+        lambda run: run.late.conflicting_snapshot(run.spared),
+        turns=3,
+        needs=Needs.SNAPSHOTS,
+        is_exact=True,
         keeps_leader=True,
     ),
 )

@@ -43,6 +43,8 @@ COMPACTION_WRITES = 7
 """The most writes by which a round tries to make a leader compact its log."""
 UNCOMMITTED_WRITES = 4
 """The number of writes that a leader gets in a minority. They outnumber its successor's entries."""
+OUTREACHING_WRITES = COMPACTION_WRITES + 3
+"""A number of such writes that reaches beyond the successor's snapshot, even after its no-ops."""
 SILENCE_TIMEOUTS = (1, 3)
 """The range of a wait for the program's own retries and deadlines, in election timeouts."""
 DEPOSED_SHARE = 0.8
@@ -266,13 +268,15 @@ class LateMessages:
         if this.from_follower:
             yield self._await(lambda: self._has_log_of(this.leader, this.follower))
 
-    def _leave_behind(self, this: _Round, deposed_share: float = DEPOSED_SHARE) -> Steps:
+    def _leave_behind(
+        self, this: _Round, deposed_share: float = DEPOSED_SHARE, writes: int = UNCOMMITTED_WRITES
+    ) -> Steps:
         """Cut off a server while the others write and compact, and then reconnect it."""
         shared_index = self._view.servers[this.leader].log.last_index
         if self._chance(deposed_share):
             this.follower = this.leader
             yield f"isolate {this.follower}"
-            yield from self._write_at_once(this.follower)
+            yield from self._write_at_once(this.follower, writes)
             yield from self._elect_other_than(this.follower)
             this.leader = self._leader
         else:
@@ -489,6 +493,20 @@ class LateMessages:
         held = yield from self._hold(this, copy_share=0)
         yield f"release {replies}"
         return held
+
+    # --- A snapshot that ends within a conflicting log -------------------------------------------
+
+    def conflicting_snapshot(self, spared: set[ServerId]) -> Steps:
+        """Send a deposed leader a snapshot that ends at one of its uncommitted entries.
+
+        It must discard that entry too. A later snapshot would hide the mistake, so no write
+        follows, and the server joins ``spared``: the recovery then cannot commit without it.
+        """
+        yield from self._settle()
+        this = self._draw_round(_Exchange.CATCH_UP)
+        yield from self._leave_behind(this, deposed_share=1, writes=OUTREACHING_WRITES)
+        spared.add(this.follower)
+        yield self._await(lambda: self._has_log_of(self._leader, this.follower))
 
     # --- A snapshot that interrupts the applier --------------------------------------------------
 

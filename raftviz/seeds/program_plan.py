@@ -24,7 +24,7 @@ from raftviz.seeds.episodes import EPISODES
 from raftviz.seeds.plan import BasePlan
 from raftviz.seeds.workload import KEYS
 
-PLAN_VERSION = 7
+PLAN_VERSION = 8
 """Raise this when a seed gets another run. Saved scripts do not depend on it."""
 EPISODES_PER_RUN = len(EPISODES)
 """The most episodes in a run. A seed plays only those whose turn it is."""

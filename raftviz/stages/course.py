@@ -82,7 +82,10 @@ STAGES: dict[str, tuple[StageScenario, ...]] = {
         StageScenario("check/late-entries", (Need.LOCKSTEP, Need.LOGS)),
         StageScenario("check/unreliable-network", seeds=2),
     ),
-    "snapshots": (StageScenario("check/snapshots", (Need.SNAPSHOTS,)),),
+    "snapshots": (
+        StageScenario("check/snapshots", (Need.SNAPSHOTS,)),
+        StageScenario("check/conflicting-snapshot", (Need.SNAPSHOTS,)),
+    ),
 }
 
 LONGEST_STAGE = "unreliable-network"

@@ -212,6 +212,24 @@ class KeepsConflictingSuffix(SnapshotRaft):
         return True
 
 
+class KeepsConflictingEntry(SnapshotRaft):
+    """Keeps its own entry at a snapshot's last index, even if that has another term.
+
+    This is the mistake of a log whose first element stands for the snapshot. The reports look
+    right, but the follower refuses every AppendEntries until it gets a later snapshot.
+    """
+
+    kept_index = kept_term = None
+
+    def install(self, index, term, pairs):
+        own_term = self.term_at(index) if index <= self.last_index else term
+        super().install(index, term, pairs)
+        self.kept_index, self.kept_term = index, own_term
+
+    def term_at(self, index):
+        return self.kept_term if index == self.kept_index else super().term_at(index)
+
+
 class DropsMatchingSuffix(SnapshotRaft):
     """Discards its log for a repeated snapshot, with later entries that it has acknowledged."""
 
@@ -238,6 +256,7 @@ BUGS = {
     "installs-stale-snapshot": InstallsStaleSnapshot,
     "accepts-older-snapshot": AcceptsOlderSnapshot,
     "keeps-conflicting-suffix": KeepsConflictingSuffix,
+    "keeps-conflicting-entry": KeepsConflictingEntry,
     "drops-matching-suffix": DropsMatchingSuffix,
     "omits-falsy-values": OmitsFalsyValues,
 }

@@ -16,12 +16,13 @@ from tests.raftviz.kits.test_bugs import run_briefly, settings
 pytestmark = pytest.mark.usefixtures("forked_programs")
 
 FAILING_SEEDS = {
-    ("snapshots.py", "keeps-old-store"): 4003,
+    ("snapshots.py", "keeps-old-store"): 4007,
     ("snapshots.py", "snapshot-not-persisted"): 4001,
     ("snapshots.py", "install-not-persisted"): 4001,
     ("snapshots.py", "installs-stale-snapshot"): 4004,
     ("snapshots.py", "accepts-older-snapshot"): 4006,
     ("snapshots.py", "keeps-conflicting-suffix"): 4003,
+    ("snapshots.py", "keeps-conflicting-entry"): 4001,
     ("snapshots.py", "drops-matching-suffix"): 4001,
     ("snapshots.py", "omits-falsy-values"): 4007,
     ("forwarding.py", "ids-restart"): 4005,

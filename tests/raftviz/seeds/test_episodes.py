@@ -54,6 +54,29 @@ def test_each_episode_meets_each_periodic_setting(period):
     assert len(turns_in(range(0, period * CYCLE, period))) == len(EPISODES)
 
 
+@pytest.mark.parametrize("seed", range(CYCLE))
+def test_no_episode_follows_one_that_must_come_last(seed):
+    *earlier, _ = episodes_of(seed, Random(seed))
+    assert not any(episode.keeps_leader for episode in earlier)
+
+
+@pytest.mark.processes
+@pytest.mark.thorough
+@pytest.mark.parametrize(
+    ("seed", "servers", "entries"), [(1, 3, 2), (2, 3, 5), (3, 4, 2), (4, 5, 5)]
+)
+@pytest.mark.parametrize("bug", [[], ["keeps-conflicting-entry"]], ids=["correct", "bug"])
+def test_a_conflicting_snapshot_exposes_a_kept_entry_every_time(
+    bug, seed, servers, entries, monkeypatch
+):
+    monkeypatch.setattr("raftviz.seeds.driver.EPISODES", (WRITES, *EPISODES))
+    plan = job(snapshots(*bug), servers=servers, snapshot_entries=entries).plan(seed)
+    only = (WRITES.name, WRITES.name, "conflicting-snapshot")
+    result = run(replace(plan, only=only, recovery_timeouts=10))
+    assert result.plan.last_episode == "conflicting-snapshot"
+    assert (result.failure is not None) == bool(bug)
+
+
 @pytest.mark.processes
 @pytest.mark.thorough
 @pytest.mark.parametrize(

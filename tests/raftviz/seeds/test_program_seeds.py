@@ -146,7 +146,7 @@ def test_a_correct_program_passes():
     result = seeds(kv_raft(), "1")
     assert (result.exit_code, result.stdout) == (0, "")
     assert re.fullmatch(
-        r"1 seed, .* [1-9]\d+ of \d+ operations answered\nfaults: .*\nplan version: 7\n"
+        r"1 seed, .* [1-9]\d+ of \d+ operations answered\nfaults: .*\nplan version: 8\n"
         r"all seeds passed .*\n",
         result.stderr,
     )

@@ -127,7 +127,13 @@ def test_snapshots_count_for_a_program_without_them_only_if_they_are_named(monke
 
 @pytest.mark.thorough
 @pytest.mark.parametrize(
-    ("bug", "status"), [([], 0), (["keeps-old-store"], 1), (["snapshot-not-persisted"], 1)]
+    ("bug", "status"),
+    [
+        ([], 0),
+        (["keeps-old-store"], 1),
+        (["snapshot-not-persisted"], 1),
+        (["keeps-conflicting-entry"], 1),
+    ],
 )
 def test_snapshots_are_judged(bug, status):
     assert judge(python_program(FOLDER / "snapshots.py", *bug), "snapshots").exit_code == status
