@@ -1,44 +1,67 @@
-"""Whether the memory of a lab and its screen stays flat under load.
+"""Whether the memory of the explorer and all its processes levels off under load.
 
-Run it with `python -m tests.bench.memory [MINUTES]`, of the cluster's time, which runs ten times as
-fast as real time if it can. The recording grows until it has 32 MiB, and then forgets.
+Run it with `python -m tests.bench.memory [MINUTES]`, of simulated time. The explorer runs five
+server processes under `load 100/s`, at full speed and 160×48 cells. After each minute, it prints
+the proportional set size of each process in MB, oldest first, and the CPU time so far. The lab's
+second process is its zygote, and all but five servers belong to checkpoint clusters. Linux only.
 """
 
 from __future__ import annotations
 
 import re
+import tempfile
+from contextlib import closing, suppress
 from functools import partial
 
+import psutil
+
+from tests.bench.idle import seconds_used
 from tests.bench.machine import asked, describe
 from tests.bench.terminal import Explorer
 
-LOOKS = 12
+CLOCK = re.compile(r"(\d+)\.\d+ s\b")
+"""The simulated time in the header."""
+POLL_SECONDS = 0.5
 
 
 def minutes_shown(explorer: Explorer) -> int:
     """Return how many minutes the clock in the header shows."""
-    clock = re.search(r"(\d+):\d\d\.\d{3}", explorer.shown.partition("\n")[0])
-    return int(clock[1]) if clock else 0
+    assert explorer.process.poll() is None, explorer.shown
+    header, *_ = explorer.shown.splitlines()
+    clock = CLOCK.search(header)
+    return int(clock[1]) // 60 if clock else 0
+
+
+def report(minute: int, explorer: Explorer) -> None:
+    parts = []
+    total_megabytes = cpu_seconds = 0.0
+    for kind, processes in explorer.processes().items():
+        sizes = []
+        for process in sorted(processes, key=psutil.Process.create_time):
+            with suppress(psutil.Error):  # a checkpoint cluster has ended
+                sizes.append(process.memory_full_info().pss / 1e6)
+                cpu_seconds += seconds_used([process])
+        total_megabytes += sum(sizes)
+        parts.append(f"{kind} {' '.join(f'{size:.1f}' for size in sizes)}")
+    totals = f"minute {minute:2}: {total_megabytes:.0f} MB, CPU {cpu_seconds:.0f} s"
+    print(totals, *parts, sep="; ", flush=True)
 
 
 def main() -> None:
-    minutes = asked(__doc__, "MINUTES", int, 60)
+    minutes = asked(__doc__, "MINUTES", int, 30)
     print(describe())
-    explorer = Explorer("--seed", "1", "--rate", "10")
-    try:
+    with (
+        tempfile.TemporaryDirectory() as settings,
+        closing(Explorer("--seed", "1", "--rate", "1", XDG_CONFIG_HOME=settings)) as explorer,
+    ):
         explorer.until(partial(explorer.shows, "leader S"))
-        explorer.press(":load 10/s\r")
-        for minute in range(0, minutes + 1, max(minutes // LOOKS, 1)):
+        explorer.press(":load 100/s\r")
+        explorer.until(partial(explorer.shows, "load 100/s put"))
+        explorer.press(":rate max\r")
+        for minute in range(minutes + 1):
             while minutes_shown(explorer) < minute:
-                explorer.idle(1.0)
-            found = explorer.processes()
-            most = {
-                kind: max(process.memory_info().rss for process in found[kind]) for kind in found
-            }
-            sizes = ", ".join(f"{kind} {size / 1e6:.0f} MB" for kind, size in most.items())
-            print(f"minute {minute:3}: {sizes}", flush=True)
-    finally:
-        explorer.close()
+                explorer.idle(POLL_SECONDS)
+            report(minute, explorer)
 
 
 if __name__ == "__main__":
