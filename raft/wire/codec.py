@@ -314,8 +314,14 @@ def _kind(hint: Any, field: Any) -> _Kind:
             return _optional_kind(members, field)
         return _struct_kind(_Union(_struct_of(field, hint), hint), field)
     if dataclasses.is_dataclass(hint):
-        return _struct_kind(_record(_struct_of(field, hint), typing.cast(Any, hint)), field)
+        kind = _struct_kind(_record(_struct_of(field, hint), typing.cast(Any, hint)), field)
+        return dataclasses.replace(kind, required=False) if _may_be_empty(hint) else kind
     raise SchemaMismatchError(f"cannot store {hint} in {field.proto.name}")
+
+
+def _may_be_empty(record: Any) -> bool:
+    """Return whether all fields of a dataclass default to zero or empty, as in an absent struct."""
+    return all(field.default in (0, "", ()) for field in dataclasses.fields(record))
 
 
 def _bounded_type(hint: Any) -> Any:
@@ -374,7 +380,7 @@ def _tuple_kind(element: Any, field: Any) -> _Kind:
         kind = _struct_kind(_Columns(field.schema, element), field)
         return dataclasses.replace(kind, required=False)  # absent columns are an empty tuple
     _expect(field, tuple, {"list"})
-    if _plain_type(element) in (int, bytes):
+    if _plain_type(element) in (int, bytes, str):
         return _plain_list_kind(element, field)
     of_many = typing.get_origin(element) in (typing.Union, types.UnionType)
     layout = (_Union if of_many else _record)(field.schema.elementType, element)
