@@ -278,6 +278,31 @@ struct CommandGiven {
   number @3 :UInt64;  # the number of its CommandBegun; 0: chaos issued the command
 }
 
+struct SourcePlace {
+  # A line of a program's source.
+
+  file @0 :Text;
+  line @1 :UInt64;
+}
+
+struct Topic {
+  # What a verdict, a warning or a piece of advice is about. 0 and empty mean unknown.
+
+  kind @0 :Text;  # a stable name for the mistake: "lost-snapshot"
+  servers @1 :List(UInt64);  # those that may be at fault, the likeliest first
+  term @2 :UInt64;
+  index @3 :UInt64;
+  lines @4 :List(SourcePlace);  # the most telling first
+  fields @5 :List(Text);  # the names of the program's own variables
+}
+
+struct ProofStep {
+  # What a line of a verdict's proof is about.
+
+  time @0 :Float64;
+  isCentral @1 :Bool;  # it shows the accused server, a message, or the impossible answer
+}
+
 struct Verdict {
   # The checker's verdict on the preceding event. It is reported once for each invariant.
 
@@ -287,12 +312,15 @@ struct Verdict {
   proof @3 :Text;  # the few events that show it, one per line
   violated @4 :Bool;  # false: the checker cannot decide
   origins @5 :List(UInt64);  # the events in which the offending state arose, latest first
+  about @6 :Topic;
+  steps @7 :List(ProofStep);  # one for each line of the proof
 }
 
 struct Warned {
-  # A warning about the lab itself.
+  # A warning about a program or, if its topic has no kind, about the lab itself.
 
   text @0 :Text;
+  about @1 :Topic;
 }
 
 struct StepTaught {
@@ -361,6 +389,7 @@ struct ViolationReported {
 
   promise @0 :Text;  # the name of the property
   text @1 :Text;
+  about @2 :Topic;
 }
 
 struct AdviceOffered {
@@ -368,6 +397,7 @@ struct AdviceOffered {
 
   promise @0 :Text;  # the name of the property
   text @1 :Text;
+  about @2 :Topic;
 }
 
 struct ServerPaused {

@@ -119,7 +119,8 @@ def run(
 @click.option(
     "--to-failure",
     is_flag=True,
-    help="Open with time frozen at the script's first failure, such as a violation or a crash.",
+    help="Open with time frozen at the script's first failure, such as a violation or a crash, "
+    "or else at its last new warning.",
 )
 @appearance_options
 @lab_options

@@ -16,7 +16,7 @@ from raftviz.diagnosis.source_lines import SourceLines
 from raftviz.diagnosis.verdicts import linearizability_verdict, verdict_on
 from raftviz.model.checkers.history import ClientOperation
 from raftviz.model.checkers.linearizability import LINEARIZABILITY, Histories
-from raftviz.model.checkers.properties import PROPERTIES, ClientProperty, Property
+from raftviz.model.checkers.properties import PROPERTIES, ClientProperty
 from raftviz.model.checkers.protocol import ProtocolViolation
 from raftviz.model.checkers.safety import SafetyChecker, Violation
 from raftviz.model.events import Event, LabStarted, OperationReturned, Verdict, ViolationReported
@@ -45,8 +45,8 @@ class ServerKind(Protocol):
     def causes_of(self, verdict: Verdict, event: Event, view: ClusterView) -> list[Verdict]:
         """Return the verdicts on earlier acts that led up to a run's first violation."""
 
-    def advice(self, property_: Property, act: Event) -> str:
-        """Return the end of the verdict on a violation that a server has found by itself."""
+    def advised(self, verdict: Verdict) -> Verdict:
+        """Return the verdict on a violation that a server has found by itself, with any advice."""
 
     def explain_wrong_answer(
         self, verdict: Verdict, answer: ClientOperation, view: ClusterView
@@ -120,8 +120,8 @@ class Checker:
     def _reported_verdict(self, report: ViolationReported, event: Event) -> Verdict:
         """Return the verdict on a violation that a program has found by itself."""
         property_ = PROPERTIES[report.promise]
-        text = report.text + self._kind.advice(property_, event)
-        return verdict_on(property_, text, origins=(event.sequence,))
+        verdict = verdict_on(property_, report.text, report.about, origins=(event.sequence,))
+        return self._kind.advised(verdict)
 
     def _history_verdict(self, response: Event, view: ClusterView) -> Verdict | None:
         """Return a verdict if the clients' history has become non-linearizable, or is undecided."""

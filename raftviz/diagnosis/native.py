@@ -2,10 +2,9 @@
 
 from __future__ import annotations
 
-from raftviz.diagnosis.verdicts import verdict_on
+from raftviz.diagnosis.verdicts import topic_of_latest, topic_of_violation, verdict_on
 from raftviz.model.checkers.evidence import EvidenceLog, origins_of, quote_events
 from raftviz.model.checkers.history import ClientOperation
-from raftviz.model.checkers.properties import Property
 from raftviz.model.checkers.protocol import ProtocolChecker, ProtocolViolation
 from raftviz.model.checkers.safety import Violation
 from raftviz.model.events import Event, Verdict
@@ -32,6 +31,7 @@ class NativeServers:
         return verdict_on(
             violation.property,
             violation.text,
+            topic_of_latest(event, view),
             proof=quote_events(violation.proof, event, view),
             origins=origins_of(violation.proof, event),
         )
@@ -44,6 +44,7 @@ class NativeServers:
         verdict = verdict_on(
             violation.property,
             violation.text,
+            topic_of_violation(violation, event),
             proof=quote_events(evidence, event, view),
             origins=origins_of([*evidence, *deletions], event),
         )
@@ -52,8 +53,8 @@ class NativeServers:
     def causes_of(self, verdict: Verdict, event: Event, view: ClusterView) -> list[Verdict]:
         return []
 
-    def advice(self, property_: Property, act: Event) -> str:
-        return ""
+    def advised(self, verdict: Verdict) -> Verdict:
+        return verdict
 
     def explain_wrong_answer(
         self, verdict: Verdict, answer: ClientOperation, view: ClusterView

@@ -2,17 +2,45 @@
 
 They pass from the adapters to the checker beside the event stream. So they cost no events, and a
 program that starts to report them keeps the runs of its saved scripts.
+
+``topic_in`` reads the lines that a program names only in a text of its own.
 """
 
 from __future__ import annotations
 
 import enum
+import re
 from typing import NamedTuple
 
 from raft.core.messages import ServerId
+from raftviz.model.events import SourcePlace, Topic
 
 MAX_UNCLAIMED = 1000
 """The most lines that wait for the reports of their acts."""
+SOURCE_SUFFIX = re.compile(r"\.(?:go|py|rs|java|kt|[cm]?js|ts|rb|c|cc|cpp|h)")
+LINE_NUMBER = r"(\d{1,9})(?!\d)"
+_PLACE = re.compile(rf"(?<![\w-])([\w-]+{SOURCE_SUFFIX.pattern}):{LINE_NUMBER}")
+"""A source location such as ``raft.go:212``. A stack of these begins with its innermost frame."""
+_CALLED_FROM = ") from "
+"""What separates the frames of a stack in the text of a Go lab."""
+_GO_FIELD = re.compile(r"\brf(?:\.\w+)*\.(\w+)")
+
+
+def topic_in(text: str) -> Topic:
+    """Return the places and the fields that a program's own text names.
+
+    The innermost frame of each stack comes first, and then the callers.
+    """
+    matches = sorted(
+        _PLACE.finditer(text), key=lambda match: text.endswith(_CALLED_FROM, 0, match.start())
+    )
+    lines = tuple(SourcePlace(match[1], int(match[2])) for match in matches)
+    return Topic(lines=lines, fields=tuple(_GO_FIELD.findall(text)))
+
+
+def without_numbers(text: str) -> str:
+    """Return what the repetitions of a program's own text have in common."""
+    return re.sub(r"\d+", "0", text)
 
 
 class LogAct(enum.Enum):

@@ -27,7 +27,7 @@ from raftviz.lab.clock.scheduler import Speed
 from raftviz.lab.cluster.stream import Stream
 from raftviz.lab.replayer import Replayer
 from raftviz.lab.run import REPLACED, ClusterRun, EventCounter
-from raftviz.model.events import Warned
+from raftviz.model.events import NO_TOPIC, Topic, Warned
 from raftviz.model.text.values import unused_programs
 from raftviz.recording.chapters import Recorder
 from raftviz.recording.replay_plan import ReplayPlan
@@ -145,10 +145,10 @@ class Laboratory:
             with self._events.excluding():
                 self._run.slow_down()
 
-    def warn(self, text: str) -> None:
-        """Emit a warning about the lab itself, which a replay will not repeat."""
+    def warn(self, text: str, about: Topic = NO_TOPIC) -> None:
+        """Emit a warning that a replay need not repeat."""
         with self._events.excluding():
-            self._stream.emit(Warned(text))
+            self._stream.emit(Warned(text, about))
 
     def renumber(self, by: int) -> None:
         """Add ``by`` to all sequence numbers so far, so that they continue another stream."""

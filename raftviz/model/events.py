@@ -152,10 +152,62 @@ class CommandGiven:
 
 
 @value
+class SourcePlace:
+    """A line of a program's source."""
+
+    file: str
+    line: int
+
+    def __str__(self) -> str:
+        name = self.file.replace("\\", "/").rpartition("/")[2]
+        return f"{name}:{self.line}"
+
+
+@value
+class Topic:
+    """What a verdict, a warning or a piece of advice is about. 0 and empty mean unknown."""
+
+    kind: str = ""
+    """A stable name for the mistake, such as "lost-snapshot", where no property says enough."""
+    servers: tuple[ServerId, ...] = ()
+    """The servers that may be at fault, the likeliest first."""
+    term: int = 0
+    index: int = 0
+    lines: tuple[SourcePlace, ...] = ()
+    """The most telling first."""
+    fields: tuple[str, ...] = ()
+    """The names of the program's own variables."""
+
+    @property
+    def location(self) -> str | None:
+        """The most telling line, such as "raft.go:212"."""
+        return str(self.lines[0]) if self.lines else None
+
+
+NO_TOPIC = Topic()
+Mistake = tuple[str, str | None]
+"""What the warnings about one mistake have in common, on any server and in any run."""
+
+
+@value
 class Warned:
-    """A warning about the lab itself."""
+    """A warning about a program or, if its topic has no kind, about the lab itself."""
 
     text: str
+    about: Topic = NO_TOPIC
+
+    @property
+    def mistake(self) -> Mistake:
+        return self.about.kind or self.text, self.about.location
+
+
+@value
+class ProofStep:
+    """What a line of a verdict's proof is about."""
+
+    time: float
+    is_central: bool
+    """Whether it shows the accused server, a message, or the impossible answer."""
 
 
 @value
@@ -174,6 +226,9 @@ class Verdict:
     """False if the checker could not decide."""
     origins: tuple[int, ...] = ()
     """The sequence numbers of the events in which the offending state arose, latest first."""
+    about: Topic = NO_TOPIC
+    steps: tuple[ProofStep, ...] = ()
+    """One for each line of ``proof``. Recordings before format 9 have none, and no topic."""
 
 
 @value
@@ -279,6 +334,7 @@ class ViolationReported:
     promise: str
     """The name of the property, as in the ``Verdict`` that follows."""
     text: str
+    about: Topic = NO_TOPIC
 
 
 @value
@@ -287,6 +343,9 @@ class AdviceOffered:
 
     promise: str
     text: str
+    """The sentence; empty to withdraw the source's earlier one."""
+    about: Topic = NO_TOPIC
+    """The server, term and index that a verdict must be about, as far as they are stated."""
 
 
 @value

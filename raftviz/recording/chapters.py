@@ -56,10 +56,10 @@ from raftviz.recording.limits import MAX_CHAPTER_EVENTS, check_logs, checked_eve
 from raftviz.recording.log_parts import LogPacker, deduplicated, resolved
 
 NAME = RECORDING_START
-VERSION = 8
+VERSION = 9
 """The format that is written. Format 2 added checksums, 3 the events of Maelstrom programs, 4
 ``ServerExited.hung``, 5 the operation cas, 6 programs' guessed logs, violations and advice, 7
-``ServerSpawned.port``, and 8 ``DiskSynced``."""
+``ServerSpawned.port``, 8 ``DiskSynced``, and 9 the topics of verdicts, warnings and advice."""
 MAGIC, WITHOUT_CHECKSUMS = NAME + b"%d\n" % VERSION, NAME + b"1\n"
 _READABLE = [NAME + b"%d\n" % version for version in range(1, VERSION + 1)]
 HEAD = struct.Struct("<BIQd")

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import asyncio
 from collections import Counter
-from collections.abc import Callable, Iterable, Mapping
+from collections.abc import Callable, Iterable
 from dataclasses import dataclass, field, replace
 from itertools import zip_longest
 from typing import TextIO
@@ -27,6 +27,7 @@ from raftviz.environment.exit_status import FAILED, PASSED
 from raftviz.model.checkers.linearizability import LINEARIZABILITY, Histories
 from raftviz.model.checkers.properties import SafetyProperty
 from raftviz.model.events import (
+    NO_TOPIC,
     Event,
     LabStarted,
     OperationInvoked,
@@ -34,6 +35,7 @@ from raftviz.model.events import (
     Outcome,
     Printed,
     ServerExited,
+    Topic,
     Verdict,
     Warned,
 )
@@ -47,7 +49,18 @@ from raftviz.model.text.json import event_json
 from raftviz.model.text.values import clock_text, proof_lines
 from raftviz.model.view import ClusterView
 from raftviz.model.words.durations import duration_text
-from raftviz.script.evidence import Evidence, chronological, last_arrivals, last_output, quoted
+from raftviz.script.crashes import read_crash
+from raftviz.script.evidence import (
+    Evidence,
+    ProofLine,
+    Relevance,
+    RunWarning,
+    chronological,
+    last_arrivals,
+    last_output,
+    quoted,
+    verdict_lines,
+)
 from raftviz.script.execution import LineRunner, Waiter
 from raftviz.script.parser import Line
 
@@ -99,24 +112,26 @@ class Failure:
     """A description of the failure for the user, which is safe to print on a terminal."""
     time: float
     """The cluster time, in seconds, at which the failure occurred."""
-    proof: tuple[str, ...] = ()
-    """Indented, printable lines: a proof or the cluster's state, last prints, and warnings."""
+    evidence: tuple[ProofLine, ...] = ()
+    """A proof or the cluster's state, last prints, and warnings."""
+    about: Topic = NO_TOPIC
     exited: ServerExited | None = field(default=None, compare=False)
     """The exit that failed the run, if one did."""
     liveness_bugs: tuple[LivenessBug, ...] = ()
     """What a program's cluster did instead of meeting an expectation. ``proof`` begins with it."""
     waited: float = 0.0
     """The seconds for which an unmet expectation was awaited."""
-    section: str = ""
-    """The section of the paper or thesis that a violation's verdict cites."""
-    last_prints: tuple[str, ...] = field(default=(), compare=False)
-    """The last lines that the server of ``exited`` printed."""
-    last_arrivals: tuple[str, ...] = field(default=(), compare=False)
-    """The last messages that reached that server, as lines like those of ``proof``."""
-    printed_lines: Mapping[str, str] = field(default_factory=dict, compare=False)
-    """The lines of ``proof`` that quote a program's output, each with the printed text."""
-    warning_lines: tuple[str, ...] = field(default=(), compare=False)
-    """The lines of ``proof`` that quote a warning."""
+    seen: str = ""
+    """What was seen instead, if the script's line itself failed."""
+    has_traceback: bool = False
+    """Whether the server of ``exited`` printed a Python traceback."""
+    last_arrivals: tuple[ProofLine, ...] = field(default=(), compare=False)
+    """The last messages that reached that server."""
+
+    @property
+    def proof(self) -> tuple[str, ...]:
+        """The indented, printable lines of the evidence."""
+        return tuple(line.text for line in self.evidence)
 
     @property
     def origins(self) -> tuple[Origin, ...]:
@@ -158,8 +173,13 @@ class ScriptRunner:
         self._after_event: set[Callable[[], None]] = set()
         self._waiter = Waiter(self.view, self._now, self._after_event)
         self._runner = LineRunner(self._waiter.wait)
-        self._warnings: list[str] = []
+        self._script_warnings: list[str] = []
         """The warnings about the script's conditions."""
+
+    @property
+    def warnings(self) -> tuple[RunWarning, ...]:
+        """The lab's first warning about each mistake, oldest first."""
+        return tuple(self._evidence.first_warnings.values())
 
     async def play(self) -> int:
         """Run the script and return the exit status."""
@@ -192,8 +212,8 @@ class ScriptRunner:
         parts = [verdict, self._checked_properties()]
         if self.view.broken:
             parts.append(f"BROKEN ON PURPOSE: {broken_text(self.view.broken)}")
-        if self._warnings:
-            first, *others = self._warnings
+        if self._script_warnings:
+            first, *others = self._script_warnings
             more = f" (and {len(others)} more above)" if others else ""
             parts.append(f"warning: {first}{more}")
         self._print(" · ".join(parts))
@@ -227,46 +247,36 @@ class ScriptRunner:
         text = verdict_text(verdict, self.view)
         if verdict.violated:
             prints = self._evidence.prints()[-QUOTED_AT_VIOLATION:]
-            proof = chronological([*quoted(prints), *proof_lines(verdict)])
-            self._fail(verdict.promise, text, proof, section=verdict.section)
+            proof = chronological([*quoted(prints), *verdict_lines(verdict, self._now())])
+            self._record(self._failure(verdict.promise, text, proof, verdict.about))
         for line in (text, *proof_lines(verdict)):
             self._print(line)
 
-    def _fail(
-        self,
-        what: str,
-        text: str,
-        proof: Iterable[str] = (),
-        exited: ServerExited | None = None,
-        *,
-        section: str = "",
-    ) -> None:
-        lines = *proof, *self._evidence.warnings(headline=text)
-        failure = Failure(what, printable(text), self._now(), lines, exited, section=section)
-        if exited:
-            own = (event.what for event in self._evidence.prints() if event.source == exited.server)
-            texts = tuple(printed.text for printed in own if isinstance(printed, Printed))
-            arrivals = last_arrivals(self._activity.deliveries, exited.server)
-            failure = replace(failure, last_prints=texts, last_arrivals=arrivals)
-        self._record(failure)
+    def _failure(
+        self, what: str, text: str, proof: Iterable[ProofLine] = (), about: Topic = NO_TOPIC
+    ) -> Failure:
+        """Return a failure at this moment, whose evidence ends with the warnings."""
+        evidence = *proof, *self._evidence.warnings()
+        return Failure(what, printable(text), self._now(), evidence, about)
+
+    def _crash(self, exited: ServerExited, text: str) -> Failure:
+        """Return the failure of a server that has exited, with its last output and input."""
+        prints = self._evidence.prints()
+        own = (event.what for event in prints if event.source == exited.server)
+        crash = read_crash(exited, (what.text for what in own if isinstance(what, Printed)))
+        return replace(
+            self._failure(SERVER_EXITED, text, last_output(prints, exited.server), crash.about),
+            exited=exited,
+            has_traceback=crash.has_traceback,
+            last_arrivals=last_arrivals(self._activity.deliveries, exited.server),
+        )
 
     def _record(self, failure: Failure) -> None:
         """Keep a failure if it is the first."""
         if self.failure is None:
-            self.failure = self._with_quotations(failure)
+            self.failure = failure
             if self._searching and self._playing is not None:
                 self._playing.cancel()
-
-    def _with_quotations(self, failure: Failure) -> Failure:
-        """Note which lines of a failure's proof quote prints, and which quote warnings."""
-        prints = self._evidence.prints()
-        printed = {
-            line: event.what.text
-            for line, event in zip(quoted(prints), prints, strict=True)
-            if line in failure.proof and isinstance(event.what, Printed)
-        }
-        warnings = tuple(line for line in self._evidence.warnings() if line in failure.proof)
-        return replace(failure, printed_lines=printed, warning_lines=warnings)
 
     def _print(self, text: str) -> None:
         broken = "!broken! " if self.view.broken else ""
@@ -319,7 +329,7 @@ class ScriptRunner:
 
     def _note(self, event: Event) -> None:
         """Report one of the ``_NOTABLE`` events, and fail the run if it shows a bug."""
-        self._evidence.apply(event)
+        self._evidence.apply(event, self.at.number if self.at else 0)
         if isinstance(event.what, _ALWAYS_REPORTED) or (
             isinstance(event.what, ServerExited) and not event.what.expected
         ):
@@ -327,12 +337,11 @@ class ScriptRunner:
         if isinstance(event.what, Printed):
             self._transcript.write_line(f"{clock_text(event.virtual_time)}  {describe(event)}")
         if isinstance(event.what, ServerExited) and self._is_bug(event.what):
-            last = last_output(self._evidence.prints(), event.what.server)
-            self._fail(SERVER_EXITED, describe(event, self.view), last, event.what)
+            self._record(self._crash(event.what, describe(event, self.view)))
         settings = self.view.settings
         is_native = self._searching and settings.programs and settings.supports.raft_messages
         if isinstance(event.what, Warned) and is_native:  # such as that of a hang
-            self._fail(SERVER_MISBEHAVED, event.what.text)
+            self._record(Failure(SERVER_MISBEHAVED, printable(event.what.text), self._now()))
         if isinstance(event.what, Verdict):
             self._report(event.what)
 
@@ -371,7 +380,7 @@ class ScriptRunner:
     async def _execute(self, line: Line) -> bool:
         """Execute a line and print its result. Return False if it fails."""
         for warning in line.warnings:
-            self._warnings.append(warning)
+            self._script_warnings.append(warning)
             self._print(f"warning: {warning}")
         match line.command:
             case Wait() | Until():
@@ -398,7 +407,7 @@ class ScriptRunner:
                 self._print(OUTDATED_SCRIPT)
             if self._now() > start:  # the command has waited in vain
                 self._print_stall()
-            self._fail(line.text, answer.text)
+            self._record(self._failure(line.text, answer.text))
         return self._searching
 
     async def _expect(self, line: Line, within: float) -> bool:
@@ -439,8 +448,9 @@ class ScriptRunner:
             self._print(reason)
         self._print_stall(has_liveness_bugs=bool(found))
 
-        failure = self._failed_line(line, seen, waited)
-        self._record(replace(failure, proof=(*reasons, *failure.proof), liveness_bugs=found))
+        failure = self._failed_line(line, seen, waited, found)
+        diagnosis = (ProofLine(reason, Relevance.DIAGNOSIS) for reason in reasons)
+        self._record(replace(failure, evidence=(*diagnosis, *failure.evidence)))
 
     def _print_stall(self, *, has_liveness_bugs: bool = False) -> None:
         """Explain a stall, unless that would only repeat the liveness bugs of a program."""
@@ -454,12 +464,18 @@ class ScriptRunner:
         for line in report_lines(stall):
             self._print(line)
 
-    def _failed_line(self, line: Line, seen: str, waited: float) -> Failure:
+    def _failed_line(
+        self, line: Line, seen: str, waited: float, bugs: tuple[LivenessBug, ...] = ()
+    ) -> Failure:
         """Return the failure of an ``expect``, with the cluster's state as its proof."""
         now = self._now()
         text = printable(f"{line.text}: {seen}")
-        facts = self._evidence.lines(now, knows_timers=self._activity.knows_timers)
-        return Failure(line.text, text, now, tuple(facts), waited=waited)
+        involved = (origin.server for bug in bugs for origin in bug.origins if origin.server)
+        about = Topic(servers=tuple(dict.fromkeys(involved)))
+        facts = tuple(self._evidence.lines(now, about, knows_timers=self._activity.knows_timers))
+        return Failure(
+            line.text, text, now, facts, about, liveness_bugs=bugs, waited=waited, seen=seen
+        )
 
     def _print_result(self, line: Line, result: str) -> None:
         text = f"line {line.number}  {printable(line.text, MAX_ECHO)}"

@@ -2,75 +2,17 @@
 
 from __future__ import annotations
 
-import re
 from collections import defaultdict
 from collections.abc import Iterable
 from dataclasses import dataclass
-from pathlib import PureWindowsPath
 from typing import NamedTuple
 
-from raftviz.api.subprocess import TRACE_HEADLINE
 from raftviz.diagnosis.liveness_bugs.activity import LivenessBugKind
 from raftviz.script.runner import Failure
 from raftviz.seeds.run import SeedResult
 
 COURSE_SIZES = 3, 5, 7
 """The numbers of servers in the Raft tests of MIT 6.5840."""
-SOURCE_SUFFIX = re.compile(r"\.(?:go|py|rs|java|kt|[cm]?js|ts|rb|c|cc|cpp|h)")
-_LINE_NUMBER = r"(\d{1,9})(?!\d)"
-_LOCATION = re.compile(rf"(?<![\w-])([\w-]+{SOURCE_SUFFIX.pattern}):{_LINE_NUMBER}")
-"""A source location such as ``raft.go:212``. A stack of these begins with its innermost frame."""
-_PYTHON_FRAME = re.compile(rf'File "([^"]+)", line {_LINE_NUMBER}')
-"""A frame of a Python traceback, which ends with its innermost frame."""
-_LIBRARY = re.compile(r"[/\\](?:lib[/\\]python[\d.]+|Lib|node_modules|src/runtime|rustc)[/\\]")
-"""A folder of a language's own files. A frame there is not the program's."""
-_CALLED_FROM = ") from "
-"""What separates the frames of a stack in a Go lab's finding."""
-
-
-class SourcePlace(NamedTuple):
-    """A line of a program's source."""
-
-    file: str
-    line: int
-
-    def __str__(self) -> str:
-        return f"{PureWindowsPath(self.file).name}:{self.line}"  # it splits at either slash
-
-
-def places_in(text: str) -> list[SourcePlace]:
-    """Return the places that a text names: each stack's innermost frame, and then the callers."""
-    matches = sorted(
-        _LOCATION.finditer(text), key=lambda match: text.endswith(_CALLED_FROM, 0, match.start())
-    )
-    return [SourcePlace(match[1], int(match[2])) for match in matches]
-
-
-def _own_output(failure: Failure) -> str:
-    return "\n".join(line for line in failure.last_prints if not _LIBRARY.search(line))
-
-
-def python_frames(failure: Failure) -> list[SourcePlace]:
-    """Return the program's frames in a crashed server's Python traceback, innermost first."""
-    frames = _PYTHON_FRAME.findall(_own_output(failure))
-    return [SourcePlace(file, int(line)) for file, line in reversed(frames)]
-
-
-def crash_frames(failure: Failure) -> list[SourcePlace]:
-    """Return the program's frames in a crashed server's stack trace, innermost first."""
-    if frames := python_frames(failure):
-        return frames
-    output = _own_output(failure)
-    headlines = [headline.start() for headline in TRACE_HEADLINE.finditer(output)]
-    return places_in(output[headlines[-1] :]) if headlines else []
-
-
-def source_location(failure: Failure) -> str | None:
-    """Return the program's line that a failure names first, or at which a server crashed."""
-    if named := _LOCATION.search(failure.text):
-        return named.group()
-    frames = crash_frames(failure)
-    return str(frames[0]) if frames else None
 
 
 class FailureKey(NamedTuple):
@@ -78,8 +20,8 @@ class FailureKey(NamedTuple):
 
     reason: str
     """``Failure.what``, such as the rule that a server's act has broken."""
-    section: str
-    """The section that a verdict cites, which distinguishes a repeated write from a stale read."""
+    kind: str
+    """What distinguishes, for example, a repeated write from a stale read."""
     location: str | None
     exit_status: int | None
     liveness_bug: LivenessBugKind | None
@@ -93,8 +35,8 @@ def failure_key(failure: Failure, unmet: str | None = None) -> FailureKey:
     liveness_bug = failure.liveness_bugs[0].kind if failure.liveness_bugs else None
     return FailureKey(
         reason=failure.what,
-        section=failure.section,
-        location=source_location(failure),
+        kind=failure.about.kind,
+        location=failure.about.location,
         exit_status=failure.exited.status if failure.exited else None,
         liveness_bug=liveness_bug,
         unmet=None if liveness_bug else unmet,

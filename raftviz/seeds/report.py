@@ -9,8 +9,8 @@ from pathlib import Path
 from raft.printable import printable
 from raft.system import shell
 from raftviz.api.options import LabOptions
+from raftviz.diagnosis.verdicts import LOST_WRITE, REPEATED_WRITE
 from raftviz.model.checkers.properties import (
-    EXACTLY_ONCE_SECTION,
     ClientProperty,
     Property,
     ProtocolProperty,
@@ -42,16 +42,16 @@ LESSONS: dict[Property, str] = {
     ClientProperty.LINEARIZABILITY: "reads",
 }
 """The lesson that explains each property."""
-EXACTLY_ONCE_LESSON = "unknown-outcome"
-"""The lesson for a history that a repeated write has made non-linearizable."""
+WRITE_LESSONS = {REPEATED_WRITE: "unknown-outcome", LOST_WRITE: "partitions"}
+"""The lessons for a history that a write, rather than a read, has made non-linearizable."""
 OTHER_LESSON = "debugging"
 """The lesson for a failure that violates no property, such as a crash or a lack of progress."""
 
 
 def lesson_for(failure: Failure) -> str:
     """Return the name of the lesson that explains a failure."""
-    if failure.section == EXACTLY_ONCE_SECTION:
-        return EXACTLY_ONCE_LESSON
+    if failure.about.kind in WRITE_LESSONS:
+        return WRITE_LESSONS[failure.about.kind]
     lessons = (lesson for broken, lesson in LESSONS.items() if broken.value == failure.what)
     return next(lessons, OTHER_LESSON)
 

@@ -4,15 +4,12 @@ from __future__ import annotations
 
 import io
 import math
-import re
-from collections import Counter, deque
+from collections import Counter
 from collections.abc import Iterable, Mapping
 from dataclasses import dataclass, field, replace
 from typing import Any, NamedTuple
 
-from raft.core.events import RoleChanged
 from raft.core.messages import ServerId
-from raft.core.words import role_name
 from raft.printable import printable
 from raft.system.loop import run_loop
 from raft.wire.frames import JsonMessage
@@ -22,11 +19,10 @@ from raftviz.commands.syntax.reader import format_duration
 from raftviz.diagnosis.liveness_bugs.watch import ANSWER_SECONDS
 from raftviz.environment.exit_status import PASSED
 from raftviz.lab.launch.batch import run_batch
-from raftviz.model.events import Event, Outcome, Printed, Warned
+from raftviz.model.events import Mistake, Outcome, Topic, Warned
 from raftviz.model.maelstrom import body_of, reported_op
-from raftviz.model.text.values import clock_text
-from raftviz.model.view import ClusterView
-from raftviz.script.evidence import quoted
+from raftviz.script.evidence import RunWarning
+from raftviz.script.failure import opening_warning
 from raftviz.script.parser import read_script
 from raftviz.script.runner import Failure, Script, ScriptRunner, Transcript
 from raftviz.seeds.driver import MIN_SERVERS, Driver
@@ -48,21 +44,13 @@ FIRST_TIMED_SEED, TIMED_SEED_INTERVAL = 9, 24
 CRASH_FREE_INTERVAL = 5
 """The seeds of a Go lab that are multiples of this restart no server. Otherwise one mistake in
 persistence would end nearly every run, and hide the other bugs."""
-PRELUDE_EVENTS = 4
-"""The number of prints and changes of role that are kept from just before a warning."""
-_INCIDENTAL_NUMBER = re.compile(r"(?<![:\d])\d+")
-"""A number such as that of a server or an index. One after a colon is a line of a source file."""
+TOO_SLOW = Topic(kind="slow-agreement")
+OUR_FAULT = "raftviz itself has failed, not your program"
 _CALM_RUN = b"load 1 clients put 50% get 50% keys 1\nwait 1s"
 
 
-class RunWarning(NamedTuple):
-    """A warning, and what led to it."""
-
-    text: str
-    time: float | None = None
-    """The cluster time in seconds, or None if the warning is about the whole run."""
-    prelude: tuple[str, ...] = ()
-    """The prints and changes of role just before it, as the lines of a proof."""
+class LabEndedError(LabError):
+    """The lab ended before its script did. No program can cause that."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -101,32 +89,6 @@ class SeedResult:
         return self.plan.scenario(f"seed {self.seed}{version}: {title}", self.refused)
 
 
-@dataclass(frozen=True, slots=True)
-class RunHighlights(Transcript):
-    """A transcript that keeps the warnings, each with the events before it."""
-
-    warnings: list[RunWarning] = field(default_factory=list)
-    recent: deque[Event] = field(default_factory=lambda: deque(maxlen=PRELUDE_EVENTS))
-
-    def write_event(self, event: Event, view: ClusterView) -> None:
-        if type(event.what) is Warned:
-            text = event.what.text
-            self.warnings.append(RunWarning(text, event.virtual_time, self._prelude(text)))
-        if type(event.what) in (RoleChanged, Printed):
-            self.recent.append(event)
-
-    def _prelude(self, warning: str) -> tuple[str, ...]:
-        lines = []
-        for event in self.recent:
-            match event.what:
-                case RoleChanged(role=role, term=term):
-                    change = f"S{event.source} becomes {role_name(role)} in term {term}"
-                    lines.append(f"  │ {clock_text(event.virtual_time)}  {change}")
-                case Printed(text=text) if text not in warning:
-                    lines += quoted([event])
-        return tuple(lines)
-
-
 def play(options: LabOptions, lines: Script, transcript: Transcript | None = None) -> ScriptRunner:
     """Play lines on a new lab, up to the first failure. A refused command is no failure.
 
@@ -136,7 +98,7 @@ def play(options: LabOptions, lines: Script, transcript: Transcript | None = Non
     async def play_on(lab: Lab) -> ScriptRunner:
         runner = ScriptRunner(lab, lines, transcript or Transcript(io.StringIO()), searching=True)
         if await runner.play() != PASSED and runner.failure is None:
-            raise LabError("the lab ended unexpectedly")
+            raise LabEndedError(f"{OUR_FAULT}: the lab ended unexpectedly")
         return runner
 
     return run_loop(run_batch(options, play_on))
@@ -222,12 +184,11 @@ def _contains_write(value: object) -> bool:
 def run(plan: BasePlan) -> SeedResult:
     """Run a plan on a new lab. Raises LabError."""
     driver = Driver(plan) if isinstance(plan, ProgramPlan) and plan.episodes else None
-    highlights = RunHighlights(io.StringIO())
     if driver:
-        runner = play(plan.options, driver.batches, highlights)
+        runner = play(plan.options, driver.batches)
         plan = driver.plan  # now with the steps that the driver has drawn
     else:
-        runner = play(plan.options, plan.lines(), highlights)
+        runner = play(plan.options, plan.lines())
     refused = frozenset(line.number for line in runner.refused)
     last_played = runner.at.number if runner.at else 0
     return SeedResult(
@@ -240,7 +201,7 @@ def run(plan: BasePlan) -> SeedResult:
         refused=refused,
         faults=_count_faults(plan, last_played, refused),
         leaders=runner.view.journal.win_count,
-        warnings=tuple(highlights.warnings) if plan.options.programs else (),
+        warnings=runner.warnings if plan.options.programs else (),
         unmet=_unmet_expectation(runner.failure, plan),
         too_slow=driver.too_slow if driver and runner.failure is None else None,
     )
@@ -285,11 +246,6 @@ def repeats(failed: SeedResult) -> bool:
     return second is not None and (second.what, second.time) == (first.what, first.time)
 
 
-def warning_kind(text: str) -> str:
-    """Return what the warnings about one mistake have in common, on any server and in any run."""
-    return _INCIDENTAL_NUMBER.sub("0", text)
-
-
 class SeedWarning(NamedTuple):
     """A warning in a seed's run."""
 
@@ -302,17 +258,28 @@ class SeedWarning(NamedTuple):
 
     def fields(self) -> dict[str, object]:
         """Return the warning as ``raftviz seeds --json`` has it."""
-        return {"seed": self.seed, "text": self.warning.text}
+        return {"seed": self.seed, "text": self.warning.warned.text}
+
+    @property
+    def ends_its_script(self) -> bool:
+        """Whether ``play --to-failure`` opens the ``scenario`` at this warning."""
+        if self._shortened_plan() is not None:
+            return True
+        return self.run.failure is None and self.warning == opening_warning(self.run.warnings)
 
     def scenario(self) -> str:
         """Return the scenario file of the run, without the steps that follow the warning."""
-        plan = self.run.plan
-        if self.warning.time is not None and isinstance(plan, ProgramPlan):
-            end = math.ceil(self.warning.time * 1000) + 1
-            if end <= plan.end:
-                plan = plan.until(end)
-        title = printable(f"warning: {self.warning.text}")
+        plan = self._shortened_plan() or self.run.plan
+        title = printable(f"warning: {self.warning.warned.text}")
         return replace(self.run, plan=plan, failure=None).scenario(title)
+
+    def _shortened_plan(self) -> ProgramPlan | None:
+        """Return the plan up to the warning, unless that comes only during the recovery."""
+        plan = self.run.plan
+        if self.warning.time is None or not isinstance(plan, ProgramPlan):
+            return None
+        end = math.ceil(self.warning.time * 1000) + 1
+        return plan.until(end) if end <= plan.end else None
 
 
 @dataclass(slots=True)
@@ -327,8 +294,8 @@ class SeedTotals:
     leaders: int = 0
     faults: Counter[str] = field(default_factory=Counter)
     failures: list[SeedResult] = field(default_factory=list)
-    warnings: dict[str, SeedWarning] = field(default_factory=dict)
-    """For each ``warning_kind``, the warning of the lowest seed."""
+    warnings: dict[Mistake, SeedWarning] = field(default_factory=dict)
+    """For each mistake, the warning of the lowest seed."""
     too_slow: list[SeedWarning] = field(default_factory=list)
     """The agreements that took too long for the course."""
 
@@ -342,7 +309,8 @@ class SeedTotals:
         self.faults += outcome.faults
         self._keep_warnings(SeedWarning(outcome, warning) for warning in outcome.warnings)
         if outcome.too_slow:
-            self.too_slow.append(SeedWarning(outcome, RunWarning(outcome.too_slow)))
+            warning = RunWarning(Warned(outcome.too_slow, TOO_SLOW))
+            self.too_slow.append(SeedWarning(outcome, warning))
         if outcome.failure is not None:
             self.failures.append(outcome)
 
@@ -361,10 +329,10 @@ class SeedTotals:
 
     def _keep_warnings(self, warnings: Iterable[SeedWarning]) -> None:
         for seen in warnings:
-            kind = warning_kind(seen.warning.text)
-            known = self.warnings.get(kind)
+            mistake = seen.warning.warned.mistake
+            known = self.warnings.get(mistake)
             if known is None or seen.seed < known.seed:
-                self.warnings[kind] = seen
+                self.warnings[mistake] = seen
 
     def lines(self, seconds: float) -> list[str]:
         """Return the report, for runs that took ``seconds`` of real time."""

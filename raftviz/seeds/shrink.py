@@ -18,7 +18,6 @@ from raft.testing.sim.search.shrink import drop_needless
 from raftviz.commands.load import Load
 from raftviz.script.parser import ScriptError
 from raftviz.script.runner import Failure
-from raftviz.seeds.groups import source_location
 from raftviz.seeds.plan import BasePlan, Plan, PlannedFault
 from raftviz.seeds.program_plan import REPAIRS, ProgramPlan, TimedStep
 from raftviz.seeds.run import NO_RECOVERY, SeedResult, run
@@ -81,12 +80,12 @@ def _intervals_between(times: Iterable[int]) -> list[_Interval]:
 
 def _keeps_cause(failure: Failure, earlier: Failure) -> bool:
     """Return whether a failure has the reason of an earlier one, and says as much of its cause."""
-    if (failure.what, failure.section) != (earlier.what, earlier.section):
+    if (failure.what, failure.about.kind) != (earlier.what, earlier.about.kind):
         return False
     kinds = [bug.kind for bug in failure.liveness_bugs]
     if earlier.liveness_bugs and earlier.liveness_bugs[0].kind not in kinds:
         return False
-    return source_location(earlier) in (None, source_location(failure))
+    return earlier.about.location in (None, failure.about.location)
 
 
 def _held_in_recovery(plan: ProgramPlan) -> set[str]:

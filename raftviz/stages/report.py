@@ -6,11 +6,13 @@ import json
 from collections.abc import Sequence
 
 from raftviz import __version__
+from raftviz.model.events import Mistake
+from raftviz.script.failure import opening_warning
+from raftviz.script.runner import SERVER_EXITED
 from raftviz.seeds.blocks.content import failure_block, failure_kind, needs_block, warning_block
 from raftviz.seeds.blocks.layout import ReportBlock
 from raftviz.seeds.groups import FailureKey, failure_key
 from raftviz.seeds.report import opening_command, shell_command
-from raftviz.seeds.run import warning_kind
 from raftviz.stages.course import STAGES
 from raftviz.stages.run import StageResult, StageRun, StageStatus
 
@@ -22,7 +24,7 @@ def stage_line(result: StageResult) -> str:
     run = result.decisive
     start = f"{result.name:<{_WIDTH}}"
     if run.failure:
-        return f"{start}  FAILED   {failure_kind(run.failure, run.options)}, in {run.scenario}"
+        return f"{start}  FAILED   {failure_kind(run.failure)}, in {run.scenario}"
     if run.status is StageStatus.NOT_APPLICABLE:
         return f"{start}  not applicable: {run.skip_reason}"
     if run.status is StageStatus.PASSED:
@@ -68,11 +70,12 @@ def failure_blocks(results: Sequence[StageResult]) -> list[ReportBlock]:
     blocks: dict[FailureKey, ReportBlock] = {}
     for run in (result.decisive for result in results):
         if run.failure:
+            has_started = run.failure.what != SERVER_EXITED or run.failure.exited is not None
             block = failure_block(
                 run.failure,
                 run.options,
                 run=run.scenario,
-                command=_command(run),
+                command=_command(run) if has_started else None,
                 warnings=run.warnings,
             )
             blocks.setdefault(failure_key(run.failure), block)
@@ -80,17 +83,18 @@ def failure_blocks(results: Sequence[StageResult]) -> list[ReportBlock]:
 
 
 def warning_blocks(results: Sequence[StageResult]) -> list[ReportBlock]:
-    """Return a block for each kind of warning, from the first run that has it."""
-    blocks: dict[str, ReportBlock] = {}
+    """Return a block for each mistake that is warned of, from the first run that has it."""
+    blocks: dict[Mistake, ReportBlock] = {}
     for run in (run for result in results for run in result.runs):
-        command = shell_command(
-            ["play", run.scenario, "--seed", str(run.options.seed)], run.options
-        )
         for warning in run.warnings:
-            kind = warning_kind(warning.text)
-            if kind not in blocks and needs_block(warning, run.failure, run.options):
-                blocks[kind] = warning_block(
-                    warning, run.options, run=run.scenario, command=command
+            mistake = warning.warned.mistake
+            if mistake not in blocks and needs_block(warning, run.failure, run.options):
+                blocks[mistake] = warning_block(
+                    warning,
+                    run.options,
+                    run=run.scenario,
+                    script=[run.scenario, "--seed", str(run.options.seed)],
+                    opens_there=run.is_whole and warning == opening_warning(run.warnings),
                 )
     return list(blocks.values())
 

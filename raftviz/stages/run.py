@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import enum
-import io
 from collections.abc import Callable, Generator, Iterator, Mapping, Sequence
 from dataclasses import dataclass, replace
 from functools import partial
@@ -15,12 +14,14 @@ from raftviz import scenarios
 from raftviz.api.lab import LabError
 from raftviz.api.options import LabOptions
 from raftviz.commands.scripts import Expect
+from raftviz.diagnosis.source_lines import topic_in
 from raftviz.lab.maelstrom.probe import can_run_in_lockstep
+from raftviz.script.evidence import ProofLine, RunWarning
 from raftviz.script.loader import Script, load_script
 from raftviz.script.parser import Line, read_script
 from raftviz.script.runner import SERVER_EXITED, Failure
 from raftviz.script.walkthrough import parse_walkthrough
-from raftviz.seeds.run import RunHighlights, RunWarning, ignores_timeout, is_deterministic, play
+from raftviz.seeds.run import OUR_FAULT, LabEndedError, ignores_timeout, is_deterministic, play
 from raftviz.stages.course import STAGES, Need, StageScenario
 from raftviz.stages.workers import started_stages
 
@@ -59,6 +60,8 @@ class StageRun:
     applies: bool = True
     warnings: tuple[RunWarning, ...] = ()
     """The warnings during the run, if it tested a program in lockstep."""
+    is_whole: bool = False
+    """Whether the scenario was played to its end, without a failure or a missed situation."""
 
     @property
     def status(self) -> StageStatus:
@@ -133,8 +136,7 @@ def check_stages(
                     break  # each further hang would take as long to detect
     except LabError as error:
         for name in remaining:
-            run = replace(_unplayed(name, settings), failure=_not_started(error))
-            yield StageResult(name, (run,))
+            yield StageResult(name, (_ended_by(error, _unplayed(name, settings)),))
         return
     for name in remaining:
         run = replace(_unplayed(name, settings), skip_reason=NOT_RUN)
@@ -252,13 +254,12 @@ def _first_set_up(scenario: StageScenario, settings: Mapping[str, Any], seed: in
 def _play(scenario: StageScenario, script: Script) -> StageRun | _MissedSetUp:
     """Play a scenario. A condition that was not met is described by the comment above it."""
     run = StageRun(scenario.name, script.options)
-    highlights = RunHighlights(io.StringIO())
     try:
-        runner = play(script.options, script.lines, highlights)
+        runner = play(script.options, script.lines)
     except LabError as error:
-        return replace(run, failure=_not_started(error))
+        return _ended_by(error, run)
     if script.options.programs and not script.options.real_time:
-        run = replace(run, warnings=tuple(highlights.warnings))
+        run = replace(run, warnings=runner.warnings, is_whole=runner.failure is None)
     failure = runner.failure
     line = runner.at
     if failure is None and Need.LOGS in scenario.needs and not runner.view.confirmed().commit_index:
@@ -275,11 +276,18 @@ def _play(scenario: StageScenario, script: Script) -> StageRun | _MissedSetUp:
 
 def _unmet(failure: Failure, line: Line, caption: str) -> Failure:
     """Reword a line's failure: its caption says what was expected, and the proof what was seen."""
-    seen = failure.text.removeprefix(f"{line.text}: ")
-    proof = map(printable, (f"  line {line.number}: {line.text}", f"  seen: {seen}"))
-    return replace(failure, what=UNMET, text=caption, proof=(*proof, *failure.proof))
+    texts = f"  line {line.number}: {line.text}", f"  seen: {failure.seen}"
+    facts = (ProofLine(printable(text)) for text in texts)
+    return replace(failure, what=UNMET, text=caption, evidence=(*facts, *failure.evidence))
 
 
-def _not_started(error: LabError) -> Failure:
+def _ended_by(error: LabError, run: StageRun) -> StageRun:
+    """Return a run whose program did not start. A fault of the lab or its host fails no program."""
     text, *output = map(printable, str(error).split("\n"))
-    return Failure(SERVER_EXITED, text, 0.0, tuple(output))
+    if isinstance(error, LabEndedError):
+        return replace(run, skip_reason=text)
+    if isinstance(error.__cause__, OSError):
+        return replace(run, skip_reason=f"{OUR_FAULT}: {text}")
+    evidence = tuple(map(ProofLine, output))
+    about = topic_in(text)
+    return replace(run, failure=Failure(SERVER_EXITED, text, 0.0, evidence, about))

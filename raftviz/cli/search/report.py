@@ -7,6 +7,7 @@ from pathlib import Path
 
 from raftviz.cli.search.output import NOT_REPEATED
 from raftviz.cli.search.request import SearchFindings, SearchRequest
+from raftviz.model.checkers.properties import ProtocolProperty
 from raftviz.model.text.nouns import plural
 from raftviz.seeds import shrink as shrinking
 from raftviz.seeds.blocks.content import failure_block, needs_block, warning_block
@@ -22,6 +23,7 @@ from raftviz.seeds.report import (
     size_note,
 )
 from raftviz.seeds.run import NO_RECOVERY, SeedResult, SeedWarning, repeats
+from raftviz.stages.course import STAGES
 
 STATE_TIMEOUTS = "if the program has its own election timeouts, state them with --election-timeout"
 NO_CLIENTS = "if the program does not serve clients yet, add --safety-only"
@@ -160,8 +162,13 @@ class SearchReport:
         for seen in self._shown_warnings:
             options = seen.run.plan.options
             file = self._save(seen.scenario(), f"seed-{seen.seed}-warning")
-            command = shell_command(["play", file], options) if file else None
-            block = warning_block(seen.warning, options, run=f"seed {seen.seed}", command=command)
+            block = warning_block(
+                seen.warning,
+                options,
+                run=f"seed {seen.seed}",
+                script=[file] if file else [],
+                opens_there=seen.ends_its_script,
+            )
             self._writer.write("", *block.lines(rows, "in the run"))
         if hidden := len(self._warnings) - len(self._shown_warnings):
             self._writer.write("", f"--json lists {counted(hidden, 'more warning')}")
@@ -186,17 +193,39 @@ class SearchReport:
 
     def _next_steps(self, first: SeedResult) -> list[str]:
         """Return the command that checks a fix, and the usual causes of a failure to recover."""
-        # One seed is too weak a check: any edit can change its timing, and so hide the bug.
-        last = self._search.seeds[-1]
-        rest = f"{first.seed}..{last}" if first.seed < last else str(first.seed)
-        command = shell_command(["seeds", rest, *self._search.flags()], first.plan.options)
+        # Any edit can change the timing of all runs, so that another seed shows the bug.
+        seeds = self._search.seeds
+        same = f"{seeds[0]}..{seeds[-1]}" if seeds[0] < seeds[-1] else str(seeds[0])
+        command = shell_command(["seeds", same, *self._search.flags()], first.plan.options)
         lines: list[str] = [Pasteable(f"to check a fix: {command}")]
         is_measured = first.plan.options.is_go_lab  # its timeouts and parts are
         if first.failure and first.failure.what == NO_RECOVERY and not is_measured:
             lines.append(STATE_TIMEOUTS)
             if not first.answered:
                 lines.append(NO_CLIENTS)
+        if stages := self._stages_before(first):
+            command = shell_command(["check", *stages], first.plan.options)
+            lines.append(Pasteable(f"to check only the earlier parts: {command}"))
         return lines
+
+    def _stages_before(self, failed: SeedResult) -> list[str]:
+        """Return the stages of ``check`` that a failure in a part not yet begun would hide.
+
+        A Go lab needs none, because its search leaves such parts out.
+        """
+        options = failed.plan.options
+        if failed.failure is None or options.is_go_lab or not options.maelstrom:
+            return []
+        if failed.failure.exited and failed.operations and not failed.answered:
+            return _stages_up_to("replication")
+        if failed.failure.what == ProtocolProperty.DURABILITY.value and failed.answered:
+            return _stages_up_to("persistence")
+        return []
+
+
+def _stages_up_to(excluded: str) -> list[str]:
+    names = list(STAGES)
+    return names[: names.index(excluded)]
 
 
 def _reportable_warnings(findings: SearchFindings) -> list[SeedWarning]:

@@ -63,4 +63,4 @@ def _run_seeds(
 
 
 def _by_seed(seen: SeedWarning) -> tuple[int, str]:
-    return seen.seed, seen.warning.text
+    return seen.seed, seen.warning.warned.text

@@ -17,7 +17,7 @@ from raftviz.diagnosis.liveness_bugs.activity import (
     Transition,
 )
 from raftviz.model.maelstrom import is_accepted
-from raftviz.model.messages.rpc import Rpc
+from raftviz.model.messages.rpc import FROM_LEADERS, Rpc
 from raftviz.model.server_view import ServerView
 from raftviz.model.text.values import clock_text
 from raftviz.model.words.durations import duration_text
@@ -105,7 +105,8 @@ def _describe_interruption(activity: Activity, interruption: _Interruption) -> s
     if campaign.server == leader:
         return f"{start}, although it is the leader"
     sent = activity.between(leader, campaign.server, led_since)
-    heard = [delivery.time for delivery in sent if delivery.time < campaign.time]
+    heartbeats = (step for step in sent if step.rpc is None or step.rpc in FROM_LEADERS)
+    heard = [delivery.time for delivery in heartbeats if delivery.time < campaign.time]
     silence = campaign.time - max(heard, default=led_since)
     shortest_timeout = activity.view.settings.election_timeout_min
     if heard and silence < shortest_timeout:

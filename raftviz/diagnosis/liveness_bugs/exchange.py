@@ -134,7 +134,8 @@ class Exchange:
     def success_up_to(self, index: int) -> MessageStep | None:
         """Return the first reply whose own field reports a match up to an index, or beyond."""
         answers = (reply for reply in self.replies if reply.rpc is Rpc.APPEND_ENTRIES_REPLY)
-        return next((reply for reply in answers if _acknowledges(reply.message, index)), None)
+        current = (reply for reply in answers if not reply.is_stale)
+        return next((reply for reply in current if _acknowledges(reply.message, index)), None)
 
     def _after(self, request: MessageStep) -> list[MessageStep]:
         """Return the replies that the follower has sent since a request arrived."""

@@ -5,7 +5,8 @@ from __future__ import annotations
 from raft.core import events as core
 from raft.core.messages import ServerId
 from raft.wire.frames import ServerState
-from raftviz.diagnosis.source_lines import ActAtIndex, LogAct, SourceLines
+from raftviz.diagnosis.source_lines import ActAtIndex, LogAct, SourceLines, topic_in
+from raftviz.diagnosis.verdicts import VerdictEnding
 from raftviz.model.events import Event
 
 KEPT_ACTS = 6000
@@ -23,9 +24,9 @@ class ActLines:
 
     def __init__(self, named: SourceLines) -> None:
         self._named = named
-        self._endings: dict[int, str] = {}
+        self._endings: dict[int, VerdictEnding] = {}
         """By the sequence number of the act."""
-        self._hidden_commits: dict[int, str] = {}
+        self._hidden_commits: dict[int, VerdictEnding] = {}
         """The endings for the commits that snapshots imply, by the snapshot's sequence number."""
         self._rewrites: dict[ServerId, Event] = {}
         """The latest deletion or installation of a snapshot by each server."""
@@ -39,7 +40,7 @@ class ActLines:
             _keep(self._hidden_commits, event, _ending(event.source, LogAct.COMMIT, line))
         _keep(self._endings, event, self._describe(event))
 
-    def _describe(self, event: Event) -> str:
+    def _describe(self, event: Event) -> VerdictEnding | None:
         match event.what:
             case core.VoteCast(term, candidate) if candidate != event.source:
                 return self._claim(event.source, LogAct.VOTE, term)
@@ -56,33 +57,35 @@ class ActLines:
                 rewrite = self._rewrites.get(event.source)
                 if rewrite and rewrite.virtual_time == event.virtual_time:
                     return self.ending(rewrite)
-        return ""
+        return None
 
-    def _claim(self, server: ServerId, act: LogAct, index: int) -> str:
+    def _claim(self, server: ServerId, act: LogAct, index: int) -> VerdictEnding | None:
         line = self._named.claim(ActAtIndex(server, act, index))
         return _ending(server, act, line)
 
-    def of_commit_within(self, snapshot: Event) -> str:
-        """Return the ending for a commit that was reported only as this snapshot, or else ""."""
-        return self._hidden_commits.get(snapshot.sequence, "")
+    def of_commit_within(self, snapshot: Event) -> VerdictEnding | None:
+        """Return the ending for a commit that was reported only as this snapshot, if known."""
+        return self._hidden_commits.get(snapshot.sequence)
 
-    def of_snapshot_before(self, append: Event) -> str:
-        """Return the ending for a snapshot whose kept entries read as ``append``, or else ""."""
+    def of_snapshot_before(self, append: Event) -> VerdictEnding | None:
+        """Return the ending for a snapshot whose kept entries read as ``append``, if known."""
         rewrite = self._rewrites.get(append.source)
         is_snapshot = rewrite and isinstance(rewrite.what, core.SnapshotInstalled)
-        return self.ending(append) if is_snapshot else ""
+        return self.ending(append) if is_snapshot else None
 
-    def ending(self, act: Event) -> str:
-        """Return the end of a verdict that names the line of an act, or "" if it is unknown."""
-        return self._endings.get(act.sequence, "")
-
-
-def _ending(server: ServerId, act: LogAct, line: str | None) -> str:
-    return f"; S{server} {_VERBS[act]} at or before {line}" if line else ""
+    def ending(self, act: Event) -> VerdictEnding | None:
+        """Return the end of a verdict that names the line of an act, if that is known."""
+        return self._endings.get(act.sequence)
 
 
-def _keep(endings: dict[int, str], act: Event, ending: str) -> None:
-    """Store an ending unless it is empty, and discard the oldest if there are too many."""
+def _ending(server: ServerId, act: LogAct, line: str | None) -> VerdictEnding | None:
+    if not line:
+        return None
+    return VerdictEnding(f"; S{server} {_VERBS[act]} at or before {line}", topic_in(line))
+
+
+def _keep(endings: dict[int, VerdictEnding], act: Event, ending: VerdictEnding | None) -> None:
+    """Store an ending if there is one, and discard the oldest if there are too many."""
     if ending:
         endings[act.sequence] = ending
     if len(endings) > KEPT_ACTS:

@@ -3,9 +3,10 @@
 from __future__ import annotations
 
 from collections import deque
+from collections.abc import Iterator
 from typing import NamedTuple
 
-from raft.core.messages import Entry
+from raft.core.messages import Entry, ServerId
 from raft.wire.frames import ServerState
 from raftviz.model.checkers.properties import SafetyProperty
 from raftviz.model.checkers.safety import Violation
@@ -14,6 +15,14 @@ from raftviz.model.server_view import ServerView
 
 KEPT_LOSSES = 100
 """The number of recent deletions and restarts of Maelstrom programs that are kept."""
+
+
+class StoredEntry(NamedTuple):
+    """An entry that a server's log has, or has had."""
+
+    server: ServerId
+    log_index: int
+    entry: Entry
 
 
 class _Loss(NamedTuple):
@@ -59,6 +68,13 @@ class LossLog:
         if violation.property is SafetyProperty.LEADER_COMPLETENESS:
             return [loss.event for loss in losses if loss.removes(index, violation.term)]
         return [loss.event for loss in losses if loss.event.source in violation.servers]
+
+    def removed_entries(self) -> Iterator[StoredEntry]:
+        """Yield the entries that servers have had, and then lost."""
+        for event, entries in self._losses:
+            for index, entry in entries.items():
+                if entry is not None:
+                    yield StoredEntry(event.source, index, entry)
 
     def restart_texts(self) -> dict[int, str]:
         """Return the description of each restart that has changed a log, by its sequence number."""

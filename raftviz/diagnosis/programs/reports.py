@@ -26,8 +26,8 @@ from raftviz.diagnosis.programs.deletions import (
 )
 from raftviz.diagnosis.programs.inboxes import Inboxes, is_rejection
 from raftviz.model import events as ev
-from raftviz.model.checkers.properties import ClientProperty, Property, SafetyProperty
 from raftviz.model.checkers.properties import ProtocolProperty as Rule
+from raftviz.model.checkers.properties import SafetyProperty
 from raftviz.model.checkers.protocol import (
     ProtocolViolation,
     falling_commit_text,
@@ -153,28 +153,6 @@ class _Reporter:
         return tuple(self.latest[kind] for kind in kinds if kind in self.latest)
 
 
-class ProgramAdvice:
-    """The sentences with which programs want the verdicts on each property to end."""
-
-    def __init__(self) -> None:
-        self._by_property: defaultdict[str, dict[ServerId, str]] = defaultdict(dict)
-        """The latest sentence of each server, with the latest of all last."""
-
-    def record(self, server: ServerId, name: str, text: str) -> None:
-        """Replace a server's advice on the property ``name``."""
-        sentences = self._by_property[name]
-        sentences.pop(server, None)
-        sentences[server] = text
-
-    def ending(self, property_: Property, usual: str = "", server: ServerId | None = None) -> str:
-        """Return the end of a verdict on a server: its advice, the latest of any, or ``usual``."""
-        sentences = self._by_property[property_.value]
-        latest = next(reversed(sentences.values()), "")
-        own = sentences.get(server) if server else None
-        advice = own or latest or usual
-        return f": {advice}" if advice else ""
-
-
 class ReportChecker:
     """Checks the protocol properties in a lab of Maelstrom programs."""
 
@@ -192,7 +170,6 @@ class ReportChecker:
         self.inboxes = Inboxes()
         self._knows_logs = True
         """False once a program has declared its log a guess."""
-        self.advice = ProgramAdvice()
 
     def apply(self, event: ev.Event, view: ClusterView) -> ProtocolViolation | None:
         """Check the next event against Figure 2, using the states that programs report.
@@ -216,10 +193,10 @@ class ReportChecker:
                 self._records[server_id] = _Reporter(is_unreliable=True)
             case ev.LogGuessed():
                 self._knows_logs = False
-            case ev.AdviceOffered(name, text):
-                self.advice.record(event.source, name, text)
-            case ev.Printed() | ev.RoleGuessed() | ev.VariablesChanged() | ev.ViolationReported():
+            case ev.Printed() | ev.RoleGuessed() | ev.VariablesChanged():
                 pass  # these say nothing about the program's Raft state
+            case ev.Warned() | ev.AdviceOffered() | ev.ViolationReported():
+                pass  # nor do its findings
             case _ if event.source in view.servers:
                 return self._reported(view.servers[event.source], event)
         return None
@@ -260,24 +237,23 @@ class ReportChecker:
             for commit in commits
         )
 
-    def explain_loss(self) -> str:
-        """Return the likely reason for wrong answers if a program without reports was restarted."""
-        for server, known in self._records.items():
-            reports_no_changes = known.latest.keys() <= {ServerState}
-            if known.starts > 1 and reports_no_changes:
-                advice = self.advice.ending(ClientProperty.LINEARIZABILITY, NOTHING_SAVED)
-                return f"; this is expected if the restart of S{server} lost data{advice}"
-        return self.advice.ending(ClientProperty.LINEARIZABILITY)
+    def unreported_restarts(self, since: float) -> list[ServerId]:
+        """Return the servers that have restarted since a time, and that report no state."""
+        return [
+            server
+            for server, known in sorted(self._records.items())
+            if known.starts > 1 and known.started_at >= since
+            if known.latest.keys() <= {ServerState}
+        ]
 
-    def list_votes(self) -> str:
-        """Return text like "; the latest votes: S1 S2 for S1 in term 3", if any was reported."""
+    def list_votes(self, term: int) -> str:
+        """Return text like "; the votes in that term: S1 S2 for S1", if any was reported."""
         voters: dict[str, list[str]] = defaultdict(list)
         for server, known in sorted(self._records.items()):
-            if known.vote:
-                vote = f"for S{known.vote.candidate} in term {known.vote.term}"
-                voters[vote].append(f"S{server}")
+            if known.vote and known.vote.term == term:
+                voters[f"for S{known.vote.candidate}"].append(f"S{server}")
         votes = ", ".join(f"{' '.join(names)} {vote}" for vote, names in voters.items())
-        return f"; the latest votes: {votes}" if votes else ""
+        return f"; the votes in that term: {votes}" if votes else ""
 
     def _reported(self, server: ServerView, event: ev.Event) -> ProtocolViolation | None:
         """Check and record one report of a server. A violation makes the server unreliable.
@@ -406,8 +382,7 @@ class ReportChecker:
                 text = _cleared_vote_text(server, obligation, known.cleared_at)
                 return ProtocolViolation(Rule.ONE_VOTE, text, proof, KEEP_VOTE)
             text = f"S{server.id} restarts {loss}"
-            advice = ADVICE if state.term or state.entries else NOTHING_SAVED
-            return ProtocolViolation(Rule.DURABILITY, text, (*proof, obligation.event), advice)
+            return ProtocolViolation(Rule.DURABILITY, text, (*proof, obligation.event), ADVICE)
         return known.deletions.check_restart(server, state) if self._knows_logs else None
 
     def _loss(

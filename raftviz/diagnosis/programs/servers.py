@@ -3,44 +3,57 @@
 from __future__ import annotations
 
 from collections import deque
-from collections.abc import Sequence
+from collections.abc import Iterator, Sequence
 from dataclasses import replace
 
 from raft.core.events import CommitAdvanced, EntriesTruncated, RoleChanged, VoteCast
 from raft.core.messages import ServerId
 from raft.wire.frames import ServerState
 from raftviz.diagnosis.programs.acts import UnconfirmedCommits, find_act
+from raftviz.diagnosis.programs.advice import ProgramAdvice
 from raftviz.diagnosis.programs.followers import FollowerCommits
 from raftviz.diagnosis.programs.lines import ActLines
-from raftviz.diagnosis.programs.losses import LossLog
-from raftviz.diagnosis.programs.repeats import WriteLedger
-from raftviz.diagnosis.programs.reports import ReportChecker
+from raftviz.diagnosis.programs.losses import LossLog, StoredEntry
+from raftviz.diagnosis.programs.reports import NOTHING_SAVED, ReportChecker
+from raftviz.diagnosis.programs.writes import ANSWER_OWN_ENTRY, LostWrite, WriteLedger
 from raftviz.diagnosis.rpcs.history import RpcHistory
 from raftviz.diagnosis.rpcs.restriction import outdated_vote
 from raftviz.diagnosis.rpcs.stale import accepted_stale_request, with_stale_cause
 from raftviz.diagnosis.rpcs.tally import ElectionFault, election_fault
 from raftviz.diagnosis.source_lines import SourceLines
-from raftviz.diagnosis.verdicts import verdict_on
-from raftviz.model.checkers.evidence import EvidenceLog, origins_of, quote_events
+from raftviz.diagnosis.verdicts import (
+    LOST_WRITE,
+    REPEATED_WRITE,
+    VerdictEnding,
+    ended,
+    topic_of_act,
+    topic_of_latest,
+    topic_of_violation,
+    verdict_on,
+)
+from raftviz.model.checkers.evidence import EvidenceLog, QuotedProof, origins_of, quote_events
 from raftviz.model.checkers.history import ClientOperation
 from raftviz.model.checkers.linearizability import LINEARIZABILITY
 from raftviz.model.checkers.properties import (
     EXACTLY_ONCE_SECTION,
-    Property,
     ProtocolProperty,
     SafetyProperty,
 )
 from raftviz.model.checkers.protocol import Act, ProtocolViolation
 from raftviz.model.checkers.safety import Violation
 from raftviz.model.events import (
+    AdviceOffered,
     Event,
     MessageDelivered,
     OperationInvoked,
+    OperationReturned,
     ServerSpawned,
+    Topic,
     Verdict,
 )
 from raftviz.model.faults import DiskDamaged
 from raftviz.model.view import ClusterView
+from raftviz.model.words.servers import listed
 
 KEPT_MISHAPS = 1000
 """The number of starts of processes, and of damaged disks, that are kept."""
@@ -64,6 +77,7 @@ class ProgramServers:
         self._evidence = EvidenceLog()
         self._losses = LossLog()
         self._lines = ActLines(source_lines)
+        self._advice = ProgramAdvice()
         self._writes = WriteLedger()
         self._unconfirmed = UnconfirmedCommits()
 
@@ -89,14 +103,19 @@ class ProgramServers:
                 self._unconfirmed.record(event, index, view)
                 self._writes.record_commit(event, index, server)
             case OperationInvoked() as operation:
-                self._writes.record_invocation(operation)
+                self._writes.record_invocation(operation, event.virtual_time)
+            case OperationReturned() as response:
+                self._writes.record_response(event, response)
+            case AdviceOffered() as advice:
+                self._advice.record(event.source, advice)
 
     def causes_of(self, verdict: Verdict, event: Event, view: ClusterView) -> list[Verdict]:
         """Return a verdict on an RPC that led up to a run's first violation, if that is a loss."""
         if verdict.promise not in _LOSSES:
             return []
         rpcs = self._rpcs(event, view)
-        act = outdated_vote(rpcs) or accepted_stale_request(rpcs)
+        index = verdict.about.index
+        act = outdated_vote(rpcs, index) or accepted_stale_request(rpcs, index)
         if act is None:
             return []
         broken = act.violation
@@ -104,7 +123,8 @@ class ProgramServers:
         steps = [*broken.proof, act.event]
         proof = quote_events(steps, act.event, view, self._arrival_texts(steps, rpcs))
         origins = (act.event.sequence, *verdict.origins)
-        return [verdict_on(broken.property, text, proof=proof, origins=origins)]
+        about = topic_of_act(act.event)
+        return [verdict_on(broken.property, text, about, proof=proof, origins=origins)]
 
     def rule_verdict(
         self, violation: ProtocolViolation, event: Event, view: ClusterView
@@ -115,12 +135,18 @@ class ProgramServers:
         if is_unelected and (fault := self._election_fault([event.source], event, view)):
             proof = (*violation.proof, *fault.proof)
             violation = replace(violation, proof=proof, advice=fault.advice)
-        return verdict_on(
+        act = event
+        if isinstance(event.what, MessageDelivered) and violation.proof:
+            # A delivery only reveals the state that the server's latest report has left.
+            act = max(violation.proof, key=lambda step: step.sequence)
+        verdict = verdict_on(
             violation.property,
-            violation.text + self._advice_on(violation, event),
+            violation.text,
+            topic_of_latest(act, view),
             proof=self._quote(violation.proof, event, view, [event], violation.last_step),
             origins=origins_of(violation.proof, event),
         )
+        return self._with_advice_and_line(verdict, violation, act)
 
     def _election_fault(
         self, leaders: Sequence[ServerId], win: Event, view: ClusterView
@@ -140,11 +166,12 @@ class ProgramServers:
         if not self._reports.confirms(violation):
             return []
         text = violation.text
+        about = topic_of_violation(violation, event)
         evidence = [*self._evidence.leading_to(violation), *self._losses.behind(violation)]
         if violation.property is SafetyProperty.ELECTION_SAFETY:
             if fault := self._election_fault(violation.servers, event, view):
                 return [self._two_leaders_verdict(violation, fault, evidence, event, view)]
-            text += self._reports.list_votes()
+            text += self._reports.list_votes(about.term)
         if violation.property is SafetyProperty.LEADER_COMPLETENESS:
             evidence += self._evidence.faulty_votes(violation.servers[0], view)
         acts = [
@@ -152,10 +179,12 @@ class ProgramServers:
         ]
         verdict = verdict_on(
             violation.property,
-            text + self.advice(violation.property, event) + self._line_of(violation, event),
+            text,
+            about,
             proof=self._quote(evidence, event, view, acts),
             origins=origins_of(evidence, event),
         )
+        verdict = ended(self.advised(verdict), self._line_of(violation, event))
         act = find_act(
             violation, event, view, self._evidence, self._losses, self._reports, self._unconfirmed
         )
@@ -166,20 +195,21 @@ class ProgramServers:
         broken = with_stale_cause(act, self._rpcs(event, view))
         verdict_on_act = verdict_on(
             broken.property,
-            f"{broken.text}; so {text}{self._advice_on(broken, act.event)}",
+            f"{broken.text}; so {text}",
+            _topic_of_cause(act.event, violation),
             proof=self._quote([*evidence, *broken.proof, act.event], event, view, [act.event]),
             origins=tuple(dict.fromkeys((act.event.sequence, *verdict.origins))),
         )
-        return [verdict_on_act, verdict]
+        return [self._with_advice_and_line(verdict_on_act, broken, act.event), verdict]
 
-    def _line_of(self, violation: Violation, event: Event) -> str:
+    def _line_of(self, violation: Violation, event: Event) -> VerdictEnding | None:
         """Return the line of the event that reveals a violation, unless that act may be correct."""
         match violation.property:
             case SafetyProperty.LEADER_APPEND_ONLY:
                 return self._lines.ending(event)
             case SafetyProperty.LOG_MATCHING:
                 return self._lines.of_snapshot_before(event)
-        return ""
+        return None
 
     def _two_leaders_verdict(
         self,
@@ -191,13 +221,14 @@ class ProgramServers:
     ) -> Verdict:
         """Return the verdict on Election Safety, with the tally of the server that is at fault."""
         act = fault.proof[0]
-        advice = self.advice(violation.property, act, fault.advice)
-        return verdict_on(
+        verdict = verdict_on(
             violation.property,
-            f"{violation.text}; {fault.text}{advice}",
+            f"{violation.text}; {fault.text}",
+            topic_of_act(act),
             proof=self._quote([*wins, *fault.proof], event, view, acts=()),
             origins=tuple(dict.fromkeys((act.sequence, *origins_of(wins, event)))),
         )
+        return self.advised(verdict, fault.advice)
 
     def _quote(
         self,
@@ -206,7 +237,7 @@ class ProgramServers:
         view: ClusterView,
         acts: Sequence[Event],
         last_step: str = "",
-    ) -> str:
+    ) -> QuotedProof:
         """Return a proof that also has the messages that caused the ``acts``.
 
         ``last_step``, if given, replaces the description of the ``last`` event.
@@ -230,31 +261,70 @@ class ProgramServers:
         sequences = {event.sequence for event in events}
         return self._reports.inboxes.arrival_texts(sequences) | rpcs.arrival_texts(sequences)
 
-    def _advice_on(self, violation: ProtocolViolation, act: Event) -> str:
-        """Return the advice and the line that end the verdict on a rule that ``act`` broke."""
+    def _with_advice_and_line(
+        self, verdict: Verdict, violation: ProtocolViolation, act: Event
+    ) -> Verdict:
+        """End the verdict on a rule that ``act`` broke."""
         line = self._lines.ending(act)
         if violation.property is ProtocolProperty.REPLICATED:
             line = self._lines.of_commit_within(act) or line
-        if isinstance(act.what, MessageDelivered) and violation.proof:
-            # A delivery only reveals the state that the server's latest report has left.
-            line = self._lines.ending(max(violation.proof, key=lambda step: step.sequence))
         if violation.overrides_advice:
-            return f": {violation.advice}{line}"
-        return self.advice(violation.property, act, violation.advice) + line
+            return ended(verdict, VerdictEnding(f": {violation.advice}"), line)
+        return ended(self.advised(verdict, violation.advice), line)
 
-    def advice(self, property_: Property, act: Event, usual: str = "") -> str:
-        """Return the end of a verdict: the program's own advice, or else ``usual``."""
-        return self._reports.advice.ending(property_, usual, act.source)
+    def advised(self, verdict: Verdict, usual: str = "") -> Verdict:
+        """End a verdict with the program's own advice, or else with ``usual``."""
+        return ended(verdict, self._advice.ending(verdict, usual))
 
     def explain_wrong_answer(
         self, verdict: Verdict, answer: ClientOperation, view: ClusterView
     ) -> Verdict:
-        repeat = None if view.has_guessed_logs else self._writes.repeat_behind(answer)
-        if repeat is None:
-            return replace(verdict, text=verdict.text + self._reports.explain_loss())
-        return replace(
-            verdict,
-            section=EXACTLY_ONCE_SECTION,
-            text=f"{verdict.text}; {repeat.text}",
-            origins=(repeat.commit.sequence, *verdict.origins),
-        )
+        if view.has_guessed_logs:
+            return self._with_restarts(verdict, answer, view)
+        if repeat := self._writes.repeat_behind(answer):
+            return replace(
+                verdict,
+                section=EXACTLY_ONCE_SECTION,
+                text=f"{verdict.text}; {repeat.text}",
+                origins=(repeat.commit.sequence, *verdict.origins),
+                about=Topic(REPEATED_WRITE),
+            )
+        if lost := self._writes.loss_behind(answer, self._known_entries(view)):
+            return _on_lost_write(verdict, lost)
+        return self._with_restarts(verdict, answer, view)
+
+    def _known_entries(self, view: ClusterView) -> Iterator[StoredEntry]:
+        """Yield the entries that servers have lost, and those that they have."""
+        yield from self._losses.removed_entries()
+        for server in view.servers.values():
+            for index, entry in enumerate(server.log.entries, server.log.first_index):
+                yield StoredEntry(server.id, index, entry)
+
+    def _with_restarts(
+        self, verdict: Verdict, answer: ClientOperation, view: ClusterView
+    ) -> Verdict:
+        """Name the restarts, of programs without reports, that may have lost a missed write."""
+        calls = [success.called for success in self._writes.missed_by(answer)]
+        restarted = self._reports.unreported_restarts(min(calls)) if calls else []
+        if not restarted:
+            return self.advised(verdict)
+        text = f"{verdict.text}; {listed(restarted)} restarted after the write that is missing"
+        has_no_disk = view.settings.exact  # its ``init`` names no directory
+        return self.advised(replace(verdict, text=text), NOTHING_SAVED if has_no_disk else "")
+
+
+def _topic_of_cause(act: Event, violation: Violation) -> Topic:
+    """Return the topic of an earlier act. If that states no index, it is the violation's."""
+    about = topic_of_act(act)
+    return replace(about, index=about.index or violation.index)
+
+
+def _on_lost_write(verdict: Verdict, lost: LostWrite) -> Verdict:
+    """Put the wrong answer to a write ahead of the later answer that has revealed it."""
+    server, index, entry = lost.stored
+    return replace(
+        verdict,
+        text=f"{lost.text}; so {verdict.text}: {ANSWER_OWN_ENTRY}",
+        origins=(lost.response.sequence, *verdict.origins),
+        about=Topic(LOST_WRITE, (server,), entry.term, index),
+    )

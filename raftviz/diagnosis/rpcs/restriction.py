@@ -25,8 +25,11 @@ class _Shown(NamedTuple):
     step: MessageStep
 
 
-def outdated_vote(history: RpcHistory) -> Act | None:
-    """Return the latest vote for a later leader whose log was older than the voter's."""
+def outdated_vote(history: RpcHistory, lost_index: int) -> Act | None:
+    """Return the latest vote for a later leader whose log was older than the voter's.
+
+    A candidate that had the voter's entry at ``lost_index`` does not count. That is 0 if unknown.
+    """
     shown: dict[ServerId, _Shown] = {}
     found = None
     for step in history.steps:
@@ -38,7 +41,7 @@ def outdated_vote(history: RpcHistory) -> Act | None:
             if not known or known.end <= end or step.rpc is Rpc.REQUEST_VOTE:
                 shown[step.server] = _Shown(end, step)
         elif step.rpc is Rpc.REQUEST_VOTE_REPLY and step.is_success and step.server in shown:
-            found = _check_vote(history, step, shown[step.server]) or found
+            found = _check_vote(history, step, shown[step.server], lost_index) or found
     return found
 
 
@@ -69,7 +72,7 @@ def _end_shown_by(sent: MessageStep) -> LogEnd | None:
     return None
 
 
-def _check_vote(history: RpcHistory, vote: MessageStep, own: _Shown) -> Act | None:
+def _check_vote(history: RpcHistory, vote: MessageStep, own: _Shown, lost_index: int) -> Act | None:
     """Compare a vote's request with the voter's log, unless a restart may have changed that."""
     if vote.request is None or history.restart_between(vote.server, own.step, vote):
         return None
@@ -79,6 +82,8 @@ def _check_vote(history: RpcHistory, vote: MessageStep, own: _Shown) -> Act | No
     theirs = candidate_log_end(vote.request.message)
     win = history.win(candidate, vote.call_term)
     if not win or not theirs or theirs >= own.end or own.end.term <= 0:
+        return None
+    if theirs.term == own.end.term and 0 < lost_index <= theirs.last_index:
         return None
     text = (
         f"S{vote.server} votes in term {vote.call_term} for S{candidate}, whose log ends at "

@@ -5,10 +5,11 @@ from __future__ import annotations
 from dataclasses import replace
 
 from raft.core.events import CommitAdvanced, EntriesTruncated
+from raftviz.diagnosis.deliveries import MessageStep
 from raftviz.diagnosis.rpcs.history import RpcHistory
 from raftviz.model.checkers.properties import ProtocolProperty
 from raftviz.model.checkers.protocol import Act, ProtocolViolation
-from raftviz.model.maelstrom import entry_count
+from raftviz.model.maelstrom import entry_count, previous_index, request_log_end
 from raftviz.model.messages.rpc import FROM_LEADERS, Rpc
 
 REJECT_STALE = "a server in any role must reject a request whose term is lower than its own"
@@ -19,11 +20,16 @@ IGNORE_LATE_SNAPSHOT = (
 IGNORE_STALE = "a leader must ignore the reply to a request of an earlier term"
 
 
-def accepted_stale_request(history: RpcHistory) -> Act | None:
-    """Return the latest reply that accepts entries from the leader of an earlier term."""
+def accepted_stale_request(history: RpcHistory, lost_index: int) -> Act | None:
+    """Return the latest reply that accepts entries from the leader of an earlier term.
+
+    Entries after ``lost_index`` do not count. That is 0 if unknown.
+    """
     for reply in reversed(history.steps):
         request = reply.request
         if reply.is_arrival or not request or request.rpc is not Rpc.APPEND_ENTRIES:
+            continue
+        if 0 < lost_index <= (previous_index(request.message) or 0):
             continue
         if request.is_stale and reply.is_success and entry_count(request.message):
             text = (
@@ -45,10 +51,10 @@ def with_stale_cause(act: Act, history: RpcHistory) -> ProtocolViolation:
     """Return the violation of a deletion or a commit, with any stale message that led to it."""
     if isinstance(act.event.what, EntriesTruncated):
         return _with_stale_request(act, history)
-    is_commit = isinstance(act.event.what, CommitAdvanced)
     lacks_copies = act.violation.property is ProtocolProperty.REPLICATED
-    if is_commit and lacks_copies and not act.violation.overrides_advice:
-        return _with_stale_reply(act, history)
+    is_of_leader = not act.violation.overrides_advice
+    if isinstance(act.event.what, CommitAdvanced) and lacks_copies and is_of_leader:
+        return _with_stale_reply(act, act.event.what.index, history)
     return act.violation
 
 
@@ -70,7 +76,7 @@ def _with_stale_request(deletion: Act, history: RpcHistory) -> ProtocolViolation
     return replace(broken, text=text, advice=REJECT_STALE, overrides_advice=True)
 
 
-def _with_stale_reply(commit: Act, history: RpcHistory) -> ProtocolViolation:
+def _with_stale_reply(commit: Act, index: int, history: RpcHistory) -> ProtocolViolation:
     """Name a stale success that is the last word of a follower without the committed entry.
 
     The violation's proof has the last success of each such follower.
@@ -80,8 +86,15 @@ def _with_stale_reply(commit: Act, history: RpcHistory) -> ProtocolViolation:
     won = history.last_win_before(commit.event)
     in_office = (step for step in history.steps if won and step.event.sequence > won.sequence)
     stale = [step for step in in_office if step.event.sequence in quoted and step.is_stale]
+    stale = [reply for reply in stale if _may_acknowledge(reply, index)]
     if not stale:
         return broken
     last = stale[-1]
     cause = f"after a success that S{last.message.src} reported for term {last.call_term}"
     return replace(broken, text=f"{broken.text}, {cause}", advice=IGNORE_STALE)
+
+
+def _may_acknowledge(reply: MessageStep, index: int) -> bool:
+    """Return whether a reply's request may have reached an index, even if logs count from 0."""
+    end = request_log_end(reply.request.message) if reply.request else None
+    return end is None or end.last_index + 1 >= index

@@ -28,6 +28,7 @@ class ElectionFault(NamedTuple):
 
     text: str
     advice: str
+    """The rule that the messages show to be broken, or "" if they do not show one."""
     proof: tuple[Event, ...]
 
 
@@ -114,7 +115,7 @@ def _never_stood(history: RpcHistory, tally: _Tally) -> ElectionFault:
         if step.rpc is Rpc.REQUEST_VOTE_REPLY and step.is_success:
             text += f": it counted the vote of S{step.message.src} from term {step.call_term}"
             return ElectionFault(text, SAME_TERM, proof)
-    return ElectionFault(text, f"{STEP_DOWN}, and {SAME_TERM}", proof)
+    return ElectionFault(text, "", proof)
 
 
 def _short_of_votes(tally: _Tally, size: int) -> ElectionFault:
@@ -124,7 +125,8 @@ def _short_of_votes(tally: _Tally, size: int) -> ElectionFault:
     proof = (tally.win, *(step.event for step in steps))
     votes = tally.votes.values()
     others = [reply for reply in tally.replies if reply not in votes]
-    if false_votes := [reply for reply in others if reply.is_success]:
+    false_votes = [reply for reply in others if reply.is_success]
+    if 2 * (len(tally.voters) + len(false_votes)) > size:  # otherwise they do not explain the win
         last = false_votes[-1]
         voter = f"S{last.message.src}"
         if last.call_term == tally.term:
@@ -132,7 +134,7 @@ def _short_of_votes(tally: _Tally, size: int) -> ElectionFault:
         return ElectionFault(
             f"{text}, and one of {voter} from term {last.call_term}", SAME_TERM, proof
         )
-    if others and others[-1] is tally.replies[-1]:
+    if others and others[-1] is tally.replies[-1] and not others[-1].is_success:
         return ElectionFault(
             f"{text}, and won at a refusal by S{others[-1].message.src}", COUNT_GRANTED, proof
         )

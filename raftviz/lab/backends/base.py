@@ -13,7 +13,7 @@ from raft.core.value import value
 from raft.storage.disk import Disk
 from raftviz.api.options import LabOptions
 from raftviz.diagnosis.source_lines import SourceLines
-from raftviz.model.events import Payload
+from raftviz.model.events import NO_TOPIC, Payload, Topic
 
 _SIGKILL_STATUS = -9
 
@@ -39,6 +39,12 @@ class ProcessExit:
 
 
 KILLED = ProcessExit(_SIGKILL_STATUS, "killed (SIGKILL)")
+
+
+class Warn(Protocol):
+    """Emits a warning. One without a topic is about the lab itself."""
+
+    def __call__(self, text: str, about: Topic = NO_TOPIC, /) -> None: ...
 
 
 class ServerStartError(Exception):
@@ -112,7 +118,7 @@ class Backend(ABC):
     def __init__(self, options: LabOptions, secret: bytes) -> None:
         self.secret = secret
         """The secret with which the servers and their clients authenticate."""
-        self.warn: Callable[[str], None] = lambda text: None
+        self.warn: Warn = lambda text, about=NO_TOPIC: None
         """A callback that the backend calls with the text of each warning for the user."""
         self.emit: Callable[[Payload, ServerId], None] = lambda what, source: None
         """A callback for events about a server that the server does not report itself."""

@@ -16,7 +16,7 @@ from raft.system.children import SignalName
 from raft.wire.encoding import DecodeError
 from raft.wire.frames import Closed, Opened, Resting, Turn
 from raftviz.api.subprocess import StderrTail
-from raftviz.lab.backends.base import KILLED, ProcessExit
+from raftviz.lab.backends.base import KILLED, ProcessExit, Warn
 from raftviz.lab.backends.launcher import LaunchedProcess, Launcher
 from raftviz.lab.backends.lockstep import LockstepServer
 from raftviz.lab.backends.stops import StopMonitor
@@ -58,7 +58,7 @@ class ServerProcess(LockstepServer, asyncio.Protocol):
         server: ServerId,
         port: int,
         scheduler: Scheduler,
-        warn: Callable[[str], None],
+        warn: Warn,
         home: Path,
     ) -> None:
         super().__init__(server, port, scheduler)

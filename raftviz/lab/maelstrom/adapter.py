@@ -20,7 +20,7 @@ from raftviz.diagnosis.source_lines import SourceLines
 from raftviz.lab.maelstrom.clients import LinKvClients
 from raftviz.lab.maelstrom.conversation import INIT_CLIENT
 from raftviz.lab.maelstrom.dialect import Dialect
-from raftviz.lab.maelstrom.findings import Findings, read_source
+from raftviz.lab.maelstrom.findings import Findings, read_advice, read_source
 from raftviz.lab.maelstrom.guess import next_guess, term_of
 from raftviz.lab.maelstrom.lines import LAB, MAX_MESSAGE_BYTES, OutputLine, format_line
 from raftviz.lab.maelstrom.state import ReportedState, changes, has_events
@@ -165,7 +165,7 @@ class Adapter:
             elif line.kind == "violation":
                 self._events += findings.violation(self._me, line)
             elif line.kind == "advice":
-                self._declarations += findings.new_advice(self._me, line)
+                self._declarations += read_advice(self._me, line)
             elif line.kind == "warning":
                 self._events += findings.warning(self._me, line)
             elif line.kind == "source":

@@ -12,13 +12,14 @@ from raft.core.messages import ServerId
 from raft.deterministic.lockstep import ServerLoop, WireItem
 from raft.system.children.streams import PipePair
 from raft.wire.frames import Turn
+from raftviz.lab.backends.base import Warn
 from raftviz.lab.backends.launcher import LaunchedProcess, Launcher
 from raftviz.lab.backends.process import MisbehavedError, ServerProcess
 from raftviz.lab.clock.scheduler import Scheduler
 from raftviz.lab.maelstrom.adapter import Adapter
 from raftviz.lab.maelstrom.conversation import Conversation
 from raftviz.lab.maelstrom.lines import MAX_PRINTED_PER_SECOND, ErrorLines, quote
-from raftviz.model.events import Payload, Printed
+from raftviz.model.events import Payload, Printed, Topic
 
 ENVIRONMENT = {"PYTHONHASHSEED": "0"}
 """What a program gets in addition to the user's environment. Without it, each process of a Python
@@ -52,7 +53,7 @@ class MaelstromProcess(ServerProcess):
         server: ServerId,
         port: int,
         scheduler: Scheduler,
-        warn: Callable[[str], None],
+        warn: Warn,
         home: Path,
         emit: Callable[[Payload, ServerId], None],
         adapter: Adapter,
@@ -281,7 +282,8 @@ class MaelstromProcess(ServerProcess):
         if problem not in self._warned:
             self._warned.add(problem)
             text = f"S{self.server} {problem}: {quote(line)}"
-            self._scheduler.inner_loop.call_soon(self._warn, text)
+            about = Topic(kind=problem, servers=(self.server,))
+            self._scheduler.inner_loop.call_soon(self._warn, text, about)
 
     def _check_for_silence(self, now: float) -> None:
         unanswered = self._conversation.unanswered

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections import deque
 from collections.abc import Iterable, Iterator, Mapping, Sequence
+from typing import NamedTuple
 
 from raft.core.events import (
     CommitAdvanced,
@@ -115,25 +116,32 @@ def origins_of(earlier: Sequence[Event], last: Event) -> tuple[int, ...]:
     return tuple(sorted(turns.values(), reverse=True)[:MAX_QUOTED])
 
 
+class QuotedProof(NamedTuple):
+    """The events that a verdict quotes, and their text, which has a line for each."""
+
+    events: Sequence[Event] = ()
+    text: str = ""
+
+
 def quote_events(
     earlier: Iterable[Event],
     last: Event,
     view: ClusterView,
     wording: Mapping[int, str] | None = None,
-) -> str:
+) -> QuotedProof:
     """Format events one per line, in stream order. ``view`` is the cluster just before ``last``.
 
     ``wording`` has the text of events that cannot be described alone, by sequence number.
     """
     limit = MAX_QUOTED if view.settings.supports.raft_messages else MAX_PROGRAM_QUOTED
     by_sequence = {event.sequence: event for event in (*earlier, last)}
+    events = [by_sequence[sequence] for sequence in sorted(by_sequence)[-limit:]]
     empty_view = ClusterView(view.settings)  # the state before an earlier event is unknown
     lines = []
-    for sequence in sorted(by_sequence)[-limit:]:
-        event = by_sequence[sequence]
-        if wording and sequence in wording:
-            text = wording[sequence]
+    for event in events:
+        if wording and event.sequence in wording:
+            text = wording[event.sequence]
         else:
             text = describe(event, view if event is last else empty_view)
         lines.append(f"{clock_text(event.virtual_time)}  {text}")
-    return "\n".join(lines)
+    return QuotedProof(events, "\n".join(lines))

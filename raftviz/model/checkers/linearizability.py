@@ -181,6 +181,8 @@ class Histories:
         """The operations that prove the latest violation, as the lines of a timeline."""
         self.culprit: ClientOperation | None = None
         """The operation whose answer revealed the latest violation."""
+        self.culprit_rows = range(0)
+        """The positions of that operation's lines in ``proof``."""
         self._reset()
 
     def _reset(self) -> None:
@@ -321,7 +323,7 @@ class Histories:
     def _report(self, key: _Key, culprit: ClientOperation) -> None:
         """Record the violation that ``culprit``'s response revealed, and stop checking."""
         self.culprit = culprit
-        self.proof = draw_proof(key.history, culprit)
+        self.proof, self.culprit_rows = draw_proof(key.history, culprit)
         name = printable(culprit.request.key, _MAX_KEY_TEXT)
         self._violation = f"no order of the operations on key {name} explains their answers"
         self._has_stopped = True

@@ -39,7 +39,14 @@ class _Layout(NamedTuple):
     """The column after ``AXIS`` of each position in the history. Infinity ends an open bar."""
 
 
-def draw_proof(history: KeyHistory, culprit: ClientOperation) -> list[str]:
+class ProofDrawing(NamedTuple):
+    """The lines of a drawing, and the positions of those that show the impossible answer."""
+
+    lines: list[str]
+    culprit_rows: range
+
+
+def draw_proof(history: KeyHistory, culprit: ClientOperation) -> ProofDrawing:
     """Draw a timeline of a few operations that no order explains: a line each, and a legend.
 
     ``culprit``, whose response revealed the violation, is marked.
@@ -50,13 +57,17 @@ def draw_proof(history: KeyHistory, culprit: ClientOperation) -> list[str]:
     if culprit not in shown:
         shown[0] = culprit
     layout = _measure(shown)
-    lines = []
+    lines: list[str] = []
+    culprit_rows = range(0)
     for operation in shown:
+        start = len(lines)
         lines += _draw_row(operation, layout, is_culprit=operation is culprit)
+        if operation is culprit:
+            culprit_rows = range(start, len(lines))
     lines.append("[ call, ] return, > may still take effect, !! impossible answer")
     if shown != proof:
         lines.append("the violation involves more operations than are shown")
-    return lines
+    return ProofDrawing(lines, culprit_rows)
 
 
 def _measure(operations: list[ClientOperation]) -> _Layout:

@@ -4,26 +4,26 @@ from __future__ import annotations
 
 import linecache
 import re
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterator
 from pathlib import Path
 
 from raft.printable import printable
 from raft.system import shell
 from raftviz.api.options import LabOptions
+from raftviz.diagnosis.source_lines import SOURCE_SUFFIX
 from raftviz.golab.skeleton import GoLabError, Skeleton
+from raftviz.model.events import SourcePlace, Topic
 from raftviz.seeds.blocks.layout import COLUMNS
-from raftviz.seeds.groups import SOURCE_SUFFIX, SourcePlace
 
 MAX_PLACES = 3
-_FIELD = re.compile(r"\brf(?:\.\w+)*\.(\w+)")
-"""A field of a Go lab's struct, as a clue names it."""
 _ASSIGNMENT = re.compile(r"(?P<targets>[^=/]*?)(?: [-+]?= |\+\+|--)")
 
 
-def quoted_source(places: Sequence[SourcePlace], options: LabOptions, finding: str) -> list[str]:
+def quoted_source(about: Topic, options: LabOptions) -> list[str]:
     """Return a row for each of a finding's first places, with its code if that can be read."""
     source = _ProgramSource(options)
-    fields = set(_FIELD.findall(finding)) if options.is_go_lab else set()
+    places = about.lines
+    fields = set(about.fields)
     assignments = [found for place in places for found in _assignments(place, fields, source)]
     quoted = assignments + [_telling_place(place, source) for place in places]
     rows = []

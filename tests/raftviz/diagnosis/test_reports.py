@@ -151,8 +151,7 @@ def test_a_restart_must_keep_what_the_program_told_others_unless_its_disk_is_wip
     programs, wiped = working(), working()
     programs.restart(2, **state)
     wiped.restart(2, DiskDamaged(2, "wiped"), **state)
-    why = ADVICE if state else NOTHING_SAVED
-    assert programs.found() == [("Stable Storage", f"S2 restarts {loss}: {why}")]
+    assert programs.found() == [("Stable Storage", f"S2 restarts {loss}: {ADVICE}")]
     assert wiped.found() == []
 
 
@@ -241,11 +240,12 @@ def test_a_proof_invents_no_reason_for_a_truncation():
 
 
 def test_two_leaders_of_a_term_are_reported_with_the_votes():
-    programs = Programs()
+    programs = Programs(4)
+    programs.campaign(4, 7)
     programs.campaign(3, 1)
     programs.elect(1, 1, 2)
     programs.win(3)
-    votes = "the latest votes: S1 S2 for S1 in term 1, S3 for S3 in term 1"
+    votes = "the votes in that term: S1 S2 for S1, S3 for S3"
     assert ("Election Safety", f"S1 and S3 both lead term 1; {votes}") in programs.found()
 
 
@@ -383,18 +383,23 @@ def test_guesses_decide_no_verdict():
     assert programs.found() == []
 
 
-@pytest.mark.parametrize("restarts", [False, True])
-def test_a_write_that_a_restart_loses_is_explained(restarts):
-    programs = Programs()
+@pytest.mark.parametrize("exact", [False, True])
+@pytest.mark.parametrize("restart", ["never", "before", "after"])
+def test_a_missing_write_names_only_a_restart_that_followed_it(restart, exact):
+    programs = Programs(exact=exact)
+    if restart == "before":
+        programs.restart(2)
+    programs.stream.time += 1
     programs.emit(ev.OperationInvoked(1, ev.OperationKind.PUT, b"1", b"1", 0))
     programs.emit(ev.OperationReturned(1, ev.Outcome.OK, False, b"", ""))
-    if restarts:
+    if restart == "after":
         programs.restart(2)
     programs.emit(ev.OperationInvoked(2, ev.OperationKind.GET, b"1", b"", 0))
     programs.emit(ev.OperationReturned(2, ev.Outcome.OK, False, b"", ""))
     ((name, text),) = programs.found()
     assert name == "Linearizability"
-    assert text.endswith(f"the restart of S2 lost data: {NOTHING_SAVED}") == restarts
+    assert ("S2 restarted after the write" in text) == (restart == "after")
+    assert text.endswith(NOTHING_SAVED) == (restart == "after" and exact)
 
 
 @pytest.mark.parametrize(("holders", "is_lost"), [((2,), True), ((2, 3), False)])

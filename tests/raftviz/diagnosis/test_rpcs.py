@@ -111,8 +111,9 @@ def test_votes_from_servers_that_a_damaged_recording_lacks_name_no_voter():
 # --- Lost entries --------------------------------------------------------------------------------
 
 
-def lose_an_entry(programs):
-    programs.report(3, ev.ViolationReported("State Machine Safety", "S3 applies another entry"))
+def lose_an_entry(programs, index=0):
+    about = ev.Topic(servers=(3,), index=index)
+    programs.report(3, ev.ViolationReported("State Machine Safety", "S3 applies another", about))
 
 
 def append(programs, leader, follower, term, previous, *terms, success=True):
@@ -159,6 +160,35 @@ def test_a_loss_leads_back_to_entries_from_an_earlier_term(success):
     lose_an_entry(programs)
     act = "S2 is in term 3, and accepts entries that S1 sent in term 1"
     assert programs.verdicts[0].text.startswith(act) == success
+
+
+@pytest.mark.parametrize(("index", "is_blamed"), [(1, False), (2, True)])
+@pytest.mark.parametrize("act", ["vote", "stale request"])
+def test_a_loss_leads_back_only_to_an_act_that_concerns_its_index(act, index, is_blamed):
+    programs = Programs()
+    elect(programs, 1, 1, 2)
+    append(programs, 1, 2, 1, 0, 1, 1)
+    stand(programs, 3, 2)
+    if act == "vote":
+        ask(programs, 3, 2, msg_id=0, last_log_term=1, last_log_index=1)
+        answer(programs, 2, 3, 2, in_reply_to=0)
+        programs.win(3)
+    else:
+        append(programs, 1, 3, 1, 1, 1)
+    lose_an_entry(programs, index)
+    assert len(programs.verdicts) == 1 + is_blamed
+
+
+@pytest.mark.parametrize(("replies", "size"), [([(2, 1)], 5), ([(2, 2), (3, 1)], 7)])
+def test_a_stale_vote_that_completes_no_majority_is_not_the_cause(replies, size):
+    programs = Programs(size)
+    elect(programs, size, 2, *range(size // 2 + 1, size))
+    stand(programs, 1, 2)
+    ask(programs, 1, 2)
+    for voter, term in replies:
+        answer(programs, voter, 1, term)
+    programs.win(1)
+    assert text_of(programs, "Election Safety").endswith(f"servers: {tally.COUNT_AFRESH}")
 
 
 def test_a_deletion_at_a_stale_request_says_so():

@@ -33,6 +33,9 @@ def test_a_wrong_commit_is_traced_only_to_its_own_line(named, is_blamed):
     programs.commit(1, 4)
     ending = f"; S1 raised commitIndex at or before {LINE}" if is_blamed else "1 of 3 servers"
     assert only_verdict(programs).endswith(ending)
+    about = programs.verdicts[0].about
+    assert (about.servers, about.term, about.index) == ((1,), 1, 4)
+    assert about.location == (LINE if is_blamed else None)
 
 
 def test_a_commit_beyond_the_log_keeps_its_line_until_a_delivery_reveals_it():

@@ -6,7 +6,15 @@ from raft.cli.serve import FAILED
 from raft.core.events import Role
 from raft.core.messages import ServerId
 from raft.deterministic.loop import simulate
-from raftviz.model.events import Printed, RoleGuessed, ServerExited, Verdict, Warned
+from raftviz.model.events import (
+    Printed,
+    ProofStep,
+    RoleGuessed,
+    ServerExited,
+    Topic,
+    Verdict,
+    Warned,
+)
 from raftviz.script.evidence import QUOTED_OF_TRACEBACK, last_output
 from tests.raftviz.script.test_runner import Play, killed
 
@@ -25,7 +33,7 @@ def failed(*events):
 
 def test_an_unmet_expectation_shows_servers_warnings_and_distinct_prints():
     campaigns = [(1, Printed(f"campaign {term}")) for term in range(50)]
-    warnings = [Warned(f"S{server} is wrong\x1b") for server in (1, 2)]
+    warnings = [Warned(f"S{server} is wrong\x1b", Topic("wrong")) for server in (1, 2)]
     proof = failed((3, Printed("no handler")), *campaigns, *warnings, killed(5)).failure.proof
     assert proof[1].startswith("  S2: leader in term 3, log length 0, commit index 0, a timer is ")
     assert proof[4:6] == ("  S5: down", r"  warning: S2 is wrong\x1b")
@@ -49,6 +57,14 @@ def test_every_failure_quotes_a_warning_once_even_if_it_was_printed_too(ending):
     assert any(line.endswith("prints: Call") for line in proof)
 
 
+def test_prints_do_not_reorder_a_proof_whose_lines_state_no_time():
+    steps = (ProofStep(9.0, False), ProofStep(9.0, True), ProofStep(9.0, False))
+    verdict = Verdict("Linearizability", "§8", "no order", "put\n  | [=]\n[ call", steps=steps)
+    printed, *timeline = failed((1, Printed("hello")), verdict).failure.proof
+    assert printed.endswith("hello")
+    assert timeline == ["  │ put", "  │   | [=]", "  │ [ call"]
+
+
 def test_a_guess_is_not_stated_as_a_fact():
     proof = failed((2, RoleGuessed(Role.LEADER, 3))).failure.proof
     assert proof[1].startswith("  S2: reports no state")
@@ -58,12 +74,15 @@ def test_a_guess_is_not_stated_as_a_fact():
 def test_a_traceback_is_quoted_whole_or_its_cut_is_marked(excess, first):
     frames = [(1, Printed(f"frame {number}")) for number in range(QUOTED_OF_TRACEBACK + excess)]
     lines = last_output(failed(*frames).view.last_prints, 1)
-    assert lines[0].endswith(first)
+    assert lines[0].text.endswith(first)
     assert len(lines) == len(frames)
 
 
 def test_a_long_stack_trace_that_begins_with_its_error_keeps_its_top():
     texts = "earlier", "panic: nil map", *(f"frame {n}" for n in range(QUOTED_OF_TRACEBACK))
     lines = last_output(failed(*((1, Printed(text)) for text in texts)).view.last_prints, 1)
-    assert [line.partition("prints: ")[2] for line in lines[1:3]] == ["panic: nil map", "frame 0"]
-    assert lines[-1].endswith("(later lines are left out)")
+    assert [line.text.partition("prints: ")[2] for line in lines[1:3]] == [
+        "panic: nil map",
+        "frame 0",
+    ]
+    assert lines[-1].text.endswith("(later lines are left out)")

@@ -10,16 +10,18 @@ from raftviz.model.view import ClusterView
 from raftviz.script.failure import walkthrough_to_failure
 from raftviz.script.parser import read_script
 from raftviz.script.walkthrough import WalkthroughRun
+from tests.programs import python_program
+from tests.raftviz.lab.maelstrom.driver import options_for
 
 OPTIONS = LabOptions(servers=3, seed=1, in_process=True, broken=("vote-twice",))
 
 
-def find(text):
-    lines = read_script(text.encode(), OPTIONS.servers)
-    return asyncio.run(run_batch(OPTIONS, lambda lab: walkthrough_to_failure(lab, text, lines)))
+def find(text, options=OPTIONS):
+    lines = read_script(text.encode(), options.servers)
+    return asyncio.run(run_batch(options, lambda lab: walkthrough_to_failure(lab, text, lines)))
 
 
-def opened(walkthrough):
+def opened(walkthrough, options=OPTIONS):
     """Return the cluster as the explorer shows it when the walkthrough has opened."""
 
     async def play(lab):
@@ -31,7 +33,7 @@ def opened(walkthrough):
                 view.apply(event)
         return view
 
-    return asyncio.run(run_batch(OPTIONS, play))
+    return asyncio.run(run_batch(options, play))
 
 
 @pytest.mark.thorough_variants
@@ -58,3 +60,28 @@ def test_it_opens_where_an_expectation_gave_up():
 
 def test_a_script_that_passes_has_no_failure():
     assert find("timeout 1\nexpect leader == 1 within 1s\n") is None
+
+
+WARNING_PROGRAM = """
+import json, sys
+for line in sys.stdin:
+    body = json.loads(line)["body"]
+    answers = {
+        "init": ("c0", {"type": "init_ok", "in_reply_to": 1, "lockstep": True}),
+        "tick": ("lab", {"type": "idle", "next": None}),
+        "timeout": ("lab", {"type": "warning", "text": "is doubtful"}),
+    }
+    dest, answer = answers[body["type"]]
+    print(json.dumps({"dest": dest, "body": answer}), flush=True)
+"""
+
+
+@pytest.mark.thorough
+def test_a_script_that_passes_opens_at_its_last_new_warning(tmp_path):
+    (tmp_path / "warns.py").write_text(WARNING_PROGRAM)
+    options = options_for(python_program(tmp_path / "warns.py"))
+    walkthrough = find("wait 1s\ntimeout 1\nwait 1s\ntimeout 2\nkill 2\n", options)
+    assert walkthrough.scenes[-1].caption == "Warning: S1 is doubtful"
+    view = opened(walkthrough, options)
+    assert (view.clock.rate, view.time) == (0, pytest.approx(1))
+    assert view.servers[2].process.alive

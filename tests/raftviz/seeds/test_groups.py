@@ -14,10 +14,13 @@ from raftviz.api.trust import Trusted
 from raftviz.cli.main import main
 from raftviz.cli.search.output import BUILD_ROWS
 from raftviz.diagnosis.liveness_bugs.activity import LivenessBug, LivenessBugKind
-from raftviz.model.events import FINDING_STATUS, Program, ServerExited
+from raftviz.diagnosis.source_lines import topic_in
+from raftviz.model.events import FINDING_STATUS, Printed, Program, ServerExited, Topic, Warned
+from raftviz.script.crashes import read_crash
+from raftviz.script.evidence import ProofLine, Relevance, RunWarning
 from raftviz.script.runner import SERVER_EXITED, Failure
 from raftviz.seeds.blocks.layout import ReportWriter
-from raftviz.seeds.run import NO_RECOVERY, RunWarning, SeedJob, SeedResult
+from raftviz.seeds.run import NO_RECOVERY, SeedJob, SeedResult
 
 PROGRAM = {"programs": Trusted((Program(0, "./raft"),)), "maelstrom": True}
 GO_LAB = {**PROGRAM, "program_flags": ("--go-lab", "raft")}
@@ -25,14 +28,23 @@ OUTSIDE_COURSE = "seen only with 4 servers, a size that the course does not test
 FOUR_SERVERS = 6
 FIVE_SERVERS = 8
 """Seeds with these cluster sizes."""
-DELETION = Failure("Log Matching", "S1 deletes index 2 at raft.go:10 (cut) from raft.go:70", 1.0)
-REWORDED = replace(DELETION, text="raft.go:10 (cut) from raft.go:80 makes S3 lose 4 entries")
-ELSEWHERE = replace(DELETION, text=DELETION.text.replace(":10", ":20"))
+
+
+def violation(text):
+    """Return a verdict on S1 with the lines that a program's text names."""
+    return Failure("Log Matching", text, 1.0, about=replace(topic_in(text), servers=(1,)))
+
+
+DELETION = violation("S1 deletes index 2 at raft.go:10 (cut) from raft.go:70")
+REWORDED = violation("raft.go:10 (cut) from raft.go:80 makes S3 lose 4 entries")
+ELSEWHERE = violation(DELETION.text.replace(":10", ":20"))
 
 
 def crash(*output, status=1):
     exited = ServerExited(1, 1, "", False, status)
-    return Failure(SERVER_EXITED, "S1 exited", 1.0, exited=exited, last_prints=output)
+    about, has_traceback = read_crash(exited, output)
+    failure = Failure(SERVER_EXITED, "S1 exited", 1.0, about=about, exited=exited)
+    return replace(failure, has_traceback=has_traceback)
 
 
 def panic(line):
@@ -102,6 +114,8 @@ def test_each_group_has_its_count_its_best_seed_and_a_saved_script(search):
     ("first", "second", "locations"),
     [
         (DELETION, replace(DELETION, what="Stable Storage"), ["raft.go:10", "raft.go:10"]),
+        (DELETION, replace(DELETION, text="S2 at other.go:1"), ["raft.go:10"]),
+        (violation(""), replace(violation(""), about=Topic("lost-write")), [None, None]),
         (traceback(1, 5), traceback(2, 5), ["server.py:5"]),
         (traceback(1, 5), traceback(1, 6), ["server.py:5", "server.py:6"]),
         (panic("/x/a.go:5"), panic("/x/a.go:6"), ["a.go:5", "a.go:6"]),
@@ -128,6 +142,18 @@ def test_a_go_lab_is_told_of_a_size_that_the_course_does_not_test(search, flags)
     assert OUTSIDE_COURSE in search({FOUR_SERVERS: DELETION}, *flags).stderr
     assert "course" not in search({FIVE_SERVERS: DELETION}, *flags).stderr
     assert "course" not in search({FOUR_SERVERS: DELETION}, *flags, settings=PROGRAM).stderr
+
+
+def test_the_check_of_a_fix_repeats_the_seeds_before_the_failure(search):
+    assert "to check a fix: raftviz seeds 1..9 " in search({4: DELETION}).stderr
+
+
+def test_a_failure_of_persistence_leads_to_the_check_of_the_earlier_parts(search):
+    failures = {1: replace(DELETION, what="Stable Storage")}
+    command = "raftviz check election replication partitions --program"
+    assert command in search(failures, settings=PROGRAM).stderr
+    assert "raftviz check" not in search({1: DELETION}, settings=PROGRAM).stderr
+    assert "raftviz check" not in search(failures).stderr
 
 
 def test_the_best_seed_has_a_size_that_the_course_tests(search):
@@ -169,12 +195,14 @@ def lengthy(failure, decisive):
     """Give a failure a long text, and a long proof with one line that the report must keep."""
     noise = [f"  │ 00:00.{n:03}  S2 → S3  AppendEntries {'Field=1 ' * 9}" for n in range(40)]
     text = failure.text + ", and a long clue follows" * 8
-    return replace(failure, text=text, proof=(*noise[:20], decisive, *noise[20:])), decisive
+    evidence = list(map(ProofLine, noise))
+    evidence.insert(20, ProofLine(decisive, Relevance.OF_ACCUSED))
+    return replace(failure, text=text, evidence=tuple(evidence)), decisive
 
 
 DEADLOCK = ServerExited(1, 1, "has a deadlock: at a.go:1 and a.go:2", False, FINDING_STATUS)
 LENGTHY = {
-    "violation": lengthy(replace(DELETION, section="§5.3"), "  │ S1 deletes its entries"),
+    "violation": lengthy(DELETION, "  │ S1 deletes its entries"),
     "linearizability": lengthy(Failure("Linearizability", "a read", 1.0), "  │ get x | [=] !!"),
     "panic": lengthy(panic("/x/a.go:5"), "  │ S1 prints: why"),
     "traceback": lengthy(traceback(1, 5), "  │ S1 prints: why"),
@@ -224,8 +252,9 @@ def test_the_block_describes_the_shrunk_run(search, monkeypatch):
 def test_a_warning_has_one_block_with_its_source_and_a_saved_run(search, failures):
     Path("raft").mkdir()
     Path("raft/raft.go").write_text("package raft\n\trf.mu.Lock() // \x1b[2J\n")
-    warning = RunWarning("S1 is blocked at raft.go:2", 0.5)
-    result = search(failures, "--json", warnings=(warning,))
+    warning = Warned("S1 is blocked", replace(topic_in("raft.go:2"), kind="held-lock"))
+    again = replace(warning, text="S2 waits for a lock")
+    result = search(failures, "--json", warnings=(RunWarning(warning, 0.5), RunWarning(again, 0.5)))
     assert result.stderr.count(f"in seed 1: {warning.text}\n  --> raft.go:2  rf.mu.Lock()") == 1
     assert "\x1b" not in result.stderr
     assert "raftviz play seed-1-warning.txt" in result.stderr
@@ -237,7 +266,7 @@ def test_a_clue_quotes_the_assignments_to_its_field_in_the_same_function(search)
     Path("raft").mkdir()
     source = ["rf.votedFor = 0", "func f() {", "rf.votedFor = -1", "x = rf.votedFor", "}"]
     Path("raft/raft.go").write_text("\n".join(source))
-    report = search({1: replace(DELETION, text="rf.votedFor changed before raft.go:5")}).stderr
+    report = search({1: violation("rf.votedFor changed before raft.go:5")}).stderr
     quoted = [line for line in report.splitlines() if "-->" in line]
     assert quoted == ["  --> raft.go:3  rf.votedFor = -1", "  --> raft.go:2  func f() {"]
 
@@ -269,11 +298,10 @@ def test_an_impossible_frame_does_not_end_the_report(search, frame):
 
 
 def test_stalls_do_not_crowd_out_the_proof(search):
-    stalls = {
-        f"  │ S1 prints: it stalls at a.go:{n} {'and on ' * 9}": "it stalls" for n in range(4)
-    }
+    texts = (f"it stalls at a.go:{n} {'and on ' * 9}" for n in range(4))
+    stalls = [ProofLine(f"  │ {text}", Relevance.PRINT, 0.0, Printed(text), 1) for text in texts]
     proof = [f"  │ S2 appends {index}" for index in range(9)]
-    failure = replace(DELETION, section="§5.3", proof=(*proof, *stalls), printed_lines=stalls)
+    failure = replace(DELETION, evidence=(*map(ProofLine, proof), *stalls))
     report = search({1: failure}).stderr
     assert all(line in report for line in proof)
     assert ("a.go:0" in report, "a.go:3" in report) == (False, True)

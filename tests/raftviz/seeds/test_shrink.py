@@ -9,6 +9,7 @@ from raftviz.api.options import LabOptions
 from raftviz.commands.load import Load
 from raftviz.diagnosis.liveness_bugs.activity import LivenessBug, LivenessBugKind
 from raftviz.lab.commands.chaos import Fault
+from raftviz.model.events import SourcePlace, Topic
 from raftviz.script.runner import Failure
 from raftviz.seeds.plan import Plan, PlannedFault
 from raftviz.seeds.program_plan import RECOVERY_TIMEOUTS, ProgramPlan, TimedStep
@@ -139,15 +140,18 @@ def test_a_shrunk_failure_to_recover_keeps_its_diagnosis(revealing, timeouts, ke
 def test_shrinker_rejects_the_same_violation_at_another_line():
     def failure_of(plan):
         line = 10 if "kill 3" in plan.fault_commands else 20
-        return replace(at_the_end(plan), text=f"S1 votes at raft.go:{line}")
+        return replace(at_the_end(plan), about=Topic(lines=(SourcePlace("raft.go", line),)))
 
     assert shrunk(PROGRAM, failure_of).plan.fault_commands == ["kill 3"]
 
 
 @pytest.mark.parametrize(
     "change",
-    [{"section": "§8"}, {"liveness_bugs": (LivenessBug(LivenessBugKind.SILENCE, "", 0.0),)}],
-    ids=["section", "liveness_bug"],
+    [
+        {"about": Topic("lost-write")},
+        {"liveness_bugs": (LivenessBug(LivenessBugKind.SILENCE, "", 0.0),)},
+    ],
+    ids=["kind", "liveness_bug"],
 )
 def test_shrinker_rejects_the_same_failure_with_another_cause(change):
     split_votes = LivenessBug(LivenessBugKind.SPLIT_VOTES, "", 0.0)

@@ -256,7 +256,27 @@ def test_a_program_of_level_1_is_judged_by_its_answers():
     ]
     forgetful = check(kv_raft("log-not-persisted", level=1), "persistence")
     assert "FAILED   Linearizability" in forgetful.stdout
-    assert "keep nothing on disk" in forgetful.stdout
+    assert "restarted after the write that is missing" in forgetful.stdout
+
+
+def test_a_fault_of_the_lab_fails_no_program(monkeypatch):
+    def refuse(*_):
+        raise OSError("no space left")
+
+    monkeypatch.setattr("raftviz.lab.maelstrom.probe.RunDirectory", refuse)
+    result = check(kv_raft(), "election")
+    assert result.exit_code == 3
+    assert "skipped  raftviz itself has failed, not your program: no space left" in result.stdout
+
+
+@pytest.mark.thorough
+def test_a_warning_is_opened_only_by_a_command_that_stops_at_it(tmp_path):
+    warn = "self.send('lab', 'warning', kind='{0}', text='is {0}')".format
+    method = f"become_leader(self): super().become_leader(); {warn('early')}; {warn('late')}"
+    _, early, late = judge(changed(tmp_path, method), "election").stderr.split("warning in")
+    assert "from its start" in early
+    assert "raftviz play check/election --seed 1" in early
+    assert "raftviz play check/election --to-failure --seed 1" in late
 
 
 @pytest.mark.thorough

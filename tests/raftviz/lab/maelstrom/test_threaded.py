@@ -17,7 +17,15 @@ from raftviz.diagnosis.programs.reports import ADVICE
 from raftviz.lab.maelstrom import findings
 from raftviz.model.capabilities import BUILT_IN, MAELSTROM
 from raftviz.model.checkers.properties import PROPERTIES
-from raftviz.model.events import LogGuessed, MessageSent, Verdict, ViolationReported, Warned
+from raftviz.model.events import (
+    LogGuessed,
+    MessageSent,
+    SourcePlace,
+    Topic,
+    Verdict,
+    ViolationReported,
+    Warned,
+)
 from raftviz.model.text.events import describe, verdict_text
 from raftviz.model.text.json import message_json
 from raftviz.model.view import ClusterView
@@ -34,8 +42,8 @@ def threaded(*flags):
     return python_program(Path(__file__).with_name("threaded.py"), *flags)
 
 
-def tell(kind, server=1, **fields):
-    return say(to("lab", kind, **fields), server)
+def tell(type_, server=1, **fields):
+    return say({"dest": "lab", "body": {"type": type_, **fields}}, server)
 
 
 def verdicts(played):
@@ -203,6 +211,58 @@ async def test_warnings_are_distinct_printable_and_limited(monkeypatch):
     lines = (tell("warning", 2, text=text) for text in ("waits", "waits", "\x1b", "too many"))
     played = await play(puppet(), *lines)
     assert [warning.text for warning in played.of(Warned)] == ["S2 waits", r"S2 \x1b"]
+
+
+async def test_warnings_of_one_kind_and_first_line_are_one_mistake():
+    stacks = ["a.go:1", "a.go:7"], ["a.go:1", "a.go:8"], ["my raft.go:2"]
+    named = (
+        tell("warning", kind="lost", text=str(stack), lines=stack, index=4) for stack in stacks
+    )
+    bare = (tell("warning", text=f"waits {n} s at b.py:3", lines=n, term="one") for n in (1, 2))
+    first, other, *waits = (await play(puppet(), *named, *bare)).of(Warned)
+    lines = SourcePlace("a.go", 1), SourcePlace("a.go", 7)
+    assert first.about == Topic("lost", (1,), index=4, lines=lines)
+    assert other.mistake == ("lost", "my raft.go:2")
+    assert waits[0].mistake == waits[1].mistake
+    assert waits[0].about.location == "b.py:3"
+
+
+def clue(name, text="the clue", server=1, **about):
+    return tell("advice", server, advice={name: text}, **about)
+
+
+_VOTES = [tell("state", term=2, voted_for=candidate) for candidate in ("n1", "n2")]
+_OPS = [tell("applied", server, index=5, op=server) for server in (1, 2)]
+_DISORDER = [tell("violation", property="Order of Indexes", text="skips one", index=5)]
+_ONE_VOTE = "One Vote a Term"
+
+
+@pytest.mark.parametrize(
+    ("lines", "ending"),
+    [
+        ([clue(_ONE_VOTE, term=2), *_VOTES], ": the clue"),
+        ([clue(_ONE_VOTE), *_VOTES], ": the clue"),
+        ([clue(_ONE_VOTE, term=1), *_VOTES], ": in general"),
+        ([clue(_ONE_VOTE, index=2), *_VOTES], ": in general"),
+        ([clue(_ONE_VOTE, server=2, term=2), *_VOTES], ": in general"),
+        ([clue(_ONE_VOTE, server=2), *_VOTES], ": in general"),
+        ([clue(_ONE_VOTE, term=2), clue(_ONE_VOTE, ""), *_VOTES], ": in general"),
+        ([clue("State Machine Safety", index=5), *_OPS], ": the clue"),
+        ([clue("State Machine Safety", index=4), *_OPS], "S1 applied 1"),
+        ([clue("Order of Indexes", index=5), *_DISORDER], ": the clue"),
+        ([clue("Order of Indexes", index=4), *_DISORDER], "skips one"),
+    ],
+)
+async def test_a_clue_ends_only_a_verdict_on_its_server_and_its_term_or_index(lines, ending):
+    program = puppet(json.dumps({"advice": {_ONE_VOTE: "in general"}}))
+    (verdict,) = (await play(program, *lines)).of(Verdict)
+    assert verdict.text.endswith(ending)
+
+
+async def test_a_verdict_has_the_lines_and_fields_of_its_clue():
+    offer = clue(_ONE_VOTE, term=2, lines=["raft.go:9"], fields=["votedFor"])
+    (verdict,) = (await play(puppet(), offer, *_VOTES)).of(Verdict)
+    assert verdict.about == Topic("", (1,), 2, 0, (SourcePlace("raft.go", 9),), ("votedFor",))
 
 
 @pytest.mark.parametrize("advice", [[], {"Storage": "save"}, {"Stable Storage": 1}])

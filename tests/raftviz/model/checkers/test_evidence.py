@@ -92,5 +92,5 @@ def test_the_origins_are_the_latest_turns_of_servers(earlier, last, origins):
 
 def test_the_six_latest_events_are_quoted_once_each_in_order():
     earlier = [event(n, 1, n) for n in (7, 7, 1, 6, 5, 4, 3, 2)]
-    lines = quote_events(earlier, event(8, 1, 8.0), ClusterView()).splitlines()
+    lines = quote_events(earlier, event(8, 1, 8.0), ClusterView()).text.splitlines()
     assert [line[:9] for line in lines] == [f"00:0{n}.000" for n in range(3, 9)]

@@ -188,7 +188,7 @@ def test_verdicts_and_proofs_agree_with_a_search_of_every_order(seeds, monkeypat
 
     def keep(known, culprit):
         proofs.append({step.request.operation_id for step in known.proof(culprit)})
-        return []
+        return [], range(0)
 
     monkeypatch.setattr(linearizability, "draw_proof", keep)
     for seed in seeds:

@@ -18,7 +18,7 @@ def drawn(values, culprit):
         one.returned = 2 * number + 2
         known.operations.append(one)
     known.proof = lambda _: known.operations
-    return draw_proof(known, known.operations[culprit])
+    return draw_proof(known, known.operations[culprit]).lines
 
 
 @pytest.mark.parametrize(

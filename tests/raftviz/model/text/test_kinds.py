@@ -55,9 +55,10 @@ def test_every_event_class_is_a_payload():
         kind
         for module in (ev, faults, core)
         for kind in vars(module).values()
-        if is_dataclass(kind) and kind.__module__ == module.__name__
+        if isinstance(kind, type) and is_dataclass(kind) and kind.__module__ == module.__name__
     }
-    assert defined - {ev.Event, ev.Program, ev.Variable, core.RuleValue} - set(PAYLOADS) == set()
+    parts = {ev.Program, ev.Variable, ev.Topic, ev.SourcePlace, ev.ProofStep, core.RuleValue}
+    assert defined - {ev.Event} - parts - set(PAYLOADS) == set()
 
 
 @pytest.mark.parametrize("kind", typing.get_args(Message))
