@@ -4,7 +4,9 @@
 package knows about Go.
 
 ==================  ==========================================================================
+``sources``         reads a Go package as declarations, whatever its files are called
 ``skeleton``        finds the course's packages around the student's folder
+``tester``          leaves the course's tester out of a build
 ``overlay``         the files that one build replaces, in Go's library and in the skeleton
 ``build``           runs ``go build`` and the study, and caches both
 ``findings``        what the study found: timeouts, finished parts, and where the log is

@@ -21,7 +21,8 @@ import platformdirs
 
 from raftviz.golab.findings import StudyFindings
 from raftviz.golab.overlay import HARNESS, Overlay, go_overlay, lab_overlay
-from raftviz.golab.skeleton import GoLabError, Skeleton, read
+from raftviz.golab.skeleton import GoLabError, Skeleton
+from raftviz.golab.sources import read
 
 OLDEST = (1, 22)
 NEWEST = (1, 26)
@@ -41,6 +42,7 @@ KEPT_BINARIES = 40
 STUDY_SECONDS = 120.0
 """A last resort. The study limits its own CPU time, so that a busy host does not cut it short."""
 ON_WINDOWS = "--go-lab needs a simulated clock that Go lacks on Windows; run raftviz in WSL"
+OUR_BUILD_FAILS = "your lab compiles, but raftviz cannot build its harness around it"
 _ENVIRONMENT = {"GOTOOLCHAIN": "local", "GOFLAGS": "-buildvcs=false", "GOWORK": "off"}
 """With these, no file in the student's tree can make Go fetch or start another program."""
 _RELATIVE_FILE = re.compile(r"^\.{1,2}/\S+\.go(?=:)", re.MULTILINE)
@@ -170,7 +172,14 @@ class _Go:
         messages = _RELATIVE_FILE.sub(
             lambda found: os.path.normpath(self._skeleton.raft / found[0]), result.stderr
         )
-        raise GoLabError(f"the lab does not compile:\n{messages.rstrip()}")
+        problem = OUR_BUILD_FAILS if self._is_our_fault(overlay) else "the lab does not compile"
+        raise GoLabError(f"{problem}:\n{messages.rstrip()}")
+
+    def _is_our_fault(self, overlay: Overlay) -> bool:
+        """Return whether the Raft compiles without the harness, with or without our changes."""
+        if self._run_with(overlay, "build", ".").returncode == 0:
+            return True
+        return self._run_with(self._patches, "build", ".", GOPROXY="off").returncode == 0
 
     def _check_go_directive(self, go_error: str) -> None:
         """Raise GoLabError, with the error of the build, if ``go.mod`` asks for a newer Go."""

@@ -57,8 +57,8 @@ class StudyFindings:
         """Whether the study found where the log is, at least as long as there is no snapshot."""
         self.is_cut_short = not found.get("IsComplete")
         """Whether a crash or a hang ended the study."""
-        self.has_crashed = bool(found.get("Ending"))
-        """Whether a panic or another error of the program ended the study."""
+        self.has_crashed = bool(found.get("Ending")) and not found.get("IsHarnessFault")
+        """Whether a panic or another error of the student's program ended the study."""
         self.ending: str = found.get("Ending") or "the program exited, or it hangs in a busy loop"
         """What ended the study, if it was cut short."""
         self._found = found

@@ -14,6 +14,8 @@ const (
 	// raftvizBusyTicks of them. That is enough for a heavy computation, and fits into the real time
 	// that the lab allows for a turn (HANG_SECONDS) even if the process gets only half a core.
 	raftvizTickMicroseconds, raftvizBusyTicks = 100_000, 45
+	// raftvizSendFrames covers the runtime's frames in a send, and the sender's innermost ones.
+	raftvizSendFrames = 10
 )
 
 var (
@@ -32,6 +34,9 @@ func RaftvizCurrent() RaftvizGoroutine { return RaftvizGoroutine{getg(), getg().
 
 // HasEnded reports whether the goroutine's function has returned.
 func (r RaftvizGoroutine) HasEnded() bool { return r.g.goid != r.id || readgstatus(r.g) == _Gdead }
+
+// IsMain reports whether this is the goroutine that runs the harness's own loop.
+func (r RaftvizGoroutine) IsMain() bool { return r.id == raftvizMainID }
 
 // IsChildOfMain reports whether the main goroutine has started this one, which must not have ended.
 func (r RaftvizGoroutine) IsChildOfMain() bool { return r.g.parentGoid == raftvizMainID }
@@ -126,4 +131,39 @@ func RaftvizTakeBusy() (busy RaftvizGoroutine, exists bool) {
 		return busy, false
 	}
 	return RaftvizGoroutine{preempted, preempted.goid}, true
+}
+
+// raftvizSends has the channel whose senders are recorded, and the latest of them.
+var raftvizSends struct {
+	channel  *hchan
+	receiver uint64 // the id of the only goroutine that receives from it
+	sender   RaftvizGoroutine
+	stack    [raftvizSendFrames]uintptr
+	depth    int
+}
+
+// RaftvizWatchSends records the sends on an unbuffered channel, from which the caller will receive.
+func RaftvizWatchSends(channel unsafe.Pointer) {
+	raftvizSends.channel = (*hchan)(channel)
+	raftvizSends.receiver = getg().goid
+}
+
+// raftvizOnHandOver runs when a value passes between the calling goroutine and one that has waited.
+func raftvizOnHandOver(channel *hchan, waiter *sudog) {
+	sends := &raftvizSends
+	if channel != sends.channel {
+		return
+	}
+	if getg().goid == sends.receiver {
+		sends.sender = RaftvizGoroutine{waiter.g, waiter.g.goid}
+		sends.depth = gcallers(waiter.g, 0, sends.stack[:])
+	} else {
+		sends.sender = RaftvizCurrent()
+		sends.depth = callers(0, sends.stack[:])
+	}
+}
+
+// RaftvizLatestSend returns the sender of the value that was last received, and its stack then.
+func RaftvizLatestSend() (sender RaftvizGoroutine, stack []uintptr) {
+	return raftvizSends.sender, append(stack, raftvizSends.stack[:raftvizSends.depth]...)
 }

@@ -4,15 +4,21 @@ from __future__ import annotations
 
 import json
 import re
+from collections.abc import Callable
 from dataclasses import dataclass
+from itertools import count
 from pathlib import Path
 from string import Template
 
-from raftviz.golab.skeleton import GoLabError, Skeleton, read, source_of
+from raftviz.golab.skeleton import GoLabError, Skeleton
+from raftviz.golab.sources import go_files, read
+from raftviz.golab.tester import idle_annotations, without_tester
 
 _HOME = Path(__file__).parent
 HARNESS = "raftviz-harness"
 """The folder of the main package, which exists only in the overlay."""
+ADDED_FILE = "raftviz-hook-"
+"""The start of the name of each file that the overlay adds to a package of the lab."""
 
 Overlay = dict[Path, str | None]
 """The new text of each file, or None if the build must not see the file."""
@@ -72,6 +78,11 @@ PATCHES = {
         + "".join(map(_NEXT_METHOD.format, ("RUnlock", "Lock", "Unlock"))),
         rf'\1; import "runtime"\2{_ON_LOCK}\3{_ON_UNLOCK}\4{_ON_LOCK}\5{_ON_UNLOCK}'.format("rw"),
     ),
+    "senders": Patch(
+        "runtime/chan.go",
+        r"(?m)^func (?:send|recv)\(c \*hchan, sg \*sudog, .*\{$",
+        r"\g<0> raftvizOnHandOver(c, sg);",
+    ),
     "busy loops": Patch(
         "runtime/signal_unix.go",
         r"(?ms)^func sighandler\(.*?if sig == _SIGPROF \{",
@@ -83,16 +94,17 @@ necessary."""
 
 _CALL = re.compile(r"^func \((\w+) \*ClientEnd\) Call\((\w+) string, (\w+) .*, (\w+) .*\{", re.M)
 """The first line of ``ClientEnd.Call``. The groups are its receiver and its three parameters."""
-_SAVE = re.compile(r"^func \(\w+ \*Persister\) Save\w*\(.*?(?:, (\w+) \[\]byte)?\) \{", re.M)
-"""The first line of a method that saves. The group is its parameter for the snapshot, if any."""
-_SAVE_HOOKS = "\nvar RaftvizOnSave, RaftvizOnSnapshot = func() {}, func([]byte) {}\n"
+_SAVE = re.compile(
+    r"^func \(\w+ \*Persister\) Save\w*\([^)]*?(?:,\s*(\w+) \[\]byte)?,?\s*\)[^{\n]*\{", re.M
+)
+"""The signature of a method that saves. The group is its parameter for the snapshot, if any."""
+_SAVE_HOOKS = "var RaftvizOnSave, RaftvizOnSnapshot = func() {}, func([]byte) {}"
 _DECODE = re.compile(r"(func \(\w+ \*LabDecoder\) Decode\((\w+) [^)]*\)) error \{")
 """The first line of labgob's ``Decode``. The groups are all but its result, and its target."""
 _DECODE_HOOKED = r"\1 (raftvizErr error) { defer func() { RaftvizOnDecode(\2, raftvizErr) }();"
-_DECODE_HOOK = "\nvar RaftvizOnDecode = func(interface{}, error) {}\n"
+_DECODE_HOOK = "package labgob\nvar RaftvizOnDecode = func(interface{}, error) {}\n"
 _WATCH_DECODE = "\nfunc init() { labgob.RaftvizOnDecode = onDecode }\n"
-_TESTER_IN_RAFT = ("server.go", "test.go", "proxy.go")
-"""The files that have connected the Raft package to the course's tester since 2025."""
+_PACKAGE_CLAUSE = re.compile(r"^package \w+", re.MULTILINE)
 
 
 def go_overlay(goroot: Path) -> Overlay:
@@ -105,36 +117,65 @@ def go_overlay(goroot: Path) -> Overlay:
     for name, patch in PATCHES.items():
         file = library / patch.file
         text = texts.get(file) or (read(file) if file.is_file() else "")
-        texts[file], count = re.subn(patch.pattern, patch.replacement, text)
-        if not count:
+        texts[file], matches = re.subn(patch.pattern, patch.replacement, text)
+        if not matches:
             raise LookupError(name)
     return {**texts}
 
 
 def lab_overlay(skeleton: Skeleton) -> Overlay:
     """Return the harness, and the changes that connect the skeleton to it. Raises GoLabError."""
-    labrpc = skeleton.source / "labrpc" / "labrpc.go"
-    text, count = _CALL.subn(r"\g<0> return RaftvizCall(\1, \2, \3, \4);", read(labrpc))
-    if not count:
-        raise GoLabError(f"expected the course's method ClientEnd.Call in {labrpc}")
-    overlay: Overlay = {labrpc: text, **_harness(skeleton), **_storage_hooks(skeleton)}
-    overlay[labrpc.with_name("raftviz.go")] = read(_HOME / "labrpc_hook.go")
-    if tester := skeleton.tester:  # it needs other modules, sockets and signals
-        overlay |= {file: None for file in tester.glob("*.go") if file.name != "persister.go"}
-        overlay |= {skeleton.raft / name: None for name in _TESTER_IN_RAFT}
-        overlay[tester / "raftviz.go"] = _idle_annotations(source_of(tester))
-    return overlay
-
-
-def _storage_hooks(skeleton: Skeleton) -> Overlay:
-    """Return a Persister and a labgob that tell the harness what Raft saves and decodes."""
-    persister = (skeleton.tester or skeleton.raft) / "persister.go"
-    overlay: Overlay = {}
-    if persister.is_file():  # otherwise Go explains what is missing
-        overlay[persister] = _SAVE.sub(_hooked_save, read(persister)) + _SAVE_HOOKS
+    overlay = _harness(skeleton)
+    if tester := skeleton.tester:
+        overlay |= without_tester(skeleton, tester)
+        _add_file(
+            overlay, tester, "\n".join(["package tester", *idle_annotations(tester).values()])
+        )
+    _hook_calls(overlay, skeleton.source / "labrpc")
+    _hook_saves(overlay, tester or skeleton.raft)
     if labgob := skeleton.labgob:
-        overlay[labgob] = _DECODE.sub(_DECODE_HOOKED, read(labgob)) + _DECODE_HOOK
+        _rewrite(overlay, labgob, _DECODE, _DECODE_HOOKED)
+        _add_file(overlay, labgob, _DECODE_HOOK)
     return overlay
+
+
+def _rewrite(
+    overlay: Overlay,
+    package: Path,
+    pattern: re.Pattern[str],
+    replacement: str | Callable[[re.Match[str]], str],
+) -> list[Path]:
+    """Replace a pattern in whichever files of a package have it, and return those."""
+    changed = []
+    for file in go_files(package):
+        text = overlay.get(file, read(file))
+        if text and pattern.search(text):
+            overlay[file] = pattern.sub(replacement, text)
+            changed.append(file)
+    return changed
+
+
+def _add_file(overlay: Overlay, package: Path, text: str) -> None:
+    """Add a file to a package, under a name that no other has."""
+    candidates = (package / f"{ADDED_FILE}{number}.go" for number in count(1))
+    unused = next(file for file in candidates if file not in overlay and not file.exists())
+    overlay[unused] = text
+
+
+def _hook_calls(overlay: Overlay, labrpc: Path) -> None:
+    """Make ``ClientEnd.Call`` call the harness. Raises GoLabError."""
+    if not _rewrite(overlay, labrpc, _CALL, r"\g<0> return RaftvizCall(\1, \2, \3, \4);"):
+        raise GoLabError(f"expected the course's method ClientEnd.Call in {labrpc}")
+    _add_file(overlay, labrpc, read(_HOME / "labrpc_hook.go"))
+
+
+def _hook_saves(overlay: Overlay, package: Path) -> None:
+    """Make the Persister tell the harness what Raft saves. Raises GoLabError."""
+    changed = _rewrite(overlay, package, _SAVE, _hooked_save)
+    clause = _PACKAGE_CLAUSE.search(read(changed[0])) if changed else None
+    if clause is None:
+        raise GoLabError(f"expected the course's Persister, with a method Save, in {package}")
+    _add_file(overlay, package, f"{clause[0]}\n{_SAVE_HOOKS}\n")
 
 
 def _hooked_save(first_line: re.Match[str]) -> str:
@@ -153,27 +194,24 @@ def _harness(skeleton: Skeleton) -> Overlay:
         "raft": skeleton.import_path(skeleton.raft),
         "persister": skeleton.import_path(tester or skeleton.raft),
         "source": source.as_posix(),
-        "asks_to_install": skeleton.tester_mentions("CondInstallSnapshot"),
-        "rejects_repeats": bool(tester) or skeleton.tester_mentions("ingestSnap"),
+        "raft_folder": skeleton.raft.as_posix(),
+        "harness_folder": (skeleton.raft / HARNESS).as_posix(),
+        "asks_to_install": skeleton.asks_to_install,
+        "rejects_repeats": skeleton.rejects_repeats,
+        "is_start_stub": skeleton.is_start_stub,
+        "is_snapshot_stub": skeleton.is_snapshot_stub,
     }
     texts = {file.name: read(file) for file in (_HOME / "harness").glob("*.go")}
     escaped = {name: _escape(str(value)) for name, value in values.items()}
     texts["lab.go"] = Template(texts["lab.go"]).substitute(escaped)
     if skeleton.labgob:
         texts["lab.go"] += _WATCH_DECODE
-    return {skeleton.raft / HARNESS / name: text for name, text in texts.items()}
+    folder = skeleton.raft / HARNESS
+    strays: Overlay = dict.fromkeys(go_files(folder))
+    return strays | {folder / name: text for name, text in texts.items()}
 
 
 def _escape(text: str) -> str:
     """Return text as it must stand between the quotes of a Go string."""
     quoted = json.dumps(text, ensure_ascii=False)
     return quoted[1:-1]
-
-
-def _idle_annotations(tester: str) -> str:
-    """Return a file in which the tester's annotation functions and their constants do nothing."""
-    functions = re.findall(r"^func ((?:Get|Post)?Annotat\w*)\(", tester, re.MULTILINE)
-    constants = re.findall(r"^\s+((?:COLOR|TAG)_\w+)\b[^=\n]*= *\"", tester, re.MULTILINE)
-    lines = [f"func {name}(...interface{{}}) int64 {{ return 0 }}" for name in functions]
-    lines += [f'const {name} = ""' for name in constants]
-    return "\n".join(["package tester", *dict.fromkeys(lines), ""])

@@ -6,12 +6,24 @@ import re
 from dataclasses import dataclass
 from pathlib import Path
 
+from raftviz.golab.sources import declarations_of, declaring, go_files, needed_by, read, source_of
+
 _MAKE = re.compile(r"^func Make\(", re.MULTILINE)
+_MAKE_PERSISTER = re.compile(r"^func MakePersister\(", re.MULTILINE)
 _MODULE = re.compile(r'^module\s+"?([^\s"]+)', re.MULTILINE)
 _LABRPC_IMPORT = re.compile(r'^[\w \t(.]*"((?:[^\s"]+/)?labrpc)"', re.MULTILINE)
 """A line that imports labrpc, and is no comment. The group is the import path."""
 _RELATIVE_LABRPC = "../labrpc"
 _USUAL_FOLDERS = (".", "src/raft1", "src/raft", "raft1", "raft")
+
+_START = r"Start\((?:\w+ )?(?:any|interface\{\})\)"
+_SNAPSHOT = r"Snapshot\(\w+ int, \w+ \[\]byte\)"
+_STUB_BODY = (
+    r"[^{]*\{"
+    r"(?:\s*(?:defer )?[\w.]+\.(?:Lock|Unlock)\(\))*"
+    r"\s*(?:\}|return\s*\}|panic\(|log\.(?:Panic|Fatal)\w*\()"
+)
+"""The rest of a method that, apart from locking, does nothing or always panics."""
 
 
 class GoLabError(Exception):
@@ -39,7 +51,7 @@ class Skeleton:
                 f"{folder} has no Go file with `func Make`; expected the folder of raft.go, "
                 "such as 6.5840/src/raft1"
             )
-        if not (raft.parent / "labrpc" / "labrpc.go").is_file():
+        if not go_files(raft.parent / "labrpc"):
             raise GoLabError(f"expected the course's package labrpc in {raft.parent}")
         return cls._by_imports(raft)
 
@@ -73,8 +85,9 @@ class Skeleton:
     @property
     def tester(self) -> Path | None:
         """The package that has had the Persister and the annotations since 2025."""
-        is_separate = not (self.raft / "persister.go").exists()
-        return self.source / "tester1" if is_separate else None
+        folder = self.source / "tester1"
+        is_separate = folder.is_dir() and not _MAKE_PERSISTER.search(source_of(self.raft))
+        return folder if is_separate else None
 
     def import_path(self, folder: Path) -> str:
         """Return the path by which a package in a subfolder of ``raft`` imports a package."""
@@ -86,26 +99,40 @@ class Skeleton:
 
     @property
     def labgob(self) -> Path | None:
-        """The source file of MIT's labgob, if the skeleton has it."""
-        file = self.source / "labgob" / "labgob.go"
-        return file if file.is_file() else None
+        """The folder of MIT's labgob, if the skeleton has it."""
+        folder = self.source / "labgob"
+        return folder if go_files(folder) else None
 
     @property
     def gob_import_path(self) -> str:
         """The package that encodes RPCs: MIT's labgob, or Go's own in COS 418, which has none."""
-        return self.import_path(self.labgob.parent) if self.labgob else "encoding/gob"
+        return self.import_path(self.labgob) if self.labgob else "encoding/gob"
 
-    def tester_mentions(self, identifier: str) -> bool:
-        """Return whether the tester of a skeleton before 2025 uses an identifier."""
-        config = self.raft / "config.go"
-        return config.is_file() and identifier in read(config)
+    @property
+    def asks_to_install(self) -> bool:
+        """Whether the tester before 2025, the type ``config``, calls CondInstallSnapshot."""
+        tester = declaring("config", declarations_of(self.raft, with_tests=True))
+        return any(".CondInstallSnapshot(" in found.code for found in tester)
 
+    @property
+    def rejects_repeats(self) -> bool:
+        """Whether the tester of snapshots rejects a repeated index, as it has since 2022."""
+        return bool(self.tester) or "ingestSnap" in source_of(self.raft, with_tests=True)
 
-def read(file: Path) -> str:
-    """Return a source file's text, such that writing it again keeps every byte."""
-    return file.read_text("utf-8", "surrogateescape")
+    @property
+    def is_start_stub(self) -> bool:
+        """Whether part B is not begun, and ``Start`` panics to say so."""
+        return self._has_stub(_START)
 
+    @property
+    def is_snapshot_stub(self) -> bool:
+        """Whether part D is not begun: ``Snapshot`` is empty, or panics to say so."""
+        return self._has_stub(_SNAPSHOT)
 
-def source_of(package: Path) -> str:
-    """Return the text of all Go files in a folder."""
-    return "\n".join(read(file) for file in sorted(package.glob("*.go")) if file.is_file())
+    def _has_stub(self, signature: str) -> bool:
+        """Return whether the Raft has methods with a signature, and all are stubs."""
+        head = rf"\s*func \([^)]*\) {signature}"
+        package = declarations_of(self.raft)
+        raft = needed_by(declaring("Make", package), package)  # the tester has such methods too
+        methods = [found.code for found in raft if re.match(head, found.code)]
+        return bool(methods) and all(re.match(head + _STUB_BODY, code) for code in methods)

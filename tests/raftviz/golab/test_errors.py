@@ -72,7 +72,9 @@ def test_an_import_that_go_cannot_resolve_is_refused_with_a_remedy(year, remedy,
 def test_a_labrpc_without_call_is_refused(raft, fake_go):
     fake_go(program(ELECTS))
     edit(labrpc := raft.parent / "labrpc" / "labrpc.go", ") Call(", ") Send(")
-    assert f"expected the course's method ClientEnd.Call in {labrpc}" in refusal("go-lab", raft)
+    assert f"expected the course's method ClientEnd.Call in {labrpc.parent}" in refusal(
+        "go-lab", raft
+    )
 
 
 @pytest.mark.parametrize(

@@ -19,8 +19,13 @@ LAYOUTS = {
     2026: ("6.5840", f"module 6.5840\n\ngo 1.22\n{_REQUIREMENT}"),
 }
 """For a year, the prefix of its imports and its ``go.mod``."""
-_TESTER_NAMES = {2021: "CondInstallSnapshot", 2022: "ingestSnap", 2024: "ingestSnap"}
-"""For a year, the name that its ``config.go`` mentions."""
+_INGESTS = "func (cfg *config) ingestSnap() {}"
+_TESTER_METHODS = {
+    2021: "func (cfg *config) applierSnap() { cfg.rf.CondInstallSnapshot(0, 0, nil) }",
+    2022: _INGESTS,
+    2024: _INGESTS,
+}
+"""For a year, the method by which its ``config.go`` is recognised."""
 
 
 def write_tree(root, year=2026):
@@ -45,8 +50,9 @@ def write_tree(root, year=2026):
             edit(raft / name, "SnapshotIndex", "LastIncluded")
     if year == COS_418:
         _remove_later_additions(raft)
-    if year in _TESTER_NAMES:
-        (raft / "config.go").write_text(f"package raft\n\n// {_TESTER_NAMES[year]}\n")
+    if year in _TESTER_METHODS:
+        tester = f"package raft\n\ntype config struct{{ rf facade }}\n\n{_TESTER_METHODS[year]}\n"
+        (raft / "config.go").write_text(tester)
     if go_mod:
         (source / "go.mod").write_text(go_mod)
     return raft
