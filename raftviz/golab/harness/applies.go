@@ -6,64 +6,81 @@
 package main
 
 import (
-	"cmp"
-	"fmt"
+	"bytes"
+	"runtime"
 )
 
-const stateMachineSafety = "State Machine Safety"
+// A send is the sending of an ApplyMsg.
+type send struct {
+	sender goroutine
+	stack  []uintptr
+}
 
-// explainApply says what is wrong with a command on applyCh, before the service executes it. It
-// returns "" if nothing is known to be.
-func (c *clueFinder) explainApply(index int, op Op) string {
-	if c == nil {
-		return ""
+// latestSend returns the send of the ApplyMsg that the calling goroutine has just received.
+func latestSend() send {
+	sender, stack := runtime.RaftvizLatestSend()
+	return send{sender, stack}
+}
+
+func (s send) place() fact { return placeOf(studentFrames(s.stack), shownCallers) }
+
+// examineApply looks for what is wrong with a command on applyCh, before the service executes it.
+func (c *clueFinder) examineApply(index int, op Op) {
+	if c == nil || c.hasExplainedApply {
+		return
 	}
 	c.noticeChanges()
+	if wrong := c.explainApply(index, op); wrong.isKnown() {
+		c.hasExplainedApply = true
+		c.current.Apply = c.clueOf(wrong, aboutIndex(index))
+	}
+}
+
+// explainApply says what is wrong with a command on applyCh, if anything is known to be.
+func (c *clueFinder) explainApply(index int, op Op) fact {
 	service := &c.node.service
 	startIndex := service.indexFromStart(op)
-	isCovered := index <= min(service.state.Index, c.storage.snapshotIndex) && startIndex != index
+	isMisplaced := startIndex != 0 && startIndex != index
+	isCovered := 0 < index && index <= min(service.state.Index, c.storage.snapshotIndex) && startIndex != index
+	isUncommitted := c.isCommitConfirmed && c.commit != nil && index > max(c.commit.value, c.commit.previous)
+	if !isMisplaced && !isCovered && !isUncommitted {
+		return fact{}
+	}
+	from := service.latestSend.place().after(" from ")
 	switch {
-	case index == 0 && startIndex != 0:
-		return c.named(fmt.Sprintf("applyCh got %v at index 0, but Start() returned %d: CommandIndex counts from 1", op, startIndex))
 	case isCovered && c.log.shift == nil:
-		return c.named(fmt.Sprintf("applyCh got index %d%s, which the snapshot of index %d covers%s; "+
-			"a snapshot must move lastApplied, also in Make", index, aside(c.applied), c.storage.snapshotIndex, aside(c.snapshotIndex)))
-	case startIndex != 0 && startIndex != index:
-		text := fmt.Sprintf("applyCh got %v at index %d, but Start() returned %d", op, index, startIndex)
-		if shift := c.log.explainShift(); shift != "" {
-			return c.named(text + ": " + shift)
-		}
-		return c.named(text + aside(c.applied) + "; " + cmp.Or(c.log.describeArrival(index, op), "check the applier's offset"))
-	case c.isCommitConfirmed && c.commit != nil && index > max(c.commit.value, c.commit.previous):
-		return c.named(fmt.Sprintf("applyCh got index %d%s, but %s is only %d", index, aside(c.applied), c.commit.name, c.commit.value))
+		return factf("applyCh got index %d%s, which the snapshot of index %d covers", index, from, c.storage.snapshotIndex)
+	case isMisplaced:
+		cause := firstKnown(c.log.explainShift(), c.log.describeArrival(index, op))
+		return factf("applyCh got %v at index %d, but Start() returned %d; it came%s%s",
+			op, index, startIndex, from, cause.after("; ")).causedBy(cause)
+	case isUncommitted:
+		return factf("applyCh got index %d%s, but %s is only %d", index, from, c.commit.asFact(), c.commit.value)
 	}
-	return ""
+	return fact{}
 }
 
-// explainSnapshot says where the server last changed its snapshot, when that does not fit the index
-// with which it arrives on applyCh. It returns "" if no line is known.
-func (c *clueFinder) explainSnapshot() string {
-	const rule = "; a snapshot's data and its index must change together, in the sender too"
-	if c == nil {
-		return ""
-	}
+// explainSnapshot says where the server got a snapshot whose data does not fit its index on applyCh.
+func (c *clueFinder) explainSnapshot(index int, data []byte) fact {
 	c.noticeChanges()
-	if place := describeAct(c.storage.snapshotStack); place != "" {
-		return c.named("the latest snapshot was saved at " + place + rule)
+	if !bytes.Equal(data, c.storage.snapshot) {
+		return fact{}
 	}
-	if c.snapshotIndex != nil {
-		return c.named(c.snapshotIndex.describeChange() + rule)
+	if c.storage.snapshotLoss.isKnown() && index <= c.storage.highestSnapshot {
+		return c.storage.snapshotLoss
 	}
-	return ""
+	return describeAct(c.storage.snapshotStack).after("that data was saved at ")
 }
 
-// describeRollback describes a snapshot on applyCh that is older than the service's state. The
-// course's Raft tests accept that if the commands follow again, but a service may have answered from them.
-func (c *clueFinder) describeRollback(index int) string {
-	text := "moves the service backwards, by a snapshot on applyCh that is older than the last command"
-	isJustSaved := c.storage.snapshotIndex == index && c.node.service.lastSnapshotIndex != index
-	if place := describeAct(c.storage.snapshotStack); place != "" && isJustSaved {
-		text += ", saved at " + place
+// warnOfRollback warns of a snapshot on applyCh that is older than the service's state. The course's
+// Raft tests accept that if the commands follow again, but a service may have answered from them.
+func (c *clueFinder) warnOfRollback(index int) {
+	service := &c.node.service
+	var saved fact
+	if c.storage.snapshotIndex == index && service.lastSnapshotIndex != index {
+		saved = describeAct(c.storage.snapshotStack)
 	}
-	return text + ": InstallSnapshot may arrive late, so compare its index with lastApplied"
+	rollback := factf("moves the service backwards, by a snapshot on applyCh that is older than the last command%s%s",
+		saved.after(", saved at "), service.latestSend.place().after(", sent at "))
+	warn(snapshotRollback, rollback, aboutIndex(index))
 }

@@ -10,6 +10,7 @@ import (
 	"fmt"
 	"runtime"
 	"slices"
+	"strings"
 	"time"
 )
 
@@ -76,12 +77,20 @@ func historyOf(r route) *routeHistory {
 var callWatch struct {
 	lastFailure failedCall
 	fatal       string // describes the first mistake that fails the course's tests; "" if none
-	flood       string // describes the first flood; "" if none
-	hasWarned   bool   // of the flood
+	flood       fact   // the first flood of this turn, if any
 
 	election         election // the latest
 	wastedMajorities int      // the elections that it gave up with a majority, awaiting a Call
 	countsEarly      bool     // whether it has ever won while it awaited a Call
+}
+
+// describeCall returns the place of a Call. Its line is outside a function such as sendRequestVote.
+func describeCall(stack []uintptr) fact {
+	isWrapper := func(frame runtime.Frame) bool {
+		name := shortName(frame.Function)
+		return strings.HasPrefix(name, "send") && !strings.Contains(name, ".")
+	}
+	return placeOutside(studentFrames(stack), callFrames, isWrapper)
 }
 
 // watchCall examines a request that the calling goroutine is about to send on a route.
@@ -92,11 +101,9 @@ func watchCall(r route, request *packet) {
 			"sends serial RPCs: %s to S%d waits for the unreachable S%d; use a goroutine for each peer at %s",
 			request.Kind, request.to+1, failed.request.to+1, describeCallers(callFrames))
 	}
-	if sent.repeats.extend(request, r.from.service.startCount) == floodCalls && callWatch.flood == "" {
-		callWatch.flood = fmt.Sprintf(
-			"sends the same %s to one peer %d times within %v, at %s: does a loop lack a pause, or "+
-				"do goroutines that retry pile up?",
-			request.Kind, floodCalls, floodTime, describeCallers(callFrames))
+	if sent.repeats.extend(request, r.from.service.startCount) == floodCalls && !callWatch.flood.isKnown() {
+		callWatch.flood = factf("sends the same %s to one peer %d times within %v, at %s",
+			request.Kind, floodCalls, floodTime, describeCall(currentStack()))
 	}
 	if request.isVoteRequest() {
 		watchElection(r, request)
@@ -129,8 +136,8 @@ func noteWastedMajority(peer int) {
 	callWatch.wastedMajorities++
 	if callWatch.wastedMajorities == maxWastedMajorities && callWatch.fatal == "" {
 		callWatch.fatal = fmt.Sprintf(
-			"ignores a majority of the votes: it timed out %d times, waiting for the unreachable S%d; "+
-				"count each vote as it arrives from %s",
+			"ignores a majority of the votes: it timed out %d times, with a Call pending to the unreachable S%d; "+
+				"it requests them from %s",
 			maxWastedMajorities, peer+1, describeCallers(callFrames))
 	}
 }
@@ -207,12 +214,12 @@ func (s *streak) extend(request *packet, startCount int) int {
 	return s.count
 }
 
-// reportCalls ends the process after a fatal mistake, and warns of the first flood.
+// reportCalls ends the process after a fatal mistake, and warns of a flood.
 func reportCalls() {
 	callWatch.election.noteWin()
-	if callWatch.flood != "" && !callWatch.hasWarned {
-		callWatch.hasWarned = true
-		write(toLab(body{"type": "warning", "text": callWatch.flood}))
+	if callWatch.flood.isKnown() {
+		warn(requestFlood, callWatch.flood, noSubject)
+		callWatch.flood = fact{}
 	}
 	if callWatch.fatal != "" {
 		exitWithFinding(callWatch.fatal)

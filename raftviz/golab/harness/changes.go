@@ -28,11 +28,8 @@ var (
 	snapshotTermName = regexp.MustCompile(`(?i)(include|snap).*term$`)
 )
 
-// The names of the functions and the files with which students print.
-var (
-	loggingFunction = regexp.MustCompile(`(?i)print|debug|^(d?log|trace|info|warn|error)(f|ln|ger)?$`)
-	loggingFile     = regexp.MustCompile(`(?i)/(debug|dlog|logger|logging)\.go$`)
-)
+// loggingFunction matches the names of the functions with which students print.
+var loggingFunction = regexp.MustCompile(`(?i)print|debug|^(d?log|trace|info|warn|error)(f|ln|ger)?$`)
 
 // A variableKind says how a variable is derived from its field.
 type variableKind int
@@ -54,28 +51,47 @@ type variable struct {
 	stack           []uintptr // where the change was noticed; nil if Make has set the value
 	changedBy       goroutine
 	changedInTerm   int
-	isSaved         bool // whether a Save has followed the change
+	isSaved         bool      // whether a Save has followed the change
+	lastFall        *variable // as it was just after it last fell, or nil
 }
 
 func (v *variable) hasFallen() bool { return v != nil && v.value < v.previous }
 
+// hasChanged reports whether the variable has changed since Make returned.
+func (v *variable) hasChanged() bool { return v.value != v.previous }
+
+// frozen returns a copy that later changes do not affect.
+func (v *variable) frozen() *variable {
+	copied := *v
+	copied.lastFall = nil
+	return &copied
+}
+
+// asFact returns the variable's name, with its field.
+func (v *variable) asFact() fact {
+	return fact{Text: v.name}.supportedBy(fieldFact(v.path))
+}
+
+// fieldFact returns the name of the Raft's field at a path.
+func fieldFact(path string) fact {
+	return fact{Text: "rf." + path, Fields: []string{path[strings.LastIndex(path, ".")+1:]}}
+}
+
 // describeChange returns text like "rf.votedFor went from -1 to 2 at or before raft.go:90 (vote)".
 // The line is that of the next Unlock or Save, at which the change was noticed.
-func (v *variable) describeChange() string {
-	if v.value == v.previous {
-		return fmt.Sprintf("Make returned %s as %d", v.name, v.value)
+func (v *variable) describeChange() fact {
+	if !v.hasChanged() {
+		return factf("Make returned %s as %d", v.asFact(), v.value)
 	}
-	return fmt.Sprintf("%s went from %d to %d%s", v.name, v.previous, v.value, describePlace(v.stack))
+	return factf("%s went from %d to %d%s", v.asFact(), v.previous, v.value, describePlace(v.stack))
 }
 
 // describePlace returns text like " at or before raft.go:90 (vote)" for the stack at which a change
-// was noticed, or "".
-func describePlace(stack []uintptr) string {
-	frames := placeFrames(stack)
-	if len(frames) == 0 {
-		return ""
-	}
-	return " at or before " + describeFrames(frames, maxFrames)
+// was noticed, if that has a line of the student's.
+func describePlace(stack []uintptr) fact {
+	place := placeOf(placeFrames(stack), maxFrames)
+	place.Lines = describeAct(stack).Lines
+	return place.after(" at or before ")
 }
 
 // placeFrames returns the student's frames in the stack at which a change was noticed. A print takes
@@ -89,7 +105,7 @@ func placeFrames(stack []uintptr) []runtime.Frame {
 }
 
 func isLogging(frame runtime.Frame) bool {
-	return loggingFunction.MatchString(shortName(frame.Function)) || loggingFile.MatchString(frame.File)
+	return loggingFunction.MatchString(shortName(frame.Function))
 }
 
 // variables are those of one Raft. Each is nil if no field has a fitting name.
@@ -98,6 +114,7 @@ type variables struct {
 	snapshotIndex               *variable
 	match                       []*variable // by peer
 
+	ofLog      []*variable // those that describe the log and its snapshot
 	persistent []*variable // those that must survive a restart
 	all        []*variable
 }
@@ -121,6 +138,7 @@ func findVariables(rf any, layout logLayout, peers int) (found variables) {
 
 	found.term = addNamed(termName)
 	found.vote = addNamed(voteName)
+	firstOfLog := len(found.all)
 	found.snapshotIndex = addNamed(snapshotName)
 	addNamed(snapshotTermName)
 	if layout.hasFields() {
@@ -131,6 +149,7 @@ func findVariables(rf any, layout logLayout, peers int) (found variables) {
 		})
 	}
 	found.persistent = slices.Clone(found.all)
+	found.ofLog = found.persistent[firstOfLog:]
 
 	found.commit = addNamed(commitName)
 	found.applied = addNamed(appliedName)
@@ -162,6 +181,9 @@ func (vs *variables) noticeChanges() {
 		}
 		if vs.term != nil {
 			v.changedInTerm = vs.term.value
+		}
+		if v.hasFallen() {
+			v.lastFall = v.frozen()
 		}
 	}
 }

@@ -1,17 +1,13 @@
 //go:build go1.22
 
-// Observations that lead from a verdict or a panic back to the student's line. A clue accuses
-// nobody: it replaces the general advice at the end of a verdict that rests on other evidence.
+// Observations that lead from a verdict back to the student's line. A clue accuses nobody: it ends a
+// verdict that rests on other evidence, and only one about the clue's own term or index.
 
 package main
 
 import (
-	"cmp"
 	"fmt"
-	"os"
-	"reflect"
 	"slices"
-	"strings"
 )
 
 // keptReplies is how many replies are remembered, for goroutines that stall before they handle one.
@@ -23,6 +19,15 @@ type sentRequest struct {
 	caller goroutine
 }
 
+// A clueSet has a server's clue for each property on which the lab gives the verdict.
+type clueSet struct{ Restart, Vote, Term, Commit, Apply clue }
+
+// A termRecord says how far a process has come.
+type termRecord struct {
+	Reached   int // its term
+	Announced int // the term in which it last sent a packet; others may rely on no later one
+}
+
 // A clueFinder watches the Raft of one process. Its variables are unknown until Make has returned.
 type clueFinder struct {
 	variables
@@ -31,16 +36,23 @@ type clueFinder struct {
 	storage storageWatch
 	log     logWatch
 
+	// current has the clues that apply now, and offered those that the lab has. Both outlive a
+	// process, as the lab's do.
+	current, offered clueSet
+
 	isCommitConfirmed bool // whether the study has matched commitIndex with applyCh
 	examinedCommit    int
 	matchDoubts       []matchDoubt // by peer
+	examinedVote      int          // the value of votedFor at its last reading
+	clearedVote       *variable    // votedFor just after it has lost a vote, until that is a clue
+	hasExplainedApply bool         // whether a wrong command has a clue; later ones are consequences
 
 	waiting, answered []sentRequest
 
-	restart   string // why the persistent variables differ from those of the previous process
-	lateStart string // says that Make left lastApplied behind the snapshot
-	offered   map[string]string
-	hasWarned bool // of the loss of a snapshot
+	terms, earlierTerms termRecord // of this process, and of the previous one
+	lostLog             fact       // why Make has not returned the log of the previous process
+	lostBase            fact       // likewise, for the index of its snapshot
+	madeApplied         int        // lastApplied, as Make has returned it
 }
 
 // clues is nil in the study, which reports no violation.
@@ -49,7 +61,8 @@ var clues *clueFinder
 // watchForClues starts to watch a node whose goroutines have not run yet.
 func watchForClues(n *node, found findings, saved savedState) {
 	layout := found.Layout
-	c := &clueFinder{node: n, layout: layout, offered: map[string]string{}}
+	c := &clueFinder{node: n, layout: layout, current: saved.Clues, offered: saved.Clues}
+	c.earlierTerms = saved.Terms
 	c.isCommitConfirmed = found.Commit != "" && found.Commit != statedCommitPath
 	c.log = logWatch{node: n, inherited: saved.LogShift}
 	if found.IsConfirmed || found.Refutation == "" {
@@ -73,29 +86,25 @@ func (c *clueFinder) onMade(peers int) {
 	c.variables = findVariables(c.node.rf, c.layout, peers)
 	c.matchDoubts = make([]matchDoubt, peers)
 	c.log.notice()
-	c.restart = c.storage.explainRestart(c.persistent)
-	if c.isAppliedBehindSnapshot() {
-		c.lateStart = fmt.Sprintf("Make restarted with %s = %d, behind the snapshot of index %d",
-			c.applied.name, c.applied.value, c.storage.snapshotIndex)
+	if c.applied != nil {
+		c.madeApplied = c.applied.value
 	}
-}
-
-// isAppliedBehindSnapshot compares lastApplied with the snapshot. It prefers Raft's own variable to
-// the Persister, because some programs count their entries from 0.
-func (c *clueFinder) isAppliedBehindSnapshot() bool {
-	if c.applied == nil || c.storage.snapshotIndex == 0 {
-		return false
+	// Stable Storage concerns the term and the log. A lost vote shows only in a second one.
+	c.lostLog = c.storage.explainRestart(c.persistent, c.ofLog...)
+	c.lostBase = c.storage.explainRestart(c.persistent, c.snapshotIndex)
+	var lostTerm fact
+	if c.term != nil && c.term.value < c.earlierTerms.Announced {
+		lostTerm = c.storage.explainRestart(c.persistent, c.term)
 	}
-	covered := c.storage.snapshotIndex
-	if c.snapshotIndex != nil && c.snapshotIndex.value == covered-1 {
-		covered--
-	}
-	return c.applied.value < covered
+	c.current.Restart = c.clueOf(firstKnown(lostTerm, c.lostLog), aboutTerm(c.earlierTerms.Reached))
+	c.current.Commit = clue{}
+	c.examineRestoredVote()
 }
 
 // noticeChanges attributes the changes of the variables and of the log to the calling goroutine.
 func (c *clueFinder) noticeChanges() {
 	c.variables.noticeChanges()
+	c.examineVote()
 	c.log.notice()
 	locateVoteHandler()
 }
@@ -113,6 +122,7 @@ func (c *clueFinder) onSave() {
 func (c *clueFinder) recordSent(packets []*packet) {
 	c.waiting = slices.DeleteFunc(c.waiting, func(r sentRequest) bool { return c.node.pendingCalls[r.packet.ID] == nil })
 	for _, p := range packets {
+		c.terms.Announced = p.SenderTerm
 		if pending := c.node.pendingCalls[p.ID]; pending != nil && !p.IsReply {
 			c.waiting = append(c.waiting, sentRequest{p, pending.deadline.caller})
 		}
@@ -127,156 +137,49 @@ func (c *clueFinder) recordReceived(p *packet) {
 	}
 }
 
-// takeMessages returns the clues that the lab does not have yet. They must precede the report of the
-// state that they explain.
-func (c *clueFinder) takeMessages() (messages []message) {
+// update brings the current clues up to date, once all goroutines have blocked.
+func (c *clueFinder) update() {
+	c.terms.Reached = c.node.observed.term
 	c.log.endTurn()
-	shift := c.log.explainShift()
-	for _, offer := range []struct{ property, clue string }{
-		{"Stable Storage", c.restart},
-		{"One Vote a Term", c.explainVote()},
-		{"Rising Terms", describeFall(c.term)},
-		{"Majority of Copies", c.explainCommit()},
-		{"Log Matching", shift},
-		{stateMachineSafety, shift},
-	} {
-		if offer.clue != "" && offer.clue != c.offered[offer.property] {
-			c.offered[offer.property] = offer.clue
-			messages = append(messages, adviceMessage(offer.property, c.named(offer.clue)))
+	c.updateVoteClue()
+	c.updateCommitClue()
+	c.current.Term = c.explainTerm()
+	if !c.hasExplainedApply && c.log.shift != nil {
+		c.current.Apply = c.clueOf(c.log.explainShift(), aboutIndex(c.log.shift.index()))
+	}
+}
+
+// takeMessages returns the messages that offer the new clues, and withdraw those that no longer
+// apply. They must precede the report of the state that they explain.
+func (c *clueFinder) takeMessages() (messages []message) {
+	offer := func(property string, current, offered clue) {
+		if !current.equals(offered) {
+			messages = append(messages, current.messageFor(property))
 		}
 	}
-	if c.storage.snapshotLoss != "" && !c.hasWarned {
-		c.hasWarned = true
-		messages = append(messages, toLab(body{"type": "warning", "text": "lost a snapshot: " + c.storage.snapshotLoss}))
-	}
+	offer(stableStorage, c.current.Restart, c.offered.Restart)
+	offer(oneVoteATerm, c.current.Vote, c.offered.Vote)
+	offer(risingTerms, c.current.Term, c.offered.Term)
+	offer(majorityOfCopies, c.current.Commit, c.offered.Commit)
+	offer(stateMachineSafety, c.current.Apply, c.offered.Apply)
+	c.offered = c.current
 	return messages
 }
 
-func adviceMessage(property, text string) message {
-	return toLab(body{"type": "advice", "advice": body{property: text}})
+// clueOf adds the server's name to a fact, because a verdict may name several servers.
+func (c *clueFinder) clueOf(f fact, about subject) clue {
+	if !f.isKnown() {
+		return clue{}
+	}
+	return clue{f.after(fmt.Sprintf("in S%d, ", c.node.me+1)), about}
 }
 
-// named adds the server's name to a clue, which may end a verdict on another server.
-func (c *clueFinder) named(clue string) string { return fmt.Sprintf("in S%d, %s", c.node.me+1, clue) }
-
-// describeFall describes the latest change of a variable if that has lowered it, or returns "".
-func describeFall(v *variable) string {
-	if !v.hasFallen() {
-		return ""
+// explainTerm returns the fall of currentTerm, for as long as the term is below the earlier one.
+func (c *clueFinder) explainTerm() clue {
+	if c.term == nil || c.term.lastFall == nil || c.term.value >= c.term.lastFall.previous {
+		return clue{}
 	}
-	return v.describeChange()
-}
-
-// explainVote says how the server has lost a vote within its term, or returns "".
-func (c *clueFinder) explainVote() string {
-	if c.vote == nil || c.term == nil {
-		return c.restart
-	}
-	isCleared := c.vote.hasFallen() && c.vote.value < 0
-	isWithinTerm := c.vote.changedInTerm == c.term.value && !slices.Equal(c.vote.stack, c.term.stack)
-	if isCleared && isWithinTerm && c.vote.changedBy != c.term.changedBy {
-		return fmt.Sprintf("%s, within term %d; reset it only when the term rises", c.vote.describeChange(), c.term.value)
-	}
-	return c.restart
-}
-
-// explainIndex returns the likeliest reason for an index that is out of order or out of range, or "".
-func (c *clueFinder) explainIndex() string {
-	c.noticeChanges()
-	var restart string
-	if c.node.service.isAsRestarted() { // otherwise the restart has done no harm
-		restart = cmp.Or(c.restart, c.explainMissingSnapshot(), c.lateStart)
-	}
-	return cmp.Or(c.storage.snapshotLoss, restart, c.log.explainShift(), describeFall(c.snapshotIndex), describeFall(c.applied), c.explainIndexes())
-}
-
-// explainDisorder says what preceded a command on applyCh whose index is not the next one.
-func (c *clueFinder) explainDisorder() string {
-	if clue := cmp.Or(c.explainIndex(), c.describeResumption()); clue != "" {
-		return clue
-	}
-	service := &c.node.service
-	switch {
-	case service.lastInstall != "":
-		return service.lastInstall + aside(c.snapshotIndex) +
-			"; a snapshot must move lastApplied, and no earlier command may follow it on applyCh"
-	case c.storage.snapshotIndex > service.state.Index:
-		return fmt.Sprintf("it has saved the snapshot of index %d%s, but has not sent it on applyCh before this command",
-			c.storage.snapshotIndex, aside(c.snapshotIndex))
-	}
-	return "send each index once and in order, from one goroutine" + aside(c.applied)
-}
-
-// aside returns a variable's latest change in parentheses, or "" if the variable was not found.
-func aside(v *variable) string {
-	if v == nil {
-		return ""
-	}
-	return " (" + v.describeChange() + ")"
-}
-
-// describeResumption says where the service resumes, if this is a restart and nothing has arrived
-// on applyCh yet. Otherwise it returns "".
-func (c *clueFinder) describeResumption() string {
-	if c.storage.earlier.LastSave == "" || !c.node.service.isAsRestarted() {
-		return ""
-	}
-	save := "the last Save, at " + c.storage.earlier.LastSave
-	if c.storage.snapshotIndex == 0 {
-		return fmt.Sprintf("it has restarted without a snapshot from %s, so it must send all commands again", save)
-	}
-	return fmt.Sprintf("it has restarted from %s, and must continue just after the snapshot of index %d", save, c.storage.snapshotIndex)
-}
-
-// explainMissingSnapshot says that Raft counts on a later snapshot than the Persister's, or returns "".
-func (c *clueFinder) explainMissingSnapshot() string {
-	if c.snapshotIndex == nil || c.snapshotIndex.value <= c.storage.snapshotIndex+1 {
-		return ""
-	}
-	saved := "no snapshot"
-	if c.storage.snapshotIndex > 0 {
-		saved = fmt.Sprintf("the snapshot of index %d", c.storage.snapshotIndex)
-	}
-	return fmt.Sprintf("%s, but the last Save, at %s, left %s in the Persister",
-		c.snapshotIndex.describeChange(), c.storage.record(nil).LastSave, saved)
-}
-
-// explainIndexes describes a commitIndex beyond the log or a lastApplied before it, or returns "".
-func (c *clueFinder) explainIndexes() string {
-	if c.commit != nil && c.layout.hasFields() {
-		snapshot, _ := decodeSnapshot(c.storage.snapshot)
-		log := c.layout.read(c.node.rf)
-		last := max(log.last(), snapshot.Index)
-		fitsSnapshot := snapshot.Index == 0 || !c.layout.ignoresSnapshots()
-		isReadable := fitsSnapshot && log.contradiction(snapshot) == ""
-		if isReadable && c.commit.value > last {
-			return fmt.Sprintf("%s, but the log now ends at %d", c.commit.describeChange(), last)
-		}
-	}
-	// Some programs declare lastApplied, and never use it.
-	isAppliedUsed := c.applied != nil && (c.applied.value != c.applied.previous || !c.node.service.hasApplied)
-	if isAppliedUsed && c.snapshotIndex != nil && c.snapshotIndex.value > max(c.applied.value, 0) {
-		return fmt.Sprintf("%s, but %s is still %d", c.snapshotIndex.describeChange(), c.applied.name, c.applied.value)
-	}
-	return ""
-}
-
-// withClue adds a clue to the value of a panic. Only an index out of range gets every kind of clue:
-// another panic may be the student's own check of an index, or have nothing to do with one.
-func withClue(value any) any {
-	if value == nil || clues == nil {
-		return value
-	}
-	clues.noticeChanges()
-	clue := clues.log.explainShift()
-	if strings.HasSuffix(reflect.TypeOf(value).String(), "runtime.boundsError") {
-		clue = cmp.Or(clues.explainIndex(), clues.log.describeExtent())
-	}
-	if clue != "" {
-		fmt.Fprintln(os.Stderr, "before the panic:", clue) // in full: the lab abridges a long last line
-		return fmt.Sprintf("%v; before that: %s", value, clue)
-	}
-	return value
+	return c.clueOf(c.term.lastFall.describeChange(), aboutTerm(c.term.lastFall.previous))
 }
 
 // noticeChangesOnUnlock extends the runtime's hook for Unlock, whose argument is of any type.

@@ -110,9 +110,10 @@ func (s *server) staysHeld(c claim) bool {
 }
 
 // describeObstacles returns a sentence for each distinct hold that keeps Raft from working.
-func (s *server) describeObstacles() (holds []string) {
+func (s *server) describeObstacles() (holds []fact) {
 	for _, c := range obstacles() {
-		if hold := s.node.describeHold(c); !slices.Contains(holds, hold) {
+		hold := s.node.describeHold(c)
+		if !slices.ContainsFunc(holds, func(other fact) bool { return other.Text == hold.Text }) {
 			holds = append(holds, hold)
 		}
 	}
@@ -120,13 +121,13 @@ func (s *server) describeObstacles() (holds []string) {
 }
 
 // warnOfHold tells the lab about a hold the first time that it occurs, and prints it while it recurs.
-func (s *server) warnOfHold(hold string) {
+func (s *server) warnOfHold(hold fact) {
 	watch := &s.locks
-	i := slices.IndexFunc(watch.printed, func(p printedHold) bool { return p.text == hold })
+	i := slices.IndexFunc(watch.printed, func(p printedHold) bool { return p.text == hold.Text })
 	switch {
 	case i < 0:
-		write(toLab(body{"type": "warning", "text": "is blocked: " + hold}))
-		watch.printed = append(watch.printed, printedHold{text: hold, at: now})
+		warn(heldLock, hold.after("is blocked: "), noSubject)
+		watch.printed = append(watch.printed, printedHold{text: hold.Text, at: now})
 	case now-watch.printed[i].at >= reminderInterval:
 		watch.printed[i].at = now
 	default:
@@ -137,11 +138,15 @@ func (s *server) warnOfHold(hold string) {
 
 // exitDeadlocked lists the places at which the student's goroutines wait, and ends the process. The
 // facts become the reason.
-func exitDeadlocked(facts []string) {
+func exitDeadlocked(facts []fact) {
 	for _, place := range waitingPlaces() {
 		fmt.Fprintln(os.Stderr, "a goroutine waits at", place)
 	}
-	exitWithFinding("has a deadlock: " + strings.Join(facts, "; "))
+	var texts []string
+	for _, f := range facts {
+		texts = append(texts, f.Text)
+	}
+	exitWithFinding("has a deadlock: " + strings.Join(texts, "; "))
 }
 
 // waitingPlaces returns the distinct places of the student's goroutines, sorted.

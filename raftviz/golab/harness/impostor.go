@@ -5,14 +5,11 @@
 
 package main
 
-import "fmt"
-
 // An impostorWatch compares the terms of a server's AppendEntries with the term that it has led.
 type impostorWatch struct {
-	ledTerm   int       // the latest term in which GetState has called the server the leader
-	term      int       // of the suspect request
-	stack     []uintptr // of its Call; nil if no request is suspect
-	hasWarned bool
+	ledTerm int       // the latest term in which GetState has called the server the leader
+	term    int       // of the suspect request
+	stack   []uintptr // of its Call; nil if no request is suspect
 }
 
 var impostor impostorWatch
@@ -26,7 +23,7 @@ func (w *impostorWatch) noteCall(request *packet) {
 	}
 }
 
-// check warns, once, if the sender of the suspect request is a follower of that term. Call it when
+// check warns if the sender of the suspect request is a follower of that term. Call it when
 // GetState has returned. A candidate is excused: it may have won, and be about to change its role.
 func (w *impostorWatch) check(observed *witness) {
 	stack := w.stack
@@ -34,11 +31,9 @@ func (w *impostorWatch) check(observed *witness) {
 	if observed.isLeader {
 		w.ledTerm = observed.term
 	}
-	if stack == nil || w.hasWarned || observed.term != w.term || observed.role() != "follower" {
+	if stack == nil || observed.term != w.term || observed.role() != "follower" {
 		return
 	}
-	w.hasWarned = true
-	text := fmt.Sprintf("sends AppendEntries as a follower, in a term that it does not lead, at %s: "+
-		"check the role and build the arguments under one Lock", describeStack(stack, callFrames))
-	write(toLab(body{"type": "warning", "text": text}))
+	act := factf("sends AppendEntries as a follower, in a term that it does not lead, at %s", describeCall(stack))
+	warn(followerAppends, act, aboutTerm(w.term))
 }

@@ -14,7 +14,14 @@ import (
 type clientEnd = labrpc.ClientEnd
 
 const (
-	sourceDir = "$source"
+	sourceDir  = "$source"
+	raftDir    = "$raft_folder"
+	harnessDir = "$harness_folder"
+	// Whether a method belongs to a part that the student has not begun. It is then never called.
+	isStartStub    = "$is_start_stub" == "True"
+	isSnapshotStub = "$is_snapshot_stub" == "True"
+	// Whether the harness sees each Decode of the course's labgob.
+	hasLabgob = "$labgob" != "encoding/gob"
 	// Whether the course's tester calls CondInstallSnapshot, and whether it rejects a repeated index.
 	testerCallsCondInstall = "$asks_to_install" == "True"
 	testerRejectsRepeats   = "$rejects_repeats" == "True"

@@ -99,10 +99,20 @@ func (n *node) checkOverdue(request *packet) {
 	}
 	if request.Overdue == n.service.state.Index+1 && callWatch.fatal == "" {
 		callWatch.fatal = fmt.Sprintf(
-			"does not apply a committed entry: it has had entry %d for %v as a follower; is "+
-				"leaderCommit sent, does a follower raise commitIndex, and does it wake its applier?",
-			request.Overdue, maxLag)
+			"does not apply a committed entry: it has had entry %d for %v as a follower%s",
+			request.Overdue, maxLag, clues.describeCommit().after("; "))
 	}
+}
+
+// describeCommit describes the latest change of commitIndex, if the study has confirmed that variable.
+func (c *clueFinder) describeCommit() fact {
+	if c == nil || !c.isCommitConfirmed || c.commit == nil {
+		return fact{}
+	}
+	if !c.commit.hasChanged() {
+		return factf("%s is still %d", c.commit.asFact(), c.commit.value)
+	}
+	return c.commit.describeChange()
 }
 
 // An entryRange describes the entries of a request.

@@ -76,8 +76,8 @@ func (r *reporter) writeLines(log raftLog, commit, snapshotIndex int) {
 // because a map would draw from the numbers that order the student's maps.
 func writeLine(act string, index int, stack []uintptr) {
 	const format = `{"dest":"lab","body":{"type":"source","act":%q,"index":%d,"line":%s}}` + "\n"
-	if line := describeAct(stack); line != "" {
-		quoted, _ := json.Marshal(line)
+	if place := describeAct(stack); place.isKnown() {
+		quoted, _ := json.Marshal(place.Text)
 		fmt.Fprintf(stdout, format, act, index, quoted)
 	}
 }
@@ -91,9 +91,9 @@ func (c *clueFinder) commitStack(index int) []uintptr {
 	return c.commit.stack
 }
 
-// describeAct returns the place of an act, or "". It starts at the caller of a function such as
+// describeAct returns the place of an act, if any. It starts at the caller of a function such as
 // persist, because raftviz groups failures by the first line that they name.
-func describeAct(stack []uintptr) string {
+func describeAct(stack []uintptr) fact {
 	frames := placeFrames(stack)
 	start := 0
 	for i := 1; i < len(frames); i++ {
@@ -101,7 +101,7 @@ func describeAct(stack []uintptr) string {
 			start = i
 		}
 	}
-	return describeFrames(frames[start:], shownCallers)
+	return placeOf(frames[start:], shownCallers)
 }
 
 // isCommonHelper reports whether a frame is of a function in which unrelated acts are noticed alike.

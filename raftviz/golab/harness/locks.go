@@ -6,7 +6,6 @@
 package main
 
 import (
-	"fmt"
 	"regexp"
 	"runtime"
 	"slices"
@@ -180,29 +179,32 @@ func (c claim) isInCycle() bool {
 }
 
 // describeHold says where a lock was taken, and what its holder, a goroutine of this node, does now.
-func (n *node) describeHold(c claim) string {
-	taken := describeStack(c.stack(), lockFrames)
+func (n *node) describeHold(c claim) fact {
+	isWrapper := func(frame runtime.Frame) bool { return isLockingName(shortName(frame.Function)) }
+	taken := placeOutside(studentFrames(c.stack()), lockFrames, isWrapper).after("a goroutine took a lock at ")
+	if !taken.isKnown() {
+		taken = factf("a goroutine took a lock")
+	}
 	if c.goroutine.HasEnded() {
-		return fmt.Sprintf("a goroutine took a lock at %s, and has ended without unlocking", taken)
+		return factf("%s, and has ended without unlocking", taken)
 	}
-	text := "a goroutine took a lock at " + taken
 	if function := c.returnedFunction(); function != "" {
-		text += fmt.Sprintf(", returned from %s without unlocking", function)
+		taken = factf("%s, returned from %s without unlocking", taken, function)
 	}
-	place := describeStack(stackOf(c.goroutine), lockFrames)
+	place := placeOutside(studentFrames(stackOf(c.goroutine)), lockFrames, isWrapper)
 	switch awaited := awaitedLock(c.goroutine); {
-	case place == "":
-		return text + ", and has left Raft's code"
+	case !place.isKnown():
+		return factf("%s, and has left Raft's code", taken)
 	case awaited == c.lock:
-		return text + ", and locks it again at " + place
+		return factf("%s, and locks it again at %s", taken, place)
 	case awaited != nil:
-		return text + ", and holds it while it waits for another lock at " + place
+		return factf("%s, and holds it while it waits for another lock at %s", taken, place)
 	case isCalling(c.goroutine):
-		return text + ", and holds it across a Call at " + place
+		return factf("%s, and holds it across a Call at %s", taken, place)
 	case n.isApplying(c.goroutine):
-		return text + ", and holds it across a blocked send on applyCh at " + place
+		return factf("%s, and holds it across a blocked send on applyCh at %s", taken, place)
 	}
-	return text + ", and holds it while it waits at " + place
+	return factf("%s, and holds it while it waits at %s", taken, place)
 }
 
 // isCalling reports whether a goroutine waits for the reply to a Call.

@@ -26,14 +26,9 @@ import (
 // heapLimitBytes forces a collection in a busy loop, which never reaches the end of its turn.
 const heapLimitBytes = 512 << 20
 
-// advice is what the lab appends to its report of a violation, by the name of the property.
-var advice = map[string]string{
-	"Stable Storage":       "call persist() after each change of currentTerm, votedFor or the log, before the RPC is sent or answered; Make must end with what readPersist() decodes, in the same order",
-	"One Vote a Term":      "reset votedFor only when currentTerm rises, and persist() it before RequestVote replies",
-	"State Machine Safety": "send only committed entries on applyCh, and only the snapshot that Snapshot() got for that index",
-	"Majority of Copies":   "count more than len(peers)/2, set matchIndex from the request that was answered, and truncate only at a conflict",
-	"Majority of Votes":    "count more than len(peers)/2; after Call returns, check that currentTerm and the role are still those of the request",
-	"Log Matching":         "delete all entries after a conflict, also in InstallSnapshot; build AppendEntries under the lock that checks the role",
+// advice replaces the lab's own, which speaks of a data directory. It states the rule, and no cause.
+var advice = body{
+	stableStorage: "persist() must save currentTerm, votedFor and the log before an RPC is sent or answered, and Make must restore them",
 }
 
 // A body is the JSON object inside a message. Its "type" determines the other keys.
@@ -46,7 +41,7 @@ type message struct {
 	// Only a message for another server has these. OpPositions is correctedOpPositions.
 	Packet      *packet             `json:"rpc,omitempty"`
 	OpPositions map[int]logPosition `json:"origins,omitempty"`
-	LogShift    string              `json:"shift,omitempty"` // see logWatch.origin
+	LogShift    *shiftOrigin        `json:"shift,omitempty"` // see logWatch.origin
 }
 
 // toLab addresses a message to the lab: raftviz itself, which runs and checks the servers.
@@ -57,7 +52,7 @@ type input struct {
 	Src         string
 	Packet      *packet             `json:"rpc"`
 	OpPositions map[int]logPosition `json:"origins"`
-	LogShift    string              `json:"shift"`
+	LogShift    *shiftOrigin        `json:"shift"`
 }
 
 // An inputBody has the fields of all types of input. Those of other types are zero.
@@ -96,7 +91,7 @@ func main() {
 	runtime.RaftvizBeforeLock = beforeLock
 	runtime.RaftvizAfterLock = afterLock
 	runtime.RaftvizOnUnlock = noticeChangesOnUnlock(onUnlock)
-	runtime.RaftvizOnPanic = func(value any) { onPanic(withClue(value)) }
+	runtime.RaftvizOnPanic = onPanic
 	runtime.RaftvizWatchCPU()
 	debug.SetGCPercent(-1) // a collection reorders goroutines, so it must wait for the end of a turn
 	debug.SetMemoryLimit(heapLimitBytes)
@@ -111,7 +106,7 @@ func main() {
 	}
 	s := newServer(init)
 	// Declare that the server runs only on the lab's ticks (lockstep), and can imitate preemption
-	// (stalls). advice has a hint for the student about each property that may be violated.
+	// (stalls). advice ends a verdict that has no clue.
 	write(message{Dest: first.Src, Body: body{
 		"type": "init_ok", "in_reply_to": init.ID, "lockstep": true, "stalls": true, "advice": advice,
 	}})

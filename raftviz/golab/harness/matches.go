@@ -4,70 +4,85 @@
 
 package main
 
-import (
-	"fmt"
-	"slices"
-)
+import "slices"
 
 // A matchDoubt is the result of examining one value of a peer's matchIndex.
 type matchDoubt struct {
 	value, term int
-	text        string // "" if nothing speaks against the value
+	reason      fact // none if nothing speaks against the value
 }
 
-// explainCommit describes a doubtful matchIndex on which the leader's new commitIndex rests. It
-// returns "" if there is none, or if commitIndex has not risen since the last call.
-func (c *clueFinder) explainCommit() (clue string) {
+// updateCommitClue names a doubtful matchIndex on which the leader's latest commit rests. Without the
+// variable commitIndex, any doubtful matchIndex of the term counts.
+func (c *clueFinder) updateCommitClue() {
 	committed := 0
-	hasRisen := true // for all that is known without the variable
 	if c.commit != nil {
 		committed = c.commit.value
-		hasRisen = committed > c.examinedCommit
-		c.examinedCommit = committed
 	}
-	if !c.node.observed.isLeader || c.term == nil {
-		return ""
+	isNewCommit := c.commit == nil || committed > c.examinedCommit
+	c.examinedCommit = committed
+	var reason fact
+	if c.node.observed.isLeader && c.term != nil {
+		c.examineMatches()
+		reason = c.doubtAtOrAbove(committed)
 	}
+	if !isNewCommit {
+		return
+	}
+	about := aboutTerm(c.node.observed.term)
+	if c.isCommitConfirmed && c.commit != nil {
+		about.Index = committed
+	}
+	c.current.Commit = c.clueOf(reason, about)
+}
+
+// examineMatches examines each matchIndex that is new, because later replies say nothing about it.
+func (c *clueFinder) examineMatches() {
 	for peer, match := range c.match {
-		// Examine each value when it is new, because later replies say nothing about it.
 		doubt := &c.matchDoubts[peer]
 		if doubt.value != match.value || doubt.term != c.term.value {
 			*doubt = matchDoubt{match.value, c.term.value, c.explainMatch(peer, match)}
 		}
-		if clue == "" && hasRisen && match.value >= committed {
-			clue = doubt.text
-		}
 	}
-	return clue
 }
 
-// explainMatch describes a leader's matchIndex that no reply of its term supports, or returns "".
-func (c *clueFinder) explainMatch(peer int, match *variable) string {
+// doubtAtOrAbove returns what speaks against a matchIndex that counts as a copy of an index.
+func (c *clueFinder) doubtAtOrAbove(index int) fact {
+	for _, doubt := range c.matchDoubts {
+		if doubt.value >= index && doubt.reason.isKnown() {
+			return doubt.reason
+		}
+	}
+	return fact{}
+}
+
+// explainMatch describes a leader's matchIndex that no reply of its term supports.
+func (c *clueFinder) explainMatch(peer int, match *variable) fact {
 	if peer == c.node.me || match.value <= max(match.previous, c.storage.snapshotIndex) {
-		return ""
+		return fact{}
 	}
 	if match.changedInTerm < c.term.value {
-		return fmt.Sprintf("%s is still %d from term %d; a new leader must reset it", match.name, match.value, match.changedInTerm)
+		return factf("%s is still %d from term %d; a new leader must reset it", match.asFact(), match.value, match.changedInTerm)
 	}
-	if doubt := c.doubtMatch(peer, match); doubt != "" {
-		return match.describeChange() + ", " + doubt
+	if doubt := c.doubtMatch(peer, match); doubt.isKnown() {
+		return factf("%s, %s", match.describeChange(), doubt)
 	}
-	return ""
+	return fact{}
 }
 
 // doubtMatch says why the latest reply to the goroutine that raised a matchIndex does not support the
-// new value. It returns "" if it does, or if that goroutine has had no reply from the peer.
-func (c *clueFinder) doubtMatch(peer int, match *variable) string {
+// new value. It returns no fact if it does, or if that goroutine has had no reply from the peer.
+func (c *clueFinder) doubtMatch(peer int, match *variable) fact {
 	i := slices.IndexFunc(c.answered, func(r sentRequest) bool { return r.caller == match.changedBy && r.packet.to == peer })
 	if i < 0 {
-		return ""
+		return fact{}
 	}
 	request := c.answered[i].packet
 	if 0 < request.Term && request.Term < match.changedInTerm {
-		return fmt.Sprintf("on the reply to a request of the earlier term %d", request.Term)
+		return factf("on the reply to a request of the earlier term %d", request.Term)
 	}
 	if entries := request.entries; entries.isKnown && entries.last < match.value {
-		return fmt.Sprintf("on the reply to a request whose entries ended at %d", entries.last)
+		return factf("on the reply to a request whose entries ended at %d", entries.last)
 	}
-	return ""
+	return fact{}
 }

@@ -101,15 +101,30 @@ func (n *node) start(peers []*clientEnd) {
 	}
 	go func() {
 		n.receiver = runtime.RaftvizCurrent()
+		runtime.RaftvizWatchSends(n.applyCh.UnsafePointer())
 		n.service.receive(n.applyCh)
 	}()
 	go func() {
-		n.rf = reflect.ValueOf(makeRaft).Call(arguments)[0].Interface().(raftPeer)
+		n.rf = callMake(arguments)
 		if n.onMade != nil {
 			n.onMade(len(peers))
 		}
 		close(n.makeReturned)
 	}()
+}
+
+// callMake returns the student's new Raft, and ends the process if Make is not the skeleton's.
+func callMake(arguments []reflect.Value) raftPeer {
+	function := reflect.ValueOf(makeRaft)
+	if function.Type().NumIn() != len(arguments) || function.Type().NumOut() == 0 {
+		exit("Make must keep the skeleton's signature, but is a %v", function.Type())
+	}
+	made := function.Call(arguments)[0].Interface()
+	rf, isPeer := made.(raftPeer)
+	if !isPeer {
+		exit("Make returned %T, which lacks the skeleton's Start or GetState", made)
+	}
+	return rf
 }
 
 // disk returns what Raft has persisted so far.

@@ -70,7 +70,10 @@ var (
 // call replaces ClientEnd.Call. It sends a request to a method such as "Raft.RequestVote", blocks
 // until the reply has arrived or the call times out, and reports whether it has filled in reply.
 func call(end *clientEnd, method string, args, reply any) bool {
-	r := routes[end]
+	r, isPeer := routes[end]
+	if !isPeer {
+		exit("the ClientEnd of the Call at %s is none of the peers that Make got", describeCallers(callFrames))
+	}
 	n := r.from
 	n.lastCallID++
 	handler := method[strings.LastIndex(method, ".")+1:]

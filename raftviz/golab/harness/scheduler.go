@@ -137,17 +137,14 @@ func unstalledSince(instant time.Duration) time.Duration {
 
 // delayBeforeLock precedes every Lock and RLock. If the student's code is the caller, it
 // makes a busy loop sleep so that simulated time can pass, and may stall the goroutine as if it
-// were preempted. It never delays the observer, the harness's goroutine that calls GetState.
+// were preempted. It never delays the harness's main goroutine, or the observer that calls GetState.
 func delayBeforeLock() {
 	locksThisInstant++
 	shortSleeps.locate()
 	isBusyLoop := locksThisInstant > busyLoopLocks
 	mayStall := now < stallPeriod.until
-	if !(isBusyLoop || mayStall) || runtime.RaftvizIsObserver() {
-		return
-	}
-	const callerOfLock = 3 // after this function, beforeLock and Lock
-	if _, file, _, _ := runtime.Caller(callerOfLock); !isStudentFile(file) {
+	isHarness := runtime.RaftvizIsObserver() || runtime.RaftvizCurrent().IsMain()
+	if !(isBusyLoop || mayStall) || isHarness || !isStudentFrame(callerOfLock()) {
 		return
 	}
 	if isBusyLoop {
@@ -156,6 +153,14 @@ func delayBeforeLock() {
 	} else if stallPeriod.isSafe() && stallPeriod.random.Float64() < stallProbability {
 		stall()
 	}
+}
+
+// callerOfLock returns the frame that calls Lock or RLock. Only delayBeforeLock may call it.
+func callerOfLock() runtime.Frame {
+	const skipped = 5 // Callers, this function, delayBeforeLock, beforeLock and Lock
+	var stack [1]uintptr
+	frame, _ := runtime.CallersFrames(stack[:runtime.Callers(skipped, stack[:])]).Next()
+	return frame
 }
 
 // stall imitates a preemption. It blocks the calling goroutine for a random part of what remains of

@@ -32,7 +32,9 @@ type savedState struct {
 	Vote        serverInTerm        // the latest vote that the server was seen to grant
 	OpPositions map[int]logPosition `json:"Origins"` // a copy of correctedOpPositions
 	Storage     storageRecord
-	LogShift    string // see logWatch.origin
+	LogShift    *shiftOrigin
+	Terms       termRecord
+	Clues       clueSet // those that the lab has
 }
 
 // A server connects one node to the lab.
@@ -69,6 +71,8 @@ func newServer(init inputBody) *server {
 	advanceTime(duration(init.Now)) // a new process starts at time 0
 	me := slices.Index(s.nodeIDs, init.Me)
 	s.node = newNode(me, len(s.nodeIDs), s.saved.Disk, init.SnapshotEvery)
+	s.node.observed.latestVoteTerm = s.saved.Vote.Term
+	s.node.service.hasPartD = s.studyFindings.Compacts || len(s.saved.Disk.Snapshot) > 0
 	watchForClues(s.node, s.studyFindings, s.saved)
 	return s
 }
@@ -151,7 +155,10 @@ func (s *server) publish() {
 	packets := n.takeOutbox(isObserved)
 	persisted := n.disk()
 	clues.recordSent(packets)
-	s.pendingOutput = append(s.pendingOutput, clues.takeMessages()...)
+	clues.update()
+	clues.storage.warnOfLoss()
+	clueMessages := clues.takeMessages()
+	s.pendingOutput = append(s.pendingOutput, clueMessages...)
 	if isObserved {
 		s.needsReport = false
 		s.lastReportAt = now
@@ -160,7 +167,9 @@ func (s *server) publish() {
 	} else {
 		s.reportBlocked(hasOutput)
 	}
-	s.save(persisted)
+	if len(clueMessages) > 0 || s.differsFromSaved(persisted) {
+		s.save(persisted)
+	}
 	s.writeOutput(packets)
 }
 
@@ -175,23 +184,32 @@ func (s *server) reportBlocked(hasOutput bool) {
 	}
 	if now-s.node.getStateCalledAt >= deadlockTime {
 		symptom := "GetState() has not returned for " + deadlockTime.String()
-		exitDeadlocked(append([]string{symptom}, s.describeObstacles()...))
+		exitDeadlocked(append([]fact{{Text: symptom}}, s.describeObstacles()...))
 	}
 }
 
-// save writes what must survive a restart to the server's file, if the Persister's contents, the
-// last vote that the harness saw or a persistent variable have changed.
+// differsFromSaved reports whether the Persister's contents, the term, the last vote that the
+// harness saw or a persistent variable have changed since the last save.
+func (s *server) differsFromSaved(persisted disk) bool {
+	hasSameValues := slices.EqualFunc(clues.persistent, s.saved.Storage.Values, (*variable).isRecordedAs)
+	hasSameRecords := s.lastVote == s.saved.Vote && clues.terms == s.saved.Terms
+	return !(persisted.equals(s.saved.Disk) && hasSameRecords && hasSameValues)
+}
+
+// save writes what must survive a restart to the server's file.
 func (s *server) save(persisted disk) {
-	storage := clues.storage.record(clues.persistent)
-	hasSameValues := slices.Equal(storage.Values, s.saved.Storage.Values)
-	if persisted.equals(s.saved.Disk) && s.lastVote == s.saved.Vote && hasSameValues {
-		return
+	s.saved = savedState{
+		Disk:        persisted,
+		Vote:        s.lastVote,
+		OpPositions: correctedOpPositions,
+		Storage:     clues.storage.record(clues.persistent),
+		LogShift:    clues.log.origin(),
+		Terms:       clues.terms,
+		Clues:       clues.offered,
 	}
-	s.saved = savedState{Disk: persisted, Vote: s.lastVote, OpPositions: correctedOpPositions, Storage: storage}
-	s.saved.LogShift = clues.log.origin()
 	data, _ := json.Marshal(s.saved)
 	if err := os.WriteFile(s.savePath, data, 0o600); err != nil {
-		exit("cannot save the Persister: %v", err)
+		exitByOurFault("cannot save the Persister: %v", err)
 	}
 }
 

@@ -20,8 +20,6 @@ const (
 	casMismatch = 22 // a cas found a value that it did not expect
 )
 
-const orderOfIndexes = "Order of Indexes"
-
 // snapshotFields are the fields of ApplyMsg that carry a snapshot, since the skeleton of 2021.
 var snapshotFields = []string{"SnapshotValid", "Snapshot", "SnapshotIndex", "SnapshotTerm"}
 
@@ -96,21 +94,29 @@ type clientRequest struct {
 	index  int // what Start returned, or 0 until it has
 }
 
+// An installation is the replacement of the service's state by a snapshot from applyCh.
+type installation struct {
+	index         int // the snapshot's last
+	replacedIndex int // the last that the service had applied
+}
+
 // A service is the replicated state machine on top of one node's Raft.
 type service struct {
-	node              *node
-	snapshotEvery     int // the number of entries between two snapshots, or 0 for none
-	state             kvState
-	lastSnapshotIndex int        // the index of the last snapshot that this process took or installed
-	lastAppliedOp     Op         // the last applied command, or the zero Op if it was not the service's
-	hasApplied        bool       // whether this process has executed a command
-	hasExplainedApply bool       // whether it has offered a clue about one; later ones are consequences
-	lastInstall       string     // describes the latest ApplyMsg if that was a snapshot
-	startedAt         map[Op]int // the index that Start returned, for each command that is not applied yet
-	unanswered        []*clientRequest
-	startCount        int       // the number of calls of Start so far
-	startsInProgress  int       // the number of calls of Start in progress
-	pendingOutput     []message // for the clients and the lab
+	node                     *node
+	snapshotEvery            int // the number of entries between two snapshots, or 0 for none
+	state                    kvState
+	lastSnapshotIndex        int           // the index of the last snapshot that this process took or installed
+	lastAppliedOp            Op            // the last applied command, or the zero Op if it was not the service's
+	hasApplied               bool          // whether this process has executed a command
+	hasPartD                 bool          // whether Raft has been seen to save or send a snapshot
+	hasViolated              bool          // whether it has reported a violation; later ones are consequences
+	lastInstall              *installation // nil unless the latest command or snapshot was a snapshot
+	latestSend, previousSend send          // of the last two commands or snapshots
+	startedAt                map[Op]int    // the index that Start returned, for each command that is not applied yet
+	unanswered               []*clientRequest
+	startCount               int       // the number of calls of Start so far
+	startsInProgress         int       // the number of calls of Start in progress
+	pendingOutput            []message // for the clients and the lab
 }
 
 // submit passes an operation to Start. The client is answered at once only if this is no leader. If
@@ -120,6 +126,10 @@ func (s *service) submit(client string, op Op) {
 	<-s.node.makeReturned
 	r := &clientRequest{client: client, id: op.ID}
 	s.unanswered = append(s.unanswered, r)
+	if isStartStub {
+		s.answer(r, errorReply(notLeader))
+		return
+	}
 	s.startCount++
 	s.startsInProgress++
 	index, term, isLeader := s.node.rf.Start(op)
@@ -140,16 +150,20 @@ func (s *service) submit(client string, op Op) {
 func (s *service) checkStart(index int, op Op) {
 	promised, wasStartedHere := s.startedAt[op]
 	delete(s.startedAt, op)
-	if !wasStartedHere || promised == index {
+	if !wasStartedHere || promised == index || clues == nil {
 		return
 	}
-	tip := "Start() must return the index that the command will have on applyCh"
-	if s.lastSnapshotIndex > 0 {
-		tip += fmt.Sprintf(", counting the entries in the snapshot, which ends at %d", s.lastSnapshotIndex)
+	act := factf("returned index %d from Start() for %v, but sends it on applyCh at index %d%s",
+		promised, op, index, s.latestSend.place().after(", at "))
+	s.reportViolation(orderOfIndexes, index, act, s.explainStart(promised, index, op))
+}
+
+// explainStart says why Start has promised another index for a command than applyCh has.
+func (s *service) explainStart(promised, index int, op Op) fact {
+	if s.lastSnapshotIndex > 0 && max(index-promised, promised-index) == s.lastSnapshotIndex {
+		return factf("the two differ by the %d entries in the snapshot", s.lastSnapshotIndex)
 	}
-	s.advise(orderOfIndexes, tip)
-	s.reportViolation(orderOfIndexes,
-		"returned index %d from Start() for %v, but sends it on applyCh at index %d", promised, op, index)
+	return clues.explainMisplaced(index, op)
 }
 
 // indexFromStart returns the index that Start gave a command. It returns 0 if that is unknown, as it
@@ -164,15 +178,16 @@ func (s *service) indexFromStart(op Op) int {
 }
 
 // isAsRestarted reports whether the service has taken neither a command nor a snapshot from applyCh.
-func (s *service) isAsRestarted() bool { return !s.hasApplied && s.lastInstall == "" }
+func (s *service) isAsRestarted() bool { return !s.hasApplied && s.lastInstall == nil }
 
 // reportDisorder reports a command on applyCh whose index is not the next one, with what preceded it.
-func (s *service) reportDisorder(index int) {
-	if clues != nil {
-		s.advise(orderOfIndexes, clues.explainDisorder())
+func (s *service) reportDisorder(index int, op Op) {
+	if clues == nil || s.hasViolated {
+		return
 	}
-	s.reportViolation(orderOfIndexes,
-		"sends CommandIndex %d on applyCh, but the service expects %d", index, s.state.Index+1)
+	act := factf("sends CommandIndex %d on applyCh%s, but the service expects %d",
+		index, s.latestSend.place().after(" at "), s.state.Index+1)
+	s.reportViolation(orderOfIndexes, index, act, clues.explainDisorder(index, op))
 }
 
 // receive handles each ApplyMsg, until Raft closes applyCh.
@@ -185,13 +200,18 @@ func (s *service) receive(applyCh reflect.Value) {
 		if isTrue(valueAt(m, "SnapshotValid")) && s.takesSnapshots() {
 			index, _ := asInt(valueAt(m, "SnapshotIndex"))
 			term, _ := asInt(valueAt(m, "SnapshotTerm"))
+			s.recordSend()
 			s.install(index, term, valueAt(m, "Snapshot").Bytes())
 		} else if index, isCommand := commandIndex(m); isCommand {
 			op, _ := valueAt(m, "Command").Interface().(Op)
+			s.recordSend()
 			s.apply(index, op)
 		}
 	}
 }
+
+// recordSend remembers who has sent the ApplyMsg that has just been received.
+func (s *service) recordSend() { s.previousSend, s.latestSend = s.latestSend, latestSend() }
 
 // commandIndex returns the index in an ApplyMsg, and whether the message carries a command. The
 // skeleton of COS 418 has the fields Index and UseSnapshot instead of CommandIndex and CommandValid.
@@ -203,75 +223,74 @@ func commandIndex(m reflect.Value) (index int, isCommand bool) {
 	return index, exists && !isTrue(valueAt(m, "UseSnapshot"))
 }
 
-// takesSnapshots reports whether snapshots are wanted, and ApplyMsg has the course's fields for
-// them. In the course of 2020, each student invents an interface.
+// takesSnapshots reports whether snapshots are wanted and begun, and ApplyMsg has the course's
+// fields for them. In the course of 2020, each student invents an interface.
 func (s *service) takesSnapshots() bool {
 	isMissing := func(name string) bool {
 		_, exists := applyMsgType.FieldByName(name)
 		return !exists
 	}
-	return s.snapshotEvery > 0 && !slices.ContainsFunc(snapshotFields, isMissing)
+	return s.snapshotEvery > 0 && !isSnapshotStub && !slices.ContainsFunc(snapshotFields, isMissing)
 }
 
 // install replaces the state by a snapshot from applyCh, unless CondInstallSnapshot declines it.
-// It reports a violation if the data is not the service's snapshot at that index.
 func (s *service) install(index, term int, data []byte) {
 	<-s.node.makeReturned
 	rf, asks := s.node.rf.(interface{ CondInstallSnapshot(_, _ int, _ []byte) bool })
 	if asks && testerCallsCondInstall && !rf.CondInstallSnapshot(term, index, data) {
 		return
 	}
-	state, ok := decodeSnapshot(data)
-	if !ok || state.Index != index {
-		if clue := clues.explainSnapshot(); clue != "" {
-			s.advise(stateMachineSafety, clue)
-		}
+	if clues != nil {
+		s.checkSnapshot(index, data)
 	}
-	if !ok {
-		s.reportViolation(stateMachineSafety,
-			"sends %d bytes on applyCh as the snapshot at index %d, "+
-				"which no service has given to Snapshot()", len(data), index)
-	} else if state.Index != index {
-		s.reportViolation(stateMachineSafety,
-			"sends a snapshot on applyCh with SnapshotIndex %d, "+
-				"but its data is that of index %d", index, state.Index)
-	} else if index < s.state.Index && clues != nil {
-		warning := body{"type": "warning", "text": clues.describeRollback(index)}
-		s.pendingOutput = append(s.pendingOutput, toLab(warning))
-	}
-	s.lastInstall = fmt.Sprintf("just before, it sent the snapshot of index %d when the service was at index %d", index, s.state.Index)
+	state, _ := decodeSnapshot(data)
+	s.hasPartD = true
+	s.lastInstall = &installation{index, s.state.Index}
 	s.state = state
 	s.lastSnapshotIndex = state.Index
 	s.lastAppliedOp = Op{}
+}
+
+// checkSnapshot reports a violation if the data is not the service's snapshot at an index, and warns
+// if it is an old one.
+func (s *service) checkSnapshot(index int, data []byte) {
+	state, ok := decodeSnapshot(data)
+	place := s.latestSend.place().after(" at ")
+	var act fact
+	switch {
+	case !ok:
+		act = factf("sends %d bytes on applyCh%s as the snapshot at index %d, which no service has given to Snapshot()",
+			len(data), place, index)
+	case state.Index != index:
+		act = factf("sends a snapshot on applyCh%s with SnapshotIndex %d, but its data is that of index %d",
+			place, index, state.Index)
+	case index < s.state.Index:
+		clues.warnOfRollback(index)
+	}
+	if act.isKnown() {
+		s.reportViolation(stateMachineSafety, index, act, clues.explainSnapshot(index, data))
+	}
 }
 
 // apply handles a command from applyCh. It checks the order of indexes, tells raftviz, and executes
 // the command unless its index is a repetition. It then answers the waiting clients, and takes a
 // snapshot if one is due.
 func (s *service) apply(index int, op Op) {
-	// The course tolerates a repeated index, except in the snapshot tests of some years.
 	expected := s.state.Index + 1
-	isRepeated := index < expected
-	if index > expected || (isRepeated && testerRejectsRepeats && s.takesSnapshots()) {
-		s.reportDisorder(index)
+	if index > expected {
+		s.reportDisorder(index, op)
 		return
 	}
-	if clue := clues.explainApply(index, op); clue != "" && !s.hasExplainedApply {
-		s.hasExplainedApply = true
-		s.advise(stateMachineSafety, clue)
-	}
-	text := "a command of Raft's own"
-	if op.ID != 0 { // the service submitted it
-		text = op.String()
-	}
-	applied := body{"type": "applied", "index": index, "op": text}
-	s.pendingOutput = append(s.pendingOutput, toLab(applied))
-	if isRepeated {
+	s.reportApplied(index, op)
+	if index < expected {
+		if s.rejectsRepeats() {
+			s.reportDisorder(index, op)
+		}
 		return
 	}
 	s.checkStart(index, op)
 	s.hasApplied = true
-	s.lastInstall = ""
+	s.lastInstall = nil
 	result := s.state.execute(op)
 	_, term := op.positionFromStart()
 	s.state.Index = index
@@ -282,6 +301,26 @@ func (s *service) apply(index int, op Op) {
 	if index >= s.lastSnapshotIndex+s.snapshotEvery && term > 0 && s.takesSnapshots() {
 		s.snapshot()
 	}
+}
+
+// rejectsRepeats reports whether a repeated index is a violation. The course tolerates one, except in
+// the tests of part D in some years.
+func (s *service) rejectsRepeats() bool {
+	return testerRejectsRepeats && s.takesSnapshots() && s.hasPartD
+}
+
+// reportApplied tells raftviz of a command on applyCh, which compares it with those of all servers.
+func (s *service) reportApplied(index int, op Op) {
+	if index < 0 {
+		return // the lab accepts no such index
+	}
+	clues.examineApply(index, op)
+	text := "a command of Raft's own"
+	if op.ID != 0 { // the service submitted it
+		text = op.String()
+	}
+	applied := body{"type": "applied", "index": index, "op": text}
+	s.pendingOutput = append(s.pendingOutput, toLab(applied))
 }
 
 // answerWaiting answers the requests that are decided now that op has been applied at an index.
@@ -330,14 +369,17 @@ func (s *service) answer(r *clientRequest, reply body) {
 	s.pendingOutput = append(s.pendingOutput, message{Dest: r.client, Body: reply})
 }
 
-// advise gives raftviz the sentence with which the verdict on a property ends.
-func (s *service) advise(property, text string) {
-	s.pendingOutput = append(s.pendingOutput, adviceMessage(property, text))
-}
-
-// reportViolation tells raftviz that the server has violated a safety property, and how.
-func (s *service) reportViolation(property, format string, values ...any) {
-	text := fmt.Sprintf(format, values...)
-	violation := body{"type": "violation", "property": property, "text": text}
-	s.pendingOutput = append(s.pendingOutput, toLab(violation))
+// reportViolation tells raftviz of the first act by which the server violates a safety property at
+// an index, and of its cause if that is known.
+func (s *service) reportViolation(property string, index int, act, cause fact) {
+	if s.hasViolated {
+		return
+	}
+	s.hasViolated = true
+	about := aboutIndex(index)
+	if cause.isKnown() {
+		s.pendingOutput = append(s.pendingOutput, clue{cause, about}.messageFor(property))
+	}
+	violation := body{"type": "violation", "property": property, "text": act.Text}
+	s.pendingOutput = append(s.pendingOutput, messageOf(violation, act.causedBy(cause), about))
 }

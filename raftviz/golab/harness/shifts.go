@@ -36,6 +36,23 @@ type shift struct {
 	isRestart     bool // whether Make returned the log like that
 }
 
+// index returns the index at which the log has the element that is out of place.
+func (s *shift) index() int { return s.after.first + s.position }
+
+// displacement returns how far that element is from the index that Start gave it, or 0 if unknown.
+func (s *shift) displacement() int {
+	if s.startIndex == 0 {
+		return 0
+	}
+	return s.index() - s.startIndex
+}
+
+// A shiftOrigin is a shift in an earlier process or in another server, which entries carry along.
+type shiftOrigin struct {
+	Fact         fact
+	Displacement int
+}
+
 // A logWatch follows the log of one process. It runs inside every Unlock, so only its methods that
 // return text may take a lock.
 type logWatch struct {
@@ -48,9 +65,8 @@ type logWatch struct {
 	deletionStack []uintptr
 	// mustReread is set by a Save, because an entry may have been overwritten in the middle of the log.
 	mustReread bool
-	// inherited describes a shift in an earlier process or in another server, from which this log
-	// may have got its entries. It is "" if none was known before this log's own.
-	inherited string
+	// inherited is a shift elsewhere that was known before this log's own, or nil.
+	inherited *shiftOrigin
 }
 
 // notice reads the log if it seems to have changed, and attributes that to the calling goroutine.
@@ -149,71 +165,78 @@ func (w *logWatch) findMisplaced(r logReading) (position, startIndex int) {
 	return -1, 0
 }
 
-// inherit records the description of a shift elsewhere, unless one is known already.
-func (w *logWatch) inherit(origin string) {
-	if w.shift == nil && w.inherited == "" {
+// inherit records a shift elsewhere, unless one is known already.
+func (w *logWatch) inherit(origin *shiftOrigin) {
+	if w.shift == nil && w.inherited == nil {
 		w.inherited = origin
 	}
 }
 
-// origin describes the earliest known shift with its server's name, for others to inherit.
-func (w *logWatch) origin() string {
-	if w.shift == nil || w.inherited != "" {
-		return w.inherited
+// isInherited reports whether the log is out of place just as an earlier one was, from which it may
+// have got its entries. An empty element that was shifted elsewhere fits any displacement.
+func (w *logWatch) isInherited() bool {
+	if w.inherited == nil {
+		return false
 	}
-	return fmt.Sprintf("in S%d, %s", w.node.me+1, w.explainShift())
+	isTrimmedHere := !w.shift.isRestart && w.shift.after.first != w.shift.before.first
+	fits := w.inherited.Displacement == 0 || w.inherited.Displacement == w.shift.displacement()
+	return fits && !isTrimmedHere
 }
 
-// explainShift says which change has put the log out of place, or returns "".
-func (w *logWatch) explainShift() string {
+// origin returns the earliest known shift with its server's name, for others to inherit, or nil.
+func (w *logWatch) origin() *shiftOrigin {
+	if w.shift == nil || w.isInherited() {
+		return w.inherited
+	}
+	return &shiftOrigin{w.explainShift().after(fmt.Sprintf("in S%d, ", w.node.me+1)), w.shift.displacement()}
+}
+
+// explainShift says which change has put the log out of place, if any has.
+func (w *logWatch) explainShift() fact {
 	s := w.shift
 	if s == nil {
-		return ""
-	} else if w.inherited != "" {
-		return "a log was shifted before; " + w.inherited
+		return fact{}
+	} else if w.isInherited() {
+		return w.inherited.Fact.after("a log was shifted before; ")
 	}
-	log := "rf." + w.layout.Log
-	index := s.after.first + s.position
-	result := fmt.Sprintf("%s has an empty element at index %d", log, index)
+	log := fieldFact(w.layout.Log)
+	result := factf("%s has an empty element at index %d", log, s.index())
 	if s.startIndex != 0 {
-		result = fmt.Sprintf("%s has at index %d the command for which Start() returned %d", log, index, s.startIndex)
+		result = factf("%s has at index %d the command for which Start() returned %d", log, s.index(), s.startIndex)
 	}
 	place := describePlace(s.stack)
 	moved := s.after.first - s.before.first
 	switch {
 	case s.isRestart:
-		return "Make returned a shifted log: " + result + "; are the log and its first index saved and restored together?"
+		return result.after("Make returned a shifted log: ")
 	case moved != 0:
 		trimmed := len(s.before.slots) - len(s.after.slots)
-		return fmt.Sprintf("the log's first index, %s, moved by %d%s, and len(%s) fell by %d, so %s",
-			"rf."+w.layout.Base, moved, place, log, trimmed, result)
+		return factf("the log's first index, %s, moved by %d%s, and len(%s) fell by %d, so %s",
+			fieldFact(w.layout.Base), moved, place, log, trimmed, result)
 	}
-	text := fmt.Sprintf("len(%s) went from %d to %d%s, and then %s", log, len(s.before.slots), len(s.after.slots), place, result)
-	if s.after.first > 1 {
-		text += "; does each position in the slice subtract the snapshot's index?"
-	}
-	return text
+	return factf("len(%s) went from %d to %d%s, and then %s", log, len(s.before.slots), len(s.after.slots), place, result)
 }
 
 // describeArrival says where the log got the element at an index, if that holds op. Otherwise it
-// says where the log has op instead, or returns "".
-func (w *logWatch) describeArrival(index int, op Op) string {
+// says where the log has op instead, if it does.
+func (w *logWatch) describeArrival(index int, op Op) fact {
 	holdsOp := func(entrySlot slot) bool { return entrySlot.op.ID == op.ID }
 	position := slices.IndexFunc(w.reading.slots, holdsOp)
+	log := fieldFact(w.layout.Log)
 	switch {
 	case position < 0 || op.ID == 0:
-		return ""
+		return fact{}
 	case w.reading.first+position != index:
-		return fmt.Sprintf("rf.%s has it at index %d, so the applier reads the wrong element", w.layout.Log, w.reading.first+position)
+		return factf("%s has it at index %d, so the applier reads the wrong element", log.Text, w.reading.first+position)
 	}
-	return fmt.Sprintf("rf.%s got it%s", w.layout.Log, describePlace(w.reading.slots[position].arrival))
+	return factf("%s got it%s", log, describePlace(w.reading.slots[position].arrival))
 }
 
-// describeExtent says which indexes a trimmed log has, or returns "" if it is not trimmed.
-func (w *logWatch) describeExtent() string {
+// describeExtent says which indexes the log has, if it is trimmed.
+func (w *logWatch) describeExtent() fact {
 	if w.reading.first <= 1 {
-		return ""
+		return fact{}
 	}
-	return fmt.Sprintf("a snapshot had trimmed rf.%s to a length of %d, with index %d at position 0",
+	return factf("a snapshot had trimmed rf.%s to a length of %d, with index %d at position 0",
 		w.layout.Log, len(w.reading.slots), w.reading.first)
 }

@@ -6,7 +6,6 @@
 package main
 
 import (
-	"fmt"
 	"runtime"
 	"time"
 )
@@ -14,12 +13,16 @@ import (
 // maxShortSleeps is the number of short sleeps in a row that make a busy loop.
 const maxShortSleeps = 100
 
+// minSightings is how often in a row a place must follow such a sleep. Any goroutine may do so once.
+const minSightings = 5
+
 // A sleepWatch follows the sleeps that are shorter than the overrun of a real one.
 type sleepWatch struct {
 	count     int           // of those in a row; it stays at maxShortSleeps once it gets there
 	length    time.Duration // of the sleep that has just ended; 0 if that was not short
-	warning   string        // "" until the loop has been located
-	hasWarned bool
+	place     fact          // of the first Lock after the latest such sleep
+	sightings int           // the number of such sleeps in a row that this place has followed
+	warning   fact          // none until the loop has been located
 }
 
 var shortSleeps sleepWatch
@@ -42,21 +45,32 @@ func (w *sleepWatch) isBusyLoop(wait time.Duration) bool {
 	return w.count == maxShortSleeps && wait < oversleep
 }
 
-// locate precedes every Lock. The first in the student's code after such a sleep is in the loop.
+// locate precedes every Lock. The one that keeps coming first after such a sleep is in the loop.
 func (w *sleepWatch) locate() {
-	if w.count < maxShortSleeps || w.length == 0 || w.warning != "" || runtime.RaftvizIsObserver() {
+	if w.count < maxShortSleeps || w.length == 0 || w.warning.isKnown() || runtime.RaftvizIsObserver() {
 		return
 	}
-	if place := describeCallers(1); place != "" {
-		w.warning = fmt.Sprintf("sleeps only %v in the loop at %s; does its time.Sleep lack a unit, "+
-			"such as time.Millisecond?", w.length, place)
+	length := w.length
+	w.length = 0 // describing a place may take a lock
+	place := placeOf(studentFrames(currentStack()), 1)
+	if !place.isKnown() {
+		w.length = length
+		return
+	}
+	if place.Text != w.place.Text {
+		w.place = place
+		w.sightings = 0
+	}
+	w.sightings++
+	if w.sightings == minSightings {
+		w.warning = factf("sleeps only %v in the loop at %s; does its time.Sleep lack a unit, "+
+			"such as time.Millisecond?", length, place)
 	}
 }
 
-// warn tells the lab of the loop, once.
+// warn tells the lab of the loop.
 func (w *sleepWatch) warn() {
-	if w.warning != "" && !w.hasWarned {
-		w.hasWarned = true
-		write(toLab(body{"type": "warning", "text": w.warning}))
+	if w.warning.isKnown() {
+		warn(shortSleep, w.warning, noSubject)
 	}
 }

@@ -10,8 +10,10 @@ import (
 	"io"
 	"os"
 	"path"
+	"path/filepath"
 	"regexp"
 	"runtime"
+	"slices"
 	"strings"
 )
 
@@ -34,23 +36,45 @@ type goroutine = runtime.RaftvizGoroutine
 var wrapperName = regexp.MustCompile(`\.(go|defer)wrap\d+$`)
 
 // beforeExit lets the study print its findings when exit ends the process.
-var beforeExit = func(reason string) {}
+var beforeExit = func(reason string, isHarnessFault bool) {}
 
-// isStudentFile reports whether a source file belongs to the student's Raft, rather than to the
-// course or the harness.
-func isStudentFile(file string) bool {
-	folder := path.Base(path.Dir(file))
-	isCourses := path.Base(file) == "persister.go" || folder == "labgob" || folder == "labrpc"
-	return strings.HasPrefix(file, sourceDir+"/") && !isCourses && folder != "raftviz-harness"
+func isHarnessFrame(frame runtime.Frame) bool { return path.Dir(frame.File) == harnessDir }
+
+// isLabFrame reports whether a frame is in the student's tree, rather than in Go or the harness.
+func isLabFrame(frame runtime.Frame) bool {
+	return strings.HasPrefix(frame.File, sourceDir+"/") && !isHarnessFrame(frame)
 }
 
-// studentFrames returns the frames of a stack that are in the student's files, innermost first.
-func studentFrames(stack []uintptr) (found []runtime.Frame) {
+// isStudentFrame reports whether a frame belongs to the student's Raft, rather than to the course.
+func isStudentFrame(frame runtime.Frame) bool {
+	if !isLabFrame(frame) {
+		return false
+	}
+	folder := path.Dir(frame.File)
+	isCourses := folder == sourceDir+"/labgob" || folder == sourceDir+"/labrpc"
+	return !isCourses && !isOfPersister(frame.Function)
+}
+
+// isOfPersister reports whether a function is a method of the Persister, in whichever file it is.
+func isOfPersister(function string) bool {
+	return strings.Contains(function, ".(*Persister).") || strings.Contains(function, ".Persister.")
+}
+
+// framesOf returns the frames of a stack, innermost first.
+func framesOf(stack []uintptr) (all []runtime.Frame) {
 	frames := runtime.CallersFrames(stack)
-	for more := true; more; {
+	for more := len(stack) > 0; more; {
 		var frame runtime.Frame
 		frame, more = frames.Next()
-		if isStudentFile(frame.File) && !wrapperName.MatchString(frame.Function) {
+		all = append(all, frame)
+	}
+	return all
+}
+
+// studentFrames returns the frames of a stack that are the student's, innermost first.
+func studentFrames(stack []uintptr) (found []runtime.Frame) {
+	for _, frame := range framesOf(stack) {
+		if isStudentFrame(frame) && !wrapperName.MatchString(frame.Function) {
 			found = append(found, frame)
 		}
 	}
@@ -66,10 +90,32 @@ func describeStack(stack []uintptr, limit int) string {
 func describeFrames(frames []runtime.Frame, limit int) string {
 	var places []string
 	for _, frame := range frames[:min(limit, len(frames))] {
-		place := fmt.Sprintf("%s:%d (%s)", path.Base(frame.File), frame.Line, shortName(frame.Function))
-		places = append(places, place)
+		places = append(places, fmt.Sprintf("%s (%s)", lineOf(frame), shortName(frame.Function)))
 	}
 	return strings.Join(places, " from ")
+}
+
+// lineOf returns text like "raft.go:212". The file is relative to the folder of the Raft.
+func lineOf(frame runtime.Frame) string {
+	file, _ := filepath.Rel(raftDir, frame.File)
+	return fmt.Sprintf("%s:%d", file, frame.Line)
+}
+
+// placeOf describes some frames, up to limit of them. Its line is that of the first.
+func placeOf(frames []runtime.Frame, limit int) fact {
+	return placeOutside(frames, limit, func(runtime.Frame) bool { return false })
+}
+
+// placeOutside is like placeOf, but its line is that of the caller if the first frame is a wrapper.
+func placeOutside(frames []runtime.Frame, limit int, isWrapper func(runtime.Frame) bool) fact {
+	if len(frames) == 0 {
+		return fact{}
+	}
+	telling := frames[0]
+	if len(frames) > 1 && isWrapper(telling) {
+		telling = frames[1]
+	}
+	return fact{Text: describeFrames(frames, limit), Lines: []string{lineOf(telling)}}
 }
 
 // stackOf returns the stack of another goroutine than the calling one. It is empty if that has ended.
@@ -88,17 +134,34 @@ func shortName(function string) string {
 
 // describeCallers returns the files, lines and functions of the student's innermost frames in the
 // calling goroutine, up to limit of them.
-func describeCallers(limit int) string {
-	stack := make([]uintptr, maxStackDepth)
-	depth := runtime.Callers(0, stack)
-	return describeStack(stack[:depth], limit)
+func describeCallers(limit int) string { return describeStack(currentStack(), limit) }
+
+// onPanic ends the process if a fatal panic involves the harness or the student's code. Go reports
+// any other.
+func onPanic(value any) {
+	if frame, isOurs := harnessFrameBehindPanic(); isOurs {
+		exitByOurFault("%s:%d of the harness: %v", path.Base(frame.File), frame.Line, value)
+	}
+	if place := describeCallers(maxFrames); place != "" {
+		exit("panic at %s: %v", place, withClue(value))
+	}
 }
 
-// onPanic ends the process if a fatal panic involves the student's code. Go reports any other.
-func onPanic(value any) {
-	if place := describeCallers(maxFrames); place != "" {
-		exit("panic at %s: %v", place, value)
+// harnessFrameBehindPanic returns the frame that has caused the calling goroutine's panic, and
+// whether that is the harness's. Its hooks run inside the student's calls, so only the innermost
+// frame counts. The package gob panics only at the student's values.
+func harnessFrameBehindPanic() (frame runtime.Frame, isOurs bool) {
+	frames := framesOf(currentStack())
+	panicking := slices.IndexFunc(frames, func(f runtime.Frame) bool { return f.Function == "runtime.gopanic" })
+	for _, frame := range frames[panicking+1:] {
+		if isLabFrame(frame) || strings.HasPrefix(frame.Function, "encoding/gob.") {
+			return frame, false
+		}
+		if isHarnessFrame(frame) {
+			return frame, true
+		}
 	}
+	return frame, false
 }
 
 // A fatalWatch is the output of the package log. It adds the student's line to the message of
@@ -135,8 +198,7 @@ func fatalCaller() string {
 func exitIfBusy() {
 	if busy, exists := runtime.RaftvizTakeBusy(); exists {
 		if place := describeStack(stackOf(busy), maxFrames); place != "" {
-			exitWithFinding("has a busy loop: it keeps running without a pause at " + place +
-				"; does it lack an exit, or a time.Sleep?")
+			exitWithFinding("has a busy loop: it keeps running without a pause at " + place)
 		}
 	}
 }
@@ -145,7 +207,7 @@ func exitIfBusy() {
 // reason. In the build's trial run, beforeExit first prints what that run has learned.
 func exit(format string, values ...any) {
 	reason := oneLine(fmt.Sprintf(format, values...))
-	beforeExit(reason)
+	beforeExit(reason, false)
 	exitWith(exitStatus, reason)
 }
 
@@ -154,7 +216,14 @@ func oneLine(text string) string { return strings.Join(strings.Fields(text), " "
 // exitWithFinding ends a process that would have run on. The lab puts the server's name before the
 // finding, which has the form "has a deadlock: details".
 func exitWithFinding(finding string) {
-	beforeExit("a server " + finding)
+	beforeExit("a server "+finding, false)
+	exitWith(findingStatus, finding)
+}
+
+// exitByOurFault ends the process after a failure for which the student's code is not to blame.
+func exitByOurFault(format string, values ...any) {
+	finding := "was stopped by a fault of raftviz, not of your Raft: " + oneLine(fmt.Sprintf(format, values...))
+	beforeExit("a server "+finding, true)
 	exitWith(findingStatus, finding)
 }
 

@@ -7,7 +7,6 @@ package main
 
 import (
 	"bytes"
-	"fmt"
 	"reflect"
 	"slices"
 	"strings"
@@ -16,20 +15,24 @@ import (
 // A storageRecord is what a process leaves to the next one about its use of the Persister.
 type storageRecord struct {
 	Values   []lastValue
-	LastSave string // the place of the latest Save
-	// SnapshotLoss says which Save has erased the snapshot, or replaced it by an older one. It is ""
+	LastSave fact // the place of the latest Save
+	// SnapshotLoss says which Save has erased the snapshot, or replaced it by an older one. It is none
 	// once the Persister has a snapshot as late as HighestSnapshot again.
-	SnapshotLoss    string
+	SnapshotLoss    fact
 	HighestSnapshot int
 }
 
 // A lastValue is the value of a persistent variable when its process ended.
 type lastValue struct {
-	Name          string
 	Path          string
 	Kind          variableKind
 	Value         int
-	UnsavedChange string // describes the latest change if no Save has followed it
+	UnsavedChange fact // describes the latest change if no Save has followed it
+}
+
+// isRecordedAs reports whether a record of the variable is up to date.
+func (v *variable) isRecordedAs(last lastValue) bool {
+	return v.value == last.Value && v.isSaved != last.UnsavedChange.isKnown()
 }
 
 // isIn reports whether the variable is read from a field with a path in some struct.
@@ -47,13 +50,14 @@ type storageWatch struct {
 	snapshot        []byte    // the Persister's
 	snapshotIndex   int       // its last index, or 0
 	highestSnapshot int
-	snapshotLoss    string // see storageRecord
+	snapshotLoss    fact // see storageRecord
+	isLossNew       bool // whether that has happened since the last call of warnOfLoss
 
 	numbers     []int    // the integers that Make has decoded
 	lengths     []int    // those of the slices that it has decoded
 	unexported  []string // the lower-case fields in what it has decoded
-	lastDecode  string   // the place of the latest Decode
-	decodeError string   // describes the first Decode that failed
+	lastDecode  fact     // the place of the latest Decode
+	decodeError fact     // describes the first Decode that failed
 }
 
 func newStorageWatch(earlier storageRecord, saved disk) storageWatch {
@@ -75,33 +79,50 @@ func (w *storageWatch) onSnapshot(data []byte) {
 	snapshot, _ := decodeSnapshot(data)
 	if snapshot.Index >= w.highestSnapshot {
 		w.highestSnapshot = snapshot.Index
-		w.snapshotLoss = ""
+		w.snapshotLoss = fact{}
 	} else if snapshot.Index < w.snapshotIndex {
-		w.snapshotLoss = describeSnapshotLoss(w.snapshotIndex, snapshot.Index)
+		w.snapshotLoss = describeSnapshotLoss(w.snapshotIndex, data)
+		w.isLossNew = true
 	}
 	w.snapshotStack = currentStack()
 	w.snapshot = slices.Clone(data)
 	w.snapshotIndex = snapshot.Index
 }
 
-// describeSnapshotLoss describes the calling goroutine's Save, given two snapshots' last indexes.
-func describeSnapshotLoss(before, after int) string {
-	save := "the Save at " + describeCallers(shownCallers)
-	if after == 0 {
-		return fmt.Sprintf("%s erased the snapshot of index %d; every Save must pass the current snapshot, also after a restart (ReadSnapshot)", save, before)
+// describeSnapshotLoss describes the calling goroutine's Save of some data over a later snapshot.
+func describeSnapshotLoss(lostIndex int, data []byte) fact {
+	stack := currentStack()
+	save := placeOf(studentFrames(stack), shownCallers)
+	if len(data) == 0 {
+		return factf("the Save at %s erased the snapshot of index %d; every Save must pass the current snapshot, "+
+			"also after a restart (ReadSnapshot)", save, lostIndex)
 	}
-	return fmt.Sprintf("%s replaced the snapshot of index %d by the older one of index %d", save, before, after)
+	snapshot, isSnapshot := decodeSnapshot(data)
+	if !isSnapshot {
+		return factf("the Save at %s replaced the snapshot of index %d by %d bytes that are none", save, lostIndex, len(data))
+	}
+	// A function such as persist saves what it is given, so the mistake is its caller's.
+	return factf("the Save at %s replaced the snapshot of index %d by the older one of index %d",
+		save, lostIndex, snapshot.Index).causedBy(describeAct(stack))
+}
+
+// warnOfLoss warns of a new loss of the snapshot, unless another Save has already undone it.
+func (w *storageWatch) warnOfLoss() {
+	if w.isLossNew && w.snapshotLoss.isKnown() {
+		warn(lostSnapshot, w.snapshotLoss.after("lost a snapshot: "), aboutIndex(w.highestSnapshot))
+	}
+	w.isLossNew = false
 }
 
 // onDecode records the result of a Decode by the student's code.
 func (w *storageWatch) onDecode(target any, err error) {
-	place := describeCallers(shownCallers)
-	if place == "" || target == nil {
+	place := placeOf(studentFrames(currentStack()), shownCallers)
+	if !place.isKnown() || target == nil {
 		return
 	}
 	w.lastDecode = place
-	if err != nil && w.decodeError == "" {
-		w.decodeError = fmt.Sprintf("the Decode at %s failed: %v", place, err)
+	if err != nil && !w.decodeError.isKnown() {
+		w.decodeError = factf("the Decode at %s failed: %v", place, err)
 	}
 	for _, f := range fieldsOf(reflect.ValueOf(target)) {
 		if number, ok := asInt(f.value); ok {
@@ -121,11 +142,11 @@ func (w *storageWatch) record(persistent []*variable) storageRecord {
 	record.SnapshotLoss = w.snapshotLoss
 	record.HighestSnapshot = w.highestSnapshot
 	if w.saveStack != nil {
-		record.LastSave = describeStack(w.saveStack, shownCallers)
+		record.LastSave = placeOf(studentFrames(w.saveStack), shownCallers)
 	}
 	record.Values = nil
 	for _, v := range persistent {
-		last := lastValue{Name: v.name, Path: v.path, Kind: v.kind, Value: v.value}
+		last := lastValue{Path: v.path, Kind: v.kind, Value: v.value}
 		if !v.isSaved {
 			last.UnsavedChange = v.describeChange()
 		}
@@ -134,52 +155,75 @@ func (w *storageWatch) record(persistent []*variable) storageRecord {
 	return record
 }
 
-// explainRestart says why the persistent variables, as Make has returned them, differ from those of
-// the previous process. It returns "" if they do not.
-func (w *storageWatch) explainRestart(persistent []*variable) string {
-	var lost []lastValue
-	var restored []int
-	for i, last := range w.earlier.Values {
-		if i >= len(persistent) || persistent[i].value == last.Value {
-			continue
-		}
-		if last.UnsavedChange != "" {
-			return last.UnsavedChange + ", and no persist() followed before the crash"
-		}
-		lost = append(lost, last)
-		restored = append(restored, persistent[i].value)
+// describeLastSave says where the previous process last saved.
+func (w *storageWatch) describeLastSave() fact {
+	if !w.earlier.LastSave.isKnown() {
+		return factf("persist() had never saved anything")
 	}
-	if len(lost) == 0 {
-		return ""
-	}
-	var differences []string
-	for i, last := range lost[:min(len(lost), maxShownDifferences)] {
-		differences = append(differences, fmt.Sprintf("%s as %d instead of %d", last.Name, restored[i], last.Value))
-	}
-	return fmt.Sprintf("Make returned %s, although persist() had run at %s; %s",
-		strings.Join(differences, " and "), w.earlier.LastSave, w.explainReading(lost, restored, persistent))
+	return factf("persist() had last run at %s", w.earlier.LastSave)
 }
 
-// maxShownDifferences is enough to show that two variables have changed places.
-const maxShownDifferences = 2
+// A difference is a persistent variable that Make has returned with another value than its last.
+type difference struct {
+	last     lastValue
+	restored *variable
+}
 
-// explainReading says how Make came to return other values than those at the last Save.
-func (w *storageWatch) explainReading(lost []lastValue, restored []int, persistent []*variable) string {
-	lowerCase := slices.IndexFunc(w.unexported, lost[0].isIn)
-	isSwapped := len(lost) > 1 && restored[0] == lost[1].Value && restored[1] == lost[0].Value
-	switch {
-	case w.decodeError != "":
-		return w.decodeError
-	case isSwapped:
-		return "the two have changed places, so compare the order of Decode in readPersist() with that of Encode"
-	case w.lastDecode == "":
-		return "no Decode of labgob ran in Make; does it call readPersist()?"
-	case lowerCase >= 0:
-		return fmt.Sprintf("the field %s is lower-case, so labgob does not save it", w.unexported[lowerCase])
-	case w.hasDecoded(lost[0], persistent):
-		return fmt.Sprintf("Make had decoded %d by %s, and then did not assign it or overwrote it", lost[0].Value, w.lastDecode)
+func (d difference) describe() fact {
+	return factf("%s as %d instead of %d", d.restored.asFact(), d.restored.value, d.last.Value)
+}
+
+// isSwappedWith reports whether two variables have got each other's values.
+func (d difference) isSwappedWith(other difference) bool {
+	return d.restored.value == other.last.Value && other.restored.value == d.last.Value
+}
+
+// explainRestart says why one of some wanted variables, as Make has returned it, differs from that
+// of the previous process. It returns no fact if none does.
+func (w *storageWatch) explainRestart(persistent []*variable, wanted ...*variable) fact {
+	var differences []difference
+	for i, last := range w.earlier.Values {
+		if i < len(persistent) && persistent[i].value != last.Value {
+			differences = append(differences, difference{last, persistent[i]})
+		}
 	}
-	return fmt.Sprintf("no Decode up to %s yielded %d; does persist() encode it?", w.lastDecode, lost[0].Value)
+	i := slices.IndexFunc(differences, func(d difference) bool { return slices.Contains(wanted, d.restored) })
+	if i < 0 {
+		return fact{}
+	}
+	lost := differences[i]
+	if unsaved := lost.last.UnsavedChange; unsaved.isKnown() {
+		return factf("%s, and no persist() followed before the crash", unsaved)
+	}
+	values := lost.describe()
+	reading := w.explainReading(lost.last, persistent)
+	if j := slices.IndexFunc(differences, lost.isSwappedWith); j >= 0 && !w.decodeError.isKnown() {
+		values = factf("%s and %s", values, differences[j].describe())
+		reading = factf("the two have changed places, so compare the order of Decode in readPersist() with that of Encode")
+		reading = reading.supportedBy(w.lastDecode)
+	}
+	if !w.earlier.LastSave.isKnown() {
+		return factf("Make returned %s, and %s", values, w.describeLastSave())
+	}
+	return factf("Make returned %s, although persist() had run at %s%s", values, w.earlier.LastSave, reading.after("; ")).causedBy(reading)
+}
+
+// explainReading says how Make came to return another value than that at the last Save.
+func (w *storageWatch) explainReading(lost lastValue, persistent []*variable) fact {
+	lowerCase := slices.IndexFunc(w.unexported, lost.isIn)
+	switch {
+	case !hasLabgob:
+		return fact{}
+	case !w.lastDecode.isKnown():
+		return factf("no Decode of labgob ran in Make")
+	case w.decodeError.isKnown():
+		return w.decodeError
+	case lowerCase >= 0:
+		return factf("the field %s is lower-case, so labgob does not save it", w.unexported[lowerCase])
+	case w.hasDecoded(lost, persistent):
+		return factf("Make had decoded %d by %s, and then did not assign it or overwrote it", lost.Value, w.lastDecode)
+	}
+	return factf("no Decode up to %s yielded %d", w.lastDecode, lost.Value)
 }
 
 // hasDecoded reports whether Make has decoded a lost value. An equal value does not count if it is

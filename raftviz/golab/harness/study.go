@@ -46,17 +46,18 @@ const (
 type findings struct {
 	Elects, Applies, Persists, Compacts bool // whether parts A to D of the lab were seen to work
 
-	Calls       bool      // whether any server sent an RPC
-	Timeouts    []float64 // samples of the election timeout, in seconds
-	Heartbeats  []float64 // samples of the interval between heartbeats, in seconds
-	Layout      logLayout // one that has survived, or else a guess
-	IsConfirmed bool      // whether a layout survived the rounds without snapshots
-	Refutation  string    // why the layout failed, in any round
-	Commit      string    // the path of commitIndex, or "" if it was not found
-	DoubtsVotes bool      // whether a reply that looks like a vote may be none
-	Ending      string    // the panic or other error that ended the study
-	IsComplete  bool      // whether the study ran to its end
-	Checksum    uint32    // of all packets and their times, to compare two runs
+	Calls          bool      // whether any server sent an RPC
+	Timeouts       []float64 // samples of the election timeout, in seconds
+	Heartbeats     []float64 // samples of the interval between heartbeats, in seconds
+	Layout         logLayout // one that has survived, or else a guess
+	IsConfirmed    bool      // whether a layout survived the rounds without snapshots
+	Refutation     string    // why the layout failed, in any round
+	Commit         string    // the path of commitIndex, or "" if it was not found
+	DoubtsVotes    bool      // whether a reply that looks like a vote may be none
+	Ending         string    // the panic or other error that ended the study
+	IsHarnessFault bool      // whether that error was not the student's
+	IsComplete     bool      // whether the study ran to its end
+	Checksum       uint32    // of all packets and their times, to compare two runs
 }
 
 // A study is a cluster, the network between its nodes, and the hypotheses about them.
@@ -86,8 +87,9 @@ type study struct {
 func runStudy() {
 	syscall.Setrlimit(syscall.RLIMIT_CPU, &syscall.Rlimit{Cur: cpuSeconds, Max: cpuSeconds})
 	s := &study{}
-	beforeExit = func(reason string) {
+	beforeExit = func(reason string, isHarnessFault bool) {
 		s.Ending = reason
+		s.IsHarnessFault = isHarnessFault
 		hasSaved := func(n *node) bool { return len(n.disk().State) > 0 }
 		s.Persists = s.Persists || slices.ContainsFunc(s.nodes, hasSaved)
 		s.printFindings()
@@ -107,7 +109,7 @@ func runStudy() {
 	s.IsComplete = true
 	s.printFindings()
 	if s.drawsTimeoutOnce() {
-		beforeExit = func(string) {} // a program need not survive so many servers in one process
+		beforeExit = func(string, bool) {} // a program need not survive so many servers in one process
 		s.measureFirstTimeouts()
 		s.printFindings()
 	}

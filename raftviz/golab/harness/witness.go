@@ -13,13 +13,14 @@ type serverInTerm struct{ Term, Server int }
 
 // A witness holds what has been observed of one server.
 type witness struct {
-	term          int            // as GetState last returned it
-	isLeader      bool           // likewise
-	campaignTerm  int            // of its requests for votes; 0 if it has granted a vote since
-	lastLeader    serverInTerm   // the latest sender of entries
-	snapshotTerm  int            // the latest term of an InstallSnapshot that it has received
-	votesGranted  []serverInTerm // the votes that it has granted, until the caller takes them
-	votesReceived []serverInTerm // the votes that it has received
+	term           int            // as GetState last returned it
+	isLeader       bool           // likewise
+	campaignTerm   int            // of its requests for votes; 0 if it has granted a vote since
+	lastLeader     serverInTerm   // the latest sender of entries
+	snapshotTerm   int            // the latest term of an InstallSnapshot that it has received
+	latestVoteTerm int            // the term of the latest vote that it has granted
+	votesGranted   []serverInTerm // the votes that it has granted, until the caller takes them
+	votesReceived  []serverInTerm // the votes that it has received
 }
 
 // update records what GetState has returned on server me, and forgets the votes received in other
@@ -28,18 +29,23 @@ func (w *witness) update(me, term int, isLeader bool) {
 	wasLeaderOfTerm := w.isLeader && term == w.term
 	if isLeader && !wasLeaderOfTerm {
 		w.lastLeader = serverInTerm{term, me}
-		w.votesGranted = append(w.votesGranted, w.lastLeader)
+		w.recordVote(w.lastLeader)
 	}
 	w.term, w.isLeader = term, isLeader
 	isOfOtherTerm := func(vote serverInTerm) bool { return vote.Term != term }
 	w.votesReceived = slices.DeleteFunc(w.votesReceived, isOfOtherTerm)
 }
 
+func (w *witness) recordVote(vote serverInTerm) {
+	w.votesGranted = append(w.votesGranted, vote)
+	w.latestVoteTerm = vote.Term
+}
+
 // recordSent records what an outgoing RPC reveals: a vote that the server grants, which ends its
 // own campaign, or an election that it starts.
 func (w *witness) recordSent(p *packet) {
 	if p.IsGranted {
-		w.votesGranted = append(w.votesGranted, serverInTerm{p.Term, p.to})
+		w.recordVote(serverInTerm{p.Term, p.to})
 		w.campaignTerm = 0
 	} else if p.isVoteRequest() {
 		w.campaignTerm = max(w.campaignTerm, p.Term)

@@ -9,6 +9,7 @@ import pytest
 from raftviz.golab import overlay
 from raftviz.golab.build import OLDEST, build_lab
 from raftviz.lab.backends import process
+from raftviz.lab.maelstrom.adapter import Adapter
 from tests.deadline import DEADLINE
 from tests.raftviz.golab.trees import write_tree
 from tests.systems import require_go
@@ -31,6 +32,20 @@ def _fast_starts(no_zygote):
 def patient_lab(monkeypatch):
     """Give a turn enough real time for the CPU time of a busy loop, even on a loaded machine."""
     monkeypatch.setattr(process, "HANG_SECONDS", DEADLINE)
+
+
+@pytest.fixture
+def said(monkeypatch):
+    """Return a function that lists the bodies of a type that the harnesses have sent to the lab."""
+    bodies = []
+    handle = Adapter.handle
+
+    def record(adapter, lines):
+        bodies.extend(line.body for line in lines if line.dest == "lab")
+        handle(adapter, lines)
+
+    monkeypatch.setattr(Adapter, "handle", record)
+    return lambda kind: [body for body in bodies if body["type"] == kind]
 
 
 @pytest.fixture(scope="session")

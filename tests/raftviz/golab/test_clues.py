@@ -24,9 +24,9 @@ RESTART = "wait 50ms\nkill 2\nrestart 2\nwait 5ms"
         ("swaps", "rf.votedFor as 3 instead of 0, although persist() had run at"),
         ("swaps", "the two have changed places"),
         ("overwrites", f"{place('decode')} (readPersist), and then did not assign it or overwrote"),
-        ("never-reads", "does it call readPersist()?"),
-        ("omits-term", "yielded 3; does persist() encode it?"),
-        ("omits-term-beside-slice", "yielded 3; does persist() encode it?"),
+        ("never-reads", "no Decode of labgob ran in Make"),
+        ("omits-term", "(readPersist) yielded 3"),
+        ("omits-term-beside-slice", "(readPersist) yielded 3"),
         ("lower-case", "the field currentTerm is lower-case, so labgob does not save it"),
         ("decodes-text", "(readPersist) failed: gob"),
     ],
@@ -47,14 +47,67 @@ def test_a_faithful_restart_yields_no_clue(lab):
     assert clues(passes(lab("keeper"), RESTART)) == []
 
 
-def test_a_match_index_that_the_reply_supports_yields_no_clue(lab):
-    assert clues(run(lab("keeper matches"), "wait 50ms")) == []
+@pytest.mark.parametrize(
+    "variant",
+    ["matches", "resets-vote", "leads resets-vote overwrites-vote"],
+    ids=["supported-match", "vote-that-never-counted", "vote-that-is-overwritten"],
+)
+def test_a_change_that_explains_no_verdict_yields_no_clue(variant, lab):
+    assert clues(run(lab(f"keeper {variant}"), "wait 50ms")) == []
+
+
+@pytest.mark.parametrize(
+    ("variant", "script", "name", "members"),
+    [
+        ("leads resets-vote", "", "One Vote a Term", {"term": 3, "fields": ["votedFor"]}),
+        ("overmatches", "", "Majority of Copies", {"term": 3, "fields": ["matchIndex"]}),
+        ("applies-covered", "", "State Machine Safety", {"index": 1}),
+        ("saves-nothing", RESTART, "Stable Storage", {"term": 3, "lines": [place("adopted")]}),
+    ],
+)
+def test_a_clue_states_what_it_is_about(variant, script, name, members, lab, said):
+    run(lab(f"keeper {variant}"), script or "wait 50ms")
+    (clue,) = (body for body in said("advice") if name in body["advice"])
+    assert members.items() <= clue.items()
+
+
+def test_a_faithful_restart_withdraws_the_clue_of_an_earlier_one(lab, said):
+    run(lab("keeper saves-nothing"), "isolate 1\nwait 15ms" + "\nkill 1\nrestart 1\nwait 1ms" * 2)
+    texts = [body["advice"]["Stable Storage"] for body in said("advice")]
+    assert [bool(text) for text in texts] == [True, False]
+
+
+def test_only_the_first_index_out_of_order_is_reported(lab, said):
+    text = violation(run(lab("keeper jumps"), "wait 50ms"))
+    assert "expects 3: the same goroutine sent the previous command, of index 2" in text
+    (reported,) = said("violation")
+    assert (reported["index"], reported["lines"]) == (4, [place("jump")])
+
+
+@pytest.mark.parametrize(
+    ("bug", "failure"),
+    [("skips-after-fall", "sends CommandIndex 9"), ("overruns-elsewhere", "out of range [300]")],
+)
+def test_a_fall_of_last_applied_explains_no_other_index(bug, failure, lab):
+    transcript = run(lab(f"keeper {bug}"), "wait 50ms").transcript
+    assert failure in transcript
+    assert "rf.lastApplied went" not in transcript
+
+
+def test_a_save_that_erases_snapshots_is_one_warning_at_its_own_line(lab, said):
+    run(lab("keeper erases-twice"), "wait 200ms")
+    (warning,) = said("warning")
+    assert warning["kind"] == "lost-snapshot"
+    assert warning["lines"] == [place("call Save")]
 
 
 @pytest.mark.parametrize(
     ("bug", "clue"),
     [
-        ("resets-vote", f"rf.votedFor went from 0 to -1 .*{place('reset vote')} .* within term 3"),
+        (
+            "leads resets-vote",
+            f"votedFor went from 0 to -1 .*{place('reset vote')} .* within term 3",
+        ),
         ("keeps-match", r"rf.matchIndex\[1\] \(for S2\) is still 1 from term 3"),
         ("trusts-old-reply", "from 0 to 1 .* on the reply to a request of the earlier term 3"),
         ("applies-covered", "applyCh got index 1.*, which the snapshot of index 4 covers"),

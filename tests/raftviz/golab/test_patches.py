@@ -37,6 +37,7 @@ FLAWS_WITHOUT = {
     "constant seeds": {"constant seed is the same on several servers"},
     "Mutex": {"Mutex.Lock never stalls"},
     "RWMutex": {"RWMutex.Lock never stalls", "RWMutex.RLock never stalls"},
+    "senders": {"a send on applyCh does not name its line"},
     "busy loops": {"a busy loop does not name its line"},
 }
 """For each patch, what the probe shows if only that patch is left out."""
@@ -54,11 +55,14 @@ def flaws(option, monkeypatch):
     again, printing, threaded = probe(), probe("prints"), probe("starts-thread")
     monkeypatch.setenv("VARIANT", "locker spins")
     spinning = run(option, "wait 200ms", servers=2)
+    monkeypatch.setenv("VARIANT", "keeper jumps")
+    jumping = run(option, "wait 50ms")
     interruptions = {value for result in (first, again) for value in result.values("interrupted")}
     expected = {
         "goroutines run at the same time": interruptions == {"false"},
         "a panic does not name its line": f"panic at {place('refusal')}" in first.transcript,
         "a busy loop does not name its line": place("spin") in spinning.transcript,
+        "a send on applyCh does not name its line": place("jump") in jumping.transcript,
     }
     for name in RANDOM:
         usual = first.values(name)

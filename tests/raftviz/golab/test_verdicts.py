@@ -92,20 +92,30 @@ def test_a_term_that_is_not_persisted(lab):
 @pytest.mark.parametrize("year", [2020, 2026])
 def test_a_gap_on_apply_ch(year, lab):
     text = violation(run(lab("dictator skips", year), THREE_PUTS))
-    assert "S2 sends CommandIndex 3 on applyCh, but the service expects 2" in text
+    sent = f"S2 sends CommandIndex 3 on applyCh at {place('send command')} (apply)"
+    assert f"{sent}, but the service expects 2" in text
 
 
 @pytest.mark.thorough
 @pytest.mark.parametrize(
-    ("year", "snapshots", "is_rejected"),
-    [(2026, 5, True), (2026, 0, False), (2024, 5, True), (2021, 5, False)],
+    ("variant", "year", "snapshots", "is_rejected"),
+    [
+        ("repeats", 2026, 5, True),
+        ("repeats", 2026, 0, False),
+        ("repeats ignores-snapshots", 2026, 5, False),
+        ("repeats", 2024, 5, True),
+        ("repeats", 2021, 5, False),
+    ],
 )
 def test_a_repeat_on_apply_ch_fails_only_where_the_course_rejects_it(
-    year, snapshots, is_rejected, lab
+    variant, year, snapshots, is_rejected, lab
 ):
-    result = run(lab("dictator repeats", year), THREE_PUTS, f"--snapshot-entries={snapshots}")
+    result = run(lab(f"dictator {variant}", year), THREE_PUTS, f"--snapshot-entries={snapshots}")
     if is_rejected:
-        assert "S2 sends CommandIndex 2 on applyCh, but the service expects 3" in violation(result)
+        act, _, clue = violation(result).partition(", but the service expects 3: ")
+        assert f"S2 sends CommandIndex 2 on applyCh at {place('send command')} " in act
+        assert clue.startswith("the same goroutine sent the previous command, of index 2")
+        assert place("first send") in clue
     else:
         assert result.status == 0, result.transcript
 
@@ -115,7 +125,12 @@ def test_a_repeat_on_apply_ch_fails_only_where_the_course_rejects_it(
 def test_different_commands_at_one_index_need_no_log(shape, lab):
     text = violation(run(lab(f"dictator diverges {shape}"), THREE_PUTS))
     assert re.match(r"State Machine Safety is violated: S2 applied .* at index 2, but S1", text)
-    assert "applyCh" in text
+
+
+@pytest.mark.thorough
+def test_a_repeated_index_does_not_hide_a_different_command(lab):
+    result = run(lab("dictator repeats-another"), THREE_PUTS, "--snapshot-entries=5")
+    assert violation(result).startswith("State Machine Safety is violated: S2 applied")
 
 
 @pytest.mark.thorough

@@ -23,5 +23,5 @@ func save(persister *Persister, state, snapshot []byte) {
 	if tester.GetAnnotateTimestamp() >= 0 {
 		tester.AnnotatePointColor("disk", "saved", "", tester.COLOR_INFO)
 	}
-	persister.Save(state, snapshot)
+	persister.Save(state, snapshot) // place: call Save
 }

@@ -170,7 +170,10 @@ func (d *dictator) apply(applyCh chan ApplyMsg, applied int) {
 		case isVictim && has("skips"):
 			continue
 		case isVictim && has("repeats"):
+			applyCh <- message // place: first send
+		case isVictim && has("repeats-another"):
 			applyCh <- message
+			message.Command = s.Commands[0]
 		case isVictim && has("diverges"), d.me == 1 && has("diverges-always"):
 			message.Command = s.Commands[0]
 		case d.me == 0 && applied == 2 && has("leader-diverges"):
@@ -183,7 +186,7 @@ func (d *dictator) apply(applyCh chan ApplyMsg, applied int) {
 			d.mu.Unlock()
 			continue
 		}
-		applyCh <- message
+		applyCh <- message // place: send command
 	}
 }
 
@@ -214,7 +217,7 @@ func (f facade) Start(command interface{}) (index, term int, isLeader bool) {
 
 func (f facade) Snapshot(index int, data []byte) {
 	f.hidden().change(func(s *Decree) { // place: snapshot
-		if index > s.Base {
+		if index > s.Base && !has("ignores-snapshots") {
 			s.Base, s.Snapshot = index, data
 		}
 	})

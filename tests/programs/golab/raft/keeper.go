@@ -36,6 +36,9 @@ func newKeeper(peers []*ClientEnd, me int, persister *Persister, applyCh chan Ap
 		go func() {
 			time.Sleep(10 * time.Millisecond)
 			k.Adopt(&Ballot{Term: keptTerm}, new(Answer))
+			if has("leads") { // so that its vote for itself counts
+				k.lead(keptTerm)
+			}
 			peers[1].Call("Raft.Adopt", &Confirmation{Term: keptTerm, PrevLogIndex: 1}, new(Answer))
 			k.blunder(applyCh)
 		}()
@@ -49,9 +52,11 @@ func (k *keeper) blunder(applyCh chan ApplyMsg) {
 	case has("lowers-term"):
 		k.change(func() { k.currentTerm-- }) // place: lower term
 	case has("resets-vote"):
-		go func() {
-			k.change(func() { k.votedFor = nobody }) // place: reset vote
-		}()
+		k.change(func() { k.votedFor = nobody }) // place: reset vote
+		if has("overwrites-vote") {
+			k.change(func() { k.votedFor = 0 })
+			k.change(func() { k.votedFor = 1 })
+		}
 	case has("keeps-match"):
 		k.change(func() { k.matchIndex[1] = 1 })
 		k.lead(keptTerm + 1)
@@ -70,6 +75,26 @@ func (k *keeper) blunder(applyCh chan ApplyMsg) {
 		k.matchIndex[k.lastApplied+1]++
 	case has("counts-from-zero"):
 		k.matchIndex[k.lastApplied]++
+	case has("overruns-elsewhere"):
+		k.change(func() { k.lastApplied = 4 })
+		k.change(func() { k.lastApplied = 2 })
+		k.matchIndex[k.currentTerm*100]++
+	case has("jumps"):
+		for _, index := range []int{1, 2, 4, 2, 9} {
+			k.change(func() { k.lastApplied = index })
+			applyCh <- ApplyMsg{CommandValid: true, Command: 0, CommandIndex: index} // place: jump
+		}
+	case has("skips-after-fall"):
+		k.change(func() { k.lastApplied = 1 })
+		k.change(func() { k.lastApplied = 0 })
+		applyCh <- ApplyMsg{CommandValid: true, Command: 0, CommandIndex: 9}
+	case has("erases-twice"):
+		for index := 2; index <= 3; index++ {
+			save(k.persister, nil, snapshotAt(index))
+			time.Sleep(time.Millisecond)
+			k.persist()
+			time.Sleep(time.Millisecond)
+		}
 	case has("prints-fall"):
 		k.change(func() {
 			k.currentTerm--
