@@ -64,7 +64,7 @@ func (c *clueFinder) explainApply(index int, op Op) fact {
 func (c *clueFinder) explainSnapshot(index int, data []byte) fact {
 	c.noticeChanges()
 	if !bytes.Equal(data, c.storage.snapshot) {
-		return fact{}
+		return c.storage.describeSnapshotOf(index)
 	}
 	if c.storage.snapshotLoss.isKnown() && index <= c.storage.highestSnapshot {
 		return c.storage.snapshotLoss

@@ -106,6 +106,18 @@ func describeSnapshotLoss(lostIndex int, data []byte) fact {
 		save, lostIndex, snapshot.Index).causedBy(describeAct(stack))
 }
 
+// describeSnapshotOf says since when the Persister has had the snapshot of an index, if it has that.
+func (w *storageWatch) describeSnapshotOf(index int) fact {
+	if w.snapshotIndex == 0 || w.snapshotIndex != index {
+		return fact{}
+	}
+	if w.snapshotStack == nil {
+		return factf("the Persister has had the snapshot of that index since before the restart (ReadSnapshot)")
+	}
+	// That Save was right, so its line is only text.
+	return factf("the Persister has the snapshot of that index%s", describeAct(w.snapshotStack).after(", saved at ").Text)
+}
+
 // warnOfLoss warns of a new loss of the snapshot, unless another Save has already undone it.
 func (w *storageWatch) warnOfLoss() {
 	if w.isLossNew && w.snapshotLoss.isKnown() {

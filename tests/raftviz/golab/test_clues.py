@@ -128,6 +128,7 @@ def test_a_wrong_change_is_offered_as_a_clue_for_a_later_verdict(bug, clue, lab)
         ("saves-older", f"{place('save older')} .* of index 4 by the older one of index 2"),
         ("rolls-back", f"warning: S1 moves the service backwards.* {place('roll back')}"),
         ("mislabels", f"its data is that of index 2: .* saved at {place('mislabel')}"),
+        ("sends-nothing", "sends 0 bytes .*: the Persister has the snapshot of that index"),
         ("overtakes", "expects 5: just before, it sent the snapshot of index 4"),
     ],
 )

@@ -114,6 +114,9 @@ func (k *keeper) blunder(applyCh chan ApplyMsg) {
 	case has("mislabels"):
 		save(k.persister, k.persister.ReadRaftState(), snapshotAt(2)) // place: mislabel
 		applyCh <- ApplyMsg{SnapshotValid: true, Snapshot: snapshotAt(2), SnapshotIndex: 4}
+	case has("sends-nothing"):
+		save(k.persister, k.persister.ReadRaftState(), snapshotAt(2))
+		applyCh <- ApplyMsg{SnapshotValid: true, SnapshotIndex: 2}
 	case has("overtakes"):
 		applyCh <- ApplyMsg{SnapshotValid: true, Snapshot: snapshotAt(4), SnapshotIndex: 4}
 		applyCh <- ApplyMsg{CommandValid: true, Command: 0, CommandIndex: 2}
