@@ -232,7 +232,7 @@ def test_seeds_depose_a_leader_between_its_check_of_the_role_and_its_heartbeat(l
     assert result.stderr.endswith("see also the warning above\n")
 
     arguments = re.search("raftviz play (.*)", result.stderr)[1]
-    result = raftviz("run", *shell.split(arguments))
+    result = raftviz("run", *shell.split(arguments.replace(" --to-failure", "")))
     assert result.exit_code == 0
     assert "sends AppendEntries as a follower" in result.output
 

@@ -71,11 +71,12 @@ def _stale_reply(
     """Return the ignored message, if it is a reply that reached a leader from an earlier term."""
     if server.role is not Role.LEADER or what.kind != AppendEntriesReply.__name__:
         return None
-    for landed in reversed(view.recent):
-        if landed.at < view.recent[-1].at:  # several replies may have arrived together
+    recent = view.journal.recent
+    for ended in reversed(recent):
+        if ended.ended_at < recent[-1].ended_at:  # several replies may have arrived together
             break
-        reply = landed.flight.message
-        if landed.lost is not None or not isinstance(reply, AppendEntriesReply):
+        reply = ended.message
+        if not (ended.is_delivered and isinstance(reply, AppendEntriesReply)):
             continue
         if (reply.src, reply.dst) == (what.src, server.id) and reply.term < server.term:
             return reply
