@@ -66,7 +66,7 @@ def take_part(page: Any) -> tuple[str, list[str]]:
     """Vote for the right answer; return what the page says in the end, and all errors."""
     buttons = "document.querySelectorAll('button')"
     page.evaluate(when(f"{buttons}.length", f"{buttons}[{QUESTION.answer}].click()"))
-    return page.evaluate(when(f"{VERDICT}.includes('thought so')", VERDICT)), page.errors
+    return page.evaluate(when(f"{VERDICT}.includes('right answer')", VERDICT)), page.errors
 
 
 def in_chromium(link: str, profile: Path) -> tuple[str, list[str]]:
@@ -130,7 +130,7 @@ async def test_a_class_votes_on_a_cluster_of_five_processes(tmp_path: Path) -> N
         assert guests[0].ask["votes"] == [votes.get(n, 0) for n in range(len(QUESTION.choices))]
         for page in pages:
             said, errors = await page
-            right = f"{GUESTS // 2 + 2} of {GUESTS + 2} thought so."
+            right = f"{GUESTS // 2 + 2} of {GUESTS + 2} chose the right answer."
             assert said.endswith(f"You were right.\n{right}")
             assert errors == []
         explorer.press("k")  # and then the cluster shows it
