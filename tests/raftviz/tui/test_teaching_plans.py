@@ -4,6 +4,7 @@ import asyncio
 import re
 import time
 from contextlib import asynccontextmanager
+from string import ascii_uppercase
 
 import pytest
 
@@ -27,6 +28,7 @@ LONG_PAUSE = 2 * OPERATION_SECONDS
 KEY_NAMES = {"Space": "space", "Enter": "enter", "Esc": "escape"}
 TASK = "goal: not yet"
 """The remark below an open task in the lesson panel."""
+SOLVED = "goal reached"
 
 at_any_pace = pytest.mark.parametrize("pause", [0, LONG_PAUSE], ids=["no pause", "long pauses"])
 
@@ -70,6 +72,7 @@ async def press(pilot, key):
     if key == "PgDn…":
         for _ in range(20):
             await press(pilot, "pagedown")
+            assert marked_right(pilot) == [], text_of(pilot)
             if TASK in text_of(pilot):
                 return
         pytest.fail(f"no task appeared:\n{text_of(pilot)}")
@@ -90,6 +93,21 @@ async def see(pilot, cues):
     await until(pilot, lambda: all(cue in text_of(pilot) for cue in cues))
 
 
+def marked_right(pilot):
+    """Return the letters of the choices that the screen marks as right."""
+    return re.findall(r"✓ +([A-E])\b", text_of(pilot))
+
+
+async def reveal(pilot):
+    """Turn from a solved task to its verdict, which is the first slide to mark the answer."""
+    name, number = pilot.app.panels.lesson.position
+    question = load(name).steps[number - 1].question
+    assert marked_right(pilot) == []
+    await press(pilot, "pagedown")
+    assert "Verdict" in text_of(pilot)
+    assert marked_right(pilot) == [ascii_uppercase[question.answer]], text_of(pilot)
+
+
 async def play(pilot, rows, pause):
     """Play the rows with a pause before each key. A row's cues must outlast a pause."""
     await until(pilot, lambda: is_idle(pilot.app))
@@ -100,6 +118,8 @@ async def play(pilot, rows, pause):
         await see(pilot, cues)
         await talk(pilot, pause)
         await see(pilot, cues)
+        if SOLVED in cues:
+            await reveal(pilot)
 
 
 @at_any_pace
