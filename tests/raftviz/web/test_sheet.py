@@ -8,7 +8,7 @@ from importlib.util import find_spec
 import pytest
 
 from raftviz import lesson
-from tests.raftviz.web.browser import CHROMIUM, ChromiumPage, browser, drawn
+from tests.raftviz.web.browser import CHROMIUM, ROWS, ChromiumPage, browser, drawn
 from tests.raftviz.web.host import served
 
 pytestmark = [
@@ -18,10 +18,14 @@ pytestmark = [
 ]
 
 PHONE = 390, 664
-IS_ASKING = """document.getElementById("loading")?.hidden
+HEADING = "document.querySelector('#sheet h2').firstChild.data"
+IS_ASKING = f"""document.getElementById("loading")?.hidden
     && document.querySelector("#sheet button.choice")
-    && document.querySelector("#sheet h2").firstChild.data === "Question" """
+    && {HEADING} === "Question" """
 WHOLE_SHEET = "#sheet > :not([hidden])"
+IS_JUDGED = "Boolean(document.querySelector('#sheet .choice:is(.right, .wrong)'))"
+NEXT_MOVE = "document.querySelector('#keys .main')?.name"
+"""The name of the first highlighted button, which the task needs now."""
 
 
 def in_sight(selector):
@@ -31,6 +35,11 @@ def in_sight(selector):
         const isAt = (y) => one.contains(document.elementFromPoint((left + right) / 2, y));
         return isAt(top + 2) && isAt(bottom - 2);
     }}))([...document.querySelectorAll({selector!r})])"""
+
+
+def shows(words):
+    """Return the condition that the sheet has these words outside its folded part."""
+    return f"document.getElementById('sheet').innerText.includes({words!r})"
 
 
 @pytest.fixture(scope="module")
@@ -82,3 +91,49 @@ def test_a_quiz_shows_each_question_from_its_top_and_then_the_verdict(page, addr
             page.until("document.querySelector('#sheet .remark code')")  # the proof has ended
         assert page.evaluate(in_sight("#sheet > :is(.choice, .text), #screen canvas"))
         page.click("#steps [name=next]")
+
+
+def middle(selector):
+    """Return an expression for the middle of the first element that matches, if there is one."""
+    return f"""((box) => box && [box.x + box.width / 2, box.y + box.height / 2])(
+        document.querySelector({selector!r})?.getBoundingClientRect())"""
+
+
+def tap(page, selector):
+    page.until(in_sight(selector))
+    page.tap(*page.evaluate(middle(selector)))
+
+
+def run_experiment(page):
+    """Tap the highlighted buttons until the verdict appears, which removes them."""
+    while True:
+        page.until(f"{IS_JUDGED} || {NEXT_MOVE}")
+        is_judged, move, point, picture = page.evaluate(
+            f"[{IS_JUDGED}, {NEXT_MOVE}, {middle('#keys .main')}, {ROWS}.join()]"
+        )
+        if is_judged:
+            return
+        page.tap(*point)
+        # Only the button that steps stays highlighted after a tap.
+        effect = f"{ROWS}.join() !== {picture!r}" if move == "step" else f"{NEXT_MOVE} !== {move!r}"
+        page.until(f"{IS_JUDGED} || {effect}")
+
+
+def test_a_lesson_is_played_by_taps_from_each_guess_to_its_explanation(page, address):
+    page.open(f"{address}?lesson=elections")
+    for step in lesson.load("elections").steps:
+        page.until(IS_ASKING)
+        wrong = 2 if step.question.answer == 0 else 1  # its verdict is the longer one
+        tap(page, f"#sheet button.choice:nth-of-type({wrong})")
+        page.until(f"{shows('goal: not yet')} && {NEXT_MOVE}")
+        assert page.evaluate(in_sight("#sheet > :is(.guessed, .task), #screen canvas")), step.id
+        assert not page.evaluate(IS_JUDGED), step.id
+        run_experiment(page)
+        assert page.evaluate(in_sight("#sheet > :is(.right, .wrong, .text)")), step.id
+        assert page.evaluate(shows(step.question.why.replace("`", "")))
+        tap(page, "#steps [name=next]")
+        page.until(f"{HEADING} === {step.title!r}")
+        assert page.evaluate(in_sight("#sheet > .text > :first-child")), step.id
+        tap(page, "#steps [name=next]")
+    page.until(shows("The lesson is finished."))
+    assert not page.evaluate(shows("Steps not done yet"))
