@@ -280,7 +280,7 @@ def test_a_choice_made_while_python_loads_is_the_answer(address, link, tmp_path,
         page.open(f"{address}?lesson={name}")
         page.click("#opening-sheet .choice b", letter)
         link.has_python.set()
-        page.until(f"{LIVE} && {reads(f'{letter} is right', 'words')}")
+        page.until(f"{LIVE} && {reads(f'{letter} is the guess', 'words')}")
         assert grid is None or page.evaluate("[terminal.cols, terminal.rows]") == grid
 
 

@@ -304,10 +304,10 @@ def test_a_lesson_needs_no_keyboard_on_a_tablet(address: str, tmp_path: Path) ->
         page.open(f"{address}?lesson=elections")
         page.until("document.getElementById('loading')?.hidden")
         page.click("#sheet button.choice", question.choices[question.answer][:20])
-        page.until(said(f"{'ABCDE'[question.answer]} is right"))
+        page.until(said(f"{'ABCDE'[question.answer]} is the guess"))
         for _ in range(5):  # S1 sends, and four heartbeats arrive
             page.click("#keys [name=step]")
-        page.until(written("#sheet", "goal reached"))
+        page.until(said(f"{'ABCDE'[question.answer]} is right"))
         assert page.evaluate("document.activeElement.inputMode") == "none"
         back = {"key": "Tab", "windowsVirtualKeyCode": 9, "modifiers": 8}
         page.ask("Input.dispatchKeyEvent", type="rawKeyDown", **back)
@@ -346,7 +346,8 @@ def test_a_screenshot_is_downloaded_and_a_link_opens_the_same_moment(
 @pytest.mark.skipif(not CHROMIUM, reason="needs Chromium")
 def test_a_lesson_is_played_to_its_end(address: str, tmp_path: Path) -> None:
     steps = lesson.load("majorities").steps
-    is_reached = written("#sheet", "goal reached")
+    is_explained = written("#sheet", "goal reached")
+    is_reached = f"({written('#sheet h2', 'Verdict')} || {is_explained})"
     with browser(tmp_path) as page:
         tall = {"width": 1600, "height": 1600, "deviceScaleFactor": 1, "mobile": False}
         page.ask("Emulation.setDeviceMetricsOverride", **tall)
@@ -354,7 +355,7 @@ def test_a_lesson_is_played_to_its_end(address: str, tmp_path: Path) -> None:
         for step in steps:
             page.until(said(step.question.text.replace("`", "")))
             page.press("abcde"[step.question.answer])
-            page.until(f"{written('#sheet', step.title)} && {said(step.task.split('`')[0][:12])}")
+            page.until(said(step.task.split("`")[0][:12]))
             page.until(written("#sheet", "goal: not yet"))  # earlier, a command is refused
             for command in step.solution:
                 page.ask("Input.insertText", text=f":{command}")
@@ -363,6 +364,9 @@ def test_a_lesson_is_played_to_its_end(address: str, tmp_path: Path) -> None:
                 is_stuck = f"{drawn(f': {command}  … ')} && {drawn(' frozen ')}"
                 page.until(f"{drawn(f': {command}  ✓')} || {is_stuck} || {is_reached}")
             page.until(is_reached)
+            if step.has_prediction:
+                page.press("n")
+            page.until(f"{written('#sheet h2', step.title)} && {is_explained}")
             page.press("n")
         page.until(f"JSON.stringify(localStorage).includes('majorities') && !{is_reached}")
         assert page.errors == []
