@@ -273,14 +273,15 @@ def test_a_link_to_a_lesson_shows_its_text_and_picture_without_python(address, t
     ids=["on a phone", "in a small window"],
 )
 def test_a_choice_made_while_python_loads_is_the_answer(address, link, tmp_path, name, size, grid):
-    question = lesson.load(name).steps[0].question
-    letter = ascii_uppercase[question.answer]
+    step = lesson.load(name).steps[0]
+    letter = ascii_uppercase[step.question.answer]
+    mark = "the guess" if step.has_prediction else "right"
     with browser(tmp_path) as page:
         page.resize(*size, touch=grid is None)
         page.open(f"{address}?lesson={name}")
         page.click("#opening-sheet .choice b", letter)
         link.has_python.set()
-        page.until(f"{LIVE} && {reads(f'{letter} is the guess', 'words')}")
+        page.until(f"{LIVE} && {reads(f'{letter} is {mark}', 'words')}")
         assert grid is None or page.evaluate("[terminal.cols, terminal.rows]") == grid
 
 
