@@ -98,14 +98,15 @@ def arrivals_after(event: int, journal: Journal) -> list[MessageStep]:
 def matched_steps(journal: Journal) -> list[MessageStep]:
     """Return all sendings and arrivals, oldest first. The replies name their requests."""
     requests = journal.requests_by_reply()
+    asked = {reply: _arrival_of(request) for reply, request in requests.items()}
     steps = []
     for sent in journal.messages:
-        request = _arrival_of(requests[sent]) if sent in requests else None
         if isinstance(sent.message, JsonMessage) and sent.original is None:
             step = MessageStep(sent.sending, sent.message, sent.flight.sent, sent.sender_term)
-            steps.append(step._replace(request=request))
-        if arrival := _arrival_of(sent):
-            steps.append(arrival._replace(request=request))
+            steps.append(step._replace(request=asked.get(sent)))
+    # The sending of a message that was held for long may be forgotten, but not its arrival.
+    arrivals = ((ended, _arrival_of(ended)) for ended in journal.ended)
+    steps += (step._replace(request=asked.get(ended)) for ended, step in arrivals if step)
     return sorted(steps, key=lambda step: step.event.sequence)
 
 

@@ -150,18 +150,21 @@ def reduced_to(kept: set[Declaration], file: Path) -> str | None:
 
 def _if_used(imported: re.Match[str], users: list[Declaration]) -> str:
     """Return the text of an import, or "" if Go would reject it as unused."""
-    is_unnamed = imported["alias"] in ("_", ".")
+    if imported["alias"] in ("_", "."):
+        return imported[0]
     names = _names_of(imported)
-    is_used = any(re.search(rf"\b{name}\.", user.code) for name in names for user in users)
-    return imported[0] if is_unnamed or is_used else ""
+    return imported[0] if any(_members(user, names) for user in users) else ""
 
 
 def _names_of(imported: re.Match[str]) -> set[str]:
-    """Return what an import may be called. The course's folder ``tester1`` has ``tester``."""
+    """Return what an import may be called.
+
+    The folder ``tester1`` has ``tester``, and ``go-deadlock`` has ``deadlock``.
+    """
     if imported["alias"]:
         return {imported["alias"]}
     _, _, folder = _VERSION_SUFFIX.sub("", imported["path"]).rpartition("/")
-    return {folder, folder.rstrip("0123456789")}
+    return {folder.rstrip("0123456789"), *folder.split("-")}
 
 
 def members_used(package: list[Declaration], import_path: str) -> dict[Declaration, set[str]]:

@@ -378,7 +378,7 @@ class ClusterView:
         self._server_reported(event, what)
 
     def _lab_started(self, event: ev.Event, what: ev.LabStarted) -> None:
-        empty = ClusterView(replace(what, servers=()), journal=Journal(self.journal.kept))
+        empty = ClusterView(replace(what, servers=()), journal=self.journal.successor(what))
         for view_field in fields(self):
             setattr(self, view_field.name, getattr(empty, view_field.name))
         self.servers = {server: ServerView(server) for server in what.servers}

@@ -42,7 +42,7 @@ from raftviz.model.events import (
 from raftviz.model.explain.statement import has_guesses
 from raftviz.model.faults import DiskDamaged, RuleBroken, RuleMended
 from raftviz.model.key_value import PLACEHOLDER_KEY
-from raftviz.model.messages.journal import Journal
+from raftviz.model.messages.journal import RECENT, Journal
 from raftviz.model.text.events import describe, verdict_text
 from raftviz.model.text.faults import broken_text
 from raftviz.model.text.json import event_json
@@ -149,7 +149,7 @@ class ScriptRunner:
     def __init__(
         self, lab: Lab, lines: Script, transcript: Transcript, *, searching: bool = False
     ) -> None:
-        self.view = ClusterView(journal=Journal(KEPT))
+        self.view = ClusterView(journal=Journal(built_in=RECENT, programs=KEPT))
         self.histories = Histories(keeps_long=True)
         """The histories of client operations, kept to check linearizability. A history that is too
         long to check during the run is checked at the end."""

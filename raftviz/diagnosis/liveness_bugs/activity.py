@@ -123,6 +123,8 @@ class Activity:
         self._calm_from = 0
         """The sequence number of the event that set ``calm_since``."""
         self._unsettled: ev.Event | None = None
+        self._deliveries: list[MessageStep] | None = None
+        """The result of ``deliveries``, until the next event."""
         self.transitions: deque[Transition] = deque(maxlen=KEPT)
         self.first_sent: Origin | None = None
         """The sending of the run's first message."""
@@ -153,6 +155,7 @@ class Activity:
         event, self._unsettled = self._unsettled, None
         if event is None:
             return
+        self._deliveries = None
         what = event.what
         if type(what) is EntriesAppended:
             self.appenders.add(event.source)
@@ -214,8 +217,10 @@ class Activity:
     @property
     def deliveries(self) -> Sequence[MessageStep]:
         """The arrivals of messages, oldest first."""
-        arrivals = arrivals_after(self._calm_from, self.view.journal)
-        return [arrival for arrival in arrivals if arrival.time >= self._stalled_until]
+        if self._deliveries is None:
+            arrivals = arrivals_after(self._calm_from, self.view.journal)
+            self._deliveries = [step for step in arrivals if step.time >= self._stalled_until]
+        return self._deliveries
 
     @property
     def running(self) -> list[ServerView]:

@@ -40,8 +40,8 @@ class ProgramAdvice:
 
 
 def _applies(advice: Topic, verdict: Topic) -> bool:
-    """Return whether advice states no term and no index, or else one that is the verdict's."""
+    """Return whether advice states no term and no index, or else agrees with the verdict's."""
+    pairs = (advice.term, verdict.term), (advice.index, verdict.index)
+    agreements = [stated == judged for stated, judged in pairs if stated and judged]
     is_clue = advice.term or advice.index
-    has_same_term = advice.term and advice.term == verdict.term
-    has_same_index = advice.index and advice.index == verdict.index
-    return bool(not is_clue or has_same_term or has_same_index)
+    return not is_clue or (bool(agreements) and all(agreements))

@@ -35,9 +35,10 @@ class RpcHistory:
 
     def covers(self, term: int) -> bool:
         """Return whether the steps reach back to before a term, so that an absence is evidence."""
+        journal = self._view.journal
         if not self.steps:
             return False
-        return self._view.journal.has_all_messages or 0 < self.steps[0].message.term < term
+        return journal.has_all_messages or 0 < journal.messages[0].message.term < term
 
     def arrival_texts(self, sequences: Container[int]) -> dict[int, str]:
         """Return the description of each arrival with one of these numbers, marked if stale."""

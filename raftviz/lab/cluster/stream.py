@@ -13,6 +13,7 @@ from raftviz.diagnosis.checker import Checker, server_kind
 from raftviz.diagnosis.source_lines import SourceLines
 from raftviz.lab.clock.scheduler import Speed
 from raftviz.model.events import CommandBegun, Event, LabStarted, Payload
+from raftviz.model.messages.journal import RECENT, Journal
 from raftviz.model.pace import Pacer
 from raftviz.model.server_view import LAB
 from raftviz.model.text.events import noteworthy
@@ -30,7 +31,7 @@ class Stream:
     """
 
     def __init__(self, clock: VirtualClock, source_lines: SourceLines | None = None) -> None:
-        self.view = ClusterView()
+        self.view = ClusterView(journal=Journal(built_in=RECENT))
         self.listener: Callable[[Event], None] = lambda event: None
         """A callback that receives each event after the cluster state in ``view`` includes it."""
         self.recorder: Recorder | None = None

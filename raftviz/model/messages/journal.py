@@ -92,8 +92,11 @@ class TermWon(NamedTuple):
 class Journal:
     """The latest messages and won elections of one cluster, oldest first."""
 
-    def __init__(self, kept: int = KEPT_MESSAGES) -> None:
-        self.kept = kept
+    def __init__(self, *, built_in: int = KEPT_MESSAGES, programs: int = KEPT_MESSAGES) -> None:
+        """Keep this many messages of ``built_in`` servers, or of Maelstrom ``programs``."""
+        self._built_in = built_in
+        self._programs = programs
+        self._kept = built_in
         self.messages: list[Transmission] = []
         """The messages in the order of their sendings."""
         self.ended: list[Transmission] = []
@@ -105,12 +108,19 @@ class Journal:
         self.win_count = 0
         """The number of elections that were won, including those that are no longer kept."""
 
+    def successor(self, started: ev.LabStarted) -> Journal:
+        """Return the empty journal of a new cluster, with the same limits."""
+        journal = Journal(built_in=self._built_in, programs=self._programs)
+        if started.maelstrom:
+            journal._kept = self._programs
+        return journal
+
     def add_sending(self, transmission: Transmission) -> None:
         self.in_flight[transmission.flight.message_id] = transmission
         self.messages.append(transmission)
-        if len(self.messages) > 2 * self.kept:
-            del self.messages[: self.kept]
-            del self.ended[: -self.kept]
+        if len(self.messages) > 2 * self._kept:
+            del self.messages[: self._kept]
+            del self.ended[: -self._kept]
             self.has_all_messages = False
 
     def add_ending(self, flight: Flight, event: ev.Event, receiver_term: int) -> None:

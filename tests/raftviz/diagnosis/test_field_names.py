@@ -13,7 +13,7 @@ from raftviz.model.maelstrom import rpc_of
 
 def delivered(kind, body):
     message = JsonMessage(1, 2, 1, kind, json.dumps({"body": body}))
-    return SimpleNamespace(rpc=rpc_of(message), message=message)
+    return SimpleNamespace(rpc=rpc_of(message), message=message, is_stale=False)
 
 
 @pytest.mark.parametrize("name", ["leader_term", "LeaderTerm", "leader-term"])

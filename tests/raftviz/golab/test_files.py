@@ -6,7 +6,7 @@ import pytest
 
 from raftviz.golab import overlay
 from raftviz.golab.skeleton import GoLabError, Skeleton
-from raftviz.golab.sources import declarations_of, read
+from raftviz.golab.sources import declarations_of, declaring, read, reduced_to
 from tests.raftviz.cli.test_main import raftviz
 from tests.raftviz.golab.runs import findings, passes, run
 from tests.raftviz.golab.trees import edit, place, write_tree
@@ -78,6 +78,16 @@ def test_a_lab_with_scattered_files_runs_and_gets_its_lines(year, real_go, tmp_p
 def test_a_declaration_is_known_by_its_names(code, names, tmp_path):
     (tmp_path / "any.go").write_text(f"package raft\n{code}\nfunc last() {{}}")
     assert [found.names for found in declarations_of(tmp_path)] == [names, {"last"}]
+
+
+def test_a_reduced_file_keeps_exactly_the_imports_that_it_uses(tmp_path):
+    file = tmp_path / "raft.go"
+    imports = 'import (\n\t"log"\n\t"github.com/sasha-s/go-deadlock"\n)\n'
+    function = "func f() {\n\tvar mu deadlock.Mutex\n\trf.log.add()\n}\n"
+    file.write_text(f"package raft\n{imports}{function}")
+    kept = declaring("f", declarations_of(tmp_path))
+    reduced = reduced_to(set(kept), file)
+    assert ("go-deadlock" in reduced, '"log"' in reduced) == (True, False)
 
 
 def test_the_tester_is_recognised_in_a_file_of_any_name(tmp_path):

@@ -6,6 +6,7 @@ import pytest
 
 from raft.core.messages import Appended, AppendEntries, AppendEntriesReply, Mismatch
 from raft.wire.frames import JsonMessage
+from raftviz.diagnosis.deliveries import matched_steps
 from raftviz.diagnosis.programs.inboxes import KEPT_ARRIVALS, Inboxes
 from raftviz.diagnosis.rpcs.history import RpcHistory
 from raftviz.model import events as ev
@@ -15,7 +16,7 @@ from tests.fake_lab import Stream
 
 
 def view_after(*emitted, kept=100):
-    view = ClusterView(journal=Journal(kept))
+    view = ClusterView(journal=Journal(built_in=kept))
     for event in Stream().events(*emitted):
         view.apply(event)
     return view
@@ -79,6 +80,13 @@ def test_a_term_is_covered_only_if_the_journal_begins_before_it(kept, covered):
     assert len(view.journal.ended) <= len(view.journal.messages) <= 2 * kept
     history = RpcHistory(Stream().event(ev.Warned("")), view, mishaps=())
     assert [term for term in terms if history.covers(term)] == covered
+
+
+def test_an_arrival_is_known_although_its_sending_is_forgotten():
+    held = json_message(1, 2, "ping", term=9)
+    others = [what for number in range(2, 9) for what in delivered(number, append(number))]
+    view = view_after(ev.MessageSent(1, held, 0.0), *others, ev.MessageDelivered(1), kept=2)
+    assert matched_steps(view.journal)[-1].message == held
 
 
 def test_an_inbox_outlasts_the_traffic_of_other_servers():
