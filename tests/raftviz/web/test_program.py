@@ -90,7 +90,7 @@ page.act("run", "lesson elections")
 marks = lambda: [block["mark"] for part in ("premise", "prompt") for block in shown["sheet"][part]]
 until(lambda view: shown["sheet"] and any(block["letter"] for block in shown["sheet"]["prompt"]))
 page.act("answer", "A")
-until(lambda view: {"right", "wrong"} & set(marks()))
+until(lambda view: "guessed" in marks())
 page.act("press", "glossary")
 until(lambda view: "search" in shown)
 assert shown.pop("search")["groups"][0]["heading"] == "In this step"
