@@ -90,8 +90,7 @@ def size_note(group: FailureGroup) -> list[str]:
     if not group.is_outside_course:
         return []
     seen = " or ".join(counted(size, "server") for size in group.sizes)
-    advice = f"it may occur at other sizes too, so try --servers {min(COURSE_SIZES)}"
-    return [f"seen only with {seen}, a size that the course does not test; {advice}"]
+    return [f"seen only with {seen}, a size that the course does not test"]
 
 
 def has_cause(failure: Failure, options: LabOptions) -> bool:

@@ -40,6 +40,7 @@ from raftviz.model.faults import DiskDamaged
 from raftviz.model.maelstrom import rpc_of
 from raftviz.model.messages.rpc import PRE_VOTES
 from raftviz.model.server_view import ServerView
+from raftviz.model.text.messages import MessageKind, kind_of
 from raftviz.model.text.values import clock_text
 from raftviz.model.view import ClusterView
 
@@ -337,13 +338,16 @@ class ReportChecker:
         term = server.term
         if message.term > term and rpc_of(message) not in PRE_VOTES:
             known.is_unreliable = True  # it reports a change after the messages that it causes
+        is_to_leader = self._has_role(message.dst, core.Role.LEADER, term)
+        if is_to_leader and not message.term and kind_of(message) is MessageKind.APPEND_OK:
+            self._sent_to_leader(server, message, event)  # some programs state no term in a success
         if not term or message.term != term:
             return
         known.obligations[_Saved.TERM] = _Obligation(term, term, event)
         vote = known.vote
         if vote and vote.term == term and vote.candidate in (server.id, message.dst):
             known.obligations[_Saved.VOTE] = _Obligation(term, vote.candidate, event)
-        if self._has_role(message.dst, core.Role.LEADER, term):
+        if is_to_leader:
             self._sent_to_leader(server, message, event)
 
     def _sent_to_leader(self, follower: ServerView, message: PeerMessage, event: ev.Event) -> None:

@@ -237,6 +237,6 @@ func (w *logWatch) describeExtent() fact {
 	if w.reading.first <= 1 {
 		return fact{}
 	}
-	return factf("a snapshot had trimmed rf.%s to a length of %d, with index %d at position 0",
+	return factf("rf.%s has a length of %d and, since a snapshot, index %d at position 0",
 		w.layout.Log, len(w.reading.slots), w.reading.first)
 }

@@ -56,7 +56,7 @@ def failure_block(
 ) -> ReportBlock:
     """Return the block of a failure in ``run``. The ``warnings`` have blocks of their own."""
     closing = [f"  note: {note}" for note in notes]
-    closing.append(Pasteable(f"  to understand it: raftviz lesson {lesson_for(failure)}"))
+    closing.append(Pasteable(f"  for background: raftviz lesson {lesson_for(failure)}"))
     if command and options.real_time:
         closing.append(Pasteable(f"  to try it again (in real time, runs differ): {command}"))
     elif command:

@@ -186,6 +186,15 @@ def test_the_deletion_of_an_acknowledged_entry_is_reported_with_the_request():
     ]
 
 
+@pytest.mark.parametrize("success", [True, False])
+def test_a_success_without_a_term_is_an_acknowledgement(success):
+    programs = working()
+    does_not_reply(programs)
+    deliver(programs, 2, 1, "append_entries_ok", term=0, success=success)
+    programs.report(2, core.EntriesTruncated(4))
+    assert names(programs) == (["True Acknowledgement"] if success else [])
+
+
 def does_not_reply(programs):
     programs.append(1)
     programs.report(2, core.EntriesAppended(4, entries(1)))

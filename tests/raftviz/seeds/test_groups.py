@@ -97,7 +97,7 @@ def test_each_group_has_its_count_its_best_seed_and_a_saved_script(search):
         "  --> raft.go:10",
         "  --> raft.go:80",
         "  note: 3 seeds fail in this way",
-        "  to understand it: raftviz lesson log-repair",
+        "  for background: raftviz lesson log-repair",
         "  to open it at 1.000 s (y finds the cause):",
         "    raftviz play seed-3.txt --to-failure --go-lab raft",
     ]
