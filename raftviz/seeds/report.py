@@ -18,7 +18,7 @@ from raftviz.model.checkers.properties import (
 )
 from raftviz.model.text.nouns import plural
 from raftviz.script.runner import SERVER_EXITED, Failure
-from raftviz.seeds.groups import COURSE_SIZES, FailureGroup
+from raftviz.seeds.groups import FailureGroup
 from raftviz.seeds.run import SeedResult
 
 LESSONS: dict[Property, str] = {

@@ -76,7 +76,9 @@ def recorded(options, drive, on_event=lambda event: None):
 
 def run(script):
     events = []
-    transcript = SimpleNamespace(event=lambda event, view: events.append(event), write_line=print)
+    transcript = SimpleNamespace(
+        write_event=lambda event, view: events.append(event), write_line=print
+    )
     asyncio.run(
         run_batch(script.options, lambda lab: ScriptRunner(lab, script.lines, transcript).play())
     )

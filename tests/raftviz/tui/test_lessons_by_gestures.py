@@ -35,23 +35,22 @@ TYPED = {
     "lost-disk/replacement": ["replace 3 4"],
     "majorities/half": ["put x red @1", "put x blue @2"],
     "members/crashed-members": ["remove 4", "remove 5"],
+    "members/joint-consensus": ["put x new @3", "put x old @1"],
     "members/leader-removed": ["remove 1 by force"],
     "members/learner": ["add 4 as learner"],
     "members/removed-server": ["promote 2 by force"],
-    "partitions/client-link": ["put x 1 @3", "put x 1"],
+    "members/two-at-once": ["put x new @3", "put x old @1"],
     "partitions/leader-job": ["put job new"],
     "partitions/lock": ["put lock B", "get lock stale @1"],
     "partitions/stale-answer": ["put lock B"],
     "production/wide-area": ["clock all x0.2"],
     "reads/clock-skew": ["get x lease @1"],
-    "reads/follower-read": ["get x @3"],
     "reads/lease": ["get x lease"],
     "reads/stale-follower": ["get x stale @3"],
     "reads/stale-leader": ["get x stale @1"],
     "replication/two-leaders": ["put y red @1", "put y blue @leader"],
     "snapshots/restart-all": ["get x"],
     "timeouts/fast-clock": ["clock 5 x6"],
-    "timeouts/lost-heartbeat": ["loss all 10%"],
     "timeouts/too-short": ["delay 300ms"],
     "timing/choose": ["begin timeouts 200ms..600ms seed 3"],
     "timing/shortest": ["delay 1 30ms"],
@@ -148,7 +147,7 @@ async def test_a_task_is_solved_by_gestures(name, lesson):
 async def test_a_write_to_the_new_leader_need_not_name_it(step_id):
     lesson = load("members")
     [step] = [step for step in lesson.steps if step.id == step_id]
-    solution = tuple(line.removesuffix(" @leader") for line in step.solution)
+    solution = tuple(line.removesuffix(" @1") for line in step.solution)
     assert solution != step.solution
     async with student_of(only_task(lesson, replace(step, solution=solution)), NARROW) as student:
         assert await student.solve(), student.text()

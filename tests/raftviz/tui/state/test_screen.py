@@ -37,6 +37,7 @@ from raftviz.model.events import (
     ServerExited,
     ServerPaused,
 )
+from raftviz.model.messages.journal import Journal
 from raftviz.model.storage import prefix
 from raftviz.tui.state.feed import History
 from raftviz.tui.state.moment import Moment
@@ -136,6 +137,7 @@ def test_the_screens_state_does_not_grow_with_the_load() -> None:
         for module, name in limits:
             patched.enter_context(mock.patch.object(module, name, 20))
         state, judge, sizes = ScreenState(), safety.SafetyChecker(), []
+        state.view.journal = Journal(built_in=20)
         for number, events in enumerate(load(400)):
             state.fold(events, events[-1].virtual_time)
             for event in events:
