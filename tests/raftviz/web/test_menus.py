@@ -36,7 +36,8 @@ def cause_and_remove_a_fault():
     phone.until(lambda: any(label == "why stalled" for label, *_ in phone.shown["keys"]))
     phone.page.act("press", "why")
     phone.until(lambda: len(phone.shown["menuNotes"]) > 1 and len(labels(phone)) > 1)
-    assert phone.shown["menuNotes"][0].startswith("No leader")
+    # Time runs, so a new leader may have been elected before the cut.
+    assert phone.shown["menuNotes"][0].startswith(("No leader", "No new leader", "No commit"))
     phone.page.act("choose", labels(phone)[0])
     phone.until(lambda: phone.page.explorer.state.stall is None)
 
