@@ -39,7 +39,7 @@ class Watched(Explorer):
         super().draw()
         now, state, cluster = time.monotonic(), self.state, self.panels.cluster
         if cluster.display and state.view.servers:
-            for chip in traffic_of(cluster._frame(cluster._seating(cluster.content_size))).chips:
+            for chip in traffic_of(cluster._frame(cluster._seating())).chips:
                 for flight in chip.stands_for:
                     self.chips.setdefault(flight.message_id, [flight, chip.look, now, now])[3] = now
         line, item = state.caption.line, state.caption._item
