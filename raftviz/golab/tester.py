@@ -52,15 +52,19 @@ def without_tester(skeleton: Skeleton, tester: Path) -> dict[Path, str | None]:
     elsewhere = [declaration for declaration in raft if declaration.file not in files]
     initializers = [found for found in declaring("init", raft) if not lacking[found]]
     kept = needed_by([*declaring("Make", raft), *initializers, *elsewhere], raft)
-    tester_names = _names_in(set(package))
-    for user in raft:
-        left_out = lacking[user] & tester_names
-        if left_out and user in kept:
+    _refuse_if_needed({user: lacking[user] for user in raft if user in kept}, package)
+    return texts | {file: reduced_to(kept, file) for file in sorted(files)}
+
+
+def _refuse_if_needed(lacking: dict[Declaration, set[str]], tester: list[Declaration]) -> None:
+    """Raise GoLabError if a declaration that must be built uses a part that is left out."""
+    tester_names = _names_in(set(tester))
+    for user, members in lacking.items():
+        if left_out := members & tester_names:
             raise GoLabError(
                 f"raftviz cannot build this lab: {user.file} uses tester.{min(left_out)}, "
                 "but raftviz has only the tester's Persister and annotations"
             )
-    return texts | {file: reduced_to(kept, file) for file in sorted(files)}
 
 
 def _names_in(declarations: set[Declaration]) -> set[str]:
