@@ -59,6 +59,8 @@ class ActAtIndex(NamedTuple):
     act: LogAct
     log_index: int
     """The first deleted index, the new commitIndex, the snapshot's last index, or a vote's term."""
+    candidate: ServerId | None = None
+    """The server that a vote is for, if the program names it."""
 
 
 class SourceLines:
@@ -75,6 +77,16 @@ class SourceLines:
     def claim(self, act: ActAtIndex) -> str | None:
         """Return the line of an act, if one was named, and forget it."""
         return self._lines.pop(act, None)
+
+    def of_vote(self, voter: ServerId, term: int, candidate: ServerId) -> str | None:
+        """Return the line of a vote, if one was named. Its report and its reply may both ask.
+
+        A line without a candidate belongs to the first vote that asks for it.
+        """
+        vote = ActAtIndex(voter, LogAct.VOTE, term, candidate)
+        if line := self.claim(vote._replace(candidate=None)):
+            self.add(vote, line)
+        return self._lines.get(vote)
 
     def pending_commit(self, server: ServerId, index: int) -> str | None:
         """Return the line of a server's latest unclaimed commit, if that reaches ``index``."""

@@ -43,7 +43,7 @@ class ActLines:
     def _describe(self, event: Event) -> VerdictEnding | None:
         match event.what:
             case core.VoteCast(term, candidate) if candidate != event.source:
-                return self._claim(event.source, LogAct.VOTE, term)
+                return self.of_vote(event.source, term, candidate)
             case core.EntriesTruncated(index):
                 return self._claim(event.source, LogAct.DELETION, index)
             case core.CommitAdvanced(index):
@@ -62,6 +62,10 @@ class ActLines:
     def _claim(self, server: ServerId, act: LogAct, index: int) -> VerdictEnding | None:
         line = self._named.claim(ActAtIndex(server, act, index))
         return _ending(server, act, line)
+
+    def of_vote(self, voter: ServerId, term: int, candidate: ServerId) -> VerdictEnding | None:
+        """Return the ending for a server's vote for another, if its line is known."""
+        return _ending(voter, LogAct.VOTE, self._named.of_vote(voter, term, candidate))
 
     def of_commit_within(self, snapshot: Event) -> VerdictEnding | None:
         """Return the ending for a commit that was reported only as this snapshot, if known."""

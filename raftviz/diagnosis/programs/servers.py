@@ -6,7 +6,13 @@ from collections import deque
 from collections.abc import Iterator, Sequence
 from dataclasses import replace
 
-from raft.core.events import CommitAdvanced, EntriesTruncated, RoleChanged, VoteCast
+from raft.core.events import (
+    CommitAdvanced,
+    EntriesAppended,
+    EntriesTruncated,
+    RoleChanged,
+    VoteCast,
+)
 from raft.core.messages import ServerId
 from raft.wire.frames import ServerState
 from raftviz.diagnosis.programs.acts import UnconfirmedCommits, find_act
@@ -57,8 +63,12 @@ from raftviz.model.words.servers import listed
 
 KEPT_MISHAPS = 1000
 """The number of starts of processes, and of damaged disks, that are kept."""
+KEPT_TERMS = 6000
+"""The number of recent acts for which the server's term is kept."""
 _ACTS = EntriesTruncated, CommitAdvanced, VoteCast
 """The events in the proof against a program that are quoted with the messages that caused them."""
+_ACTS_WITHOUT_TERM = EntriesAppended, EntriesTruncated, CommitAdvanced, ServerState
+"""The acts that do not state the term in which their server was. A restart states the one after."""
 _LOSSES = (
     SafetyProperty.LEADER_COMPLETENESS.value,
     SafetyProperty.STATE_MACHINE_SAFETY.value,
@@ -80,6 +90,8 @@ class ProgramServers:
         self._advice = ProgramAdvice()
         self._writes = WriteLedger()
         self._unconfirmed = UnconfirmedCommits()
+        self._terms_before: dict[int, int] = {}
+        """The term in which a server was just before an act, by the act's sequence number."""
 
     def check_rules(self, event: Event, view: ClusterView) -> ProtocolViolation | None:
         self._record(event, view)
@@ -92,6 +104,8 @@ class ProgramServers:
         server = view.servers.get(event.source)
         if server:
             self._lines.apply(event)
+        if isinstance(event.what, _ACTS_WITHOUT_TERM):
+            self._keep_term_before(event, view)
         match event.what:
             case ServerSpawned() | DiskDamaged():
                 self._mishaps.append(event)
@@ -108,6 +122,18 @@ class ProgramServers:
                 self._writes.record_response(event, response)
             case AdviceOffered() as advice:
                 self._advice.record(event.source, advice)
+
+    def _keep_term_before(self, act: Event, view: ClusterView) -> None:
+        self._terms_before[act.sequence] = view.reported_term(act.source)
+        if len(self._terms_before) > KEPT_TERMS:
+            del self._terms_before[next(iter(self._terms_before))]
+
+    def _topic_of_cause(self, act: Event, violation: Violation) -> Topic:
+        """Return the topic of an earlier act. If that states no index, it is the violation's."""
+        about = topic_of_act(act)
+        if isinstance(act.what, _ACTS_WITHOUT_TERM):
+            about = replace(about, term=self._terms_before.get(act.sequence, 0))
+        return replace(about, index=about.index or violation.index)
 
     def causes_of(self, verdict: Verdict, event: Event, view: ClusterView) -> list[Verdict]:
         """Return a verdict on an RPC that led up to a run's first violation, if that is a loss."""
@@ -196,7 +222,7 @@ class ProgramServers:
         verdict_on_act = verdict_on(
             broken.property,
             f"{broken.text}; so {text}",
-            _topic_of_cause(act.event, violation),
+            self._topic_of_cause(act.event, violation),
             proof=self._quote([*evidence, *broken.proof, act.event], event, view, [act.event]),
             origins=tuple(dict.fromkeys((act.event.sequence, *verdict.origins))),
         )
@@ -228,7 +254,12 @@ class ProgramServers:
             proof=self._quote([*wins, *fault.proof], event, view, acts=()),
             origins=tuple(dict.fromkeys((act.sequence, *origins_of(wins, event)))),
         )
-        return self.advised(verdict, fault.advice)
+        verdict = self.advised(verdict, fault.advice)
+        if vote := fault.vote:
+            return ended(
+                verdict, self._lines.of_vote(vote.server, vote.call_term, vote.message.dst)
+            )
+        return verdict
 
     def _quote(
         self,
@@ -311,12 +342,6 @@ class ProgramServers:
         text = f"{verdict.text}; {listed(restarted)} restarted after the write that is missing"
         has_no_disk = view.settings.exact  # its ``init`` names no directory
         return self.advised(replace(verdict, text=text), NOTHING_SAVED if has_no_disk else "")
-
-
-def _topic_of_cause(act: Event, violation: Violation) -> Topic:
-    """Return the topic of an earlier act. If that states no index, it is the violation's."""
-    about = topic_of_act(act)
-    return replace(about, index=about.index or violation.index)
 
 
 def _on_lost_write(verdict: Verdict, lost: LostWrite) -> Verdict:

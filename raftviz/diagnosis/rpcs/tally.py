@@ -30,6 +30,8 @@ class ElectionFault(NamedTuple):
     advice: str
     """The rule that the messages show to be broken, or "" if they do not show one."""
     proof: tuple[Event, ...]
+    vote: MessageStep | None = None
+    """The sending of a reply that grants a vote, if that is the wrong act."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -154,12 +156,15 @@ def _double_vote(history: RpcHistory, tallies: list[_Tally]) -> ElectionFault | 
     first, second = steps
     text = f"S{voter} voted for both in that term"
     proof = (second.event, first.event)
+    vote = second if second.rpc is Rpc.REQUEST_VOTE_REPLY else None
     if history.is_damaged_between(voter, first, second):
         text += ", before and after the lab damaged its disk"
         return ElectionFault(text, NEEDS_DISK, proof)
     if restart := history.restart_between(voter, first, second):
-        return ElectionFault(f"{text}, before and after a restart", SAVE_VOTE, (*proof, restart))
-    return ElectionFault(text, VOTE_ONCE, proof)
+        return ElectionFault(
+            f"{text}, before and after a restart", SAVE_VOTE, (*proof, restart), vote
+        )
+    return ElectionFault(text, VOTE_ONCE, proof, vote)
 
 
 def _ballot(history: RpcHistory, tally: _Tally, voter: ServerId) -> MessageStep | None:

@@ -52,6 +52,7 @@ type variable struct {
 	changedBy       goroutine
 	changedInTerm   int
 	isSaved         bool      // whether a Save has followed the change
+	savedValue      int       // at the latest Save, or else as Make has returned it
 	lastFall        *variable // as it was just after it last fell, or nil
 }
 
@@ -125,6 +126,7 @@ func findVariables(rf any, layout logLayout, peers int) (found variables) {
 	fields := fieldsOf(root)
 	add := func(name, path string, kind variableKind, read func() int) *variable {
 		v := &variable{name: name, path: "rf." + path, kind: kind, read: read, value: read(), previous: read(), isSaved: true}
+		v.savedValue = v.value
 		found.all = append(found.all, v)
 		return v
 	}

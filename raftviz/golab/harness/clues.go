@@ -115,6 +115,7 @@ func (c *clueFinder) onSave() {
 	c.storage.saveStack = currentStack()
 	for _, v := range c.persistent {
 		v.isSaved = true
+		v.savedValue = v.value
 	}
 }
 

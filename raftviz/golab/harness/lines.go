@@ -82,6 +82,15 @@ func writeLine(act string, index int, stack []uintptr) {
 	}
 }
 
+// writeVoteLine is writeLine for a vote. It names the candidate, because one turn may have two votes.
+func (n *node) writeVoteLine(term, candidate int, stack []uintptr) {
+	const format = `{"dest":"lab","body":{"type":"source","act":"vote","index":%d,"candidate":%q,"line":%s}}` + "\n"
+	if place := describeAct(stack); place.isKnown() {
+		quoted, _ := json.Marshal(place.Text)
+		fmt.Fprintf(stdout, format, term, n.peerIDs[candidate], quoted)
+	}
+}
+
 // commitStack returns the stack of the latest change of commitIndex, if that has raised it to an
 // index or beyond. Otherwise it returns nil.
 func (c *clueFinder) commitStack(index int) []uintptr {

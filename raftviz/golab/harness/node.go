@@ -46,6 +46,8 @@ func (d disk) copyTo(persister raftPersister) {
 
 // A node is the student's Raft, with what the course's tester would put around it.
 type node struct {
+	peerIDs []string // the node ids, in the order of peers; nil in the study, which locates no vote
+
 	me           int             // its index in peers
 	rf           raftPeer        // nil until Make has returned
 	makeReturned chan struct{}   // closed when Make has returned

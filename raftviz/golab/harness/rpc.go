@@ -158,7 +158,7 @@ func (n *node) dispatch(from int, request *packet) {
 		reply.IsGranted = isTrue(fieldLike(result, grantedField, successField))
 	}
 	if reply.IsGranted {
-		writeLine("vote", request.Term, stack)
+		n.writeVoteLine(request.Term, from, stack)
 	}
 	n.send(&reply, result)
 	n.observed.recordSent(&reply)

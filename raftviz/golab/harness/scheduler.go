@@ -170,7 +170,7 @@ func stall() {
 	length := randomBelow(stallPeriod.random, stallPeriod.until-now)
 	length = length.Truncate(time.Millisecond) + time.Millisecond
 	place := describeCallers(shownFrames)
-	fmt.Fprintf(os.Stderr, "a goroutine stalls for %v before Lock at %s\n", length, place)
+	fmt.Fprintf(os.Stderr, "[raftviz] stalls a goroutine for %v before Lock at %s\n", length, place)
 	stalledCount++
 	<-setAlarm(length).ended
 	stalledCount--

@@ -71,6 +71,7 @@ func newServer(init inputBody) *server {
 	advanceTime(duration(init.Now)) // a new process starts at time 0
 	me := slices.Index(s.nodeIDs, init.Me)
 	s.node = newNode(me, len(s.nodeIDs), s.saved.Disk, init.SnapshotEvery)
+	s.node.peerIDs = s.nodeIDs
 	s.node.observed.latestVoteTerm = s.saved.Vote.Term
 	s.node.service.hasPartD = s.studyFindings.Compacts || len(s.saved.Disk.Snapshot) > 0
 	watchForClues(s.node, s.studyFindings, s.saved)

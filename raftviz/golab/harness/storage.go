@@ -27,12 +27,20 @@ type lastValue struct {
 	Path          string
 	Kind          variableKind
 	Value         int
+	SavedValue    int  // see variable
 	UnsavedChange fact // describes the latest change if no Save has followed it
 }
 
 // isRecordedAs reports whether a record of the variable is up to date.
 func (v *variable) isRecordedAs(last lastValue) bool {
-	return v.value == last.Value && v.isSaved != last.UnsavedChange.isKnown()
+	return v.value == last.Value && v.savedValue == last.SavedValue && v.isSaved != last.UnsavedChange.isKnown()
+}
+
+// asSaved returns the variable as it was at the latest Save.
+func (v lastValue) asSaved() lastValue {
+	v.Value = v.SavedValue
+	v.UnsavedChange = fact{}
+	return v
 }
 
 // isIn reports whether the variable is read from a field with a path in some struct.
@@ -158,7 +166,7 @@ func (w *storageWatch) record(persistent []*variable) storageRecord {
 	}
 	record.Values = nil
 	for _, v := range persistent {
-		last := lastValue{Path: v.path, Kind: v.kind, Value: v.value}
+		last := lastValue{Path: v.path, Kind: v.kind, Value: v.value, SavedValue: v.savedValue}
 		if !v.isSaved {
 			last.UnsavedChange = v.describeChange()
 		}
@@ -195,9 +203,13 @@ func (d difference) isSwappedWith(other difference) bool {
 func (w *storageWatch) explainRestart(persistent []*variable, wanted ...*variable) fact {
 	var differences []difference
 	for i, last := range w.earlier.Values {
-		if i < len(persistent) && persistent[i].value != last.Value {
-			differences = append(differences, difference{last, persistent[i]})
+		if i >= len(persistent) || persistent[i].value == last.Value {
+			continue
 		}
+		if persistent[i].value != last.SavedValue { // one more Save would not have helped
+			last = last.asSaved()
+		}
+		differences = append(differences, difference{last, persistent[i]})
 	}
 	i := slices.IndexFunc(differences, func(d difference) bool { return slices.Contains(wanted, d.restored) })
 	if i < 0 {

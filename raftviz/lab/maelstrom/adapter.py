@@ -169,7 +169,7 @@ class Adapter:
             elif line.kind == "warning":
                 self._events += findings.warning(self._me, line)
             elif line.kind == "source":
-                self._shared.source_lines.add(*read_source(self._me, line))
+                self._shared.source_lines.add(*read_source(self._me, line, self._servers))
             elif line.kind != "guessed":
                 kinds = "state, idle, guessed, applied, violation, advice, warning and source"
                 raise line.error(f"the lab accepts only the types {kinds}")

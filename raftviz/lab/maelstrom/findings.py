@@ -5,7 +5,7 @@ from __future__ import annotations
 import json
 import re
 from collections import OrderedDict
-from collections.abc import Iterator
+from collections.abc import Iterator, Mapping
 from dataclasses import replace
 from typing import NamedTuple
 
@@ -120,7 +120,9 @@ def read_advice(server: ServerId, line: OutputLine) -> Iterator[AdviceOffered]:
         yield replace(advice, about=_topic(server, line, advice.text))
 
 
-def read_source(server: ServerId, line: OutputLine) -> tuple[ActAtIndex, str]:
+def read_source(
+    server: ServerId, line: OutputLine, servers: Mapping[str, ServerId]
+) -> tuple[ActAtIndex, str]:
     """Return the act that a ``source`` message names, and its line. Raises MisbehavedError."""
     try:
         act = LogAct(line.body.get("act"))
@@ -130,7 +132,8 @@ def read_source(server: ServerId, line: OutputLine) -> tuple[ActAtIndex, str]:
     place = line.body.get("line")
     if not is_count(line.body.get("index")) or type(place) is not str:
         raise line.error("source needs a whole number as its index, and a string as its line")
-    return ActAtIndex(server, act, line.body["index"]), printable(place, MAX_TEXT)
+    candidate = servers.get(str(line.body.get("candidate"))) if act is LogAct.VOTE else None
+    return ActAtIndex(server, act, line.body["index"], candidate), printable(place, MAX_TEXT)
 
 
 def _advice_in(line: OutputLine) -> Iterator[AdviceOffered]:

@@ -364,6 +364,7 @@ def test_a_lost_entry_is_blamed_on_a_server_that_acknowledged_it(restarts):
     assert names(programs) == []
     programs.elect(3, 3, 2)
     assert programs.verdicts[0].text.startswith("S2 restarts without the committed entry 4; so S3")
+    assert programs.verdicts[0].about.term == 1  # a clue states the term before the restart
 
 
 # --- Votes ---------------------------------------------------------------------------------------

@@ -4,6 +4,7 @@ import pytest
 
 from raft.core import events as core
 from raftviz.diagnosis.rpcs import stale, tally
+from raftviz.diagnosis.source_lines import ActAtIndex, LogAct
 from raftviz.model import events as ev
 from raftviz.model.faults import DiskDamaged
 from tests.raftviz.diagnosis.test_acts import deliver, steps
@@ -87,6 +88,15 @@ def test_a_voter_in_both_majorities_is_named(restarts):
     text = text_of(programs, "Election Safety")
     assert "S2 voted for both" in text
     assert text.endswith(tally.SAVE_VOTE if restarts else tally.VOTE_ONCE)
+
+
+def test_two_leaders_are_traced_to_the_line_of_the_second_vote():
+    programs = Programs()
+    programs.lines.add(ActAtIndex(2, LogAct.VOTE, 1, candidate=1), "raft.go:7")
+    programs.lines.add(ActAtIndex(2, LogAct.VOTE, 1, candidate=3), "raft.go:9")
+    elect(programs, 1, 1, 2)
+    elect(programs, 3, 1, 2)
+    assert text_of(programs, "Election Safety").endswith("; S2 voted at or before raft.go:9")
 
 
 def test_a_voter_whose_disk_the_lab_has_wiped_is_not_told_to_save_its_vote():

@@ -5,6 +5,7 @@ from dataclasses import replace
 import pytest
 
 from raft.core import events as core
+from raft.core.messages import Granted
 from raftviz.diagnosis.source_lines import ActAtIndex, LogAct
 from tests.fake_lab import entries, server_state
 from tests.raftviz.diagnosis.test_reports import working
@@ -44,6 +45,15 @@ def test_a_commit_beyond_the_log_keeps_its_line_until_a_delivery_reveals_it():
     programs.commit(2, 9)
     programs.send(1, 2)
     assert only_verdict(programs).endswith(f"; S2 raised commitIndex at or before {LINE}")
+
+
+def test_each_of_two_votes_in_one_turn_keeps_its_line():
+    programs = working()
+    programs.lines.add(ActAtIndex(2, LogAct.VOTE, 2, candidate=1), "raft.go:5")
+    programs.lines.add(ActAtIndex(2, LogAct.VOTE, 2, candidate=3), LINE)
+    votes = (core.VoteCast(2, candidate, Granted()) for candidate in (1, 3))
+    programs.report(2, core.TermChanged(2), *votes)
+    assert only_verdict(programs).endswith(f"; S2 voted at or before {LINE}")
 
 
 def test_a_kept_suffix_is_traced_to_the_line_of_its_snapshot():

@@ -6,7 +6,7 @@ import re
 import pytest
 
 from raft.system import shell
-from raftviz.diagnosis.source_lines import LogAct, SourceLines
+from raftviz.diagnosis.source_lines import ActAtIndex, LogAct, SourceLines
 from tests.raftviz.cli.test_main import raftviz
 from tests.raftviz.golab.runs import findings, passes, run
 from tests.raftviz.golab.test_verdicts import THREE_PUTS, violation
@@ -25,6 +25,7 @@ RESTART = "wait 50ms\nkill 2\nrestart 2\nwait 5ms"
         ("swaps", "the two have changed places"),
         ("overwrites", f"{place('decode')} (readPersist), and then did not assign it or overwrote"),
         ("never-reads", "no Decode of labgob ran in Make"),
+        ("never-reads changes-after-saving", "as 0 instead of 3, although persist() had run"),
         ("omits-term", "(readPersist) yielded 3"),
         ("omits-term-beside-slice", "(readPersist) yielded 3"),
         ("lower-case", "the field currentTerm is lower-case, so labgob does not save it"),
@@ -213,9 +214,9 @@ def test_commits_and_snapshots_have_lines_and_a_snapshot_is_no_deletion(lab, mon
     named = {}
     monkeypatch.setattr(SourceLines, "add", lambda _, act, line: named.update({act: line}))
     passes(lab("dictator dummy"), THREE_PUTS, "--snapshot-entries=2")
-    assert {act for _, act, _ in named} == {LogAct.COMMIT, LogAct.SNAPSHOT}
-    assert named[1, LogAct.SNAPSHOT, 2].startswith(place("save"))
-    assert named[1, LogAct.COMMIT, 3].startswith("dictator.go:")
+    assert {key.act for key in named} == {LogAct.COMMIT, LogAct.SNAPSHOT}
+    assert named[ActAtIndex(1, LogAct.SNAPSHOT, 2)].startswith(place("save"))
+    assert named[ActAtIndex(1, LogAct.COMMIT, 3)].startswith("dictator.go:")
 
 
 def test_only_a_follower_that_sends_append_entries_causes_a_warning(lab):

@@ -210,7 +210,7 @@ def test_a_lock_that_nothing_else_needs_may_be_held_across_a_call(lab):
 def test_a_holder_that_the_harness_stalls_is_not_called_blocked(lab):
     script = "wait 100ms\n" + "".join(f"preempt 1 {ms}ms\nwait 50ms\n" for ms in range(40, 45))
     result = passes(lab("locker nests"), script, servers=2)
-    assert any("a goroutine stalls" in line for line in result.printed())
+    assert any("[raftviz] stalls a goroutine" in line for line in result.printed())
     assert result.of_type("Warned") == []
 
 

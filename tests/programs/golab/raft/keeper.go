@@ -187,10 +187,14 @@ func (k *keeper) readPersist() {
 
 func (k *keeper) Adopt(request *Ballot, answer *Answer) {
 	saves := !has("saves-nothing")
+	changesAgain := has("changes-after-saving")
 	k.mu.Lock()
 	k.currentTerm, k.votedFor = request.Term, request.Server
 	if saves {
 		k.persist()
+	}
+	if changesAgain {
+		k.currentTerm++
 	}
 	answer.Term = k.currentTerm
 	k.mu.Unlock() // place: adopted
