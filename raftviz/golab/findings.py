@@ -57,7 +57,9 @@ class StudyFindings:
         """Whether the study found where the log is, at least as long as there is no snapshot."""
         self.is_cut_short = not found.get("IsComplete")
         """Whether a crash or a hang ended the study."""
-        self.has_crashed = bool(found.get("Ending")) and not found.get("IsHarnessFault")
+        self.is_harness_fault = bool(found.get("IsHarnessFault"))
+        """Whether a fault of our own ended the study."""
+        self.has_crashed = bool(found.get("Ending")) and not self.is_harness_fault
         """Whether a panic or another error of the student's program ended the study."""
         self.ending: str = found.get("Ending") or "the program exited, or it hangs in a busy loop"
         """What ended the study, if it was cut short."""
@@ -74,6 +76,12 @@ class StudyFindings:
         heartbeat = max(round(statistics.median(intervals), 3), _MIN_HEARTBEAT)
         longest_allowed = round(low * _MAX_HEARTBEAT_SHARE, 3)
         return {"election_timeout": (low, high), "heartbeat": min(heartbeat, longest_allowed)}
+
+    @property
+    def ends_at_snapshots(self) -> bool:
+        """Whether the program survived the rounds without snapshots, but not those with them."""
+        asks_snapshots = bool(self._found.get("AsksSnapshots"))
+        return asks_snapshots and self.is_cut_short and not self.is_harness_fault
 
     @property
     def why_no_leader(self) -> str:

@@ -35,6 +35,9 @@ _KILLED = -9
 FINDING_STATUS = 113
 """The exit status of a harness that has found a mistake in its program. The reason is then a
 sentence without its subject, such as "has a deadlock: ..."."""
+HARNESS_FAULT_STATUS = 114
+"""The exit status of a harness that has itself failed. Its reason has the same form."""
+HARNESS_STATUSES = FINDING_STATUS, HARNESS_FAULT_STATUS
 
 # --- The lab and its clock -------------------------------------------------------------------
 
@@ -282,15 +285,18 @@ class ServerExited:
     @property
     def is_finding(self) -> bool:
         """Whether a harness ended a running server, and ``how`` says what it has found."""
-        return self.status == FINDING_STATUS and self.pid != 0 and not self.expected
+        return self.status in HARNESS_STATUSES and self.pid != 0 and not self.expected
 
     @property
     def details(self) -> str:
         """The part of ``how`` that ``unexpected_verb`` leaves out."""
-        if self.is_finding:
-            _, _, details = self.how.partition(": ")
-            return details
-        return self.how
+        return self.reason if self.is_finding else self.how
+
+    @property
+    def reason(self) -> str:
+        """The program's own part of ``how``, which follows the status or the finding's name."""
+        _, _, reason = self.how.partition(": ")
+        return reason
 
     def is_orderly(self, settings: LabStarted) -> bool:
         """Return whether the process stopped rather than crashed.

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import enum
 import io
 import math
 from collections import Counter
@@ -19,7 +20,8 @@ from raftviz.commands.syntax.reader import format_duration
 from raftviz.diagnosis.liveness_bugs.watch import ANSWER_SECONDS
 from raftviz.environment.exit_status import PASSED
 from raftviz.lab.launch.batch import run_batch
-from raftviz.model.events import Mistake, Outcome, Topic, Warned
+from raftviz.model.checkers.properties import ProtocolProperty
+from raftviz.model.events import HARNESS_FAULT_STATUS, Mistake, Outcome, Topic, Warned
 from raftviz.model.maelstrom import body_of, reported_op
 from raftviz.script.evidence import RunWarning
 from raftviz.script.failure import opening_warning
@@ -47,6 +49,17 @@ persistence would end nearly every run, and hide the other bugs."""
 TOO_SLOW = Topic(kind="slow-agreement")
 OUR_FAULT = "raftviz itself has failed, not your program"
 _CALM_RUN = b"load 1 clients put 50% get 50% keys 1\nwait 1s"
+_FIRST_WRITES = b"""wait leader != 0 within 10s
+load 1 clients put 100% keys 1
+wait 1s"""
+_FIRST_RESTART = _FIRST_WRITES + b"\nkill 1\nrestart 1\nwait 10ms"
+
+
+class LaterPart(enum.Enum):
+    """A part of Raft that is written after elections and the log, and that a run can do without."""
+
+    PERSISTENCE = "restarts"
+    SNAPSHOTS = "snapshots"
 
 
 class LabEndedError(LabError):
@@ -76,6 +89,8 @@ class SeedResult:
     """The ``expect`` that failed, if the failure is ``NO_RECOVERY``."""
     too_slow: str | None = None
     """Where the time went, if the run passed, but an agreement took too long for the course."""
+    harness_fault: Failure | None = None
+    """The fault of our own that ended the run, which has then neither passed nor failed."""
 
     @property
     def seed(self) -> int:
@@ -104,6 +119,11 @@ def play(options: LabOptions, lines: Script, transcript: Transcript | None = Non
     return run_loop(run_batch(options, play_on))
 
 
+def is_harness_fault(failure: Failure | None) -> bool:
+    """Return whether a run ended because a server's harness failed, rather than its program."""
+    return bool(failure and failure.exited and failure.exited.status == HARNESS_FAULT_STATUS)
+
+
 def ignores_timeout(options: LabOptions) -> bool:
     """Return whether ``timeout`` has no effect on a Maelstrom program. Raises LabError."""
     runner = play(options, read_script(b"timeout 1\nwait 20ms", options.servers))
@@ -129,6 +149,26 @@ def is_deterministic(options: LabOptions) -> bool:
         return view.sequence, view.time, timers
 
     return ending() == ending()
+
+
+def saves_nothing(options: LabOptions) -> bool:
+    """Return whether a program restarts without its term and without a log. Raises LabError."""
+    runner = play(options, read_script(_FIRST_RESTART, options.servers))
+    if runner.failure is None or runner.failure.what != ProtocolProperty.DURABILITY.value:
+        return False
+    restarted = runner.view.servers[ServerId(1)]
+    return restarted.term == 0 and restarted.log.last_index == 0
+
+
+def exits_at_snapshots(options: LabOptions) -> bool:
+    """Return whether a run without faults ends a server only with snapshots. Raises LabError."""
+
+    def exits(interval: int) -> bool:
+        lines = read_script(_FIRST_WRITES, options.servers)
+        failure = play(replace(options, snapshot_entries=interval), lines).failure
+        return failure is not None and failure.exited is not None
+
+    return exits(min(SNAPSHOT_ENTRIES)) and not exits(0)
 
 
 def slowness(options: LabOptions) -> int:
@@ -191,9 +231,11 @@ def run(plan: BasePlan) -> SeedResult:
         runner = play(plan.options, plan.lines())
     refused = frozenset(line.number for line in runner.refused)
     last_played = runner.at.number if runner.at else 0
+    is_ours = is_harness_fault(runner.failure)
     return SeedResult(
         plan=plan,
-        failure=_explained(runner.failure, plan),
+        failure=None if is_ours else _explained(runner.failure, plan),
+        harness_fault=runner.failure if is_ours else None,
         events=runner.view.sequence,
         operations=runner.histories.begun,
         answered=runner.histories.answered,
@@ -298,6 +340,8 @@ class SeedTotals:
     """For each mistake, the warning of the lowest seed."""
     too_slow: list[SeedWarning] = field(default_factory=list)
     """The agreements that took too long for the course."""
+    harness_faults: dict[int, Failure] = field(default_factory=dict)
+    """The faults of our own, by the seeds that they have left without a verdict."""
 
     def add(self, outcome: SeedResult) -> None:
         self.seeds += 1
@@ -313,6 +357,8 @@ class SeedTotals:
             self.too_slow.append(SeedWarning(outcome, warning))
         if outcome.failure is not None:
             self.failures.append(outcome)
+        if outcome.harness_fault is not None:
+            self.harness_faults[outcome.seed] = outcome.harness_fault
 
     def merge(self, other: SeedTotals) -> None:
         """Add the totals of other runs."""
@@ -324,6 +370,10 @@ class SeedTotals:
         self.leaders += other.leaders
         self.faults += other.faults
         self.failures += other.failures
+        self.harness_faults |= other.harness_faults
+        self.add_warnings_of(other)
+
+    def add_warnings_of(self, other: SeedTotals) -> None:
         self.too_slow += other.too_slow
         self._keep_warnings(other.warnings.values())
 
@@ -371,6 +421,17 @@ class SeedJob:
     """Whether the recovery requires answers to clients."""
     elects: bool = False
     """Whether the recovery requires a lasting leader, which the program must then report."""
+    unfinished: tuple[LaterPart, ...] = ()
+    """The parts that fail even in a short trial, and so would end nearly every run."""
+
+    def without_unfinished(self) -> SeedJob:
+        """Return the job that checks only the other parts."""
+        job = replace(self, unfinished=())
+        if LaterPart.PERSISTENCE in self.unfinished:
+            job = replace(job, crashes=False)
+        if LaterPart.SNAPSHOTS in self.unfinished:
+            job = replace(job, settings={**job.settings, "snapshot_entries": 0})
+        return job
 
     def summary(self) -> SeedTotals:
         """Return empty totals."""

@@ -15,13 +15,22 @@ from raftviz.api.lab import LabError
 from raftviz.api.options import LabOptions
 from raftviz.commands.scripts import Expect
 from raftviz.diagnosis.source_lines import topic_in
+from raftviz.lab.backends.base import ServerStartError
 from raftviz.lab.maelstrom.probe import can_run_in_lockstep
+from raftviz.model.events import HARNESS_FAULT_STATUS
 from raftviz.script.evidence import ProofLine, RunWarning
 from raftviz.script.loader import Script, load_script
 from raftviz.script.parser import Line, read_script
 from raftviz.script.runner import SERVER_EXITED, Failure
 from raftviz.script.walkthrough import parse_walkthrough
-from raftviz.seeds.run import OUR_FAULT, LabEndedError, ignores_timeout, is_deterministic, play
+from raftviz.seeds.run import (
+    OUR_FAULT,
+    LabEndedError,
+    ignores_timeout,
+    is_deterministic,
+    is_harness_fault,
+    play,
+)
 from raftviz.stages.course import STAGES, Need, StageScenario
 from raftviz.stages.workers import started_stages
 
@@ -220,6 +229,8 @@ def _compacts(options: LabOptions) -> bool:
         return False
     failure = runner.failure
     line = runner.at
+    if is_harness_fault(failure):
+        return True  # the stage must not pass for one that does not apply
     if failure and line and not _is_failure_of(line, failure) and runner.histories.answered:
         return True
     return any(server.log.snapshot for server in runner.view.confirmed().servers.values())
@@ -262,6 +273,8 @@ def _play(scenario: StageScenario, script: Script) -> StageRun | _MissedSetUp:
         run = replace(run, warnings=runner.warnings, is_whole=runner.failure is None)
     failure = runner.failure
     line = runner.at
+    if failure and is_harness_fault(failure):
+        return replace(run, skip_reason=failure.text)
     if failure is None and Need.LOGS in scenario.needs and not runner.view.confirmed().commit_index:
         return replace(run, skip_reason=_why_skipped(Need.LOGS, script.options))
     if failure is None or line is None or not _is_failure_of(line, failure):
@@ -286,7 +299,9 @@ def _ended_by(error: LabError, run: StageRun) -> StageRun:
     text, *output = map(printable, str(error).split("\n"))
     if isinstance(error, LabEndedError):
         return replace(run, skip_reason=text)
-    if isinstance(error.__cause__, OSError):
+    cause = error.__cause__
+    is_of_harness = isinstance(cause, ServerStartError) and cause.status == HARNESS_FAULT_STATUS
+    if is_of_harness or isinstance(cause, OSError):
         return replace(run, skip_reason=f"{OUR_FAULT}: {text}")
     evidence = tuple(map(ProofLine, output))
     about = topic_in(text)

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping
+from collections.abc import Iterator, Mapping
 from dataclasses import replace
 from typing import Any
 
@@ -17,7 +17,7 @@ from raftviz.environment.exit_status import UNUSABLE
 from raftviz.golab.findings import StudyFindings
 from raftviz.seeds import run as runs
 from raftviz.seeds.blocks.layout import ReportWriter
-from raftviz.seeds.run import SeedJob
+from raftviz.seeds.run import LaterPart, SeedJob
 
 NEEDS_LOCKSTEP = (
     'seeds needs a program that runs in lockstep (level 3): it must put "lockstep": true in '
@@ -52,7 +52,22 @@ def adapted_job(
         offered = job.extras
         job = _probe(job, first, writer)
         findings.left_out = [extra for extra in offered if extra not in job.extras]
+        job = replace(job, unfinished=tuple(_unfinished_parts(job, first, study)))
     return job
+
+
+def _unfinished_parts(job: SeedJob, seed: int, study: StudyFindings | None) -> Iterator[LaterPart]:
+    """Yield the later parts that the job includes, although they fail at once."""
+    options = job.plan(seed).options
+    chooses_snapshots = "snapshot_entries" not in job.settings
+    if study:  # the job already lacks the parts of a Go lab that are not begun
+        if chooses_snapshots and study.ends_at_snapshots:
+            yield LaterPart.SNAPSHOTS
+        return
+    if runs.saves_nothing(replace(options, snapshot_entries=0)):
+        yield LaterPart.PERSISTENCE
+    if chooses_snapshots and runs.exits_at_snapshots(options):
+        yield LaterPart.SNAPSHOTS
 
 
 def _job(typed: Mapping[str, Any], first: int, *, recovers: bool) -> SeedJob:
@@ -90,6 +105,9 @@ def _for_finished_parts(
     job = replace(job, elects=True)
     if found.is_cut_short:
         writer.write(f"warning: {ENDED_EARLY}: {found.ending}")
+    if found.is_harness_fault:  # nothing is demanded of a part that the study has not seen
+        return replace(job, serves=found.applies, crashes=found.persists)
+    if found.is_cut_short and not found.ends_at_snapshots:
         return replace(job, crashes=found.persists)
     if not found.elects:
         writer.write("warning: no leader was elected (part A), so the seeds check only elections")
@@ -107,10 +125,11 @@ def _for_finished_parts(
 
 def _unchecked_parts(job: SeedJob, seeds: range, found: StudyFindings) -> list[str]:
     """Return the parts of a Go lab that a job leaves out, or that the lab lacks."""
+    takes_snapshots = found.compacts and job.settings.get("snapshot_entries") != 0
     is_checked = {
         "the log (part B)": job.serves,
         "persistence (part C)": job.crashes and any(map(job.restarts_servers, seeds)),
-        "snapshots (part D)": job.serves and found.compacts,
+        "snapshots (part D)": job.serves and takes_snapshots,
     }
     return [part for part, checked in is_checked.items() if not checked]
 

@@ -28,6 +28,8 @@ const (
 	fatalStatus = 1
 	// findingStatus tells the lab that the reason for an exit is a sentence about the server.
 	findingStatus = 113
+	// ourFaultStatus is like findingStatus, but the run then says nothing about the student's Raft.
+	ourFaultStatus = 114
 )
 
 type goroutine = runtime.RaftvizGoroutine
@@ -224,7 +226,7 @@ func exitWithFinding(finding string) {
 func exitByOurFault(format string, values ...any) {
 	finding := "was stopped by a fault of raftviz, not of your Raft: " + oneLine(fmt.Sprintf(format, values...))
 	beforeExit("a server "+finding, true)
-	exitWith(findingStatus, finding)
+	exitWith(ourFaultStatus, finding)
 }
 
 func exitWith(status int, reason string) {

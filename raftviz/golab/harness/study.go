@@ -56,6 +56,7 @@ type findings struct {
 	DoubtsVotes    bool      // whether a reply that looks like a vote may be none
 	Ending         string    // the panic or other error that ended the study
 	IsHarnessFault bool      // whether that error was not the student's
+	AsksSnapshots  bool      // whether the rounds with snapshots have begun, and the Raft is asked for them
 	IsComplete     bool      // whether the study ran to its end
 	Checksum       uint32    // of all packets and their times, to compare two runs
 }
@@ -128,6 +129,8 @@ func (s *study) runRound(round int) {
 		for _, n := range s.nodes {
 			n.service.snapshotEvery = studySnapshotEvery
 		}
+		s.AsksSnapshots = s.leader().service.takesSnapshots()
+		s.printFindings() // a busy loop ends the study without a last line
 		// In every other round a follower misses the commands, and so needs InstallSnapshot.
 		follower := (s.leader().me + 1) % studyServers
 		s.isIsolated[follower] = round%2 == 1

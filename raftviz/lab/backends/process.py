@@ -21,7 +21,7 @@ from raftviz.lab.backends.launcher import LaunchedProcess, Launcher
 from raftviz.lab.backends.lockstep import LockstepServer
 from raftviz.lab.backends.stops import StopMonitor
 from raftviz.lab.clock.scheduler import Scheduler
-from raftviz.model.events import FINDING_STATUS
+from raftviz.model.events import HARNESS_STATUSES
 
 START_SECONDS = 60.0
 """Real seconds that a server may take to start."""
@@ -141,7 +141,7 @@ class ServerProcess(LockstepServer, asyncio.Protocol):
         elif self._is_foreign and not self.up.done():
             hint = "" if status in _CANNOT_RUN else self._protocol_hint
             self._exit = ProcessExit(status, f"{self._ended_early}: {text}{hint}")
-        elif status == FINDING_STATUS:
+        elif status in HARNESS_STATUSES:
             finding = await stderr_tail.reason() or f"exited unexpectedly: {text}"
             self._exit = ProcessExit(status, finding)
         else:

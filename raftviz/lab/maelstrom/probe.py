@@ -47,12 +47,12 @@ async def _probe(options: LabOptions, directory: RunDirectory, launcher: Launche
     try:
         return await _try_in_new_lab(options, directory, launcher)
     except _ExitedError as error:
-        problem = str(error)
+        problem, cause = str(error), error.__cause__
     if not options.exact:
         with suppress(LabError):
             await _try_in_new_lab(replace(options, exact=True), directory, launcher)
             problem += f"\n{STARTS_IF_EXACT}"
-    raise LabError(problem)
+    raise LabError(problem) from cause
 
 
 async def _try_in_new_lab(options: LabOptions, directory: RunDirectory, launcher: Launcher) -> bool:
@@ -107,4 +107,6 @@ def _start_failure(error: ServerStartError, printed: deque[str]) -> LabError:
     # Such a program was written for the lab. --exact would only hide its error.
     knows_the_lab = isinstance(error, FirstTurnError)
     kind = LabError if knows_the_lab or error.status == KILLED.status else _ExitedError
-    return kind("\n".join(lines))
+    failure = kind("\n".join(lines))
+    failure.__cause__ = error
+    return failure

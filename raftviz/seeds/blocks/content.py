@@ -9,7 +9,8 @@ from raftviz.api.options import LabOptions
 from raftviz.diagnosis.source_lines import topic_in
 from raftviz.lab.backends.base import KILLED
 from raftviz.model.checkers.properties import PROPERTIES
-from raftviz.model.events import Printed, Warned
+from raftviz.model.events import Printed, ServerExited, Warned
+from raftviz.model.text.sentences import MAX_EXIT_DETAILS
 from raftviz.script.evidence import ProofLine, Relevance, RunWarning, chronological
 from raftviz.script.runner import SERVER_EXITED, SERVER_MISBEHAVED, Failure
 from raftviz.seeds.blocks.layout import Pasteable, RankedLine, ReportBlock
@@ -113,14 +114,17 @@ def _command_lines(purpose: str, command: str) -> list[str]:
 def _summary(failure: Failure) -> str:
     """Return a failure's text. That of a panic or an exception does not dwell on the exit."""
     exited = failure.exited
-    if exited is None:
+    if exited is None or not exited.pid or not exited.reason:
         return failure.text
-    preface = f"S{exited.server} {exited.unexpected_verb}: exit status {exited.status}: "
     if _is_panic(failure):
-        return failure.text.replace(preface, f"S{exited.server}: ", 1)
+        return f"S{exited.server}: {_last_words(exited)}"
     if failure.has_traceback:
-        return failure.text.replace(preface, f"S{exited.server} has an uncaught exception: ", 1)
+        return f"S{exited.server} has an uncaught exception: {_last_words(exited)}"
     return failure.text
+
+
+def _last_words(exited: ServerExited) -> str:
+    return printable(exited.reason, MAX_EXIT_DETAILS)
 
 
 def _is_covered(line: ProofLine, failure: Failure, warnings: Collection[RunWarning]) -> bool:

@@ -114,6 +114,18 @@ def test_seeds_check_a_part_b_that_appends_but_applies_nothing(lab, monkeypatch)
     assert "no put succeeds" in result.stderr
 
 
+def test_a_panic_in_part_d_does_not_hide_the_earlier_parts(lab, monkeypatch):
+    monkeypatch.setattr("raftviz.seeds.shrink.MAX_RUNS", 0)
+    command = "seeds", "1", "--jobs=1", "--safety-only", lab("dictator panics-in-snapshot")
+    result = raftviz(*command)
+    assert result.exit_code == 1
+    _, _, later = result.stderr.partition("1 seed passed without snapshots")
+    assert "error in seed 1: S" in later, result.stderr
+
+    result = raftviz(*command, "--snapshot-entries=0")
+    assert result.exit_code == 0, result.stderr
+
+
 def test_safety_only_checks_no_progress_and_says_so(lab):
     result = raftviz("seeds", "1", "--jobs=1", "--safety-only", lab("sends-no-heartbeats"))
     assert result.exit_code == 0, result.stderr

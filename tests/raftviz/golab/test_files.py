@@ -4,6 +4,7 @@ import re
 
 import pytest
 
+from raftviz.environment.exit_status import INCOMPLETE
 from raftviz.golab import overlay
 from raftviz.golab.skeleton import GoLabError, Skeleton
 from raftviz.golab.sources import declarations_of, declaring, read, reduced_to
@@ -106,9 +107,9 @@ def test_a_raft_that_needs_the_tester_is_refused_as_a_limit_of_raftviz(tmp_path)
         overlay.lab_overlay(Skeleton.find(raft))
 
 
-def break_harness(monkeypatch, statement):
-    """Add a statement to the hook that runs inside the student's calls of Save."""
-    hook = "func (c *clueFinder) onSave() {"
+def break_harness(monkeypatch, statement, function="onSave()"):
+    """Add a statement to a hook, by default the one inside the student's calls of Save."""
+    hook = f"func (c *clueFinder) {function} {{"
     monkeypatch.setattr(overlay, "read", lambda file: read(file).replace(hook, hook + statement))
 
 
@@ -118,6 +119,23 @@ def test_a_panic_of_the_harness_is_not_the_students(real_go, tmp_path, monkeypat
     result = run(f"--go-lab={write_tree(tmp_path / 'tree')}", "timeout 1\nwait 10ms")
     assert "S1 was stopped by a fault of raftviz, not of your Raft: clues.go:" in result.transcript
     assert "panic at" not in result.transcript
+
+
+@pytest.mark.thorough
+@pytest.mark.parametrize(
+    ("function", "command"),
+    [
+        ("onSave()", "seeds 1..2 --jobs=1"),
+        ("onSave()", "check election"),
+        ("onMade(peers int)", "check election"),
+    ],
+)
+def test_a_panic_of_the_harness_gives_no_verdict(function, command, real_go, tmp_path, monkeypatch):
+    break_harness(monkeypatch, "_ = c.waiting[99]", function)
+    result = raftviz(*command.split(), f"--go-lab={write_tree(tmp_path / 'tree')}")
+    assert result.exit_code == INCOMPLETE, result.output
+    assert "a fault of raftviz" in result.output
+    assert "all seeds passed" not in result.output
 
 
 @pytest.mark.thorough

@@ -303,6 +303,34 @@ def test_a_program_that_is_not_deterministic_is_warned_before_the_search(one_epi
     assert result.stderr.startswith(NOT_DETERMINISTIC)
 
 
+NO_DISK = """
+    def load(self, name, default=None):
+        return default"""
+SNAPSHOT_STUB = """
+    def reply(self, *arguments, **fields):
+        super().reply(*arguments, **fields)
+        if 0 < self.snapshot_entries <= self.last_applied:
+            raise NotImplementedError"""
+
+
+@pytest.mark.thorough
+@pytest.mark.parametrize(
+    ("body", "part", "failure"),
+    [
+        (NO_DISK, "restarts", "Stable Storage"),
+        (SNAPSHOT_STUB, "snapshots", "NotImplementedError"),
+    ],
+)
+def test_a_part_that_is_not_begun_fails_only_after_the_earlier_parts_have_passed(
+    body, part, failure, monkeypatch
+):
+    monkeypatch.setattr("raftviz.seeds.shrink.MAX_RUNS", 0)
+    result = search(variant(body), "1..2")
+    assert result.exit_code == 1
+    _, _, later = result.stderr.partition(f"2 seeds passed without {part}")
+    assert failure in later, result.stderr
+
+
 @pytest.mark.thorough
 @pytest.mark.processes
 def test_a_setting_that_the_program_never_gets_is_warned_of(one_episode):

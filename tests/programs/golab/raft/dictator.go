@@ -216,6 +216,9 @@ func (f facade) Start(command interface{}) (index, term int, isLeader bool) {
 }
 
 func (f facade) Snapshot(index int, data []byte) {
+	if has("panics-in-snapshot") {
+		_ = data[len(data)]
+	}
 	f.hidden().change(func(s *Decree) { // place: snapshot
 		if index > s.Base && !has("ignores-snapshots") {
 			s.Base, s.Snapshot = index, data
