@@ -8,6 +8,7 @@ No module outside this package tests the platform or uses a call that a platform
 ``private``   files and directories that only their owner can access
 ``locks``     locks that end with the process that holds them
 ``limits``    the limits on open files, worker processes and listening sockets
+``memory``    returns free memory to the system
 ``errors``    error numbers whose meaning or text differs
 ``loop``      an event loop that survives a peer's reset
 ``sockets``   connections between the processes of one user

@@ -31,6 +31,7 @@ from pathlib import Path
 from typing import BinaryIO, NamedTuple
 
 from raft.core.messages import ServerId
+from raft.system.memory import release_free_memory
 from raft.wire.codec import HEADER_SIZE, frame_size
 from raft.wire.encoding import DecodeError
 from raftviz.api.frames import (
@@ -257,8 +258,11 @@ class Recorder:
 
     def _evict(self) -> None:
         """Drop the oldest chapters until the rest fit into the memory limit."""
+        if self._size <= self._limit:
+            return
         while self._size > self._limit and len(self.chapters) > 1:
             self._size -= self.chapters.popleft().size
+        release_free_memory()
 
     def _buffer(self, event: Event) -> int:
         raw = encode_event(event)
