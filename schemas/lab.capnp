@@ -215,6 +215,7 @@ struct Event {
     adviceOffered @66 :AdviceOffered;
 
     diskSynced @67 :Observe.DiskSynced;
+    machineReport @68 :Observe.MachineReport;
     # Emitted by a server
   }
 }
@@ -246,6 +247,7 @@ struct LabStarted {
   autoRate @19 :Bool;  # time runs at the automatic rate, now or when it is thawed
   textbook @20 :Bool;  # the servers follow Figure 2, without optimizations
   exact @21 :Bool;  # Maelstrom programs get exactly what Maelstrom gives, so S1 is n0
+  machine @22 :Text;  # FILE:CLASS of the user's own state machine; empty: the key-value store
 }
 
 struct Program {
@@ -527,8 +529,9 @@ struct LinkChanged {
 struct OperationInvoked {
   operationId @0 :UInt64;
   kind @1 :UInt16;
-  # 0 put, 1 get, 2 delete, 3 cas.
+  # 0 put, 1 get, 2 delete, 3 cas, 4 propose, 5 query.
   key @2 :Data;
+  # For propose and query: the whole text.
   value @3 :Data;
   server @4 :UInt64;
   # The server that it was sent to; 0: the leader.

@@ -45,6 +45,7 @@ struct Observation {
     diskBusy @25 :DiskBusy;
     ruleApplied @26 :RuleApplied;
     diskSynced @27 :DiskSynced;
+    machineReport @28 :MachineReport;
   }
 }
 
@@ -299,6 +300,41 @@ struct DiskSynced {
   # The peers to which a request does.
 }
 
+struct MachineReport {
+  # The state of the state machine, which has applied the log up to index.
+  # Only a server of raftviz --machine sends this.
+
+  index @0 :UInt64;
+  step @1 :UInt16;
+  # What the state machine did last: 0 start, 1 apply, 2 restore, 3 query.
+  query @2 :Text;
+  # The query of step 3.
+  facts @3 :List(MachineFact);
+  snapshotChecksum @4 :UInt32;
+  pairs @5 :List(MachinePair);
+  # The state, for display.
+  notCompared @6 :Text;
+  # A sentence on the part of the state that the facts lack; empty if there is none.
+}
+
+struct MachineFact {
+  # One thing in which two servers' state machines can be compared, by its checksum.
+
+  kind @0 :UInt16;
+  # 0 the answer to the entry, 1 the answer to a query, 2 an attribute of a new instance that has
+  # restored a snapshot of this state, 3 an attribute of the running instance.
+  name @1 :Text;
+  # The query or the attribute.
+  text @2 :Text;
+  # The beginning of the value.
+  checksum @3 :UInt32;
+}
+
+struct MachinePair {
+  name @0 :Text;
+  text @1 :Text;
+}
+
 # --- Control, from an observer to the server ------------------------------------------------
 
 struct SetClock {
@@ -318,6 +354,12 @@ struct SetProbe {
   # The leader keeps it above matchIndex, and at most one past its last entry.
   fastBackup @2 :Bool;
   # The leader uses this follower's conflict hints in this term, even with --textbook.
+}
+
+struct WatchQuery {
+  # Add the answer to this query to every MachineReport. A server that sends none ignores it.
+
+  query @0 :Data;
 }
 
 struct SetDisk {

@@ -77,6 +77,7 @@ struct Envelope {
     # From an observer
 
     historyClaim @35 :HistoryClaim;
+    watchQuery @36 :Observe.WatchQuery;
     # From a peer, and to a client; only if both ends have revision 2
   }
 }

@@ -18,6 +18,7 @@ from raft.machine.kv import KeyValue
 from raft.printable import printable
 from raft.security.problems import COMMAND_LINE
 from raft.server.event_loop import new_event_loop
+from raft.server.inspector import Inspector
 from raft.server.server import Server, ServerConfig
 from raft.storage.base import StorageError
 from raft.storage.faulty import FaultyDisk
@@ -46,7 +47,12 @@ class _OneLine(logging.Formatter):
 
 
 def serve(
-    config: ServerConfig, data: Path, broken: Sequence[str] = (), *, attended: bool = False
+    config: ServerConfig,
+    data: Path,
+    broken: Sequence[str] = (),
+    *,
+    attended: bool = False,
+    inspector: Inspector | None = None,
 ) -> int:
     """Run a server until SIGTERM or SIGINT, and return the exit status.
 
@@ -57,6 +63,8 @@ def serve(
     nothing, and stops when the lab disconnects. An observer can inject faults into its disk, and it
     breaks the rules named in ``broken`` (``raft.testing.mutants.rules``). ``attended`` selects
     ``raft.deprecated.attended`` instead of lockstep.
+
+    The state machine is the key-value store, or else that of ``inspector``.
     """
     handler = logging.StreamHandler()
     handler.setFormatter(_OneLine("%(asctime)s %(levelname)s %(message)s"))
@@ -75,7 +83,10 @@ def serve(
     try:
         wal = store(data, config.cluster, me, disk, members=config.core.members, segment_bytes=size)
         with closing(wal):
-            server = Server(config, wal, KeyValue(), rules, disk, words=COMMAND_LINE)
+            machine = KeyValue() if inspector is None else inspector.machine
+            server = Server(
+                config, wal, machine, rules, disk, words=COMMAND_LINE, inspector=inspector
+            )
             _report_recovery(server, wal)
             gc.freeze()  # exclude the modules and the loaded log from garbage collection
             if lockstep:

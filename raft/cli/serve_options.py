@@ -9,6 +9,7 @@ from raft.cli import arguments, cluster_options
 from raft.cli.subcommand import usage_error
 
 if TYPE_CHECKING:
+    from raft.server.inspector import Inspector
     from raft.server.server import ServerConfig
 
 EPILOG = """\
@@ -19,8 +20,8 @@ leadership, and a second signal stops it at once. Exit status: 0 stopped by a si
 """
 
 
-def main(options: argparse.Namespace) -> int:
-    """Run ``raft serve`` and return the exit status."""
+def main(options: argparse.Namespace, inspector: Inspector | None = None) -> int:
+    """Run ``raft serve``, with the machine of ``inspector`` if given. Return the exit status."""
     if options.attended:
         from raft.deprecated.lookup import warn_about
 
@@ -33,7 +34,8 @@ def main(options: argparse.Namespace) -> int:
     from raft.cli.serve import serve
 
     config = _server_config(options)
-    return serve(config, options.data, _broken_rules(options), attended=options.attended)
+    broken = _broken_rules(options)
+    return serve(config, options.data, broken, attended=options.attended, inspector=inspector)
 
 
 def _server_config(options: argparse.Namespace) -> ServerConfig:

@@ -24,6 +24,7 @@ from raft.wire.frames import (
     Frame,
     FromClient,
     FromServer,
+    MachineReport,
     Members,
     Observation,
     ObservationsLost,
@@ -484,7 +485,7 @@ async def observe(
         match frame.event:
             case ObservationsLost(count):
                 events.miss(count)
-            case ServerState() | DiskBusy() | DiskSynced():
+            case ServerState() | DiskBusy() | DiskSynced() | MachineReport():
                 pass  # not core events
             case event:
                 events.push([event])

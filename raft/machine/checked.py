@@ -95,7 +95,7 @@ def _failures(what: str) -> Iterator[None]:
 def _describe(error: BaseException) -> str:
     name = type(error).__name__
     try:
-        return f"{name}: {error}"
+        return " ".join([f"{name}: {error}", *getattr(error, "__notes__", ())])
     except Exception:  # the application's ``__str__`` is faulty too
         return name
 

@@ -22,6 +22,7 @@ from raft.core.value import value
 from raft.machine.batch import EntryMachine
 from raft.machine.steps import restore_steps
 from raft.machine.watch import Stalls
+from raft.server.inspector import Inspector
 
 Answers = bytes | Sequence[bytes]
 """The state machine's answer to the command of an entry, or to each command of a batch."""
@@ -87,6 +88,7 @@ class Applier:
         applied: Callable[[Index, Sequence[Entry], Sequence[Answers]], None],
         go_on: Callable[[], None],
         stalls: Stalls | None = None,
+        inspector: Inspector | None = None,
     ) -> None:
         self._core = core
         self._machine = machine
@@ -94,6 +96,7 @@ class Applier:
         self._applied = applied
         self._schedule_work = go_on
         self._stalls = stalls or Stalls()
+        self._inspector = inspector
         self._restore: _Restore | None = None
         self._entries: deque[Entry] = deque()
         self._next = Index(0)
@@ -153,6 +156,8 @@ class Applier:
                 self._schedule_work()
                 return
             self._core.applied(self._restore.index)
+            if self._inspector is not None:
+                self._inspector.restored(self._restore.index)
             self._restore, self._size, self._snapshot_requested = None, 0, False
         self._apply_slice()
         if self._snapshot_due():
@@ -187,6 +192,8 @@ class Applier:
                 answers.append(self._batch_answers)
             else:
                 answers.append(apply(index, entry.data) if entry.kind is _COMMAND else b"")
+            if self._inspector is not None:
+                self._inspector.applied(index, answers[-1])
             entries.append(waiting.popleft())
             self._size += len(entry.data)
             index = Index(index + 1)

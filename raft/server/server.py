@@ -26,7 +26,7 @@ from raft.core.core import Core
 from raft.core.events import CoreEvent, Role
 from raft.core.log import ImpossibleMessage
 from raft.core.membership import Configuration
-from raft.core.messages import Message, ServerId, Term
+from raft.core.messages import Index, Message, ServerId, Term
 from raft.core.ready import Ready
 from raft.core.rules import Rules
 from raft.deprecated.members import old_members
@@ -43,6 +43,7 @@ from raft.server.applier import Applier, SnapshotPolicy
 from raft.server.history.keeper import HistoryKeeper, claim_of
 from raft.server.identity.disks import OwnDisk, known_disks
 from raft.server.identity.roster import Roster
+from raft.server.inspector import Inspector
 from raft.server.links.keepalive import KeepAlive
 from raft.server.links.peers import Links
 from raft.server.links.round_trips import REPLIES, REQUESTS, RoundTrips
@@ -79,6 +80,7 @@ from raft.wire.frames import (
     SetDisk,
     SetProbe,
     Status,
+    WatchQuery,
 )
 
 MAX_PAYLOAD = MAX_FRAME // 2
@@ -182,7 +184,8 @@ class Server:
 
     The server wraps ``machine`` in client sessions, so that each command is applied exactly once.
     Pass the disk of ``store`` as ``disk`` to let an observer inject disk faults. The log words its
-    remedies in the vocabulary ``words``.
+    remedies in the vocabulary ``words``. Observers get the reports of an ``inspector`` of
+    ``machine``.
 
     ``await start()`` opens the port and returns the address. ``await run()`` returns after
     :meth:`stop` or :meth:`leave`, or raises the fatal error: StorageError, InvariantViolation or
@@ -198,10 +201,12 @@ class Server:
         disk: RiggedDisk | None = None,
         *,
         words: Vocabulary = LIBRARY,
+        inspector: Inspector | None = None,
     ) -> None:
         self._config = config
         self._disk = disk
         self._store = store
+        self._inspector = inspector
         entries = EntryMachine(Sessions(CheckedMachine(machine)))
         self.clock = VirtualClock(rate=0.0 if config.held else 1.0)
         self._rules = rules or Rules()
@@ -281,6 +286,7 @@ class Server:
             applied=lambda *what: self._requests.proposals.applied(*what),
             go_on=self._schedule_turn,
             stalls=stalls,
+            inspector=self._inspector,
         )
         self._requests = Requests(
             self.core,
@@ -300,6 +306,8 @@ class Server:
         config = self._config
         if recovered.snapshot is not None:
             machine.restore(recovered.snapshot.data)
+        if self._inspector is not None:
+            self._inspector.restored(recovered.snapshot.index if recovered.snapshot else Index(0))
         if config.seed is None:
             seed = host_rng().getrandbits(64)
         else:
@@ -452,6 +460,8 @@ class Server:
         self._publish_disk_state()
         self._requests.settle(events)
         self._requests.reads.answer()
+        if self._inspector is not None and self._observers:
+            self._observers.publish(self._inspector.take_reports(), self.clock.now())
         self._arm_timer()
         self._log_leader()
         self._own_disk.follow_recovery()
@@ -660,6 +670,10 @@ class Server:
                 self._schedule_turn()
             case SetDisk() | CutPower():
                 self._inject_disk_fault(connection, control)
+            case WatchQuery(query):
+                if (inspector := self._inspector) is not None:
+                    self._guarded(lambda: inspector.watch(query))
+                    self._schedule_turn()
 
     def _inject_disk_fault(self, connection: Connection, control: SetDisk | CutPower) -> None:
         if self._disk is None or self._sync_tracker is None:

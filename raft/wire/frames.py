@@ -544,6 +544,64 @@ class DiskSynced:
 NOT_TRACKED = DiskSynced(False, Term(0), None, Index(0), Index(0))
 
 
+class MachineStep(enum.IntEnum):
+    """What a state machine did just before a ``MachineReport``."""
+
+    START = 0
+    """It was created, and has no snapshot to restore."""
+    APPLY = 1
+    RESTORE = 2
+    QUERY = 3
+
+
+class FactKind(enum.IntEnum):
+    """What a ``MachineFact`` describes."""
+
+    ANSWER = 0
+    """The answer to the entry that was applied."""
+    QUERY = 1
+    """The answer that a query gets in this state."""
+    STORED = 2
+    """An attribute of a new instance, after it has restored a snapshot of this state."""
+    LIVE = 3
+    """An attribute of the running instance. It may be a cache, so it may rightly differ."""
+
+
+@value
+class MachineFact:
+    """One thing in which two servers' state machines can be compared, by its ``checksum``."""
+
+    kind: FactKind
+    name: str
+    """The query or the attribute; empty for an answer."""
+    text: str
+    """The beginning of the value."""
+    checksum: int
+
+
+@value
+class MachinePair:
+    """A part of a state machine's state, for display: an attribute, or an item of a mapping."""
+
+    name: str
+    text: str
+
+
+@value
+class MachineReport:
+    """The state of a server's state machine, which has applied the log up to ``index``."""
+
+    index: Index
+    step: MachineStep
+    query: str
+    """The query of a step ``QUERY``."""
+    facts: tuple[MachineFact, ...]
+    snapshot_checksum: int
+    pairs: tuple[MachinePair, ...]
+    not_compared: str
+    """A sentence on the part of the state that ``facts`` lack; empty if there is none."""
+
+
 @value
 class ObservationsLost:
     """The observer read too slowly: ``count`` observations were dropped; a ServerState follows."""
@@ -551,7 +609,7 @@ class ObservationsLost:
     count: int
 
 
-ObservedEvent = CoreEvent | ServerState | DiskBusy | DiskSynced | ObservationsLost
+ObservedEvent = CoreEvent | ServerState | DiskBusy | DiskSynced | MachineReport | ObservationsLost
 
 
 @value
@@ -624,7 +682,14 @@ class CutPower:
     """
 
 
-Control = SetClock | FireTimer | EndSync | Campaign | SetProbe | SetDisk | CutPower
+@value
+class WatchQuery:
+    """An observer's command that adds the answer to a query to a server's ``MachineReport``s."""
+
+    query: bytes
+
+
+Control = SetClock | FireTimer | EndSync | Campaign | SetProbe | SetDisk | CutPower | WatchQuery
 
 
 @value

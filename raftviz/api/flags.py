@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import os
 from collections.abc import Callable, Mapping, Sequence
 from functools import partial
 from pathlib import Path
@@ -12,7 +13,7 @@ import click
 from raft.core.messages import ServerId
 from raft.printable import printable
 from raft.system import shell
-from raftviz.api.options import LabOptions
+from raftviz.api.options import MACHINE_SNAPSHOT_ENTRIES, LabOptions
 from raftviz.api.trust import Trusted
 from raftviz.commands.settings import SETTINGS, Setting, ValueSyntax
 from raftviz.commands.syntax.reader import read_count
@@ -92,6 +93,24 @@ def _trust_path(
     return None if given is None else Trusted(given)
 
 
+def _read_machine(
+    context: click.Context, parameter: click.Parameter, given: str | None
+) -> Trusted[str] | None:
+    """Check the form of ``--machine``, and that its file exists. Only the servers run that file."""
+    if given is None:
+        return None
+    file, _, name = given.rpartition(":")
+    if not file or not name.isidentifier() or not given.isprintable():
+        reason = f"expected FILE:CLASS, as in seats.py:Seats, found {printable(given, 200)!r}"
+        raise click.BadParameter(reason, context, parameter)
+    file = os.path.expanduser(file)
+    click.Path(exists=True, dir_okay=False).convert(file, parameter, context)
+    return Trusted(f"{file}:{name}")
+
+
+machine_option = partial(click.option, "--machine", callback=_read_machine, metavar="FILE:CLASS")
+"""A factory for the click option ``--machine``. The caller supplies the ``help`` text."""
+
 program_option = partial(
     click.option,
     "--program",
@@ -123,6 +142,7 @@ go_lab_option = partial(
 )
 """A factory for the click option ``--go-lab``."""
 
+_NOT_WITH_GO_LAB = {"programs", "machine", "exact", "real_time", "in_process", "broken"}
 GO_LAB = "raftviz.go_lab"
 """The key of the ``StudyFindings`` about a ``--go-lab`` in a click context's ``meta``."""
 
@@ -134,6 +154,11 @@ _EFFECTS = {
         callback=_trust_path,
         metavar="FILE",
         help="Record the run in FILE, for `raftviz replay`.",
+    ),
+    "--machine": machine_option(
+        cls=LabFlag,
+        help="Replicate your own state machine, a class in a Python file, instead of the "
+        "key-value store. See `raftviz manual own-machine`.",
     ),
     "--program": program_option(
         cls=LabFlag,
@@ -219,7 +244,7 @@ def on_command_line(context: click.Context, given: Mapping[str, Any]) -> dict[st
     typed = _typed(context.parent.params if context.parent else {}) | _typed(given)
     if (folder := typed.pop("go_lab", None)) is None:
         return typed
-    for name in sorted(typed.keys() & {"programs", "exact", "real_time", "in_process", "broken"}):
+    for name in sorted(typed.keys() & _NOT_WITH_GO_LAB):
         flag = {"programs": "program", "broken": "break"}.get(name, name.replace("_", "-"))
         raise click.UsageError(f"--go-lab cannot be combined with --{flag}")
     built = build_go_lab(folder.value)
@@ -263,6 +288,8 @@ def resolve_options(settings: Mapping[str, Any], *, on_screen: bool = False) -> 
     is_watched = on_screen and not settings.get("real_time")
     rate = rate_fields(settings.get("rate", AUTO if is_watched else 1.0))
     rate["auto_rate"] |= is_watched and not rate["rate"]  # a frozen start thaws to the default
+    if settings.get("machine"):
+        settings = {"snapshot_entries": MACHINE_SNAPSHOT_ENTRIES, **settings}
     try:
         return LabOptions(**with_measured(settings) | rate)
     except ValueError as error:

@@ -26,6 +26,8 @@ from raftviz.model.simulation import SIMULATION_VERSION, UNSTATED_VERSION
 MAX_SERVERS = 25
 MAX_SERVERS_IN_PROCESS = settings.MAX_SERVERS
 MIN_HEARTBEAT = 0.001
+MACHINE_SNAPSHOT_ENTRIES = 5
+"""The default interval of snapshots with ``--machine``, so that a short run calls ``restore``."""
 
 
 def max_servers(*, in_process: bool) -> int:
@@ -33,7 +35,7 @@ def max_servers(*, in_process: bool) -> int:
 
 
 _PATHS = ("directory", "record")
-_EFFECTS = (*_PATHS, "programs")
+_EFFECTS = (*_PATHS, "programs", "machine")
 """The names of the ``LabOptions`` fields that make a lab write to a path or start a program."""
 _NOT_IN_INIT = ("pre_vote", "check_quorum", "one_entry", "textbook")
 """The names of the servers' settings that a Maelstrom program never gets."""
@@ -91,6 +93,8 @@ class LabOptions:
     """Whether Maelstrom programs get exactly what Maelstrom would give them, and nothing more."""
     program_flags: tuple[str, ...] = ()
     """The words of the command line that gave the ``programs``, if those were not ``--program``."""
+    machine: Trusted[str] | None = None
+    """The user's own state machine, as ``FILE:CLASS``, which replaces the key-value store."""
 
     def __post_init__(self) -> None:
         for name in _EFFECTS:
@@ -108,6 +112,12 @@ class LabOptions:
             raise ValueError(
                 "--program cannot be combined with --in-process: a program needs its own process"
             )
+        if self.machine and self.in_process:
+            raise ValueError(
+                "--machine cannot be combined with --in-process: each server needs its own process"
+            )
+        if self.machine and self.programs:
+            raise ValueError("--machine runs on the built-in servers, not with another program")
         if self.maelstrom:
             self._check_maelstrom()
         if self.real_time and not self.programs:
@@ -152,6 +162,11 @@ class LabOptions:
         return () if self.programs is None else self.programs.value
 
     @property
+    def runs_own_code(self) -> bool:
+        """Whether the servers run the user's code, which needs processes and may be edited."""
+        return self.programs is not None or self.machine is not None
+
+    @property
     def is_go_lab(self) -> bool:
         """Whether ``--go-lab`` built the programs. No other flag stands for ``--program``."""
         return bool(self.program_flags)
@@ -183,6 +198,7 @@ class LabOptions:
         for name in _PATHS:
             plain[name] = plain[name] and str(plain[name]["value"].absolute())
         plain["programs"] = [asdict(program) for program in self.own_programs]
+        plain["machine"] = self.machine and self.machine.value
         return json.dumps(plain)
 
     @classmethod
@@ -194,6 +210,7 @@ class LabOptions:
                 plain[name] = None if plain[name] is None else Trusted(Path(plain[name]))
             programs = tuple(Program(**program) for program in plain["programs"])
             plain["programs"] = Trusted(programs) if programs else None
+            plain["machine"] = Trusted(plain["machine"]) if plain["machine"] else None
             for name in ("election_timeout", "broken", "program_flags"):
                 plain[name] = tuple(plain[name])
             return cls(**plain)
@@ -226,6 +243,7 @@ def started_event(options: LabOptions) -> LabStarted:
         programs=options.own_programs,
         real_time=options.real_time,
         maelstrom=options.maelstrom,
+        machine=options.machine.value if options.machine else "",
         version=__version__,
         simulation=SIMULATION_VERSION,
         **_verbatim_settings(options),
@@ -233,7 +251,7 @@ def started_event(options: LabOptions) -> LabStarted:
 
 
 def options_of(started: LabStarted) -> LabOptions:
-    """Return the options that a ``LabStarted`` event records, except for the programs.
+    """Return the options that a ``LabStarted`` event records, except for the user's code.
 
     Raises RecordingError if they are invalid, or if the run used real time and cannot be replayed.
     """

@@ -13,15 +13,15 @@ import click
 
 from raft.printable import printable
 from raft.system.signals import interruptible
-from raftviz.api.flags import go_lab_option, maelstrom_option, program_option
+from raftviz.api.flags import go_lab_option, machine_option, maelstrom_option, program_option
 from raftviz.api.lab import LabError, RecordingError
 from raftviz.api.trust import Trusted
 from raftviz.cli.console import fail, progress_bar
-from raftviz.cli.explorer import RECORDED_PROTOCOL, replayed_programs
+from raftviz.cli.explorer import RECORDED_PROTOCOL, ReplayedCode, replayed_code
 from raftviz.cli.export import last_cluster_events
 from raftviz.cli.usage import subcommand
 from raftviz.environment.exit_status import FAILED, PASSED
-from raftviz.model.events import Event, Program
+from raftviz.model.events import Event
 
 _file = click.Path(exists=True, dir_okay=False, path_type=Path)
 
@@ -49,6 +49,7 @@ _file = click.Path(exists=True, dir_okay=False, path_type=Path)
 @program_option(help="With --if: the programs that A was recorded with.")
 @maelstrom_option(help=RECORDED_PROTOCOL)
 @go_lab_option(help="With --if: the MIT 6.5840 lab that A was recorded with.")
+@machine_option(help="With --if: the state machine that A was recorded with.")
 @click.pass_context
 def compare(
     context: click.Context,
@@ -70,9 +71,9 @@ def compare(
         raise click.UsageError("expected either a second run B or --if CHANGE")
     if record is not None and (change is None or (record.exists() and record.samefile(first))):
         raise click.UsageError("--record requires --if, and a file other than A")
-    programs, maelstrom = replayed_programs(context, given)
-    if programs is not None and change is None:
-        raise click.UsageError("--program requires --if")
+    code = replayed_code(context, given)
+    if change is None and (code.programs or code.machine):
+        raise click.UsageError(f"{'--program' if code.programs else '--machine'} requires --if")
     interruptible()  # otherwise Ctrl-C would leave the temporary directory behind
     with TemporaryDirectory(prefix="raftviz-compare-") as scratch:
         name = first.name
@@ -81,9 +82,7 @@ def compare(
             recording, first = first, Path(scratch) / "unchanged"
             second = record or Path(scratch) / "changed"
             try:
-                _replay_both(
-                    recording, change, Trusted(first), Trusted(second), programs, maelstrom
-                )
+                _replay_both(recording, change, Trusted(first), Trusted(second), code)
             except (LabError, RecordingError, ValueError) as error:
                 fail(str(error))
             except OSError as error:  # status 1 would mean that the runs differ
@@ -99,8 +98,7 @@ def _replay_both(
     change: str,
     unchanged: Trusted[Path],
     changed: Trusted[Path],
-    programs: Trusted[tuple[Program, ...]] | None,
-    maelstrom: bool,
+    code: ReplayedCode,
 ) -> None:
     """Replay a recorded run into ``unchanged``, and then with a change into ``changed``.
 
@@ -118,8 +116,9 @@ def _replay_both(
         raise ValueError(f"--if: {error.reason}") from None
     if not isinstance(fork, Fork) or not fork.change:
         raise ValueError("--if: expected a change, such as 'without kill leader'")
-    recorded = ReplayPlan.of(_events(file)).with_programs(programs, maelstrom=maelstrom)
-    options = replace(recorded.options, in_process=programs is None)
+    recorded = ReplayPlan.of(_events(file)).with_programs(code.programs, maelstrom=code.maelstrom)
+    recorded = recorded.with_machine(code.machine)
+    options = replace(recorded.options, in_process=not recorded.options.runs_own_code)
     plan = replace(recorded, options=options).changed(fork)
     options = replace(plan.options, record=changed)
     with progress_bar("the unchanged run") as show:

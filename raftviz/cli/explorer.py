@@ -9,13 +9,14 @@ from dataclasses import replace
 from functools import partial
 from importlib import import_module
 from pathlib import Path
-from typing import TYPE_CHECKING, Any, TypeVar
+from typing import TYPE_CHECKING, Any, NamedTuple, TypeVar
 
 import click
 
 from raftviz.api.flags import (
     go_lab_option,
     lab_options,
+    machine_option,
     maelstrom_option,
     on_command_line,
     program_option,
@@ -134,6 +135,7 @@ def share(context: click.Context, /, address: str, page: str | None, **given: An
 @program_option(help="Run this program in a fork. A recording never starts one itself.")
 @maelstrom_option(help=RECORDED_PROTOCOL)
 @go_lab_option(help="Run this MIT 6.5840 lab in a fork.")
+@machine_option(help="Run this state machine in a fork. A recording never runs one itself.")
 @appearance_options
 @click.pass_context
 def replay(context: click.Context, /, file: Path, in_process: bool, **given: Any) -> None:
@@ -142,28 +144,40 @@ def replay(context: click.Context, /, file: Path, in_process: bool, **given: Any
     FILE was written by --record. You can move forwards and backwards in time, and fork a live
     cluster from any moment.
     """
-    programs, maelstrom = replayed_programs(context, given)
-    if programs and in_process:
-        raise click.UsageError("--program cannot be combined with --in-process")
+    programs, maelstrom, machine = replayed_code(context, given)
+    if in_process and (programs or machine):
+        flag = "--program" if programs else "--machine"
+        raise click.UsageError(f"{flag} cannot be combined with --in-process")
     require_terminal("raftviz export FILE --to json")
     start_notice.show()
     from raftviz.lab.launch.playback import RecordedLab
     from raftviz.tui import app
 
     start = partial(
-        RecordedLab.open, file, in_process=in_process, programs=programs, maelstrom=maelstrom
+        RecordedLab.open,
+        file,
+        in_process=in_process,
+        programs=programs,
+        maelstrom=maelstrom,
+        machine=machine,
     )
     context.exit(app.show(start(), start_again=start, overrides=overrides()))
 
 
-def replayed_programs(
-    context: click.Context, given: Mapping[str, Any]
-) -> tuple[Trusted[tuple[Program, ...]] | None, bool]:
-    """Return the ``--program`` and ``--maelstrom`` of a command that replays a recording."""
+class ReplayedCode(NamedTuple):
+    """The user's code that a replay of a recording runs."""
+
+    programs: Trusted[tuple[Program, ...]] | None
+    maelstrom: bool
+    machine: Trusted[str] | None
+
+
+def replayed_code(context: click.Context, given: Mapping[str, Any]) -> ReplayedCode:
+    """Return the code that the command line names for the replay of a recording."""
     typed = on_command_line(context, given)
     if "maelstrom" in typed and "programs" not in typed:
         raise click.UsageError("--maelstrom requires --program, as in --program all=./my-raft")
-    return typed.get("programs"), "maelstrom" in typed
+    return ReplayedCode(typed.get("programs"), "maelstrom" in typed, typed.get("machine"))
 
 
 def share_command(address: str, page: str | None) -> Trusted[str]:

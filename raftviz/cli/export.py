@@ -78,14 +78,16 @@ def _scenario(file: Path) -> Iterator[str]:
 def _verify(events: Iterable[Event]) -> None:
     """Check that a recorded cluster replays exactly, before it is exported as something to run.
 
-    Raises LabError if the replay diverges. A run that used ``--program`` is not checked.
+    Raises LabError if the replay diverges. A run with the user's own code is not checked.
     """
     from raftviz.lab.launch.batch import verify
     from raftviz.recording.replay_plan import ReplayPlan
 
     events = iter(events)
     first = next(events, None)
-    if first is None or not isinstance(first.what, LabStarted) or first.what.programs:
+    if first is None or not isinstance(first.what, LabStarted):
+        return
+    if first.what.programs or first.what.machine:
         return  # a recording never starts a program
     plan = ReplayPlan.of(chain([first], events))
     with progress_bar("checking the replay") as show:

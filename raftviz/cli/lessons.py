@@ -126,6 +126,8 @@ def _open(
     if options.maelstrom:
         flag, *_ = options.program_flags or ["--maelstrom"]
         raise click.UsageError(f"a lesson needs the built-in servers' messages: omit {flag}")
+    if options.machine is not None:
+        raise click.UsageError("a lesson writes to the key-value store: omit --machine")
     if options.real_time:
         raise click.UsageError("a lesson must be able to freeze time, which --real-time prevents")
     first = None if address is None else share_command(address, page)

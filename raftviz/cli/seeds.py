@@ -83,6 +83,10 @@ def seeds(
     Exit status: 0 if all seeds passed, 1 if one failed, 3 if some were not checked.
     """
     typed = _without_ignored(on_command_line(context, given), given)
+    if "machine" in typed:
+        raise click.UsageError(
+            "seeds writes to the key-value store; test a --machine with `raftviz run SCRIPT`"
+        )
     search = SearchRequest(
         seeds=seeds,
         settings=typed,

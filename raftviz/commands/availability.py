@@ -57,6 +57,12 @@ def _lack(command: Command, supports: Capabilities) -> str | None:
             return "does not let the lab set nextIndex"
         case servers.Preempt() if not supports.stalls:
             return "has no threads to stall"
+        case _ if isinstance(command, clients.KeyCommand | Load) and not supports.key_value:
+            return "has your state machine instead of keys; use propose TEXT or query TEXT"
+        case _ if isinstance(command, clients.TextCommand) and supports.key_value:
+            return "has a key-value store; use put or get, or start raftviz with --machine"
+        case viewer.Learn() | viewer.OpenLogs() if not supports.key_value:
+            return "lacks the key-value store that lessons and walkthroughs write to"
         case clients.Delete() | Load() if not supports.deletes and _deletes(command):
             return "serves only reads and writes, no deletes"
         case clients.Put(once=used) | Load(sessions=used) if used and not supports.sessions:

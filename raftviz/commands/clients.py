@@ -1,4 +1,4 @@
-"""The client operations: put, get, delete, cas."""
+"""The client operations: put, get, delete, cas, propose, query."""
 
 from __future__ import annotations
 
@@ -12,6 +12,7 @@ from raftviz.commands.syntax.reader import (
     Servers,
     Word,
     format_servers,
+    format_text,
     quote,
 )
 from raftviz.commands.syntax.spec import CommandSpec, Takes
@@ -85,7 +86,31 @@ class Cas:
         return f"cas {words}{_destination(self.server)}"
 
 
-ClientCommand = Put | Get | Delete | Cas
+@value
+class ProposeText:
+    """The ``propose`` command, which sends a command to the user's own state machine."""
+
+    text: bytes
+    server: Servers | None = None
+
+    def __str__(self) -> str:
+        return f"propose {format_text(self.text)}{_destination(self.server)}"
+
+
+@value
+class QueryText:
+    """The ``query`` command, a linearizable read of the user's own state machine."""
+
+    text: bytes
+    server: Servers | None = None
+
+    def __str__(self) -> str:
+        return f"query {format_text(self.text)}{_destination(self.server)}"
+
+
+KeyCommand = Put | Get | Delete | Cas
+TextCommand = ProposeText | QueryText
+ClientCommand = KeyCommand | TextCommand
 
 
 def _destination(server: Servers | None) -> str:
@@ -159,5 +184,18 @@ SPECS: tuple[CommandSpec[ClientCommand], ...] = (
         "cas x 1 2",
         _cas,
         Takes.KEY,
+    ),
+    CommandSpec(
+        "propose TEXT [@SERVER]",
+        "with --machine: send a command to your state machine; @SERVER: ask only that server",
+        "propose A7 Ann",
+        lambda reader: ProposeText(reader.text("a command"), reader.destination()),
+        more=("propose A7 Ann @2",),
+    ),
+    CommandSpec(
+        "query TEXT [@SERVER]",
+        "with --machine: read from your state machine, and compare all servers' answers",
+        "query A7",
+        lambda reader: QueryText(reader.text("a query"), reader.destination()),
     ),
 )

@@ -11,7 +11,7 @@ _VERBS = {
     "link quality": "delay loss reorder bandwidth",
     "messages": "messages deliver drop duplicate hold release bytes",
     "faults": "power disk clock break mend chaos faults",
-    "clients": "put get delete cas load",
+    "clients": "put get delete cas load propose query",
     "membership": "add promote demote remove replace transfer",
     "time": "rate freeze thaw step advance run fire",
     "runs": "undo back live fork compare begin logs save",

@@ -11,13 +11,16 @@ from collections.abc import Callable
 from dataclasses import replace
 from typing import Protocol
 
+from raft.wire.frames import MachineReport
 from raftviz.diagnosis.native import NativeServers
+from raftviz.diagnosis.replicas import replica_verdicts
 from raftviz.diagnosis.source_lines import SourceLines
 from raftviz.diagnosis.verdicts import linearizability_verdict, verdict_on
 from raftviz.model.checkers.history import ClientOperation
 from raftviz.model.checkers.linearizability import LINEARIZABILITY, Histories
 from raftviz.model.checkers.properties import PROPERTIES, ClientProperty
 from raftviz.model.checkers.protocol import ProtocolViolation
+from raftviz.model.checkers.replicas import ReplicaChecker
 from raftviz.model.checkers.safety import SafetyChecker, Violation
 from raftviz.model.events import Event, LabStarted, OperationReturned, Verdict, ViolationReported
 from raftviz.model.view import ClusterView
@@ -80,6 +83,7 @@ class Checker:
         self._kind = kind
         self._safety = SafetyChecker()
         self._histories = Histories()
+        self._replicas = ReplicaChecker()
         self._violated: set[str] = set()
         """The names of the properties that were reported as violated."""
         self._undecided: set[str] = set()
@@ -93,6 +97,8 @@ class Checker:
             self._reset(self._kind_of(what))
         elif isinstance(what, ViolationReported):
             found.append(self._reported_verdict(what, event))
+        elif isinstance(what, MachineReport) and not self._violated:  # or else the logs may differ
+            found += replica_verdicts(self._replicas, event, view)
         broken_rule = self._kind.check_rules(event, view)
         if broken_rule and broken_rule.property.value not in self._violated:
             found.append(self._kind.rule_verdict(broken_rule, event, view))

@@ -44,6 +44,8 @@ def _lines(events: list[Event]) -> Iterator[str]:
         commands.insert(0, "freeze")
     if began.programs:
         raise RecordingError("it ran with --program, and no lesson starts other programs")
+    if began.machine:
+        raise RecordingError("it ran with --machine, and a lesson needs the key-value store")
     if len(options.broken) > 1:
         raise RecordingError("a lesson can start with one broken rule at most")
     if options.servers > MAX_SERVERS:

@@ -69,6 +69,8 @@ def _opening(began: ev.LabStarted) -> Iterator[str]:
     for program in began.programs:
         given = printable(shell.join([f"{program.server or 'all'}={program.command}"]))
         yield f"# no file starts other programs: give --program {given}{protocol}"
+    if began.machine:
+        yield f"# no file runs code: give --machine {printable(shell.join([began.machine]))}"
     yield ""
 
 

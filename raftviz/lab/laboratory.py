@@ -312,21 +312,30 @@ class Laboratory:
         if self._options.real_time:
             raise ValueError(NOT_REPRODUCIBLE)
         self._check_data_is_temporary()
-        if (recorder := self._stream.recorder) is not None and fork.event:
-            # A program may have been edited since it ran, so its events cannot be counted.
-            is_editable = self._options.programs is not None and not recorder.is_truncated
-            if fork.event <= (self._stream.sequence if is_editable else self._events.start):
-                return self._recorded_plan_for(fork, recorder)
+        recorder = self._stream.recorder
+        if recorder is not None and self._needs_recording(fork, recorder):
+            return self._recorded_plan_for(fork, recorder)
         event = self._events.count_at(fork.event) if fork.event else None
         if event is not None and not 0 < event <= self._events.count:
             raise ValueError(f"event {fork.event} is not one of this cluster's")
         return self.replayer.plan.up_to(fork.time, event).changed(fork)
 
+    def _needs_recording(self, fork: Fork, recorder: Recorder) -> bool:
+        """Return whether a fork is planned from the recording, and so checked against it."""
+        if 0 < fork.event <= self._events.start:  # in an earlier cluster
+            return True
+        if recorder.is_truncated or fork.event > self._stream.sequence:
+            return False
+        if self._options.machine is not None:  # it may not repeat its states
+            return True
+        # A program may have been edited since it ran, so its events cannot be counted.
+        return self._options.programs is not None and fork.event > 0
+
     def _recorded_plan_for(self, fork: Fork, recorder: Recorder) -> ReplayPlan:
         """Return the plan for a fork from the recording, adapted to this lab's backend."""
         recorder.chapter(fork.event)  # flushes the newest events
         plan, own = ReplayPlan.recorded(recorder.chapters, fork), self._options
-        plan = plan.with_programs(own.programs, maelstrom=own.maelstrom)
+        plan = plan.with_programs(own.programs, maelstrom=own.maelstrom).with_machine(own.machine)
         options = replace(plan.options, in_process=own.in_process, record=own.record)
         return replace(plan, options=options).changed(fork)
 

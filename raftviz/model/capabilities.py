@@ -28,6 +28,9 @@ class Capabilities:
     broken_rules: bool = True
     membership: bool = True
     """The servers take requests to change the configuration or to transfer leadership."""
+    key_value: bool = True
+    """The state machine is a key-value store, which a viewer rebuilds from the log. Otherwise it is
+    the user's own, which takes text, and each server reports its state."""
     deletes: bool = True
     sessions: bool = True
     weak_reads: bool = True
@@ -54,6 +57,7 @@ class Capabilities:
 
 
 BUILT_IN = Capabilities()
+OWN_MACHINE = Capabilities("a server of --machine", key_value=False)
 MAELSTROM = Capabilities(
     "a Maelstrom program",
     disk_faults=False,
@@ -74,8 +78,10 @@ MAELSTROM = Capabilities(
 
 
 @cache
-def capabilities(*, maelstrom: bool, real_time: bool) -> Capabilities:
+def capabilities(*, maelstrom: bool, real_time: bool, own_machine: bool = False) -> Capabilities:
     """Return what the servers of a lab with these settings support."""
+    if own_machine:
+        return OWN_MACHINE
     if maelstrom:  # every server is a program, so none is in lockstep if the lab is not
         return replace(MAELSTROM, time_control=not real_time, timer_control=not real_time)
     return replace(BUILT_IN, time_control=not real_time)

@@ -19,6 +19,7 @@ from raft.wire.frames import (
     Consistency,
     DiskBusy,
     DiskSynced,
+    MachineReport,
     ObservationsLost,
     PeerMessage,
     ServerState,
@@ -94,11 +95,15 @@ class LabStarted:
     """Whether the servers follow Figure 2 without optimizations; see ``Config.textbook``."""
     exact: bool = False
     """Whether Maelstrom programs get exactly what Maelstrom gives, so that S1 is ``n0``."""
+    machine: str = ""
+    """The user's own state machine, as ``FILE:CLASS``; empty for the key-value store."""
 
     @property
     def supports(self) -> Capabilities:
         """What these servers support. Test this, never the kind of server."""
-        return capabilities(maelstrom=self.maelstrom, real_time=self.real_time)
+        return capabilities(
+            maelstrom=self.maelstrom, real_time=self.real_time, own_machine=bool(self.machine)
+        )
 
     def in_lockstep(self, server: ServerId) -> bool:
         """Return whether the lab controls a server's time, network and disk."""
@@ -510,13 +515,30 @@ def link_changed(src: ServerId, dst: ServerId, rules: LinkRules, kind: str = "")
 # --- Clients of the lab ----------------------------------------------------------------------
 
 
+TEXT_PREFIX = b"text\n"
+"""The start of a command for the user's own state machine, which gets only the rest. It tells such
+a command from those of sessions, of the key-value store and of Maelstrom programs."""
+
+
 class OperationKind(enum.IntEnum):
-    """The type of a client's operation on the key-value store."""
+    """The type of a client's operation."""
 
     PUT = 0
     GET = 1
     DELETE = 2
     CAS = 3
+    PROPOSE = 4
+    QUERY = 5
+
+    @property
+    def is_read(self) -> bool:
+        """Whether the operation adds no entry to the log."""
+        return self in (OperationKind.GET, OperationKind.QUERY)
+
+    @property
+    def is_text(self) -> bool:
+        """Whether the operation is for the user's own state machine. Its text is its ``key``."""
+        return self in (OperationKind.PROPOSE, OperationKind.QUERY)
 
 
 class Outcome(enum.IntEnum):
@@ -556,7 +578,10 @@ class OperationInvoked:
 
 @value
 class OperationReturned:
-    """An operation ended. For a get, ``found`` is whether the key exists, with this ``value``."""
+    """An operation ended. For a get, ``found`` is whether the key exists, with this ``value``.
+
+    The answer of the user's own state machine is always ``found``.
+    """
 
     operation_id: int
     outcome: Outcome
@@ -610,6 +635,7 @@ Payload = (
     | ServerState
     | DiskBusy
     | DiskSynced
+    | MachineReport
     | ObservationsLost
 )
 

@@ -24,6 +24,7 @@ from raft.machine.sessions import (
 )
 from raft.printable import printable
 from raft.wire.encoding import DecodeError
+from raftviz.model.events import TEXT_PREFIX, OperationKind
 from raftviz.model.maelstrom import OP_PREFIX, from_json_value, reported_op
 
 ENTRY_CACHE_SIZE = 1024
@@ -120,6 +121,32 @@ def commands_of(entry: Entry) -> list[kv.Command]:
     return [command for command in found if isinstance(command, kv.Command)]
 
 
+Write = kv.Command | bytes
+"""What a client adds to the log: a key-value command, or a text for the user's own machine."""
+
+
+def writes_in(entry: Entry) -> list[Write]:
+    """Return the clients' commands in an entry, for either kind of state machine."""
+    commands = [entry.data]
+    if entry.kind is EntryKind.BATCH:
+        with suppress(DecodeError):
+            commands = decode_batch(entry.data)
+    texts = [data.removeprefix(TEXT_PREFIX) for data in commands if data.startswith(TEXT_PREFIX)]
+    return [*commands_of(entry), *texts]
+
+
+def write_of(kind: OperationKind, key: bytes, value: bytes, expected: bytes) -> Write:
+    """Return what a client's operation, other than a read, adds to the log."""
+    match kind:
+        case OperationKind.PUT:
+            return kv.Put(key, value)
+        case OperationKind.CAS:
+            return kv.Cas(key, kv.Value(True, expected), value)
+        case OperationKind.DELETE:
+            return kv.Delete(key)
+    return key
+
+
 def is_placeholder(entry: Entry) -> bool:
     """Return whether an entry's command only stands in for one that typed logs do not state."""
     return PLACEHOLDER_KEY in entry.data and commands_of(entry) == [kv.Delete(PLACEHOLDER_KEY)]
@@ -136,10 +163,17 @@ def command_text(entry: Entry) -> str:
         case EntryKind.CONFIGURATION:
             return _members(entry.data)
         case EntryKind.BATCH:
-            return describe_batch(entry.data, kv.describe)
+            return describe_batch(entry.data, describe_command)
     if entry.data.startswith(OP_PREFIX):
         return _op_text(reported_op(entry))
-    return kv.describe(entry.data)
+    return describe_command(entry.data)
+
+
+def describe_command(data: bytes) -> str:
+    """Format one command, of the key-value store or of the user's own state machine."""
+    if data.startswith(TEXT_PREFIX):
+        return printable(data.removeprefix(TEXT_PREFIX))
+    return kv.describe(data)
 
 
 def _op_text(op: object) -> str:

@@ -10,7 +10,7 @@ from typing import Any
 from raft.core import events as core
 from raft.core.messages import Granted, Index, ServerId, Term
 from raft.wire.encoding import MAX_OBSERVATION, DecodeError
-from raft.wire.frames import DiskBusy, DiskSynced, FollowerProgress, ServerState
+from raft.wire.frames import DiskBusy, DiskSynced, FollowerProgress, MachineReport, ServerState
 from raftviz.model import events as ev
 from raftviz.model import faults
 from raftviz.model.key_value import KnownMachine
@@ -159,6 +159,8 @@ class ServerView:
         if self.is_guessed:
             yield self.id, ev.RoleGuessed(self.role, self.term)
         yield from ((self.id, change) for change in self.variables.as_events())
+        if self.machine.report is not None:
+            yield self.id, self.machine.report
         if self.log.snapshot is not None:
             yield self.id, core.LogCompacted(*self.log.snapshot, self.log.first_index)
         if self.disk.synced is not None:
@@ -401,6 +403,7 @@ CORE_HANDLERS: dict[type, _Handler] = {
     core.PromisesForgotten: ServerView._promises_forgotten,
     DiskBusy: lambda server, what: server.disk.note_busy(what),
     DiskSynced: lambda server, what: server.disk.note_synced(what),
+    MachineReport: lambda server, what: server.machine.note_report(what),
 }
 """The events about the server that is their source."""
 

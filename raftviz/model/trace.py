@@ -3,6 +3,8 @@
 Two runs are the same if their traces are. A trace contains no wording, no sequence numbers, no
 version and no other kinds of event, so a release may change all of those. The golden traces in
 ``tests/compatibility`` store this format: one change a line, such as ``0.187254 S2 leader term 1``.
+
+The trace includes the user's own state machine, because the logs may not determine its state.
 """
 
 from __future__ import annotations
@@ -13,7 +15,7 @@ from typing import NamedTuple
 
 from raft.core import events as core
 from raft.core.messages import Entry
-from raft.wire.frames import ServerState
+from raft.wire.frames import FactKind, MachineReport, ServerState
 from raftviz.model.events import Event, Payload
 
 RESOLUTION = 1e-6
@@ -52,6 +54,7 @@ _TRACED = frozenset(
         core.LogCompacted,
         core.SnapshotInstalled,
         ServerState,
+        MachineReport,
     }
 )
 """The event types that a trace can contain. Testing this set is faster than calling ``_format``."""
@@ -77,7 +80,15 @@ def _format(what: Payload) -> str:
             return f"install snapshot {index} term {term}"
         case ServerState(term=term, first_index=first, entries=entries) if term:
             return f"restart term {term} log to {first + len(entries) - 1}"
+        case MachineReport(index=index):
+            return f"state machine at {index} crc {_machine_checksum(what):08x}"
     return ""
+
+
+def _machine_checksum(report: MachineReport) -> int:
+    """Return a checksum of all that a correct state machine repeats in a replay."""
+    repeated = [fact.checksum for fact in report.facts if fact.kind is not FactKind.LIVE]
+    return zlib.crc32(b" ".join(b"%d" % checksum for checksum in repeated))
 
 
 def _checksum(entries: Iterable[Entry]) -> int:

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from raftviz.commands.clients import Get
+from raftviz.commands.clients import Get, QueryText
 from raftviz.commands.language import try_parse
 from raftviz.commands.messages import Shown
 from raftviz.commands.network import ShowLinks
@@ -18,6 +18,6 @@ def is_undoable(text: str) -> bool:
 
 def is_change(command: object) -> bool:
     """Return whether a parsed command does more than read, wait or move time."""
-    if isinstance(command, Get | ShowStatus | ShowLinks | Shown):
+    if isinstance(command, Get | QueryText | ShowStatus | ShowLinks | Shown):
         return False
     return isinstance(command, Fire) or not isinstance(command, TimeCommand | ScriptCommand)

@@ -57,10 +57,11 @@ from raftviz.recording.limits import MAX_CHAPTER_EVENTS, check_logs, checked_eve
 from raftviz.recording.log_parts import LogPacker, deduplicated, resolved
 
 NAME = RECORDING_START
-VERSION = 9
+VERSION = 10
 """The format that is written. Format 2 added checksums, 3 the events of Maelstrom programs, 4
 ``ServerExited.hung``, 5 the operation cas, 6 programs' guessed logs, violations and advice, 7
-``ServerSpawned.port``, 8 ``DiskSynced``, and 9 the topics of verdicts, warnings and advice."""
+``ServerSpawned.port``, 8 ``DiskSynced``, 9 the topics of verdicts, warnings and advice, and
+10 the user's own state machine."""
 MAGIC, WITHOUT_CHECKSUMS = NAME + b"%d\n" % VERSION, NAME + b"1\n"
 _READABLE = [NAME + b"%d\n" % version for version in range(1, VERSION + 1)]
 HEAD = struct.Struct("<BIQd")
@@ -630,7 +631,7 @@ def _damaged_at(offset: int) -> RecordingError:
 
 def _magic(file: BinaryIO) -> bytes:
     """Read the first line. Raises RecordingError for an unknown format or too large a file."""
-    magic = file.read(len(MAGIC))
+    magic = file.readline(len(MAGIC))
     if not magic.startswith(NAME):
         kind = kind_of(magic + file.read(HEAD_SIZE))
         if kind is not None and kind is not RECORDING:

@@ -95,6 +95,8 @@ class ReplayPlan:
     recording never causes a program to start."""
     maelstrom: bool = False
     """Whether the recorded ``programs`` spoke Maelstrom's protocol."""
+    machine: str = ""
+    """The state machine (``--machine``) that the recorded run used; informational too."""
 
     @classmethod
     def of(cls, events: Iterable[ev.Event]) -> ReplayPlan:
@@ -133,6 +135,7 @@ class ReplayPlan:
             trace=RecordedTrace(tuple(changes), now, started.version if started else ""),
             programs=started.programs if started else (),
             maelstrom=started.maelstrom if started else False,
+            machine=started.machine if started else "",
         )
 
     @classmethod
@@ -166,6 +169,17 @@ class ReplayPlan:
             self.options, programs=programs, maelstrom=maelstrom or self.maelstrom, in_process=False
         )
         return replace(self, options=options)
+
+    def with_machine(self, machine: Trusted[str] | None) -> ReplayPlan:
+        """Return a recorded plan that runs the command line's state machine. Raises ValueError."""
+        if self.machine and machine is None:
+            given = shell.join([printable(self.machine, MAX_COMMAND)])
+            raise ValueError(f"a recording never runs code: run raftviz with --machine {given}")
+        if machine is None:
+            return self
+        if not self.machine:
+            raise ValueError("it was recorded with the key-value store: omit --machine")
+        return replace(self, options=replace(self.options, machine=machine, in_process=False))
 
     def fraction_done(self, events: int, now: float) -> float:
         """Return the progress of a replay after this many events, at cluster time ``now``."""

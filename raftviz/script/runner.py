@@ -25,7 +25,7 @@ from raftviz.diagnosis.stalls.stall import StallFactor
 from raftviz.diagnosis.verdicts import linearizability_verdict
 from raftviz.environment.exit_status import FAILED, PASSED
 from raftviz.model.checkers.linearizability import LINEARIZABILITY, Histories
-from raftviz.model.checkers.properties import SafetyProperty
+from raftviz.model.checkers.properties import MachineProperty, SafetyProperty
 from raftviz.model.events import (
     NO_TOPIC,
     Event,
@@ -231,9 +231,18 @@ class ScriptRunner:
         )
         if is_undecided:
             text += " ? linearizability"
+        if not self.view.settings.supports.key_value:
+            text += f" · {self._determinism_mark()} determinism"
         if self.view.has_guessed_logs:
             text += " · the logs are guesses, and not checked"
         return text
+
+    def _determinism_mark(self) -> str:
+        """Return the mark of the user's own state machine. Another violation ends its check."""
+        if not self.view.verdicts:
+            return "✓"
+        _, verdict = self.view.verdicts.get(MachineProperty.DETERMINISM.value, (0.0, None))
+        return "✗" if verdict is not None and verdict.violated else "?"
 
     def _mark(self, safety: SafetyProperty) -> str:
         """Return ✗ for a violated property, ? for one that needs unknown logs, and otherwise ✓."""
@@ -350,12 +359,13 @@ class ScriptRunner:
 
         A server may exit because of a disk fault. Maelstrom programs get no such faults, and no
         search injects them into a program. Otherwise only the status of an impossible state counts,
-        and only if the server had started, and so has a pid.
+        and only if the server had started, and so has a pid. A failure of the user's own state
+        machine is a finding, and always counts.
         """
         settings = self.view.settings
         is_strict = settings.supports.strict_exits or (self._searching and bool(settings.programs))
         is_impossible = exited.pid != 0 and exited.status == SERVER_FAILED
-        return not exited.expected and (is_strict or is_impossible)
+        return not exited.expected and (is_strict or is_impossible or exited.is_finding)
 
     async def _next_events(self) -> None:
         self._received.clear()

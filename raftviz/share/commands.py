@@ -7,7 +7,7 @@ from collections.abc import Awaitable, Callable
 
 from raftviz.api.lab import Answer
 from raftviz.commands import language as cmd
-from raftviz.commands.clients import ClientCommand
+from raftviz.commands.clients import KeyCommand
 from raftviz.commands.messages import MessageCommand
 from raftviz.commands.network import NetworkCommand
 from raftviz.commands.servers import ServerCommand
@@ -21,9 +21,9 @@ It applies to all of them together, so that the audience can follow each command
 MAX_IN_FLIGHT = 8
 NOT_HANDED_OVER = "the teacher has not handed the cluster over"
 
-ALLOWED = ServerCommand | NetworkCommand | MessageCommand | ClientCommand
+ALLOWED = ServerCommand | NetworkCommand | MessageCommand | KeyCommand
 """The command types that a guest (a browser watching the screen) may send. None of them touches the
-teacher's files, screen or lesson, or keeps the computer busy."""
+teacher's files, screen or lesson, reaches the code of ``--machine``, or keeps the computer busy."""
 
 
 class GuestCommands:

@@ -234,7 +234,7 @@ class _MilestoneFinder:
         statement = outcome_of(operation, view)
         if operation.outcome is None:
             return None
-        if operation.kind is ev.OperationKind.GET:
+        if operation.kind.is_read:
             return _Topic(statement.headline, statement) if statement and statement.is_bad else None
         if statement is None and self._commit is not None:
             statement = statement_of(self._commit, view)

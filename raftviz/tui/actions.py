@@ -49,6 +49,7 @@ from raftviz.tui.state.keys import (
     LESSON_KEYS,
     Key,
     offered,
+    request_verb,
 )
 from raftviz.tui.state.parts.lesson import Withheld
 from raftviz.tui.state.preferences.appearance import Appearance
@@ -472,8 +473,8 @@ class Actions:
             "leader": gestures.follow_leader,
             "cut": lambda: gestures.begin_cut(both_ways=True),
             "cut_one_way": lambda: gestures.begin_cut(both_ways=False),
-            "put": lambda: self._open_line("put "),
-            "get": lambda: self._open_line("get "),
+            "put": lambda: self._open_request("put"),
+            "get": lambda: self._open_request("get"),
             "messages": self._press_messages,
             "replay": self._past.replay,
             "before": lambda: self._past.start_seek(travel.earlier()),
@@ -586,6 +587,9 @@ class Actions:
             self._past.show_present()  # even in the present, it cancels a search through the past
 
     # --- Messages, text and panels ---------------------------------------------------------
+
+    def _open_request(self, key_name: str) -> None:
+        self._open_line(f"{request_verb(key_name, self._state.view.settings)} ")
 
     def _press_messages(self) -> None:
         self.list_messages(None)

@@ -51,6 +51,19 @@ LIMITS = {
             "a simulated second",
         ),
     ],
+    "Your own state machine": [
+        ("Snapshot of a state that is compared", "raftviz.machine.inspector.MAX_SNAPSHOT", "bytes"),
+        ("Values of that state, at any depth", "raftviz.machine.contents.MAX_VALUES", ""),
+        ("Latest queries whose answers are compared", "raftviz.machine.WATCHED_QUERIES", ""),
+        (
+            "Entries by which a server may lag, and be compared",
+            "raftviz.model.checkers.replicas.KEPT_INDEXES",
+            "",
+        ),
+        ("Pairs in the picture", "raftviz.machine.inspector.MAX_PAIRS", ""),
+        ("Real time for one call", "raftviz.machine.guard.CALL_SECONDS", "s"),
+        ("Real time for the import", "raftviz.machine.guard.IMPORT_SECONDS", "s"),
+    ],
     "Linearizability checker": [
         ("Search, live", "raftviz.model.checkers.linearizability.LIVE_STEPS", "steps per response"),
         (

@@ -2,6 +2,7 @@
 
 import re
 import shlex
+import shutil
 
 import pytest
 
@@ -25,6 +26,7 @@ OUTPUTS = {
     "raftviz manual explorer": "Ctrl-P",
 }
 EXPORT = "raftviz export figure-8 --output figure-8.pdf"
+MACHINE = "raftviz --machine examples/seats.py:Seats"
 GO_LAB = "raftviz seeds 1..200 --go-lab ~/6.5840/src/raft1"
 """This needs the reader's own code. ``tests/raftviz/golab`` runs such labs."""
 
@@ -58,7 +60,7 @@ def test_every_page_of_the_manual_is_linked():
 
 def test_every_command_of_raftviz_is_tested():
     commands = {code for _, code in README.inline_code() if code.split()[0] == "raftviz"}
-    assert commands == {*SCREENS, *OUTPUTS, EXPORT, GO_LAB}
+    assert commands == {*SCREENS, *OUTPUTS, EXPORT, MACHINE, GO_LAB}
 
 
 @pytest.fixture(scope="module")
@@ -105,6 +107,12 @@ def test_a_command_opens_its_screen(shell, command, shown):
 @pytest.mark.parametrize(("command", "printed"), OUTPUTS.items())
 def test_a_command_prints_its_result(shell, command, printed):
     assert printed in output_of(shell, command)
+
+
+@pytest.mark.thorough
+def test_the_manuals_machine_opens_from_a_clone(shell, tmp_path):
+    shutil.copytree(ROOT / "examples", tmp_path / "examples")
+    assert "LEADER" in shell.show(MACHINE, "LEADER")
 
 
 @pytest.mark.thorough

@@ -145,6 +145,8 @@ _SPACE = re.compile(r"\s*(?:#(?!\d).*)?", re.DOTALL)  # and a comment; ``#12`` i
 _COMMENT = re.compile(r"(?<!\S)#(?!\d)|$")
 _QUOTED_WORD = re.compile(rf"(?<!\S)(?:{STRING.pattern})(?!\S)", re.DOTALL)
 _AFTER_CONDITION = re.compile(r"(?<!\S)(?:within\b|#(?!\d))|$", re.IGNORECASE)
+_FINAL_DESTINATION = re.compile(r"(?<!\S)@(?:s?[0-9]{1,4}|leader|candidate)\s*$", re.IGNORECASE)
+_PLAIN_TEXT = re.compile(rf"[^\s'\"@#{''.join(CLOSING_QUOTES)}]+(?: [^\s'\"@#]+)*")
 _BARE = re.compile(r"\S+")
 _ARROW = re.compile("--?>|[→►⟶➔➜\uf0e0\U0001f86a]")  # the last two: Word's replacements for -->
 _TWO_WAY_ARROW = re.compile("<->|↔|◄►")
@@ -257,6 +259,25 @@ class Reader:
         self._move_to(match.end())
         try:
             return Word(text, column, value.encode("utf-8", "surrogateescape"))
+        except UnicodeEncodeError:
+            raise ReadingError(column, "valid Unicode") from None
+
+    def text(self, expected: str) -> bytes:
+        """Consume the rest verbatim, up to a final ``@SERVER`` or the comment.
+
+        Only a text that is one quoted word loses its quotes, and has its escapes resolved.
+        """
+        column, end = self.column, self._comment
+        if destination := _FINAL_DESTINATION.search(self._text, self._position, end):
+            end = destination.start()
+        typed = self._typed[self._position : end].rstrip().rstrip(INVISIBLE).rstrip()
+        if not typed:
+            self.fail(expected)
+        if STRING.fullmatch(typed):
+            return self.word(expected).value
+        self._move_to(end)
+        try:
+            return typed.encode("utf-8", "surrogateescape")
         except UnicodeEncodeError:
             raise ReadingError(column, "valid Unicode") from None
 
@@ -605,6 +626,12 @@ def quote(value: bytes) -> str:
 def format_kind(kind: str) -> str:
     """Format a message type. A program's own type needs quotes."""
     return kind if kind in MESSAGE_KINDS else _in_quotes(kind)
+
+
+def format_text(value: bytes) -> str:
+    """Like ``quote``, for a text that ``Reader.text`` reads: spaces need no quotes."""
+    text = value.decode("utf-8", "surrogateescape")
+    return text if _PLAIN_TEXT.fullmatch(text) and printable(text) == text else _in_quotes(text)
 
 
 def _in_quotes(text: str) -> str:

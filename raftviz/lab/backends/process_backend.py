@@ -51,22 +51,28 @@ class ProcessBackend(Backend):
         broken: Iterable[str] = (),
         now: float = 0.0,
     ) -> ServerProcess:
-        scheduler, port = self._scheduler, self._scheduler.inner_loop.new_port()
+        port, seed = self._scheduler.inner_loop.new_port(), self._seeds.draw(server)
         program = self._options.program_of(server)
-        kind = RealTimeServer if program and self._options.real_time else ServerProcess
-        if kind is RealTimeServer:
+        if program and self._options.real_time:
             self._check_open_files(server, peers)
-        process = kind(server, port, scheduler, self.warn, self._run.home)
-        listen = ["--listen", "127.0.0.1:0"]
-        if kind is ServerProcess:
+            process: ServerProcess = RealTimeServer(
+                server, port, self._scheduler, self.warn, self._run.home
+            )
+            listen = ["--listen", "127.0.0.1:0"]
+        else:
+            process = self._lockstep_process(server, port, seed)
             listen = ["--held", "--listen", f"127.0.0.1:{port}"]
         try:
-            arguments = [*listen, *self._arguments(server, peers, broken)]
+            arguments = [*listen, *self._arguments(server, peers, broken), "--seed", str(seed)]
         except OSError as error:
             raise ServerStartError(server, error) from error
         await self._launch(process, arguments, program)
         self.launcher.replenish()
         return process
+
+    def _lockstep_process(self, server: ServerId, port: int, seed: int) -> ServerProcess:
+        """Return the handle on a process that is about to start with ``seed``."""
+        return ServerProcess(server, port, self._scheduler, self.warn, self._run.home)
 
     def _check_open_files(self, server: ServerId, servers: Collection[ServerId]) -> None:
         """Raise ServerStartError unless the lab can open a socket for each end of a real link."""
@@ -115,7 +121,7 @@ class ProcessBackend(Backend):
         words += ["--election-timeout", f"{_exactly(low)}..{_exactly(high)}"]
         words += ["--heartbeat", _exactly(options.heartbeat)]
         words += [word for rule in broken for word in ("--rules", rule)]
-        return [*words, "--seed", str(self._seeds.draw(server))]
+        return words
 
 
 def _exactly(seconds: float) -> str:

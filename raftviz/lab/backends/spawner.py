@@ -39,6 +39,13 @@ INTERPRETER_VARIABLES = {
 """The environment variables that a spare needs to import the same modules as the lab."""
 
 
+def own_interpreter() -> tuple[str, dict[str, str]]:
+    """Return the Python executable and the environment with which a child imports our modules."""
+    python, needed = interpreter()
+    inherited = {name: os.environ[name] for name in INTERPRETER_VARIABLES & os.environ.keys()}
+    return python, essential_environment() | inherited | needed
+
+
 class _ErrorPipe(asyncio.StreamReaderProtocol):
     """Feeds a stream, and notes when its pipe has been closed."""
 
@@ -105,9 +112,7 @@ class Spawner:
 
     def __init__(self, spares: int = SPARES) -> None:
         self._wanted = spares
-        self._python, needed = interpreter()
-        inherited = {name: os.environ[name] for name in INTERPRETER_VARIABLES & os.environ.keys()}
-        self._environment = essential_environment() | inherited | needed
+        self._python, self._environment = own_interpreter()
         self._children = new_children()
         self._spares: deque[Child] = deque()
         self._loop: asyncio.AbstractEventLoop | None = None

@@ -28,6 +28,7 @@ from raftviz.lab.clock.alarm import Alarm
 from raftviz.lab.clock.clock import ClusterTime
 from raftviz.lab.cluster.stream import Stream
 from raftviz.model.events import (
+    TEXT_PREFIX,
     Mismatch,
     OperationInvoked,
     OperationKind,
@@ -41,11 +42,13 @@ _LAB_ADDRESS = re.compile(r"127\.0\.0\.1:\d+: ")
 PENDING = "pending: time is frozen"
 MAX_SHOWN = 80
 """The most characters of a key or a value that the description of an outcome shows."""
+MAX_ANSWER = 1000
+"""The same for an answer of the user's own state machine."""
 
 
 @value
 class Operation:
-    """A put, get, delete or cas. It is sent to ``server``, or to the leader if that is None."""
+    """A client's operation. It is sent to ``server``, or to the leader if that is None."""
 
     kind: OperationKind
     key: bytes
@@ -60,7 +63,7 @@ class Operation:
     @property
     def is_write(self) -> bool:
         """Whether the operation becomes a log entry."""
-        return self.kind is not OperationKind.GET
+        return not self.kind.is_read
 
 
 class _Invocation(NamedTuple):
@@ -180,6 +183,8 @@ class Operations:
     def _read_reply(self, invocation: _Invocation, reply: bytes) -> OperationReturned:
         """Return the outcome that a state machine's reply reports. A program may send any bytes."""
         number, operation = invocation.number, invocation.operation
+        if operation.kind.is_text:
+            return OperationReturned(number, Outcome.OK, True, reply, "")
         try:
             answer = kv.decode_answer(reply)
         except DecodeError:
@@ -259,6 +264,10 @@ def _encode(operation: Operation) -> bytes:
         case OperationKind.CAS:
             expected = kv.Value(True, operation.expected)
             return kv.encode_command(kv.Cas(operation.key, expected, operation.value))
+        case OperationKind.PROPOSE:
+            return TEXT_PREFIX + operation.key
+        case OperationKind.QUERY:
+            return operation.key
 
 
 def _returned(number: int, operation: Operation, answer: kv.Answer) -> OperationReturned | None:
@@ -296,6 +305,8 @@ def _describe(operation: Operation, returned: OperationReturned) -> str:
             return f"{key} is deleted"
         case OperationKind.GET:
             return _holds(operation.key, returned.value, found=returned.found)
+        case OperationKind.PROPOSE | OperationKind.QUERY:
+            return f"the answer is {value_text(returned.value, MAX_ANSWER)}"
 
 
 def _holds(key: bytes, value: bytes, *, found: bool) -> str:

@@ -14,13 +14,14 @@ from raft.clock import CLOCK_RESOLUTION, VirtualClock
 from raft.core.messages import ServerId
 from raft.storage.disk import Disk
 from raft.transport import HandshakeError, Identity
-from raft.wire.frames import Control, CutPower, SetClock
+from raft.wire.frames import Control, CutPower, SetClock, WatchQuery
 from raftviz.lab.backends.base import Backend, Process, ServerStartError
 from raftviz.lab.clock.clock import ClusterTime
 from raftviz.lab.cluster.host import Host
 from raftviz.lab.cluster.observer import Observer
 from raftviz.lab.cluster.stream import Stream
 from raftviz.lab.network.fabric import Fabric
+from raftviz.machine import WATCHED_QUERIES
 from raftviz.model.events import ServerExited, ServerPaused, ServerResumed, ServerSpawned, Warned
 from raftviz.model.faults import DiskChanged, PowerCut, ServerClockChanged
 
@@ -71,6 +72,8 @@ class Cluster:
         """The cluster's clock as each paused server last knew it."""
         self._running: dict[ServerId, _Running] = {}
         self._hosts: dict[ServerId, Host] = {}
+        self._watched: list[WatchQuery] = []
+        """The latest queries of the user's own state machine, oldest first."""
 
     def host(self, server: ServerId) -> Host:
         return self._hosts.setdefault(server, Host(DiskChanged(server)))
@@ -122,7 +125,8 @@ class Cluster:
         self._stream.emit(ServerSpawned(server, process.pid, process.address, process.host_port))
         self._tasks.create_task(self._watch(running))
         # Send the faults before peers can connect, or the server could write to a full disk.
-        settings = host.disk_setting, host.clock.setting(self._time.setting)
+        clock = host.clock.setting(self._time.setting)
+        settings: list[Control] = [host.disk_setting, clock, *self._watched]
         try:
             await running.observer.attach(process.address, self._identity, *settings)
         except (OSError, HandshakeError) as error:
@@ -268,6 +272,14 @@ class Cluster:
     def control(self, server: ServerId, control: Control) -> None:
         """Send a control frame to a live server."""
         self._running[server].observer.send(control)
+
+    def watch_query(self, query: bytes) -> None:
+        """Make every server report its answer to a query from now on, also after a restart."""
+        watch = WatchQuery(query)
+        others = [earlier for earlier in self._watched if earlier != watch]
+        self._watched = [*others, watch][-WATCHED_QUERIES:]
+        for running in self._running.values():
+            running.observer.send(watch)
 
     def set_clocks(self, setting: SetClock) -> None:
         """Apply a setting of the cluster's clock to every live server, with its own skew."""

@@ -1,4 +1,4 @@
-"""Handles the client commands: put, get, delete, cas."""
+"""Handles the client commands: put, get, delete, cas, propose, query."""
 
 from __future__ import annotations
 
@@ -24,6 +24,8 @@ class ClientHandler:
     async def execute(self, command: cmd.ClientCommand) -> Awaitable[str]:
         """Start an operation, and return an awaitable of its outcome. Raises CommandRefused."""
         operation = self._operation(command)
+        if isinstance(command, cmd.QueryText):
+            self._context.cluster.watch_query(command.text)
         first_asked = self._context.view.leader
         returned: list[OperationReturned] = []
         task = self._context.operations.begin(operation, then=returned.append)
@@ -58,6 +60,10 @@ class ClientHandler:
                 return Operation(OperationKind.DELETE, key, server=server)
             case cmd.Cas(key, expected, value):
                 return Operation(OperationKind.CAS, key, value, server, expected=expected)
+            case cmd.ProposeText(text):
+                return Operation(OperationKind.PROPOSE, text, server=server)
+            case cmd.QueryText(text):
+                return Operation(OperationKind.QUERY, text, server=server)
 
     def _one(self, servers: Servers) -> ServerId:
         chosen = resolve(servers, self._context.view)

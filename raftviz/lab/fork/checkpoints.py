@@ -279,5 +279,5 @@ def _distances(options: LabOptions, parked: int) -> list[int]:
 
 
 def _gets_checkpoints(options: LabOptions) -> bool:
-    # A user's own program (``--program``) is never started unless the user asks for it.
-    return options.servers <= MAX_SERVERS and not options.programs
+    # A user's own code is never started unless the user asks for it.
+    return options.servers <= MAX_SERVERS and not options.runs_own_code

@@ -214,7 +214,7 @@ class Switchover:
         if (lab := await self.checkpoints.take(baseline)) is None:
             options = baseline.options
             # The in-process backend is faster, but cannot run other programs.
-            environment = None if options.programs else LabEnvironment.in_process(options)
+            environment = None if options.runs_own_code else LabEnvironment.in_process(options)
             lab = await self._start_lab(options, None, environment=environment)
         await _replay_or_close(lab, baseline, lambda fraction: on_progress(fraction / 2))
         await lab.close()

@@ -62,7 +62,7 @@ async def verify(
     record: Trusted[Path] | None = None,
 ) -> None:
     """Replay a recorded run. Raises LabError if it diverges from the recording."""
-    options = replace(past.options, in_process=past.options.programs is None, record=record)
+    options = replace(past.options, in_process=not past.options.runs_own_code, record=record)
     await run_batch(options, lambda lab: asyncio.sleep(0), past=past, progress=progress)
 
 
@@ -88,4 +88,5 @@ def _environments(
 def _new_launcher(options: LabOptions) -> Launcher:
     """Start a launcher. Only built-in servers gain from a zygote or from spare interpreters."""
     servers = map(ServerId, range(1, options.servers + 1))
-    return Spawner(spares=0) if all(map(options.program_of, servers)) else start_launcher()
+    has_no_built_in = options.machine is not None or all(map(options.program_of, servers))
+    return Spawner(spares=0) if has_no_built_in else start_launcher()

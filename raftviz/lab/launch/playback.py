@@ -55,11 +55,13 @@ class RecordedLab:
         in_process: bool = True,
         programs: Trusted[tuple[Program, ...]] | None = None,
         maelstrom: bool = False,
+        machine: Trusted[str] | None = None,
     ) -> None:
         """Read the last chapter, or raise RecordingError. The keywords say how a fork runs."""
         self._in_process = in_process
         self._programs = programs
         self._maelstrom = maelstrom
+        self._machine = machine
         self._chapters = chapters
         self._unread = list(chapters[-1].events())
         self._end = self._unread[-1]
@@ -79,11 +81,18 @@ class RecordedLab:
         in_process: bool = True,
         programs: Trusted[tuple[Program, ...]] | None = None,
         maelstrom: bool = False,
+        machine: Trusted[str] | None = None,
     ) -> RecordedLab:
         """Open a recording. Raises LabError."""
         try:
             chapters = open_recording(path)
-            return cls(chapters, in_process=in_process, programs=programs, maelstrom=maelstrom)
+            return cls(
+                chapters,
+                in_process=in_process,
+                programs=programs,
+                maelstrom=maelstrom,
+                machine=machine,
+            )
         except RecordingError as error:
             raise LabError(f"{path}: {error}") from None
 
@@ -160,7 +169,8 @@ class RecordedLab:
             raise ValueError(f"event {fork.event} is not in the recording")
         plan = ReplayPlan.recorded(self._chapters, fork)
         plan = plan.with_programs(self._programs, maelstrom=self._maelstrom)
-        if plan.options.programs:
+        plan = plan.with_machine(self._machine)
+        if plan.options.runs_own_code:
             return plan.changed(fork)
         # Apply the change under the wider in-process limits: it may ask for more servers.
         plan = replace(plan, options=replace(plan.options, in_process=True)).changed(fork)

@@ -11,7 +11,6 @@ results of the reads that overlap it, which make the search far smaller.
 from __future__ import annotations
 
 from copy import deepcopy
-from typing import assert_never
 
 from raft.core.events import EntriesAppended
 from raft.printable import printable
@@ -212,7 +211,8 @@ class Histories:
         match what:
             case OperationInvoked():
                 self.begun += 1
-                if what.consistency is Consistency.LINEARIZABLE and not self._has_stopped:
+                is_checked = what.consistency is Consistency.LINEARIZABLE and not what.kind.is_text
+                if is_checked and not self._has_stopped:
                     self._invoke(what, event.virtual_time)
             case OperationReturned():
                 if what.outcome is Outcome.OK or what.mismatch is not Mismatch.NONE:
@@ -331,12 +331,6 @@ class Histories:
 
 def _value_to_store(invoked: OperationInvoked) -> bytes | None:
     """Return the key's value after the operation succeeds; None for a read."""
-    match invoked.kind:
-        case OperationKind.PUT | OperationKind.CAS:
-            return PRESENT + invoked.value
-        case OperationKind.DELETE:
-            return NOTHING
-        case OperationKind.GET:
-            return None
-        case _:
-            assert_never(invoked.kind)
+    if invoked.kind.is_read:
+        return None
+    return NOTHING if invoked.kind is OperationKind.DELETE else PRESENT + invoked.value

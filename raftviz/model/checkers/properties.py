@@ -76,9 +76,16 @@ class ClientProperty(Property):
     """Each operation appears to take effect once, between its invocation and its response."""
 
 
+class MachineProperty(Property):
+    """What Raft requires of a state machine, verified by ``replicas``."""
+
+    DETERMINISM = "Determinism", "§2"
+    """Servers that apply the same log have the same state, and give the same answers."""
+
+
 PROPERTIES: dict[str, Property] = {
     member.value: member for member in (*SafetyProperty, *ProtocolProperty, *ClientProperty)
 }
-"""All properties, by name."""
+"""All properties that an implementation of Raft can violate, by name."""
 EXACTLY_ONCE_SECTION = "thesis §6.3"
 """The section that a verdict on linearizability cites if a write has taken effect twice."""

@@ -59,13 +59,13 @@ SERVER_FIELDS = {
 }
 OPERATION_FIELDS = {
     "id": "its id",
-    "kind": '"put", "get", "delete" or "cas" ("" before the first)',
-    "key": "the key",
+    "kind": '"put", "get", "delete", "cas", "propose" or "query" ("" before the first)',
+    "key": "the key, or the text of a propose or a query",
     "value": "the value that was put",
     "server": "the server that it was sent to, 0 for the leader",
     "outcome": '"pending", "ok", "failed" or "unknown" ("none" before the first)',
     "found": "whether a get found the key",
-    "answer": "the value that a get returned",
+    "answer": "the value that a get, a propose or a query returned",
 }
 MESSAGE_FIELDS = {
     "kind": '"request_vote", "vote_granted", "vote_refused", "heartbeat", "append", …',

@@ -15,10 +15,9 @@ from dataclasses import dataclass, field
 from raft.core import events as core
 from raft.core import messages as msg
 from raft.core.messages import ServerId
-from raft.machine.kv import Cas, Command, Delete, Put, Value
 from raft.wire.frames import JsonMessage, PeerMessage, ServerState
 from raftviz.model import events as ev
-from raftviz.model.key_value import commands_of
+from raftviz.model.key_value import Write, write_of, writes_in
 from raftviz.model.maelstrom import CACHED, body_of, is_reply_to, rpc_of
 from raftviz.model.messages.journal import Journal, Transmission
 from raftviz.model.messages.rpc import FROM_LEADERS, REPLIES, Rpc
@@ -150,7 +149,7 @@ class Causes:
     """By (server, requester), the server's latest event in response to a request."""
     _appended: dict[ServerId, tuple[int, int]] = field(default_factory=dict)
     """By server, the first index and the sequence number of its latest append."""
-    _writes: dict[Command, int] = field(default_factory=dict)
+    _writes: dict[Write, int] = field(default_factory=dict)
     """The sequence numbers of clients' writes, by their commands."""
     _operations: dict[int, tuple[int, bool]] = field(default_factory=dict)
     """For each pending operation, the sequence number of its invocation and whether it writes."""
@@ -372,7 +371,7 @@ class Causes:
 
     def _write_in(self, what: core.EntriesAppended) -> int:
         """Return the event in which a client asked for the first of these commands; 0 if none."""
-        commands = (command for entry in what.entries for command in commands_of(entry))
+        commands = (command for entry in what.entries for command in writes_in(entry))
         return next(
             (self._writes[command] for command in commands if command in self._writes), NO_EVENT
         )
@@ -386,12 +385,12 @@ class Causes:
             invoked, is_write = self._operations.pop(what.operation_id, (NO_EVENT, False))
             is_done = is_write and what.outcome is ev.Outcome.OK
             return self._committed if is_done and self._committed > invoked else invoked
-        is_write = what.kind is not ev.OperationKind.GET
+        is_write = not what.kind.is_read
         self._operations[what.operation_id] = event.sequence, is_write
         if len(self._operations) > KEPT_REQUESTS:
             del self._operations[next(iter(self._operations))]
         if is_write:
-            self._writes[_command_of(what)] = event.sequence
+            self._writes[write_of(what.kind, what.key, what.value, what.expected)] = event.sequence
             if len(self._writes) > KEPT_REQUESTS:
                 del self._writes[next(iter(self._writes))]
         return NO_EVENT
@@ -417,15 +416,6 @@ def _request_named_by(reply: PeerMessage, journal: Journal) -> int:
         if isinstance(request, JsonMessage) and is_reply_to(request, reply):
             return transmission.sent_in
     return NO_EVENT
-
-
-def _command_of(write: ev.OperationInvoked) -> Command:
-    """Return the command that a client's write adds to the log."""
-    if write.kind is ev.OperationKind.PUT:
-        return Put(write.key, write.value)
-    if write.kind is ev.OperationKind.CAS:
-        return Cas(write.key, Value(True, write.expected), write.value)
-    return Delete(write.key)
 
 
 def _slack(view: ClusterView) -> float:

@@ -9,7 +9,6 @@ from raft.core.messages import Entry, EntryKind, ServerId, Term
 from raftviz.model.events import (
     CommandGiven,
     Event,
-    OperationKind,
     OperationReturned,
     Outcome,
     RoleGuessed,
@@ -54,7 +53,7 @@ class RunSummary:
                 self.refused.append(text)
             case OperationReturned(number, outcome):
                 known = self.view.operation(number)
-                if known is not None and known.kind is not OperationKind.GET:
+                if known is not None and not known.kind.is_read:
                     self.writes[outcome] += 1
         self._check_commits(event.source)
 

@@ -6,6 +6,7 @@ from collections.abc import Iterator, Mapping
 from dataclasses import dataclass, field
 
 from raft.core.messages import Index, ServerId, Term
+from raft.wire.frames import MachineReport
 from raftviz.model import events as ev
 from raftviz.model.key_value import KnownMachine
 from raftviz.model.server.log import LogChange, LogView
@@ -19,7 +20,10 @@ If more would be needed, the lab sends the viewer a copy of the state machine in
 
 @dataclass(slots=True)
 class MachineView:
-    """A server's state machine, which the viewer rebuilds by applying the server's log."""
+    """A server's state machine, which the viewer rebuilds by applying the server's log.
+
+    The user's own state machine cannot be rebuilt, so its server sends a ``report`` instead.
+    """
 
     last_applied: Index = Index(0)
     state: KnownMachine = field(default_factory=KnownMachine)
@@ -34,11 +38,22 @@ class MachineView:
     truncated. Only a faulty server causes this."""
     applied: LogChange | None = field(default=None, compare=False, repr=False)
     """The entries that the server applied last."""
+    report: MachineReport | None = None
+    _reported_pairs: dict[bytes, bytes] = field(default_factory=dict, compare=False, repr=False)
 
     @property
     def kv(self) -> Mapping[bytes, bytes]:
-        """The contents of the key-value store."""
-        return self.state.values
+        """The contents of the key-value store, or the pairs that the server has reported."""
+        return self.state.values if self.report is None else self._reported_pairs
+
+    @property
+    def not_compared(self) -> str:
+        """What the server has left out of its report, and why; empty if nothing."""
+        return "" if self.report is None else self.report.not_compared
+
+    def note_report(self, report: MachineReport) -> None:
+        self.report, self.unknown_through = report, Index(0)
+        self._reported_pairs = {pair.name.encode(): pair.text.encode() for pair in report.pairs}
 
     def advance(self, log: LogView, index: Index, at: float, term: Term) -> None:
         """Apply the entries up to ``index``, at the simulated time ``at``, in ``term``."""
@@ -52,6 +67,9 @@ class MachineView:
         self._apply_to(log, index)
 
     def _apply_to(self, log: LogView, index: Index) -> None:
+        if self.report is not None:
+            self.last_applied = index
+            return
         base = Index(log.known_from - 1)
         if self.last_applied < base:  # a snapshot was restored
             known = log.compacted.machine if index >= base else None

@@ -12,7 +12,7 @@ from typing import Any, NamedTuple, assert_never, get_args, get_type_hints
 
 from raft.core import events as core
 from raft.core.messages import Granted, ServerId
-from raft.wire.frames import DiskBusy, DiskSynced, ObservationsLost, ServerState
+from raft.wire.frames import DiskBusy, DiskSynced, MachineReport, ObservationsLost, ServerState
 from raftviz.model import events as ev
 from raftviz.model import faults
 from raftviz.model.presentation import Concealment, MarkKind, Sentence, Tone, Weight
@@ -248,6 +248,7 @@ KINDS: dict[type, EventKind] = {
     core.RuleApplied: EventKind(sentences.of_core, ROUTINE, Tone.PLAIN, None, REDACTED),
     core.PromisesForgotten: EventKind(sentences.of_lost_state, NEWS, _lost_state_tone, None, SHOWN),
     ev.MachineKnown: EventKind(sentences.of_observer, ROUTINE, Tone.PLAIN, None, SHOWN),
+    MachineReport: EventKind(sentences.of_machine, ROUTINE, Tone.PLAIN, None, SHOWN),
     ServerState: EventKind(sentences.of_observer, ROUTINE, Tone.PLAIN, None, SHOWN),
     DiskBusy: EventKind(sentences.of_observer, ROUTINE, Tone.PLAIN, None, SHOWN),
     DiskSynced: EventKind(sentences.of_observer, ROUTINE, Tone.PLAIN, None, HIDDEN),

@@ -90,6 +90,8 @@ def _entry(server: ServerView, index: int, hidden: Collection[str]) -> str:
 def _machine(server: ServerView) -> str:
     if server.machine.unknown_through:
         return "unknown"
+    if server.machine.not_compared:
+        return "not compared"
     values, more = server.machine.kv, len(server.machine.kv) - MAX_KEYS
     keys = nsmallest(MAX_KEYS, values)
     pairs = ", ".join(

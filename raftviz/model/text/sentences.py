@@ -21,7 +21,7 @@ from raft.core.words import (
     role_text,
 )
 from raft.printable import printable
-from raft.wire.frames import DiskBusy, DiskSynced, ObservationsLost, ServerState
+from raft.wire.frames import DiskBusy, DiskSynced, MachineReport, ObservationsLost, ServerState
 from raftviz.model import events as ev
 from raftviz.model import faults, maelstrom
 from raftviz.model.key_value import command_text, is_placeholder
@@ -240,7 +240,7 @@ def _result(returned: ev.OperationReturned, known: OperationView | None) -> str:
             return f"failed with no effect ({detail})"
         case ev.Outcome.UNKNOWN:
             return f"the outcome is unknown ({detail})"
-    if known is None or known.kind is not ev.OperationKind.GET:
+    if known is None or not (known.kind.is_read or known.kind.is_text):
         return "done"
     return value_text(returned.value, LONG) if returned.found else "not found"
 
@@ -341,6 +341,11 @@ def of_observer(
         ended = "stopped" if at.server.process.has_stopped else "crashed"
         return at.says(f"{ended}; its disk has term {what.term}, {log}")
     return at.says("reports its state", f"{role_name(what.role)} in term {what.term}, {log}")
+
+
+def of_machine(what: MachineReport, at: EventContext) -> Sentence:
+    state = " ".join(f"{pair.name}={pair.text}" for pair in what.pairs)
+    return at.says(f"reports its state machine at index {what.index}", printable(state, LONG))
 
 
 def of_program(what: ev.Printed | _ProgramEvent, at: EventContext) -> Sentence:

@@ -65,7 +65,8 @@ def enabled_options(settings: ev.LabStarted) -> list[str]:
         f"{abridged(program.command, 2 * SHORT)}"
         for program in settings.programs
     )
-    return [*(name for name, is_on in switches.items() if is_on), *programs]
+    machine = [f"state machine {abridged(settings.machine, 2 * SHORT)}"] if settings.machine else []
+    return [*(name for name, is_on in switches.items() if is_on), *programs, *machine]
 
 
 def settings_text(settings: ev.LabStarted) -> str:
@@ -106,7 +107,7 @@ def exit_text(exited: ev.ServerExited, settings: ev.LabStarted) -> str:
 
 
 def operation_text(operation: OperationView | ev.OperationInvoked, limit: int = SHORT) -> str:
-    """Format an operation as ``put x=1``, ``get x``, ``delete x`` or ``cas x 1 2``."""
+    """Format an operation as ``put x=1``, ``get x``, ``cas x 1 2`` or ``propose A7 Ann``."""
     text = f"{operation.kind.name.lower()} {printable(operation.key, limit)}"
     if operation.consistency is not Consistency.LINEARIZABLE:
         text += f" {operation.consistency.name.lower()}"

@@ -10,7 +10,16 @@ from raft.core.quorum import majority
 from raftviz.api.lab import NOT_FORKING, Answer
 from raftviz.commands import time as cmd
 from raftviz.commands.begin import Fork
-from raftviz.commands.clients import Cas, ClientCommand, Delete, Get, Put
+from raftviz.commands.clients import (
+    Cas,
+    ClientCommand,
+    Delete,
+    Get,
+    ProposeText,
+    Put,
+    QueryText,
+    TextCommand,
+)
 from raftviz.commands.language import try_parse
 from raftviz.model.events import OperationKind, Outcome
 from raftviz.model.explain.clients.requests import missed_write
@@ -224,8 +233,9 @@ class Status(Panel):
     def _latest_operation(self, command: ClientCommand) -> OperationView | None:
         """Return the latest operation with the command's kind and key, if known."""
         kind = _kind_of(command)
+        key = command.text if isinstance(command, TextCommand) else command.key
         for operation in reversed(self.state.view.operations):
-            if operation.kind == kind and operation.key == command.key:
+            if operation.kind == kind and operation.key == key:
                 return operation
         return None
 
@@ -272,5 +282,9 @@ def _kind_of(command: ClientCommand) -> OperationKind:
             return OperationKind.DELETE
         case Cas():
             return OperationKind.CAS
+        case ProposeText():
+            return OperationKind.PROPOSE
+        case QueryText():
+            return OperationKind.QUERY
         case _:
             assert_never(command)

@@ -16,7 +16,7 @@ from raft.printable import printable
 from raftviz.model.events import OperationKind, Outcome
 from raftviz.model.explain.clients.requests import missed_write
 from raftviz.model.link_rules import CLIENT
-from raftviz.model.text.values import operation_text
+from raftviz.model.text.values import operation_text, value_text
 from raftviz.model.view import ClusterView, OperationView
 from raftviz.tui.draw.box import ROUNDED, draw_box
 from raftviz.tui.draw.canvas import Canvas, fit_or_clip, width_of
@@ -37,6 +37,8 @@ REPLY_SECONDS = 0.4
 """How long the wire of a reply stays, in simulated seconds."""
 TOUR_REPLY_SECONDS = 0.02
 """What replaces ``REPLY_SECONDS`` in a tour, where the wire would outlast several scenes."""
+LONGEST_TEXT = 80
+"""The most characters of a request to the user's own state machine, or of its answer."""
 LONGEST_VALUE = 40
 """The most characters of a key or a value that are shown. No box is wider."""
 
@@ -315,6 +317,8 @@ def _request(operation: OperationView) -> tuple[str, ...]:
     text = operation_text(operation)
     if operation.kind is OperationKind.PUT:
         return text, text.removeprefix("put ")
+    if operation.kind.is_text:
+        return operation_text(operation, LONGEST_TEXT), printable(operation.key, LONGEST_TEXT)
     verb = operation.kind.name[:3].lower()  # such as "get" or "del"
     return text, f"{verb} {printable(operation.key, LONGEST_VALUE)}"
 
@@ -338,6 +342,8 @@ def _result(operation: OperationView, client: Client, palette: Palette) -> _Resu
 
 def _success(operation: OperationView) -> tuple[str, ...]:
     """Return the forms of a successful operation's result, longest first."""
+    if operation.kind.is_text:
+        return (f"✓ {value_text(operation.answer, LONGEST_TEXT)}",)
     if operation.kind is not OperationKind.GET:
         return ("✓ OK",)
     if not operation.found:

@@ -16,7 +16,7 @@ from raft.core.messages import ServerId
 from raftviz.model.events import CommandBegun, Event, LabStarted, ServerExited, Verdict
 from raftviz.model.explain.clients.outcomes import RequestOutcomes
 from raftviz.model.explain.in_flight import replication_in_flight
-from raftviz.model.explain.news.dispatch import news_of, statement_of
+from raftviz.model.explain.news.dispatch import divergence_of_replicas, news_of, statement_of
 from raftviz.model.explain.news.item import News
 from raftviz.model.explain.situation import situation_of
 from raftviz.model.explain.statement import Statement
@@ -224,11 +224,11 @@ class Caption:
         return None
 
     def _situation(self, view: ClusterView) -> Statement:
-        """Return the cluster's state or, if that is routine, how the user's last request ended."""
+        """Return the cluster's state or, if that is routine, what has gone wrong for the user."""
         situation = situation_of(view)
         if situation.weight is not Weight.ROUTINE:
             return situation
-        return self.outcome(view) or situation
+        return self.outcome(view) or divergence_of_replicas(view) or situation
 
     def outcome(self, view: ClusterView) -> Statement | None:
         """Return what went wrong with the user's last requests, unless a lesson's text tells."""

@@ -88,6 +88,19 @@ _IN_REAL_TIME = {
     "messages": "show the fields of messages; deliver, drop, copy or release held ones",
 }
 """The help for the keys of frozen time that remain useful in a lab that cannot freeze."""
+_WITH_OWN_MACHINE = {
+    "put": ("propose", "propose a command to your state machine"),
+    "get": ("query", "query your state machine"),
+}
+"""The verb and the help of the keys for requests, in a lab without the key-value store."""
+
+
+def request_verb(name: str, lab: LabStarted) -> str:
+    """Return the verb with which the key "put" or "get" opens the command line."""
+    if lab.supports.key_value:
+        return name
+    verb, _ = _WITH_OWN_MACHINE[name]
+    return verb
 
 
 def offered(*, lesson: bool, watching: bool, lab: LabStarted | None = None) -> tuple[Key, ...]:
@@ -111,6 +124,9 @@ def _accepted_by(lab: LabStarted) -> Iterator[Key]:
     for key in keys:
         if not lab.supports.time_control and key.name in _IN_REAL_TIME:
             yield replace(key, help=_IN_REAL_TIME[key.name])
+        elif key.name in _WITH_OWN_MACHINE and not lab.supports.key_value:
+            verb, help_text = _WITH_OWN_MACHINE[key.name]
+            yield replace(key, label=verb, help=help_text)
         elif key.name == "why" and lab.supports.prints:
             yield replace(key, help="go from a violation to the delivery at which its state arose")
         elif _VERBS.get(key.name, key.name) not in refused:

@@ -10,7 +10,7 @@ from functools import lru_cache, partial
 
 from raft.printable import printable
 from raftviz.api.lab import Lab
-from raftviz.commands.clients import ClientCommand
+from raftviz.commands.clients import KeyCommand
 from raftviz.commands.language import Command, try_parse
 from raftviz.lesson import Lesson, LessonRun, Outline, SceneError
 from raftviz.lesson.curriculum.listing import following
@@ -619,5 +619,5 @@ def _keys_of_store(commands: tuple[str, ...]) -> frozenset[str]:
     """Return the keys of the key-value store that the commands read or write."""
     parsed = map(try_parse, commands)
     return frozenset(
-        printable(command.key) for command in parsed if isinstance(command, ClientCommand)
+        printable(command.key) for command in parsed if isinstance(command, KeyCommand)
     )

@@ -430,6 +430,8 @@ class ServerPanel(Panel):
         if server.machine.unknown_through:
             note = f"the effect of entries up to {server.machine.unknown_through} is unknown"
             return [[(note, palette.dim)], *pairs]
+        if server.machine.not_compared:
+            return [[("not compared", palette.warn)], *pairs]
         return pairs or [[("empty", palette.text)]]
 
     def _configuration(self, server: ServerView, width: int) -> list[Row]:

@@ -90,11 +90,16 @@ from raft.wire.frames import (
     DiskBusy,
     DiskSynced,
     EndSync,
+    FactKind,
     FireTimer,
     FollowerProgress,
     ForgetLeader,
     HistoryClaim,
     JsonMessage,
+    MachineFact,
+    MachinePair,
+    MachineReport,
+    MachineStep,
     Members,
     MembersQuery,
     NotLeader,
@@ -126,6 +131,7 @@ from raft.wire.frames import (
     TransferLeadership,
     Transferred,
     Turn,
+    WatchQuery,
     Welcome,
 )
 
@@ -199,6 +205,15 @@ _EVENTS = (
     DiskBusy(12.5),
     RuleApplied("may_vote_for", (RuleValue("voted_for", "S2"),), "True", "VoteTwice", "False"),
     DiskSynced(True, 3, 2, 7, 4, (2,), (1, 3)),
+    MachineReport(
+        index=7,
+        step=MachineStep.QUERY,
+        query="A7",
+        facts=(MachineFact(FactKind.STORED, "sold", "{A7: Ann}", 12345),),
+        snapshot_checksum=678,
+        pairs=(MachinePair("A7", "Ann"),),
+        not_compared="db is a Connection",
+    ),
 )
 
 SAMPLES = (
@@ -290,6 +305,7 @@ SAMPLES = (
     SetDisk(delay=0.05, full=False, fail_sync=True, tear=False),
     CutPower(),
     SetProbe(ServerId(2), Index(13), True),
+    WatchQuery(b"A7"),
     Turn(now=1.25),
     Resting(next=1.5),
     Opened(connection=3, port=7001),
@@ -323,6 +339,8 @@ _NARROW = {
     "simulation": st.integers(0, 2**32 - 1),
     "status": st.integers(-(2**31), 2**31 - 1),
     "seed": st.integers(-(2**63), 2**63 - 1),
+    "checksum": st.integers(0, 2**32 - 1),
+    "snapshot_checksum": st.integers(0, 2**32 - 1),
 }
 
 

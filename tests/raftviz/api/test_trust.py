@@ -36,6 +36,7 @@ OPTIONS = {
     "record": ["--record", "thesis.txt"],
     "record-new": ["--record", "new.txt"],
     "program": ["--program", f"1={PROGRAM}"],
+    "machine": ["--machine", "started.py:Machine"],
     "share": ["--share", f"127.0.0.1:{PORT}"],
 }
 COMMANDS = {

@@ -7,11 +7,10 @@ from typing import NamedTuple
 
 from raft.core.events import EntriesAppended, Role, RoleChanged
 from raft.core.messages import Entry, ServerId, Term
-from raft.machine import kv
 from raftviz.model import events as ev
 from raftviz.model.explain.clients.requests import outcome_of
 from raftviz.model.explain.statement import Statement, is_connected_to_quorum
-from raftviz.model.key_value import commands_of
+from raftviz.model.key_value import write_of, writes_in
 from raftviz.model.presentation import Weight
 from raftviz.model.server_view import ServerView
 from raftviz.model.storage.overwrites import NEXT_ACTION
@@ -101,9 +100,9 @@ class RequestOutcomes:
         for write in writes:
             known = self._placements.get(write.id)
             is_placed = known is not None and known.term >= entry.term
-            if is_placed or write.server not in (0, leader.id):
+            if write.kind.is_read or is_placed or write.server not in (0, leader.id):
                 continue
-            if any(_is_command_of(write, command) for command in commands_of(entry)):
+            if write_of(write.kind, write.key, write.value, write.expected) in writes_in(entry):
                 in_minority = not is_connected_to_quorum(leader, view)
                 self._placements[write.id] = _Placement(leader.id, index, entry.term, in_minority)
 
@@ -174,17 +173,5 @@ class RequestOutcomes:
 
 def _name_of(write: OperationView) -> str:
     """Return a write as the logs show it, such as ``x=1``."""
-    return operation_text(write).removeprefix("put ")
-
-
-def _is_command_of(write: OperationView, command: kv.Command) -> bool:
-    request = write.kind, write.key, write.value
-    match command:
-        case kv.Put(key, value):
-            return request == (ev.OperationKind.PUT, key, value)
-        case kv.Cas(key, _, value):
-            return request == (ev.OperationKind.CAS, key, value)
-        case kv.Delete(key):
-            return request == (ev.OperationKind.DELETE, key, b"")
-        case _:
-            return False
+    verb = "propose " if write.kind.is_text else "put "
+    return operation_text(write).removeprefix(verb)

@@ -78,8 +78,8 @@ def _of_minority(operation: OperationView, view: ClusterView) -> Statement | Non
     obstacle = (
         f"S{asked.id} is paused" if asked.process.paused else f"S{asked.id} reaches no majority"
     )
-    is_read = operation.kind is OperationKind.GET
-    needs_confirmation = is_read and asked.role is Role.LEADER and not asked.process.paused
+    is_running_leader = asked.role is Role.LEADER and not asked.process.paused
+    needs_confirmation = operation.kind.is_read and is_running_leader
     if needs_confirmation:
         reason = f"{obstacle} to confirm that it still leads"  # §8
     elif view.leader is not None and is_stranded(operation, view):
@@ -118,7 +118,7 @@ def outcome_of(operation: OperationView, view: ClusterView) -> Statement | None:
             statement = Statement(headline, reason, Weight.NEWS, is_bad=True)
             return statement.or_briefly("it may or may not take effect")
         case Outcome.OK:
-            if operation.kind is OperationKind.GET:
+            if operation.kind.is_read or operation.kind.is_text:
                 return _of_read(operation, view)
             return Statement(f"{name} is done", "", Weight.NEWS) if has_guesses(view) else None
         case _:

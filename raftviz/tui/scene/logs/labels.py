@@ -11,13 +11,13 @@ from itertools import count
 from raft.core.membership import Configuration, ConfigurationError
 from raft.core.messages import Entry, EntryKind
 from raft.machine.batch import decode_batch
-from raft.machine.kv import describe
 from raft.wire.encoding import DecodeError
-from raftviz.model.key_value import command_in, command_text, is_placeholder
+from raftviz.model.events import TEXT_PREFIX
+from raftviz.model.key_value import command_in, command_text, describe_command, is_placeholder
 from raftviz.model.maelstrom import OP_PREFIX
 from raftviz.model.text.nouns import plural
+from raftviz.model.words.prefixes import common_prefix
 from raftviz.tui.draw.canvas import clip, width_of
-from raftviz.tui.draw.prefixes import common_prefix
 
 _MAX_CODE_POINTS = 6
 """The most code points that are drawn as one character: a letter and its combining marks."""
@@ -62,7 +62,7 @@ def entry_text(entry: Entry, brief: bool) -> str:
             return _malformed(entry.data)
         return _brief_configuration(configuration) if brief else _full_configuration(configuration)
     if entry.kind is EntryKind.COMMAND and not entry.data.startswith(OP_PREFIX):
-        return _key_value_command(entry.data)
+        return _single_command(entry.data)
     return _with_visible_end(command_text(entry))  # a batch, or an operation of a Maelstrom program
 
 
@@ -96,18 +96,18 @@ def _brief_configuration(configuration: Configuration) -> str:
     return text
 
 
-def _key_value_command(data: bytes) -> str:
-    """Return the text of an encoded command for the key-value store, such as ``x=1``."""
-    if data and command_in(data) is None:
+def _single_command(data: bytes) -> str:
+    """Return the text of an encoded command, such as ``x=1``."""
+    if data and not data.startswith(TEXT_PREFIX) and command_in(data) is None:
         return _malformed(data)
-    return _with_visible_end(describe(data))
+    return _with_visible_end(describe_command(data))
 
 
 @lru_cache(maxsize=64)
 def _whole_batch(data: bytes) -> str:
     """Return the text of every command in an encoded batch."""
     try:
-        return ", ".join(map(_key_value_command, decode_batch(data)))
+        return ", ".join(map(_single_command, decode_batch(data)))
     except DecodeError:
         return _malformed(data)
 

@@ -40,7 +40,9 @@ def shows_machines(state: ScreenState) -> bool:
     if "state" in state.lesson.hidden or state.lesson.is_touring or state.view.load:
         return False
     machines = (server.machine for server in state.view.servers.values())
-    return any(machine.kv or machine.unknown_through for machine in machines)
+    return any(
+        machine.kv or machine.unknown_through or machine.not_compared for machine in machines
+    )
 
 
 def equal_states(state: ScreenState) -> list[Group]:
@@ -66,6 +68,8 @@ def _is_unknown(server: ServerView) -> bool:
 def _has_same_state(server: ServerView, other: ServerView) -> bool:
     if _is_unknown(server) or _is_unknown(other):
         return _is_unknown(server) and _is_unknown(other)
+    if server.machine.not_compared or other.machine.not_compared:
+        return bool(server.machine.not_compared and other.machine.not_compared)
     return server.machine.kv == other.machine.kv
 
 
@@ -93,13 +97,21 @@ def state_pieces(
     owners = f" on {owners_of(state, group)}"
     room -= width_of(owners)
     server = group[0]
-    if _is_unknown(server) or not server.machine.kv:
-        word = "unknown" if _is_unknown(server) else "empty"
+    if word := _word_for(server):
         return [(word + owners, palette.dim)] if len(word) <= room else []
     if room < len("x=1…"):
         return []
     keys = _keys_in_order(server, [other[0] for other in groups], room)
     return [*_pair_pieces(state, group, keys, room), (owners, palette.dim)]
+
+
+def _word_for(server: ServerView) -> str:
+    """Return what stands in place of a state that has no pairs to show; else an empty text."""
+    if _is_unknown(server):
+        return "unknown"
+    if server.machine.not_compared:
+        return "not compared"
+    return "" if server.machine.kv else "empty"
 
 
 def _pair_pieces(state: ScreenState, group: Group, keys: list[bytes], room: int) -> list[Piece]:

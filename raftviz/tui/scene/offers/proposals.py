@@ -37,6 +37,8 @@ def proposals(verb: str, state: ScreenState) -> list[Proposal]:
     if verb not in ("put", "get") or state.is_read_only:
         return []
     view = state.view
+    if not view.settings.supports.key_value:
+        return []
     key = _latest_key(state)
     request = Put(key, _next_value(key, state)) if verb == "put" else Get(key, None)
     leaders = [server for server in view.servers.values() if server.role is Role.LEADER]

@@ -1,0 +1,9 @@
+"""The server process of ``--machine``: ``raft serve`` with the user's own state machine.
+
+``loading`` creates the machine, ``guard`` runs it and names the line at which it fails, and
+``inspector`` reports its answers and its state, which ``contents`` turns into text. The lab
+compares these reports (``raftviz.model.checkers.replicas``).
+"""
+
+WATCHED_QUERIES = 5
+"""How many of the user's latest queries every server answers in each of its reports."""

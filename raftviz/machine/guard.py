@@ -1,0 +1,217 @@
+"""Runs the user's code, and says at which of the user's lines it failed or never returned."""
+
+from __future__ import annotations
+
+import os
+import sys
+import sysconfig
+import threading
+import time
+import traceback
+from collections.abc import Iterator
+from contextlib import contextmanager
+from dataclasses import dataclass
+from pathlib import Path
+from typing import NoReturn
+
+import raft
+import raftviz
+from raft.machine.base import StateMachine, StateMachineError
+from raft.machine.checked import CheckedMachine
+from raft.printable import printable
+from raftviz.model.events import FINDING_STATUS, TEXT_PREFIX
+
+CALL_SECONDS = 3
+"""The real seconds that one call of the state machine may take."""
+IMPORT_SECONDS = 20
+"""The same for the import of its file, which may load large libraries."""
+TICKS_PER_SECOND = 10
+MAX_QUOTED = 60
+"""The most characters of a command or a query that a failure quotes."""
+MAX_ERROR = 200
+"""The most characters of an exception that a failure quotes."""
+
+_NOT_THE_USERS = (
+    "<",  # as in <frozen importlib._bootstrap>
+    *(sysconfig.get_path(name) + os.sep for name in ("stdlib", "purelib", "platlib")),
+    *(folder + os.sep for folder in (*raft.__path__, *raftviz.__path__)),
+)
+"""How the names of the files begin that the user has not written."""
+
+
+class MachineError(Exception):
+    """The user's state machine cannot run. The message has no subject: "failed in …"."""
+
+
+def exit_with_finding(finding: str) -> NoReturn:
+    """End the process. The lab shows the last line of standard error as the reason."""
+    print(f"\n{printable(finding)}", file=sys.stderr, flush=True)
+    os._exit(FINDING_STATUS)
+
+
+@dataclass(slots=True)
+class _Call:
+    """A call of the user's code that has not returned yet."""
+
+    name: str
+    context: str
+    """What a failure says after the line, such as the command."""
+    limit_seconds: int
+    ticks: int = 0
+
+
+class Guard:
+    """Times each call of the user's code, and ends the process if one takes too long."""
+
+    def __init__(self) -> None:
+        self.failure: str | None = None
+        """The first failure after which the server cannot continue."""
+        self._call: _Call | None = None
+        self._caller = threading.get_ident()
+
+    def enforce_limits(self) -> None:
+        """Start the thread that ends the process."""
+        threading.Thread(target=self._watch, name="guard", daemon=True).start()
+
+    @contextmanager
+    def timing(self, name: str, context: str = "", seconds: int = CALL_SECONDS) -> Iterator[None]:
+        """Limit the time of a call. Its exceptions pass unchanged."""
+        outer, self._call = self._call, _Call(name, context, seconds)
+        try:
+            yield
+        finally:
+            self._call = outer
+
+    @contextmanager
+    def importing(self, file: str, advice: str) -> Iterator[None]:
+        """Guard the import of a file. Raises MachineError."""
+        name = f"the import of {file}"
+        try:
+            with self.timing(name, f"; {advice}", IMPORT_SECONDS):
+                yield
+        except (ImportError, NameError, SyntaxError) as error:  # no running program causes these
+            raise MachineError(f"failed in {name}: {describe_error(error)}") from None
+        except (Exception, SystemExit) as error:
+            raise MachineError(f"failed in {name}: {describe_error(error)}; {advice}") from None
+
+    def fail(self, finding: str) -> NoReturn:
+        """Raise MachineError, which stops the server."""
+        self.failure = self.failure or finding
+        raise MachineError(finding)
+
+    def _watch(self) -> None:
+        """Count ticks rather than read the clock, which runs on while the process is paused."""
+        while True:
+            time.sleep(1 / TICKS_PER_SECOND)
+            call = self._call
+            if call is None:
+                continue
+            call.ticks += 1
+            if call.ticks > call.limit_seconds * TICKS_PER_SECOND:
+                place = _place_in(traceback.extract_stack(sys._current_frames()[self._caller]))
+                details = f"it has not returned in {call.limit_seconds} s{place}{call.context}"
+                exit_with_finding(f"is stuck in {call.name}: {details}")
+
+
+class GuardedMachine:
+    """An instance of the user's class, whose failures name the user's line.
+
+    Raises MachineError if it cannot be created.
+    """
+
+    def __init__(self, kind: type[StateMachine], guard: Guard) -> None:
+        self._kind = kind
+        self._guard = guard
+        name = f"{kind.__name__}()"
+        try:
+            with guard.timing(name):
+                self.instance = kind()
+        except (Exception, SystemExit) as error:
+            raise MachineError(f"failed in {name}: {describe_error(error)}") from None
+        self._checked = CheckedMachine(self.instance)
+
+    def check(self, command: bytes) -> str | None:
+        text = command.removeprefix(TEXT_PREFIX)
+        with self._request("check", text):
+            return self._checked.check(text)
+
+    def query(self, query: bytes) -> bytes:
+        with self._request("query", query):
+            return self._checked.query(query)
+
+    def apply(self, index: int, command: bytes) -> bytes:
+        text = command.removeprefix(TEXT_PREFIX)
+        with self._vital("apply", _on(text)):
+            return self._checked.apply(index, text)
+
+    def snapshot(self) -> bytes:
+        with self._vital("snapshot"):
+            return self._checked.snapshot()
+
+    def restore(self, snapshot: bytes) -> None:
+        with self._vital("restore"):
+            self._checked.restore(snapshot)
+
+    @contextmanager
+    def _vital(self, method: str, context: str = "") -> Iterator[None]:
+        """Guard a method whose failure stops the server."""
+        name = f"{self._kind.__name__}.{method}"
+        try:
+            with self._guard.timing(name, context):
+                yield
+        except (StateMachineError, SystemExit) as error:
+            cause = _cause_of(error)
+            text = describe_error(cause, self._definition_of(method))
+            self._guard.fail(f"failed in {name}: {text}{context}")
+
+    @contextmanager
+    def _request(self, method: str, text: bytes) -> Iterator[None]:
+        """Guard a method whose failure only fails the client's request."""
+        try:
+            with self._guard.timing(f"{self._kind.__name__}.{method}", _on(text)):
+                yield
+        except (StateMachineError, SystemExit) as error:
+            cause = _cause_of(error)
+            place = _place_of(cause) or self._definition_of(method)
+            passed = cause if isinstance(cause, Exception) else RuntimeError("it called exit")
+            passed.add_note(place.strip())
+            raise passed from None
+
+    def _definition_of(self, method: str) -> str:
+        """Return where a method begins, for a result of the wrong type, which has no line."""
+        code = getattr(getattr(self._kind, method), "__code__", None)
+        return _at(code.co_filename, code.co_firstlineno) if code else ""
+
+
+def describe_error(error: BaseException, default_place: str = "") -> str:
+    """Return an exception with the user's line: ``KeyError: 'A7' at seats.py:12``."""
+    name = type(error).__name__
+    if isinstance(error, SyntaxError) and error.filename and error.lineno:
+        return f"{name}: {error.msg}{_at(error.filename, error.lineno)}"
+    text = printable(f"{name}: {error}".removesuffix(": "), MAX_ERROR)
+    return text + (_place_of(error) or default_place)
+
+
+def _cause_of(error: BaseException) -> BaseException:
+    """Return the user's exception, which ``CheckedMachine`` may have wrapped."""
+    return (error.__cause__ or error) if isinstance(error, StateMachineError) else error
+
+
+def _place_of(error: BaseException) -> str:
+    return _place_in(traceback.extract_tb(error.__traceback__))
+
+
+def _place_in(stack: traceback.StackSummary) -> str:
+    """Return the innermost of the user's lines in a stack; empty if it has none."""
+    for frame in reversed(stack):
+        if frame.lineno and not frame.filename.startswith(_NOT_THE_USERS):
+            return _at(frame.filename, frame.lineno)
+    return ""
+
+
+def _at(file: str, line: int) -> str:
+    return f" at {Path(file).name}:{line}"
+
+
+def _on(text: bytes) -> str:
+    return f', on "{printable(text, MAX_QUOTED)}"'

@@ -1,0 +1,268 @@
+"""Reports a state machine's answers and state after each of its steps, for the lab to compare.
+
+The *stored* state is what a new instance has after ``restore(snapshot())``. Unlike the bytes of the
+snapshot, it does not depend on the order in which a set was written. Unlike the running instance,
+it has no caches. The inspector never applies a command a second time.
+"""
+
+from __future__ import annotations
+
+import copy
+import random
+import zlib
+from collections.abc import Iterator, Sequence
+from contextlib import contextmanager
+from dataclasses import dataclass, field
+from typing import NamedTuple
+
+from raft.core.messages import Index
+from raft.machine.base import StateMachine
+from raft.printable import printable
+from raft.wire.frames import FactKind, MachineFact, MachinePair, MachineReport, MachineStep
+from raftviz.machine import WATCHED_QUERIES
+from raftviz.machine.contents import (
+    MAX_VALUES,
+    Attributes,
+    Content,
+    TooManyValuesError,
+    checksum_of,
+)
+from raftviz.machine.guard import Guard, GuardedMachine, MachineError, describe_error
+
+MAX_SNAPSHOT = 64 * 1024
+"""The largest snapshot, in bytes, whose state is compared. Answers are compared at any size."""
+MAX_FACT_TEXT = 1000
+MAX_PAIRS = 50
+MAX_PAIR_TEXT = 100
+AS_CREATED = 0
+"""The checksum of an attribute that ``restore`` leaves as the constructor made it. Such a value may
+belong to its process, as a start time does."""
+
+
+@dataclass(slots=True)
+class _State:
+    """What an inspection has found out about a state."""
+
+    facts: list[MachineFact] = field(default_factory=list)
+    shown: dict[str, Content] = field(default_factory=dict)
+    not_compared: str = ""
+    """A sentence that says what is not compared, and why."""
+    restored: StateMachine | None = None
+    """A new instance that has restored this state."""
+
+
+class _Restored(NamedTuple):
+    """A new instance, with its attributes before and after it has restored a snapshot."""
+
+    instance: StateMachine
+    own_snapshot: bytes
+    """The snapshot that it gave before."""
+    before: dict[str, Content]
+    after: dict[str, Content]
+
+    def has_changed(self, name: str) -> bool:
+        return self.after[name] != self.before.get(name)
+
+
+def _not_compared(reason: str) -> str:
+    return f"the state is not compared, because {reason}"
+
+
+class _InspectedMachine(GuardedMachine):
+    """The running instance. A query may wrongly change it, so each is followed by a report."""
+
+    inspector: MachineInspector
+
+    def query(self, query: bytes) -> bytes:
+        answer = super().query(query)
+        self.inspector.watch(query)
+        return answer
+
+
+class MachineInspector:
+    """The ``Inspector`` of the user's state machine. Raises MachineError."""
+
+    def __init__(self, kind: type[StateMachine], guard: Guard) -> None:
+        self.machine = _InspectedMachine(kind, guard)
+        self.machine.inspector = self
+        self._kind = kind
+        self._guard = guard
+        self._first_size = len(self.machine.snapshot())
+        self._index = Index(0)
+        self._queries: list[bytes] = []
+        self._reports: list[MachineReport] = []
+
+    def restored(self, index: Index) -> None:
+        self._index = index
+        self._report(MachineStep.RESTORE if index else MachineStep.START)
+
+    def applied(self, index: Index, answers: bytes | Sequence[bytes]) -> None:
+        self._index = index
+        answer = answers if isinstance(answers, bytes) else b", ".join(answers)
+        self._report(MachineStep.APPLY, [_answer_fact(FactKind.ANSWER, b"", answer)])
+
+    def watch(self, query: bytes) -> None:
+        others = [earlier for earlier in self._queries if earlier != query]
+        self._queries = [*others, query][-WATCHED_QUERIES:]
+        self._report(MachineStep.QUERY, query=printable(query, MAX_FACT_TEXT))
+
+    def take_reports(self) -> list[MachineReport]:
+        reports, self._reports = self._reports, []
+        return reports
+
+    def _report(
+        self, step: MachineStep, answers: Sequence[MachineFact] = (), query: str = ""
+    ) -> None:
+        with _unchanged_randomness():
+            snapshot = self.machine.snapshot()
+            state = self._inspect(snapshot)
+            facts = (*answers, *self._query_facts(state), *state.facts)
+        pairs = _pairs_of(state.shown)
+        checksum = zlib.crc32(snapshot)
+        self._reports.append(
+            MachineReport(self._index, step, query, facts, checksum, pairs, state.not_compared)
+        )
+
+    # --- The state ---------------------------------------------------------------------------
+
+    def _inspect(self, snapshot: bytes) -> _State:
+        """Return the state, or why it is not compared. Raises MachineError if ``restore`` fails."""
+        if len(snapshot) > MAX_SNAPSHOT:
+            return _State(
+                not_compared=_not_compared(f"its snapshot is over {MAX_SNAPSHOT // 1024} KiB")
+            )
+        try:
+            return self._read_state(snapshot)
+        except TooManyValuesError:
+            return _State(not_compared=_not_compared(f"it has over {MAX_VALUES:,} values"))
+        except MachineError as error:
+            if self._guard.failure is not None:
+                raise
+            return _State(not_compared=_not_compared(f"a second instance {error}"))
+        except Exception as error:  # from a method of one of the user's objects, or too deep
+            return _State(not_compared=_not_compared(f"reading it raised {describe_error(error)}"))
+
+    def _read_state(self, snapshot: bytes) -> _State:
+        # Use the running instance first: a constructor may reset what instances share.
+        live = self._attributes(self.machine)
+        second_snapshot = self.machine.snapshot()
+        first = self._restore_anew(snapshot)
+        second = self._restore_anew(second_snapshot)
+
+        state = _State(restored=second.instance)
+        unreadable = {name: f"it holds a {kind}" for name, kind in live.unreadable.items()}
+        for name, content in first.after.items():
+            again = second.after.get(name)
+            if again is None or again.unordered_checksum() != content.unordered_checksum():
+                if content.brackets:  # a scalar is no state, but a note such as the time
+                    unreadable[name] = "it differs after each restore"
+            elif not _is_snapshot(content, snapshot):
+                state.facts.append(_stored_fact(name, first))
+                if _is_worth_showing(name, live.contents, first):
+                    state.shown[name] = live.contents[name]
+        state.facts += (_live_fact(name, content) for name, content in live.contents.items())
+
+        has_grown = len(snapshot) > self._first_size
+        has_state = snapshot == second_snapshot and (has_grown or snapshot != first.own_snapshot)
+        if unreadable:
+            name, reason = min(unreadable.items())
+            state.not_compared = printable(f"self.{name} is not compared, because {reason}")
+        elif has_state and not any(map(first.has_changed, state.shown)):
+            state.not_compared = _not_compared("restore puts it into no attribute")
+        return state
+
+    def _restore_anew(self, snapshot: bytes) -> _Restored:
+        machine = GuardedMachine(self._kind, self._guard)
+        own_snapshot = machine.snapshot()
+        before = self._attributes(machine).contents
+        machine.restore(snapshot)
+        after = self._attributes(machine).contents
+        return _Restored(machine.instance, own_snapshot, before, after)
+
+    def _attributes(self, machine: GuardedMachine) -> Attributes:
+        with self._guard.timing(f"the attributes of {self._kind.__name__}"):
+            return Attributes(machine.instance)
+
+    # --- Queries -----------------------------------------------------------------------------
+
+    def _query_facts(self, state: _State) -> Iterator[MachineFact]:
+        """Yield the answers to the watched queries. One that fails is not compared."""
+        for query in self._queries:
+            try:
+                with self._guard.timing(f"{self._kind.__name__}.query"):
+                    answer = self._copy(state).query(query)
+            except (Exception, SystemExit):  # noqa: S112 - the client that asked has the error
+                continue
+            if isinstance(answer, bytes):
+                yield _answer_fact(FactKind.QUERY, query, answer)
+
+    def _copy(self, state: _State) -> StateMachine:
+        """Return an instance to query in place of the running one, which a query might change."""
+        try:
+            return copy.deepcopy(self.machine.instance)
+        except TypeError:  # it holds a lock or a file
+            if state.restored is None:
+                raise
+            return state.restored
+
+
+@contextmanager
+def _unchanged_randomness() -> Iterator[None]:
+    """Keep an inspection from using up the random numbers of the running instance."""
+    state = random.getstate()
+    try:
+        yield
+    finally:
+        random.setstate(state)
+
+
+def _answer_fact(kind: FactKind, query: bytes, answer: bytes) -> MachineFact:
+    name = printable(query, MAX_FACT_TEXT)
+    return MachineFact(kind, name, printable(answer, MAX_FACT_TEXT), zlib.crc32(answer))
+
+
+def _live_fact(name: str, content: Content) -> MachineFact:
+    return MachineFact(FactKind.LIVE, printable(name), "", checksum_of(content.text(exact=True)))
+
+
+def _stored_fact(name: str, restored: _Restored) -> MachineFact:
+    content, created = restored.after[name], restored.before.get(name)
+    checksum = content.unordered_checksum()
+    if created is not None and created.unordered_checksum() == checksum:
+        checksum = AS_CREATED
+    text = printable(content.text(), MAX_FACT_TEXT)
+    return MachineFact(FactKind.STORED, printable(name), text, checksum)
+
+
+def _is_snapshot(content: Content, snapshot: bytes) -> bool:
+    """Return whether an attribute only keeps the snapshot's bytes, as a lazy ``restore`` does."""
+    return content.label == snapshot.decode(errors="backslashreplace")
+
+
+def _is_worth_showing(name: str, live: dict[str, Content], restored: _Restored) -> bool:
+    """Return whether an attribute is in the snapshot, or is public and has not changed yet."""
+    if name not in live:
+        return False
+    is_public = not name.startswith("_")
+    return restored.has_changed(name) or (is_public and live[name] == restored.after[name])
+
+
+def _pairs_of(attributes: dict[str, Content]) -> tuple[MachinePair, ...]:
+    """Return attributes as ``count=2``, and mappings item by item, as ``A7=Ann``.
+
+    Of too many items, the newest are kept.
+    """
+    mappings = {name: content for name, content in attributes.items() if content.is_mapping}
+    items = [
+        (f"{name}.{part.key}" if len(mappings) > 1 else part.key, part.content)
+        for name, mapping in mappings.items()
+        for part in mapping.parts
+    ]
+    items += [(name, content) for name, content in attributes.items() if name not in mappings]
+    pairs = [
+        MachinePair(printable(name, MAX_PAIR_TEXT), printable(content.text(), MAX_PAIR_TEXT))
+        for name, content in items[-MAX_PAIRS:]
+    ]
+    if len(items) > MAX_PAIRS:
+        pairs.append(MachinePair("…", f"{len(items) - MAX_PAIRS} more"))
+    return tuple(pairs)

@@ -1,0 +1,177 @@
+"""Compares the states and answers that the servers report of the user's own state machine (§2).
+
+A different answer proves that the machine is not deterministic. A different stored attribute counts
+too, unless there is a doubt:
+
+- The snapshots are equal, so only ``restore`` has made the difference, perhaps in an index.
+- The attribute differed before any command, as the name of a server would.
+- A query has changed it, as it would change a cache.
+
+An attribute of the running instance never counts. It only shows when two servers began to differ.
+"""
+
+from __future__ import annotations
+
+from typing import NamedTuple
+
+from raft.core.messages import Index, ServerId
+from raft.wire.frames import FactKind, MachineFact, MachineReport, MachineStep
+
+KEPT_INDEXES = 500
+"""For how many of the latest indexes the reports are kept."""
+KEPT_QUERIES = 20
+"""How many reports of queries are kept for each server and index."""
+
+
+class Reported(NamedTuple):
+    """A report, with its server and its event."""
+
+    server: ServerId
+    report: MachineReport
+    sequence: int
+
+    def fact(self, kind: FactKind, name: str) -> MachineFact | None:
+        facts = self.report.facts
+        return next((fact for fact in facts if (fact.kind, fact.name) == (kind, name)), None)
+
+    def differs_from(self, other: Reported, kind: FactKind, name: str) -> bool:
+        """Return whether both reports have a fact, and disagree on it."""
+        own, others = self.fact(kind, name), other.fact(kind, name)
+        return own is not None and others is not None and own.checksum != others.checksum
+
+
+class Onset(NamedTuple):
+    """The step since which an attribute of two running instances has differed."""
+
+    attribute: str
+    step: Reported
+
+
+class ReplicaDifference(NamedTuple):
+    """A fact on which two servers disagree at the same index."""
+
+    kind: FactKind
+    name: str
+    earlier: Reported
+    later: Reported
+    onsets: tuple[Onset, ...]
+    """The attributes that had differed before, oldest first."""
+    has_restored: bool
+    """Whether one of the two servers has restored a snapshot since it started."""
+
+
+class ReplicaChecker:
+    """Finds the first difference between two servers that have applied the same entries."""
+
+    def __init__(self) -> None:
+        self._reports: dict[Index, dict[ServerId, list[Reported]]] = {}
+        """For each index and server, the step that led there, and then the queries."""
+        self._doubtful: set[str] = set()
+        """The stored attributes that may rightly differ."""
+        self._restored: set[ServerId] = set()
+
+    def add(self, new: Reported) -> ReplicaDifference | None:
+        """Record a report, and return a difference from another server's."""
+        self._keep(new)
+        for server, reports in self._reports[new.report.index].items():
+            if server != new.server and (difference := self._compare(reports, new)):
+                return difference
+        return None
+
+    def _keep(self, new: Reported) -> None:
+        report = new.report
+        at_index = self._reports.setdefault(report.index, {})
+        if report.step is MachineStep.QUERY and new.server in at_index:
+            own = at_index[new.server]
+            self._doubtful.update(_differing(own[-1], new, FactKind.STORED))
+            own.append(new)
+            del own[1:-KEPT_QUERIES]
+            return
+        at_index[new.server] = [new]
+        if report.step is MachineStep.RESTORE:
+            self._restored.add(new.server)
+        elif report.step is MachineStep.START:
+            self._restored.discard(new.server)
+        if len(self._reports) > KEPT_INDEXES:
+            del self._reports[min(self._reports.keys() - {report.index})]
+
+    def _compare(self, others: list[Reported], new: Reported) -> ReplicaDifference | None:
+        """Compare a report with another server's reports of the same index."""
+        step, latest = others[0], others[-1]
+        if new.report.step is MachineStep.START:
+            self._doubtful.update(_differing(step, new, FactKind.STORED))
+        if new.differs_from(step, FactKind.ANSWER, ""):
+            return self._difference(FactKind.ANSWER, "", step, new)
+        if step.report.snapshot_checksum != new.report.snapshot_checksum:
+            for name in _differing(step, new, FactKind.STORED):
+                if name not in self._doubtful:
+                    return self._difference(FactKind.STORED, name, step, new)
+        for query in _differing(latest, new, FactKind.QUERY):
+            return self._difference(FactKind.QUERY, query, latest, new)
+        return None
+
+    def _difference(
+        self, kind: FactKind, name: str, earlier: Reported, later: Reported
+    ) -> ReplicaDifference:
+        servers = earlier.server, later.server
+        index = later.report.index
+        if kind is not FactKind.QUERY and later.report.step is MachineStep.APPLY:
+            index = Index(index - 1)  # the state that the command found
+        onsets = self._onsets(servers, index)
+        has_restored = not self._restored.isdisjoint(servers)
+        return ReplicaDifference(kind, name, earlier, later, onsets, has_restored)
+
+    def _onsets(self, servers: tuple[ServerId, ServerId], index: Index) -> tuple[Onset, ...]:
+        """Return since when each attribute has differed that differs at ``index``."""
+        reports = self._of_both(servers, index)
+        if reports is None:
+            return ()
+        first, second = reports
+        names = _differing(first[-1], second[-1], FactKind.LIVE)
+        onsets = [Onset(name, self._onset(name, servers, index)) for name in names]
+        return tuple(sorted(onsets, key=lambda onset: onset.step.report.index))
+
+    def _onset(self, name: str, servers: tuple[ServerId, ServerId], index: Index) -> Reported:
+        """Return the step since which an attribute has differed. It differs at ``index``."""
+        reports = self._of_both(servers, index)
+        assert reports is not None
+        while (before := self._differing_before(name, servers, index)) is not None:
+            index, reports = Index(index - 1), before
+        return _step_that_changed(name, *reports)
+
+    def _differing_before(
+        self, name: str, servers: tuple[ServerId, ServerId], index: Index
+    ) -> tuple[list[Reported], list[Reported]] | None:
+        """Return the reports before ``index``, if both servers applied on from a difference."""
+        here, before = self._of_both(servers, index), self._of_both(servers, Index(index - 1))
+        if here is None or before is None:
+            return None
+        if any(own[0].report.step is not MachineStep.APPLY for own in here):
+            return None
+        first, second = before
+        return before if first[-1].differs_from(second[-1], FactKind.LIVE, name) else None
+
+    def _of_both(
+        self, servers: tuple[ServerId, ServerId], index: Index
+    ) -> tuple[list[Reported], list[Reported]] | None:
+        known = self._reports.get(index, {})
+        first, second = servers
+        return (known[first], known[second]) if first in known and second in known else None
+
+
+def _differing(one: Reported, other: Reported, kind: FactKind) -> list[str]:
+    """Return the names of the facts of one kind on which two reports disagree."""
+    names = (fact.name for fact in one.report.facts if fact.kind is kind)
+    return [name for name in names if one.differs_from(other, kind, name)]
+
+
+def _step_that_changed(name: str, first: list[Reported], second: list[Reported]) -> Reported:
+    """Return which of two servers' steps at one index made an attribute differ."""
+    steps = first[0], second[0]
+    if not first[0].differs_from(second[0], FactKind.LIVE, name):
+        for step, *queries in (first, second):
+            for query in queries:
+                if query.differs_from(step, FactKind.LIVE, name):
+                    return query
+    restores = [step for step in steps if step.report.step is MachineStep.RESTORE]
+    return max(restores or steps, key=lambda step: step.sequence)

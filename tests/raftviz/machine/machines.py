@@ -1,0 +1,270 @@
+"""State machines as users write them. A comment names the line that an error must name."""
+
+import itertools
+import json
+import os
+import pickle
+import random
+import sqlite3
+import sys
+import threading
+import time
+import uuid
+from dataclasses import dataclass
+from decimal import Decimal
+
+from raft import StateMachine
+
+unique = itertools.count(1)
+"""Stands for a clock or a random number: no two calls agree."""
+
+
+class Words(StateMachine):
+    def __init__(self):
+        self.words = []
+
+    def apply(self, index, command):
+        self.words.append(command.decode())
+        return b"%d" % len(self.words)
+
+    def query(self, query):
+        return b"%d" % self.words.count(query.decode())
+
+    def snapshot(self):
+        return json.dumps(self.words).encode()
+
+    def restore(self, snapshot):
+        self.words = json.loads(snapshot)
+
+
+class Pickled(Words):
+    def snapshot(self):
+        return pickle.dumps(vars(self))
+
+    def restore(self, snapshot):
+        vars(self).update(pickle.loads(snapshot))
+
+
+# --- Correct, but unusual ---
+
+
+class LocalAttributes(Words):
+    def __init__(self):
+        super().__init__()
+        self.node, self.pid, self.lock = uuid.uuid4(), os.getpid(), threading.Lock()
+        self.busy_seconds = 0
+
+    def apply(self, index, command):
+        self.busy_seconds += next(unique)
+        return super().apply(index, command)
+
+    def restore(self, snapshot):
+        super().restore(snapshot)
+        self.restored_at = next(unique)
+
+
+class PickledCache(Pickled):
+    def __init__(self):
+        super().__init__()
+        self.cache = {}
+
+    def query(self, query):
+        return self.cache.setdefault((query, len(self.words)), super().query(query))
+
+
+class PickledName(Pickled):
+    def __init__(self):
+        super().__init__()
+        self.name = uuid.uuid4().hex
+
+
+class HashTable(Pickled):
+    """Each instance spreads the words over its buckets differently."""
+
+    def __init__(self):
+        self.buckets = {}
+
+    def apply(self, index, command):
+        self.buckets.setdefault(next(unique) % 7, []).append(command)
+        return b"OK"
+
+    def query(self, query):
+        return b"%d" % sum(bucket.count(query) for bucket in self.buckets.values())
+
+
+class ShuffledSnapshot(Words):
+    def snapshot(self):
+        return json.dumps(random.sample(self.words, len(self.words))).encode()
+
+
+@dataclass(frozen=True, slots=True)
+class Price:
+    name: str
+    amount: Decimal
+
+
+class Objects(Pickled):
+    def __init__(self):
+        self.words, self.prices = [], set()
+
+    def apply(self, index, command):
+        self.prices.add(Price(command.decode(), Decimal(index) / 4))
+        return super().apply(index, command)
+
+
+# --- Not compared ---
+
+
+class Database(Words):
+    def __init__(self):
+        super().__init__()
+        self.db = sqlite3.connect(":memory:")
+
+    def __del__(self):
+        self.db.close()
+
+
+class NewHandles(Words):
+    def restore(self, snapshot):
+        super().restore(snapshot)
+        self.handles = [uuid.uuid4() for _ in self.words]
+
+
+class Closure(Words):
+    def __init__(self):
+        words = Words()
+        self.apply, self.query = words.apply, words.query
+        self.snapshot, self.restore = words.snapshot, words.restore
+
+
+class Large(Words):
+    def apply(self, index, command):
+        return super().apply(index, command * 70_000)
+
+
+class ManyValues(Words):
+    def apply(self, index, command):
+        self.words += [0] * 20_001
+        return b""
+
+
+# --- Not deterministic ---
+
+
+class StampedAnswer(Words):
+    def apply(self, index, command):
+        return b"ticket %d" % next(unique)
+
+
+class StampedState(Words):
+    def apply(self, index, command):
+        return super().apply(index, command + b"@%d" % next(unique))
+
+
+class StampedQuery(Words):
+    def query(self, query):
+        return b"%d" % next(unique)
+
+
+class ForgottenCounter(Words):
+    def __init__(self):
+        super().__init__()
+        self.tickets = 0
+
+    def apply(self, index, command):
+        self.tickets += 1
+        return b"%d" % self.tickets
+
+
+class NumbersAsKeys(Words):
+    def __init__(self):
+        self.counts = {}
+
+    def apply(self, index, command):
+        self.counts[int(command)] = 1
+        return b""
+
+    def query(self, query):
+        return b"%d" % self.counts.get(int(query), 0)
+
+    def snapshot(self):
+        return json.dumps(self.counts).encode()
+
+    def restore(self, snapshot):
+        self.counts = json.loads(snapshot)
+
+
+class ConsumingQuery(Words):
+    def query(self, query):
+        return self.words.pop().encode() if self.words else b"none"
+
+
+class ShuffledQueue(Words):
+    def __init__(self):
+        super().__init__()
+        self._at_front = self.side()
+
+    side = staticmethod(itertools.cycle([True, False]).__next__)
+
+    def apply(self, index, command):
+        if command == b"serve":
+            return self.words.pop().encode()
+        self.words.insert(0 if self._at_front else len(self.words), command.decode())
+        return b"OK"
+
+
+class Dice(Words):
+    def apply(self, index, command):
+        return super().apply(index, b"%f" % random.random())
+
+
+class Clock(Words):
+    def apply(self, index, command):
+        return super().apply(index, b"%d" % time.time_ns())
+
+
+# --- Failing ---
+
+
+class Raises(Words):
+    def apply(self, index, command):
+        return json.loads(command)  # apply raises
+
+    def query(self, query):
+        return {}[query]  # query raises
+
+
+class Endless(Words):
+    def apply(self, index, command):
+        print("working")
+        while True: pass  # apply is endless  # fmt: skip  # noqa: E701
+
+
+class Exits(Words):
+    def apply(self, index, command):
+        sys.exit(3)  # apply exits
+
+
+class ReturnsText(Words):
+    def apply(self, index, command):  # apply returns text
+        return "OK"
+
+
+class BadSnapshot(Words):
+    def snapshot(self):
+        return json.dumps(set(self.words) or []).encode()  # snapshot raises
+
+
+class BadRestore(Words):
+    def restore(self, snapshot):
+        self.words = json.loads(snapshot)["words"]  # restore raises
+
+
+class NeedsArguments(Words):
+    def __init__(self, size):
+        self.size = size
+
+
+class Incomplete(StateMachine):
+    def apply(self, index, command):
+        return b""
