@@ -328,6 +328,8 @@ struct MachineFact {
   text @2 :Text;
   # The beginning of the value.
   checksum @3 :UInt32;
+  followsLog @4 :Bool;
+  # False for an attribute that no command has changed since the process started.
 }
 
 struct MachinePair {

@@ -577,6 +577,9 @@ class MachineFact:
     text: str
     """The beginning of the value."""
     checksum: int
+    follows_log: bool = True
+    """False for an attribute that no command has changed since the process started. It may be a
+    note of its own, such as the time of a restore."""
 
 
 @value

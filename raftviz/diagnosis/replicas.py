@@ -31,9 +31,15 @@ def replica_verdicts(checker: ReplicaChecker, event: Event, view: ClusterView) -
     if difference is not None:
         return [_verdict(difference, view)]
     if report.not_compared:
-        text = f"{report.not_compared}; the answers still are"
-        return [replace(verdict_on(MachineProperty.DETERMINISM, text), violated=False)]
+        return [_undecided(report.not_compared)]
+    if checker.excused:
+        return [_undecided(f"self.{checker.excused} is not compared, because a query changed it")]
     return []
+
+
+def _undecided(limit: str) -> Verdict:
+    verdict = verdict_on(MachineProperty.DETERMINISM, f"{limit}; the answers still are")
+    return replace(verdict, violated=False)
 
 
 def _verdict(difference: ReplicaDifference, view: ClusterView) -> Verdict:

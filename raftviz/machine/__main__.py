@@ -9,7 +9,7 @@ import sys
 from collections.abc import Sequence
 
 from raft.cli import command_line, serve_options
-from raft.system.children import set_process_name
+from raft.system.children import reserve_standard_streams, set_process_name
 from raftviz.machine.guard import Guard, MachineError, exit_with_finding
 from raftviz.machine.inspector import MachineInspector
 from raftviz.machine.loading import load_class
@@ -22,8 +22,7 @@ def main(machine: str, arguments: Sequence[str]) -> int:
     options = parser.parse_args(arguments, argparse.Namespace(parser=parser))
     set_process_name(f"raft serve {options.id}")
     command_line.load_server()  # before the user's directory can shadow a module
-    # The standard streams are the connection to the lab.
-    sys.stdin = sys.stdout = open(os.devnull, "r+", encoding="utf-8")  # noqa: SIM115 - stays open
+    reserve_standard_streams()
     random.seed(options.seed)
     guard = Guard()
     guard.enforce_limits()

@@ -26,6 +26,8 @@ _SCALARS = (
 _STATELESS_MODULES = frozenset({"_thread", "threading", "logging", "weakref", "asyncio"})
 """The modules whose objects, such as locks and loggers, hold no replicated state."""
 _PICKLE_PROTOCOL = 4
+_BUCKETS = range(1024)
+"""The keys that may number the buckets of a hash table. A larger one is taken for an id."""
 
 
 class TooManyValuesError(Exception):
@@ -40,7 +42,7 @@ class Part(NamedTuple):
     content: Content
     key_type: str = ""
     is_bucket: bool = False
-    """Whether it is a container under an integer key, which a hash may have chosen."""
+    """Whether it is a container under a small integer key, which a hash may have chosen."""
 
 
 class Content(NamedTuple):
@@ -98,6 +100,8 @@ class Attributes:
         self.unreadable: dict[str, str] = {}
         """The attributes that hold an object whose state cannot be read, each with its type."""
         self.contents: dict[str, Content] = {}
+        self.stateless: list[object] = []
+        """The locks, loggers and the like among the values."""
         self._values_left = MAX_VALUES
         self._ancestors = {id(owner)}
         for name, value in sorted(_variables(object.__getstate__(owner)).items()):
@@ -133,7 +137,8 @@ class Attributes:
         parts = []
         for key, value in list(items):
             content = self._read(value)
-            is_bucket = isinstance(key, int) and bool(content.brackets) and not content.label
+            is_container = bool(content.brackets) and not content.label
+            is_bucket = is_container and isinstance(key, int) and key in _BUCKETS
             parts.append(Part(self._read(key).text(), content, type(key).__name__, is_bucket))
         return tuple(parts)
 
@@ -141,6 +146,7 @@ class Attributes:
         """Read what ``pickle`` would store of an object, which leaves out what its class does."""
         name = type(value).__name__
         if _is_stateless(value):
+            self.stateless.append(value)
             return Content(f"<{name}>")
         try:
             reduced = value.__reduce_ex__(_PICKLE_PROTOCOL)

@@ -91,7 +91,7 @@ class Guard:
                 yield
         except (ImportError, NameError, SyntaxError) as error:  # no running program causes these
             raise MachineError(f"failed in {name}: {describe_error(error)}") from None
-        except (Exception, SystemExit) as error:
+        except BaseException as error:
             raise MachineError(f"failed in {name}: {describe_error(error)}; {advice}") from None
 
     def fail(self, finding: str) -> NoReturn:
@@ -116,17 +116,18 @@ class Guard:
 class GuardedMachine:
     """An instance of the user's class, whose failures name the user's line.
 
-    Raises MachineError if it cannot be created.
+    Raises MachineError if it cannot be created. A failure ends with ``role``, if there is one.
     """
 
-    def __init__(self, kind: type[StateMachine], guard: Guard) -> None:
+    def __init__(self, kind: type[StateMachine], guard: Guard, role: str = "") -> None:
+        self._role = role and f", in {role}"
         self._kind = kind
         self._guard = guard
         name = f"{kind.__name__}()"
         try:
-            with guard.timing(name):
+            with guard.timing(name, self._role):
                 self.instance = kind()
-        except (Exception, SystemExit) as error:
+        except BaseException as error:
             raise MachineError(f"failed in {name}: {describe_error(error)}") from None
         self._checked = CheckedMachine(self.instance)
 
@@ -145,11 +146,11 @@ class GuardedMachine:
             return self._checked.apply(index, text)
 
     def snapshot(self) -> bytes:
-        with self._vital("snapshot"):
+        with self._vital("snapshot", self._role):
             return self._checked.snapshot()
 
     def restore(self, snapshot: bytes) -> None:
-        with self._vital("restore"):
+        with self._vital("restore", self._role):
             self._checked.restore(snapshot)
 
     @contextmanager
@@ -159,7 +160,7 @@ class GuardedMachine:
         try:
             with self._guard.timing(name, context):
                 yield
-        except (StateMachineError, SystemExit) as error:
+        except BaseException as error:
             cause = _cause_of(error)
             text = describe_error(cause, self._definition_of(method))
             self._guard.fail(f"failed in {name}: {text}{context}")
@@ -170,10 +171,10 @@ class GuardedMachine:
         try:
             with self._guard.timing(f"{self._kind.__name__}.{method}", _on(text)):
                 yield
-        except (StateMachineError, SystemExit) as error:
+        except BaseException as error:
             cause = _cause_of(error)
             place = _place_of(cause) or self._definition_of(method)
-            passed = cause if isinstance(cause, Exception) else RuntimeError("it called exit")
+            passed = cause if isinstance(cause, Exception) else RuntimeError(repr(cause))
             passed.add_note(place.strip())
             raise passed from None
 

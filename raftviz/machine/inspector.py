@@ -8,7 +8,9 @@ it has no caches. The inspector never applies a command a second time.
 from __future__ import annotations
 
 import copy
+import inspect
 import random
+import sys
 import zlib
 from collections.abc import Iterator, Sequence
 from contextlib import contextmanager
@@ -19,7 +21,7 @@ from raft.core.messages import Index
 from raft.machine.base import StateMachine
 from raft.printable import printable
 from raft.wire.frames import FactKind, MachineFact, MachinePair, MachineReport, MachineStep
-from raftviz.machine import WATCHED_QUERIES
+from raftviz.machine import latest_queries
 from raftviz.machine.contents import (
     MAX_VALUES,
     Attributes,
@@ -34,6 +36,7 @@ MAX_SNAPSHOT = 64 * 1024
 MAX_FACT_TEXT = 1000
 MAX_PAIRS = 50
 MAX_PAIR_TEXT = 100
+EXTRA_INSTANCE = "an extra instance that raftviz created to compare the state"
 AS_CREATED = 0
 """The checksum of an attribute that ``restore`` leaves as the constructor made it. Such a value may
 belong to its process, as a start time does."""
@@ -47,14 +50,13 @@ class _State:
     shown: dict[str, Content] = field(default_factory=dict)
     not_compared: str = ""
     """A sentence that says what is not compared, and why."""
-    restored: StateMachine | None = None
-    """A new instance that has restored this state."""
+    live: Attributes | None = None
+    """The attributes of the running instance, if all of them can be read."""
 
 
 class _Restored(NamedTuple):
     """A new instance, with its attributes before and after it has restored a snapshot."""
 
-    instance: StateMachine
     own_snapshot: bytes
     """The snapshot that it gave before."""
     before: dict[str, Content]
@@ -65,7 +67,7 @@ class _Restored(NamedTuple):
 
 
 def _not_compared(reason: str) -> str:
-    return f"the state is not compared, because {reason}"
+    return printable(f"the state is not compared, because {reason}")
 
 
 class _InspectedMachine(GuardedMachine):
@@ -91,6 +93,10 @@ class MachineInspector:
         self._index = Index(0)
         self._queries: list[bytes] = []
         self._reports: list[MachineReport] = []
+        self._live: dict[str, Content] = {}
+        """The attributes of the running instance at the latest inspection."""
+        self._commanded: set[str] = set()
+        """The attributes that a command has changed."""
 
     def restored(self, index: Index) -> None:
         self._index = index
@@ -102,8 +108,7 @@ class MachineInspector:
         self._report(MachineStep.APPLY, [_answer_fact(FactKind.ANSWER, b"", answer)])
 
     def watch(self, query: bytes) -> None:
-        others = [earlier for earlier in self._queries if earlier != query]
-        self._queries = [*others, query][-WATCHED_QUERIES:]
+        self._queries = latest_queries(self._queries, query)
         self._report(MachineStep.QUERY, query=printable(query, MAX_FACT_TEXT))
 
     def take_reports(self) -> list[MachineReport]:
@@ -115,7 +120,7 @@ class MachineInspector:
     ) -> None:
         with _unchanged_randomness():
             snapshot = self.machine.snapshot()
-            state = self._inspect(snapshot)
+            state = self._inspect(step, snapshot)
             facts = (*answers, *self._query_facts(state), *state.facts)
         pairs = _pairs_of(state.shown)
         checksum = zlib.crc32(snapshot)
@@ -125,14 +130,14 @@ class MachineInspector:
 
     # --- The state ---------------------------------------------------------------------------
 
-    def _inspect(self, snapshot: bytes) -> _State:
+    def _inspect(self, step: MachineStep, snapshot: bytes) -> _State:
         """Return the state, or why it is not compared. Raises MachineError if ``restore`` fails."""
         if len(snapshot) > MAX_SNAPSHOT:
             return _State(
                 not_compared=_not_compared(f"its snapshot is over {MAX_SNAPSHOT // 1024} KiB")
             )
         try:
-            return self._read_state(snapshot)
+            return self._read_state(step, snapshot)
         except TooManyValuesError:
             return _State(not_compared=_not_compared(f"it has over {MAX_VALUES:,} values"))
         except MachineError as error:
@@ -142,42 +147,51 @@ class MachineInspector:
         except Exception as error:  # from a method of one of the user's objects, or too deep
             return _State(not_compared=_not_compared(f"reading it raised {describe_error(error)}"))
 
-    def _read_state(self, snapshot: bytes) -> _State:
-        # Use the running instance first: a constructor may reset what instances share.
+    def _read_state(self, step: MachineStep, snapshot: bytes) -> _State:
         live = self._attributes(self.machine)
+        before, self._live = self._live, live.contents
+        if step is MachineStep.APPLY:
+            changed = (name for name in self._live if self._live[name] != before.get(name))
+            self._commanded.update(changed)
+        if live.unreadable:  # another instance might wait for that file or database, or empty it
+            name, kind = min(live.unreadable.items())
+            state = _State(not_compared=_not_compared(f"self.{name} holds a {kind}"))
+        else:
+            state = self._stored_state(snapshot)
+            state.live = live
+        state.facts += (_live_fact(name, content) for name, content in self._live.items())
+        return state
+
+    def _stored_state(self, snapshot: bytes) -> _State:
+        """Restore two new instances, and return the attributes on which they agree."""
+        # Take it before any constructor runs, which may reset what the instances share.
         second_snapshot = self.machine.snapshot()
         first = self._restore_anew(snapshot)
         second = self._restore_anew(second_snapshot)
-
-        state = _State(restored=second.instance)
-        unreadable = {name: f"it holds a {kind}" for name, kind in live.unreadable.items()}
+        state = _State()
         for name, content in first.after.items():
             again = second.after.get(name)
             if again is None or again.unordered_checksum() != content.unordered_checksum():
-                if content.brackets:  # a scalar is no state, but a note such as the time
-                    unreadable[name] = "it differs after each restore"
-            elif not _is_snapshot(content, snapshot):
-                state.facts.append(_stored_fact(name, first))
-                if _is_worth_showing(name, live.contents, first):
-                    state.shown[name] = live.contents[name]
-        state.facts += (_live_fact(name, content) for name, content in live.contents.items())
+                if name in self._commanded and first.has_changed(name):
+                    state.not_compared = _not_compared(f"self.{name} differs after each restore")
+            elif not _is_lazy(content, self._live.get(name), snapshot):
+                state.facts.append(_stored_fact(name, first, name in self._commanded))
+                if _is_worth_showing(name, self._live, first):
+                    state.shown[name] = self._live[name]
 
         has_grown = len(snapshot) > self._first_size
         has_state = snapshot == second_snapshot and (has_grown or snapshot != first.own_snapshot)
-        if unreadable:
-            name, reason = min(unreadable.items())
-            state.not_compared = printable(f"self.{name} is not compared, because {reason}")
-        elif has_state and not any(map(first.has_changed, state.shown)):
+        if has_state and not state.not_compared and not any(map(first.has_changed, state.shown)):
             state.not_compared = _not_compared("restore puts it into no attribute")
         return state
 
     def _restore_anew(self, snapshot: bytes) -> _Restored:
-        machine = GuardedMachine(self._kind, self._guard)
+        machine = GuardedMachine(self._kind, self._guard, EXTRA_INSTANCE)
         own_snapshot = machine.snapshot()
         before = self._attributes(machine).contents
         machine.restore(snapshot)
         after = self._attributes(machine).contents
-        return _Restored(machine.instance, own_snapshot, before, after)
+        return _Restored(own_snapshot, before, after)
 
     def _attributes(self, machine: GuardedMachine) -> Attributes:
         with self._guard.timing(f"the attributes of {self._kind.__name__}"):
@@ -186,24 +200,33 @@ class MachineInspector:
     # --- Queries -----------------------------------------------------------------------------
 
     def _query_facts(self, state: _State) -> Iterator[MachineFact]:
-        """Yield the answers to the watched queries. One that fails is not compared."""
+        """Yield the answers to the watched queries. An exception's type counts as an answer."""
         for query in self._queries:
-            try:
-                with self._guard.timing(f"{self._kind.__name__}.query"):
-                    answer = self._copy(state).query(query)
-            except (Exception, SystemExit):  # noqa: S112 - the client that asked has the error
-                continue
-            if isinstance(answer, bytes):
-                yield _answer_fact(FactKind.QUERY, query, answer)
+            with self._guard.timing(f"{self._kind.__name__}.query"):
+                machine = self._copy(state)
+                try:
+                    answer = bytes(machine.query(query))
+                except BaseException as error:
+                    answer = f"raises {type(error).__name__}".encode()
+            yield _answer_fact(FactKind.QUERY, query, answer)
 
     def _copy(self, state: _State) -> StateMachine:
-        """Return an instance to query in place of the running one, which a query might change."""
+        """Return a copy of the running instance, which a query might change; else the instance."""
+        if state.live is None:
+            return self.machine.instance
+        shared = [*state.live.stateless, *_constants_of(self._kind)]
         try:
-            return copy.deepcopy(self.machine.instance)
-        except TypeError:  # it holds a lock or a file
-            if state.restored is None:
-                raise
-            return state.restored
+            return copy.deepcopy(self.machine.instance, {id(value): value for value in shared})
+        except Exception:
+            return self.machine.instance
+
+
+def _constants_of(kind: type) -> Iterator[object]:
+    """Yield the values of a class's module and of its classes, such as a sentinel."""
+    for value in vars(sys.modules[kind.__module__]).values():
+        yield value
+        if inspect.isclass(value):
+            yield from vars(value).values()
 
 
 @contextmanager
@@ -225,18 +248,18 @@ def _live_fact(name: str, content: Content) -> MachineFact:
     return MachineFact(FactKind.LIVE, printable(name), "", checksum_of(content.text(exact=True)))
 
 
-def _stored_fact(name: str, restored: _Restored) -> MachineFact:
+def _stored_fact(name: str, restored: _Restored, follows_log: bool) -> MachineFact:
     content, created = restored.after[name], restored.before.get(name)
     checksum = content.unordered_checksum()
     if created is not None and created.unordered_checksum() == checksum:
         checksum = AS_CREATED
     text = printable(content.text(), MAX_FACT_TEXT)
-    return MachineFact(FactKind.STORED, printable(name), text, checksum)
+    return MachineFact(FactKind.STORED, printable(name), text, checksum, follows_log)
 
 
-def _is_snapshot(content: Content, snapshot: bytes) -> bool:
-    """Return whether an attribute only keeps the snapshot's bytes, as a lazy ``restore`` does."""
-    return content.label == snapshot.decode(errors="backslashreplace")
+def _is_lazy(restored: Content, live: Content | None, snapshot: bytes) -> bool:
+    """Return whether ``restore`` only keeps the snapshot's bytes in an attribute, for later."""
+    return restored != live and restored.label == snapshot.decode(errors="backslashreplace")
 
 
 def _is_worth_showing(name: str, live: dict[str, Content], restored: _Restored) -> bool:

@@ -87,7 +87,8 @@ def _format(what: Payload) -> str:
 
 def _machine_checksum(report: MachineReport) -> int:
     """Return a checksum of all that a correct state machine repeats in a replay."""
-    repeated = [fact.checksum for fact in report.facts if fact.kind is not FactKind.LIVE]
+    compared = (fact for fact in report.facts if fact.kind is not FactKind.LIVE)
+    repeated = [fact.checksum for fact in compared if fact.follows_log]
     return zlib.crc32(b" ".join(b"%d" % checksum for checksum in repeated))
 
 

@@ -10,6 +10,7 @@ from itertools import zip_longest
 from typing import TextIO
 
 from raft.cli.serve import FAILED as SERVER_FAILED
+from raft.cli.serve import STORAGE_UNUSABLE
 from raft.core.events import RoleChanged
 from raft.printable import printable
 from raftviz.api.lab import Lab
@@ -359,13 +360,14 @@ class ScriptRunner:
 
         A server may exit because of a disk fault. Maelstrom programs get no such faults, and no
         search injects them into a program. Otherwise only the status of an impossible state counts,
-        and only if the server had started, and so has a pid. A failure of the user's own state
-        machine is a finding, and always counts.
+        and only if the server had started, and so has a pid. With the user's own state machine,
+        every exit counts that is not due to the disk.
         """
         settings = self.view.settings
         is_strict = settings.supports.strict_exits or (self._searching and bool(settings.programs))
         is_impossible = exited.pid != 0 and exited.status == SERVER_FAILED
-        return not exited.expected and (is_strict or is_impossible or exited.is_finding)
+        is_machines = not settings.supports.key_value and exited.status != STORAGE_UNUSABLE
+        return not exited.expected and (is_strict or is_impossible or is_machines)
 
     async def _next_events(self) -> None:
         self._received.clear()

@@ -93,6 +93,16 @@ def parent_connection() -> ParentConnection:
     return socket.socket(fileno=os.dup(0))
 
 
+def reserve_standard_streams() -> None:
+    """Keep other code in this process from reading or writing the connection to the parent.
+
+    On Windows, the connection needs the descriptors, so only Python's own streams are replaced.
+    """
+    sys.stdin = sys.stdout = open(os.devnull, "r+", encoding="utf-8")  # noqa: SIM115 - stays open
+    if sys.platform != "win32":
+        os.dup2(sys.stdout.fileno(), 1)
+
+
 def set_process_name(name: str) -> None:
     """On Linux, set the name by which ``ps`` and ``top`` list this process."""
     if sys.platform == "linux":

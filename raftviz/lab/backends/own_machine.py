@@ -6,6 +6,7 @@ servers would share one, and so agree on the order of every set, as real servers
 
 from __future__ import annotations
 
+import os
 from collections.abc import Sequence
 
 from raft.core.messages import ServerId
@@ -28,8 +29,8 @@ class MachineProcess(ServerProcess):
     async def _launch(
         self, launcher: Launcher, arguments: Sequence[str], program: Sequence[str]
     ) -> LaunchedProcess:
-        python, environment = own_interpreter()
-        environment["PYTHONHASHSEED"] = str(self.hash_seed)
+        python, needed = own_interpreter()
+        environment = {**os.environ, **needed, "PYTHONHASHSEED": str(self.hash_seed)}
         # -P: a file named like a module in the user's directory is not ours to import.
         command = [python, "-P", "-X", "utf8", "-m", "raftviz.machine", self.machine]
         return await launcher.spawn(arguments, command, environment)

@@ -21,7 +21,7 @@ from raftviz.lab.cluster.host import Host
 from raftviz.lab.cluster.observer import Observer
 from raftviz.lab.cluster.stream import Stream
 from raftviz.lab.network.fabric import Fabric
-from raftviz.machine import WATCHED_QUERIES
+from raftviz.machine import latest_queries
 from raftviz.model.events import ServerExited, ServerPaused, ServerResumed, ServerSpawned, Warned
 from raftviz.model.faults import DiskChanged, PowerCut, ServerClockChanged
 
@@ -72,7 +72,7 @@ class Cluster:
         """The cluster's clock as each paused server last knew it."""
         self._running: dict[ServerId, _Running] = {}
         self._hosts: dict[ServerId, Host] = {}
-        self._watched: list[WatchQuery] = []
+        self._watched: list[bytes] = []
         """The latest queries of the user's own state machine, oldest first."""
 
     def host(self, server: ServerId) -> Host:
@@ -126,7 +126,7 @@ class Cluster:
         self._tasks.create_task(self._watch(running))
         # Send the faults before peers can connect, or the server could write to a full disk.
         clock = host.clock.setting(self._time.setting)
-        settings: list[Control] = [host.disk_setting, clock, *self._watched]
+        settings: list[Control] = [host.disk_setting, clock, *map(WatchQuery, self._watched)]
         try:
             await running.observer.attach(process.address, self._identity, *settings)
         except (OSError, HandshakeError) as error:
@@ -275,11 +275,9 @@ class Cluster:
 
     def watch_query(self, query: bytes) -> None:
         """Make every server report its answer to a query from now on, also after a restart."""
-        watch = WatchQuery(query)
-        others = [earlier for earlier in self._watched if earlier != watch]
-        self._watched = [*others, watch][-WATCHED_QUERIES:]
+        self._watched = latest_queries(self._watched, query)
         for running in self._running.values():
-            running.observer.send(watch)
+            running.observer.send(WatchQuery(query))
 
     def set_clocks(self, setting: SetClock) -> None:
         """Apply a setting of the cluster's clock to every live server, with its own skew."""

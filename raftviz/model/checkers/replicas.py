@@ -4,8 +4,8 @@ A different answer proves that the machine is not deterministic. A different sto
 too, unless there is a doubt:
 
 - The snapshots are equal, so only ``restore`` has made the difference, perhaps in an index.
-- The attribute differed before any command, as the name of a server would.
-- A query has changed it, as it would change a cache.
+- No command has changed it, so it may be the name of a server or the time of a restore.
+- A query has changed it, as it would change a cache or compress the paths of a tree.
 
 An attribute of the running instance never counts. It only shows when two servers began to differ.
 """
@@ -33,6 +33,10 @@ class Reported(NamedTuple):
     def fact(self, kind: FactKind, name: str) -> MachineFact | None:
         facts = self.report.facts
         return next((fact for fact in facts if (fact.kind, fact.name) == (kind, name)), None)
+
+    def follows_log(self, attribute: str) -> bool:
+        fact = self.fact(FactKind.STORED, attribute)
+        return fact is not None and fact.follows_log
 
     def differs_from(self, other: Reported, kind: FactKind, name: str) -> bool:
         """Return whether both reports have a fact, and disagree on it."""
@@ -66,8 +70,10 @@ class ReplicaChecker:
     def __init__(self) -> None:
         self._reports: dict[Index, dict[ServerId, list[Reported]]] = {}
         """For each index and server, the step that led there, and then the queries."""
-        self._doubtful: set[str] = set()
-        """The stored attributes that may rightly differ."""
+        self._queried: set[str] = set()
+        """The stored attributes that a query has changed."""
+        self.excused = ""
+        """The latest of those attributes in which two servers have differed; empty if none."""
         self._restored: set[ServerId] = set()
 
     def add(self, new: Reported) -> ReplicaDifference | None:
@@ -83,7 +89,7 @@ class ReplicaChecker:
         at_index = self._reports.setdefault(report.index, {})
         if report.step is MachineStep.QUERY and new.server in at_index:
             own = at_index[new.server]
-            self._doubtful.update(_differing(own[-1], new, FactKind.STORED))
+            self._queried.update(_differing(own[-1], new, FactKind.STORED))
             own.append(new)
             del own[1:-KEPT_QUERIES]
             return
@@ -98,14 +104,15 @@ class ReplicaChecker:
     def _compare(self, others: list[Reported], new: Reported) -> ReplicaDifference | None:
         """Compare a report with another server's reports of the same index."""
         step, latest = others[0], others[-1]
-        if new.report.step is MachineStep.START:
-            self._doubtful.update(_differing(step, new, FactKind.STORED))
         if new.differs_from(step, FactKind.ANSWER, ""):
             return self._difference(FactKind.ANSWER, "", step, new)
         if step.report.snapshot_checksum != new.report.snapshot_checksum:
             for name in _differing(step, new, FactKind.STORED):
-                if name not in self._doubtful:
+                if not (step.follows_log(name) or new.follows_log(name)):
+                    continue
+                if name not in self._queried:
                     return self._difference(FactKind.STORED, name, step, new)
+                self.excused = name
         for query in _differing(latest, new, FactKind.QUERY):
             return self._difference(FactKind.QUERY, query, latest, new)
         return None

@@ -112,7 +112,34 @@ class Objects(Pickled):
         return super().apply(index, command)
 
 
+class NotesTheSnapshot(ShuffledSnapshot):
+    def restore(self, snapshot):
+        super().restore(snapshot)
+        self.source = snapshot.hex()
+
+
+class Sentinel(Words):
+    MISSING = object()
+
+    def __init__(self):
+        super().__init__()
+        self.best = self.MISSING
+
+    def query(self, query):
+        return b"none" if self.best is self.MISSING else repr(self.best).encode()
+
+
 # --- Not compared ---
+
+
+class CountsQueries(Pickled):
+    def query(self, query):
+        self.words.append("query")
+        return b""
+
+    def apply(self, index, command):
+        super().apply(index, command)
+        return b""
 
 
 class Database(Words):
@@ -125,6 +152,10 @@ class Database(Words):
 
 
 class NewHandles(Words):
+    def apply(self, index, command):
+        self.handles = [uuid.uuid4() for _ in self.words]
+        return super().apply(index, command)
+
     def restore(self, snapshot):
         super().restore(snapshot)
         self.handles = [uuid.uuid4() for _ in self.words]
@@ -194,6 +225,38 @@ class NumbersAsKeys(Words):
         self.counts = json.loads(snapshot)
 
 
+class LockedAndRaising(NumbersAsKeys):
+    def __init__(self):
+        self.counts, self.lock = {}, threading.Lock()
+
+    def query(self, query):
+        return b"%d" % self.counts[int(query)]
+
+
+class RandomIds(Pickled):
+    def __init__(self):
+        self.rows = {}
+
+    def apply(self, index, command):
+        self.rows[10**6 + next(unique)] = {"name": command}
+        return b""
+
+
+class OneNumber(Words):
+    def __init__(self):
+        self.total = 0
+
+    def apply(self, index, command):
+        self.total += next(unique)
+        return b""
+
+    def snapshot(self):
+        return b"%d" % self.total
+
+    def restore(self, snapshot):
+        self.total = int(snapshot)
+
+
 class ConsumingQuery(Words):
     def query(self, query):
         return self.words.pop().encode() if self.words else b"none"
@@ -218,6 +281,11 @@ class Dice(Words):
         return super().apply(index, b"%f" % random.random())
 
 
+class DiceQuery(Words):
+    def query(self, query):
+        return b"%f" % random.random()
+
+
 class Clock(Words):
     def apply(self, index, command):
         return super().apply(index, b"%d" % time.time_ns())
@@ -237,12 +305,18 @@ class Raises(Words):
 class Endless(Words):
     def apply(self, index, command):
         print("working")
+        os.write(1, b"still working")
         while True: pass  # apply is endless  # fmt: skip  # noqa: E701
 
 
 class Exits(Words):
     def apply(self, index, command):
         sys.exit(3)  # apply exits
+
+
+class EndsProcess(Words):
+    def apply(self, index, command):
+        os._exit(0)
 
 
 class ReturnsText(Words):

@@ -83,6 +83,12 @@ def test_the_order_of_a_set_fails_a_script_in_the_same_way_each_time():
     assert first.stdout == second.stdout
 
 
+def test_every_server_answers_a_query_that_only_the_leader_got():
+    result = run(f"{MACHINES}:DiceQuery", "wait 200ms; query luck", servers=2)
+    assert result.returncode == 1
+    assert 'the answer to the query "luck" is ' in result.stdout
+
+
 def test_the_corrected_machine_passes_and_its_recording_replays_only_with_the_flag(tmp_path):
     machine, recording = f"{ANY_SEAT}:LowestSeat", str(tmp_path / "seats.raftviz")
     script = "propose Ann; " * 5 + "kill 2; restart 2; wait leader != 0; query A1; wait 200ms"
@@ -143,6 +149,7 @@ async def test_undo_says_that_a_machine_that_reads_the_clock_does_not_repeat(sta
     [
         ("Endless", f'not returned in 3 s at {line_of("apply is endless")}, on "a"'),
         ("Raises", f'(char 0) at {line_of("apply raises")}, on "a"'),
+        ("EndsProcess", "S1 exited unexpectedly"),
         ("Incomplete", "S1 did not start: Incomplete is not a state machine"),
     ],
 )

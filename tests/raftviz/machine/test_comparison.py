@@ -3,6 +3,8 @@
 import pytest
 
 from raftviz.machine.inspector import MAX_PAIRS
+from raftviz.model.events import Event
+from raftviz.model.trace import change_of
 from tests.raftviz.machine import machines
 from tests.raftviz.machine.replicas import Replicas
 
@@ -10,10 +12,13 @@ WORKLOAD = "propose a; query a; propose b; propose c; query b; restart; propose 
 USUAL = "the order of a set, random numbers, "
 
 
-@pytest.mark.parametrize(
-    "name",
-    "Words LocalAttributes PickledCache PickledName HashTable ShuffledSnapshot Objects".split(),  # noqa: SIM905
+CORRECT = (
+    *("Words", "LocalAttributes", "PickledCache", "PickledName", "HashTable"),
+    *("ShuffledSnapshot", "Objects", "NotesTheSnapshot", "Sentinel"),
 )
+
+
+@pytest.mark.parametrize("name", CORRECT)
 def test_a_correct_machine_gets_no_verdict(name):
     replicas = Replicas(getattr(machines, name)).play(WORKLOAD)
     assert replicas.latest[2].index == 4
@@ -40,6 +45,9 @@ def test_a_correct_machine_gets_no_verdict(name):
             "propose 7; query 7; restart",
             ['the query "7" is "1" on S1, but "0" on S2.', "in self.counts since S2 restored"],
         ),
+        ("LockedAndRaising", "propose 7; query 7; restart", ['"raises KeyError" on S2']),
+        ("RandomIds", "propose a", ["after entry 1, self.rows is"]),
+        ("OneNumber", "propose a", ["after entry 1, self.total is"]),
         (
             "ConsumingQuery",
             "propose a; propose b; query next",
@@ -63,6 +71,15 @@ def test_a_verdict_names_the_step_the_servers_and_what_differs(name, steps, phra
         assert phrase in verdict.text
 
 
+@pytest.mark.parametrize("name", ["LocalAttributes", "PickledName", "NotesTheSnapshot"])
+def test_a_correct_machine_repeats_its_trace(name):
+    def trace():
+        replicas = Replicas(getattr(machines, name)).play(WORKLOAD)
+        return [change_of(Event(0, 0.0, 0.0, *latest)) for latest in replicas.latest.items()]
+
+    assert trace() == trace()
+
+
 def test_a_difference_in_order_alone_is_not_a_violation():
     replicas = Replicas(machines.ShuffledQueue).play("propose a; propose b")
     assert replicas.latest[1].pairs != replicas.latest[2].pairs
@@ -72,15 +89,16 @@ def test_a_difference_in_order_alone_is_not_a_violation():
 @pytest.mark.parametrize(
     ("name", "reason"),
     [
-        ("Database", "self.db is not compared, because it holds a Connection"),
-        ("NewHandles", "self.handles is not compared, because it differs after each restore"),
+        ("Database", "not compared, because self.db holds a Connection"),
+        ("NewHandles", "self.handles differs after each restore"),
+        ("CountsQueries", "self.words is not compared, because a query changed it"),
         ("Closure", "no attribute"),
         ("Large", "its snapshot is over 64 KiB"),
         ("ManyValues", "it has over 20,000 values"),
     ],
 )
 def test_a_state_that_is_not_compared_is_undecided(name, reason):
-    (verdict,) = Replicas(getattr(machines, name)).play("propose a").verdicts
+    (verdict,) = Replicas(getattr(machines, name)).play("propose a; query a; propose b").verdicts
     assert not verdict.violated
     assert reason in verdict.text
 
