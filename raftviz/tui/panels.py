@@ -105,7 +105,7 @@ class Panels:
         self.logs = LogsPanel(state, id="logs")
         self.feed = Feed(state, id="feed")
         self.hint = Hint(state, id="hint")
-        self.line = CommandLine(state.completions, id="line")
+        self.line = CommandLine(state.completions, state.error_in, id="line")
         self.status = Status(state, id="status")
         self.server = ServerPanel(state, id="server")
         self.why = WhyPanel(state, id=WHY)

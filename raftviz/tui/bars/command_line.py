@@ -25,7 +25,13 @@ _WITHOUT_JOINERS = re.compile(f"[^{JOINERS}]+")
 class CommandLine(Input):
     """The input for commands. It is hidden until opened."""
 
-    def __init__(self, completions: Callable[[str], list[str]], *, id: str) -> None:
+    def __init__(
+        self,
+        completions: Callable[[str], list[str]],
+        error_in: Callable[[CommandText], CommandError | None],
+        *,
+        id: str,
+    ) -> None:
         super().__init__(
             id=id,
             compact=True,
@@ -34,6 +40,7 @@ class CommandLine(Input):
             select_on_focus=False,
         )
         self._completions = completions
+        self._error_in = error_in
         self._history: list[str] = []
         self._history_index = 0
         self._draft = ""
@@ -94,8 +101,8 @@ class CommandLine(Input):
         while True:
             if not language.is_blank(self.value):
                 line = CommandText(self.value)
-                if isinstance(line.parsed, CommandError):
-                    return taken, line.parsed
+                if (error := self._error_in(line)) is not None:
+                    return taken, error
                 line.text = line.text.strip()  # only now: an error's column counts the spaces
                 taken.append(line)
                 self._add_to_history(line.text)
@@ -141,10 +148,8 @@ class CommandLine(Input):
         if found:
             common = common_prefix(found)
             self.value = common if common != self.value else found[0]
-        else:
-            parsed = language.try_parse(self.value)
-            if isinstance(parsed, CommandError):
-                self.value = parsed.nearest
+        elif (error := self._error_in(CommandText(self.value))) is not None:
+            self.value = error.nearest
         self.cursor_position = len(self.value)
 
 

@@ -9,6 +9,8 @@ from typing import assert_never
 from raft.core.messages import ServerId, Term
 from raftviz.commands import language
 from raftviz.commands.availability import is_useful, refused_verbs
+from raftviz.commands.clients import TextCommand
+from raftviz.commands.syntax.reader import CommandError
 from raftviz.diagnosis.stalls.stall import ClusterStall
 from raftviz.model.events import Event, LabStarted
 from raftviz.model.explain.decisions import Decisions
@@ -333,6 +335,18 @@ class ScreenState:
             return self.selected
         crashed = (server.id for server in self.view.servers.values() if not server.process.alive)
         return next(crashed, selected.id)
+
+    def error_in(self, line: language.CommandText) -> CommandError | None:
+        """Return what is wrong with a typed command, with advice that suits this lab."""
+        supports = self.view.settings.supports
+        lacks_machine = isinstance(line.parsed, TextCommand) and supports.key_value
+        if not (lacks_machine or isinstance(line.parsed, CommandError)):
+            return None
+        from raftviz.commands.advice import machines  # only an error needs it
+
+        if isinstance(line.parsed, CommandError):
+            return machines.fitted_error(line.parsed, supports)
+        return machines.lack_of_machine(line.text, supports)
 
     def completions(self, text: str) -> list[str]:
         """Return the completions of a partial command, given the current servers and messages."""

@@ -13,6 +13,7 @@ from textual.app import App
 from textual.binding import Binding, BindingType
 
 from raftviz import lesson
+from raftviz.commands.advice.machines import needs_other_machine
 from raftviz.commands.availability import refusal
 from raftviz.commands.viewer import Learn
 from raftviz.lesson.glossary import mentioned_in
@@ -98,10 +99,21 @@ class Finder:
 
         During an examination the glossary still explains a term, but answers no question.
         """
+        found = catalogue.find(query, with_excerpts=not self.is_examining())
+        results = [result for result in found if not self._needs_other_machine(result.place)]
         if not self.is_examining():
-            return catalogue.find(query, with_excerpts=True)
-        results = catalogue.find(query, with_excerpts=False)
+            return results
         return [result for result in results if _is_asked_for_by_name(result.place, query)]
+
+    def _needs_other_machine(self, place: ResultPlace | None) -> bool:
+        """Return whether a place is of no use with this lab's kind of state machine."""
+        supports = self.state.view.settings.supports
+        match place:
+            case InLesson() | InWalkthrough():
+                return not supports.key_value
+            case OnCommandLine(text):
+                return needs_other_machine(text.partition(" ")[0], supports)
+        return False
 
     @property
     def restriction(self) -> str:

@@ -47,7 +47,8 @@ def test_a_command_means_the_same_in_other_conventions(clean):
 
 def test_every_example_can_be_pasted_with_no_break_spaces():
     for example in (example for spec in TABLE for example in spec.examples):
-        if not set(example) & set("'\"") and not example.startswith(("find", "fork")):
+        is_verbatim = example.startswith(("find", "fork", "propose"))
+        if not set(example) & set("'\"") and not is_verbatim:
             assert parse(example.replace(" ", "\u00a0")) == parse(example)
 
 

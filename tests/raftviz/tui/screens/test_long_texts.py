@@ -74,7 +74,8 @@ def test_help_fits_into_its_width_and_leaves_nothing_out(width: int) -> None:
     text = "\n".join(map(str, HelpScreen(KEYS, ScreenState()).lines(width)))
     words = " ".join(text.split())
     for spec in language.TABLE:
-        assert (spec.summary in words) == (spec.name != "preempt"), "built-in servers refuse it"
+        is_refused = spec.name in ("preempt", "propose", "query")
+        assert (spec.summary in words) != is_refused
     for key in KEYS:
         assert key.help in words
     table = text[text.index("Keys: ") :]
