@@ -30,6 +30,7 @@ from raftviz.commands.status import ShowStatus
 from raftviz.commands.syntax.reader import CommandError
 from raftviz.commands.targets import select, servers_named
 from raftviz.model.conditions.error import ConditionError
+from raftviz.model.explain.news.own_machine import problem_of_machine
 from raftviz.model.text.logs import STATUS_PARTS
 from raftviz.tui.answers import Answers
 from raftviz.tui.file_actions import FileActions
@@ -41,7 +42,7 @@ from raftviz.tui.scene.offers.menus import OfCluster, OfStall, Topic
 from raftviz.tui.screens.ending import EndingScreen
 from raftviz.tui.screens.main import COPIED
 from raftviz.tui.screens.palette import PaletteActions, PaletteScreen, palette_entries
-from raftviz.tui.screens.text import JsonScreen, TextScreen
+from raftviz.tui.screens.text import JsonScreen, ProblemScreen, TextScreen
 from raftviz.tui.sharing import NO_LAB, Sharing
 from raftviz.tui.state.feed import Listing
 from raftviz.tui.state.keys import (
@@ -309,6 +310,11 @@ class Actions:
         guide = self._panels.lesson
         return () if guide is None else guide.sheet.needs
 
+    def _lack_of_store(self) -> str | None:
+        """Return why no lesson opens, if the servers run the user's own state machine."""
+        supports = self._state.view.settings.supports
+        return None if supports.key_value else refusal(cmd.Learn(""), supports)
+
     def _press_lessons(self) -> None:
         """Open the list of lessons or, while first-time users are invited to it, the first one."""
         if self._state.invitation.is_shown:
@@ -320,6 +326,10 @@ class Actions:
 
     def _list_lessons(self) -> None:
         from raftviz.tui.screens.lessons import LessonsScreen
+
+        if reason := self._lack_of_store():
+            self._answers.refuse("lesson", reason)
+            return
 
         def play(name: str) -> None:
             self.finder.open_walkthrough(name)
@@ -333,6 +343,8 @@ class Actions:
 
         if name == cmd.OFF:
             self._open_lesson(None)
+        elif reason := self._lack_of_store():
+            self._answers.refuse(text, reason)
         elif self._state.lab.watching:
             self._answers.refuse(text, self._state.refusal)
         elif self._state.view.settings.real_time:
@@ -636,8 +648,12 @@ class Actions:
         self._open_line("find ")
 
     def _press_why(self) -> None:
-        """Explain a program's failure, or else a stall, or else toggle the why panel."""
+        """Explain a program's failure, a stall or a machine's problem, or toggle the why panel."""
         state = self._state
+        problem = problem_of_machine(state.view)
+        if problem is not None and not (self._panels.why.display or state.stall):
+            ProblemScreen(problem, self._panels.toggle_why).open(self._app)
+            return
         if self._panels.why.display or not (state.origins or state.stall):
             self._panels.toggle_why()
         if state.origins:

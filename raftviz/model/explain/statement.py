@@ -47,8 +47,10 @@ class Statement:
     @property
     def forms(self) -> list[Statement]:
         """The ways to word this statement, longest first. The last is its headline alone."""
-        briefly = [] if self.brief is None else [self.brief]
-        return [self, *briefly, Statement(self.headline)]
+        forms = [self]
+        while (brief := forms[-1].brief) is not None:
+            forms.append(brief)
+        return [*forms, Statement(self.headline)]
 
     def reworded(self, reword: Callable[[str], str]) -> Statement:
         """Return this statement with ``reword`` applied to each of its texts."""

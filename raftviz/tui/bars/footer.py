@@ -9,8 +9,9 @@ from typing import NamedTuple
 from textual.geometry import Region
 
 from raftviz.model.events import LabStarted
+from raftviz.model.explain.news.own_machine import problem_of_machine
 from raftviz.tui.draw.canvas import Canvas, width_of
-from raftviz.tui.state.keys import Button, offered
+from raftviz.tui.state.keys import Button, offered, request_label
 from raftviz.tui.state.screen import ScreenState
 from raftviz.tui.widgets.panel import Panel
 
@@ -201,11 +202,15 @@ class KeysLine(Panel):
         if state.stall is not None and state.past is None and not state.origins:
             taken.add("why")
             yield Button("why", "y", "why stalled")
+        elif state.stall is None and problem_of_machine(state.view) is not None:
+            taken.add("why")
+            yield Button("why", "y", "details")
         keycaps = self._keycaps()
         for name, label in _suggestions(state, is_guided=self.guide_keys is not None):
             if name in keycaps and name not in taken:
                 taken.add(name)
-                yield Button(name, keycaps[name].replace("Ctrl-", "^"), label)
+                shown = request_label(name, state.view.settings) or label
+                yield Button(name, keycaps[name].replace("Ctrl-", "^"), shown)
 
     def _keycaps(self) -> dict[str, str]:
         """Return what is written on each key that has an effect now, by the key's name."""

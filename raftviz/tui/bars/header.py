@@ -258,6 +258,8 @@ class Header(Panel):
             return self._violation(violated)
         if LINEARIZABILITY in view.verdicts:
             return self._texts("undecided", "linearizability undecided", ink="warning")
+        if any(server.machine.not_compared for server in view.servers.values()):
+            return self._texts("not compared", "✓ safe, state not compared", ink="warning")
         if self._mark_if_guessed:
             return self._texts("✓ linearizable", "✓ linearizable, Raft unchecked", ink="success")
         if view.has_guessed_logs:

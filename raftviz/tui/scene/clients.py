@@ -66,6 +66,8 @@ class Client:
     """Whether the user may give an idle client a request."""
     outdated: frozenset[int] = frozenset()
     """The ids of the reads whose answer lacks an acknowledged write."""
+    action: str = "writes"
+    """What an idle client says that the key w does."""
 
 
 class _Result(NamedTuple):
@@ -90,7 +92,8 @@ def clients_of(view: ClusterView, seating: Seating, *, can_write: bool = False) 
         requests.setdefault(side, []).append(operation)
     if not requests:
         region = seating.clients[side_of[view.leader]]
-        return [Client(region, "client", operations=(), can_write=can_write)]
+        action = "writes" if view.settings.supports.key_value else "proposes"
+        return [Client(region, "client", operations=(), can_write=can_write, action=action)]
     clients = []
     for number, side in enumerate(sorted(requests)):
         letter = ascii_uppercase[number % len(ascii_uppercase)]
@@ -236,7 +239,7 @@ def draw_client(canvas: Canvas, client: Client, palette: Palette) -> None:
     inside = client.region.shrink(BOX_PADDING)
     _draw_border(canvas, client, inside, palette)
     if not client.operations:
-        _draw_idle(canvas, inside, palette, can_write=client.can_write)
+        _draw_idle(canvas, inside, client, palette)
     elif len(client.operations) == 1 and inside.height > 1:
         _draw_stacked(canvas, inside, client, palette)
     else:
@@ -252,12 +255,12 @@ def _draw_border(canvas: Canvas, client: Client, inside: Region, palette: Palett
         canvas.text(inside.right - 1 - len(more), inside.bottom, more, palette.dim)
 
 
-def _draw_idle(canvas: Canvas, inside: Region, palette: Palette, *, can_write: bool) -> None:
+def _draw_idle(canvas: Canvas, inside: Region, client: Client, palette: Palette) -> None:
     """Write "idle" in a box, and below it the key that writes. In one row, the key covers it."""
     canvas.text(inside.x, inside.y, "idle", palette.dim)
-    if can_write:
+    if client.can_write:
         y = inside.y + 1 if inside.height > 1 else inside.y
-        canvas.spans(inside.x, y, (("w", palette.strong), (" writes", palette.dim)))
+        canvas.spans(inside.x, y, (("w", palette.strong), (f" {client.action}", palette.dim)))
 
 
 def _draw_stacked(canvas: Canvas, inside: Region, client: Client, palette: Palette) -> None:
@@ -272,7 +275,8 @@ def _draw_row(canvas: Canvas, client: Client, palette: Palette) -> None:
     """Draw a client without a box: its request, the result, and the number of unlisted requests."""
     x, y, width, _ = client.region
     if not client.operations:
-        forms = ("client: w writes", "client: idle") if client.can_write else ("client: idle",)
+        offer = f"client: w {client.action}"
+        forms = (offer, "client: idle") if client.can_write else ("client: idle",)
         canvas.text(x, y, fit_or_clip(forms, width), palette.dim)
         return
     more = f" +{client.more}" if client.more else ""

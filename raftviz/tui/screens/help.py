@@ -101,9 +101,12 @@ class HelpScreen(SearchScreen):
         """Yield the keys that a newcomer should try first, in two columns."""
         palette = self._state.palette
         shown = {key.name: key.shown for key in self._keys}
+        texts = FIRST_KEYS
+        if not self._state.view.settings.supports.key_value:
+            texts = FIRST_KEYS | {"put": "propose a command"}
         rows = [
             Text.assemble((f"{shown[name]:<{KEY_WIDTH}}", palette.strong), text)
-            for name, text in FIRST_KEYS.items()
+            for name, text in texts.items()
             if name in shown
         ]
         yield Text("Six keys to start with", palette.key)

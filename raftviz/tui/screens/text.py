@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import json
 import textwrap
-from collections.abc import Iterable
+from collections.abc import Callable, Iterable
 from functools import cached_property
 from typing import ClassVar
 
@@ -17,6 +17,7 @@ from textual.widgets import Static
 
 from raft.printable import printable
 from raft.wire.frames import JsonMessage
+from raftviz.model.explain.statement import Statement
 from raftviz.model.maelstrom import body_of
 from raftviz.tui.screens.dialog import Dialog
 from raftviz.tui.state.screen import ScreenState
@@ -167,6 +168,21 @@ class AnswerScreen(TextScreen):
         """Wrap the text, indenting continuation lines."""
         for line in self._lines:
             yield Text("\n".join(textwrap.wrap(line, width, subsequent_indent="    ")))
+
+
+class ProblemScreen(AnswerScreen):
+    """Shows a problem of the user's own state machine in full. y leads on to the decisions."""
+
+    SUBTITLE = "[@click=screen.why]y explains a decision[/] · Esc closes"
+    BINDINGS: ClassVar[list[BindingType]] = [Binding("y", "why", "why")]
+
+    def __init__(self, problem: Statement, explain_decision: Callable[[], None]) -> None:
+        super().__init__("Your state machine", problem.text)
+        self._explain_decision = explain_decision
+
+    def action_why(self) -> None:
+        self.dismiss()
+        self._explain_decision()
 
 
 class JsonScreen(AnswerScreen):

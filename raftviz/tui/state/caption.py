@@ -16,8 +16,9 @@ from raft.core.messages import ServerId
 from raftviz.model.events import CommandBegun, Event, LabStarted, ServerExited, Verdict
 from raftviz.model.explain.clients.outcomes import RequestOutcomes
 from raftviz.model.explain.in_flight import replication_in_flight
-from raftviz.model.explain.news.dispatch import divergence_of_replicas, news_of, statement_of
+from raftviz.model.explain.news.dispatch import news_of, statement_of
 from raftviz.model.explain.news.item import News
+from raftviz.model.explain.news.own_machine import divergence_of_replicas, failure_of_machine
 from raftviz.model.explain.situation import situation_of
 from raftviz.model.explain.statement import Statement
 from raftviz.model.faults import PowerCut
@@ -224,8 +225,11 @@ class Caption:
         return None
 
     def _situation(self, view: ClusterView) -> Statement:
-        """Return the cluster's state or, if that is routine, what has gone wrong for the user."""
-        situation = situation_of(view)
+        """Return the cluster's state or, if that is routine, what has gone wrong for the user.
+
+        An error in the user's own state machine comes first, because it explains that state.
+        """
+        situation = failure_of_machine(view) or situation_of(view)
         if situation.weight is not Weight.ROUTINE:
             return situation
         return self.outcome(view) or divergence_of_replicas(view) or situation

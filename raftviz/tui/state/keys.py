@@ -95,12 +95,17 @@ _WITH_OWN_MACHINE = {
 """The verb and the help of the keys for requests, in a lab without the key-value store."""
 
 
-def request_verb(name: str, lab: LabStarted) -> str:
-    """Return the verb with which the key "put" or "get" opens the command line."""
-    if lab.supports.key_value:
-        return name
+def request_label(name: str | None, lab: LabStarted) -> str | None:
+    """Return "propose" or "query" if that is what the key with this name does in a lab."""
+    if lab.supports.key_value or name not in _WITH_OWN_MACHINE:
+        return None
     verb, _ = _WITH_OWN_MACHINE[name]
     return verb
+
+
+def request_verb(name: str, lab: LabStarted) -> str:
+    """Return the verb with which the key "put" or "get" opens the command line."""
+    return request_label(name, lab) or name
 
 
 def offered(*, lesson: bool, watching: bool, lab: LabStarted | None = None) -> tuple[Key, ...]:
@@ -129,6 +134,8 @@ def _accepted_by(lab: LabStarted) -> Iterator[Key]:
             yield replace(key, label=verb, help=help_text)
         elif key.name == "why" and lab.supports.prints:
             yield replace(key, help="go from a violation to the delivery at which its state arose")
+        elif key.name == "why" and not lab.supports.key_value:
+            yield replace(key, help="explain a stall, a problem of your machine, or a decision")
         elif _VERBS.get(key.name, key.name) not in refused:
             yield key
 

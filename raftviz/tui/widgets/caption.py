@@ -7,6 +7,7 @@ from textwrap import wrap
 
 from textual.geometry import Offset
 
+from raftviz.model.explain.news.own_machine import problem_of_machine
 from raftviz.model.explain.statement import Statement
 from raftviz.tui.draw.canvas import Canvas, width_of
 from raftviz.tui.widgets.panel import Panel
@@ -24,10 +25,13 @@ class CaptionLine(Panel):
 
     def clicked(self, at: Offset) -> None:
         """Ask for the causes of the stall or of the event that the caption reports."""
-        if self.state.statement and self.state.shown.statement is not self.state.caption.line:
+        statement = self.state.statement
+        if statement and self.state.shown.statement is not self.state.caption.line:
             self.post_message(self.Pressed("why"))
         elif event := self.state.caption.event:
             self.post_message(self.ExplainRequested(event))
+        elif statement and statement == problem_of_machine(self.state.view):
+            self.post_message(self.Pressed("why"))
 
     def draw(self, canvas: Canvas) -> None:
         """Draw the caption, wrapped, in the bottom rows of the canvas.

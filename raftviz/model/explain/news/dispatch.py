@@ -15,9 +15,8 @@ from raft.core.events import Role
 from raft.core.messages import AppendEntriesReply, Entry, EntryKind, Mismatch
 from raft.printable import printable
 from raftviz.model import events as ev
-from raftviz.model.checkers.properties import MachineProperty
 from raftviz.model.explain.clients.requests import outcome_of
-from raftviz.model.explain.news import elections, faults, logs, network
+from raftviz.model.explain.news import elections, faults, logs, network, own_machine
 from raftviz.model.explain.news.item import NAMING_A_SERVER, News, NewsContext
 from raftviz.model.explain.statement import Statement
 from raftviz.model.faults import (
@@ -111,6 +110,8 @@ def _verdict(what: ev.Verdict, view: ClusterView) -> Statement | None:
     _, current = view.verdicts.get(what.promise, (None, None))
     if current != what:
         return None
+    if what == own_machine.divergence(view):
+        return own_machine.of_divergence(what)
     finding = "was violated" if what.violated else "is undecided"
     headline = f"{printable(what.promise, LONG)} {finding}"
     evidence = wipe_preface(what, view) + printable(what.text, 3 * LONG)
@@ -119,13 +120,6 @@ def _verdict(what: ev.Verdict, view: ClusterView) -> Statement | None:
         return statement
     # The header names a violated property, so a narrow caption keeps the evidence.
     return replace(statement, brief=Statement(evidence[:1].upper() + evidence[1:]))
-
-
-def divergence_of_replicas(view: ClusterView) -> Statement | None:
-    """Return the verdict on the user's own state machine. Nothing in Raft repairs what it found."""
-    _, verdict = view.verdicts.get(MachineProperty.DETERMINISM.value, (None, None))
-    statement = _verdict(verdict, view) if verdict is not None and verdict.violated else None
-    return statement and replace(statement, weight=Weight.EVENT)
 
 
 _OF_SERVER: dict[type, Callable[[Any, NewsContext], Statement | None]] = {

@@ -227,8 +227,10 @@ _FREEZE: _Row[ClusterView] = _Row(
     "freeze time", "freeze", "freeze", lambda view: view.clock.rate > 0
 )
 _CLUSTER: tuple[_Row[ClusterView], ...] = (
-    _Row("write …", None, "put"),
-    _Row("read …", None, "get"),
+    _Row("write …", None, "put", lambda view: view.settings.supports.key_value),
+    _Row("read …", None, "get", lambda view: view.settings.supports.key_value),
+    _Row("propose …", None, "put", lambda view: not view.settings.supports.key_value),
+    _Row("query …", None, "get", lambda view: not view.settings.supports.key_value),
     _Row("add a server", "add {new}", applies=_can_add_now),
     _Row("add a server: resume time first", "thaw", applies=_can_add_once_resumed),
     _Row("power cut on all servers", "power all", applies=_has_live_server),
