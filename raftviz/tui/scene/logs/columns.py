@@ -51,16 +51,28 @@ class Logs:
     """Some servers' logs at one moment, and the indexes that matter in them."""
 
     def __init__(
-        self, servers: Sequence[ServerView], subject: Iterable[int] = (), first_index: int = 1
+        self,
+        servers: Sequence[ServerView],
+        subject: Iterable[int] = (),
+        first_index: int = 1,
+        *,
+        recalls: bool = False,
     ) -> None:
-        """``subject`` has the highlighted indexes. None before ``first_index`` is shown."""
+        """``subject`` has the highlighted indexes. None before ``first_index`` is shown.
+
+        If it ``recalls``, the compacted entries that the viewer has seen keep their columns.
+        """
         self.servers = servers
+        self._recalls = recalls
         self._entries: dict[int, frozenset[Entry]] = {}
         self.newest = max((server.log.last_index for server in servers), default=0)
         """The last index of the longest log."""
-        first_indexes = (server.log.first_index for server in servers if server.log.last_index)
+        logs = [server.log for server in servers if server.log.last_index]
+        first_indexes = (log.known_from if recalls else log.first_index for log in logs)
         self.oldest = max(min(first_indexes, default=1) - 1, first_index)
         """The first index worth a column. If every log is compacted, it shows their snapshots."""
+        self.has_recalled = recalls and any(log.compacted.entries for log in logs)
+        """Whether some commands belong to entries that are now part of a snapshot."""
         self.everything = range(self.oldest, self.newest + 1)
         """All indexes that are worth a column."""
         self.conflict = _first_conflict(servers)
@@ -71,7 +83,8 @@ class Logs:
     def entries_at(self, index: int) -> frozenset[Entry]:
         """Return the different entries that the logs hold at ``index``."""
         if index not in self._entries:
-            held = (server.log.entry(index) for server in self.servers)
+            logs = (server.log for server in self.servers)
+            held = (log.known_entry(index) if self._recalls else log.entry(index) for log in logs)
             self._entries[index] = frozenset(entry for entry in held if entry is not None)
         return self._entries[index]
 

@@ -25,15 +25,13 @@ from raftviz.tui.scene.logs.marks.drawing import ForFooter
 from raftviz.tui.scene.logs.marks.mark import Legend
 from raftviz.tui.scene.logs.remarks import CommitStatus, Remark, remark_on
 from raftviz.tui.scene.logs.rows import DENSE, Group, Section
-from raftviz.tui.scene.logs.table import GUTTER, Commands, LogTable, name_of
+from raftviz.tui.scene.logs.table import GUTTER, MAX_FOOTER_LINES, Commands, LogTable, name_of
 from raftviz.tui.scene.sides import Side, groups_of, sides_of
 from raftviz.tui.state.parts.lesson import Withheld
 from raftviz.tui.state.screen import ScreenState
 
 _SIDE_LABEL_MARGIN = 6
 """The width that the label of a side leaves free, for its arrow and for some of the boundary."""
-_MAX_LINES = 6
-"""The footer stays within this many lines below the rows."""
 _MEANINGS = "known committed", "not yet"
 _MEANINGS_IN_TOUR = "committed", "unconfirmed"
 """What the legend says of a filled entry, and of one in brackets."""
@@ -98,7 +96,7 @@ class _Footer:
 
     def __init__(self, canvas: Canvas, table: LogTable) -> None:
         self._canvas = canvas.verbatim()
-        self._lines = list(table.rows.sections[-1].below[:_MAX_LINES])
+        self._lines = list(table.rows.sections[-1].below[:MAX_FOOTER_LINES])
         # Beside the cluster, the last row seldom needs its second line.
         last_line = table.rows.shown[-1].y + 1
         is_short = len(self._lines) < 2 and not table.is_main and table.rows.pitch != DENSE

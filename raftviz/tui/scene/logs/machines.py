@@ -18,6 +18,8 @@ from raftviz.tui.state.screen import ScreenState
 _MAX_OWNERS_WIDTH = len("S1,3,5,7,9")
 _RECENT = 8
 """The most applied entries that are searched for the keys that were written last."""
+_SHORT_PAIR = 20
+"""The widest reported pair that comes before the longer ones."""
 
 
 def is_fresh(change: LogChange | None, server: ServerView, state: ScreenState) -> bool:
@@ -156,11 +158,23 @@ def _keys_in_order(server: ServerView, others: Sequence[ServerView], room: int) 
             return keys
     else:  # sorting a large store would be slow, and only a few of its keys can be shown
         keys = list(islice(pairs, max(room, 0)))
-    newest_first = range(server.machine.last_applied, 0, -1)
-    recent = _written_keys(server, newest_first[:_RECENT])
+    recent = _latest_keys(server, room)
     ordered = [key for key in dict.fromkeys(recent + keys) if key in pairs]
     ordered.sort(key=lambda key: all(other.machine.kv.get(key) == pairs[key] for other in others))
     return ordered
+
+
+def _latest_keys(server: ServerView, room: int) -> list[bytes]:
+    """Return the keys that were written last, the newest first.
+
+    A report lists its newest items last. A long value, such as a whole set, would hide the others.
+    """
+    if server.machine.report is None:
+        newest_first = range(server.machine.last_applied, 0, -1)
+        return _written_keys(server, newest_first[:_RECENT])
+    keys = reversed(list(server.machine.kv))
+    widest = min(room - len("…"), _SHORT_PAIR)
+    return [key for key in keys if width_of(_pair_text(server, key, room)) <= widest]
 
 
 def _just_written(server: ServerView, state: ScreenState) -> list[bytes]:

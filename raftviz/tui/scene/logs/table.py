@@ -9,6 +9,7 @@ from statistics import median_low
 from typing import NamedTuple
 
 from raft.core.messages import Entry, EntryKind
+from raftviz.model.explain.news.own_machine import divergence
 from raftviz.script.example import NO_EXAMPLE, Example
 from raftviz.tui.draw.canvas import width_of
 from raftviz.tui.scene.logs.columns import GAP, Column, Logs, Steps, capacity, place
@@ -21,6 +22,8 @@ GUTTER = len("►")
 """The width at the table's left edge that is kept for marks, such as that of the selected row."""
 NUMBER_GAP = 2
 """The blanks before each column of numbers."""
+MAX_FOOTER_LINES = 6
+"""The footer stays within this many lines below the rows."""
 
 _BESIDE_CLUSTER = (
     Spacing(SPACED, command_lines=2),
@@ -155,7 +158,10 @@ def arrange(
     ``is_main`` says whether the logs are the main picture, rather than a panel beside the cluster.
     ``boundaries`` are the preferred lines between the sides of a partition.
     """
-    rows = _rows(state, height, _spacings(state, is_main=is_main), boundaries)
+    spacings = _spacings(state, is_main=is_main)
+    rows = _rows_above_states(state, height, spacings, boundaries)
+    if rows is None:
+        rows = _rows(state, height, spacings, boundaries)
     logs = _logs_of(state, rows)
     head = _head(state, rows, width, is_main=is_main)
     marks_width = _marks_width(state, rows, width, is_main=is_main)
@@ -193,9 +199,11 @@ def _spacings(state: ScreenState, *, is_main: bool) -> Sequence[Spacing]:
 
 
 def _logs_of(state: ScreenState, rows: Rows) -> Logs:
+    """Return the rows' logs. The user's own machine takes snapshots too often to hide commands."""
     servers = [row.server for row in rows.shown]
     subject_indexes = {index for _, index in state.lesson.subject.entries}
-    return Logs(servers, subject_indexes, first_index=state.lesson.example.first_index)
+    recalls = not state.view.settings.supports.key_value and rows.command_lines > 0
+    return Logs(servers, subject_indexes, state.lesson.example.first_index, recalls=recalls)
 
 
 def _rows(
@@ -216,6 +224,18 @@ def _rows(
         boundaries=boundaries,
         prominent={server for server in prominent if server is not None},
     )
+
+
+def _rows_above_states(
+    state: ScreenState, height: int, spacings: Sequence[Spacing], boundaries: Sequence[int]
+) -> Rows | None:
+    """Return rows that leave a line for each server's state, if the replicas differ and it fits."""
+    if divergence(state.view) is None:
+        return None
+    lines = min(len(state.view.servers), MAX_FOOTER_LINES)
+    roomy = [spacing._replace(footer_lines=lines) for spacing in spacings]
+    rows = _rows(state, height, roomy, boundaries)
+    return None if rows.hidden or not rows.sections else rows
 
 
 def _head(state: ScreenState, rows: Rows, width: int, *, is_main: bool) -> Head:
@@ -313,7 +333,8 @@ def _commands(
     whole_step = around + max(widths.longest, _SHORTEST_COMMAND)
     keeps_commit = not is_main and room >= _ROOM_FOR_COMMIT
     commit_width = _width_of(_SHORT_NUMBER_TITLES[:1]) if keeps_commit else 0
-    if capacity(room - commit_width, whole_step) >= len(logs.everything):
+    fits_inside = capacity(room - commit_width, whole_step) >= len(logs.everything)
+    if fits_inside and not logs.has_recalled:
         return Commands.INSIDE, Steps(whole_step, max(whole_step, _ROOMY_STEP))
 
     has_conflict = logs.conflict is not None
