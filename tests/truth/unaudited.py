@@ -23,4 +23,5 @@ UNAUDITED = {
     "The servers are starting": "the audit begins when the servers have started",
     "is undecided": "the linearizability checker must exhaust its search on a single key",
     "it lost its persistent state": "it is shown only for a wiped leader, which no run stages",
+    "{} differ at index {}": "it needs the server processes of --machine",
 }

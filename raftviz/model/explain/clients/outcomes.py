@@ -173,5 +173,5 @@ class RequestOutcomes:
 
 def _name_of(write: OperationView) -> str:
     """Return a write as the logs show it, such as ``x=1``."""
-    verb = "propose " if write.kind.is_text else "put "
-    return operation_text(write).removeprefix(verb)
+    text = operation_text(write)
+    return text.removeprefix("propose ") if write.kind.is_text else text.removeprefix("put ")

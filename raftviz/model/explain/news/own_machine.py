@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import re
 from dataclasses import replace
 
 from raft.printable import printable
@@ -11,11 +10,11 @@ from raftviz.model.events import ServerExited, Verdict
 from raftviz.model.explain.statement import Statement
 from raftviz.model.presentation import Weight
 from raftviz.model.view import ClusterView
+from raftviz.model.words.beginnings import beginnings_of
 from raftviz.model.words.servers import names_of
 
 MAX_TEXT = 1000
 """The most characters of a verdict or an error. A recording may hold any number."""
-_QUOTATION_OR_FULL_STOP = re.compile(r'"[^"]*"|\([^)]*\)|(?P<stop>\. )')
 
 
 def failure_of_machine(view: ClusterView) -> Statement | None:
@@ -60,7 +59,7 @@ def of_divergence(verdict: Verdict) -> Statement:
     the entry and the servers remain.
     """
     headline = f"{verdict.promise} was violated"
-    beginnings = _beginnings(printable(verdict.text, MAX_TEXT))
+    beginnings = beginnings_of(printable(verdict.text, MAX_TEXT))
     finding = beginnings[0]
     servers = names_of(sorted(verdict.about.servers))
     shortest = Statement(headline, f"{servers} differ at index {verdict.about.index}")
@@ -68,9 +67,3 @@ def of_divergence(verdict: Verdict) -> Statement:
     for beginning in beginnings:
         statement = Statement(headline, beginning, Weight.TURN, is_bad=True, brief=statement)
     return statement
-
-
-def _beginnings(text: str) -> list[str]:
-    """Return a text's first sentence, its first two, and so on. A quoted full stop ends none."""
-    stops = (found for found in _QUOTATION_OR_FULL_STOP.finditer(text) if found["stop"])
-    return [*(text[: stop.start()] for stop in stops), text]
