@@ -274,6 +274,7 @@ def test_the_top_level_is_the_design() -> None:
         "README.md",
         "course",
         "docs",
+        "examples",
         "lessons",
         "pyproject.toml",
         "raft",

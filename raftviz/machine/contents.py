@@ -34,7 +34,7 @@ class TooManyValuesError(Exception):
     """An object has more than ``MAX_VALUES`` values."""
 
 
-class Part(NamedTuple):
+class Element(NamedTuple):
     """An element of a container."""
 
     key: str
@@ -50,7 +50,7 @@ class Content(NamedTuple):
 
     label: str
     brackets: str = ""
-    parts: tuple[Part, ...] = ()
+    parts: tuple[Element, ...] = ()
     scalar_type: str = ""
 
     @property
@@ -128,18 +128,18 @@ class Attributes:
             return Content("", "{}", self._read_items(value.items()))
         if isinstance(value, Set):
             elements = sorted(map(self._read, value), key=Content.text)
-            return Content("", "{}", tuple(Part("", element) for element in elements))
+            return Content("", "{}", tuple(Element("", element) for element in elements))
         if isinstance(value, list | tuple | deque):
-            return Content("", "[]", tuple(Part("", self._read(element)) for element in value))
+            return Content("", "[]", tuple(Element("", self._read(element)) for element in value))
         return self._read_object(value)
 
-    def _read_items(self, items: Iterable[tuple[object, object]]) -> tuple[Part, ...]:
+    def _read_items(self, items: Iterable[tuple[object, object]]) -> tuple[Element, ...]:
         parts = []
         for key, value in list(items):
             content = self._read(value)
             is_container = bool(content.brackets) and not content.label
             is_bucket = is_container and isinstance(key, int) and key in _BUCKETS
-            parts.append(Part(self._read(key).text(), content, type(key).__name__, is_bucket))
+            parts.append(Element(self._read(key).text(), content, type(key).__name__, is_bucket))
         return tuple(parts)
 
     def _read_object(self, value: object) -> Content:
@@ -156,13 +156,13 @@ class Attributes:
         if isinstance(reduced, str):  # the name of a constant
             return Content(reduced)
         _, arguments, state, *_ = (*reduced, None)
-        parts = [Part("", self._read(each)) for each in arguments if not inspect.isclass(each)]
+        parts = [Element("", self._read(each)) for each in arguments if not inspect.isclass(each)]
         if variables := _variables(state):
             parts += self._read_items(sorted(variables.items()))
         elif isinstance(state, list):  # the fields of a dataclass with slots
             parts += self._read(state).parts
         elif state is not None:
-            parts.append(Part("", self._read(state)))
+            parts.append(Element("", self._read(state)))
         return Content(name, "()", tuple(parts))
 
 
