@@ -30,8 +30,8 @@ LAYERS = {
     ],
     "raftviz.diagnosis": [
         "checker",
-        "native programs replicas stalls",
-        "rpcs liveness_bugs",
+        "native programs stalls",
+        "rpcs liveness_bugs replicas",
         "deliveries verdicts",
         "origin progress source_lines",
     ],

@@ -25,7 +25,7 @@ from raftviz.api.flags import (
 from raftviz.api.options import LabOptions
 from raftviz.api.trust import Trusted
 from raftviz.cli.console import require_terminal
-from raftviz.cli.programs import with_protocol
+from raftviz.cli.programs import require_machine, with_protocol
 from raftviz.cli.usage import subcommand
 from raftviz.commands.screen import LAYOUT_NAMES, THEME_NAMES, alternatives
 from raftviz.environment import start_notice
@@ -206,6 +206,7 @@ def explore(
     ``guide`` is a lesson or walkthrough to open, and ``first`` a command to run at start-up.
     """
     require_terminal("raftviz run FILE")
+    require_machine(options)
     options = with_protocol(options)
     start_notice.show()
     from raftviz.tui import app

@@ -1,4 +1,4 @@
-"""Adapts the options of a lab to the Maelstrom programs that it will run."""
+"""Tries the user's code before a lab runs it: a Maelstrom program, or a state machine."""
 
 from __future__ import annotations
 
@@ -8,6 +8,7 @@ import click
 
 from raftviz.api.lab import LabError
 from raftviz.api.options import LabOptions
+from raftviz.cli.console import fail
 from raftviz.model.pace import rate_fields
 
 
@@ -25,3 +26,13 @@ def with_protocol(options: LabOptions) -> LabOptions:
     except LabError as error:
         raise click.ClickException(str(error)) from None
     return options if in_lockstep else replace(options, real_time=True, **rate_fields(1.0))
+
+
+def require_machine(options: LabOptions) -> None:
+    """Exit with the reason if the class of ``--machine`` cannot run."""
+    if options.machine is None:
+        return
+    from raftviz.lab.backends.own_machine import obstacle_to
+
+    if obstacle := obstacle_to(options.machine):
+        fail(f"--machine: {obstacle}")

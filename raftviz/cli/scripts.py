@@ -23,7 +23,7 @@ from raftviz.api.flags import lab_options, on_command_line
 from raftviz.api.lab import LabError
 from raftviz.cli.console import fail, failing_on, print_error, require_kind, require_terminal
 from raftviz.cli.explorer import appearance_options, explore, protect_input, remove_stale_labs
-from raftviz.cli.programs import with_protocol
+from raftviz.cli.programs import require_machine, with_protocol
 from raftviz.cli.usage import subcommand
 from raftviz.commands.syntax.reader import MAX_ECHO
 from raftviz.environment.exit_status import ENDED_BY_SIGNAL, FAILED, PASSED, UNUSABLE
@@ -96,6 +96,7 @@ def run(
         transcript = Transcript(sys.stdout)
     typed = on_command_line(context, given)
     script = _load(file, typed)
+    require_machine(script.options)
     script = replace(script, options=with_protocol(script.options))
     subject = "this script"
     if "simulation" in typed:

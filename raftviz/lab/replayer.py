@@ -25,7 +25,6 @@ replayer notes, so that a background replay of the run can pause there."""
 PROGRESS_EVENTS = 250
 """The number of events that a replay emits between two reports of its progress."""
 OTHER_BEHAVIOUR = "; the program has changed or is not deterministic: fork before that moment"
-OTHER_STATE = "the state machine did not repeat its run (does it read the clock, or was it edited?)"
 
 
 class Replayer:
@@ -131,7 +130,7 @@ class Replayer:
         answer = await answer_of(replay)
         if (answer.ok or diverged.done()) and (divergence := check.finish()):
             if plan.options.machine is not None:
-                return Answer(False, f"{OTHER_STATE}: {plan.trace.explain(divergence)}")
+                return Answer(False, plan.trace.explain_for_machine(divergence))
             hint = OTHER_BEHAVIOUR if plan.options.programs else ""
             return Answer(False, plan.trace.explain(divergence) + hint)
         return answer

@@ -1,4 +1,7 @@
-"""``python -m raftviz.machine FILE:CLASS OPTION…``, with the options of ``raft serve --held``."""
+"""``python -m raftviz.machine FILE:CLASS OPTION…``, with the options of ``raft serve --held``.
+
+Without options, it only checks that the class can run.
+"""
 
 from __future__ import annotations
 
@@ -8,29 +11,37 @@ import random
 import sys
 from collections.abc import Sequence
 
-from raft.cli import command_line, serve_options
+from raft.cli import serve_options
 from raft.system.children import reserve_standard_streams, set_process_name
 from raftviz.machine.guard import Guard, MachineError, exit_with_finding
 from raftviz.machine.inspector import MachineInspector
 from raftviz.machine.loading import load_class
 
 
-def main(machine: str, arguments: Sequence[str]) -> int:
+def _inspector_of(machine: str, guard: Guard) -> MachineInspector:
+    """Create the state machine, or end the process."""
+    reserve_standard_streams()
+    guard.enforce_limits()
+    try:
+        return MachineInspector(load_class(machine, guard), guard)
+    except MachineError as error:
+        exit_with_finding(str(error))
+
+
+def _check(machine: str) -> int:
+    _inspector_of(machine, Guard())
+    return 0
+
+
+def _serve(machine: str, arguments: Sequence[str]) -> int:
     """Run a server, and return its exit status."""
     parser = argparse.ArgumentParser()
     serve_options.add_arguments(parser)
     options = parser.parse_args(arguments, argparse.Namespace(parser=parser))
     set_process_name(f"raft serve {options.id}")
-    command_line.load_server()  # before the user's directory can shadow a module
-    reserve_standard_streams()
     random.seed(options.seed)
     guard = Guard()
-    guard.enforce_limits()
-    try:
-        inspector = MachineInspector(load_class(machine, guard), guard)
-    except MachineError as error:
-        exit_with_finding(str(error))
-    status = serve_options.main(options, inspector)
+    status = serve_options.main(options, _inspector_of(machine, guard))
     if guard.failure is not None:
         exit_with_finding(guard.failure)
     return status
@@ -38,6 +49,6 @@ def main(machine: str, arguments: Sequence[str]) -> int:
 
 if __name__ == "__main__":
     _, machine, *arguments = sys.argv
-    status = main(machine, arguments)
+    status = _serve(machine, arguments) if arguments else _check(machine)
     sys.stderr.flush()
     os._exit(status)  # the user's code may have started a thread that never ends

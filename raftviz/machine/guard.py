@@ -8,7 +8,7 @@ import sysconfig
 import threading
 import time
 import traceback
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator
 from contextlib import contextmanager
 from dataclasses import dataclass
 from pathlib import Path
@@ -66,6 +66,8 @@ class Guard:
     def __init__(self) -> None:
         self.failure: str | None = None
         """The first failure after which the server cannot continue."""
+        self.is_outdated: Callable[[], bool] = lambda: False
+        """Returns whether the user's file has been edited since this process imported it."""
         self._call: _Call | None = None
         self._caller = threading.get_ident()
 
@@ -96,6 +98,8 @@ class Guard:
 
     def fail(self, finding: str) -> NoReturn:
         """Raise MachineError, which stops the server."""
+        if self.is_outdated():
+            finding += "; this server had not been restarted since the file was edited"
         self.failure = self.failure or finding
         raise MachineError(finding)
 

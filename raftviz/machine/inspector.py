@@ -176,7 +176,7 @@ class MachineInspector:
                     state.not_compared = _not_compared(f"self.{name} differs after each restore")
             elif not _is_lazy(content, self._live.get(name), snapshot):
                 state.facts.append(_stored_fact(name, first, name in self._commanded))
-                if _is_worth_showing(name, self._live, first):
+                if self._is_worth_showing(name, first):
                     state.shown[name] = self._live[name]
 
         has_grown = len(snapshot) > self._first_size
@@ -184,6 +184,15 @@ class MachineInspector:
         if has_state and not state.not_compared and not any(map(first.has_changed, state.shown)):
             state.not_compared = _not_compared("restore puts it into no attribute")
         return state
+
+    def _is_worth_showing(self, name: str, restored: _Restored) -> bool:
+        """Return whether an attribute is in the snapshot, or is public and not a query's cache."""
+        if name not in self._live:
+            return False
+        if restored.has_changed(name):
+            return True
+        is_untouched = self._live[name] == restored.after[name]
+        return not name.startswith("_") and (is_untouched or name in self._commanded)
 
     def _restore_anew(self, snapshot: bytes) -> _Restored:
         machine = GuardedMachine(self._kind, self._guard, EXTRA_INSTANCE)
@@ -260,14 +269,6 @@ def _stored_fact(name: str, restored: _Restored, follows_log: bool) -> MachineFa
 def _is_lazy(restored: Content, live: Content | None, snapshot: bytes) -> bool:
     """Return whether ``restore`` only keeps the snapshot's bytes in an attribute, for later."""
     return restored != live and restored.label == snapshot.decode(errors="backslashreplace")
-
-
-def _is_worth_showing(name: str, live: dict[str, Content], restored: _Restored) -> bool:
-    """Return whether an attribute is in the snapshot, or is public and has not changed yet."""
-    if name not in live:
-        return False
-    is_public = not name.startswith("_")
-    return restored.has_changed(name) or (is_public and live[name] == restored.after[name])
 
 
 def _pairs_of(attributes: dict[str, Content]) -> tuple[MachinePair, ...]:

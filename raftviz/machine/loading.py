@@ -19,7 +19,7 @@ MAIN_GUARD = 'if the file is a program too, start that under if __name__ == "__m
 def load_class(machine: str, guard: Guard) -> type[StateMachine]:
     """Return the class that ``FILE:CLASS`` names. Raises MachineError."""
     file, _, name = machine.rpartition(":")
-    path = Path(file)
+    path = Path(file).absolute()  # the user's code may change the directory
     module = _imported(path, guard)
     found = getattr(module, name, None)
     if not isinstance(found, type):
@@ -36,18 +36,27 @@ def _imported(path: Path, guard: Guard) -> ModuleType:
     """Import a file as Python would if it were beside the program. Raises MachineError."""
     # The name is the same on every server, because ``pickle`` stores it in snapshots.
     name = path.stem.replace(".", "_")
-    if name in sys.modules:
+    if name in sys.modules or importlib.util.find_spec(name) is not None:
         name += "_machine"
-    loader = SourceFileLoader(name, str(path.absolute()))
+    loader = SourceFileLoader(name, str(path))
     spec = importlib.util.spec_from_loader(name, loader)
     assert spec is not None
     sys.modules[name] = module = importlib.util.module_from_spec(spec)
-    sys.path.append(str(path.absolute().parent))
+    sys.path.append(str(path.parent))  # last, so that no neighbour replaces one of our modules
     sys.argv = [str(path)]
     sys.dont_write_bytecode = True  # a cache would miss an edit within the same second
+    imported = _source_of(path)
+    guard.is_outdated = lambda: _source_of(path) != imported
     with guard.importing(path.name, advice=MAIN_GUARD):
         loader.exec_module(module)
     return module
+
+
+def _source_of(path: Path) -> bytes | None:
+    try:
+        return path.read_bytes()
+    except OSError:
+        return None
 
 
 def _own_classes(module: ModuleType) -> list[str]:

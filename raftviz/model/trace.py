@@ -109,8 +109,12 @@ class Divergence(NamedTuple):
     recorded: TraceEntry | None
     replayed: TraceEntry | None
 
+    @property
+    def time(self) -> float:
+        return min(change.time for change in self if change is not None)
+
     def __str__(self) -> str:
-        time = min(change.time for change in self if change is not None)
+        time = self.time
         recorded, replayed = (_describe(change, time) for change in self)
         return f"at {time:.6f} s: recorded {recorded}, replayed {replayed}"
 

@@ -11,6 +11,7 @@ from raft.core.value import value
 from raft.printable import printable
 from raftviz import __version__
 from raftviz.model.events import Event
+from raftviz.model.text.values import clock_text
 from raftviz.model.trace import RESOLUTION, Divergence, TraceCheck, TraceEntry, change_of
 
 
@@ -37,6 +38,15 @@ class RecordedTrace:
         return (
             f"the replay diverges from the recording {divergence} "
             f"(recorded by {release}, replayed by {__version__})"
+        )
+
+    def explain_for_machine(self, divergence: Divergence) -> str:
+        """Like ``explain``, if the servers run the user's own state machine."""
+        if self.release != __version__:
+            return f"{self.explain(divergence)}; or the state machine does not repeat its run"
+        return (
+            f"the state machine did not repeat its run at {clock_text(divergence.time)}: does it "
+            "read the clock, or was it edited? Only a fork before that moment is possible"
         )
 
 

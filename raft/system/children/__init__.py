@@ -98,7 +98,8 @@ def reserve_standard_streams() -> None:
 
     On Windows, the connection needs the descriptors, so only Python's own streams are replaced.
     """
-    sys.stdin = sys.stdout = open(os.devnull, "r+", encoding="utf-8")  # noqa: SIM115 - stays open
+    null = open(os.devnull, "r+", encoding="utf-8", newline="\n")  # noqa: SIM115 - stays open
+    sys.stdin = sys.stdout = null
     if sys.platform != "win32":
         os.dup2(sys.stdout.fileno(), 1)
 

@@ -7,9 +7,12 @@ servers would share one, and so agree on the order of every set, as real servers
 from __future__ import annotations
 
 import os
+import subprocess
 from collections.abc import Sequence
 
 from raft.core.messages import ServerId
+from raft.printable import printable
+from raftviz.api.trust import Trusted
 from raftviz.lab.backends.launcher import LaunchedProcess, Launcher
 from raftviz.lab.backends.process import ServerProcess
 from raftviz.lab.backends.process_backend import ProcessBackend
@@ -17,6 +20,26 @@ from raftviz.lab.backends.spawner import own_interpreter
 
 HASH_SEEDS = 2**32
 """The number of values that ``PYTHONHASHSEED`` can have."""
+
+
+def _invocation(machine: str) -> tuple[list[str], dict[str, str]]:
+    """Return the command and the environment of a process that runs ``FILE:CLASS``."""
+    python, needed = own_interpreter()
+    # -P: a file named like a module in the user's directory is not ours to import.
+    command = [python, "-P", "-X", "utf8", "-m", "raftviz.machine", machine]
+    return command, {**os.environ, **needed}
+
+
+def obstacle_to(machine: Trusted[str]) -> str | None:
+    """Create the state machine in another process. Return why that fails, or None."""
+    command, environment = _invocation(machine.value)
+    trial = subprocess.run(
+        command, env=environment, stdin=subprocess.DEVNULL, capture_output=True, check=False
+    )
+    if trial.returncode == 0:
+        return None
+    *_, last_line = trial.stderr.rstrip().split(b"\n")
+    return printable(last_line) or f"its import ended the process with status {trial.returncode}"
 
 
 class MachineProcess(ServerProcess):
@@ -29,10 +52,8 @@ class MachineProcess(ServerProcess):
     async def _launch(
         self, launcher: Launcher, arguments: Sequence[str], program: Sequence[str]
     ) -> LaunchedProcess:
-        python, needed = own_interpreter()
-        environment = {**os.environ, **needed, "PYTHONHASHSEED": str(self.hash_seed)}
-        # -P: a file named like a module in the user's directory is not ours to import.
-        command = [python, "-P", "-X", "utf8", "-m", "raftviz.machine", self.machine]
+        command, environment = _invocation(self.machine)
+        environment["PYTHONHASHSEED"] = str(self.hash_seed)
         return await launcher.spawn(arguments, command, environment)
 
 

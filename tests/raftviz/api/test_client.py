@@ -172,6 +172,7 @@ OTHERWISE = {
     "snapshot_entries": 20,
     "broken": ("vote-twice",),
     "programs": Trusted((Program(3, "./server"),)),
+    "machine": Trusted("seats.py:Seats"),
 }
 
 

@@ -36,7 +36,7 @@ IN_BEGIN = [setting.name for setting in SETTINGS if setting.keyword]
 
 
 def test_the_table_has_every_option_without_an_effect():
-    effects = {"directory", "record", "programs", "real_time", "maelstrom", "auto_rate"}
+    effects = {"directory", "record", "programs", "machine", "real_time", "maelstrom", "auto_rate"}
     effects.add("program_flags")  # it only repeats how the programs were named
     names = {setting.name for setting in SETTINGS}
     assert names == {field.name for field in fields(LabOptions)} - effects == set(UNUSUAL)

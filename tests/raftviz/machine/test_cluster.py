@@ -150,7 +150,6 @@ async def test_undo_says_that_a_machine_that_reads_the_clock_does_not_repeat(sta
         ("Endless", f'not returned in 3 s at {line_of("apply is endless")}, on "a"'),
         ("Raises", f'(char 0) at {line_of("apply raises")}, on "a"'),
         ("EndsProcess", "S1 exited unexpectedly"),
-        ("Incomplete", "S1 did not start: Incomplete is not a state machine"),
     ],
 )
 def test_a_failure_of_the_machine_fails_a_script_with_its_line(name, expected):
@@ -164,6 +163,7 @@ def test_a_failure_of_the_machine_fails_a_script_with_its_line(name, expected):
     ("arguments", "message"),
     [
         (["run", "-", "--machine", "absent.py:Seats"], "'absent.py' does not exist"),
+        (["run", "-", "--machine", f"{MACHINES}:Incomplete"], "Incomplete is not a state machine"),
         (["run", "-", "--machine", str(ANY_SEAT)], "expected FILE:CLASS"),
         (["run", "-", "--machine", SEATS, "--in-process"], "cannot be combined with --in-process"),
         (["run", "-", "--machine", SEATS, "--program", "1=x"], "not with another program"),

@@ -131,6 +131,11 @@ def test_a_mapping_is_shown_item_by_item():
     assert shown(Replicas(Counts).play("propose a; propose b")) == ["a=1", "b=2", "total=2"]
 
 
+def test_an_attribute_that_the_snapshot_forgets_is_shown():
+    replicas = Replicas(machines.ForgottenCounter).play("propose a; propose b")
+    assert shown(replicas) == ["tickets=2", "words=[]"]
+
+
 def test_objects_are_shown_without_their_addresses():
     replicas = Replicas(machines.Objects).play("propose tea")
     assert shown(replicas) == ["prices={Price(tea, 0.25)}", "words=[tea]"]

@@ -49,9 +49,9 @@ def load(tmp_path, monkeypatch):
     monkeypatch.setattr(sys, "dont_write_bytecode", sys.dont_write_bytecode)
     before = set(sys.modules)
 
-    def load(source, name, file="mine.py"):
+    def load(source, name, file="mine.py", guard=None):
         (tmp_path / file).write_text(source)
-        return load_class(f"{tmp_path / file}:{name}", Guard())
+        return load_class(f"{tmp_path / file}:{name}", guard or Guard())
 
     yield load
     for name in {"mine", "json_machine", "beside_mine"} - before:
@@ -82,3 +82,11 @@ def test_a_file_imports_its_neighbours_and_replaces_no_module(load, tmp_path):
     json_module = sys.modules["json"]
     assert load("from beside_mine import Words", "Words", file="json.py")().snapshot() == b"[]"
     assert sys.modules["json"] is json_module
+
+
+def test_a_failure_says_that_the_file_has_been_edited_since(load, tmp_path):
+    guard = Guard()
+    machine = GuardedMachine(load(MACHINES.read_text(), "Raises", guard=guard), guard)
+    (tmp_path / "mine.py").write_text("# corrected")
+    with pytest.raises(MachineError, match="not been restarted since the file was edited"):
+        machine.apply(1, b"a")

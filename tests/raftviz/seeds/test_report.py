@@ -7,14 +7,14 @@ import pytest
 from raftviz.api.options import LabOptions
 from raftviz.api.trust import Trusted
 from raftviz.lesson import library
-from raftviz.model.checkers.properties import Property
+from raftviz.model.checkers.properties import PROPERTIES
 from raftviz.model.events import Program
 from raftviz.script.runner import SERVER_EXITED, Failure
 from raftviz.seeds.report import LESSONS, OTHER_LESSON, lesson_for, opening_command, save
 
 
 def test_every_property_has_a_lesson_that_exists():
-    assert set(LESSONS) == {member for kind in Property.__subclasses__() for member in kind}
+    assert set(LESSONS) == set(PROPERTIES.values())
     assert {*LESSONS.values(), OTHER_LESSON} <= set(library.names())
 
 

@@ -174,7 +174,8 @@ NOT_IN_REAL_TIME = "rate freeze thaw step advance run fork undo lesson logs"
 def test_the_screen_offers_the_commands_that_the_lab_supports(maelstrom, real_time, refused):
     supports = capabilities(maelstrom=maelstrom, real_time=real_time)
     offered = available({"": TABLE}, supports)[""]
-    assert {spec.name for spec in TABLE} - {spec.name for spec in offered} == set(refused.split())
+    not_offered = {spec.name for spec in TABLE} - {spec.name for spec in offered}
+    assert not_offered == {*refused.split(), "propose", "query"}
     assert [spec.name for spec in offered if refusal(parse(spec.example), supports)] == []
 
 

@@ -19,7 +19,7 @@ from raftviz.model.events import (
     Outcome,
 )
 
-PUT, GET, DELETE, CAS = OperationKind
+PUT, GET, DELETE, CAS, *_ = OperationKind
 OK, FAILED, UNKNOWN = Outcome
 _numbers = count(1)
 
