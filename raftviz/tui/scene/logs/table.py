@@ -67,6 +67,8 @@ _SHORTEST_COMMAND = len("x=1")
 """The least width of a command inside an entry."""
 _SHORT_COMMAND = len("x=blue")
 """The least width of a command above or below an entry."""
+_NARROW_COMMAND = len("no-op")
+"""The same if that brings the whole logs into view, as a question about them needs on a phone."""
 _USUAL_COMMAND = len("colour=yellow")
 """The most width of a command for which older columns leave the view."""
 _ROOMY_STEP = 11
@@ -343,7 +345,18 @@ def _commands(
         return Commands.INSIDE, _steps(logs, widths, room, around, _SHORTEST_COMMAND)
     lines = 1 if has_conflict else rows.command_lines
     wrapped = widths._replace(usual=ceil(widths.usual / lines))
-    return Commands.ABOVE, _steps(logs, wrapped, room, GAP, _SHORT_COMMAND)
+    shortest = _SHORT_COMMAND
+    if is_main and _fits_only_if_narrow(logs, widths, room):
+        shortest = _NARROW_COMMAND
+    return Commands.ABOVE, _steps(logs, wrapped, room, GAP, shortest)
+
+
+def _fits_only_if_narrow(logs: Logs, widths: _CommandWidths, room: int) -> bool:
+    """Return whether narrower columns show the whole logs beside commitIndex, and cut nothing."""
+    room -= _width_of(_SHORT_NUMBER_TITLES[:1])
+    usual_count = capacity(room, _SHORT_COMMAND + GAP)
+    narrow_count = capacity(room, _NARROW_COMMAND + GAP)
+    return widths.longest <= _NARROW_COMMAND and usual_count < len(logs.everything) <= narrow_count
 
 
 def _steps(logs: Logs, widths: _CommandWidths, room: int, around: int, shortest: int) -> Steps:

@@ -1,6 +1,7 @@
 """Homework, played by keys on a real lab."""
 
 import asyncio
+import re
 
 import pytest
 
@@ -9,7 +10,7 @@ from raftviz.lesson import LessonRun
 from raftviz.lesson.homework import SavedAnswers, read_hand_in
 from raftviz.tui.teaching.guides.proofs import ProofPlayback
 from tests.gallery.student import student_of
-from tests.raftviz.tui.harness import WIDE
+from tests.raftviz.tui.harness import WIDE, text_of
 
 WEEK = Assignment("week3", 3, 1)
 
@@ -92,3 +93,9 @@ async def test_a_question_waits_for_its_scene(answers, monkeypatch):
         await student.until(lambda: asked in student.panel.sheet.text)
         await student.press("a", "a")
     assert answers == {1: 0}
+
+
+async def test_the_longest_logs_of_a_question_are_whole_at_a_phones_width(tmp_path):
+    answers = SavedAnswers(HandIn(Assignment("week3", 12, 1), "s39"), tmp_path)
+    async with student_of(answers.quiz(), (53, 40)) as student:
+        assert re.search(r"index +1 +2 +3 +4 +5 +commit", text_of(student.pilot))
