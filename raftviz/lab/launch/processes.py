@@ -6,7 +6,6 @@ import shutil
 
 from raftviz.api.options import LabOptions
 from raftviz.lab.backends.launcher import Launcher
-from raftviz.lab.backends.own_machine import MachineBackend
 from raftviz.lab.backends.process_backend import ProcessBackend
 from raftviz.lab.backends.real_time import scheduler_for
 from raftviz.lab.backends.run_directory import RunDirectory
@@ -35,6 +34,8 @@ class ProcessEnvironments:
 
             kind = MaelstromBackend
         elif options.machine is not None:
+            from raftviz.lab.backends.own_machine import MachineBackend
+
             kind = MachineBackend
         backend = kind(options, directory, scheduler, self._launcher)
 
