@@ -20,6 +20,9 @@ from tests.raftviz.tui.harness import promise, show
 
 WAIT_SECONDS = 12.0
 """The simulated seconds that the student waits for an answer or a goal."""
+STRIDE = "4ms"
+"""The simulated time between two looks at the cluster. The lesson freezes time only after a look,
+so with a whole network delay, the picture could be one message past the goal."""
 SCRIPT_ONLY = ("wait", "expect", "until")
 """The commands of a solution that stand for watching. The command line refuses them."""
 
@@ -113,7 +116,7 @@ class Student:
         end = view.time + WAIT_SECONDS
         await self._fold()
         while not is_over() and view.clock.rate and view.time < end:
-            await self._lab.command("wait 10ms\n")
+            await self._lab.command(f"wait {STRIDE}\n")
             await self._fold()
         await self.pilot.pause()
         await self._fold()

@@ -23,7 +23,12 @@ NAMES = {
     "/": "slash",
     ">": "greater_than_sign",
 }
-LAB = [spec.example for spec in language.TABLE if spec.scope is Scope.LAB]
+NEED_A_MACHINE = ("propose", "query")
+LAB = [
+    spec.example
+    for spec in language.TABLE
+    if spec.scope is Scope.LAB and spec.name not in NEED_A_MACHINE
+]
 SCRIPT = [spec.example for spec in language.TABLE if spec.scope is Scope.SCRIPT]
 
 
