@@ -359,6 +359,7 @@ class Panels:
         """Open or close the panel that explains a server's decisions."""
         self.why.follow()
         self._toggle(WHY)
+        self._keys.repaint()  # the label of y depends on it
 
     def toggle_diagram(self) -> None:
         """Switch between the message diagram and the cluster.

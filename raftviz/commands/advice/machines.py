@@ -49,13 +49,24 @@ def fitted(advice: str, supports: Capabilities) -> str:
 
 def fitted_error(error: CommandError, supports: Capabilities) -> CommandError:
     """Return the error with advice that suits the lab's state machine."""
-    return CommandError(
-        error.text, error.column, error.expected, lambda: fitted(error.nearest, supports)
-    )
+    name, _, _ = error.text.lstrip().partition(" ")
+    column, expected = error.column, error.expected
+    if needs_other_machine(name, supports):  # so its arguments do not matter
+        column, expected = _column_of_verb(error.text), _expected_verbs(supports)
+    return CommandError(error.text, column, expected, lambda: fitted(error.nearest, supports))
 
 
 def lack_of_machine(text: str, supports: Capabilities) -> CommandError:
     """Return the error for a valid ``propose`` or ``query`` in a lab with the key-value store."""
-    column = len(text) - len(text.lstrip()) + 1
-    expected = "put or get (propose and query need --machine)"
-    return CommandError(text, column, expected, fitted(text, supports))
+    column = _column_of_verb(text)
+    return CommandError(text, column, _expected_verbs(supports), fitted(text, supports))
+
+
+def _column_of_verb(text: str) -> int:
+    return len(text) - len(text.lstrip()) + 1
+
+
+def _expected_verbs(supports: Capabilities) -> str:
+    if supports.key_value:
+        return "put or get (propose and query need --machine)"
+    return "propose or query (your state machine has no keys)"

@@ -10,6 +10,7 @@ from textual.geometry import Region
 
 from raftviz.model.events import LabStarted
 from raftviz.model.explain.news.own_machine import problem_of_machine
+from raftviz.tui.draw import layout
 from raftviz.tui.draw.canvas import Canvas, width_of
 from raftviz.tui.state.keys import Button, offered, request_label
 from raftviz.tui.state.screen import ScreenState
@@ -202,7 +203,7 @@ class KeysLine(Panel):
         if state.stall is not None and state.past is None and not state.origins:
             taken.add("why")
             yield Button("why", "y", "why stalled")
-        elif state.stall is None and problem_of_machine(state.view) is not None:
+        elif self._offers_details():
             taken.add("why")
             yield Button("why", "y", "details")
         keycaps = self._keycaps()
@@ -211,6 +212,12 @@ class KeysLine(Panel):
                 taken.add(name)
                 shown = request_label(name, state.view.settings) or label
                 yield Button(name, keycaps[name].replace("Ctrl-", "^"), shown)
+
+    def _offers_details(self) -> bool:
+        """Return whether ``y`` shows a problem of the user's state machine."""
+        if self.state.stall is not None or problem_of_machine(self.state.view) is None:
+            return False
+        return not self.screen.get_widget_by_id(layout.WHY).display
 
     def _keycaps(self) -> dict[str, str]:
         """Return what is written on each key that has an effect now, by the key's name."""

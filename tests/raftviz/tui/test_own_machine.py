@@ -91,6 +91,8 @@ async def test_y_shows_the_whole_verdict_and_then_the_decisions():
         assert VERDICT.text in pilot.app.screen.spoken_text
         await pilot.press("y")
         assert pilot.app.panels.why.display
+        await show(pilot)
+        assert "y details" not in text_of(pilot)
 
 
 async def test_an_exception_stays_in_the_caption_while_its_server_is_down():
@@ -164,6 +166,13 @@ async def test_text_commands_lead_to_the_store_without_a_machine(line, advice):
         assert f"nearest: {advice} " in text_of(pilot)
         await pilot.press("tab")
         assert pilot.app.panels.line.value == advice
+
+
+@pytest.mark.parametrize("line", ["cas x", "delete", "put A7 Ann Smith"])
+async def test_a_malformed_key_value_command_is_not_asked_for_its_arguments(line):
+    async with explorer(own_machine(), WIDE) as pilot:
+        await submit(pilot, line)
+        assert "expected propose or query" in text_of(pilot)
 
 
 async def test_the_help_describes_only_the_labs_own_requests():
