@@ -567,6 +567,11 @@ class FactKind(enum.IntEnum):
     """An attribute of the running instance. It may be a cache, so it may rightly differ."""
 
 
+AS_CREATED = 0
+"""The checksum of an attribute that ``restore`` leaves as the constructor made it. Such a value may
+belong to its process, as a start time does."""
+
+
 @value
 class MachineFact:
     """One thing in which two servers' state machines can be compared, by its ``checksum``."""

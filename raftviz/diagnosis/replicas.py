@@ -10,7 +10,13 @@ from raft.printable import printable
 from raft.wire.frames import FactKind, MachineReport, MachineStep
 from raftviz.diagnosis.verdicts import verdict_on
 from raftviz.model.checkers.properties import MachineProperty
-from raftviz.model.checkers.replicas import Onset, ReplicaChecker, ReplicaDifference, Reported
+from raftviz.model.checkers.replicas import (
+    Doubt,
+    Onset,
+    ReplicaChecker,
+    ReplicaDifference,
+    Reported,
+)
 from raftviz.model.events import Event, Topic, Verdict
 from raftviz.model.key_value import command_text
 from raftviz.model.view import ClusterView
@@ -22,6 +28,12 @@ LEAD = 10
 """How many equal characters precede the difference between two long values."""
 MAX_ONSETS = 3
 
+_REASONS = {
+    Doubt.DIFFERED_AT_START: "it differed at the start",
+    Doubt.CHANGED_BY_QUERY: "a query changed it",
+    Doubt.NOT_RESTORED: "restore does not set it",
+}
+
 
 def replica_verdicts(checker: ReplicaChecker, event: Event, view: ClusterView) -> list[Verdict]:
     """Pass a ``MachineReport`` to the checker, and return the verdicts on it."""
@@ -32,8 +44,9 @@ def replica_verdicts(checker: ReplicaChecker, event: Event, view: ClusterView) -
         return [_verdict(difference, view)]
     if report.not_compared:
         return [_undecided(report.not_compared)]
-    if checker.excused:
-        return [_undecided(f"self.{checker.excused} is not compared, because a query changed it")]
+    if checker.excused is not None:
+        name, doubt = checker.excused
+        return [_undecided(f"self.{name} is not compared, because {_REASONS[doubt]}")]
     return []
 
 

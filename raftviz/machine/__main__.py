@@ -10,6 +10,7 @@ import os
 import random
 import sys
 from collections.abc import Sequence
+from typing import NoReturn
 
 from raft.cli import serve_options
 from raft.system.children import reserve_standard_streams, set_process_name
@@ -18,9 +19,14 @@ from raftviz.machine.inspector import MachineInspector
 from raftviz.machine.loading import load_class
 
 
+def _refuse_debugger(*_: object, **__: object) -> NoReturn:
+    raise RuntimeError("a server has no terminal for a debugger")
+
+
 def _inspector_of(machine: str, guard: Guard) -> MachineInspector:
     """Create the state machine, or end the process."""
     reserve_standard_streams()
+    sys.breakpointhook = _refuse_debugger
     guard.enforce_limits()
     try:
         return MachineInspector(load_class(machine, guard), guard)

@@ -26,7 +26,7 @@ _SCALARS = (
 _STATELESS_MODULES = frozenset({"_thread", "threading", "logging", "weakref", "asyncio"})
 """The modules whose objects, such as locks and loggers, hold no replicated state."""
 _PICKLE_PROTOCOL = 4
-_BUCKETS = range(1024)
+_BUCKETS = range(2**16)
 """The keys that may number the buckets of a hash table. A larger one is taken for an id."""
 
 
@@ -101,7 +101,7 @@ class Attributes:
         """The attributes that hold an object whose state cannot be read, each with its type."""
         self.contents: dict[str, Content] = {}
         self.stateless: list[object] = []
-        """The locks, loggers and the like among the values."""
+        """The locks, loggers and the like among the values, which a copy may share."""
         self._values_left = MAX_VALUES
         self._ancestors = {id(owner)}
         for name, value in sorted(_variables(object.__getstate__(owner)).items()):
@@ -146,7 +146,8 @@ class Attributes:
         """Read what ``pickle`` would store of an object, which leaves out what its class does."""
         name = type(value).__name__
         if _is_stateless(value):
-            self.stateless.append(value)
+            if not inspect.ismethod(value):  # a copy of its instance needs its own
+                self.stateless.append(value)
             return Content(f"<{name}>")
         try:
             reduced = value.__reduce_ex__(_PICKLE_PROTOCOL)

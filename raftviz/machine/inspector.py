@@ -20,7 +20,14 @@ from typing import NamedTuple
 from raft.core.messages import Index
 from raft.machine.base import StateMachine
 from raft.printable import printable
-from raft.wire.frames import FactKind, MachineFact, MachinePair, MachineReport, MachineStep
+from raft.wire.frames import (
+    AS_CREATED,
+    FactKind,
+    MachineFact,
+    MachinePair,
+    MachineReport,
+    MachineStep,
+)
 from raftviz.machine import latest_queries
 from raftviz.machine.contents import (
     MAX_VALUES,
@@ -37,9 +44,6 @@ MAX_FACT_TEXT = 1000
 MAX_PAIRS = 50
 MAX_PAIR_TEXT = 100
 EXTRA_INSTANCE = "an extra instance that raftviz created to compare the state"
-AS_CREATED = 0
-"""The checksum of an attribute that ``restore`` leaves as the constructor made it. Such a value may
-belong to its process, as a start time does."""
 
 
 @dataclass(slots=True)
@@ -209,14 +213,10 @@ class MachineInspector:
     # --- Queries -----------------------------------------------------------------------------
 
     def _query_facts(self, state: _State) -> Iterator[MachineFact]:
-        """Yield the answers to the watched queries. An exception's type counts as an answer."""
+        """Yield the answers to the watched queries."""
         for query in self._queries:
             with self._guard.timing(f"{self._kind.__name__}.query"):
-                machine = self._copy(state)
-                try:
-                    answer = bytes(machine.query(query))
-                except BaseException as error:
-                    answer = f"raises {type(error).__name__}".encode()
+                answer = _answer_of(self._copy(state), query)
             yield _answer_fact(FactKind.QUERY, query, answer)
 
     def _copy(self, state: _State) -> StateMachine:
@@ -228,6 +228,15 @@ class MachineInspector:
             return copy.deepcopy(self.machine.instance, {id(value): value for value in shared})
         except Exception:
             return self.machine.instance
+
+
+def _answer_of(machine: StateMachine, query: bytes) -> bytes:
+    """Return the answer to a query. An exception's type counts as an answer."""
+    try:
+        answer = machine.query(query)
+    except BaseException as error:
+        return f"raises {type(error).__name__}".encode()
+    return answer if isinstance(answer, bytes) else b"raises TypeError"
 
 
 def _constants_of(kind: type) -> Iterator[object]:

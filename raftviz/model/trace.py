@@ -15,7 +15,7 @@ from typing import NamedTuple
 
 from raft.core import events as core
 from raft.core.messages import Entry
-from raft.wire.frames import FactKind, MachineReport, ServerState
+from raft.wire.frames import AS_CREATED, FactKind, MachineReport, ServerState
 from raftviz.model.events import Event, Payload
 
 RESOLUTION = 1e-6
@@ -88,7 +88,8 @@ def _format(what: Payload) -> str:
 def _machine_checksum(report: MachineReport) -> int:
     """Return a checksum of all that a correct state machine repeats in a replay."""
     compared = (fact for fact in report.facts if fact.kind is not FactKind.LIVE)
-    repeated = [fact.checksum for fact in compared if fact.follows_log]
+    following = (fact.checksum for fact in compared if fact.follows_log)
+    repeated = [checksum for checksum in following if checksum != AS_CREATED]
     return zlib.crc32(b" ".join(b"%d" % checksum for checksum in repeated))
 
 

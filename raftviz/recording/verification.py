@@ -46,7 +46,8 @@ class RecordedTrace:
             return f"{self.explain(divergence)}; or the state machine does not repeat its run"
         return (
             f"the state machine did not repeat its run at {clock_text(divergence.time)}: does it "
-            "read the clock, or was it edited? Only a fork before that moment is possible"
+            "read the clock, or was it edited? Only a fork before that moment is possible, "
+            "or a new cluster with begin"
         )
 
 

@@ -8,6 +8,7 @@ from __future__ import annotations
 
 import os
 import subprocess
+import tempfile
 from collections.abc import Sequence
 
 from raft.core.messages import ServerId
@@ -33,13 +34,15 @@ def _invocation(machine: str) -> tuple[list[str], dict[str, str]]:
 def obstacle_to(machine: Trusted[str]) -> str | None:
     """Create the state machine in another process. Return why that fails, or None."""
     command, environment = _invocation(machine.value)
-    trial = subprocess.run(
-        command, env=environment, stdin=subprocess.DEVNULL, capture_output=True, check=False
-    )
-    if trial.returncode == 0:
-        return None
-    *_, last_line = trial.stderr.rstrip().split(b"\n")
-    return printable(last_line) or f"its import ended the process with status {trial.returncode}"
+    # A pipe would stay open for as long as any process that the user's code has started.
+    with tempfile.TemporaryFile() as errors:
+        null = subprocess.DEVNULL
+        status = subprocess.call(command, env=environment, stdin=null, stdout=null, stderr=errors)
+        if status == 0:
+            return None
+        errors.seek(0)
+        *_, last_line = errors.read().rstrip().split(b"\n")
+    return printable(last_line) or f"its import ended the process with status {status}"
 
 
 class MachineProcess(ServerProcess):

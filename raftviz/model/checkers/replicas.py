@@ -5,6 +5,7 @@ too, unless there is a doubt:
 
 - The snapshots are equal, so only ``restore`` has made the difference, perhaps in an index.
 - No command has changed it, so it may be the name of a server or the time of a restore.
+- It differed at the start, so it may hold such a name beside the replicated values.
 - A query has changed it, as it would change a cache or compress the paths of a tree.
 
 An attribute of the running instance never counts. It only shows when two servers began to differ.
@@ -12,10 +13,11 @@ An attribute of the running instance never counts. It only shows when two server
 
 from __future__ import annotations
 
+from enum import Enum, auto
 from typing import NamedTuple
 
 from raft.core.messages import Index, ServerId
-from raft.wire.frames import FactKind, MachineFact, MachineReport, MachineStep
+from raft.wire.frames import AS_CREATED, FactKind, MachineFact, MachineReport, MachineStep
 
 KEPT_INDEXES = 500
 """For how many of the latest indexes the reports are kept."""
@@ -64,16 +66,24 @@ class ReplicaDifference(NamedTuple):
     """Whether one of the two servers has restored a snapshot since it started."""
 
 
+class Doubt(Enum):
+    """Why two correct servers may differ in an attribute that commands change."""
+
+    DIFFERED_AT_START = auto()
+    CHANGED_BY_QUERY = auto()
+    NOT_RESTORED = auto()
+
+
 class ReplicaChecker:
     """Finds the first difference between two servers that have applied the same entries."""
 
     def __init__(self) -> None:
         self._reports: dict[Index, dict[ServerId, list[Reported]]] = {}
         """For each index and server, the step that led there, and then the queries."""
-        self._queried: set[str] = set()
-        """The stored attributes that a query has changed."""
-        self.excused = ""
-        """The latest of those attributes in which two servers have differed; empty if none."""
+        self._doubts: dict[str, Doubt] = {}
+        """The stored attributes that may rightly differ."""
+        self.excused: tuple[str, Doubt] | None = None
+        """The latest attribute in which two servers have differed, but perhaps rightly."""
         self._restored: set[ServerId] = set()
 
     def add(self, new: Reported) -> ReplicaDifference | None:
@@ -89,7 +99,8 @@ class ReplicaChecker:
         at_index = self._reports.setdefault(report.index, {})
         if report.step is MachineStep.QUERY and new.server in at_index:
             own = at_index[new.server]
-            self._queried.update(_differing(own[-1], new, FactKind.STORED))
+            for name in _differing(own[-1], new, FactKind.STORED):
+                self._doubts[name] = Doubt.CHANGED_BY_QUERY
             own.append(new)
             del own[1:-KEPT_QUERIES]
             return
@@ -104,15 +115,21 @@ class ReplicaChecker:
     def _compare(self, others: list[Reported], new: Reported) -> ReplicaDifference | None:
         """Compare a report with another server's reports of the same index."""
         step, latest = others[0], others[-1]
+        if new.report.step is MachineStep.START:
+            for name in _differing(step, new, FactKind.LIVE):
+                self._doubts[name] = Doubt.DIFFERED_AT_START
+        elif new.report.step is MachineStep.RESTORE:
+            for name in _forgotten(step, new):
+                self.excused = name, Doubt.NOT_RESTORED
         if new.differs_from(step, FactKind.ANSWER, ""):
             return self._difference(FactKind.ANSWER, "", step, new)
         if step.report.snapshot_checksum != new.report.snapshot_checksum:
             for name in _differing(step, new, FactKind.STORED):
                 if not (step.follows_log(name) or new.follows_log(name)):
                     continue
-                if name not in self._queried:
+                if name not in self._doubts:
                     return self._difference(FactKind.STORED, name, step, new)
-                self.excused = name
+                self.excused = name, self._doubts[name]
         for query in _differing(latest, new, FactKind.QUERY):
             return self._difference(FactKind.QUERY, query, latest, new)
         return None
@@ -170,6 +187,17 @@ def _differing(one: Reported, other: Reported, kind: FactKind) -> list[str]:
     """Return the names of the facts of one kind on which two reports disagree."""
     names = (fact.name for fact in one.report.facts if fact.kind is kind)
     return [name for name in names if one.differs_from(other, kind, name)]
+
+
+def _forgotten(running: Reported, restored: Reported) -> list[str]:
+    """Return the public attributes that commands have changed, but a restore has not set."""
+    unset = (
+        fact.name
+        for fact in running.report.facts
+        if fact.kind is FactKind.STORED and fact.follows_log and fact.checksum == AS_CREATED
+    )
+    public = (name for name in unset if not name.startswith("_"))
+    return [name for name in public if running.differs_from(restored, FactKind.LIVE, name)]
 
 
 def _step_that_changed(name: str, first: list[Reported], second: list[Reported]) -> Reported:

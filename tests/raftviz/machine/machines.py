@@ -52,15 +52,27 @@ class LocalAttributes(Words):
     def __init__(self):
         super().__init__()
         self.node, self.pid, self.lock = uuid.uuid4(), os.getpid(), threading.Lock()
-        self.busy_seconds = 0
+        self._busy_seconds = 0
 
     def apply(self, index, command):
-        self.busy_seconds += next(unique)
+        self._busy_seconds += next(unique)
         return super().apply(index, command)
 
     def restore(self, snapshot):
         super().restore(snapshot)
         self.restored_at = next(unique)
+
+
+class CountsSlowCalls(Words):
+    is_slow = False
+
+    def __init__(self):
+        super().__init__()
+        self._slow_calls = 0
+
+    def apply(self, index, command):
+        self._slow_calls += self.is_slow
+        return super().apply(index, command)
 
 
 class PickledCache(Pickled):
@@ -90,6 +102,12 @@ class HashTable(Pickled):
 
     def query(self, query):
         return b"%d" % sum(bucket.count(query) for bucket in self.buckets.values())
+
+
+class LargeHashTable(HashTable):
+    def apply(self, index, command):
+        self.buckets.setdefault(4000 + next(unique) % 96, []).append(command)
+        return b"OK"
 
 
 class ShuffledSnapshot(Words):
@@ -140,6 +158,16 @@ class CountsQueries(Pickled):
     def apply(self, index, command):
         super().apply(index, command)
         return b""
+
+
+class NameBesideCount(Pickled):
+    def __init__(self):
+        super().__init__()
+        self.statistics = {"name": uuid.uuid4().hex, "applied": 0}
+
+    def apply(self, index, command):
+        self.statistics["applied"] += 1
+        return super().apply(index, command)
 
 
 class Database(Words):
@@ -262,6 +290,15 @@ class ConsumingQuery(Words):
         return self.words.pop().encode() if self.words else b"none"
 
 
+class ConsumingHandler(ConsumingQuery):
+    def __init__(self):
+        super().__init__()
+        self.handlers = {b"next": super().query}
+
+    def query(self, query):
+        return self.handlers[query](query)
+
+
 class ShuffledQueue(Words):
     def __init__(self):
         super().__init__()
@@ -322,6 +359,17 @@ class EndsProcess(Words):
 class ReturnsText(Words):
     def apply(self, index, command):  # apply returns text
         return "OK"
+
+
+class AnswersNumber(Words):
+    def query(self, query):
+        return next(unique)
+
+
+class Debugs(Words):
+    def apply(self, index, command):
+        breakpoint()  # apply debugs
+        return b""
 
 
 class BadSnapshot(Words):

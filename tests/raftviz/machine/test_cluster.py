@@ -1,5 +1,7 @@
 """``--machine`` on real server processes: commands, faults, undo, scripts and recordings."""
 
+import os
+import signal
 import subprocess
 import sys
 from pathlib import Path
@@ -8,6 +10,7 @@ import pytest
 
 from raft.wire.frames import MachineReport, MachineStep
 from raftviz.api.trust import Trusted
+from raftviz.lab.backends.own_machine import obstacle_to
 from raftviz.lab.launch.playback import RecordedLab
 from raftviz.model.events import CommandBegun
 from raftviz.model.key_value import command_text
@@ -149,6 +152,7 @@ async def test_undo_says_that_a_machine_that_reads_the_clock_does_not_repeat(sta
     [
         ("Endless", f'not returned in 3 s at {line_of("apply is endless")}, on "a"'),
         ("Raises", f'(char 0) at {line_of("apply raises")}, on "a"'),
+        ("Debugs", f"a server has no terminal for a debugger at {line_of('apply debugs')}"),
         ("EndsProcess", "S1 exited unexpectedly"),
     ],
 )
@@ -157,6 +161,19 @@ def test_a_failure_of_the_machine_fails_a_script_with_its_line(name, expected):
     assert result.returncode == 1
     assert expected in result.stdout + result.stderr
     assert "Traceback" not in result.stdout + result.stderr
+
+
+def test_the_check_of_a_machine_does_not_wait_for_a_process_that_it_starts(tmp_path):
+    pid_file = tmp_path / "pid"
+    child = [sys.executable, "-c", "import threading; threading.Event().wait()"]
+    (tmp_path / "parent.py").write_text(
+        "import pathlib, subprocess\n"
+        f"pathlib.Path({str(pid_file)!r}).write_text(str(subprocess.Popen({child!r}).pid))\n"
+    )
+    try:
+        assert "has no class Absent" in obstacle_to(Trusted(f"{tmp_path / 'parent.py'}:Absent"))
+    finally:
+        os.kill(int(pid_file.read_text()), signal.SIGTERM)
 
 
 @pytest.mark.parametrize(

@@ -14,7 +14,7 @@ USUAL = "the order of a set, random numbers, "
 
 CORRECT = (
     *("Words", "LocalAttributes", "PickledCache", "PickledName", "HashTable"),
-    *("ShuffledSnapshot", "Objects", "NotesTheSnapshot", "Sentinel"),
+    *("ShuffledSnapshot", "Objects", "NotesTheSnapshot", "Sentinel", "LargeHashTable"),
 )
 
 
@@ -56,6 +56,7 @@ def test_a_correct_machine_gets_no_verdict(name):
                 'differed in self.words since S1 answered the query "next".',
             ],
         ),
+        ("ConsumingHandler", "propose a; propose b; query next", ['is "a" on S1, but "b" on S2.']),
         (
             "ShuffledQueue",
             "propose a; propose b; propose c; propose serve",
@@ -64,20 +65,43 @@ def test_a_correct_machine_gets_no_verdict(name):
     ],
 )
 def test_a_verdict_names_the_step_the_servers_and_what_differs(name, steps, phrases):
-    (verdict,) = Replicas(getattr(machines, name)).play(steps).verdicts
-    assert (verdict.promise, verdict.section, verdict.violated) == ("Determinism", "§2", True)
+    verdicts = Replicas(getattr(machines, name)).play(steps).verdicts
+    (verdict,) = (verdict for verdict in verdicts if verdict.violated)
+    assert (verdict.promise, verdict.section) == ("Determinism", "§2")
     assert set(verdict.about.servers) == {1, 2}
     for phrase in (*phrases, "The logs are equal.", USUAL):
         assert phrase in verdict.text
 
 
+def trace_of(kind):
+    replicas = Replicas(kind).play(WORKLOAD)
+    return [change_of(Event(0, 0.0, 0.0, *latest)) for latest in replicas.latest.items()]
+
+
 @pytest.mark.parametrize("name", ["LocalAttributes", "PickledName", "NotesTheSnapshot"])
 def test_a_correct_machine_repeats_its_trace(name):
-    def trace():
-        replicas = Replicas(getattr(machines, name)).play(WORKLOAD)
-        return [change_of(Event(0, 0.0, 0.0, *latest)) for latest in replicas.latest.items()]
+    kind = getattr(machines, name)
+    assert trace_of(kind) == trace_of(kind)
 
-    assert trace() == trace()
+
+def test_an_attribute_outside_the_snapshot_does_not_change_the_trace(monkeypatch):
+    fast = trace_of(machines.CountsSlowCalls)
+    monkeypatch.setattr(machines.CountsSlowCalls, "is_slow", True)
+    assert trace_of(machines.CountsSlowCalls) == fast
+
+
+def test_a_public_attribute_that_a_restore_loses_is_undecided_until_an_answer_differs():
+    (verdict,) = Replicas(machines.ForgottenCounter).play("propose a; restart").verdicts
+    assert not verdict.violated
+    assert "self.tickets is not compared, because restore does not set it" in verdict.text
+
+
+def test_an_answer_of_the_wrong_type_counts_as_an_exception():
+    replicas = Replicas(machines.AnswersNumber)
+    with pytest.raises(TypeError, match="query must return bytes"):
+        replicas.play("query a")
+    assert replicas.latest[2].facts[0].text == "raises TypeError"
+    assert replicas.verdicts == []
 
 
 def test_a_difference_in_order_alone_is_not_a_violation():
@@ -92,6 +116,7 @@ def test_a_difference_in_order_alone_is_not_a_violation():
         ("Database", "not compared, because self.db holds a Connection"),
         ("NewHandles", "self.handles differs after each restore"),
         ("CountsQueries", "self.words is not compared, because a query changed it"),
+        ("NameBesideCount", "self.statistics is not compared, because it differed at the start"),
         ("Closure", "no attribute"),
         ("Large", "its snapshot is over 64 KiB"),
         ("ManyValues", "it has over 20,000 values"),
