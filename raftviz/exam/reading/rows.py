@@ -6,12 +6,15 @@ import re
 from collections.abc import Iterator
 from dataclasses import dataclass, replace
 
+from raftviz.exam.logs import MAX_SERVERS
 from raftviz.exam.reading.cells import CellKind, LogCell, cells_in, has_tuples
 from raftviz.exam.reading.labels import RowLabel, label_of, later_labels, number_in
 from raftviz.exam.reading.lines import SourceLine, blanked, quoted
 
 ONE_CASE = "give one case at a time, with one log on each line"
 
+_MAX_ROWS_OF_LINE = MAX_SERVERS + 1
+"""The logs and a row of indexes. Each row scans the rest of its line, so the time is quadratic."""
 _BETWEEN_BRACKETS = re.compile(r"(?<=[\])])[\s,]*+(?=[\[(])")
 _BOXES = re.compile(r"(?:\s*+\[\s*+[0-9]++\s*+])++\s*")
 _ARROW = re.compile(
@@ -133,7 +136,7 @@ def _compared_logs(line: SourceLine) -> list[SourceLine]:
 def _rows_of_line(line: SourceLine) -> Iterator[TextRow]:
     """Yield the rows of a line: one, or several as in ``S1: 1, S2: 1``."""
     text = line.text
-    while True:
+    for _ in range(_MAX_ROWS_OF_LINE):
         label = label_of(text)
         start = label.end if label else 0
         following = _next_label(text, label)
@@ -154,6 +157,7 @@ def _rows_of_line(line: SourceLine) -> Iterator[TextRow]:
         text = text[end:]
         if not label_of(text):
             raise line.error(f"cannot read {quoted(text)}", "write a log as 'S1: 1 1 2'")
+    raise line.error(f"the line holds more than {MAX_SERVERS} logs", ONE_CASE)
 
 
 def _next_label(text: str, label: RowLabel | None) -> re.Match[str] | None:

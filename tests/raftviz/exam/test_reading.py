@@ -210,6 +210,7 @@ REFUSALS = [
     ("10 11 12\n3 3\n3", "line 1: '10 11 12' may be the indexes", "index 10 11 12\n3 3\n3"),
     ("", "expected 1 to 9 logs", "1"),
     ("|".join("1" * 10), "found 10", "1"),
+    ("S1: 1 " * 1000, "the line holds more than 9 logs", "1"),
     ("1" * (MAX_TEXT + 1), "more than 10000 characters", "1"),
     ("1 2 3 4\n1 1 2\n1", "line 1: '1 2 3 4' may be the indexes", "index 1 2 3 4\n1 1 2\n1"),
     ("Knoten,1,2,3\nS1,1\nS2,1", "line 1: '1 2 3' may be the indexes", "index,1,2,3\nS1,1\nS2,1"),
