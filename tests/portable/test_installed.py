@@ -23,6 +23,16 @@ wait 300s
 """
 """Its last line keeps the lab running while the test looks at the processes."""
 
+SALE = """\
+wait leader != 0
+propose Ann
+kill leader
+restart all
+wait leader != 0
+propose Bob
+wait 200ms
+"""
+
 
 def test_the_installed_copy_runs_with_the_expected_start_method(installed, start_method, tmp_path):
     program = (
@@ -102,3 +112,13 @@ def test_a_program_on_the_kit_passes_the_stage_that_it_implements(installed, tmp
     options = ["--maelstrom", "--program", f"all={program}"]
     printed = run(installed.raftviz, "check", "election", *options, cwd=kit)
     assert printed.split()[:2] == ["election", "passed"]
+
+
+def test_a_state_machine_is_restored_and_compared(installed, tmp_path):
+    shutil.copy(ROOT / "examples" / "any_seat.py", tmp_path)
+    (tmp_path / "sale.txt").write_text(SALE, "utf-8")
+    options = ["--servers", "3", "--seed", "1", "--snapshot-entries", "1"]
+    machine = ["--machine", "any_seat.py:LowestSeat"]
+    printed = run(installed.raftviz, "run", "sale.txt", *options, *machine, cwd=tmp_path)
+    assert "the answer is A2" in printed
+    assert printed.rstrip().endswith("✓ determinism")
