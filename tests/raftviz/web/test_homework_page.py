@@ -78,7 +78,7 @@ def test_each_kind_of_question_is_in_sight_and_a_double_tap_only_chooses(page, a
         if question.kind != "possible":
             for server, log in enumerate(question.logs, 1):
                 entries = "".join(f".*?t{term}" for term in log)
-                row = json.dumps(rf"^.?S{server}\D+\d+{entries}")
+                row = json.dumps(rf"^\W*S{server}\D+\d+{entries}")
                 page.until(f"{ROWS}.some((row) => RegExp({row}).test(row))")
             assert page.evaluate(in_sight("#screen canvas"))
         assert page.evaluate(in_sight(f"{WHOLE_SHEET}, #steps button"))
