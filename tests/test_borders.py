@@ -49,8 +49,8 @@ ONLY_HERE_CAPNP = {"raft.wire.schema"}
 
 OPTIONAL_FEATURES = {
     *("raftviz.exam", "raftviz.experiments", "raftviz.export", "raftviz.golab", "raftviz.kits"),
-    *("raftviz.lesson", "raftviz.manual", "raftviz.search", "raftviz.seeds", "raftviz.share"),
-    *("raftviz.slides", "raftviz.stages", "raftviz.web", "raftviz.cel"),
+    *("raftviz.lesson", "raftviz.manual", "raftviz.text_search", "raftviz.seeds", "raftviz.share"),
+    *("raftviz.slides", "raftviz.staged_check", "raftviz.web", "raftviz.cel"),
     *("raftviz.tui.manual", "raftviz.tui.recorder", "raftviz.tui.teaching"),
     *("PIL", "markdown_it", "pygments", "resvg_py", "websockets"),
 }

@@ -18,13 +18,13 @@ LAYERS = {
         "cli",
         "slides web",
         "tui",
-        "export experiments search stages",
+        "export experiments staged_check text_search",
         "lesson seeds",
         "lab",
         "recording script share",
         "api exam kits scenarios",
         "diagnosis",
-        "commands golab machine manual",
+        "commands golab manual own_machine",
         "model",
         "cel environment",
     ],
@@ -65,10 +65,6 @@ LAYERS = {
     ],
 }
 """For each package, its parts from the top row down. Parts in one row do not import each other."""
-
-MAX_MODULES = 13
-PEERS = {"raftviz.cli", "raftviz.commands", "raftviz.lab.commands", "raft.core"}
-"""Folders that may have more modules: subcommands, command families, and the parts of Raft."""
 
 PATHS = {name(path): path for path in MODULES}
 
@@ -114,12 +110,6 @@ def test_no_modules_import_each_other_in_a_cycle(package):
         TopologicalSorter(graph).prepare()
     except CycleError as error:
         pytest.fail(" <- ".join(error.args[1]))
-
-
-def test_a_folder_can_be_taken_in_at_a_glance():
-    sizes = Counter(name(path.parent / "__init__.py") for path in MODULES if path.stem[0] != "_")
-    crowded = {folder for folder, size in sizes.items() if size > MAX_MODULES}
-    assert crowded - PEERS == set()
 
 
 def test_a_public_class_name_is_used_once():

@@ -22,12 +22,12 @@ from raftviz.cli.time_limit import limited_to, time_limit_option
 from raftviz.cli.usage import POSITIVE, subcommand
 from raftviz.commands.settings import EXACT_HELP
 from raftviz.environment.exit_status import FAILED, INCOMPLETE, PASSED
-from raftviz.stages.course import STAGES
+from raftviz.staged_check.course import STAGES
 
 if TYPE_CHECKING:
     from raftviz.golab.findings import StudyFindings
     from raftviz.seeds.blocks.layout import ReportWriter
-    from raftviz.stages.run import StageResult
+    from raftviz.staged_check.run import StageResult
 
 
 @subcommand(
@@ -78,9 +78,9 @@ def check(
     none failed but one was skipped or the time limit was reached. At the limit, a stage counts only
     if all stages before it have ended.
     """
-    from raftviz.cli.search.output import NOT_DETERMINISTIC, report_writer
-    from raftviz.stages.report import json_report, stage_line
-    from raftviz.stages.run import check_stages
+    from raftviz.cli.seed_search.output import NOT_DETERMINISTIC, report_writer
+    from raftviz.staged_check.report import json_report, stage_line
+    from raftviz.staged_check.run import check_stages
 
     settings = on_command_line(context, given)
     for name in sorted(settings.keys() - given.keys() - {"measured", "program_flags"}):
@@ -121,7 +121,7 @@ def _explain(
     output: TextIO,
 ) -> None:
     """Print the failures to ``output``, and the warnings and unchecked stages to standard error."""
-    from raftviz.stages.report import failure_blocks, unchecked_line, warning_blocks
+    from raftviz.staged_check.report import failure_blocks, unchecked_line, warning_blocks
 
     failures = failure_blocks(results)
     warnings = warning_blocks(results)

@@ -15,7 +15,7 @@ from raftviz.api.flags import GO_LAB, lab_options, on_command_line
 from raftviz.api.lab import LabError
 from raftviz.cli.console import fail, print_error
 from raftviz.cli.explorer import remove_stale_labs
-from raftviz.cli.search.request import REFUSED, SearchFindings, SearchRequest
+from raftviz.cli.seed_search.request import REFUSED, SearchFindings, SearchRequest
 from raftviz.cli.time_limit import limited_to, time_limit_option
 from raftviz.cli.usage import POSITIVE, subcommand
 from raftviz.environment.exit_status import ENDED_BY_SIGNAL, FAILED, INCOMPLETE, PASSED
@@ -98,7 +98,7 @@ def seeds(
     findings = SearchFindings()
     status = INCOMPLETE  # if the time limit ends the search
     with _orderly_end(seeds), limited_to(time_limit) as expired:
-        from raftviz.cli.search.run import run_search
+        from raftviz.cli.seed_search.run import run_search
 
         status = run_search(search, context.meta.get(GO_LAB), findings)
     if expired.is_set() and status != PASSED:

@@ -12,8 +12,8 @@ from raftviz.commands.language import Command
 from raftviz.commands.syntax.reader import Selector, Servers
 from raftviz.commands.syntax.spec import Links
 from raftviz.model.link_rules import CLIENT
+from raftviz.model.text.servers import listed
 from raftviz.model.view import ClusterView
-from raftviz.model.words.servers import listed
 
 
 class CommandRefused(Exception):  # noqa: N818 (a normal result, not an error)

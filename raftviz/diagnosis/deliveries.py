@@ -9,9 +9,9 @@ from raft.core.messages import ServerId
 from raft.wire.frames import JsonMessage
 from raftviz.diagnosis.origin import Origin
 from raftviz.model import events as ev
+from raftviz.model.journal import Journal, Transmission
 from raftviz.model.maelstrom import is_accepted, rpc_of
-from raftviz.model.messages.journal import Journal, Transmission
-from raftviz.model.messages.rpc import Rpc
+from raftviz.model.rpc import Rpc
 from raftviz.model.text.messages import message_sentence
 
 

@@ -19,8 +19,8 @@ from raftviz.model.checkers.replicas import (
 )
 from raftviz.model.events import Event, Topic, Verdict
 from raftviz.model.key_value import command_text
+from raftviz.model.text.prefixes import common_prefix
 from raftviz.model.view import ClusterView
-from raftviz.model.words.prefixes import common_prefix
 
 MAX_QUOTED = 30
 """The most characters of a command, a query or a value that a verdict's text quotes."""

@@ -22,8 +22,7 @@ from raftviz.exam.logs import (
     starts_with,
 )
 from raftviz.exam.names import PLAIN, Names
-from raftviz.exam.reading import read_logs
-from raftviz.exam.search import (
+from raftviz.exam.reachability import (
     NO_PREMISES,
     Deadlock,
     Premises,
@@ -32,6 +31,7 @@ from raftviz.exam.search import (
     find_future,
     find_past,
 )
+from raftviz.exam.reading import read_logs
 from raftviz.exam.terms import LeaderTerm
 
 

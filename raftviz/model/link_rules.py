@@ -21,7 +21,7 @@ from typing import NamedTuple, get_args
 
 from raft.core.messages import Message, ServerId
 from raft.core.value import value
-from raftviz.model.words.durations import duration_text
+from raftviz.model.text.durations import duration_text
 
 CLIENT = ServerId(0)
 """The pseudo server id that stands for the clients at one end of a client-server link."""

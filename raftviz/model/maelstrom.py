@@ -15,7 +15,7 @@ from typing import Any, NamedTuple, get_args
 from raft.core.messages import Entry, EntryKind, Message, Term
 from raft.printable import printable
 from raft.wire.frames import JsonMessage, PeerMessage
-from raftviz.model.messages.rpc import REPLY_TO, Rpc
+from raftviz.model.rpc import REPLY_TO, Rpc
 
 OP_PREFIX = b'{"op":'
 """The start of the data of a reported entry. No command of the built-in server starts with it."""

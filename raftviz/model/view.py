@@ -27,9 +27,9 @@ from raftviz.model.faults import (
     ServerClockChanged,
     ServerRemoved,
 )
+from raftviz.model.journal import Flight, Journal, Transmission
 from raftviz.model.link_rules import CLIENT, LinkRules
-from raftviz.model.messages.journal import Flight, Journal, Transmission
-from raftviz.model.messages.rpc import Rpc
+from raftviz.model.rpc import Rpc
 from raftviz.model.server_view import (
     CORE_HANDLERS,
     HOST_HANDLERS,

@@ -18,10 +18,10 @@ from raftviz.diagnosis.source_lines import without_numbers
 from raftviz.model.events import Event, Mistake, Printed, ProofStep, Topic, Verdict, Warned
 from raftviz.model.explain.statement import has_guesses
 from raftviz.model.server_view import LAB, ServerView
+from raftviz.model.text.durations import duration_text
 from raftviz.model.text.events import describe
 from raftviz.model.text.values import clock_text, operation_text, proof_lines
 from raftviz.model.view import ClusterView
-from raftviz.model.words.durations import duration_text
 
 QUOTED_AT_EXIT, QUOTED_OF_TRACEBACK = 20, 80
 """The printed lines that are quoted at a server's exit: usually, and to complete a traceback."""

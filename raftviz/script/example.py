@@ -9,7 +9,7 @@ import re
 from collections.abc import Iterable
 
 from raft.core.value import value
-from raftviz.model.words.servers import MAX_LABEL
+from raftviz.model.text.servers import MAX_LABEL
 
 SYNTAX = "S1 as Leader, S2 as (a), from index 10, after term 5"
 

@@ -42,14 +42,14 @@ from raftviz.model.events import (
 )
 from raftviz.model.explain.statement import has_guesses
 from raftviz.model.faults import DiskDamaged, RuleBroken, RuleMended
+from raftviz.model.journal import RECENT, Journal
 from raftviz.model.key_value import PLACEHOLDER_KEY
-from raftviz.model.messages.journal import RECENT, Journal
+from raftviz.model.text.durations import duration_text
 from raftviz.model.text.events import describe, verdict_text
 from raftviz.model.text.faults import broken_text
 from raftviz.model.text.json import event_json
 from raftviz.model.text.values import clock_text, proof_lines
 from raftviz.model.view import ClusterView
-from raftviz.model.words.durations import duration_text
 from raftviz.script.crashes import read_crash
 from raftviz.script.evidence import (
     Evidence,

@@ -23,7 +23,7 @@ from random import Random
 
 from raft.core.messages import ServerId
 from raftviz.lab.commands.chaos import Chaos
-from raftviz.model.messages.rpc import Rpc
+from raftviz.model.rpc import Rpc
 from raftviz.model.view import ClusterView
 from raftviz.seeds.late_messages import LateMessages
 from raftviz.seeds.terms import NEXT_PART, Steps, Terms, contested_election

@@ -21,9 +21,9 @@ from typing import assert_never
 
 from raft.core.messages import ServerId
 from raftviz.commands.syntax.spec import Links
+from raftviz.model.journal import Flight
 from raftviz.model.maelstrom import rpc_of, type_name
-from raftviz.model.messages.journal import Flight
-from raftviz.model.messages.rpc import Rpc
+from raftviz.model.rpc import Rpc
 from raftviz.model.view import ClusterView
 from raftviz.seeds.terms import ANSWER_DELAYS, Await, Steps, Terms, end_preemption, partition
 from raftviz.seeds.workload import KEYS, Workload

@@ -19,7 +19,7 @@ from raftviz.diagnosis.liveness_bugs.watch import (
     TENURE_TIMEOUTS,
     leader_has_lasted,
 )
-from raftviz.model.words.servers import listed
+from raftviz.model.text.servers import listed
 from raftviz.seeds.episodes import EPISODES
 from raftviz.seeds.plan import BasePlan
 from raftviz.seeds.workload import KEYS

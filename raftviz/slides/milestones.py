@@ -22,10 +22,10 @@ from raft.printable import printable
 from raftviz.model import events as ev
 from raftviz.model.active_faults.fault import ActiveFault
 from raftviz.model.active_faults.links import network_faults
-from raftviz.model.explain.clients.outcomes import RequestOutcomes
-from raftviz.model.explain.clients.requests import outcome_of
 from raftviz.model.explain.news.dispatch import news_of, statement_of
 from raftviz.model.explain.news.item import News
+from raftviz.model.explain.outcomes import RequestOutcomes
+from raftviz.model.explain.requests import outcome_of
 from raftviz.model.explain.situation import situation_of, split_vote
 from raftviz.model.explain.statement import Statement, reaches_quorum
 from raftviz.model.faults import PowerCut

@@ -52,7 +52,7 @@ from raftviz.tui.state.keys import (
     offered,
     request_verb,
 )
-from raftviz.tui.state.parts.lesson import Withheld
+from raftviz.tui.state.lesson import Withheld
 from raftviz.tui.state.preferences.appearance import Appearance
 from raftviz.tui.state.time_travel import TimeTravel
 from raftviz.tui.undo import Undo

@@ -44,13 +44,13 @@ from raftviz.tui.screens.menu import MenuScreen
 from raftviz.tui.screens.palette import PaletteScreen
 from raftviz.tui.screens.text import AnswerScreen, TextScreen
 from raftviz.tui.sharing import Sharing
+from raftviz.tui.state.animation import AnimationState
+from raftviz.tui.state.bindings import TYPING_KEYS, bindings
 from raftviz.tui.state.feed import Listing
-from raftviz.tui.state.keyboard.bindings import TYPING_KEYS, bindings
-from raftviz.tui.state.keyboard.key_filter import KeyFilter
+from raftviz.tui.state.key_filter import KeyFilter
 from raftviz.tui.state.keys import KEYS, LESSON_KEYS
+from raftviz.tui.state.lesson import LessonPresentation
 from raftviz.tui.state.motion import STILL, StepAnimator
-from raftviz.tui.state.parts.animation import AnimationState
-from raftviz.tui.state.parts.lesson import LessonPresentation
 from raftviz.tui.state.preferences.appearance import Appearance
 from raftviz.tui.state.preferences.document import NO_PREFERENCES, Preferences
 from raftviz.tui.state.preferences.store import MemoryStore, PreferenceStore

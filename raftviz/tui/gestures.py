@@ -12,10 +12,10 @@ from raftviz.tui.answers import Answers
 from raftviz.tui.scene.offers.menus import Item, OfCluster, OfLink, OfServer, Topic
 from raftviz.tui.scene.sides import groups_of
 from raftviz.tui.state.keys import next_in_cycle
-from raftviz.tui.state.parts.user import PendingCut
 from raftviz.tui.state.preferences.appearance import Appearance
 from raftviz.tui.state.screen import ScreenState
 from raftviz.tui.state.split import PendingSplit
+from raftviz.tui.state.user import PendingCut
 
 
 class Gestures:

@@ -18,7 +18,7 @@ from raftviz.commands.syntax.reader import CommandError
 from raftviz.tui.actions import Actions
 from raftviz.tui.panels import Panels
 from raftviz.tui.screens.dialog import Dialog
-from raftviz.tui.state.keyboard import shortcuts
+from raftviz.tui.state import shortcuts
 from raftviz.tui.state.preferences.appearance import Appearance, EarlierLook
 from raftviz.tui.state.screen import ScreenState
 

@@ -32,7 +32,7 @@ if TYPE_CHECKING:
     from raftviz.lesson import Outline
     from raftviz.lesson.homework import SavedAnswers
     from raftviz.tui.teaching.sheet import Block, LessonSheet
-    from raftviz.web.search import SearchDialog
+    from raftviz.web.search_dialog import SearchDialog
 
 MAIN_KEYS = ("kill", "partition", "put", "heal")
 """The names of the keys whose buttons are in sight. The last button opens a menu of all keys."""
@@ -125,7 +125,7 @@ class Controls:
 
     @cached_property
     def _search(self) -> SearchDialog:
-        from raftviz.web.search import SearchDialog
+        from raftviz.web.search_dialog import SearchDialog
 
         return SearchDialog(self._explorer, self._show)
 

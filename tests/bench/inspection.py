@@ -9,8 +9,8 @@ import time
 
 from examples.seats import Seats
 from raft.core.messages import Index
-from raftviz.machine.guard import Guard
-from raftviz.machine.inspector import MachineInspector
+from raftviz.own_machine.guard import Guard
+from raftviz.own_machine.inspector import MachineInspector
 from tests.bench.machine import asked, describe
 
 SEATS = (10, 3200)

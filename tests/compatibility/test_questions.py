@@ -9,7 +9,7 @@ from pathlib import Path
 
 import pytest
 
-from raftviz.exam import search
+from raftviz.exam import reachability
 from raftviz.exam.logs import format_logs
 from raftviz.exam.questions import GENERATOR_VERSION, generate
 
@@ -52,7 +52,7 @@ def test_a_version_keeps_its_examples(version):
 @pytest.mark.thorough
 @pytest.mark.parametrize("version", VERSIONS)
 def test_a_version_keeps_its_questions_with_a_fraction_of_the_search_budget(version, monkeypatch):
-    monkeypatch.setattr(search, "BUDGET", search.BUDGET // 30)
+    monkeypatch.setattr(reachability, "BUDGET", reachability.BUDGET // 30)
     assert digest(version) == golden(version)["digest"], ADVICE
 
 

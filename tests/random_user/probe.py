@@ -32,7 +32,7 @@ from raftviz.model.events import CommandBegun
 from raftviz.tui.actions import Actions
 from raftviz.tui.explorer import Explorer
 from raftviz.tui.output import watchdog
-from raftviz.tui.state.parts.lab import LabEnding
+from raftviz.tui.state.lab import LabEnding
 from raftviz.tui.state.screen import ScreenState
 from tests.random_user import reports
 from tests.random_user.verdicts import Alarms, Fault

@@ -17,11 +17,11 @@ from raftviz.diagnosis.liveness_bugs.activity import (
     Transition,
 )
 from raftviz.model.maelstrom import is_accepted
-from raftviz.model.messages.rpc import FROM_LEADERS, Rpc
+from raftviz.model.rpc import FROM_LEADERS, Rpc
 from raftviz.model.server_view import ServerView
+from raftviz.model.text.durations import duration_text
+from raftviz.model.text.servers import listed
 from raftviz.model.text.values import clock_text
-from raftviz.model.words.durations import duration_text
-from raftviz.model.words.servers import listed
 
 NOTABLE_ROUNDS = 3
 """The number of failed elections in a row from which they are worth a mention."""

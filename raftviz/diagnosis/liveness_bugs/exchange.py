@@ -19,7 +19,7 @@ from raftviz.model.maelstrom import (
     previous_index,
     values_named,
 )
-from raftviz.model.messages.rpc import Rpc
+from raftviz.model.rpc import Rpc
 from raftviz.model.text.messages import own_fields
 
 NOTABLE_REPEATS = 5

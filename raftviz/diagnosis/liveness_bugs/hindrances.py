@@ -10,8 +10,8 @@ from raft.core.messages import ServerId
 from raftviz.diagnosis.progress import COLLISION_SHARE, are_timeouts_too_alike
 from raftviz.model.active_faults import ActiveFault, active_faults
 from raftviz.model.explain.statement import is_quorum
+from raftviz.model.journal import Flight
 from raftviz.model.link_rules import CLIENT, Harm, LinkRules
-from raftviz.model.messages.journal import Flight
 from raftviz.model.view import ClusterView, RequestFlight
 
 _TOLERATED = Harm.REORDERS, Harm.COPIES, Harm.DELAYS

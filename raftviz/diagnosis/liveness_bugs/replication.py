@@ -20,8 +20,8 @@ from raftviz.diagnosis.liveness_bugs.activity import (
 from raftviz.diagnosis.liveness_bugs.exchange import NOTABLE_REPEATS, Exchange, hint_text
 from raftviz.model.maelstrom import previous_index, previous_term
 from raftviz.model.server_view import ServerView
+from raftviz.model.text.servers import listed
 from raftviz.model.text.values import clock_text
-from raftviz.model.words.servers import listed
 
 IGNORED_ENTRIES = 3
 """The number of promptly committed entries without an answer that is worth a mention."""

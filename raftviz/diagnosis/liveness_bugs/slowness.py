@@ -9,7 +9,7 @@ from itertools import pairwise
 from raft.core.messages import ServerId
 from raftviz.diagnosis.deliveries import MessageStep
 from raftviz.model.maelstrom import is_accepted, previous_index
-from raftviz.model.messages.rpc import Rpc
+from raftviz.model.rpc import Rpc
 
 AGREEMENT_SECONDS = 10.0
 """The time after which the course's tests report "failed to reach agreement"."""

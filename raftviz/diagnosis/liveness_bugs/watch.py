@@ -21,8 +21,8 @@ from raftviz.model.conditions.condition import Condition
 from raftviz.model.conditions.variables import SERVER_FIELDS
 from raftviz.model.events import OperationKind, Outcome
 from raftviz.model.server_view import LAB
+from raftviz.model.text.servers import listed
 from raftviz.model.text.values import clock_text
-from raftviz.model.words.servers import listed
 
 PUT_SUCCEEDS = 'last.kind == "put" && last.outcome == "ok"'
 GET_SUCCEEDS = 'last.kind == "get" && last.outcome == "ok"'

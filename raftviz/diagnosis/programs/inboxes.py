@@ -10,6 +10,7 @@ from raft.core.messages import ServerId
 from raft.wire.frames import JsonMessage, PeerMessage
 from raftviz.diagnosis.deliveries import MessageStep
 from raftviz.model.events import Event
+from raftviz.model.journal import Flight
 from raftviz.model.maelstrom import (
     certain_entry_count,
     entry_count,
@@ -19,8 +20,7 @@ from raftviz.model.maelstrom import (
     previous_term,
     rpc_of,
 )
-from raftviz.model.messages.journal import Flight
-from raftviz.model.messages.rpc import FROM_LEADERS, Rpc
+from raftviz.model.rpc import FROM_LEADERS, Rpc
 from raftviz.model.server_view import ServerView
 from raftviz.model.view import ClusterView
 

@@ -58,8 +58,8 @@ from raftviz.model.events import (
     Verdict,
 )
 from raftviz.model.faults import DiskDamaged
+from raftviz.model.text.servers import listed
 from raftviz.model.view import ClusterView
-from raftviz.model.words.servers import listed
 
 KEPT_MISHAPS = 1000
 """The number of starts of processes, and of damaged disks, that are kept."""

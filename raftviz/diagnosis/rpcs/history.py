@@ -10,7 +10,7 @@ from raft.core.messages import ServerId
 from raftviz.diagnosis.deliveries import MessageStep, matched_steps
 from raftviz.model import events as ev
 from raftviz.model.faults import DiskDamaged
-from raftviz.model.messages.journal import TermWon
+from raftviz.model.journal import TermWon
 from raftviz.model.view import ClusterView
 
 

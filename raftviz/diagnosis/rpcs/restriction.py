@@ -10,7 +10,7 @@ from raftviz.diagnosis.rpcs.history import RpcHistory
 from raftviz.model.checkers.properties import ProtocolProperty
 from raftviz.model.checkers.protocol import Act, ProtocolViolation
 from raftviz.model.maelstrom import LogEnd, candidate_log_end, entry_count, request_log_end
-from raftviz.model.messages.rpc import FROM_LEADERS, Rpc
+from raftviz.model.rpc import FROM_LEADERS, Rpc
 
 COMPARE_LOGS = (
     "a voter must refuse a candidate whose last term is lower than its own, "

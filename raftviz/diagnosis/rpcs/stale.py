@@ -10,7 +10,7 @@ from raftviz.diagnosis.rpcs.history import RpcHistory
 from raftviz.model.checkers.properties import ProtocolProperty
 from raftviz.model.checkers.protocol import Act, ProtocolViolation
 from raftviz.model.maelstrom import entry_count, previous_index, request_log_end
-from raftviz.model.messages.rpc import FROM_LEADERS, Rpc
+from raftviz.model.rpc import FROM_LEADERS, Rpc
 
 REJECT_STALE = "a server in any role must reject a request whose term is lower than its own"
 IGNORE_LATE_SNAPSHOT = (

@@ -24,9 +24,9 @@ from raftviz.diagnosis.stalls.prospects import (
 from raftviz.diagnosis.stalls.record import LivenessRecord
 from raftviz.diagnosis.stalls.stall import Remedy, StallCause, StallFactor, StallKind
 from raftviz.diagnosis.stalls.symptoms import Symptom
+from raftviz.model.text.durations import duration_text
+from raftviz.model.text.servers import IN_FAULT, names_of
 from raftviz.model.view import ClusterView
-from raftviz.model.words.durations import duration_text
-from raftviz.model.words.servers import IN_FAULT, names_of
 
 SPLIT_TERMS = 3
 """The number of successive terms with rival candidates that makes split votes a cause."""

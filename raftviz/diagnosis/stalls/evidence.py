@@ -13,12 +13,12 @@ from raftviz.diagnosis.stalls.stall import StallFactor, StallKind
 from raftviz.diagnosis.stalls.symptoms import Symptom
 from raftviz.diagnosis.stalls.wording import obstacle_text
 from raftviz.model.explain.statement import share_text
+from raftviz.model.text.durations import duration_text
 from raftviz.model.text.messages import LONG
 from raftviz.model.text.nouns import plural
+from raftviz.model.text.servers import IN_FAULT, names_of
 from raftviz.model.text.values import clock_text
 from raftviz.model.view import ClusterView
-from raftviz.model.words.durations import duration_text
-from raftviz.model.words.servers import IN_FAULT, names_of
 
 QUOTED = 3
 """How many leaders or exits the evidence lists."""

@@ -17,8 +17,8 @@ from raftviz.diagnosis.stalls.stall import StallFactor
 from raftviz.model.explain.ballots import voters_of
 from raftviz.model.explain.statement import is_quorum
 from raftviz.model.link_rules import CLIENT, Distribution
-from raftviz.model.messages.rpc import REPLY_TO, Rpc
 from raftviz.model.pace import INSTANT
+from raftviz.model.rpc import REPLY_TO, Rpc
 from raftviz.model.view import ClusterView
 
 ABSENCES = StallFactor.DOWN, StallFactor.PAUSED, StallFactor.LOST_STATE

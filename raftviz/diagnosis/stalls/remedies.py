@@ -30,8 +30,8 @@ from raftviz.model.link_rules import (
     LinkRules,
 )
 from raftviz.model.server_view import ServerView
+from raftviz.model.text.servers import IN_FAULT, names_of
 from raftviz.model.view import ClusterView
-from raftviz.model.words.servers import IN_FAULT, names_of
 
 MAX_REMEDY = 44
 """The length of a remedy's text that fits a row of a menu."""

@@ -23,12 +23,12 @@ from raftviz.model.link_rules import (
     delay_text,
     share_text,
 )
-from raftviz.model.messages.rpc import Rpc
 from raftviz.model.pace import INSTANT
+from raftviz.model.rpc import Rpc
+from raftviz.model.text.durations import duration_text
 from raftviz.model.text.messages import SHORT
+from raftviz.model.text.servers import IN_FAULT, names_of, servers_text
 from raftviz.model.view import ClusterView
-from raftviz.model.words.durations import duration_text
-from raftviz.model.words.servers import IN_FAULT, names_of, servers_text
 
 MAX_TEXT = 122
 """The length of a cause that fits two lines of 80 columns after its headline."""

@@ -11,8 +11,8 @@ from raftviz.exam.answers.problem import LogsProblem
 from raftviz.exam.answers.unseen import Extremes, Prospects, live_voters, prospects_of
 from raftviz.exam.logs import MAX_SERVERS, common_length, recency
 from raftviz.exam.names import Names
+from raftviz.exam.reachability import SearchBudget
 from raftviz.exam.reading import TermTable
-from raftviz.exam.search import SearchBudget
 
 SPARE_TERMS = 9
 """How many terms after the last entry's are tried for a leader whose term is not given."""

@@ -13,7 +13,7 @@ from raftviz.exam.answers.leader import committable, stored_by
 from raftviz.exam.answers.report import why_safe
 from raftviz.exam.logs import Log, Logs, common_length, holders_of, majority, recency
 from raftviz.exam.names import Names
-from raftviz.exam.search import UndecidedError, find_future
+from raftviz.exam.reachability import UndecidedError, find_future
 from raftviz.exam.terms import LeaderTerm
 
 

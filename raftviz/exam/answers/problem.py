@@ -13,8 +13,8 @@ from dataclasses import dataclass, replace
 from raft.printable import printable
 from raftviz.exam.logs import MAX_SERVERS, MAX_TERM, MAX_TEXT, MIN_SERVERS, Logs, LogsError
 from raftviz.exam.names import PLAIN, Names
+from raftviz.exam.reachability import Premises
 from raftviz.exam.reading import TermTable, format_table, read_logs
-from raftviz.exam.search import Premises
 
 SERVERS_FOR_ONE_LOG = 3
 """The size assumed for a single log: the smallest cluster that tolerates a failure."""

@@ -21,7 +21,7 @@ from raftviz.exam.logs import (
     starts_with,
 )
 from raftviz.exam.names import Names, drawn
-from raftviz.exam.search import Deadlock
+from raftviz.exam.reachability import Deadlock
 from raftviz.exam.terms import term_texts
 
 UNDECIDED = "Undecided: the search reached its limit. Try fewer servers or entries."

@@ -16,7 +16,7 @@ from raftviz.exam.analysis import Analysis, analyse, contradictions
 from raftviz.exam.answers.leader import committable, stored_by
 from raftviz.exam.answers.problem import LogsProblem
 from raftviz.exam.logs import Log, Logs, common_length, last_term, recency, voters_for
-from raftviz.exam.search import SearchBudget, UndecidedError, all_prefixes
+from raftviz.exam.reachability import SearchBudget, UndecidedError, all_prefixes
 
 COMPLETION_COST = 600
 """The work of setting up the searches for one completion, in the units of ``SearchBudget``."""

@@ -10,8 +10,8 @@ from raftviz.exam.questions.dice import Dice
 from raftviz.exam.questions.proofs import hold_election, play_and_keep_leader
 from raftviz.exam.questions.question import ExamQuestion
 from raftviz.exam.questions.runs import ENTRIES_PER_TERM, MAX_LENGTH, RandomRun, diverge, random_run
+from raftviz.exam.reachability import Deadlock, find_past
 from raftviz.exam.script import Director, new_heartbeats
-from raftviz.exam.search import Deadlock, find_past
 from raftviz.exam.terms import term_texts
 
 SERVERS = 3

@@ -10,8 +10,8 @@ from raftviz.exam.questions.dice import Dice
 from raftviz.exam.questions.proofs import play_and_keep_leader, play_and_restart
 from raftviz.exam.questions.question import CHOICES, RESTARTED, ExamQuestion, offer
 from raftviz.exam.questions.runs import RandomRun, diverge, random_run
+from raftviz.exam.reachability import find_future
 from raftviz.exam.script import Director
-from raftviz.exam.search import find_future
 from raftviz.exam.terms import LeaderTerm, term_texts
 
 SERVERS = 5

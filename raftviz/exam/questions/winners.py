@@ -14,7 +14,7 @@ from raftviz.exam.questions.proofs import hold_election, play_and_restart
 from raftviz.exam.questions.question import RESTARTED, ExamQuestion, OfferedChoices, offer
 from raftviz.exam.questions.runs import diverge, random_run
 from raftviz.exam.script import Director
-from raftviz.model.words.servers import listed
+from raftviz.model.text.servers import listed
 
 SERVERS = 5
 CANDIDATES = 3

@@ -21,7 +21,7 @@ from raftviz.exam.reading.labels import label_of, leadership, number_in, without
 from raftviz.exam.reading.lines import content_lines, quoted
 from raftviz.exam.reading.rows import ONE_CASE, TextRow, holds_several_logs, rows_in, split_line
 from raftviz.exam.reading.table import TermTable
-from raftviz.model.words.servers import MAX_LABEL
+from raftviz.model.text.servers import MAX_LABEL
 
 _NOT_A_SERVER = re.compile(
     r"(?:commit|current ?term|voted|last|next|match|prev|cmd|command|value).*"

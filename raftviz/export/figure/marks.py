@@ -19,7 +19,7 @@ from raft.core.messages import (
 from raft.core.words import short_vote_refusal
 from raft.wire.frames import FollowerProgress
 from raftviz.model.events import Event
-from raftviz.model.messages.journal import Journal
+from raftviz.model.journal import Journal
 from raftviz.model.server_view import ServerView
 from raftviz.model.text.messages import MessageKind, kind_of
 from raftviz.model.view import ClusterView

@@ -27,7 +27,7 @@ def _invocation(machine: str) -> tuple[list[str], dict[str, str]]:
     """Return the command and the environment of a process that runs ``FILE:CLASS``."""
     python, needed = own_interpreter()
     # -P: a file named like a module in the user's directory is not ours to import.
-    command = [python, "-P", "-X", "utf8", "-m", "raftviz.machine", machine]
+    command = [python, "-P", "-X", "utf8", "-m", "raftviz.own_machine", machine]
     return command, {**os.environ, **needed}
 
 
@@ -46,7 +46,7 @@ def obstacle_to(machine: Trusted[str]) -> str | None:
 
 
 class MachineProcess(ServerProcess):
-    """A server process that runs ``raftviz.machine``."""
+    """A server process that runs ``raftviz.own_machine``."""
 
     machine: str
     """The state machine, as ``FILE:CLASS``."""

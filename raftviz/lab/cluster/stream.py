@@ -13,7 +13,7 @@ from raftviz.diagnosis.checker import Checker, server_kind
 from raftviz.diagnosis.source_lines import SourceLines
 from raftviz.lab.clock.scheduler import Speed
 from raftviz.model.events import CommandBegun, Event, LabStarted, Payload
-from raftviz.model.messages.journal import RECENT, Journal
+from raftviz.model.journal import RECENT, Journal
 from raftviz.model.pace import Pacer
 from raftviz.model.server_view import LAB
 from raftviz.model.text.events import noteworthy

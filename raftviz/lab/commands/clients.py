@@ -12,7 +12,7 @@ from raftviz.lab.cluster.context import Context
 from raftviz.lab.cluster.operations import Operation
 from raftviz.model.events import OperationKind, OperationReturned, Outcome
 from raftviz.model.link_rules import CLIENT
-from raftviz.model.words.servers import listed
+from raftviz.model.text.servers import listed
 
 
 class ClientHandler:

@@ -18,7 +18,7 @@ from raftviz.lab.cluster import corruption
 from raftviz.lab.cluster.context import Context
 from raftviz.model.faults import DiskChanged, DiskDamaged
 from raftviz.model.text.faults import disk_text
-from raftviz.model.words.servers import listed
+from raftviz.model.text.servers import listed
 
 AMNESIA = (
     "it has lost its votes and the entries that it acknowledged. Once its peers report that, it "

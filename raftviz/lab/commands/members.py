@@ -27,7 +27,7 @@ from raftviz.lab.cluster.context import Context
 from raftviz.lab.cluster.operations import PENDING, error_text
 from raftviz.model.events import CommandGiven
 from raftviz.model.faults import ServerAdded, ServerRemoved
-from raftviz.model.words.servers import listed
+from raftviz.model.text.servers import listed
 
 CHANGE_SECONDS = 5.0
 """The time limit for all membership changes that one command makes, in seconds of cluster time."""

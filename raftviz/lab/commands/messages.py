@@ -17,7 +17,7 @@ from raftviz.model.link_rules import CLIENT, LinkId
 from raftviz.model.text.json import message_json
 from raftviz.model.text.links import share_text
 from raftviz.model.text.messages import message_text
-from raftviz.model.words.servers import end_text
+from raftviz.model.text.servers import end_text
 
 MAX_SHOWN = 3
 """The most messages that are listed in the answer to a command such as ``drop`` or ``hold``."""

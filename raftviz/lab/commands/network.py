@@ -24,8 +24,8 @@ from raftviz.model.link_rules import (
     delay_text,
 )
 from raftviz.model.text.links import rules_text
+from raftviz.model.text.servers import end_text, listed
 from raftviz.model.view import ClusterView
-from raftviz.model.words.servers import end_text, listed
 
 MAX_LEFT_NAMED = 3
 """The most remaining faults that the answer to ``heal`` names."""

@@ -11,7 +11,7 @@ from raftviz.commands.syntax.reader import Servers
 from raftviz.commands.targets import eligible
 from raftviz.lab.cluster.context import Context
 from raftviz.model.faults import RuleBroken, RuleMended
-from raftviz.model.words.servers import listed
+from raftviz.model.text.servers import listed
 
 
 class RuleHandler:

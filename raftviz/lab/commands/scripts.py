@@ -15,8 +15,8 @@ from raftviz.commands.syntax.reader import MAX_ECHO, MAX_SCRIPT, format_duration
 from raftviz.commands.targets import CommandRefused
 from raftviz.lab.cluster.context import Context
 from raftviz.lab.cluster.watch import compile_condition, condition_refused
+from raftviz.model.text.durations import duration_text
 from raftviz.model.text.values import clock_text
-from raftviz.model.words.durations import duration_text
 from raftviz.script.execution import IN_FLIGHT, LineRunner, Waiter
 
 SUPERSEDED = "another script has begun"

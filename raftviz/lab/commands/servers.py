@@ -12,8 +12,8 @@ from raftviz.commands import servers as cmd
 from raftviz.commands.syntax.reader import Selector
 from raftviz.commands.targets import eligible
 from raftviz.lab.cluster.context import Context
-from raftviz.model.words.durations import duration_text
-from raftviz.model.words.servers import listed
+from raftviz.model.text.durations import duration_text
+from raftviz.model.text.servers import listed
 
 
 class ServerHandler:

@@ -15,7 +15,7 @@ from raft.wire.frames import JsonMessage
 from raftviz.lab.maelstrom.lines import is_count
 from raftviz.model.events import RoleGuessed
 from raftviz.model.maelstrom import rpc_of, values_named
-from raftviz.model.messages.rpc import FROM_LEADERS, PRE_VOTES, Rpc
+from raftviz.model.rpc import FROM_LEADERS, PRE_VOTES, Rpc
 
 _TERM_FIELDS = ("term", "currentterm", "leaderterm", "candidateterm", "cterm")
 

@@ -23,7 +23,7 @@ from raftviz.model.conditions.condition import Condition
 from raftviz.model.conditions.error import ConditionError
 from raftviz.model.link_rules import CLIENT
 from raftviz.model.pace import AUTO, StatedRate
-from raftviz.model.words.servers import listed
+from raftviz.model.text.servers import listed
 from raftviz.script.example import NO_EXAMPLE
 from raftviz.script.setup import LogsSetup, logs_setup
 

@@ -36,8 +36,8 @@ from raftviz.lesson.parsing.sections import (
 )
 from raftviz.lesson.referee.moves import Pattern
 from raftviz.lesson.table import Source, Table
+from raftviz.model.text.servers import listed
 from raftviz.model.text.typography import visible
-from raftviz.model.words.servers import listed
 from raftviz.script import subject
 from raftviz.script.example import NO_EXAMPLE
 

@@ -9,7 +9,7 @@ from typing import NamedTuple
 
 from raft.core.messages import ServerId
 from raftviz.model.link_rules import CLIENT, LinkId
-from raftviz.model.words.servers import IN_FAULT, servers_text
+from raftviz.model.text.servers import IN_FAULT, servers_text
 
 Group = tuple[ServerId, ...]
 

@@ -21,8 +21,8 @@ from raftviz.model.link_rules import (
     LinkId,
     LinkRules,
 )
+from raftviz.model.text.servers import IN_FAULT, servers_text
 from raftviz.model.view import ClusterView, LinkView
-from raftviz.model.words.servers import IN_FAULT, servers_text
 
 MAX_SIDES_NAMED = 3
 

@@ -10,8 +10,8 @@ from raftviz.model.active_faults.fault import ActiveFault
 from raftviz.model.server_view import ServerView
 from raftviz.model.text.faults import disk_mark
 from raftviz.model.text.messages import LONG
+from raftviz.model.text.servers import IN_FAULT, servers_text
 from raftviz.model.view import ClusterView
-from raftviz.model.words.servers import IN_FAULT, servers_text
 
 
 class ServerFaultKind(NamedTuple):

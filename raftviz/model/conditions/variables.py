@@ -9,8 +9,8 @@ from typing import Any
 from raft.core.events import Role
 from raft.core.messages import AppendEntries, ServerId
 from raft.core.words import role_name
+from raftviz.model.journal import Flight
 from raftviz.model.key_value import command_text
-from raftviz.model.messages.journal import Flight
 from raftviz.model.server_view import ServerView
 from raftviz.model.text.messages import kind_of
 from raftviz.model.view import ClusterView, OperationView

@@ -19,7 +19,7 @@ from raft.core.messages import (
 from raft.core.value import value
 from raft.wire.frames import JsonMessage, PeerMessage
 from raftviz.model.maelstrom import is_accepted, rpc_of
-from raftviz.model.messages.rpc import Rpc
+from raftviz.model.rpc import Rpc
 from raftviz.model.server_view import ServerView
 from raftviz.model.view import ClusterView
 

@@ -17,10 +17,10 @@ from raft.core import messages as msg
 from raft.core.messages import ServerId
 from raft.wire.frames import JsonMessage, PeerMessage, ServerState
 from raftviz.model import events as ev
+from raftviz.model.journal import Journal, Transmission
 from raftviz.model.key_value import Write, write_of, writes_in
 from raftviz.model.maelstrom import CACHED, body_of, is_reply_to, rpc_of
-from raftviz.model.messages.journal import Journal, Transmission
-from raftviz.model.messages.rpc import FROM_LEADERS, REPLIES, Rpc
+from raftviz.model.rpc import FROM_LEADERS, REPLIES, Rpc
 from raftviz.model.server_view import LAB
 from raftviz.model.text.messages import MessageKind, kind_of
 from raftviz.model.view import ClusterView

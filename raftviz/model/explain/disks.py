@@ -14,8 +14,8 @@ from raftviz.model.storage.text import (
     power_cut_text,
     unsynced_text,
 )
+from raftviz.model.text.servers import names_of
 from raftviz.model.view import ClusterView
-from raftviz.model.words.servers import names_of
 
 
 def storing(leader: ServerView, index: int, view: ClusterView) -> set[ServerId]:

@@ -5,8 +5,8 @@ from __future__ import annotations
 from raft.core.messages import Appended, AppendEntries, AppendEntriesReply, Mismatch
 from raftviz.model.explain.statement import Statement
 from raftviz.model.server_view import ServerView
+from raftviz.model.text.servers import names_of
 from raftviz.model.view import ClusterView
-from raftviz.model.words.servers import names_of
 
 
 def replication_in_flight(view: ClusterView) -> Statement | None:

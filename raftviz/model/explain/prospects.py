@@ -19,7 +19,7 @@ from raftviz.model.explain.statement import (
     reaches_quorum,
     rules_for,
 )
-from raftviz.model.messages.rpc import Rpc
+from raftviz.model.rpc import Rpc
 from raftviz.model.server_view import ServerView
 from raftviz.model.view import ClusterView
 

@@ -7,7 +7,6 @@ from itertools import chain
 from raft.core.events import Role
 from raftviz.model.events import Outcome
 from raftviz.model.explain.ballots import candidates_of, election_term, voters_of
-from raftviz.model.explain.clients.requests import unanswered_request
 from raftviz.model.explain.disks import (
     commit_awaiting_disks,
     has_waiting_requests,
@@ -15,6 +14,7 @@ from raftviz.model.explain.disks import (
     storing,
 )
 from raftviz.model.explain.prospects import is_only_committer, last_committable, may_win
+from raftviz.model.explain.requests import unanswered_request
 from raftviz.model.explain.statement import (
     GUESSED,
     Statement,
@@ -30,11 +30,11 @@ from raftviz.model.explain.statement import (
     rules_for,
     share_text,
 )
-from raftviz.model.messages.rpc import Rpc
 from raftviz.model.presentation import Weight
+from raftviz.model.rpc import Rpc
 from raftviz.model.server_view import ServerView
+from raftviz.model.text.servers import names_of
 from raftviz.model.view import ClusterView
-from raftviz.model.words.servers import names_of
 
 SERVING_SECONDS = 1.0
 """The simulated seconds for which a successful operation shows that the load is served."""

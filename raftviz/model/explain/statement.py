@@ -10,8 +10,8 @@ from raft.core.messages import ServerId
 from raft.core.value import value
 from raftviz.model.explain.ballots import electorates
 from raftviz.model.link_rules import LinkRules
-from raftviz.model.messages.rpc import REPLY_TO, Rpc
 from raftviz.model.presentation import Weight
+from raftviz.model.rpc import REPLY_TO, Rpc
 from raftviz.model.server_view import ServerView
 from raftviz.model.view import ClusterView
 

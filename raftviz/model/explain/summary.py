@@ -14,9 +14,9 @@ from raftviz.model.events import (
     RoleGuessed,
 )
 from raftviz.model.explain.statement import has_guesses
+from raftviz.model.text.durations import duration_text
 from raftviz.model.text.values import clock_text
 from raftviz.model.view import ClusterView
-from raftviz.model.words.durations import duration_text
 
 MAX_LEADERS = 5
 _WRITES = EntryKind.COMMAND, EntryKind.BATCH

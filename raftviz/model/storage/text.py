@@ -8,8 +8,8 @@ from raft.wire.frames import DiskSynced
 from raftviz.model.events import ServerExited, Verdict
 from raftviz.model.server_view import ServerView
 from raftviz.model.storage.power import lost_entries
+from raftviz.model.text.servers import listed, servers_text
 from raftviz.model.view import ClusterView
-from raftviz.model.words.servers import listed, servers_text
 
 _IMPOSSIBLE_STATE = 1
 """The exit status of a server that finds one of its invariants violated."""

@@ -10,7 +10,7 @@ from raft.printable import printable
 from raftviz.model import faults
 from raftviz.model.presentation import Sentence
 from raftviz.model.text.messages import LONG
-from raftviz.model.words.servers import listed
+from raftviz.model.text.servers import listed
 
 
 class _DiskFault(NamedTuple):

@@ -13,8 +13,8 @@ from raftviz.model.link_rules import (
 )
 from raftviz.model.link_rules import share_text as share_text
 from raftviz.model.presentation import Sentence
+from raftviz.model.text.servers import end_text
 from raftviz.model.view import ClusterView
-from raftviz.model.words.servers import end_text
 
 
 def rules_text(rules: LinkRules) -> str:

@@ -21,10 +21,10 @@ from raft.printable import printable
 from raft.wire.frames import JsonMessage, PeerMessage
 from raftviz.model import events as ev
 from raftviz.model import maelstrom
-from raftviz.model.messages.rpc import Rpc
 from raftviz.model.presentation import Sentence
+from raftviz.model.rpc import Rpc
 from raftviz.model.text.nouns import plural
-from raftviz.model.words.servers import servers_text
+from raftviz.model.text.servers import servers_text
 
 SHORT = 24
 """The maximum length of a key, value or command that is quoted inside a line."""

@@ -28,10 +28,12 @@ from raftviz.model.key_value import command_text, is_placeholder
 from raftviz.model.presentation import Sentence
 from raftviz.model.server_view import ServerView
 from raftviz.model.storage.text import kill_remark, power_cut_text, synced_phrase, wipe_preface
+from raftviz.model.text.durations import duration_text
 from raftviz.model.text.faults import activity_sentence, disk_text
 from raftviz.model.text.links import describe_link
 from raftviz.model.text.messages import LONG, SHORT, loss_text, message_sentence, position_text
 from raftviz.model.text.nouns import plural
+from raftviz.model.text.servers import end_text, servers_text
 from raftviz.model.text.values import (
     clock_text,
     enabled_options,
@@ -42,8 +44,6 @@ from raftviz.model.text.values import (
     value_text,
 )
 from raftviz.model.view import ClusterView, OperationView, RequestFlight
-from raftviz.model.words.durations import duration_text
-from raftviz.model.words.servers import end_text, servers_text
 
 MAX_EXIT_DETAILS = 3 * LONG - len("S1 exited unexpectedly: ")
 """The same for the reason of an exit. It may end with a clue, and gets the room of a verdict."""

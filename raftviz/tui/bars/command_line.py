@@ -15,8 +15,8 @@ from raftviz.commands import language
 from raftviz.commands.language import CommandText
 from raftviz.commands.syntax.reader import MAX_LENGTH, CommandError
 from raftviz.commands.syntax.tables import folded, takes_table
+from raftviz.model.text.prefixes import common_prefix
 from raftviz.model.text.typography import JOINERS
-from raftviz.model.words.prefixes import common_prefix
 
 MAX_HISTORY = 200
 _WITHOUT_JOINERS = re.compile(f"[^{JOINERS}]+")

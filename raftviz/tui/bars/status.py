@@ -22,15 +22,15 @@ from raftviz.commands.clients import (
 )
 from raftviz.commands.language import try_parse
 from raftviz.model.events import OperationKind, Outcome
-from raftviz.model.explain.clients.requests import missed_write
-from raftviz.model.messages.journal import Flight
+from raftviz.model.explain.requests import missed_write
+from raftviz.model.journal import Flight
+from raftviz.model.text.durations import duration_text
+from raftviz.model.text.servers import end_text
 from raftviz.model.view import OperationView, RequestFlight
-from raftviz.model.words.durations import duration_text
-from raftviz.model.words.servers import end_text
 from raftviz.tui.draw.canvas import Canvas, Piece, width_of, width_of_pieces
+from raftviz.tui.state.lesson import Withheld
 from raftviz.tui.state.messages import look_of, next_due
-from raftviz.tui.state.parts.lesson import Withheld
-from raftviz.tui.state.parts.user import CommandStatus
+from raftviz.tui.state.user import CommandStatus
 from raftviz.tui.widgets.panel import Panel
 
 BLANKS = 3

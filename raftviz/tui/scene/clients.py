@@ -14,7 +14,7 @@ from raft.core.messages import ServerId
 from raft.core.value import value
 from raft.printable import printable
 from raftviz.model.events import OperationKind, Outcome
-from raftviz.model.explain.clients.requests import missed_write
+from raftviz.model.explain.requests import missed_write
 from raftviz.model.link_rules import CLIENT
 from raftviz.model.text.values import operation_text, value_text
 from raftviz.model.view import ClusterView, OperationView

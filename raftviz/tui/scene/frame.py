@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from dataclasses import dataclass
 
-from raftviz.model.messages.journal import Flight
+from raftviz.model.journal import Flight
 from raftviz.model.view import ClusterView
 from raftviz.script.example import NO_EXAMPLE, Example
 from raftviz.script.subject import NO_SUBJECT, Subject

@@ -14,7 +14,7 @@ from dataclasses import dataclass, field
 from enum import Enum, auto
 from typing import NamedTuple
 
-from raftviz.model.messages.journal import Transmission
+from raftviz.model.journal import Transmission
 from raftviz.tui.state.messages import Look
 
 SLOTS_PER_LANE = 3

@@ -24,11 +24,11 @@ from raft.core.messages import EntryKind, ServerId
 from raft.wire.frames import ServerState
 from raftviz.model import events as ev
 from raftviz.model.explain.causes import CausalEvent
+from raftviz.model.journal import Transmission
 from raftviz.model.key_value import command_text
-from raftviz.model.messages.journal import Transmission
 from raftviz.model.server_view import ServerView
+from raftviz.model.text.durations import duration_text
 from raftviz.model.view import ClusterView
-from raftviz.model.words.durations import duration_text
 from raftviz.tui.draw.canvas import Canvas, first_that_fits, width_of
 from raftviz.tui.draw.theme import Palette
 from raftviz.tui.scene.lane_rows import DiagramRows, Fate, LanePassage

@@ -14,9 +14,9 @@ from textual.containers import Vertical, VerticalScroll
 from textual.widgets import OptionList, Static
 
 from raft.wire.frames import JsonMessage
-from raftviz.model.messages.journal import Flight
+from raftviz.model.journal import Flight
+from raftviz.model.text.durations import duration_text
 from raftviz.model.text.messages import message_text
-from raftviz.model.words.durations import duration_text
 from raftviz.tui.scene.offers.menus import OfMessage, obstacle_of
 from raftviz.tui.scene.offers.message_fields import fields_of, heading_of
 from raftviz.tui.screens.dialog import Dialog

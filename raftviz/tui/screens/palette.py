@@ -26,7 +26,7 @@ from raftviz.tui.state.keys import Key, by_topic
 from raftviz.tui.state.screen import ScreenState
 
 if TYPE_CHECKING:
-    from raftviz.search.results import SearchResult
+    from raftviz.text_search.results import SearchResult
 
 PLACEHOLDER = "Search keys and commands, or ask about Raft · Enter · Esc"
 LOADING = "loading the search …"

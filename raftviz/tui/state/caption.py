@@ -14,11 +14,11 @@ from typing import NamedTuple
 from raft.core.events import CommitAdvanced, EntriesAppended, ProgressChanged
 from raft.core.messages import ServerId
 from raftviz.model.events import CommandBegun, Event, LabStarted, ServerExited, Verdict
-from raftviz.model.explain.clients.outcomes import RequestOutcomes
 from raftviz.model.explain.in_flight import replication_in_flight
 from raftviz.model.explain.news.dispatch import news_of, statement_of
 from raftviz.model.explain.news.item import News
 from raftviz.model.explain.news.own_machine import divergence_of_replicas, failure_of_machine
+from raftviz.model.explain.outcomes import RequestOutcomes
 from raftviz.model.explain.situation import situation_of
 from raftviz.model.explain.statement import Statement
 from raftviz.model.faults import PowerCut

@@ -19,9 +19,9 @@ from raftviz.model.faults import ServerFault
 from raftviz.model.presentation import Sentence, Tone, Weight
 from raftviz.model.text.events import sentence_of, servers_in, tone_of, weight_of
 from raftviz.model.text.messages import MessageKind, kind_of, message_sentence, own_fields
+from raftviz.model.text.servers import servers_text
 from raftviz.model.text.values import printed_text, proof_lines
 from raftviz.model.view import ClusterView
-from raftviz.model.words.servers import servers_text
 from raftviz.script.example import NO_EXAMPLE, Example
 
 MAX_LINES = 2000

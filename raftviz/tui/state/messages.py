@@ -29,9 +29,9 @@ from raftviz.model.events import (
     MessageSent,
     ServerSpawned,
 )
+from raftviz.model.journal import Flight
 from raftviz.model.key_value import command_text, is_placeholder
 from raftviz.model.maelstrom import body_of
-from raftviz.model.messages.journal import Flight
 from raftviz.model.text.messages import MessageKind, entries_in, kind_of
 from raftviz.model.view import ClusterView, RequestFlight
 

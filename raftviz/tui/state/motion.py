@@ -15,7 +15,7 @@ from raft.core.events import CommitAdvanced, EntriesAppended, Role, RoleChanged
 from raft.core.messages import EntryKind, ServerId
 from raft.core.value import value
 from raftviz.model.events import ClockChanged, CommandBegun, Event, LabStarted, MessageDelivered
-from raftviz.model.messages.journal import Flight
+from raftviz.model.journal import Flight
 from raftviz.model.pace import HOP, INSTANT, ROUTINE_HOP, waiting_rate
 from raftviz.model.view import ClusterView
 from raftviz.tui.state.messages import progress

@@ -15,20 +15,20 @@ from raftviz.diagnosis.stalls.stall import ClusterStall
 from raftviz.model.events import Event, LabStarted
 from raftviz.model.explain.decisions import Decisions
 from raftviz.model.explain.statement import Statement
-from raftviz.model.messages.journal import Flight
+from raftviz.model.journal import Flight
 from raftviz.model.server_view import ServerView
 from raftviz.model.text.values import program_warnings
 from raftviz.model.view import ClusterView
 from raftviz.tui.draw.canvas import Canvas
 from raftviz.tui.draw.theme import DARK, Palette
+from raftviz.tui.state.animation import AnimationState
 from raftviz.tui.state.caption import Caption
 from raftviz.tui.state.feed import FeedFilter, Listing
+from raftviz.tui.state.lab import DisplayLag, LabEnding, LabStatus, SharingStatus
+from raftviz.tui.state.lesson import LessonPresentation
 from raftviz.tui.state.moment import Moment
 from raftviz.tui.state.motion import Move, Pull
-from raftviz.tui.state.parts.animation import AnimationState
-from raftviz.tui.state.parts.lab import DisplayLag, LabEnding, LabStatus, SharingStatus
-from raftviz.tui.state.parts.lesson import LessonPresentation
-from raftviz.tui.state.parts.user import (
+from raftviz.tui.state.user import (
     DisplayOptions,
     InvitationState,
     PromptState,

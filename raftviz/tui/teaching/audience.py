@@ -8,7 +8,7 @@ from raft.printable import abridged, printable
 from raftviz.commands.teach import Teach
 from raftviz.lesson import LessonRun, Question, Step
 from raftviz.share.poll import Poll
-from raftviz.tui.teaching.guides.roles import PollState
+from raftviz.tui.teaching.guides.protocols import PollState
 
 MAX_TITLE = 100
 """The most characters of a title that are sent to other viewers."""

@@ -19,8 +19,8 @@ from raftviz.commands.viewer import Learn
 from raftviz.lesson.glossary import mentioned_in
 from raftviz.script.shipped import scenario_walkthrough
 from raftviz.script.walkthrough import Walkthrough
-from raftviz.search import catalogue
-from raftviz.search.results import (
+from raftviz.text_search import catalogue
+from raftviz.text_search.results import (
     InGlossary,
     InLesson,
     InWalkthrough,

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from raftviz.lesson import LessonRun
-from raftviz.tui.state.parts.lesson import Withheld
+from raftviz.tui.state.lesson import Withheld
 from raftviz.tui.teaching.stages import BEFORE_THE_ANSWER, Stage
 
 NOTHING: frozenset[str] = frozenset()

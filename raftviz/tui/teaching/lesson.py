@@ -22,7 +22,7 @@ from raftviz.share.poll import Poll
 from raftviz.tui.draw.layout import AUTO
 from raftviz.tui.screens.lessons import StepsScreen
 from raftviz.tui.state.keys import Button, next_in_cycle
-from raftviz.tui.state.parts.lesson import Withheld
+from raftviz.tui.state.lesson import Withheld
 from raftviz.tui.state.screen import SETTING_UP, ScreenState
 from raftviz.tui.teaching.audience import poll_of, teach_command
 from raftviz.tui.teaching.buttons import (
@@ -39,8 +39,8 @@ from raftviz.tui.teaching.buttons import (
     task_time_buttons,
 )
 from raftviz.tui.teaching.guides.guide import LessonGuide
+from raftviz.tui.teaching.guides.protocols import GuideHost
 from raftviz.tui.teaching.guides.reader import NOT_YET
-from raftviz.tui.teaching.guides.roles import GuideHost
 from raftviz.tui.teaching.hiding import NOTHING, hidden_in
 from raftviz.tui.teaching.pages.box import Box, rows_needed
 from raftviz.tui.teaching.sheet import Blocks, Kind, LessonSheet, next_button

@@ -10,8 +10,8 @@ from textual.geometry import Offset, Region
 from textual.message import Message
 
 from raft.core.messages import EntryKind, ServerId
+from raftviz.model.journal import Flight
 from raftviz.model.key_value import command_text
-from raftviz.model.messages.journal import Flight
 from raftviz.model.server_view import ServerView
 from raftviz.script.example import Example
 from raftviz.tui.draw.canvas import Canvas, Span
@@ -33,7 +33,7 @@ from raftviz.tui.scene.wires.paint import (
     link_at,
     message_at,
 )
-from raftviz.tui.state.parts.lesson import Withheld
+from raftviz.tui.state.lesson import Withheld
 from raftviz.tui.state.screen import ScreenState
 from raftviz.tui.widgets.panel import Panel
 

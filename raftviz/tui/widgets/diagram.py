@@ -19,8 +19,8 @@ from raft.printable import printable
 from raft.wire.frames import JsonMessage, PeerMessage
 from raftviz.model import events as ev
 from raftviz.model.explain.causes import CausalEvent
+from raftviz.model.journal import Transmission
 from raftviz.model.key_value import command_text
-from raftviz.model.messages.journal import Transmission
 from raftviz.model.text.messages import message_text
 from raftviz.tui.draw.canvas import Canvas, Piece
 from raftviz.tui.scene.lanes import Lanes, labels_for, time_text

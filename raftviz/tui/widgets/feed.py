@@ -22,7 +22,7 @@ from raftviz.script.example import Example
 from raftviz.tui.draw.canvas import Canvas, clip, width_of
 from raftviz.tui.draw.theme import Palette
 from raftviz.tui.state.feed import FeedFilter, FeedLine, on_screen
-from raftviz.tui.state.parts.lesson import Withheld
+from raftviz.tui.state.lesson import Withheld
 from raftviz.tui.widgets.panel import MIN_WRAP, NOTE_MARGINS, Panel, draw_note
 
 MARK = 3

@@ -18,7 +18,7 @@ from textual.widget import Widget
 from raft.core.messages import ServerId
 from raftviz.tui.draw.canvas import Canvas, Span, clip, width_of
 from raftviz.tui.output.cells import clear_line_cache, writable, write
-from raftviz.tui.state.parts.lesson import Withheld
+from raftviz.tui.state.lesson import Withheld
 from raftviz.tui.state.screen import ScreenState
 
 _DETAILS = "roles", "terms", "logs", "commit", "rpcs"

@@ -18,9 +18,9 @@ from raftviz.model.explain.ballots import voters_of
 from raftviz.model.key_value import command_text
 from raftviz.model.server_view import ServerView
 from raftviz.model.storage.text import unsynced_text, waiting_text
+from raftviz.model.text.durations import duration_text
 from raftviz.model.text.faults import disk_text
 from raftviz.model.text.values import exit_text
-from raftviz.model.words.durations import duration_text
 from raftviz.tui.draw.canvas import Canvas, Piece, width_of, width_of_pieces
 from raftviz.tui.scene.cards.face import face_of, time_left
 from raftviz.tui.scene.cards.parts import bar

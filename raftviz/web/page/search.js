@@ -1,4 +1,4 @@
-// The dialog of the search and the glossary. raftviz.web.search decides what it lists.
+// The dialog of the search and the glossary. raftviz.web.search_dialog decides what it lists.
 
 // Return the handler of its state. "button" makes the element of a control, and "onchoose" is called
 // before a result opens.

@@ -147,7 +147,7 @@ def test_impossible_logs_get_their_obstacle_and_no_other_answer():
 
 
 def test_a_search_without_budget_is_undecided(monkeypatch):
-    monkeypatch.setattr("raftviz.exam.search.BUDGET", 0)
+    monkeypatch.setattr("raftviz.exam.reachability.BUDGET", 0)
     assert prose(logs(IMPOSSIBLE)).count("Undecided") == 2
     assert json.loads(logs(IMPOSSIBLE, "--json").stdout)["possible"] is None
 

@@ -7,7 +7,7 @@ from random import Random
 
 import pytest
 
-from raftviz.exam import search
+from raftviz.exam import reachability
 from raftviz.exam.analysis import analyse, analyse_possible
 from raftviz.exam.logs import LogsError
 from raftviz.exam.reading import read_logs
@@ -179,14 +179,14 @@ def test_impossible_logs_are_refused_with_their_obstacle(text, obstacle):
 
 
 def test_obstacle_does_not_count_votes_that_make_a_majority(monkeypatch):
-    deadlock = search.Deadlock(term=2, elected_with=(1,), votes=2)
+    deadlock = reachability.Deadlock(term=2, elected_with=(1,), votes=2)
     monkeypatch.setattr("raftviz.exam.analysis.find_past", lambda *given: deadlock)
     analysis = analyse(read_logs("1 2 | 1 | 1").logs)
     assert "term 2. No server can have won that term" in analysis.obstacle
 
 
 def test_undecided_logs_are_refused(monkeypatch):
-    monkeypatch.setattr(search, "BUDGET", 0)
+    monkeypatch.setattr(reachability, "BUDGET", 0)
     with pytest.raises(LogsError, match="reached its limit"):
         analyse_possible("1 | 1")
 
@@ -227,15 +227,15 @@ def test_logs_that_need_a_vanishing_entry_are_possible():
     ],
 )
 def test_vanishing_entry_has_the_first_term_of_a_gap(text, expected):
-    assert list(search._vanishing_logs(read_logs(text).logs)) == expected
+    assert list(reachability._vanishing_logs(read_logs(text).logs)) == expected
 
 
 def test_budget_allows_exactly_its_work(monkeypatch):
-    monkeypatch.setattr(search, "BUDGET", 10)
-    budget = search.SearchBudget()
+    monkeypatch.setattr(reachability, "BUDGET", 10)
+    budget = reachability.SearchBudget()
     budget.spend(4)
     budget.spend(6)
-    with pytest.raises(search.UndecidedError):
+    with pytest.raises(reachability.UndecidedError):
         budget.spend(1)
 
 
@@ -244,7 +244,7 @@ def test_exhausted_budget_leaves_an_answer_undecided_and_never_wrong(text, monke
     logs = read_logs(text).logs
     full, seen = analyse(logs), set()
     for budget in (0, *(2**power for power in range(5, 20))):
-        monkeypatch.setattr(search, "BUDGET", budget)
+        monkeypatch.setattr(reachability, "BUDGET", budget)
         analysis = analyse(logs)
         seen.add((analysis.possible, analysis.safe_index))
         assert bool(analysis.obstacle) == (analysis.possible is False)
@@ -262,12 +262,12 @@ def test_five_logs_of_eight_entries_with_many_terms_are_decided():
 def test_budget_limits_the_search_for_a_vanishing_entry(monkeypatch):
     """Each of thousands of vanishing entries fails at once here, but needs a new search."""
     branches = [(1, *sorted([*range(first, first + 10, 2)] * 5)) for first in range(2, 80, 10)]
-    searches, build = itertools.count(1), search._Search
+    searches, build = itertools.count(1), reachability._Search
 
     def counted(*arguments):
         assert next(searches) < 10
         return build(*arguments)
 
-    monkeypatch.setattr(search, "BUDGET", 200_000)
-    monkeypatch.setattr(search, "_Search", counted)
+    monkeypatch.setattr(reachability, "BUDGET", 200_000)
+    monkeypatch.setattr(reachability, "_Search", counted)
     assert analyse((*branches, (1, 99))).possible is None

@@ -5,7 +5,7 @@ from itertools import combinations
 
 import pytest
 
-from raftviz.exam import search
+from raftviz.exam import reachability
 from raftviz.exam.answers.answer import solve
 from raftviz.exam.answers.problem import LogsProblem, read_problem
 from raftviz.exam.reading import TermTable
@@ -146,7 +146,7 @@ def test_a_small_budget_leaves_answers_undecided_but_never_changes_one(monkeypat
     full = [value for prospect in solve(problem).prospects for pair in prospect for value in pair]
     assert None not in full
     for budget in (0, 500, 2_000, 10_000):
-        monkeypatch.setattr(search, "BUDGET", budget)
+        monkeypatch.setattr(reachability, "BUDGET", budget)
         limited = [
             value for prospect in solve(problem).prospects for pair in prospect for value in pair
         ]

@@ -13,8 +13,8 @@ from raft.core.messages import ServerId
 from raftviz.api.trust import Trusted
 from raftviz.model.events import Program
 from raftviz.seeds.run import NO_RECOVERY, SeedJob, run
-from raftviz.stages.course import STAGES
-from raftviz.stages.run import StageStatus, check_stages
+from raftviz.staged_check.course import STAGES
+from raftviz.staged_check.run import StageStatus, check_stages
 from tests import sample
 from tests.programs import BUGS, FOLDER, kv_raft
 

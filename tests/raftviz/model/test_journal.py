@@ -10,7 +10,7 @@ from raftviz.diagnosis.deliveries import matched_steps
 from raftviz.diagnosis.programs.inboxes import KEPT_ARRIVALS, Inboxes
 from raftviz.diagnosis.rpcs.history import RpcHistory
 from raftviz.model import events as ev
-from raftviz.model.messages.journal import Flight, Journal
+from raftviz.model.journal import Flight, Journal
 from raftviz.model.view import ClusterView
 from tests.fake_lab import Stream
 

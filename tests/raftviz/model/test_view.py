@@ -69,9 +69,9 @@ from raftviz.model.events import (
     ServerSpawned,
     Warned,
 )
+from raftviz.model.journal import RECENT, Flight
 from raftviz.model.key_value import KnownMachine, command_text
 from raftviz.model.link_rules import LinkRules
-from raftviz.model.messages.journal import RECENT, Flight
 from raftviz.model.storage import prefix
 from raftviz.model.view import OPERATIONS_KEPT, ClusterView, LinkView
 from tests.fake_lab import Emitted, Stream, cluster, entries, server_state, spawned, started

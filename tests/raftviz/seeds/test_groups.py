@@ -12,7 +12,7 @@ from click.testing import CliRunner
 from raft.testing.sim.search.campaign import campaign
 from raftviz.api.trust import Trusted
 from raftviz.cli.main import main
-from raftviz.cli.search.output import BUILD_ROWS
+from raftviz.cli.seed_search.output import BUILD_ROWS
 from raftviz.diagnosis.liveness_bugs.activity import LivenessBug, LivenessBugKind
 from raftviz.diagnosis.source_lines import topic_in
 from raftviz.model.events import FINDING_STATUS, Printed, Program, ServerExited, Topic, Warned
@@ -81,7 +81,7 @@ def search(monkeypatch, tmp_path):
 
         monkeypatch.setattr("raftviz.seeds.run.run", run)
         monkeypatch.setattr(
-            "raftviz.cli.search.run.adapted_job", lambda *_: SeedJob(None, settings)
+            "raftviz.cli.seed_search.run.adapted_job", lambda *_: SeedJob(None, settings)
         )
         return CliRunner().invoke(main, ["seeds", "1..9", *flags], catch_exceptions=False)
 
@@ -183,7 +183,9 @@ def test_an_interruption_ends_all_shrinking_and_loses_no_group(
 def terminal(monkeypatch):
     """Make the output a terminal on which a Go lab has just been built."""
     monkeypatch.setattr("click.testing._NamedTextIOWrapper.isatty", lambda _: True)
-    monkeypatch.setattr("raftviz.cli.search.run.report_writer", lambda _: ReportWriter(BUILD_ROWS))
+    monkeypatch.setattr(
+        "raftviz.cli.seed_search.run.report_writer", lambda _: ReportWriter(BUILD_ROWS)
+    )
 
 
 def rows_on_terminal(output):

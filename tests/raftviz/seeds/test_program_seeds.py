@@ -20,9 +20,9 @@ from click.testing import CliRunner
 
 from raftviz.api.trust import Trusted
 from raftviz.cli.main import main
-from raftviz.cli.search.job import OWN_TIMEOUTS
-from raftviz.cli.search.output import NOT_DETERMINISTIC, NOT_REPEATED
-from raftviz.cli.search.run import NO_LEADER
+from raftviz.cli.seed_search.job import OWN_TIMEOUTS
+from raftviz.cli.seed_search.output import NOT_DETERMINISTIC, NOT_REPEATED
+from raftviz.cli.seed_search.run import NO_LEADER
 from raftviz.diagnosis.liveness_bugs.watch import PUT_SUCCEEDS
 from raftviz.model.events import Program
 from raftviz.script.parser import read_script

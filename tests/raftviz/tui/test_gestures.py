@@ -6,7 +6,7 @@ import pytest
 
 from raftviz.model.events import ServerExited
 from raftviz.tui.scene.offers.menus import OfCluster, OfLink, OfServer, OfStall, menu_of, notes_of
-from raftviz.tui.state.parts.lab import LabEnding, LabStatus
+from raftviz.tui.state.lab import LabEnding, LabStatus
 from tests.fake_lab import FakeLab, cluster
 from tests.raftviz.tui.harness import NARROW, explorer, show, text_of
 from tests.raftviz.tui.output.test_ordered_input import burst

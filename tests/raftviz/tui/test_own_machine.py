@@ -9,8 +9,8 @@ from raft.core.messages import Entry, EntryKind
 from raft.wire.frames import MachinePair, MachineReport, MachineStep
 from raftviz.model.events import HARNESS_STATUSES, TEXT_PREFIX, ServerExited, Topic, Verdict
 from raftviz.model.explain.news.own_machine import divergence_of_replicas, of_divergence
-from raftviz.search import catalogue
-from raftviz.search.results import InLesson, InWalkthrough, OnCommandLine
+from raftviz.text_search import catalogue
+from raftviz.text_search.results import InLesson, InWalkthrough, OnCommandLine
 from raftviz.tui.widgets.caption import form_that_fits
 from tests.fake_lab import FakeLab, cluster, spawned
 from tests.raftviz.tui.harness import NARROW, WIDE, explorer, show, text_of

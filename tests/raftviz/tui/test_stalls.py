@@ -3,7 +3,7 @@
 import pytest
 
 from raftviz.tui.screens.menu import MenuScreen
-from raftviz.tui.state.parts.lesson import Withheld
+from raftviz.tui.state.lesson import Withheld
 from tests.raftviz.tui.harness import show, text_of
 from tests.raftviz.tui.test_gestures import command
 from tests.raftviz.tui.test_mouse import click

@@ -15,9 +15,9 @@ from raft.core.events import Role
 from raft.core.messages import AppendEntriesReply, Entry, EntryKind, Mismatch
 from raft.printable import printable
 from raftviz.model import events as ev
-from raftviz.model.explain.clients.requests import outcome_of
 from raftviz.model.explain.news import elections, faults, logs, network, own_machine
 from raftviz.model.explain.news.item import NAMING_A_SERVER, News, NewsContext
+from raftviz.model.explain.requests import outcome_of
 from raftviz.model.explain.statement import Statement
 from raftviz.model.faults import (
     DiskChanged,

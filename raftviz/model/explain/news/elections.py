@@ -23,8 +23,8 @@ from raftviz.model.explain.statement import (
 )
 from raftviz.model.presentation import Weight
 from raftviz.model.server_view import ServerView
+from raftviz.model.text.servers import names_of
 from raftviz.model.view import ClusterView
-from raftviz.model.words.servers import names_of
 
 _ROLE_REASONS = {
     RoleReason.ELECTION_TIMEOUT: "its election timeout elapsed without a heartbeat",

@@ -21,7 +21,7 @@ from raftviz.model.server_view import ServerView
 from raftviz.model.storage.text import wipe_preface
 from raftviz.model.text.faults import disk_text
 from raftviz.model.text.messages import LONG
-from raftviz.model.words.servers import names_of
+from raftviz.model.text.servers import names_of
 
 
 def of_exit(what: ev.ServerExited, at: NewsContext) -> Statement | None:

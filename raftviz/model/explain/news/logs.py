@@ -18,7 +18,7 @@ from raftviz.model.key_value import command_text, is_placeholder
 from raftviz.model.presentation import Weight
 from raftviz.model.server_view import ServerView
 from raftviz.model.text.messages import SHORT
-from raftviz.model.words.servers import IN_CAPTION, names_of
+from raftviz.model.text.servers import IN_CAPTION, names_of
 
 _CONFIGURATION_WIDTH = len("members 1 2 3 4 5 → 1 2 3 4 5 6 7")
 

@@ -8,8 +8,8 @@ from raftviz.model import events as ev
 from raftviz.model.explain.situation import situation_of
 from raftviz.model.explain.statement import Statement
 from raftviz.model.presentation import Weight
+from raftviz.model.text.servers import names_of
 from raftviz.model.view import ClusterView
-from raftviz.model.words.servers import names_of
 
 
 def of_link_change(what: ev.LinkChanged, view: ClusterView) -> Statement | None:

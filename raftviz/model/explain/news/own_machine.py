@@ -9,9 +9,9 @@ from raftviz.model.checkers.properties import MachineProperty
 from raftviz.model.events import ServerExited, Verdict
 from raftviz.model.explain.statement import Statement
 from raftviz.model.presentation import Weight
+from raftviz.model.text.beginnings import beginnings_of
+from raftviz.model.text.servers import names_of
 from raftviz.model.view import ClusterView
-from raftviz.model.words.beginnings import beginnings_of
-from raftviz.model.words.servers import names_of
 
 MAX_TEXT = 1000
 """The most characters of a verdict or an error. A recording may hold any number."""

@@ -18,7 +18,7 @@ from raftviz.model.view import ClusterView
 from raftviz.script.example import Example
 from raftviz.tui.draw.canvas import fit_or_clip
 from raftviz.tui.scene.sides import Count, cluster_configuration, count
-from raftviz.tui.state.parts.lesson import Withheld
+from raftviz.tui.state.lesson import Withheld
 
 
 class Body(enum.Enum):

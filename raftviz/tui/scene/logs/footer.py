@@ -27,7 +27,7 @@ from raftviz.tui.scene.logs.remarks import CommitStatus, Remark, remark_on
 from raftviz.tui.scene.logs.rows import DENSE, Group, Section
 from raftviz.tui.scene.logs.table import GUTTER, MAX_FOOTER_LINES, Commands, LogTable, name_of
 from raftviz.tui.scene.sides import Side, groups_of, sides_of
-from raftviz.tui.state.parts.lesson import Withheld
+from raftviz.tui.state.lesson import Withheld
 from raftviz.tui.state.screen import ScreenState
 
 _SIDE_LABEL_MARGIN = 6

@@ -16,7 +16,7 @@ from raftviz.model.events import TEXT_PREFIX
 from raftviz.model.key_value import command_in, command_text, describe_command, is_placeholder
 from raftviz.model.maelstrom import OP_PREFIX
 from raftviz.model.text.nouns import plural
-from raftviz.model.words.prefixes import common_prefix
+from raftviz.model.text.prefixes import common_prefix
 from raftviz.tui.draw.canvas import clip, width_of
 
 _MAX_CODE_POINTS = 6

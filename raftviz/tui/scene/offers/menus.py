@@ -22,8 +22,8 @@ from raftviz.diagnosis.stalls.stall import Remedy
 from raftviz.model.active_faults import active_faults
 from raftviz.model.active_faults.links import changed_latency, normal_latency
 from raftviz.model.active_faults.servers import CLOCK, DISK, DOWN, PAUSED
+from raftviz.model.journal import Flight
 from raftviz.model.link_rules import LINK_FAULTS
-from raftviz.model.messages.journal import Flight
 from raftviz.model.server_view import ServerView
 from raftviz.model.view import ClusterView, LinkView
 from raftviz.tui.scene.offers.message_fields import fields_of, heading_of

@@ -12,7 +12,7 @@ from raft.printable import printable
 from raft.wire.frames import JsonMessage, PeerMessage
 from raftviz.model import maelstrom
 from raftviz.model.key_value import command_text
-from raftviz.model.messages.rpc import REPLY_TO, Rpc
+from raftviz.model.rpc import REPLY_TO, Rpc
 from raftviz.model.text.messages import LONG, SHORT, own_fields, position_text
 from raftviz.model.text.nouns import plural
 

@@ -13,7 +13,7 @@ from raftviz.commands.targets import select
 from raftviz.model.events import OperationKind
 from raftviz.model.server_view import ServerView
 from raftviz.tui.scene.sides import Side, sides_of
-from raftviz.tui.state.parts.lesson import Withheld
+from raftviz.tui.state.lesson import Withheld
 from raftviz.tui.state.screen import ScreenState
 
 MAX_DIGITS = 9

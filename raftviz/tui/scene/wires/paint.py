@@ -13,7 +13,7 @@ from typing import NamedTuple
 from rich.style import Style
 from textual.geometry import Region
 
-from raftviz.model.messages.journal import Flight
+from raftviz.model.journal import Flight
 from raftviz.tui.draw.canvas import Canvas
 from raftviz.tui.draw.theme import Palette
 from raftviz.tui.scene.clients import Wire

@@ -26,7 +26,7 @@ from typing import NamedTuple
 from raft.core.events import Role
 from raft.core.messages import ServerId
 from raftviz.model.events import DropReason
-from raftviz.model.messages.journal import Flight
+from raftviz.model.journal import Flight
 from raftviz.model.text.messages import VOTE_REQUESTS, MessageKind, kind_of
 from raftviz.model.view import ClusterView
 from raftviz.script.example import Example

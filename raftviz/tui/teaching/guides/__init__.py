@@ -1,6 +1,6 @@
 """What does a lesson, class, tour, quiz or homework give the lesson's panel?
 
-Each gives a ``LessonGuide``, composed of the small objects that ``roles`` describes.
+Each gives a ``LessonGuide``, composed of the small objects that ``protocols`` describes.
 
 The guide's ``flow`` decides a step's stages and how it is answered, its ``record`` where work is
 saved, and its ``playback`` what plays by itself. One ``LessonPanel`` shows every ``LessonRun``, and

@@ -8,6 +8,13 @@ from dataclasses import dataclass, field
 from raftviz.lesson import LessonRun, Outline, Step
 from raftviz.lesson.challenge.rules import ChallengeRules
 from raftviz.lesson.variations import ReachScene, on_new_cluster
+from raftviz.tui.teaching.guides.protocols import (
+    Feedback,
+    GuideHost,
+    Playback,
+    StepFlow,
+    WorkRecord,
+)
 from raftviz.tui.teaching.guides.reader import (
     ProgressRecord,
     ReaderFlow,
@@ -15,7 +22,6 @@ from raftviz.tui.teaching.guides.reader import (
     summary,
     task_feedback,
 )
-from raftviz.tui.teaching.guides.roles import Feedback, GuideHost, Playback, StepFlow, WorkRecord
 from raftviz.tui.teaching.stages import Parts, Reading, Stage, for_reader
 
 

@@ -12,8 +12,8 @@ from raftviz.lesson.quiz.questions import Quiz
 from raftviz.lesson.quiz.score import Score
 from raftviz.tui.state.screen import ScreenState
 from raftviz.tui.teaching.guides.guide import LessonGuide
+from raftviz.tui.teaching.guides.protocols import GuideHost
 from raftviz.tui.teaching.guides.quiz import quiz_guide
-from raftviz.tui.teaching.guides.roles import GuideHost
 from raftviz.tui.teaching.sheet import Blocks, Kind
 from raftviz.tui.teaching.stages import Parts, block
 

@@ -10,8 +10,8 @@ from raftviz.lesson import LessonRun, SceneError
 from raftviz.lesson.quiz.proof import PAUSE_SECONDS, Proof
 from raftviz.lesson.quiz.questions import Quiz
 from raftviz.tui.teaching.buttons import AGAIN, REPLAY
+from raftviz.tui.teaching.guides.protocols import Feedback, GuideHost
 from raftviz.tui.teaching.guides.reader import SETTING_SCENE, notice_of
-from raftviz.tui.teaching.guides.roles import Feedback, GuideHost
 from raftviz.tui.teaching.sheet import Blocks, Kind, LessonSheet
 from raftviz.tui.teaching.stages import Stage, block
 

@@ -12,8 +12,8 @@ from raftviz.lesson.quiz.score import Score
 from raftviz.lesson.saved_progress import ProgressStore
 from raftviz.tui.teaching.guides.guide import LessonGuide
 from raftviz.tui.teaching.guides.proofs import ProofPlayback
+from raftviz.tui.teaching.guides.protocols import GuideHost, PollState, StageView
 from raftviz.tui.teaching.guides.reader import ProgressRecord
-from raftviz.tui.teaching.guides.roles import GuideHost, PollState, StageView
 from raftviz.tui.teaching.sheet import Kind
 from raftviz.tui.teaching.stages import Parts, Stage, block, for_quiz, onward
 

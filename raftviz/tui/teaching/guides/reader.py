@@ -6,7 +6,7 @@ from raftviz.lesson import LessonRun, Outline, Step
 from raftviz.lesson.notices import NoticeKind
 from raftviz.lesson.saved_progress import LessonProgress, ProgressStore
 from raftviz.tui.teaching.buttons import AGAIN, HINT
-from raftviz.tui.teaching.guides.roles import Feedback, GuideHost, PollState, StageView
+from raftviz.tui.teaching.guides.protocols import Feedback, GuideHost, PollState, StageView
 from raftviz.tui.teaching.sheet import Blocks, Kind
 from raftviz.tui.teaching.stages import Parts, Stage, block, closing
 

@@ -6,10 +6,10 @@ from raftviz.lesson.curriculum import core_path
 from raftviz.lesson.curriculum.former_questions import as_answered
 from raftviz.lesson.quiz.questions import Quiz
 from raftviz.lesson.saved_progress import ProgressStore
+from raftviz.tui.teaching.guides.classroom import class_guide
 from raftviz.tui.teaching.guides.guide import LessonGuide
+from raftviz.tui.teaching.guides.protocols import GuideHost
 from raftviz.tui.teaching.guides.reader import ProgressRecord
-from raftviz.tui.teaching.guides.roles import GuideHost
-from raftviz.tui.teaching.guides.slides import class_guide
 from raftviz.tui.teaching.guides.tour import tour_guide
 
 

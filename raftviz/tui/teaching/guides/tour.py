@@ -12,8 +12,8 @@ from raftviz.lesson.tour import TourCluster
 from raftviz.tui.state.keys import Button
 from raftviz.tui.teaching.buttons import BACK, REPLAY
 from raftviz.tui.teaching.guides.guide import LessonGuide
+from raftviz.tui.teaching.guides.protocols import GuideHost
 from raftviz.tui.teaching.guides.reader import ProgressRecord
-from raftviz.tui.teaching.guides.roles import GuideHost
 from raftviz.tui.teaching.pages.box import MARGIN, MAX_LINE
 from raftviz.tui.teaching.pages.typeset import typeset
 from raftviz.tui.teaching.sheet import Kind, LessonSheet

@@ -7,8 +7,8 @@ from raft.core import messages as msg
 from raft.core.events import Role
 from raftviz.model import events as ev
 from raftviz.model.explain.ballots import BallotStage, ballots_of
-from raftviz.model.explain.clients.requests import missed_write
 from raftviz.model.explain.in_flight import replication_in_flight
+from raftviz.model.explain.requests import missed_write
 from raftviz.model.explain.situation import situation_of, uncommittable
 from raftviz.model.faults import RuleBroken
 from tests.fake_lab import cluster, entries

@@ -70,11 +70,11 @@ from raftviz.model.events import (
 from raftviz.model.key_value import command_text
 from raftviz.model.link_rules import Distribution
 from raftviz.model.presentation import Weight
+from raftviz.model.text.durations import duration_text
 from raftviz.model.text.events import describe, noteworthy, weight_of
 from raftviz.model.text.messages import MessageKind, kind_of
 from raftviz.model.text.values import clock_text
 from raftviz.model.view import ClusterView
-from raftviz.model.words.durations import duration_text
 from tests.fake_lab import Emitted, Stream, cluster, entries, server_state, spawned, started
 from tests.raftviz.model.simulated import SimulatedLab
 

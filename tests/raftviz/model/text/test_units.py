@@ -2,8 +2,8 @@
 
 import pytest
 
+from raftviz.model.text.durations import duration_text
 from raftviz.model.text.values import rate_text
-from raftviz.model.words.durations import duration_text
 
 
 @pytest.mark.parametrize(

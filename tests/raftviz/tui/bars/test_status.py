@@ -12,8 +12,8 @@ from raftviz.model.events import (
     Outcome,
 )
 from raftviz.tui.bars.status import Status
-from raftviz.tui.state.parts.user import CommandStatus
 from raftviz.tui.state.screen import ScreenState
+from raftviz.tui.state.user import CommandStatus
 from tests.raftviz.nested import set_nested
 from tests.raftviz.tui.bars.drawing import drawn, state_of, words
 from tests.raftviz.tui.harness import lab_of

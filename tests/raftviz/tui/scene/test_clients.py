@@ -7,7 +7,7 @@ from raftviz.model import events as ev
 from raftviz.tui.scene.clients import Wire, clients_of, wire_of
 from raftviz.tui.scene.seats import seating
 from raftviz.tui.scene.sides import groups_of
-from raftviz.tui.state.parts.lab import LabStatus
+from raftviz.tui.state.lab import LabStatus
 from tests.raftviz.tui.scene.clusters import cluster, emit, kill, picture, split
 
 PUT, GET = ev.OperationKind.PUT, ev.OperationKind.GET

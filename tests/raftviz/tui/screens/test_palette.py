@@ -8,7 +8,7 @@ from raftviz.commands import language
 from raftviz.commands.groups import COMMAND_GROUPS
 from raftviz.tui.screens.palette import PaletteActions, palette_entries
 from raftviz.tui.state.keys import KEYS, LESSON_KEYS, by_topic, offered
-from raftviz.tui.state.parts.lab import LabStatus
+from raftviz.tui.state.lab import LabStatus
 from raftviz.tui.state.screen import ScreenState
 from tests.raftviz.tui.harness import NARROW, explorer, lab_of, show, text_of
 from tests.raftviz.tui.scenes import replication

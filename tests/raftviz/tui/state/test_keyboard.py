@@ -2,13 +2,13 @@ import pytest
 from textual._xterm_parser import XTermParser
 from textual.events import Key
 
-from raftviz.tui.state.keyboard.shortcuts import (
+from raftviz.tui.state.keys import key_name
+from raftviz.tui.state.shortcuts import (
     BareCommand,
     SplitSequence,
     is_foreign,
     shortcut_of,
 )
-from raftviz.tui.state.keys import key_name
 from tests.raftviz.tui.harness import NARROW, explorer, lab_of
 from tests.raftviz.tui.scenes import replication
 

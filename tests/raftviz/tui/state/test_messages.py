@@ -28,8 +28,8 @@ from raftviz.model.events import (
     MessageSent,
     ServerPaused,
 )
+from raftviz.model.journal import Flight
 from raftviz.model.link_rules import CLIENT
-from raftviz.model.messages.journal import Flight
 from raftviz.tui.state.messages import LINGER, LOST, look_of, next_due, progress
 from raftviz.tui.state.screen import ScreenState
 from tests.fake_lab import Emitted, Stream, spawned

@@ -8,9 +8,9 @@ from raftviz.model.faults import LoadChanged
 from raftviz.tui.gestures import Gestures
 from raftviz.tui.scene.offers.proposals import proposals
 from raftviz.tui.state.moment import Moment
-from raftviz.tui.state.parts.user import CommandStatus, PromptState
 from raftviz.tui.state.screen import ScreenState
 from raftviz.tui.state.split import PendingSplit
+from raftviz.tui.state.user import CommandStatus, PromptState
 from tests.fake_lab import cluster
 from tests.raftviz.model.explain.views import (
     LED,

@@ -37,12 +37,12 @@ from raftviz.model.events import (
     ServerExited,
     ServerPaused,
 )
-from raftviz.model.messages.journal import Journal
+from raftviz.model.journal import Journal
 from raftviz.model.storage import prefix
 from raftviz.tui.state.feed import History
 from raftviz.tui.state.moment import Moment
-from raftviz.tui.state.parts.user import CommandStatus
 from raftviz.tui.state.screen import ScreenState
+from raftviz.tui.state.user import CommandStatus
 from tests.fake_lab import Emitted, Stream, cluster, server_state
 from tests.raftviz.tui.harness import explorer, lab_of, show, text_of
 from tests.raftviz.tui.scenes import (

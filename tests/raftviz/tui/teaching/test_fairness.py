@@ -6,8 +6,8 @@ import pytest
 from textual.events import Key
 
 from raftviz.lesson.quiz.questions import compose, eligible
-from raftviz.tui.state.keyboard import shortcuts as keyboard
-from raftviz.tui.state.keyboard.key_filter import NEEDS_COLON
+from raftviz.tui.state import shortcuts as keyboard
+from raftviz.tui.state.key_filter import NEEDS_COLON
 from raftviz.tui.state.preferences.store import MemoryStore
 from raftviz.tui.state.screen import SETTING_UP
 from raftviz.tui.teaching.lesson import UNANSWERED

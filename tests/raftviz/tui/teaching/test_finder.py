@@ -9,8 +9,8 @@ import pytest
 from raftviz.exam.homework import Assignment, HandIn
 from raftviz.lesson.homework import SavedAnswers
 from raftviz.model.events import StepTaught
-from raftviz.search import catalogue
-from raftviz.search.results import InLesson, InWalkthrough
+from raftviz.text_search import catalogue
+from raftviz.text_search.results import InLesson, InWalkthrough
 from raftviz.tui.screens.palette import LOADING
 from raftviz.tui.teaching.finder import REPLACES_CLUSTER, SETTING_REPLACES_CLUSTER
 from tests.deadline import DEADLINE
@@ -30,9 +30,9 @@ from tests.raftviz.tui.harness import explorer, lab_of
 async def main():
     async with explorer(lab_of([])) as pilot:
         await pilot.press("L", "escape", "ctrl+p")
-        assert "raftviz.search" not in sys.modules
+        assert "raftviz.text_search" not in sys.modules
         await pilot.press(*"paxos", "enter")
-        assert "raftviz.search" in sys.modules
+        assert "raftviz.text_search" in sys.modules
 
 asyncio.run(main())
 """

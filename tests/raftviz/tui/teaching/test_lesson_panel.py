@@ -15,7 +15,7 @@ from raftviz.lesson import Advice, Lesson, Question, Step, outlines
 from raftviz.lesson.saved_progress import ProgressStore
 from raftviz.model.events import ClockChanged, CommandGiven, ServerExited
 from raftviz.tui.explorer import Explorer
-from raftviz.tui.state.keyboard.bindings import CHOICES
+from raftviz.tui.state.bindings import CHOICES
 from raftviz.tui.state.keys import KEYS, LESSON_KEYS
 from tests.cases import slow
 from tests.fake_lab import FakeLab, cluster, server_state, started

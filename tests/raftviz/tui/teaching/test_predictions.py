@@ -8,11 +8,11 @@ import pytest
 from raftviz.lesson import LessonRun, load, names
 from raftviz.lesson.quiz.questions import compose, eligible
 from raftviz.lesson.saved_progress import LessonProgress, ProgressStore
-from raftviz.tui.state.parts.lesson import Withheld
+from raftviz.tui.state.lesson import Withheld
 from raftviz.tui.state.screen import ScreenState
 from raftviz.tui.teaching.audience import poll_of
+from raftviz.tui.teaching.guides.classroom import class_guide
 from raftviz.tui.teaching.guides.guide import LessonGuide
-from raftviz.tui.teaching.guides.slides import class_guide
 from raftviz.tui.teaching.pages.box import Box, paginate
 from raftviz.tui.teaching.sheet import LessonSheet
 from raftviz.tui.teaching.sheet_json import encode_sheet

@@ -18,9 +18,9 @@ from raftviz.tui.scene.cards.full import block_digits
 from raftviz.tui.scene.cards.glide import GLIDE_SECONDS
 from raftviz.tui.scene.legend import symbols
 from raftviz.tui.scene.seats import seating
-from raftviz.tui.state.parts.animation import AnimationState
-from raftviz.tui.state.parts.lesson import LessonPresentation
-from raftviz.tui.state.parts.user import ServerSelection
+from raftviz.tui.state.animation import AnimationState
+from raftviz.tui.state.lesson import LessonPresentation
+from raftviz.tui.state.user import ServerSelection
 from tests import sample
 from tests.raftviz.nested import set_nested
 from tests.raftviz.tui.colour import contrast

@@ -20,7 +20,7 @@ from raft.core.messages import (
     Mismatch,
     StaleTerm,
 )
-from raftviz.model.messages.journal import Flight
+from raftviz.model.journal import Flight
 from raftviz.model.server_view import ServerView
 from raftviz.tui.draw.canvas import Canvas
 from raftviz.tui.draw.theme import Palette

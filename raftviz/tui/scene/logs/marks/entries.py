@@ -9,7 +9,7 @@ from raftviz.tui.scene.logs.labels import labels_of
 from raftviz.tui.scene.logs.machines import is_fresh, shows_machines
 from raftviz.tui.scene.logs.marks.mark import RowMark
 from raftviz.tui.scene.logs.table import LogTable, is_figure
-from raftviz.tui.state.parts.lesson import Withheld
+from raftviz.tui.state.lesson import Withheld
 from raftviz.tui.state.screen import ScreenState
 
 _UNNAMED = "overwritten", "replaced", "gone"

@@ -6,7 +6,7 @@ from dataclasses import replace
 import pytest
 
 from raft.core.messages import AppendEntries
-from raftviz.model.messages.journal import Flight
+from raftviz.model.journal import Flight
 from raftviz.model.server.log import LogChange
 from raftviz.script.subject import parse_subject
 from raftviz.tui.draw.layout import BOX, LOGS, RULE, Situation, arrange

@@ -21,7 +21,7 @@ from raft.core.messages import (
 )
 from raft.machine.batch import encode_batch
 from raft.wire.frames import FollowerProgress
-from raftviz.model.messages.journal import Flight
+from raftviz.model.journal import Flight
 from raftviz.model.server.log import LogChange
 from raftviz.script.subject import Subject
 from raftviz.tui.draw.canvas import Canvas, cells_of, width_of

@@ -6,7 +6,7 @@ from raft.core.events import ConfigurationChanged
 from raft.wire.frames import FollowerProgress
 from raftviz.script.subject import Subject, parse_subject
 from raftviz.tui.scene.logs.labels import entry_text, shortened
-from raftviz.tui.state.parts.lesson import Withheld
+from raftviz.tui.state.lesson import Withheld
 from tests.raftviz.tui.scene.logs.pictures import (
     command_above,
     compact,

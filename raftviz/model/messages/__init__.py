@@ -1,1 +1,0 @@
-"""The messages between servers: their kinds, and the journal of a run."""

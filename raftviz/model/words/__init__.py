@@ -1,1 +1,0 @@
-"""How are durations and servers written in a sentence?"""

@@ -1,0 +1,301 @@
+"""Reports a state machine's answers and state after each of its steps, for the lab to compare.
+
+The *stored* state is what a new instance has after ``restore(snapshot())``. Unlike the bytes of the
+snapshot, it does not depend on the order in which a set was written. Unlike the running instance,
+it has no caches. The inspector never applies a command a second time.
+"""
+
+from __future__ import annotations
+
+import copy
+import inspect
+import random
+import sys
+import zlib
+from collections.abc import Iterator, Sequence
+from contextlib import contextmanager
+from dataclasses import dataclass, field
+from typing import NamedTuple
+
+from raft.core.messages import Index
+from raft.machine.base import StateMachine
+from raft.printable import printable
+from raft.wire.frames import (
+    AS_CREATED,
+    FactKind,
+    MachineFact,
+    MachinePair,
+    MachineReport,
+    MachineStep,
+)
+from raftviz.own_machine import latest_queries
+from raftviz.own_machine.contents import (
+    MAX_VALUES,
+    Attributes,
+    Content,
+    TooManyValuesError,
+    checksum_of,
+)
+from raftviz.own_machine.guard import Guard, GuardedMachine, MachineError, describe_error
+
+MAX_SNAPSHOT = 64 * 1024
+"""The largest snapshot, in bytes, whose state is compared. Answers are compared at any size."""
+MAX_FACT_TEXT = 1000
+MAX_PAIRS = 50
+MAX_PAIR_TEXT = 100
+EXTRA_INSTANCE = "an extra instance that raftviz created to compare the state"
+
+
+@dataclass(slots=True)
+class _State:
+    """What an inspection has found out about a state."""
+
+    facts: list[MachineFact] = field(default_factory=list)
+    shown: dict[str, Content] = field(default_factory=dict)
+    not_compared: str = ""
+    """A sentence that says what is not compared, and why."""
+    live: Attributes | None = None
+    """The attributes of the running instance, if all of them can be read."""
+
+
+class _Restored(NamedTuple):
+    """A new instance, with its attributes before and after it has restored a snapshot."""
+
+    own_snapshot: bytes
+    """The snapshot that it gave before."""
+    before: dict[str, Content]
+    after: dict[str, Content]
+
+    def has_changed(self, name: str) -> bool:
+        return self.after[name] != self.before.get(name)
+
+
+def _not_compared(reason: str) -> str:
+    return printable(f"the state is not compared, because {reason}")
+
+
+class _InspectedMachine(GuardedMachine):
+    """The running instance. A query may wrongly change it, so each is followed by a report."""
+
+    inspector: MachineInspector
+
+    def query(self, query: bytes) -> bytes:
+        answer = super().query(query)
+        self.inspector.watch(query)
+        return answer
+
+
+class MachineInspector:
+    """The ``Inspector`` of the user's state machine. Raises MachineError."""
+
+    def __init__(self, kind: type[StateMachine], guard: Guard) -> None:
+        self.machine = _InspectedMachine(kind, guard)
+        self.machine.inspector = self
+        self._kind = kind
+        self._guard = guard
+        self._first_size = len(self.machine.snapshot())
+        self._index = Index(0)
+        self._queries: list[bytes] = []
+        self._reports: list[MachineReport] = []
+        self._live: dict[str, Content] = {}
+        """The attributes of the running instance at the latest inspection."""
+        self._commanded: set[str] = set()
+        """The attributes that a command has changed."""
+
+    def restored(self, index: Index) -> None:
+        self._index = index
+        self._report(MachineStep.RESTORE if index else MachineStep.START)
+
+    def applied(self, index: Index, answers: bytes | Sequence[bytes]) -> None:
+        self._index = index
+        answer = answers if isinstance(answers, bytes) else b", ".join(answers)
+        self._report(MachineStep.APPLY, [_answer_fact(FactKind.ANSWER, b"", answer)])
+
+    def watch(self, query: bytes) -> None:
+        self._queries = latest_queries(self._queries, query)
+        self._report(MachineStep.QUERY, query=printable(query, MAX_FACT_TEXT))
+
+    def take_reports(self) -> list[MachineReport]:
+        reports, self._reports = self._reports, []
+        return reports
+
+    def _report(
+        self, step: MachineStep, answers: Sequence[MachineFact] = (), query: str = ""
+    ) -> None:
+        with _unchanged_randomness():
+            snapshot = self.machine.snapshot()
+            state = self._inspect(step, snapshot)
+            facts = (*answers, *self._query_facts(state), *state.facts)
+        pairs = _pairs_of(state.shown)
+        checksum = zlib.crc32(snapshot)
+        self._reports.append(
+            MachineReport(self._index, step, query, facts, checksum, pairs, state.not_compared)
+        )
+
+    # --- The state ---------------------------------------------------------------------------
+
+    def _inspect(self, step: MachineStep, snapshot: bytes) -> _State:
+        """Return the state, or why it is not compared. Raises MachineError if ``restore`` fails."""
+        if len(snapshot) > MAX_SNAPSHOT:
+            return _State(
+                not_compared=_not_compared(f"its snapshot is over {MAX_SNAPSHOT // 1024} KiB")
+            )
+        try:
+            return self._read_state(step, snapshot)
+        except TooManyValuesError:
+            return _State(not_compared=_not_compared(f"it has over {MAX_VALUES:,} values"))
+        except MachineError as error:
+            if self._guard.failure is not None:
+                raise
+            return _State(not_compared=_not_compared(f"a second instance {error}"))
+        except Exception as error:  # from a method of one of the user's objects, or too deep
+            return _State(not_compared=_not_compared(f"reading it raised {describe_error(error)}"))
+
+    def _read_state(self, step: MachineStep, snapshot: bytes) -> _State:
+        live = self._attributes(self.machine)
+        before, self._live = self._live, live.contents
+        if step is MachineStep.APPLY:
+            changed = (name for name in self._live if self._live[name] != before.get(name))
+            self._commanded.update(changed)
+        if live.unreadable:  # another instance might wait for that file or database, or empty it
+            name, kind = min(live.unreadable.items())
+            state = _State(not_compared=_not_compared(f"self.{name} holds a {kind}"))
+        else:
+            state = self._stored_state(snapshot)
+            state.live = live
+        state.facts += (_live_fact(name, content) for name, content in self._live.items())
+        return state
+
+    def _stored_state(self, snapshot: bytes) -> _State:
+        """Restore two new instances, and return the attributes on which they agree."""
+        # Take it before any constructor runs, which may reset what the instances share.
+        second_snapshot = self.machine.snapshot()
+        first = self._restore_anew(snapshot)
+        second = self._restore_anew(second_snapshot)
+        state = _State()
+        for name, content in first.after.items():
+            again = second.after.get(name)
+            if again is None or again.unordered_checksum() != content.unordered_checksum():
+                if name in self._commanded and first.has_changed(name):
+                    state.not_compared = _not_compared(f"self.{name} differs after each restore")
+            elif not _is_lazy(content, self._live.get(name), snapshot):
+                state.facts.append(_stored_fact(name, first, name in self._commanded))
+                if self._is_worth_showing(name, first):
+                    state.shown[name] = self._live[name]
+
+        has_grown = len(snapshot) > self._first_size
+        has_state = snapshot == second_snapshot and (has_grown or snapshot != first.own_snapshot)
+        if has_state and not state.not_compared and not any(map(first.has_changed, state.shown)):
+            state.not_compared = _not_compared("restore puts it into no attribute")
+        return state
+
+    def _is_worth_showing(self, name: str, restored: _Restored) -> bool:
+        """Return whether an attribute is in the snapshot, or is public and not a query's cache."""
+        if name not in self._live:
+            return False
+        if restored.has_changed(name):
+            return True
+        is_untouched = self._live[name] == restored.after[name]
+        return not name.startswith("_") and (is_untouched or name in self._commanded)
+
+    def _restore_anew(self, snapshot: bytes) -> _Restored:
+        machine = GuardedMachine(self._kind, self._guard, EXTRA_INSTANCE)
+        own_snapshot = machine.snapshot()
+        before = self._attributes(machine).contents
+        machine.restore(snapshot)
+        after = self._attributes(machine).contents
+        return _Restored(own_snapshot, before, after)
+
+    def _attributes(self, machine: GuardedMachine) -> Attributes:
+        with self._guard.timing(f"the attributes of {self._kind.__name__}"):
+            return Attributes(machine.instance)
+
+    # --- Queries -----------------------------------------------------------------------------
+
+    def _query_facts(self, state: _State) -> Iterator[MachineFact]:
+        """Yield the answers to the watched queries."""
+        for query in self._queries:
+            with self._guard.timing(f"{self._kind.__name__}.query"):
+                answer = _answer_of(self._copy(state), query)
+            yield _answer_fact(FactKind.QUERY, query, answer)
+
+    def _copy(self, state: _State) -> StateMachine:
+        """Return a copy of the running instance, which a query might change; else the instance."""
+        if state.live is None:
+            return self.machine.instance
+        shared = [*state.live.stateless, *_constants_of(self._kind)]
+        try:
+            return copy.deepcopy(self.machine.instance, {id(value): value for value in shared})
+        except Exception:
+            return self.machine.instance
+
+
+def _answer_of(machine: StateMachine, query: bytes) -> bytes:
+    """Return the answer to a query. An exception's type counts as an answer."""
+    try:
+        answer = machine.query(query)
+    except BaseException as error:
+        return f"raises {type(error).__name__}".encode()
+    return answer if isinstance(answer, bytes) else b"raises TypeError"
+
+
+def _constants_of(kind: type) -> Iterator[object]:
+    """Yield the values of a class's module and of its classes, such as a sentinel."""
+    for value in vars(sys.modules[kind.__module__]).values():
+        yield value
+        if inspect.isclass(value):
+            yield from vars(value).values()
+
+
+@contextmanager
+def _unchanged_randomness() -> Iterator[None]:
+    """Keep an inspection from using up the random numbers of the running instance."""
+    state = random.getstate()
+    try:
+        yield
+    finally:
+        random.setstate(state)
+
+
+def _answer_fact(kind: FactKind, query: bytes, answer: bytes) -> MachineFact:
+    name = printable(query, MAX_FACT_TEXT)
+    return MachineFact(kind, name, printable(answer, MAX_FACT_TEXT), zlib.crc32(answer))
+
+
+def _live_fact(name: str, content: Content) -> MachineFact:
+    return MachineFact(FactKind.LIVE, printable(name), "", checksum_of(content.text(exact=True)))
+
+
+def _stored_fact(name: str, restored: _Restored, follows_log: bool) -> MachineFact:
+    content, created = restored.after[name], restored.before.get(name)
+    checksum = content.unordered_checksum()
+    if created is not None and created.unordered_checksum() == checksum:
+        checksum = AS_CREATED
+    text = printable(content.text(), MAX_FACT_TEXT)
+    return MachineFact(FactKind.STORED, printable(name), text, checksum, follows_log)
+
+
+def _is_lazy(restored: Content, live: Content | None, snapshot: bytes) -> bool:
+    """Return whether ``restore`` only keeps the snapshot's bytes in an attribute, for later."""
+    return restored != live and restored.label == snapshot.decode(errors="backslashreplace")
+
+
+def _pairs_of(attributes: dict[str, Content]) -> tuple[MachinePair, ...]:
+    """Return attributes as ``count=2``, and mappings item by item, as ``A7=Ann``.
+
+    Of too many items, the newest are kept.
+    """
+    mappings = {name: content for name, content in attributes.items() if content.is_mapping}
+    items = [
+        (f"{name}.{part.key}" if len(mappings) > 1 else part.key, part.content)
+        for name, mapping in mappings.items()
+        for part in mapping.parts
+    ]
+    items += [(name, content) for name, content in attributes.items() if name not in mappings]
+    pairs = [
+        MachinePair(printable(name, MAX_PAIR_TEXT), printable(content.text(), MAX_PAIR_TEXT))
+        for name, content in items[-MAX_PAIRS:]
+    ]
+    if len(items) > MAX_PAIRS:
+        pairs.append(MachinePair("…", f"{len(items) - MAX_PAIRS} more"))
+    return tuple(pairs)

@@ -1,1 +1,0 @@
-"""Which shortcut does a key mean, and to which action is it bound?"""

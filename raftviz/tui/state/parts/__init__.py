@@ -1,1 +1,0 @@
-"""What does the screen know besides the cluster? ``ScreenState`` combines these parts."""

@@ -1,0 +1,128 @@
+"""Presents a lesson to a class as slides, revealing answers only when the teacher advances."""
+
+from __future__ import annotations
+
+from raftviz.lesson import LessonRun, Step
+from raftviz.tui.state.screen import ScreenState
+from raftviz.tui.teaching.guides.guide import LessonGuide
+from raftviz.tui.teaching.guides.protocols import GuideHost, PollState, StageView
+from raftviz.tui.teaching.guides.reader import notice_of, restart
+from raftviz.tui.teaching.stages import BEFORE_THE_ANSWER, Stage, for_class
+
+OPEN = Stage.CHOICES, Stage.VOTES
+"""The slides on which answers are accepted."""
+
+
+def class_guide(state: ScreenState) -> LessonGuide:
+    """Return the guide of a lesson in class, which saves no progress."""
+    flow = SlideFlow(state)
+    return LessonGuide(
+        "class",
+        flow=flow,
+        restart=flow.restart,
+        after_scene=flow.skip_past_question,
+        parts=for_class,
+        marks_guesses=True,
+        turns_to_choices=False,
+    )
+
+
+class SlideFlow:
+    """Shows a lesson as slides, driven by next and back: the only keys of a presenter remote.
+
+    An answer is recorded as the class's guess, and checked on the verdict slide. For a prediction,
+    that slide follows the task: the class votes, the servers decide, and the teacher reveals.
+    """
+
+    def __init__(self, state: ScreenState) -> None:
+        self._state = state
+        self._slide = Stage.TEXT
+        self._guess: int | None = None
+        """The index of the choice that the class has guessed."""
+
+    def stages(self, step: Step) -> list[Stage]:
+        """Return the step's slides. The votes slide appears only once guests have voted."""
+        slides = [Stage.TEXT]
+        if step.question:
+            slides += [Stage.QUESTION, Stage.CHOICES]
+            if any(self._state.sharing.votes) or self._slide is Stage.VOTES:
+                slides.append(Stage.VOTES)
+        if step.has_prediction:
+            slides += [Stage.TASK, Stage.VERDICT]
+        else:
+            if step.question:
+                slides.append(Stage.VERDICT)
+            if step.task:
+                slides.append(Stage.TASK)
+        if step.explanation:
+            slides.append(Stage.EXPLANATION)
+        return slides
+
+    def view(self, run: LessonRun) -> StageView:
+        following = self._following(run)
+        return StageView(
+            self._slide,
+            self._guess,
+            self._poll_state(run.step),
+            is_last=following is None,
+            next_label=None if following is None else _label_of(following),
+            can_retreat=self._slide is not Stage.TEXT,
+        )
+
+    def enter(self, run: LessonRun, index: int) -> None:
+        self._slide = Stage.TEXT
+        self._guess = None
+
+    def choose(self, run: LessonRun, choice: int) -> None:
+        """Record the class's guess."""
+        question = run.step.question
+        if question and self._slide in OPEN and 0 <= choice < len(question.choices):
+            self._guess = choice
+
+    def advance(self, run: LessonRun) -> bool:
+        """Show the next slide. Return False if the step has none."""
+        following = self._following(run)
+        if following is None:
+            run.pass_by()  # completes a step that is only text
+            return False
+        self._slide = following
+        if following is Stage.TASK and run.asks:
+            run.pass_by()  # the run has not recorded the class's guess as an answer
+        return True
+
+    def retreat(self, run: LessonRun) -> None:
+        slides = self.stages(run.step)
+        self._slide = slides[slides.index(self._slide) - 1]
+
+    def restart(self, host: GuideHost, run: LessonRun) -> None:
+        """Restart the step, but stay on the slide before a prediction's verdict or at a notice."""
+        is_unjudged = run.step.has_prediction and Stage.VERDICT in self._slides_ahead(run.step)
+        restart(host, run, keeps_answer=is_unjudged or bool(notice_of(run)))
+
+    def skip_past_question(self, run: LessonRun) -> None:
+        """From the task's slide on, close the question that a new scene has reopened."""
+        is_task_ahead = Stage.TASK in self._slides_ahead(run.step)
+        if run.asks and not (is_task_ahead or self._slide in BEFORE_THE_ANSWER):
+            run.pass_by()
+
+    def _following(self, run: LessonRun) -> Stage | None:
+        """Return the step's next slide, or None on its last."""
+        return next(iter(self._slides_ahead(run.step)), None)
+
+    def _slides_ahead(self, step: Step) -> list[Stage]:
+        """Return the slides that follow the current one."""
+        slides = self.stages(step)
+        return slides[slides.index(self._slide) + 1 :]
+
+    def _poll_state(self, step: Step) -> PollState:
+        """Return what guests see of the question on the current slide."""
+        if self._slide in OPEN:
+            return PollState.OPEN
+        if self._slide is Stage.TASK and step.has_prediction:
+            return PollState.CLOSED
+        return PollState.REVEALED if self._slide is Stage.VERDICT else PollState.HIDDEN
+
+
+def _label_of(slide: Stage) -> str:
+    """Return the label of the button that leads to a slide."""
+    return "reveal" if slide is Stage.VERDICT else slide.name.lower()

@@ -1,0 +1,119 @@
+"""The protocols of a guide's parts, and the values that they give the lesson's panel."""
+
+from __future__ import annotations
+
+import enum
+from collections.abc import Awaitable, Callable
+from typing import NamedTuple, Protocol
+
+from raftviz.lesson import Lesson, LessonRun, SceneError, Step
+from raftviz.tui.state.keys import Button
+from raftviz.tui.state.screen import ScreenState
+from raftviz.tui.teaching.sheet import Blocks, LessonSheet
+from raftviz.tui.teaching.stages import Stage
+
+
+class PollState(enum.Enum):
+    """What guests see of a step's question."""
+
+    HIDDEN = enum.auto()
+    OPEN = enum.auto()
+    CLOSED = enum.auto()
+    """The vote has ended, and the answer is not yet revealed."""
+    REVEALED = enum.auto()
+
+
+class StageView(NamedTuple):
+    """Where the reader is within a step."""
+
+    stage: Stage
+    answer: int | None
+    """The index of the choice that is shown as the answer or the guess."""
+    poll: PollState
+    is_last: bool
+    """Whether the step has nothing more to show."""
+    next_label: str | None = None
+    """The label of the next button before the last stage; None if the button skips something."""
+    can_retreat: bool = False
+    """Whether going back stays within the step."""
+    needs_confirmation: bool = False
+    """Whether ``answer`` becomes final if the reader chooses it again, or advances."""
+    refusal: str = ""
+    """Why the reader must not give the lab any command; empty if they may."""
+
+
+class Feedback(NamedTuple):
+    """How the step's task is going."""
+
+    notice: Blocks
+    """How the cluster disagrees with the step's text, if it does."""
+    status: Blocks
+    buttons: list[Button]
+    """The buttons that help, such as reset and hint."""
+
+
+class StepFlow(Protocol):
+    """Leads through the stages of a step, and takes the answer to its question."""
+
+    def stages(self, step: Step) -> list[Stage]:
+        """Return the stages in which a step may be shown, in order."""
+
+    def view(self, run: LessonRun) -> StageView:
+        """Return where the reader is now."""
+
+    def enter(self, run: LessonRun, index: int) -> None:
+        """Begin the step with this index, before its scene is set."""
+
+    def choose(self, run: LessonRun, choice: int) -> None:
+        """Take the choice with this index."""
+
+    def advance(self, run: LessonRun) -> bool:
+        """Go to the next stage. Return False if the step has none."""
+
+    def retreat(self, run: LessonRun) -> None:
+        """Go to the previous stage. The panel calls this only if the view ``can_retreat``."""
+
+
+class WorkRecord(Protocol):
+    """Keeps the reader's work: as saved progress, or in a hand-in."""
+
+    def resume(self, run: LessonRun, requested: int | None) -> int:
+        """Restore earlier work. Return the index of the step to open, given a link's request."""
+
+    def save(self, run: LessonRun, *, is_finished: bool) -> None:
+        """Save what has changed."""
+
+
+class Playback(Protocol):
+    """Plays a step's solution in the reader's place."""
+
+    @property
+    def is_hurried(self) -> bool:
+        """Whether the solution is being played too fast to be animated."""
+
+    def interrupt(self) -> None:
+        """Stop playing, because a step is about to be opened."""
+
+    def close(self) -> None:
+        """Stop waiting for the lab. The panel has cancelled its workers."""
+
+    def adapt(self, sheet: LessonSheet, run: LessonRun) -> LessonSheet:
+        """Return a step's sheet as it looks at this point of the playback."""
+
+
+class GuideHost(Protocol):
+    """What a guide may use of ``LessonPanel``, which documents these members."""
+
+    state: ScreenState
+    lesson: Lesson
+    error: str | None
+    is_finished: bool
+
+    def open_step(self, index: int) -> None: ...
+    def reset_step(self, index: int) -> None: ...
+    async def set_scene(self, index: int) -> None: ...
+    def show_error(self, error: SceneError) -> None: ...
+    def direct_screen(self) -> None: ...
+    def after_change(self) -> None: ...
+    def start_work(self, group: str, work: Callable[[], Awaitable[None]]) -> None: ...
+    def cancel_work(self, group: str) -> None: ...

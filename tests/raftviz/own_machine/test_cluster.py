@@ -1,0 +1,195 @@
+"""``--machine`` on real server processes: commands, faults, undo, scripts and recordings."""
+
+import os
+import signal
+import subprocess
+import sys
+from pathlib import Path
+
+import pytest
+
+from raft.wire.frames import MachineReport, MachineStep
+from raftviz.api.trust import Trusted
+from raftviz.lab.backends.own_machine import obstacle_to
+from raftviz.lab.launch.playback import RecordedLab
+from raftviz.model.events import CommandBegun
+from raftviz.model.key_value import command_text
+from raftviz.model.view import ClusterView
+from tests.deadline import DEADLINE
+from tests.raftviz.cli.test_main import raftviz
+from tests.raftviz.own_machine.replicas import MACHINES, line_of
+
+pytestmark = pytest.mark.processes
+
+ROOT = Path(__file__).parents[3]
+SEATS = f"{ROOT / 'examples' / 'seats.py'}:Seats"
+ANY_SEAT = ROOT / "examples" / "any_seat.py"
+
+
+def run(machine, script, *flags, servers=3):
+    command = [sys.executable, "-m", "raftviz", "run", "-", "--machine", machine, "--seed", "1"]
+    return subprocess.run(
+        [*command, "--servers", str(servers), *flags],
+        input="wait leader != 0\n" + script.replace("; ", "\n") + "\n",
+        capture_output=True,
+        text=True,
+        timeout=DEADLINE,
+        check=False,
+    )
+
+
+def states(view):
+    return [dict(server.machine.kv) for server in view.servers.values()]
+
+
+@pytest.mark.parametrize(
+    ("file", "page"), [("seats.py", "library"), ("any_seat.py", "own-machine")]
+)
+def test_an_example_is_the_manuals_program(file, page):
+    manual = (ROOT / "docs" / f"{page}.md").read_text(encoding="utf-8")
+    assert (ROOT / "examples" / file).read_text(encoding="utf-8") in manual
+
+
+async def test_the_manuals_machine_survives_a_kill_and_catches_up_by_a_snapshot(start_lab):
+    lab = await start_lab(seed=1, servers=3, snapshot_entries=3, machine=Trusted(SEATS))
+    leader = await lab.leader()
+    follower = leader % 3 + 1
+    assert await lab.do("propose A7 Ann") == "the answer is Ann"
+    assert command_text(lab.view.servers[leader].log.entry(2)) == "A7 Ann"
+    await lab.do(f"kill {follower}")
+    assert await lab.do("propose A7 Bob") == "the answer is Ann"
+    await lab.do("propose B1 Cid")
+    await lab.do(f"restart {follower}")
+    assert await lab.do("query B1") == "the answer is Cid"
+    await lab.until(lambda view: states(view) == [{b"A7": b"Ann", b"B1": b"Cid"}] * 3)
+    assert MachineStep.RESTORE in [report.step for report in lab.events_of(MachineReport)]
+    assert not lab.view.verdicts
+
+    late = ClusterView()
+    for event in lab.view.as_events():
+        late.apply(event)
+    assert states(late) == states(lab.view)
+    for command in ("put x 1", "get x", "delete x", "cas x 1 2", "load 10/s"):
+        assert "use propose TEXT or query TEXT" in await lab.refused(command)
+
+
+@pytest.mark.asyncio(loop_scope="module")
+async def test_the_key_value_store_refuses_text(reset_lab):
+    assert "start raftviz with --machine" in await reset_lab.refused("propose A7 Ann")
+
+
+def test_the_order_of_a_set_fails_a_script_in_the_same_way_each_time():
+    first, second = (run(f"{ANY_SEAT}:AnySeat", "propose Ann; wait 200ms") for _ in range(2))
+    assert first.returncode == 1
+    assert "Determinism is violated: the answer to entry 2 (Ann) is " in first.stdout
+    assert first.stdout.endswith("· ✗ determinism\n")
+    assert first.stdout == second.stdout
+
+
+def test_every_server_answers_a_query_that_only_the_leader_got():
+    result = run(f"{MACHINES}:DiceQuery", "wait 200ms; query luck", servers=2)
+    assert result.returncode == 1
+    assert 'the answer to the query "luck" is ' in result.stdout
+
+
+def test_the_corrected_machine_passes_and_its_recording_replays_only_with_the_flag(tmp_path):
+    machine, recording = f"{ANY_SEAT}:LowestSeat", str(tmp_path / "seats.raftviz")
+    script = "propose Ann; " * 5 + "kill 2; restart 2; wait leader != 0; query A1; wait 200ms"
+    result = run(machine, script, "--record", recording)
+    assert result.returncode == 0, result.stdout
+    assert "query A1  →  the answer is Ann" in result.stdout
+    assert result.stdout.endswith("· ✓ determinism\n")
+
+    what_if = ["compare", recording, "--if", "without query A1"]
+    assert "a recording never runs code: run raftviz with --machine" in raftviz(*what_if).output
+    assert "# no file runs code" in raftviz("export", recording, "--to", "scenario").output
+    command = [sys.executable, "-m", "raftviz", *what_if, "--machine", machine]
+    compared = subprocess.run(command, capture_output=True, text=True, timeout=DEADLINE)
+    assert "events are the same, and then:" in compared.stdout, compared.stderr
+
+
+@pytest.mark.thorough
+async def test_a_recording_shows_the_reported_states_and_forks_with_the_flag(tmp_path):
+    recording = tmp_path / "seats.raftviz"
+    run(SEATS, "propose A7 Ann; wait 200ms", "--record", str(recording))
+    lab = await RecordedLab.open(recording, machine=Trusted(SEATS))
+    try:
+        view = ClusterView()
+        for event in await lab.next_events():
+            view.apply(event)
+        assert states(view) == [{b"A7": b"Ann"}] * 3
+        assert (await lab.command("fork now")).ok
+    finally:
+        await lab.close()
+
+
+async def undo_of_second_command(start_lab, name):
+    lab = await start_lab(seed=1, servers=2, machine=Trusted(f"{MACHINES}:{name}"))
+    await lab.leader()
+    await lab.do("propose a")
+    await lab.until(lambda view: "Determinism" in view.verdicts)
+    before = states(lab.view)
+    await lab.do("propose b")
+    *_, second = (event for event in lab.events if isinstance(event.what, CommandBegun))
+    return lab, before, await lab.ask(f"fork event {second.sequence - 1}")
+
+
+async def test_undo_repeats_the_random_numbers_of_each_server(start_lab):
+    lab, before, answer = await undo_of_second_command(start_lab, "Dice")
+    assert answer.ok, answer.text
+    assert before[0] != before[1]
+    assert states(lab.view) == before
+
+
+async def test_undo_says_that_a_machine_that_reads_the_clock_does_not_repeat(start_lab):
+    _, _, answer = await undo_of_second_command(start_lab, "Clock")
+    assert not answer.ok
+    assert answer.text.startswith("the state machine did not repeat its run")
+
+
+@pytest.mark.parametrize(
+    ("name", "expected"),
+    [
+        ("Endless", f'not returned in 3 s at {line_of("apply is endless")}, on "a"'),
+        ("Raises", f'(char 0) at {line_of("apply raises")}, on "a"'),
+        ("Debugs", f"a server has no terminal for a debugger at {line_of('apply debugs')}"),
+        ("EndsProcess", "S1 exited unexpectedly"),
+    ],
+)
+def test_a_failure_of_the_machine_fails_a_script_with_its_line(name, expected):
+    result = run(f"{MACHINES}:{name}", "propose a", servers=1)
+    assert result.returncode == 1
+    assert expected in result.stdout + result.stderr
+    assert "Traceback" not in result.stdout + result.stderr
+
+
+def test_the_check_of_a_machine_does_not_wait_for_a_process_that_it_starts(tmp_path):
+    pid_file = tmp_path / "pid"
+    child = [sys.executable, "-c", "import threading; threading.Event().wait()"]
+    (tmp_path / "parent.py").write_text(
+        "import pathlib, subprocess\n"
+        f"pathlib.Path({str(pid_file)!r}).write_text(str(subprocess.Popen({child!r}).pid))\n"
+    )
+    try:
+        assert "has no class Absent" in obstacle_to(Trusted(f"{tmp_path / 'parent.py'}:Absent"))
+    finally:
+        os.kill(int(pid_file.read_text()), signal.SIGTERM)
+
+
+@pytest.mark.parametrize(
+    ("arguments", "message"),
+    [
+        (["run", "-", "--machine", "absent.py:Seats"], "'absent.py' does not exist"),
+        (["run", "-", "--machine", f"{MACHINES}:Incomplete"], "Incomplete is not a state machine"),
+        (["run", "-", "--machine", str(ANY_SEAT)], "expected FILE:CLASS"),
+        (["run", "-", "--machine", SEATS, "--in-process"], "cannot be combined with --in-process"),
+        (["run", "-", "--machine", SEATS, "--program", "1=x"], "not with another program"),
+        (["lesson", "tour", "--machine", SEATS], "omit --machine"),
+        (["seeds", "1", "--machine", SEATS], "raftviz run SCRIPT"),
+        (["--machine", SEATS, "check"], "check takes no machine"),
+    ],
+)
+def test_an_unusable_flag_is_refused(arguments, message):
+    result = raftviz(*arguments, given="wait 1s\n")
+    assert result.exit_code == 2
+    assert message in result.output

@@ -1,0 +1,92 @@
+"""A state machine that cannot be loaded, or that fails, is reported with the user's line."""
+
+import sys
+
+import pytest
+
+from raft.machine.base import StateMachineError
+from raft.machine.checked import CheckedMachine
+from raftviz.own_machine.guard import Guard, GuardedMachine, MachineError
+from raftviz.own_machine.loading import load_class
+from tests.raftviz.own_machine import machines
+from tests.raftviz.own_machine.replicas import MACHINES, Replicas, line_of
+
+
+@pytest.mark.parametrize(
+    ("name", "start", "comment"),
+    [
+        ("Raises", "failed in Raises.apply: JSONDecodeError: ", "apply raises"),
+        ("Exits", "failed in Exits.apply: SystemExit: 3", "apply exits"),
+        ("ReturnsText", "failed in ReturnsText.apply: TypeError: apply must", "apply returns"),
+        ("BadSnapshot", "failed in BadSnapshot.snapshot: TypeError: ", "snapshot raises"),
+        ("BadRestore", "failed in BadRestore.restore: TypeError: ", "restore raises"),
+    ],
+)
+def test_a_failure_names_the_method_the_error_and_the_line(name, start, comment):
+    with pytest.raises(MachineError) as raised:
+        Replicas(getattr(machines, name)).play("propose a")
+    assert str(raised.value).startswith(start)
+    assert f" at {line_of(comment)}" in str(raised.value)
+
+
+def test_a_failed_query_names_its_line_and_stops_nothing():
+    guard = Guard()
+    with pytest.raises(StateMachineError, match=f"KeyError: b'a' at {line_of('query raises')}$"):
+        CheckedMachine(GuardedMachine(machines.Raises, guard)).query(b"a")
+    assert guard.failure is None
+
+
+def test_a_constructor_that_needs_arguments_is_named():
+    with pytest.raises(MachineError, match=r"failed in NeedsArguments\(\): TypeError: .*'size'"):
+        GuardedMachine(machines.NeedsArguments, Guard())
+
+
+@pytest.fixture
+def load(tmp_path, monkeypatch):
+    """Load a class from a text, and then undo what an import does to the interpreter."""
+    monkeypatch.setattr(sys, "path", [*sys.path])
+    monkeypatch.setattr(sys, "argv", sys.argv)
+    monkeypatch.setattr(sys, "dont_write_bytecode", sys.dont_write_bytecode)
+    before = set(sys.modules)
+
+    def load(source, name, file="mine.py", guard=None):
+        (tmp_path / file).write_text(source)
+        return load_class(f"{tmp_path / file}:{name}", guard or Guard())
+
+    yield load
+    for name in {"mine", "json_machine", "beside_mine"} - before:
+        sys.modules.pop(name, None)
+
+
+@pytest.mark.parametrize(
+    ("source", "name", "message"),
+    [
+        ("class Seats: pass", "Seat", "mine.py has no class Seat; its classes: Seats$"),
+        ("Seats = 3", "Seats", "mine.py has no class Seats; its classes: none$"),
+        ("class A: pass", "A", "A is not a state machine: it lacks apply, query, snapshot, rest"),
+        (MACHINES.read_text(), "Incomplete", "it lacks query, snapshot, restore$"),
+        ("class A: apply = query = snapshot = restore = len", "A", "derive it from raft.State"),
+        ("x = 1\nclass A(:", "A", "import of mine.py: SyntaxError: .* at mine.py:2$"),
+        ("import absent", "A", "No module named 'absent' at mine.py:1$"),
+        ("import sys\nint(sys.argv[1])", "A", 'IndexError: .* at mine.py:2; .* == "__main__"$'),
+    ],
+    ids=range(8),
+)
+def test_a_file_without_a_state_machine_is_refused(load, source, name, message):
+    with pytest.raises(MachineError, match=message):
+        load(source, name)
+
+
+def test_a_file_imports_its_neighbours_and_replaces_no_module(load, tmp_path):
+    (tmp_path / "beside_mine.py").write_text(MACHINES.read_text())
+    json_module = sys.modules["json"]
+    assert load("from beside_mine import Words", "Words", file="json.py")().snapshot() == b"[]"
+    assert sys.modules["json"] is json_module
+
+
+def test_a_failure_says_that_the_file_has_been_edited_since(load, tmp_path):
+    guard = Guard()
+    machine = GuardedMachine(load(MACHINES.read_text(), "Raises", guard=guard), guard)
+    (tmp_path / "mine.py").write_text("# corrected")
+    with pytest.raises(MachineError, match="not been restarted since the file was edited"):
+        machine.apply(1, b"a")
