@@ -10,6 +10,7 @@ from raft.core.compat import old_arguments
 from raft.core.messages import ServerId
 from raft.printable import abridged, printable
 from raftviz.model.pace import AUTO, StatedRate
+from raftviz.model.screen_parts import ScreenPart
 from raftviz.model.simulation import SIMULATION_VERSION
 from raftviz.script.example import NO_EXAMPLE, Example
 
@@ -19,7 +20,17 @@ FORMAT = 6
 """The newest lesson format. A file that states no format has format 1."""
 LAYOUTS = ("cluster", "logs")
 """The pictures that a step can put in the foreground. The first is the default."""
-PARTS = ("roles", "terms", "timers", "logs", "commit", "state", "rpcs", "captions", "keys")
+PARTS = (
+    ScreenPart.ROLES,
+    ScreenPart.TERMS,
+    ScreenPart.TIMERS,
+    ScreenPart.LOGS,
+    ScreenPart.COMMIT,
+    ScreenPart.STATE,
+    ScreenPart.RPCS,
+    ScreenPart.CAPTIONS,
+    ScreenPart.KEYS,
+)
 """The parts of the screen that a lesson can hide until a step introduces them."""
 
 
@@ -132,7 +143,7 @@ class Step:
     conceal: bool = False
     """Whether the screen hides injected faults until the goal is reached."""
     hidden: frozenset[str] = frozenset()
-    """The ``PARTS`` of the screen that the lesson has not yet introduced."""
+    """The ``PARTS`` of the screen that the lesson has not yet introduced. Each equals its name."""
     par: int = 0
     """The number of commands in which a challenge can be solved; 0 if the step is none."""
     revision: int = 1

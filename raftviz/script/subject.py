@@ -7,6 +7,7 @@ An item such as ``S2 as (a)`` labels a server's log, as a figure does.
 from __future__ import annotations
 
 import re
+from functools import lru_cache
 
 from raft.core.messages import ServerId
 from raft.core.value import value
@@ -73,6 +74,7 @@ def parse_subject(text: str) -> Subject:
     return _parse(text.split(","))
 
 
+@lru_cache(maxsize=1)  # each frame of a lesson asks again
 def resolve_subject(text: str, leader: ServerId | None) -> Subject:
     """Parse a subject, possibly empty, in which ``leader`` may stand for a server.
 

@@ -30,8 +30,7 @@ def page_shots(clips: Sequence[Clip], theme: str, pictures: tuple[str, ...]) -> 
         state = recorder.explorer.state
         playback = ClipPlayback(state)
         for clip, bands in zip(clips, bands_of_pages(list(sides_after(clips))), strict=True):
-            state.lesson.bands = bands
-            playback.skip(clip)
+            playback.skip(clip, bands)
             scene = clip.scene
             shows_only_logs = pictures == (LOGS,) if pictures else scene.layout == LOGS
             picture: Rows | LogsFigure

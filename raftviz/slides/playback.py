@@ -4,14 +4,17 @@ from __future__ import annotations
 
 from collections import deque
 from collections.abc import Iterator, Sequence
+from dataclasses import replace
 from itertools import takewhile
 
 from raftviz.model import events as ev
 from raftviz.model.pace import INSTANT, NOMINAL_RATE
 from raftviz.script.subject import Subject
 from raftviz.slides.clips import Clip
+from raftviz.tui.state.lesson import LessonPresentation
 from raftviz.tui.state.motion import STILL, next_move
 from raftviz.tui.state.screen import ScreenState
+from raftviz.tui.state.split import Sides
 from raftviz.tui.teaching.walkthrough import COMMAND_INTERVAL
 
 FRAME = 0.1
@@ -28,21 +31,24 @@ class ClipPlayback:
         self._real = 0.0
         """The seconds that have been played."""
         self._next_frame = 0.0
+        self.presentation = LessonPresentation(in_walkthrough=True)
+        state.follow(self)
 
     @property
     def time(self) -> float:
         """The simulated time that has been reached."""
         return self._virtual
 
-    def skip(self, clip: Clip) -> None:
-        """Go to the picture that a clip's caption describes."""
-        self._begin(clip)
+    def skip(self, clip: Clip, bands: Sides = ()) -> None:
+        """Go to the picture that a clip's caption describes, with the cards in these bands."""
+        self._begin(clip, bands)
         self._jump(clip.events, clip.end)
         self.finish(clip)
 
     def finish(self, clip: Clip) -> None:
         """Highlight the subject of a clip that has been played, and let the picture settle."""
-        self._state.lesson.subject = clip.scene.subject
+        self.presentation = replace(self.presentation, subject=clip.scene.subject)
+        self._state.update_lesson()
         self._state.real_now = None
         self._state.live.traffic.ended.clear()
         self._state.live.caption.settle(self._state.view)
@@ -69,10 +75,15 @@ class ClipPlayback:
             self._fold([events.popleft() for _ in range(count)])
         yield from self._run_until(clip.end)
 
-    def _begin(self, clip: Clip) -> None:
+    def _begin(self, clip: Clip, bands: Sides = ()) -> None:
         state = self._state
-        state.lesson.example = clip.scene.example
-        state.lesson.subject = Subject(labels=clip.scene.subject.labels)
+        self.presentation = LessonPresentation(
+            subject=Subject(labels=clip.scene.subject.labels),
+            example=clip.scene.example,
+            bands=bands,
+            in_walkthrough=True,
+        )
+        state.update_lesson()
         self._jump(clip.before, clip.start)
         if clip.before:
             state.forget_set_up()

@@ -51,7 +51,6 @@ def slide_recorder(
         explorer = Explorer(recorder.loop.create_future(), overrides=Preferences(theme=theme))
         explorer.panels.slide = pictures
         explorer.state.animation.enabled = True
-        explorer.state.lesson.in_walkthrough = True
         recorder.open(explorer, LARGE_CELLS if is_roomy else SMALL_CELLS)
         recorder.advance()
         yield recorder

@@ -31,6 +31,7 @@ from raftviz.commands.syntax.reader import CommandError
 from raftviz.commands.targets import select, servers_named
 from raftviz.model.conditions.error import ConditionError
 from raftviz.model.explain.news.own_machine import problem_of_machine
+from raftviz.model.screen_parts import ScreenPart
 from raftviz.model.text.logs import STATUS_PARTS
 from raftviz.tui.answers import Answers
 from raftviz.tui.file_actions import FileActions
@@ -52,7 +53,6 @@ from raftviz.tui.state.keys import (
     offered,
     request_verb,
 )
-from raftviz.tui.state.lesson import Withheld
 from raftviz.tui.state.preferences.appearance import Appearance
 from raftviz.tui.state.time_travel import TimeTravel
 from raftviz.tui.undo import Undo
@@ -390,7 +390,7 @@ class Actions:
     def _is_examining(self) -> bool:
         if self._panels.lesson is None:  # a watcher cannot tell if the teacher's question is open
             return self._state.lab.watching and self._state.live.view.lesson_step is not None
-        return Withheld.ANSWERS in self._state.lesson.hidden
+        return ScreenPart.ANSWERS in self._state.lesson.hidden
 
     # --- Sharing -----------------------------------------------------------------------------
 

@@ -49,13 +49,13 @@ from raftviz.tui.state.bindings import TYPING_KEYS, bindings
 from raftviz.tui.state.feed import Listing
 from raftviz.tui.state.key_filter import KeyFilter
 from raftviz.tui.state.keys import KEYS, LESSON_KEYS
-from raftviz.tui.state.lesson import LessonPresentation
 from raftviz.tui.state.motion import STILL, StepAnimator
 from raftviz.tui.state.preferences.appearance import Appearance
 from raftviz.tui.state.preferences.document import NO_PREFERENCES, Preferences
 from raftviz.tui.state.preferences.store import MemoryStore, PreferenceStore
 from raftviz.tui.state.screen import ScreenState
 from raftviz.tui.state.time_travel import TimeTravel
+from raftviz.tui.state.user import DisplayOptions
 from raftviz.tui.widgets.cluster import ClusterPanel
 from raftviz.tui.widgets.panel import Panel
 
@@ -77,7 +77,7 @@ _LESSON_ACTIONS = {key.name for key in LESSON_KEYS}
 class _Drawn(NamedTuple):
     """The values of ``ScreenState`` by which a change since the last frame is detected."""
 
-    user_state: object
+    redraw_key: object
     time_key: object
 
 
@@ -167,7 +167,7 @@ class Explorer(OrderedInputApp, WatchdogApp, ObservedApp):
 
     def _initial_state(self, *, in_class: bool) -> ScreenState:
         animation = AnimationState(enabled=self.animation_level != "none")
-        return ScreenState(animation=animation, lesson=LessonPresentation(in_class=in_class))
+        return ScreenState(animation=animation, display=DisplayOptions(in_class=in_class))
 
     def get_theme_variable_defaults(self) -> dict[str, str]:
         """Supply raftviz's own colour variables to Textual's built-in themes."""
@@ -381,7 +381,7 @@ class Explorer(OrderedInputApp, WatchdogApp, ObservedApp):
             return
         if self.actions.lab is not None:
             self._describe_lab(self.actions.lab)
-            self.state.lab.forking = self.actions.lab.forking
+            self.state.lab.forking = round(self.actions.lab.forking, 2)
         if pace.tick(covered=self._has_dialog) or self._idle_ticks > AWAKE:
             self.draw()
         else:
@@ -395,7 +395,7 @@ class Explorer(OrderedInputApp, WatchdogApp, ObservedApp):
         """Draw at once if a key or a click changed the state."""
         if self._pace is None or self._drawn is None:
             return
-        if self.state.user_state != self._drawn.user_state:
+        if self.state.redraw_key != self._drawn.redraw_key:
             self.draw()
 
     def frame(self) -> None:
@@ -483,12 +483,13 @@ class Explorer(OrderedInputApp, WatchdogApp, ObservedApp):
     def draw(self) -> None:
         """Draw a frame. While time runs, only the panels that are due are redrawn.
 
-        A change of ``user_state``, such as the selection or the layout, redraws all of them.
+        A change of ``redraw_key``, such as the selection or the layout, redraws all of them.
         """
+        self.state.update_lesson()
         before = self._drawn
-        self._drawn = _Drawn(self.state.user_state, self.state.time_key)
+        self._drawn = _Drawn(self.state.redraw_key, self.state.time_key)
         has_changed = before != self._drawn
-        user_state_changed = before is None or before.user_state != self._drawn.user_state
+        state_changed = before is None or before.redraw_key != self._drawn.redraw_key
         has_new_events = self._has_new_events
         self._has_new_events = False
         if has_new_events or has_changed:
@@ -502,7 +503,7 @@ class Explorer(OrderedInputApp, WatchdogApp, ObservedApp):
             self.panels.hint.repaint()  # the leaders may have changed
             self.panels.arrange_line(self.size)
         is_animating = self._pace is not None and not self.state.frozen
-        if user_state_changed or (has_new_events and not is_animating):
+        if state_changed or (has_new_events and not is_animating):
             self.panels.repaint()
         else:
             moved = has_changed or self.panels.lesson is not None

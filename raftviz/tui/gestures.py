@@ -8,6 +8,7 @@ from functools import partial
 from raft.core.messages import ServerId
 from raftviz.api.lab import Answer
 from raftviz.model.active_faults import remedies_for_all
+from raftviz.model.screen_parts import ScreenPart
 from raftviz.tui.answers import Answers
 from raftviz.tui.scene.offers.menus import Item, OfCluster, OfLink, OfServer, Topic
 from raftviz.tui.scene.sides import groups_of
@@ -77,7 +78,7 @@ class Gestures:
         is_busy = (
             state.selection.pending_cut or state.selection.pending_split or state.prompt.typing
         )
-        return not is_busy and "keys" not in state.lesson.hidden
+        return not is_busy and ScreenPart.KEYS not in state.lesson.hidden
 
     def select(self, server: ServerId | None, text: str) -> None:
         """Select a server or, given None, report that the command ``text`` names none."""

@@ -43,7 +43,7 @@ class LookActions:
             case SetLayout(name):
                 self._panels.tab = None
                 if self._panels.lesson is not None:
-                    self._state.lesson.step_layout = name
+                    self._state.display.step_layout = name
                 self._appearance.set_layout(name)
             case SetTheme(name):
                 self._appearance.set_theme(name)

@@ -159,7 +159,7 @@ class Panels:
         self._panels += self.guide_widgets
         self._header.guide_title = None if lesson is None else lesson.title
         self._keys.guide_keys = None if self.lesson is None else self.lesson.footer_keys
-        self.state.lesson.in_walkthrough = self._scenes_bar is not None
+        self.state.follow(self.lesson)
         self.tab = self.state.display.enlarged = None
 
     @cached_property
@@ -267,7 +267,7 @@ class Panels:
     @property
     def places(self) -> tuple[Part, ...]:
         """The region of each visible panel."""
-        seen = (panel for panel in self._panels if panel.display)
+        seen = (panel for panel in self._panels if panel.display and not panel.is_hidden)
         return tuple(Part(panel.id or "", *panel.region) for panel in seen)
 
     @property
@@ -401,11 +401,11 @@ class Panels:
             if state.display.enlarged == LESSON and not has_lesson
             else state.display.enlarged,
             has_lesson=has_lesson,
-            is_class=state.lesson.in_class and self.lesson is not None,
+            is_class=state.display.in_class and self.lesson is not None,
             is_walkthrough=state.lesson.in_walkthrough,
             is_tour=state.lesson.is_touring,
             hidden=state.lesson.hidden,
-            main_picture=CLUSTER if self.lesson is None else self.lesson.main_picture,
+            main_picture=state.lesson.main_picture,
             is_past=state.past is not None,
             is_loaded=bool(state.view.load or state.live.view.load),
             is_partitioned=len(groups_of(state.view)) > 1,

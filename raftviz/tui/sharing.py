@@ -68,6 +68,8 @@ class Sharing:
         self._timer: Timer | None = None
         self._mirror: Mirror | None = None
         self._phone_cluster = ClusterPanel(self._state, id=CLUSTER)
+        self._phone_pictures: dict[str, Canvas] = {}
+        """The latest pictures for phones, by the panel's name."""
         self._files: PageFiles | None = None
         self._unsent: list[Event] = []
         self._chapters: deque[_Chapter] = deque(maxlen=2)
@@ -176,6 +178,7 @@ class Sharing:
             self._mirror = None
         elif mirror is None or not mirror.fits(width, height, ground):
             self._mirror = Mirror(width, height, ground, annex=2 * PHONE_ROWS)  # cluster and logs
+            self._phone_pictures.clear()
             self._app.refresh(layout=True)  # a full repaint fills the new mirror
         else:
             has_dialog = len(self._app.screen_stack) > 1
@@ -188,14 +191,23 @@ class Sharing:
         The cluster and the logs are drawn anew, narrow enough for a phone, and pasted into the
         copy.
         """
-        width = min(PHONE_WIDTH, self._app.size.width)
         for part in self._panels.places:
             if part.name == CLUSTER:
-                yield mirror.paste(CLUSTER, self._cluster_picture(width), row=0)
+                yield mirror.paste(CLUSTER, self._phone_picture(CLUSTER), row=0)
             elif part.name == LOGS and not self._state.is_guessed:
-                yield mirror.paste(LOGS, self._logs_picture(width), row=PHONE_ROWS)
+                yield mirror.paste(LOGS, self._phone_picture(LOGS), row=PHONE_ROWS)
             else:
                 yield part
+
+    def _phone_picture(self, name: str) -> Canvas:
+        """Return the cluster or the logs for a phone. A lesson holds them as on the terminal."""
+        width = min(PHONE_WIDTH, self._app.size.width)
+        latest = self._phone_pictures.get(name)
+        if self._state.lesson.holds_picture and latest is not None and latest.width == width:
+            return latest
+        picture = self._cluster_picture(width) if name == CLUSTER else self._logs_picture(width)
+        self._phone_pictures[name] = picture
+        return picture
 
     def _cluster_picture(self, width: int) -> Canvas:
         """Draw the cluster for a phone."""

@@ -22,6 +22,7 @@ from raftviz.lesson.library import TOUR
 from raftviz.lesson.saved_progress import ProgressStore
 from raftviz.model.active_faults import active_faults
 from raftviz.model.active_faults.links import network_faults
+from raftviz.model.screen_parts import ScreenPart
 from raftviz.model.text.logs import log_table
 from raftviz.tui.explorer import Explorer
 from raftviz.tui.state.keys import KEYS, LESSON_KEYS, PROMPTING, offered
@@ -95,7 +96,7 @@ class Controls:
             case "result":
                 self._search.choose(argument)
             case "class":
-                self._state.lesson.in_class = argument == "on"
+                self._state.display.in_class = argument == "on"
                 if lesson is not None and (name := lesson.position[0]):
                     actions.run(f"lesson {name}")  # class mode has a guide of its own
             case "download" if self.homework is not None:
@@ -134,7 +135,7 @@ class Controls:
         state = self._state
         listing = {
             "groups": self._groups(),
-            "inClass": state.lesson.in_class,
+            "inClass": state.display.in_class,
             "problem": problem,
             "suggestion": suggestion,
             "isOpen": self._explorer.panels.lesson is not None,
@@ -178,9 +179,9 @@ class Controls:
         colours = [colour.get_truecolor().hex for colour in (text.color, text.bgcolor) if colour]
         now: dict[str, object] = {"colours": colours, "homework": self.homework is not None}
         now["theme"] = self._explorer.appearance.theme
-        now["inClass"] = self._state.lesson.in_class
+        now["inClass"] = self._state.display.in_class
         lesson = self._explorer.panels.lesson
-        is_presented = self._state.lesson.in_class or self._state.lesson.in_walkthrough
+        is_presented = self._state.display.in_class or self._state.lesson.in_walkthrough
         now["isReading"] = lesson is not None and not is_presented
         if self._state.live.view.servers and not self._state.lesson.is_setting_up:
             now["lesson"] = name = lesson.position[0] if lesson else ""
@@ -234,7 +235,7 @@ class Controls:
             for control in buttons_for(need, offered_keys, selected)
         ]
         keys += [control for control in named if control != MORE]
-        if "keys" not in self._state.lesson.hidden:
+        if ScreenPart.KEYS not in self._state.lesson.hidden:
             keys += self._tour_buttons() if lesson.position[0] == TOUR else self._lesson_buttons()
         elif MORE in named:
             keys.append(MORE)

@@ -9,6 +9,7 @@ from raftviz.lesson.lesson import FORMAT, LAYOUTS, PARTS, Lesson
 from raftviz.lesson.parsing.commands import Scenes, read_rate, read_scenes, read_settings
 from raftviz.lesson.table import Table
 from raftviz.model.pace import rate_fields
+from raftviz.model.screen_parts import ScreenPart
 from raftviz.model.simulation import MAX_SIMULATION_VERSION, UNSTATED_VERSION
 from raftviz.model.text.typography import visible
 
@@ -93,12 +94,12 @@ def refuse_newer_keys(table: Table, part: str, version: int) -> None:
                 raise table.error(key, f"needs lesson format {added_in}", right)
 
 
-def read_parts(table: Table, key: str) -> frozenset[str]:
+def read_parts(table: Table, key: str) -> frozenset[ScreenPart]:
     parts = table.texts(key)
     if unknown := next((part for part in parts if part not in PARTS), None):
         right = f"choose from {', '.join(PARTS)}"
         raise table.error(key, f"`{unknown}` is not a part of the screen", right, near=unknown)
-    return frozenset(parts)
+    return frozenset(map(ScreenPart, parts))
 
 
 def _summary(front: Table) -> tuple[str, ...]:

@@ -8,6 +8,7 @@ from heapq import nsmallest
 from raft.core.words import role_name
 from raft.printable import printable
 from raftviz.model.key_value import command_text
+from raftviz.model.screen_parts import ScreenPart
 from raftviz.model.server_view import ServerView
 from raftviz.model.view import ClusterView
 
@@ -15,7 +16,7 @@ MAX_KEYS, MAX_TEXT = 8, 40
 """The most keys of a state machine, and the most characters of an entry, a key or a value."""
 STATUS_ENTRIES = 5
 """The most entries of each log that ``status`` lists."""
-STATUS_PARTS = frozenset({"roles", "logs", "terms", "commit"})
+STATUS_PARTS = frozenset({ScreenPart.ROLES, ScreenPart.LOGS, ScreenPart.TERMS, ScreenPart.COMMIT})
 """The parts of the screen that ``status`` would give away while a lesson hides them."""
 
 
@@ -52,7 +53,7 @@ def _end_of_log(server: ServerView) -> str:
 
 
 def log_table(
-    view: ClusterView, newest: int, hidden: Collection[str] = (), first_index: int = 1
+    view: ClusterView, newest: int, hidden: Collection[ScreenPart] = (), first_index: int = 1
 ) -> list[list[str]]:
     """Return a row of headings and a row per server, with a column for each ``newest`` index.
 
@@ -60,31 +61,31 @@ def log_table(
     """
     servers = [server for server in view.servers.values() if not server.is_guessed]
     last = max((server.log.last_index for server in servers), default=0)
-    if not last or "logs" in hidden:
+    if not last or ScreenPart.LOGS in hidden:
         return []
     columns = {
         "server": [f"S{server.id}{' (a guess)' * server.log.is_guessed}" for server in servers]
     }
     for index in range(max(last - newest + 1, first_index), last + 1):
         columns[f"index {index}"] = [_entry(server, index, hidden) for server in servers]
-    if "commit" not in hidden:
+    if ScreenPart.COMMIT not in hidden:
         columns["commitIndex"] = [
             str(server.commit_index) if server.process.alive else "down" for server in servers
         ]
-    if "state" not in hidden:
+    if ScreenPart.STATE not in hidden:
         columns["state machine"] = [
             _machine(server) if server.process.alive else "down" for server in servers
         ]
     return [list(columns), *map(list, zip(*columns.values(), strict=True))]
 
 
-def _entry(server: ServerView, index: int, hidden: Collection[str]) -> str:
+def _entry(server: ServerView, index: int, hidden: Collection[ScreenPart]) -> str:
     if (entry := server.log.entry(index)) is None:
         return "in the snapshot" if index < server.log.first_index else "none"
     text = printable(command_text(entry), MAX_TEXT)
     if index in server.unsynced:
         text += ", lost in the power cut" if server.disk.lost_power else ", not synced"
-    return text if "terms" in hidden else f"term {entry.term}, {text}"
+    return text if ScreenPart.TERMS in hidden else f"term {entry.term}, {text}"
 
 
 def _machine(server: ServerView) -> str:

@@ -10,6 +10,7 @@ from textual.geometry import Region
 
 from raftviz.model.events import LabStarted
 from raftviz.model.explain.news.own_machine import problem_of_machine
+from raftviz.model.screen_parts import ScreenPart
 from raftviz.tui.draw import layout
 from raftviz.tui.draw.canvas import Canvas, width_of
 from raftviz.tui.state.keys import Button, offered, request_label
@@ -155,7 +156,7 @@ class KeysLine(Panel):
     def _fixed(self, width: int) -> list[Button]:
         """Return the buttons at the right end of a footer of this width, from left to right."""
         state = self.state
-        if state.prompt.typing or "keys" in state.lesson.hidden:
+        if state.prompt.typing or ScreenPart.KEYS in state.lesson.hidden:
             return []
         is_free_play = self._is_free_play
         buttons = [MENU] if is_free_play else []
@@ -198,7 +199,7 @@ class KeysLine(Panel):
             for button in self.guide_keys():
                 taken.add(button.name)
                 yield button
-            if "keys" in state.lesson.hidden:
+            if ScreenPart.KEYS in state.lesson.hidden:
                 return
         if state.stall is not None and state.past is None and not state.origins:
             taken.add("why")

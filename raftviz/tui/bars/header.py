@@ -13,6 +13,7 @@ from raft.core.events import Role
 from raftviz.diagnosis.stalls.stall import StallKind
 from raftviz.model.checkers.linearizability import LINEARIZABILITY
 from raftviz.model.pace import PacePhase
+from raftviz.model.screen_parts import ScreenPart
 from raftviz.model.server_view import ServerView
 from raftviz.model.text.faults import broken_text
 from raftviz.model.text.values import enabled_options
@@ -56,8 +57,17 @@ ROUNDS = (
 
 Warnings grow before the items of low priority are placed, and all others after them.
 """
-PART = {"term": "terms", "leader": "roles", "time": "timers", "safety": "commit", "options": "rpcs"}
-"""The part of the screen with which a lesson hides an item, besides the item's own name."""
+PARTS_SHOWN = {
+    "term": (ScreenPart.TERMS,),
+    "leader": (ScreenPart.ROLES,),
+    "time": (ScreenPart.TIMERS,),
+    "safety": (ScreenPart.COMMIT, ScreenPart.SAFETY),
+    "options": (ScreenPart.RPCS,),
+    "broken": (ScreenPart.BROKEN,),
+    "faults": (ScreenPart.FAULTS,),
+    "rate": (ScreenPart.RATE,),
+}
+"""An item is left out while a lesson hides one of its parts."""
 GAP = 2
 WIDE_GAP = 3
 MAX_TITLE = 40
@@ -146,7 +156,7 @@ class Header(Panel):
         return {
             name: item
             for name, item in items.items()
-            if name not in state.lesson.hidden and PART.get(name) not in state.lesson.hidden
+            if state.lesson.hidden.isdisjoint(PARTS_SHOWN.get(name, ()))
         }
 
     # --- Styles ------------------------------------------------------------------------------
@@ -197,7 +207,7 @@ class Header(Panel):
         """
         if not leaders:
             return self._texts(f"no leader{self._mark_if_guessed}", ink="foreground", bold=True)
-        if "terms" in self.state.lesson.hidden:
+        if ScreenPart.TERMS in self.state.lesson.hidden:
             names = ", ".join(
                 f"★ leader {self.state.lesson.example.name(leader.id)}" for leader in leaders
             )
@@ -315,7 +325,7 @@ class Header(Panel):
     def _faults(self) -> Item:
         """Return the number of active faults, unless a lesson hides them or the keys."""
         state = self.state
-        if state.shown.conceals or "keys" in state.lesson.hidden:
+        if state.shown.conceals or ScreenPart.KEYS in state.lesson.hidden:
             return []
         count = state.shown.fault_count
         if not count:

@@ -24,11 +24,11 @@ from raftviz.commands.language import try_parse
 from raftviz.model.events import OperationKind, Outcome
 from raftviz.model.explain.requests import missed_write
 from raftviz.model.journal import Flight
+from raftviz.model.screen_parts import ScreenPart
 from raftviz.model.text.durations import duration_text
 from raftviz.model.text.servers import end_text
 from raftviz.model.view import OperationView, RequestFlight
 from raftviz.tui.draw.canvas import Canvas, Piece, width_of, width_of_pieces
-from raftviz.tui.state.lesson import Withheld
 from raftviz.tui.state.messages import look_of, next_due
 from raftviz.tui.state.user import CommandStatus
 from raftviz.tui.widgets.panel import Panel
@@ -243,7 +243,7 @@ class Status(Panel):
         """Describe the message or timer that the next step will process, with its time last."""
         state, palette = self.state, self.state.palette
         due = next_due(state.view)
-        if due is None or state.lesson.hidden & {Withheld.NEXT_STEP, "rpcs"}:
+        if due is None or state.lesson.hidden & {ScreenPart.NEXT_STEP, ScreenPart.RPCS}:
             return []
         at, what = due
         when = f" in {duration_text(at - state.virtual)}"

@@ -13,6 +13,7 @@ from dataclasses import dataclass, field
 from textual.geometry import Region
 
 from raft.core.value import value
+from raftviz.model.screen_parts import ScreenPart
 
 AUTO = "auto"
 LAYOUTS = {
@@ -168,7 +169,7 @@ class Situation:
     """Whether the lesson is a walkthrough. Its text replaces the caption."""
     is_tour: bool = False
     """Whether the lesson is a tour. Its picture takes the room of the parts that are hidden."""
-    hidden: frozenset[str] = frozenset()
+    hidden: frozenset[ScreenPart] = frozenset()
     """The parts of the screen that the lesson has not yet introduced."""
     main_picture: str = CLUSTER
     """The picture that the lesson is about: CLUSTER or LOGS."""
@@ -198,11 +199,11 @@ class Situation:
     @property
     def needs_both_pictures(self) -> bool:
         """Whether a lesson about the cluster has introduced the logs, and may refer to them."""
-        shows_logs = self.has_lesson and self.has_logs and "logs" not in self.hidden
+        shows_logs = self.has_lesson and self.has_logs and ScreenPart.LOGS not in self.hidden
         return shows_logs and self.main == CLUSTER and not self.is_tour
 
-    def omits(self, part: str) -> bool:
-        """Return whether a hidden part of the screen, "logs" or "captions", gets no room."""
+    def omits(self, part: ScreenPart) -> bool:
+        """Return whether a hidden part of the screen, the logs or the captions, gets no room."""
         return (self.is_tour or self.picture_only) and part in self.hidden
 
 
@@ -325,7 +326,7 @@ class _Arranger:
         shows_lesson = situation.has_lesson and not situation.picture_only
         if shows_lesson and situation.is_walkthrough and situation.enlarged in (None, LESSON):
             return area  # the walkthrough's text replaces the caption
-        if situation.omits("captions"):
+        if situation.omits(ScreenPart.CAPTIONS):
             return area
         if area.width < SIDE_BY_SIDE_WIDTH or (situation.has_long_caption and not shows_lesson):
             has_two_rows = area.height >= NARROW_CAPTION_ROWS
@@ -513,7 +514,7 @@ class _Arranger:
             self._put(DIAGRAM, area, RULE)
         elif self._layout == "projector" and not situation.has_lesson:
             self._alone(self._invite_below(area))
-        elif situation.omits("logs"):
+        elif situation.omits(ScreenPart.LOGS):
             self._alone(area)
         elif area.width < SIDE_BY_SIDE_WIDTH:
             self._stacked(self._invite_below(area))
@@ -547,7 +548,7 @@ class _Arranger:
         spare = max(area.height - main_rows, min(least, area.height // 2))
         if self._situation.tab == DIAGRAM:
             self._put(DIAGRAM, area, RULE)
-        elif spare < MIN_STACKED_ROWS or self._situation.omits("logs"):
+        elif spare < MIN_STACKED_ROWS or self._situation.omits(ScreenPart.LOGS):
             self._alone(area)
         else:
             tab = self._offer_tabs(other, FEED, SERVER)

@@ -5,6 +5,7 @@ from __future__ import annotations
 from dataclasses import dataclass
 
 from raftviz.model.journal import Flight
+from raftviz.model.screen_parts import ScreenPart
 from raftviz.model.view import ClusterView
 from raftviz.script.example import NO_EXAMPLE, Example
 from raftviz.script.subject import NO_SUBJECT, Subject
@@ -35,7 +36,7 @@ class Frame:
     """The present speed, in simulated seconds per real second; 0 while frozen."""
     pull: Pull = NO_PULL
     """Says how far along its wire each message is drawn, also while a step is animated."""
-    hidden: frozenset[str] = frozenset()
+    hidden: frozenset[ScreenPart] = frozenset()
     """The parts of the screen that a lesson has not yet introduced."""
     is_touring: bool = False
     """Whether a tour is being shown. Its scenes end in still pictures, which must stay clear."""
@@ -47,9 +48,9 @@ class Frame:
 
     def worded(self, flight: Flight, look: Look) -> Look:
         """Return a message's look, in plain words if a lesson has not yet introduced the RPCs."""
-        if "rpcs" not in self.hidden:
+        if ScreenPart.RPCS not in self.hidden:
             return look
-        return in_plain_words(flight.message, look, is_labelled="roles" not in self.hidden)
+        return in_plain_words(flight.message, look, is_labelled=ScreenPart.ROLES not in self.hidden)
 
     @property
     def followable(self) -> bool:

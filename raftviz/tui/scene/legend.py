@@ -9,6 +9,7 @@ from rich.style import Style
 from textual.geometry import Region
 
 from raftviz.model.capabilities import BUILT_IN, Capabilities
+from raftviz.model.screen_parts import ScreenPart
 from raftviz.tui.draw.canvas import Canvas, Piece, Pieces, width_of_pieces
 from raftviz.tui.draw.theme import Palette
 from raftviz.tui.scene.boundary import DASH
@@ -106,7 +107,11 @@ def _log_symbols(palette: Palette) -> list[Symbol]:
 
 
 def draw_legend(
-    canvas: Canvas, region: Region, faces: Sequence[Face], palette: Palette, hidden: frozenset[str]
+    canvas: Canvas,
+    region: Region,
+    faces: Sequence[Face],
+    palette: Palette,
+    hidden: frozenset[ScreenPart],
 ) -> None:
     """Explain the election timer, if a card shows one, and one other symbol of the picture.
 
@@ -124,7 +129,7 @@ def draw_legend(
         received = [("●", strong), (" vote received  ", palette.dim)]
         needed = [("○", strong), (" still needed", palette.dim)]
         items.append(received + needed)
-    elif "rpcs" not in hidden:
+    elif ScreenPart.RPCS not in hidden:
         items.append([("heartbeat", strong), (" = an empty AppendEntries", palette.dim)])
     _draw_items(canvas, region, items, ellipsis=())
 

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from pathlib import Path
 
 from raftviz.api.lab import NOT_FORKING
@@ -27,10 +27,10 @@ class LabStatus:
     """Whether the user only watches, so that commands are refused."""
     recorded: bool = False
     """Whether the lab plays a recording, which refuses commands but can be forked."""
-    warning: str = ""
+    warning: str = field(default="", compare=False)
     """The lab's last warning, for a bug report."""
     forking: float = NOT_FORKING
-    """The progress of the current fork, from 0 to 1."""
+    """The progress of the current fork, from 0 to 1, in whole per cent."""
     reached: float | None = None
     """The measured rate of simulated time, or None if it is close to the requested rate."""
 
@@ -73,7 +73,7 @@ class DisplayLag:
 
     seconds: float = 0.0
     """The real seconds by which the screen lags behind the lab; 0 unless that exceeds ``LATE``."""
-    _last_late: float = 0.0
+    _last_late: float = field(default=0.0, compare=False)
     """The lab's monotonic time when an event was last displayed late."""
 
     def update(self, events: Sequence[Event], now: float, *, is_held_back: bool) -> None:

@@ -1,70 +1,42 @@
-"""How a lesson or a walkthrough changes what the screen shows."""
+"""How a lesson, a walkthrough or a deck of slides changes what the screen shows."""
 
 from __future__ import annotations
 
-import enum
 from dataclasses import dataclass
+from typing import Protocol
 
 from raft.core.messages import ServerId
+from raftviz.model.screen_parts import ScreenPart
 from raftviz.script.example import NO_EXAMPLE, Example
 from raftviz.script.subject import NO_SUBJECT, Subject
 from raftviz.tui.draw.canvas import Piece, Pieces
+from raftviz.tui.draw.layout import CLUSTER
+
+_CAPTION_PARTS = ScreenPart.CAPTIONS, ScreenPart.CAPTION_TEXT
 
 
-class Withheld(enum.StrEnum):
-    """The parts of the screen that a lesson hides only for some stages of a step.
-
-    A field of the header is hidden if its name is one of the values.
-    """
-
-    CAPTIONS = "withheld captions"
-    """Unlike captions that a lesson has not yet introduced, these keep their room on a phone."""
-    REASONS = "reasons"
-    """The events, the decisions and the message diagram."""
-    REMARKS = "remarks"
-    """The remarks on the logs, and the names of overwritten values."""
-    NEXT_STEP = "next step"
-    """The preview of the message or timer that is due."""
-    SAFETY = "safety"
-    BROKEN = "broken"
-    """The marks of a broken rule."""
-    SIDES = "sides"
-    """The labels "majority" and "minority"."""
-    FAULTS = "faults"
-    """The injected faults, which the reader is to diagnose."""
-    ANSWERS = "answers"
-    """The search's results from steps and scenes."""
-    RATE = "rate"
-
-
-@dataclass(slots=True)
+@dataclass(frozen=True, slots=True)
 class LessonPresentation:
     """What the open lesson or walkthrough hides, labels and points at; by default, nothing."""
 
-    hidden: frozenset[str] = frozenset()
-    """The parts of the screen that a lesson has not yet introduced, or that are ``Withheld``."""
+    hidden: frozenset[ScreenPart] = frozenset()
+    main_picture: str = CLUSTER
+    """The panel that the current step is about: the cluster or the logs."""
+    subject: Subject = NO_SUBJECT
+    """What the current step points at."""
+    example: Example = NO_EXAMPLE
+    """The labels and indexes of the typed logs that the step shows."""
+    bands: tuple[tuple[ServerId, ...], ...] = ()
+    """The servers that a deck seats together, whether or not a partition divides them now."""
+    liveness_bug_origins: tuple[int, ...] = ()
+    """The events at which the failure of progress began that the open walkthrough leads to."""
+    in_walkthrough: bool = False
     is_touring: bool = False
     """Whether a tour is being shown. Its cards then hold their servers' values."""
     is_setting_up: bool = False
-    """Whether a lesson or a walkthrough is setting a scene, which is not meant to be watched."""
+    """Whether a scene is being set, which is not meant to be watched."""
     repeats_scene: bool = False
     """Whether a set-up only restores the scene on the screen, as it does before a quiz's proof."""
-    liveness_bug_origins: tuple[int, ...] = ()
-    """The events at which the failure of progress began that the open walkthrough leads to."""
-    step_layout: str = "auto"
-    """The layout in which each step of a lesson begins. A saved one could hide its subject."""
-    subject: Subject = NO_SUBJECT
-    """What the current step of a lesson or walkthrough points at."""
-    example: Example = NO_EXAMPLE
-    """The labels and indexes of the typed logs that a lesson or walkthrough shows."""
-    bands: tuple[tuple[ServerId, ...], ...] = ()
-    """The servers that a deck seats together, whether or not a partition divides them now."""
-    set_up_end: int = 0
-    """The sequence number of the last event that set up the ``example``."""
-    in_class: bool = False
-    """Whether lessons are presented as slides to a class."""
-    in_walkthrough: bool = False
-    """Whether a walkthrough is open."""
 
     @property
     def holds_picture(self) -> bool:
@@ -76,8 +48,19 @@ class LessonPresentation:
 
     @property
     def hides_captions(self) -> bool:
-        return not self.hidden.isdisjoint((Withheld.CAPTIONS, "captions"))
+        return not self.hidden.isdisjoint(_CAPTION_PARTS)
 
     def relabelled(self, pieces: Pieces) -> list[Piece]:
         """Return pieces of text with the example's labels, to be measured and drawn verbatim."""
         return [(self.example.relabel(text), style) for text, style in pieces]
+
+
+FREE_PLAY = LessonPresentation()
+
+
+class Presenter(Protocol):
+    """A lesson, a walkthrough or a deck. The screen follows at most one at a time."""
+
+    @property
+    def presentation(self) -> LessonPresentation:
+        """All that it does to the screen now. Reading this has no effect."""

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 from dataclasses import dataclass, field
+from operator import attrgetter
 from typing import assert_never
 
 from raft.core.messages import ServerId, Term
@@ -16,6 +17,7 @@ from raftviz.model.events import Event, LabStarted
 from raftviz.model.explain.decisions import Decisions
 from raftviz.model.explain.statement import Statement
 from raftviz.model.journal import Flight
+from raftviz.model.screen_parts import ScreenPart
 from raftviz.model.server_view import ServerView
 from raftviz.model.text.values import program_warnings
 from raftviz.model.view import ClusterView
@@ -25,9 +27,10 @@ from raftviz.tui.state.animation import AnimationState
 from raftviz.tui.state.caption import Caption
 from raftviz.tui.state.feed import FeedFilter, Listing
 from raftviz.tui.state.lab import DisplayLag, LabEnding, LabStatus, SharingStatus
-from raftviz.tui.state.lesson import LessonPresentation
+from raftviz.tui.state.lesson import FREE_PLAY, LessonPresentation, Presenter
 from raftviz.tui.state.moment import Moment
 from raftviz.tui.state.motion import Move, Pull
+from raftviz.tui.state.redraw import watched_fields
 from raftviz.tui.state.user import (
     DisplayOptions,
     InvitationState,
@@ -40,21 +43,28 @@ SETTING_UP = "the scene is still being set"
 
 @dataclass(slots=True)
 class ScreenState:
-    """The state of the screen. ``now`` is the lab's monotonic time in the current frame."""
+    """The state of the screen. ``now`` is the lab's monotonic time in the current frame.
 
-    live: Moment = field(default_factory=Moment)
+    A change of any field, here or in a part, redraws the screen. Only the moments and the clocks
+    are exempt (``compare=False``), because events and ``time_key`` redraw what they change.
+    """
+
+    live: Moment = field(default_factory=Moment, compare=False)
     """The cluster's current state and history, kept up to date even while the past is shown."""
-    masked: Moment | None = None
+    masked: Moment | None = field(default=None, compare=False)
     """The present without its injected faults, which is shown while a lesson conceals them."""
-    past: Moment | None = None
+    past: Moment | None = field(default=None, compare=False)
     """The earlier cluster state that the user went back to; None while the present is shown."""
     palette: Palette = field(default_factory=lambda: Palette.of(DARK))
-    now: float = 0.0
-    real_now: float | None = None
+    now: float = field(default=0.0, compare=False)
+    real_now: float | None = field(default=None, compare=False)
     """The real time of this frame, for animations. None if the caller controls the clock."""
     has_keyboard: bool = True
+    set_up_end: int = 0
+    """The sequence number of the last event that set up the lesson's example."""
+    _presenter: Presenter | None = field(default=None, compare=False)
+    _lesson: LessonPresentation = FREE_PLAY
 
-    lesson: LessonPresentation = field(default_factory=LessonPresentation)
     lab: LabStatus = field(default_factory=LabStatus)
     ending: LabEnding = field(default_factory=LabEnding)
     sharing: SharingStatus = field(default_factory=SharingStatus)
@@ -88,18 +98,47 @@ class ScreenState:
             self.lab.initial_settings = self.live.view.settings
             self.prompt.notice = self.prompt.notice or " · ".join(program_warnings(self.live.view))
 
-    def set_up(self, *, on: bool) -> None:
-        """Begin or end the commands that prepare a lesson's step. No caption then reports them."""
-        if self.lesson.is_setting_up and not on:
-            for moment in filter(None, (self.live, self.masked)):
-                moment.caption.forget(moment.view)
-            self.forget_set_up()
-        self.lesson.is_setting_up = on
+    # --- The lesson --------------------------------------------------------------------------
+
+    @property
+    def lesson(self) -> LessonPresentation:
+        """What the open lesson does to the screen, as of the last ``update_lesson``."""
+        return self._lesson
+
+    def follow(self, presenter: Presenter | None) -> None:
+        """Take ``lesson`` from this presenter from now on. None returns to free play."""
+        self._presenter = presenter
+        self.update_lesson()
+
+    def update_lesson(self) -> None:
+        """Ask the presenter what it does to the screen now.
+
+        The explorer calls this for each frame. A presenter calls it if a change must apply to the
+        events and keys that arrive before then.
+        """
+        before = self._lesson
+        lesson = FREE_PLAY if self._presenter is None else self._presenter.presentation
+        if lesson is before or lesson == before:
+            return
+        self._lesson = lesson
+        has_set_scene = before.is_setting_up and not lesson.is_setting_up
+        if has_set_scene and not before.in_walkthrough:
+            self._forget_news_of_set_up()
+        if ScreenPart.FAULTS not in lesson.hidden:
+            self.masked = None
+        elif self.masked is None:
+            self.masked = Moment.after(self.live.view.as_events(), conceals=True)
+
+    def _forget_news_of_set_up(self) -> None:
+        """Keep the captions from reporting the commands that have prepared a lesson's step."""
+        for moment in filter(None, (self.live, self.masked)):
+            moment.caption.forget(moment.view)
+        self.forget_set_up()
 
     def forget_set_up(self) -> None:
         """Leave out the events so far, if they are the invented run that led to an example."""
         if self.lesson.example:
-            self.lesson.set_up_end = self.live.view.sequence
+            self.set_up_end = self.live.view.sequence
             self.live.caption.forget(self.live.view)
             self.live.traffic.ended.clear()
             self.live.decisions = Decisions()
@@ -116,22 +155,12 @@ class ScreenState:
         what the cluster has committed. So does a restarted one in a tour, where a beginner would
         otherwise see a commit undone. Until a lesson introduces commitment, every entry counts.
         """
-        if "commit" in self.lesson.hidden:
+        if ScreenPart.COMMIT in self.lesson.hidden:
             return True
         has_just_restarted = self.lesson.is_touring and server.commit_index == 0
         if server.process.alive and not has_just_restarted:
             return index <= server.commit_index
         return self.shown.committed.has(index, term)
-
-    def conceal_faults(self, *, on: bool) -> None:
-        """Start or stop hiding the injected faults in every panel.
-
-        The panels then draw ``masked``, a copy of the present that leaves those faults out.
-        """
-        if not on:
-            self.masked = None
-        elif self.masked is None:
-            self.masked = Moment.after(self.live.view.as_events(), conceals=True)
 
     # --- What is shown -----------------------------------------------------------------------
 
@@ -226,43 +255,26 @@ class ScreenState:
         return "you can only watch this lab" if self.lab.watching else ""
 
     @property
-    def user_state(self) -> object:
-        """Everything whose change redraws the whole screen at once."""
+    def redraw_key(self) -> object:
+        """A value whose change redraws the whole screen at once."""
+        return _watched_values(self), self._turning_points
+
+    @property
+    def _turning_points(self) -> object:
+        """Which moment is shown, and those of its changes that no panel may show late.
+
+        After other events the text panels take turns, which could contradict a new headline.
+        """
+        shown = self.shown
+        line = self.caption.line
         return (
-            self.selection.chosen,
-            self.selection.pending_cut,
-            self.selection.pending_split,
-            self.prompt.last_command,
-            self.live.rate_changed_in,
-            self.prompt.notice,
-            self.prompt.selection_hint,
-            self.prompt.typing,
-            self.display.search,
-            self.display.listing,
-            self.display.layout,
-            self.display.enlarged,
-            self.invitation.is_shown,
-            self.invitation.has_killed,
-            self.lesson.subject,
-            self.lesson.example,
-            self.lesson.set_up_end,
-            # A new headline redraws every panel in the same frame, so that none contradicts it.
-            self.caption.line and self.caption.line.headline,
+            id(shown),
+            self.past and self.past.view.sequence,
+            line and line.headline,
             self.stall is None,
             self.has_long_caption,
-            self.display.verbose,
-            self.sharing.guests,
-            id(self.shown),
-            self.past and self.past.view.sequence,
-            self.shown.pace.phase,
-            self.lesson.hidden,
-            self.lesson.holds_picture,
-            self.ending.reason,
-            self.ending.offers_new_lab,
-            self.lab.reached,
-            self.lag.seconds,
-            id(self.palette),
-            round(self.lab.forking, 2),
+            shown.pace.phase,
+            self.live.rate_changed_in,
         )
 
     @property
@@ -366,6 +378,9 @@ class ScreenState:
     def frozen(self) -> bool:
         """Whether simulated time is frozen. False while the servers are starting."""
         return not self.starting and self.view.clock.rate == 0
+
+
+_watched_values = attrgetter(*watched_fields(ScreenState))
 
 
 def _lesson_names() -> list[str]:

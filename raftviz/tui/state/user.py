@@ -74,6 +74,10 @@ class DisplayOptions:
 
     layout: str = "auto"
     """The name of the layout that the user chose. With "auto", size and activity decide."""
+    step_layout: str = "auto"
+    """The layout in which each step of a lesson begins. A saved one could hide its subject."""
+    in_class: bool = False
+    """Whether lessons are presented to a class."""
     enlarged: str | None = None
     """The id of the panel that fills the screen, if any."""
     verbose: bool = False

@@ -3,38 +3,40 @@
 from __future__ import annotations
 
 from raftviz.lesson import LessonRun
-from raftviz.tui.state.lesson import Withheld
+from raftviz.lesson.lesson import PARTS
+from raftviz.model.screen_parts import ScreenPart
 from raftviz.tui.teaching.stages import BEFORE_THE_ANSWER, Stage
 
-NOTHING: frozenset[str] = frozenset()
-COMMENTARY = frozenset({Withheld.CAPTIONS, Withheld.REASONS, Withheld.REMARKS})
+NOTHING: frozenset[ScreenPart] = frozenset()
+COMMENTARY = frozenset({ScreenPart.CAPTION_TEXT, ScreenPart.REASONS, ScreenPart.REMARKS})
 """The parts that interpret the cluster, and so can foretell how an experiment ends."""
-JUDGEMENTS = frozenset({Withheld.SAFETY, Withheld.BROKEN, Withheld.SIDES})
+JUDGEMENTS = frozenset({ScreenPart.SAFETY, ScreenPart.BROKEN, ScreenPart.SIDES})
 """The parts that judge the cluster. A diagnosis needs them as its symptoms."""
-HIDDEN_IN_TOUR = frozenset({Withheld.RATE, Withheld.SAFETY})
+HIDDEN_IN_TOUR = frozenset({ScreenPart.RATE, ScreenPart.SAFETY})
 """The rate would say "frozen" above a moving picture, and no scene explains the verdict."""
 
 
-def hidden_in(stage: Stage, run: LessonRun) -> frozenset[str]:
+def hidden_in(stage: Stage, run: LessonRun) -> frozenset[ScreenPart]:
     """Return all that the run's current step hides in a stage."""
     step = run.step
-    hidden = step.hidden | _giving_away_the_answer(stage, run)
+    not_introduced = frozenset(part for part in PARTS if part in step.hidden)
+    hidden = not_introduced | _giving_away_the_answer(stage, run)
     if step.conceal and not _has_outcome(stage, run):
-        hidden |= {Withheld.FAULTS, Withheld.ANSWERS}
+        hidden |= {ScreenPart.FAULTS, ScreenPart.ANSWERS}
     if step.par and not run.goal_met:
-        hidden |= {Withheld.ANSWERS}
+        hidden |= {ScreenPart.ANSWERS}
     if step.plays and step.hidden:
         hidden |= HIDDEN_IN_TOUR
     return hidden
 
 
-def _giving_away_the_answer(stage: Stage, run: LessonRun) -> frozenset[str]:
+def _giving_away_the_answer(stage: Stage, run: LessonRun) -> frozenset[ScreenPart]:
     """Return the parts that could answer the step's question before its time."""
     question = run.step.question
     if question is None:
         return NOTHING
     judgements = NOTHING if run.step.conceal else JUDGEMENTS
-    everything = COMMENTARY | judgements | {Withheld.NEXT_STEP, Withheld.ANSWERS}
+    everything = COMMENTARY | judgements | {ScreenPart.NEXT_STEP, ScreenPart.ANSWERS}
     if stage in BEFORE_THE_ANSWER:
         return everything
     if not question.is_prediction or _has_outcome(stage, run):
@@ -42,8 +44,8 @@ def _giving_away_the_answer(stage: Stage, run: LessonRun) -> frozenset[str]:
     if not run.has_begun_task:
         return everything
     if question.withholds_captions:
-        return everything - {Withheld.NEXT_STEP}
-    return frozenset({Withheld.ANSWERS})
+        return everything - {ScreenPart.NEXT_STEP}
+    return frozenset({ScreenPart.ANSWERS})
 
 
 def _has_outcome(stage: Stage, run: LessonRun) -> bool:

@@ -16,13 +16,13 @@ from raftviz.lesson import Lesson, LessonRun, Outline, SceneError
 from raftviz.lesson.curriculum.listing import following
 from raftviz.lesson.referee.moves import ANY
 from raftviz.model.events import Event
-from raftviz.script.example import NO_EXAMPLE
-from raftviz.script.subject import NO_SUBJECT, resolve_subject
+from raftviz.model.screen_parts import ScreenPart
+from raftviz.script.subject import resolve_subject
 from raftviz.share.poll import Poll
 from raftviz.tui.draw.layout import AUTO
 from raftviz.tui.screens.lessons import StepsScreen
 from raftviz.tui.state.keys import Button, next_in_cycle
-from raftviz.tui.state.lesson import Withheld
+from raftviz.tui.state.lesson import LessonPresentation
 from raftviz.tui.state.screen import SETTING_UP, ScreenState
 from raftviz.tui.teaching.audience import poll_of, teach_command
 from raftviz.tui.teaching.buttons import (
@@ -84,6 +84,8 @@ class LessonPanel(SheetPanel):
         """Whether the lab was last told that the reader waits for the goal."""
         self._is_skip_requested = False
         """Whether the reader has pressed next once at the open question."""
+        self._is_scene_due = False
+        """Whether a step has been opened, and the worker that sets its scene has yet to start."""
         self._measured_rows: dict[tuple[int | None, int], int] = {}
         """The results of ``rows_wanted``, by step index (None after the last step) and width."""
         self._paged_stage: Stage | None = None
@@ -101,9 +103,22 @@ class LessonPanel(SheetPanel):
         return self.lesson.name, self.opens_at if self.run is None else self.run.index + 1
 
     @property
-    def main_picture(self) -> str:
-        """The picture that the current step is about: "cluster" or "logs"."""
-        return self.lesson.steps[self.step_index].layout
+    def presentation(self) -> LessonPresentation:
+        """The step's subject, and the parts of the screen that would give its answer away."""
+        run = self.run
+        if run is None:
+            return LessonPresentation(main_picture=self.lesson.steps[0].layout)
+        subject = run.step.subject if run.ready and not self.is_finished else ""
+        playback = self.guide.playback
+        return LessonPresentation(
+            hidden=self._hidden(run),
+            main_picture=run.step.layout,
+            subject=resolve_subject(subject, self.state.live.view.leader),
+            example=run.step.example,
+            is_touring=self.guide.is_tour and not self.is_finished,
+            is_setting_up=self._is_unwatched(run),
+            repeats_scene=playback is not None and playback.repeats_scene,
+        )
 
     @property
     def is_held(self) -> bool:
@@ -149,17 +164,10 @@ class LessonPanel(SheetPanel):
             self.open_step(self.run.index)
 
     def on_unmount(self) -> None:
-        """Stop the run, and undo what the lesson has changed on the screen."""
+        """Stop the run, and return to the user's layout."""
         self.stop()
-        self.state.lesson.subject = NO_SUBJECT
-        self.state.lesson.example = NO_EXAMPLE
-        self.state.lesson.hidden = frozenset()
-        chosen = self.state.lesson.step_layout
+        chosen = self.state.display.step_layout
         self.state.display.layout = self._earlier_layout if chosen == AUTO else chosen
-        self.state.conceal_faults(on=False)
-        self.state.set_up(on=False)
-        if self.guide.is_tour:
-            self.state.lesson.is_touring = False
 
     def view_changed(self, events: Sequence[Event]) -> None:
         """Check the goal after these events, and hide a hint that no longer applies."""
@@ -179,7 +187,7 @@ class LessonPanel(SheetPanel):
         While time runs, the lab is told when the reader starts or stops merely waiting for the
         goal.
         """
-        self.direct_screen()
+        self.state.update_lesson()
         run = self.run
         if run is None:
             return
@@ -195,26 +203,12 @@ class LessonPanel(SheetPanel):
         self._is_waiting = run.is_waiting
         return self._lab.command(teach_command(run))
 
-    def direct_screen(self) -> None:
-        """Highlight the step's subject, and hide what would give its answer away."""
-        run = self.run
-        if run is None or not self.is_attached:
-            return
-        self.state.lesson.example = run.step.example
-        self.state.set_up(on=self._is_unwatched(run))
-        subject = run.step.subject if run.ready and not self.is_finished else ""
-        self.state.lesson.subject = resolve_subject(subject, self.state.live.view.leader)
-        self.state.lesson.hidden = self._hidden(run)
-        self.state.conceal_faults(on=Withheld.FAULTS in self.state.lesson.hidden)
-        if self.guide.is_tour:
-            self.state.lesson.is_touring = not self.is_finished
-
-    def _hidden(self, run: LessonRun) -> frozenset[str]:
+    def _hidden(self, run: LessonRun) -> frozenset[ScreenPart]:
         """Return what the screen hides now. A quiz withholds answers until it has all of them."""
         hidden = NOTHING if self.is_finished else hidden_in(self._stage(run), run)
         is_answered = self.is_finished and len(run.answers) == len(run.lesson.steps)
         if self.guide.quiz_answers is not None and not is_answered:
-            return hidden | {Withheld.ANSWERS}
+            return hidden | {ScreenPart.ANSWERS}
         return hidden
 
     def _is_unwatched(self, run: LessonRun) -> bool:
@@ -222,7 +216,7 @@ class LessonPanel(SheetPanel):
         playback = self.guide.playback
         if playback is not None and playback.is_hurried:
             return True
-        return not (run.ready or self.error)
+        return self._is_scene_due or not (run.ready or self.error)
 
     def _stage(self, run: LessonRun) -> Stage:
         return self.guide.flow.view(run).stage
@@ -278,7 +272,7 @@ class LessonPanel(SheetPanel):
         """Return whether advancing skips a question. In a class, it reveals the answer instead."""
         view = self.guide.flow.view(run)
         is_unanswered = view.stage is Stage.CHOICES and not view.needs_confirmation
-        return is_unanswered and not (self.error or self.state.lesson.in_class)
+        return is_unanswered and not (self.error or self.state.display.in_class)
 
     def _request_skip(self) -> None:
         """Warn that the question is unanswered, and let the next press skip it."""
@@ -388,18 +382,20 @@ class LessonPanel(SheetPanel):
             self.guide.playback.interrupt()
         self.state.prompt.last_command = None
         self.state.prompt.notice = ""
-        self.state.display.layout = self.state.lesson.step_layout
-        self.state.set_up(on=True)
+        self.state.display.layout = self.state.display.step_layout
+        self._is_scene_due = True
         self._hint = None
         self._is_skip_requested = False
         self.is_finished = False
         self.pager.reset()
+        self.state.update_lesson()
         # A coroutine would never be awaited if the worker is cancelled before it starts.
         self.run_worker(partial(self.set_scene, index), group="scene")  # type: ignore[arg-type]
 
     async def set_scene(self, index: int) -> None:
         """Prepare the cluster for a step, and tell the other viewers. Show any error."""
         assert self.run is not None
+        self._is_scene_due = False
         self.error = None
         try:
             await self.run.go(index)
@@ -562,7 +558,7 @@ class LessonPanel(SheetPanel):
         If the panel has its own row of buttons, the footer repeats only those for hint and reset.
         """
         sheet = self.sheet
-        if self.guide.is_tour and "keys" in self.state.lesson.hidden:
+        if self.guide.is_tour and ScreenPart.KEYS in self.state.lesson.hidden:
             return list(sheet.buttons)
         page = self.current_page(sheet)
         buttons = page_buttons(sheet, page)

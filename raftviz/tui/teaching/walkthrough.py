@@ -21,12 +21,12 @@ from raftviz.diagnosis.origin import Origin
 from raftviz.model.events import Event, LabStarted
 from raftviz.model.text.values import clock_text
 from raftviz.model.view import ClusterView
-from raftviz.script.example import NO_EXAMPLE
 from raftviz.script.subject import NO_SUBJECT, Subject
 from raftviz.script.walkthrough import Scene, Walkthrough, WalkthroughRun, is_assertion
 from raftviz.tui.bars.scenes import ScenesBar
 from raftviz.tui.draw.canvas import Canvas
 from raftviz.tui.state.keys import Button
+from raftviz.tui.state.lesson import LessonPresentation
 from raftviz.tui.state.screen import ScreenState
 from raftviz.tui.teaching.pages.typeset import Row, Run, draw_runs, wrapped
 from raftviz.tui.teaching.sheet import Block, Kind, LessonSheet, next_button
@@ -88,6 +88,8 @@ class WalkthroughPanel(Panel):
         """Whether a fork, an undo or a new cluster has replaced the run since then."""
         self._located: dict[Origin, int] = {}
         """The sequence number, in this run, of each of the walkthrough's origins."""
+        self._subject = NO_SUBJECT
+        """The subject of the present's caption. It stays while the user looks at the past."""
         self._changed = asyncio.Event()
         self._scrolled = 0
         """The number of the caption's rows that are scrolled out at the top."""
@@ -121,12 +123,6 @@ class WalkthroughPanel(Panel):
             self._changed.clear()
             await self._changed.wait()
 
-    def on_unmount(self) -> None:
-        self.state.lesson.subject = NO_SUBJECT
-        self.state.lesson.example = NO_EXAMPLE
-        self.state.lesson.liveness_bug_origins = ()
-        self.state.lesson.is_setting_up = False
-
     @property
     def position(self) -> tuple[str, int]:
         """The counterpart of ``LessonPanel.position``: no lesson name, and the lines played."""
@@ -144,9 +140,19 @@ class WalkthroughPanel(Panel):
         return scenes[max(self._index, 0)] if scenes else Scene()
 
     @property
-    def main_picture(self) -> str:
-        """The picture that the current scene is about: "cluster" or "logs"."""
-        return self._scene.layout
+    def presentation(self) -> LessonPresentation:
+        """The current scene's picture and labels, and the subject of its caption."""
+        scene = self._scene
+        origins = self._walkthrough.origins
+        located = (self._located[origin] for origin in origins if origin in self._located)
+        return LessonPresentation(
+            main_picture=scene.layout,
+            subject=self._subject,
+            example=scene.example,
+            liveness_bug_origins=tuple(dict.fromkeys(located)),
+            in_walkthrough=True,
+            is_setting_up=self._run is not None and self._run.is_seeking,
+        )
 
     def footer_keys(self) -> list[Button]:
         """Return the buttons of the footer, the most important first. None stands out.
@@ -186,8 +192,7 @@ class WalkthroughPanel(Panel):
         view = self.state.live.view
         if self._run is not None:
             self._run.hurry_stranded_request(view)
-        self.state.lesson.is_setting_up = self._run is not None and self._run.is_seeking
-        self.state.lesson.example = self._scene.example
+        self.state.update_lesson()  # what follows needs the scene's example
         if self._described is not None and self._walkthrough.ends_in_failure:
             self._is_replaced |= any(isinstance(event.what, LabStarted) for event in events)
         if self._described is None and self._shows_end_of_playback(view):
@@ -197,7 +202,7 @@ class WalkthroughPanel(Panel):
             self._ended_frozen = view.clock.rate == 0
         if self._described is not None and not self._saw_failure:
             self._saw_failure = self._walkthrough.shows_failure(view)
-        self.state.lesson.subject = self._caption.subject
+        self._subject = self._caption.subject
 
     @property
     def _has_only_set_up(self) -> bool:
@@ -220,8 +225,6 @@ class WalkthroughPanel(Panel):
             for origin in origins:
                 if origin.includes(node):
                     self._located[origin] = event.sequence
-        located = (self._located[origin] for origin in origins if origin in self._located)
-        self.state.lesson.liveness_bug_origins = tuple(dict.fromkeys(located))
 
     def _shows_end_of_playback(self, view: ClusterView) -> bool:
         """Return whether a playback has ended, and the view has all its events."""
@@ -279,7 +282,7 @@ class WalkthroughPanel(Panel):
 
     async def _play(self, work: Coroutine[Any, Any, None]) -> None:
         """Forget the previous playback's outcome, run ``work``, and update the caption."""
-        self.state.lesson.subject = NO_SUBJECT
+        self._subject = NO_SUBJECT
         self._described = None
         self._scrolled = 0
         self._saw_failure = False

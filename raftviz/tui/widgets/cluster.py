@@ -12,6 +12,7 @@ from textual.message import Message
 from raft.core.messages import EntryKind, ServerId
 from raftviz.model.journal import Flight
 from raftviz.model.key_value import command_text
+from raftviz.model.screen_parts import ScreenPart
 from raftviz.model.server_view import ServerView
 from raftviz.script.example import Example
 from raftviz.tui.draw.canvas import Canvas, Span
@@ -33,7 +34,6 @@ from raftviz.tui.scene.wires.paint import (
     link_at,
     message_at,
 )
-from raftviz.tui.state.lesson import Withheld
 from raftviz.tui.state.screen import ScreenState
 from raftviz.tui.widgets.panel import Panel
 
@@ -51,7 +51,7 @@ class _Backdrop(NamedTuple):
     """The panel's first column on the screen, which aligns its dashes with those of the logs."""
     has_cards: bool
     """Whether the cards are in their seats, and so are part of this layer."""
-    hidden: frozenset[str]
+    hidden: frozenset[ScreenPart]
     is_preview: bool
     """Whether the sides are only those that the user is arranging."""
     example: Example
@@ -153,7 +153,7 @@ class ClusterPanel(Panel):
         clients = [] if cards_only else clients_of(view, seats, can_write=self._can_write)
         backdrop = _Backdrop(
             seats=seats,
-            sides=() if Withheld.SIDES in state.lesson.hidden else sides,
+            sides=() if ScreenPart.SIDES in state.lesson.hidden else sides,
             faces=faces,
             clients=clients,
             palette=state.palette,
@@ -182,7 +182,7 @@ class ClusterPanel(Panel):
         """Return what each server's card says, without the parts that a lesson hides."""
         state = self.state
         faces = faces_of(state.view, state.lesson.subject.servers)
-        if state.lesson.is_touring and "state" not in state.lesson.hidden:
+        if state.lesson.is_touring and ScreenPart.STATE not in state.lesson.hidden:
             servers = state.view.servers
             faces = [replace(face, value=self._latest_write(servers[face.id])) for face in faces]
         if state.lesson.is_touring:
@@ -230,7 +230,11 @@ class ClusterPanel(Panel):
     def _can_write(self) -> bool:
         """Whether the user can write to the cluster by pressing a key."""
         state = self.state
-        return not state.is_read_only and state.has_keyboard and "keys" not in state.lesson.hidden
+        return (
+            not state.is_read_only
+            and state.has_keyboard
+            and ScreenPart.KEYS not in state.lesson.hidden
+        )
 
     def _seating(self) -> Seating:
         """Return the places of the cards at the panel's present size."""

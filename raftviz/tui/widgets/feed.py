@@ -18,11 +18,11 @@ from raft.printable import printable
 from raft.wire.frames import JsonMessage
 from raftviz.model.checkers import timeline
 from raftviz.model.presentation import Sentence, Tone
+from raftviz.model.screen_parts import ScreenPart
 from raftviz.script.example import Example
 from raftviz.tui.draw.canvas import Canvas, clip, width_of
 from raftviz.tui.draw.theme import Palette
 from raftviz.tui.state.feed import FeedFilter, FeedLine, on_screen
-from raftviz.tui.state.lesson import Withheld
 from raftviz.tui.widgets.panel import MIN_WRAP, NOTE_MARGINS, Panel, draw_note
 
 MARK = 3
@@ -107,7 +107,7 @@ class Feed(Panel):
         There are none while a lesson asks for a prediction, because they could give it away.
         """
         state = self.state
-        is_withheld = Withheld.REASONS in state.lesson.hidden
+        is_withheld = ScreenPart.REASONS in state.lesson.hidden
         if is_withheld or (state.lesson.example and state.lesson.is_setting_up):
             return ()
         lines = state.shown.history.lines(
@@ -117,7 +117,7 @@ class Feed(Panel):
             example=state.lesson.example,
         )
         if state.lesson.example:
-            return [line for line in lines if line.event > state.lesson.set_up_end]
+            return [line for line in lines if line.event > state.set_up_end]
         return lines
 
     def _bottom(self, lines: Sequence[FeedLine]) -> int:

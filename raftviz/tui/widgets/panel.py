@@ -16,13 +16,13 @@ from textual.strip import Strip
 from textual.widget import Widget
 
 from raft.core.messages import ServerId
+from raftviz.model.screen_parts import ScreenPart
 from raftviz.tui.draw.canvas import Canvas, Span, clip, width_of
 from raftviz.tui.output.cells import clear_line_cache, writable, write
-from raftviz.tui.state.lesson import Withheld
 from raftviz.tui.state.screen import ScreenState
 
-_DETAILS = "roles", "terms", "logs", "commit", "rpcs"
-PARTS_SHOWN = {"logs": ("logs",), "feed": _DETAILS, "server": _DETAILS}
+_DETAILS = ScreenPart.ROLES, ScreenPart.TERMS, ScreenPart.LOGS, ScreenPart.COMMIT, ScreenPart.RPCS
+PARTS_SHOWN = {"logs": (ScreenPart.LOGS,), "feed": _DETAILS, "server": _DETAILS}
 """While a lesson hides one of a panel's parts, the panel is invisible but keeps its room."""
 EXPLAINING = "feed", "why", "diagram"
 """The panels that could answer an open question, and show only ``WITHHELD`` meanwhile."""
@@ -111,6 +111,13 @@ class Panel(Widget):
         """Whether the panel keeps what it shows while a scene is set up."""
         return self.state.lesson.holds_picture
 
+    @property
+    def is_hidden(self) -> bool:
+        """Whether a lesson hides a part that the panel shows. The user can still enlarge it."""
+        if self.state.display.enlarged == self.id:
+            return False
+        return not self.state.lesson.hidden.isdisjoint(PARTS_SHOWN.get(self.id or "", ()))
+
     def changes(self) -> list[Span]:
         """Draw, and return the changed cells for the caller to write, in screen coordinates.
 
@@ -118,11 +125,8 @@ class Panel(Widget):
         is selected, and while the panel ``is_held``. This also hides the panel while a lesson
         hides a topic that it shows.
         """
-        parts = PARTS_SHOWN.get(self.id or "")
-        if parts:
-            self.visible = (
-                self.state.lesson.hidden.isdisjoint(parts) or self.state.display.enlarged == self.id
-            )
+        if self.id in PARTS_SHOWN:
+            self.visible = not self.is_hidden
         if not self.display:
             return []
         size = self.content_size
@@ -150,7 +154,7 @@ class Panel(Widget):
         """
         palette = self.state.palette
         canvas = self.state.new_canvas(size.width, size.height)
-        if Withheld.REASONS in self.state.lesson.hidden and self.id in EXPLAINING:
+        if ScreenPart.REASONS in self.state.lesson.hidden and self.id in EXPLAINING:
             draw_note(canvas, 0, clip(WITHHELD, size.width - NOTE_MARGINS), palette.fill_key)
         else:
             self.draw(canvas.verbatim() if self.VERBATIM else canvas)

@@ -2,8 +2,9 @@
 
 from __future__ import annotations
 
-from collections.abc import AsyncIterator, Iterable
+from collections.abc import AsyncIterator, Hashable, Iterable
 from contextlib import asynccontextmanager
+from operator import attrgetter
 
 from textual.pilot import Pilot
 
@@ -12,6 +13,8 @@ from raftviz.lesson import Lesson
 from raftviz.lesson.saved_progress import ProgressStore
 from raftviz.script.walkthrough import Walkthrough
 from raftviz.tui.explorer import Explorer
+from raftviz.tui.state.redraw import watched_fields
+from raftviz.tui.state.screen import ScreenState
 from tests.fake_lab import FakeLab
 from tests.raftviz.tui.scenes import Moment
 
@@ -48,6 +51,14 @@ async def explorer(
         yield pilot
         if app.is_running:
             text_of(pilot)  # whatever a test has done, it can be drawn
+            check_changes_are_noticed(app.state)
+
+
+def check_changes_are_noticed(state: ScreenState) -> None:
+    """Fail if a field holds a value that can change in place, which would draw nothing."""
+    for path in watched_fields(ScreenState):
+        value = attrgetter(path)(state)
+        assert isinstance(value, Hashable), f"state.{path} must be immutable, such as a frozenset"
 
 
 async def show(pilot: Pilot[None]) -> None:

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import re
 import sys
+from collections import Counter
 from pathlib import Path
 from xml.etree import ElementTree
 
@@ -15,6 +16,7 @@ from raftviz.commands import language
 from raftviz.model.events import ClockChanged, MessageSent, ServerExited, ServerPaused
 from raftviz.tui.explorer import Explorer
 from raftviz.tui.screens.palette import PaletteScreen
+from raftviz.tui.state.bindings import CHOICES
 from raftviz.tui.state.keys import KEYS, KEYS_BY_NAME, PROGRAM_KEYS
 from tests.fake_lab import FakeLab
 from tests.raftviz.tui.harness import NARROW, WIDE, explorer, lab_of, show, text_of
@@ -62,7 +64,7 @@ async def test_each_key_gives_its_command() -> None:
 def test_every_key_that_gives_a_command_is_tested() -> None:
     undo = KEYS_BY_NAME["undo"]  # the screen executes this command itself
     tested = {key for key in KEYS if PLAIN.keys() & {*key.keys}}
-    assert {key for key in KEYS if key.command is not None} - tested == {undo}
+    assert {key for key in KEYS if key.command is not None} - tested == {undo}, "add it to PLAIN"
 
 
 @pytest.mark.parametrize("command", PLAIN.values())
@@ -380,4 +382,12 @@ async def test_a_click_on_the_footer_opens_the_palette() -> None:
 async def test_every_key_without_a_command_has_an_action() -> None:
     async with explorer(lab_of(replication())) as pilot:
         handled = app_of(pilot).actions._screen_keys().keys()
-    assert handled == {key.name for key in (*KEYS, *PROGRAM_KEYS) if key.command is None}
+    expected = {key.name for key in (*KEYS, *PROGRAM_KEYS) if key.command is None}
+    assert handled == expected, "give the key an action in Actions._screen_keys"
+
+
+def test_no_two_shortcuts_share_a_key() -> None:
+    uses = Counter(name for key in KEYS_BY_NAME.values() for name in key.keys)
+    uses.update(CHOICES + CHOICES.upper() + "123456789")
+    uses["m"] -= 1  # in a lesson it shows a hint, and M the messages
+    assert [name for name, count in uses.items() if count > 1] == [], "choose a free key"

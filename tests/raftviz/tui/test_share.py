@@ -10,10 +10,12 @@ from textual.pilot import Pilot
 from raft.core.events import Role, RoleChanged, RoleReason
 from raft.core.messages import Term
 from raftviz.model.events import StepTaught
+from raftviz.model.screen_parts import ScreenPart
 from tests.deadline import DEADLINE
 from tests.fake_lab import FakeLab, cluster
 from tests.raftviz.share.guest import Guest, guest
 from tests.raftviz.tui.harness import WIDE, explorer, show, text_of
+from tests.raftviz.tui.presenting import present
 from tests.raftviz.tui.teaching.test_class import TAUGHT
 from tests.raftviz.tui.teaching.test_lesson_panel import QUESTION, press, settle, whole_cluster
 
@@ -76,6 +78,25 @@ async def test_a_phone_gets_narrow_pictures_of_a_wide_screen() -> None:
                 assert {len(row) for row in student.part(name)} == {54}
                 assert all(f"S{n}" in "".join(student.part(name)) for n in range(1, 6))
             lab.feed((4, RoleChanged(Role.CANDIDATE, Term(4), RoleReason.ELECTION_TIMEOUT)))
+            await until(pilot, student, lambda: "CANDIDATE" in "".join(student.part("cluster")))
+
+
+async def test_a_phone_hides_and_holds_what_the_lesson_does() -> None:
+    lab = FakeLab(*cluster(5, leader=2, term=3))
+    async with explorer(lab) as pilot:
+        state = pilot.app.state
+        present(state, hidden=frozenset({ScreenPart.LOGS}))
+        server = await pilot.app.sharing.start("127.0.0.1:0")
+        async with guest(server.endpoint) as student:
+            await until(pilot, student, lambda: "LEADER" in "".join(student.part("cluster")))
+            assert "logs" not in student.parts
+            present(state, is_setting_up=True, repeats_scene=True)
+            lab.feed((4, RoleChanged(Role.CANDIDATE, Term(4), RoleReason.ELECTION_TIMEOUT)))
+            await show(pilot)
+            present(state, hidden=frozenset())
+            await until(pilot, student, lambda: "logs" in student.parts)
+            assert "CANDIDATE" not in "".join(student.part("cluster"))
+            state.follow(None)
             await until(pilot, student, lambda: "CANDIDATE" in "".join(student.part("cluster")))
 
 

@@ -2,9 +2,10 @@
 
 import pytest
 
+from raftviz.model.screen_parts import ScreenPart
 from raftviz.tui.screens.menu import MenuScreen
-from raftviz.tui.state.lesson import Withheld
 from tests.raftviz.tui.harness import show, text_of
+from tests.raftviz.tui.presenting import present
 from tests.raftviz.tui.test_gestures import command
 from tests.raftviz.tui.test_mouse import click
 from tests.raftviz.tui.test_new_lab import explorer_with_new_labs, until
@@ -110,12 +111,12 @@ async def test_a_step_down_and_a_new_leader_keep_their_captions_during_a_stall()
 async def test_a_lesson_hides_the_cause_with_its_faults_and_the_stall_with_its_captions():
     async with explorer_with_new_labs() as (pilot, _):
         state = pilot.app.state
-        state.conceal_faults(on=True)
+        present(state, hidden=frozenset({ScreenPart.FAULTS}))
         await command(pilot, SLOW_DISKS)
         await pilot.press("y")
         await show(pilot)
         assert "No leader for" in text_of(pilot)
         assert "disk" not in text_of(pilot)
         await pilot.press("escape")
-        state.lesson.hidden = frozenset({Withheld.CAPTIONS})
+        present(state, hidden=frozenset({ScreenPart.CAPTION_TEXT}))
         await until(pilot, lambda: "stalled" not in text_of(pilot))

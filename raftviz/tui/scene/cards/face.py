@@ -11,6 +11,7 @@ from raft.core.events import ConfigurationChanged, Role, TimerKind
 from raft.core.messages import Granted, ServerId, Term
 from raft.core.value import value
 from raft.core.words import short_vote_refusal
+from raftviz.model.screen_parts import ScreenPart
 from raftviz.model.server_view import ServerView
 from raftviz.model.storage.text import unsynced_text
 from raftviz.model.text.faults import disk_mark
@@ -18,7 +19,6 @@ from raftviz.model.view import ClusterView
 from raftviz.script.example import Example
 from raftviz.tui.draw.canvas import fit_or_clip
 from raftviz.tui.scene.sides import Count, cluster_configuration, count
-from raftviz.tui.state.lesson import Withheld
 
 
 class Body(enum.Enum):
@@ -148,18 +148,18 @@ def face_of(server: ServerView, view: ClusterView, *, is_subject: bool = False) 
     return _face(server, view, view.configuration, is_subject)
 
 
-def without(face: Face, hidden: Collection[str]) -> Face:
+def without(face: Face, hidden: Collection[ScreenPart]) -> Face:
     """Return a face without the parts that a lesson hides: roles, broken rules, timers, terms."""
     if not hidden:
         return face
     has_process = face.status.body is not Body.DASHED
-    if "roles" in hidden and has_process:
+    if ScreenPart.ROLES in hidden and has_process:
         face = replace(face, status=CardStatus.SERVER, tally=(), activities=())
-    if Withheld.BROKEN in hidden:
+    if ScreenPart.BROKEN in hidden:
         faults = (note for note in face.faults if note not in (_BREAKS_ONE_RULE, _BREAKS_RULES))
         face = replace(face, faults=tuple(faults))
-    has_timer = face.has_timer and "timers" not in hidden
-    return replace(face, has_timer=has_timer, shows_term="terms" not in hidden)
+    has_timer = face.has_timer and ScreenPart.TIMERS not in hidden
+    return replace(face, has_timer=has_timer, shows_term=ScreenPart.TERMS not in hidden)
 
 
 def in_example(face: Face, example: Example) -> Face:

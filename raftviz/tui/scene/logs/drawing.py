@@ -9,6 +9,7 @@ from rich.style import Style
 
 from raft.core.messages import Entry, Index
 from raft.core.words import entries_text
+from raftviz.model.screen_parts import ScreenPart
 from raftviz.model.server_view import ServerView
 from raftviz.tui.draw.canvas import Canvas, Piece, first_that_fits, width_of
 from raftviz.tui.scene.boundary import draw_dashes
@@ -93,8 +94,10 @@ class _Grid:
         self._state = state
         self._table = table
         self._palette = state.palette
-        self._shows_terms = "terms" not in state.lesson.hidden
-        explains_numbers = "commit" not in state.lesson.hidden and not state.lesson.is_touring
+        self._shows_terms = ScreenPart.TERMS not in state.lesson.hidden
+        explains_numbers = (
+            ScreenPart.COMMIT not in state.lesson.hidden and not state.lesson.is_touring
+        )
         self._number_titles = table.numbers if explains_numbers else ()
         self._touch = any(before.right == after.x for before, after in pairwise(table.columns))
         """Whether the columns have no gaps."""

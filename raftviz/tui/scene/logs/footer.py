@@ -12,6 +12,7 @@ from rich.style import Style
 
 from raft.core.messages import EntryKind, ServerId
 from raft.wire.frames import FollowerProgress
+from raftviz.model.screen_parts import ScreenPart
 from raftviz.model.server_view import ServerView
 from raftviz.tui.draw.canvas import Canvas, Piece, Pieces, first_that_fits, width_of_pieces
 from raftviz.tui.draw.theme import Palette
@@ -27,7 +28,6 @@ from raftviz.tui.scene.logs.remarks import CommitStatus, Remark, remark_on
 from raftviz.tui.scene.logs.rows import DENSE, Group, Section
 from raftviz.tui.scene.logs.table import GUTTER, MAX_FOOTER_LINES, Commands, LogTable, name_of
 from raftviz.tui.scene.sides import Side, groups_of, sides_of
-from raftviz.tui.state.lesson import Withheld
 from raftviz.tui.state.screen import ScreenState
 
 _SIDE_LABEL_MARGIN = 6
@@ -52,9 +52,9 @@ def draw_footer(canvas: Canvas, state: ScreenState, table: LogTable, marks: ForF
         _draw_hidden_count(canvas, state.palette, rows.hidden)
     if rows.hidden or not rows.sections:
         return
-    if hidden.isdisjoint((Withheld.REMARKS, "commit")):
+    if hidden.isdisjoint((ScreenPart.REMARKS, ScreenPart.COMMIT)):
         _draw_remarks(canvas, state, table)
-    if table.is_main and rows.boundaries and Withheld.SIDES not in hidden:
+    if table.is_main and rows.boundaries and ScreenPart.SIDES not in hidden:
         _draw_side_labels(canvas, state, rows.boundaries)
 
     footer = _Footer(canvas, table)
@@ -63,7 +63,7 @@ def draw_footer(canvas: Canvas, state: ScreenState, table: LogTable, marks: ForF
         footer.add([(f"{name}: {text}", mark.style)] for text in mark.wordings)
     for item in _faults_legend(state, table):
         footer.add([item])
-    explains = hidden.isdisjoint(("commit", "terms"))
+    explains = hidden.isdisjoint((ScreenPart.COMMIT, ScreenPart.TERMS))
     if explains and table.is_main and not table.shows_progress and not state.lesson.is_touring:
         footer.add(_progress_forms(state))
     if shows_machines(state) and table.commands is not Commands.NOWHERE:

@@ -8,6 +8,7 @@ from itertools import islice
 from raft.machine.kv import Get
 from raft.printable import printable
 from raftviz.model.key_value import commands_of
+from raftviz.model.screen_parts import ScreenPart
 from raftviz.model.server.log import LogChange
 from raftviz.model.server_view import ServerView
 from raftviz.tui.draw.canvas import Piece, clip, width_of
@@ -39,7 +40,7 @@ def shows_machines(state: ScreenState) -> bool:
 
     In a tour, the cards hold their values. Under load, they change too fast to be read.
     """
-    if "state" in state.lesson.hidden or state.lesson.is_touring or state.view.load:
+    if ScreenPart.STATE in state.lesson.hidden or state.lesson.is_touring or state.view.load:
         return False
     machines = (server.machine for server in state.view.servers.values())
     return any(

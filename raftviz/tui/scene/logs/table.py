@@ -10,6 +10,7 @@ from typing import NamedTuple
 
 from raft.core.messages import Entry, EntryKind
 from raftviz.model.explain.news.own_machine import divergence
+from raftviz.model.screen_parts import ScreenPart
 from raftviz.script.example import NO_EXAMPLE, Example
 from raftviz.tui.draw.canvas import width_of
 from raftviz.tui.scene.logs.columns import GAP, Column, Logs, Steps, capacity, place
@@ -172,7 +173,7 @@ def arrange(
     widths = _command_widths(logs, scrolled_to)
     commands, readable = _commands(logs, rows, widths, room, is_main=is_main)
     steps = readable
-    if (is_figure(state) or state.view.load) and "terms" not in state.lesson.hidden:
+    if (is_figure(state) or state.view.load) and ScreenPart.TERMS not in state.lesson.hidden:
         steps = Steps(_narrowest_step(state, logs), readable.most)
     needed = _room_before_numbers(state, logs, commands, steps.least, width, room)
     numbers = _numbers(state, logs, steps, room, needed)
@@ -195,7 +196,7 @@ def arrange(
 def _spacings(state: ScreenState, *, is_main: bool) -> Sequence[Spacing]:
     """Return the spacings to try. Figures, and entries without terms, need no line for commands."""
     spacings: Sequence[Spacing] = _MAIN_PICTURE if is_main else _BESIDE_CLUSTER
-    if is_figure(state) or "terms" in state.lesson.hidden:
+    if is_figure(state) or ScreenPart.TERMS in state.lesson.hidden:
         return [spacing._replace(command_lines=0) for spacing in spacings]
     return spacings
 

@@ -11,9 +11,9 @@ from raftviz.commands.language import Command, try_parse
 from raftviz.commands.syntax.reader import CommandError
 from raftviz.commands.targets import select
 from raftviz.model.events import OperationKind
+from raftviz.model.screen_parts import ScreenPart
 from raftviz.model.server_view import ServerView
 from raftviz.tui.scene.sides import Side, sides_of
-from raftviz.tui.state.lesson import Withheld
 from raftviz.tui.state.screen import ScreenState
 
 MAX_DIGITS = 9
@@ -49,7 +49,7 @@ def proposals(verb: str, state: ScreenState) -> list[Proposal]:
         return [Proposal(str(request), "the client finds the leader", is_default=True)]
     default = named or _default_leader(leaders, state)
     destinations = leaders if default.role is Role.LEADER else [default, *leaders]
-    shown_sides = () if Withheld.SIDES in state.lesson.hidden or len(sides) == 1 else sides
+    shown_sides = () if ScreenPart.SIDES in state.lesson.hidden or len(sides) == 1 else sides
     return [
         Proposal(
             command=str(replace(request, server=(server.id,))),

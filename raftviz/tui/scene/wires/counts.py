@@ -13,6 +13,7 @@ from typing import NamedTuple
 
 from textual.geometry import Region
 
+from raftviz.model.screen_parts import ScreenPart
 from raftviz.model.text.nouns import plural
 from raftviz.tui.draw.canvas import Canvas, Piece, width_of
 from raftviz.tui.draw.theme import Palette
@@ -84,7 +85,7 @@ def _forms(frame: Frame, traffic: Traffic) -> Iterator[list[Piece]]:
     notes = _notes(frame, traffic, messages)
     general = _general_faults(traffic, palette, prefix="all links: ")
     total = _total(messages, palette)
-    by_name = total if "rpcs" in frame.hidden else _by_name(messages, palette)
+    by_name = total if ScreenPart.RPCS in frame.hidden else _by_name(messages, palette)
     if len(traffic.counted_faults) <= MAX_NAMED_FAULTS:
         named_faults = [
             (frame.example.relabel(_fault_text(fault)), palette.bad)

@@ -64,7 +64,7 @@ class Appearance:
         self._app.theme = self._first_known_theme(overrides.theme, from_environment, saved.theme)
         self._app.stylesheet = CachedStylesheet()
         self._app.stylesheet.set_variables(self._app.get_css_variables())
-        state.lesson.step_layout = overrides.layout or state.lesson.step_layout
+        state.display.step_layout = overrides.layout or state.display.step_layout
         state.display.layout = overrides.layout or saved.layout or state.display.layout
         if overrides.ascii is None:
             self.is_ascii = bool(saved.ascii) or not is_utf8

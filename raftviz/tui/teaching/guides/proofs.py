@@ -41,6 +41,7 @@ class ProofPlayback:
     def __init__(self, host: GuideHost, quiz: Quiz) -> None:
         self._host = host
         self._quiz = quiz
+        self.repeats_scene = False
         self._proof_state = ProofState.IDLE
 
     @property
@@ -66,12 +67,12 @@ class ProofPlayback:
 
     def interrupt(self) -> None:
         self._host.cancel_work(WORKERS)
-        self._host.state.lesson.repeats_scene = False
+        self.repeats_scene = False
         self._proof_state = ProofState.IDLE
 
     def close(self) -> None:
         """Let the screen show later set-ups."""
-        self._host.state.lesson.repeats_scene = False
+        self.repeats_scene = False
 
     def adapt(self, sheet: LessonSheet, run: LessonRun) -> LessonSheet:
         """Withhold a question until its scene is set: until then, the screen shows other logs."""
@@ -102,7 +103,7 @@ class ProofPlayback:
         else:
             self._proof_state = ProofState.HURRIED
             self._proof_state = await self._play_at_once(run)
-        self._host.direct_screen()
+        self._host.state.update_lesson()
 
     async def _play_slowly(self, run: LessonRun) -> bool:
         """Demonstrate the answer at a watchable pace. Return whether that reached the goal."""
@@ -121,7 +122,7 @@ class ProofPlayback:
 
     async def _prepare(self, run: LessonRun) -> bool:
         """Reset the cluster to the question's starting state. Return whether that succeeded."""
-        self._host.state.lesson.repeats_scene = True
+        self.repeats_scene = True
         await self._host.set_scene(run.index)
         if self._host.error:
             return False

@@ -77,7 +77,7 @@ class QuizFlow:
             self._guess,
             PollState.OPEN,
             is_last=False,
-            next_label="reveal" if self._state.lesson.in_class else None,
+            next_label="reveal" if self._state.display.in_class else None,
             refusal="answer first: the cluster then shows why",
         )
         if self._hand_in is None or self._guess is None:
@@ -95,7 +95,7 @@ class QuizFlow:
         is_repeated = choice == self._guess
         self._guess = choice
         if self._hand_in is None:
-            if not self._state.lesson.in_class:
+            if not self._state.display.in_class:
                 self.advance(run)
         elif is_repeated:
             self.advance(run)

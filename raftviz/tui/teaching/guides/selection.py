@@ -23,7 +23,7 @@ def guide_for(host: GuideHost, progress: ProgressStore | None) -> LessonGuide:
         return _guide_for_quiz(host, lesson, progress)
     if lesson.steps[0].plays:  # only a tour's steps play by themselves
         return tour_guide(host, progress)
-    if host.state.lesson.in_class:
+    if host.state.display.in_class:
         return class_guide(host.state)
     if progress is not None:
         host.lesson = as_answered(lesson, progress.load(lesson.name).answers)
@@ -37,7 +37,7 @@ def _guide_for_quiz(host: GuideHost, quiz: Quiz, progress: ProgressStore | None)
     from raftviz.tui.teaching.guides.quiz import quiz_guide
 
     if not isinstance(quiz.answers, SavedAnswers):
-        if host.state.lesson.in_class or progress is None:
+        if host.state.display.in_class or progress is None:
             return quiz_guide(host, quiz)
         if quiz.name == core_path.QUIZ.name:
             saved = progress.load(quiz.name)

@@ -52,6 +52,7 @@ class TourPlayback:
     """Plays each step by itself, and in the end leaves the running cluster to the reader."""
 
     is_hurried = False
+    repeats_scene = False
 
     def __init__(self, host: GuideHost, cluster: TourCluster) -> None:
         self._host = host

@@ -6,10 +6,12 @@ from click.testing import CliRunner
 from raftviz.cli.main import main
 from raftviz.commands.language import parse
 from raftviz.lesson.referee.effects import parse_action
+from raftviz.model.screen_parts import ScreenPart
 from raftviz.recording.changes import is_undoable
 from raftviz.share.commands import ALLOWED
 from tests.fake_lab import FakeLab, cluster
 from tests.raftviz.tui.harness import explorer
+from tests.raftviz.tui.presenting import present
 
 
 def test_status_lists_roles_terms_and_logs():
@@ -36,11 +38,10 @@ def test_guests_cannot_ask_for_the_status():
 
 
 @pytest.mark.thorough
-@pytest.mark.parametrize(("hidden", "conceals"), [({"terms"}, False), (set(), True)])
-async def test_status_is_refused_while_a_lesson_hides_something(hidden, conceals):
+@pytest.mark.parametrize("part", [ScreenPart.TERMS, ScreenPart.FAULTS])
+async def test_status_is_refused_while_a_lesson_hides_something(part):
     async with explorer(FakeLab(*cluster(3, leader=1, term=1))) as pilot:
         state = pilot.app.state
-        state.lesson.hidden = frozenset(hidden)
-        state.conceal_faults(on=conceals)
+        present(state, hidden=frozenset({part}))
         pilot.app.actions.run("status")
         assert "the lesson hides" in state.prompt.last_command.answer.text

@@ -7,7 +7,7 @@ from textual.command import CommandInput, CommandList
 from raftviz.commands import language
 from raftviz.commands.groups import COMMAND_GROUPS
 from raftviz.tui.screens.palette import PaletteActions, palette_entries
-from raftviz.tui.state.keys import KEYS, LESSON_KEYS, by_topic, offered
+from raftviz.tui.state.keys import KEYS_BY_NAME, by_topic, offered
 from raftviz.tui.state.lab import LabStatus
 from raftviz.tui.state.screen import ScreenState
 from tests.raftviz.tui.harness import NARROW, explorer, lab_of, show, text_of
@@ -43,8 +43,8 @@ async def test_text_that_arrives_after_closing_starts_no_search():
 def test_every_key_and_command_has_exactly_one_topic():
     verbs = [spec.name for specs in COMMAND_GROUPS.values() for spec in specs]
     assert sorted(verbs) == sorted(spec.name for spec in language.TABLE)
-    keys = [key.name for group in by_topic((*KEYS, *LESSON_KEYS)).values() for key in group]
-    assert sorted(keys) == sorted(key.name for key in (*KEYS, *LESSON_KEYS))
+    keys = [key.name for group in by_topic(KEYS_BY_NAME.values()).values() for key in group]
+    assert sorted(keys) == sorted(KEYS_BY_NAME), "name each key once in _TOPICS"
 
 
 @pytest.mark.parametrize("recorded", [False, True])

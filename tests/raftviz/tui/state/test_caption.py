@@ -16,6 +16,7 @@ from raftviz.tui.state.screen import ScreenState
 from raftviz.tui.widgets.caption import TEXT_COLUMN, form_that_fits
 from tests.cases import only
 from tests.raftviz.lab.commands.test_every_command_ends import OPTIONS, with_lab
+from tests.raftviz.tui.presenting import present
 
 FRAME = 1 / 30
 ELECTED = "rate 1; timeout 1; wait settled; put x 1"
@@ -87,10 +88,10 @@ def test_at_the_automatic_rate_the_caption_describes_each_hop():
 
 def test_a_caption_reports_nothing_of_a_set_up():
     state = ScreenState()
-    state.set_up(on=True)
+    present(state, is_setting_up=True)
     state.fold(events_of("freeze; timeout 1"), 0.0)
     assert "a command forced" in state.caption.line.text
-    state.set_up(on=False)
+    present(state, is_setting_up=False)
     state.fold([], 0.1)
     assert "command" not in state.caption.line.text
 

@@ -8,7 +8,7 @@ from dataclasses import replace
 import pytest
 
 from raft.core.messages import Entry, EntryKind, Term
-from raftviz.lesson import Step
+from raftviz.lesson import Step, load
 from raftviz.lesson.lesson import PARTS
 from tests.cases import slow
 from tests.fake_lab import FakeLab, cluster
@@ -52,3 +52,11 @@ async def test_the_cards_stay_in_place_when_parts_appear():
         assert not re.search("|".join(SIGNS.values()), text_of(pilot))
         await press(pilot, "n")
         assert pilot.app.panels.cluster.region == before
+
+
+def test_a_steps_hidden_parts_equal_their_names():
+    step = load("tour").steps[0]
+    names = {"roles", "terms", "timers", "logs", "commit", "rpcs", "captions", "keys"}
+    assert step.hidden == names
+    assert replace(step, hidden=frozenset(names)) == step
+    assert {f"{part}" for part in step.hidden} == names

@@ -8,7 +8,7 @@ import pytest
 from raftviz.lesson import LessonRun, load, names
 from raftviz.lesson.quiz.questions import compose, eligible
 from raftviz.lesson.saved_progress import LessonProgress, ProgressStore
-from raftviz.tui.state.lesson import Withheld
+from raftviz.model.screen_parts import ScreenPart
 from raftviz.tui.state.screen import ScreenState
 from raftviz.tui.teaching.audience import poll_of
 from raftviz.tui.teaching.guides.classroom import class_guide
@@ -132,10 +132,10 @@ async def test_captions_wait_for_the_first_move_or_for_the_goal(withholds_captio
     async with student_of(replace(LESSON, steps=(step,)), NARROW) as student:
         state = student.app.state
         await student.press("a")
-        assert state.lesson.hidden >= {Withheld.CAPTIONS, Withheld.SIDES}
+        assert state.lesson.hidden >= {ScreenPart.CAPTION_TEXT, ScreenPart.SIDES}
         await student.type("kill 2")
         assert (state.statement is None) == withholds_captions
-        assert Withheld.ANSWERS in state.lesson.hidden
+        assert ScreenPart.ANSWERS in state.lesson.hidden
         await student.type("kill 3")
         assert not state.lesson.hidden
 

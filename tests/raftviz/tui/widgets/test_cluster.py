@@ -19,11 +19,11 @@ from raftviz.tui.scene.cards.glide import GLIDE_SECONDS
 from raftviz.tui.scene.legend import symbols
 from raftviz.tui.scene.seats import seating
 from raftviz.tui.state.animation import AnimationState
-from raftviz.tui.state.lesson import LessonPresentation
 from raftviz.tui.state.user import ServerSelection
 from tests import sample
 from tests.raftviz.nested import set_nested
 from tests.raftviz.tui.colour import contrast
+from tests.raftviz.tui.presenting import present
 from tests.raftviz.tui.scene.clusters import (
     CUT,
     campaign,
@@ -245,16 +245,9 @@ def check_label(canvas, region, servers, configuration, palette):
 def check_picture(count, seed, width, height, theme):
     (view, sides), palette = random_cluster(count, seed), PALETTES[theme]
     subject = Subject(frozenset({2}))
-    canvas = drawn(
-        panel_of(
-            view,
-            palette=palette,
-            selection=ServerSelection(chosen=3),
-            lesson=LessonPresentation(subject=subject),
-        ),
-        width,
-        height,
-    )
+    panel = panel_of(view, palette=palette, selection=ServerSelection(chosen=3))
+    present(panel.state, subject=subject)
+    canvas = drawn(panel, width, height)
     seats = seating(tuple(sides), width, height)
     assert set(seats.cards) == set(view.servers)
     for server, region in seats.cards.items():

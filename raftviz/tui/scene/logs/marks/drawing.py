@@ -6,6 +6,7 @@ from collections.abc import Iterator, Mapping, Sequence
 from typing import NamedTuple
 
 from raft.core.messages import ServerId
+from raftviz.model.screen_parts import ScreenPart
 from raftviz.tui.draw.canvas import Canvas, first_that_fits, width_of
 from raftviz.tui.scene.logs.marks.appends import Traveller, draw_traveller, marks_of, travellers
 from raftviz.tui.scene.logs.marks.entries import overwrite_marks, skip_marks
@@ -29,9 +30,9 @@ def draw_marks(canvas: Canvas, state: ScreenState, table: LogTable) -> ForFooter
 
     Only the main picture shows messages. Elsewhere, the cluster does.
     """
-    if "terms" in state.lesson.hidden:
+    if ScreenPart.TERMS in state.lesson.hidden:
         return ForFooter()
-    shows_messages = table.is_main and "rpcs" not in state.lesson.hidden
+    shows_messages = table.is_main and ScreenPart.RPCS not in state.lesson.hidden
     moving = travellers(state, table) if shows_messages else []
     votes = vote_marks(state) if shows_messages else {}
     for traveller in moving:

@@ -4,12 +4,12 @@ from __future__ import annotations
 
 from raft.core.messages import EntryKind
 from raftviz.model.key_value import is_placeholder
+from raftviz.model.screen_parts import ScreenPart
 from raftviz.model.server_view import ServerView
 from raftviz.tui.scene.logs.labels import labels_of
 from raftviz.tui.scene.logs.machines import is_fresh, shows_machines
 from raftviz.tui.scene.logs.marks.mark import RowMark
 from raftviz.tui.scene.logs.table import LogTable, is_figure
-from raftviz.tui.state.lesson import Withheld
 from raftviz.tui.state.screen import ScreenState
 
 _UNNAMED = "overwritten", "replaced", "gone"
@@ -28,7 +28,7 @@ def overwrite_marks(state: ScreenState, server: ServerView, *, is_busy: bool) ->
     truncated = server.log.truncated
     is_news = is_fresh(truncated, server, state)
     # A figure has no values, and an old mark could answer a lesson's question.
-    names_values = not is_figure(state) and Withheld.REMARKS not in state.lesson.hidden
+    names_values = not is_figure(state) and ScreenPart.REMARKS not in state.lesson.hidden
     names = _lost_values(state, server) if names_values else []
     if names_values and is_news and not names:
         names = _lost_no_op(state, server)

@@ -16,6 +16,7 @@ from raftviz.tui.state.screen import ScreenState
 from raftviz.tui.widgets.logs import LogsPanel
 from tests.gallery.scenes import SCENES, Run
 from tests.gallery.stage import prepare, record
+from tests.raftviz.tui.presenting import present
 from tests.raftviz.tui.scene.logs.pictures import command_above, drawn, lines_of, state_of, text_at
 from tests.raftviz.tui.scenes import noop, put
 
@@ -271,7 +272,7 @@ def test_a_routine_heartbeat_is_drawn_only_as_the_subject(
 ):
     monkeypatch.setattr(ScreenState, "rate", 0)
     state = state_of([[put(1, "x", "1")] * length] * 3, leader=1)
-    state.lesson.subject = parse_subject(subject)
+    present(state, subject=parse_subject(subject))
     heartbeat = AppendEntries(
         src=1,
         dst=2,

@@ -32,6 +32,7 @@ from raftviz.tui.scene.logs.table import Commands, name_of
 from raftviz.tui.state.screen import ScreenState
 from tests import sample
 from tests.raftviz.tui.colour import contrast
+from tests.raftviz.tui.presenting import present
 from tests.raftviz.tui.scene.logs.pictures import (
     command_above,
     compact,
@@ -96,8 +97,8 @@ def state_from(random, values):
             if random.random() < 0.15:
                 crash(server)
     if random.random() < 0.3:
-        state.lesson.subject = Subject(
-            entries=frozenset({(None, random.randint(1, len(common) + 5))})
+        present(
+            state, subject=Subject(entries=frozenset({(None, random.randint(1, len(common) + 5))}))
         )
     add_marks(random, state)
     state.palette = random.choice(PALETTES)
@@ -131,7 +132,7 @@ def add_marks(random, state):
         candidate.role = Role.CANDIDATE
         candidate.election.votes = dict.fromkeys(view.servers, Granted())
     if random.random() < 0.5:
-        state.lesson.subject |= Subject(messages=frozenset({(None, None)}))
+        present(state, subject=state.lesson.subject | Subject(messages=frozenset({(None, None)})))
 
 
 def check_nothing_covers_the_grid(state, table, canvas):

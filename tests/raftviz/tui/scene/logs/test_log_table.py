@@ -4,9 +4,10 @@ import pytest
 
 from raft.core.events import ConfigurationChanged
 from raft.wire.frames import FollowerProgress
+from raftviz.model.screen_parts import ScreenPart
 from raftviz.script.subject import Subject, parse_subject
 from raftviz.tui.scene.logs.labels import entry_text, shortened
-from raftviz.tui.state.lesson import Withheld
+from tests.raftviz.tui.presenting import present
 from tests.raftviz.tui.scene.logs.pictures import (
     command_above,
     compact,
@@ -49,7 +50,7 @@ def line(lines, name):
 @pytest.mark.parametrize("width", [55, 80, 100, 120])
 def test_a_figure_shows_every_index_and_sets_a_servers_term_apart(width):
     state = figure_7()
-    state.lesson.subject = parse_subject("S7 as (f)")
+    present(state, subject=parse_subject("S7 as (f)"))
     table, canvas = drawn(state, width, 17, is_main=True)
     terms = [text_at(table, canvas, 7, index).strip("[t ]") for index in range(1, 13)]
     assert "".join(terms) == FIGURE_7[-1] + "·"
@@ -63,7 +64,7 @@ def test_first_conflict_stays_in_view_beside_the_newest_indexes():
 
 def test_logs_carry_the_labels_of_the_subject():
     state = figure_7()
-    state.lesson.subject = parse_subject("S2 as (a), S7 as (f)")
+    present(state, subject=parse_subject("S2 as (a), S7 as (f)"))
     lines = lines_of(state, 80, 17, is_main=True)
     assert [line(lines, name).split()[0] for name in ("S1", "S2", "S7")] == ["S1", "(a)", "(f)"]
     assert lines[0].split()[:13] == ["index", *map(str, range(1, 13))]
@@ -71,7 +72,7 @@ def test_logs_carry_the_labels_of_the_subject():
 
 def test_a_figure_keeps_every_index_once_its_logs_are_repaired():
     state = state_of([writes(10), writes(12)], leader=1)
-    state.lesson.subject = parse_subject("S2 index 11-12, S2 as (a)")
+    present(state, subject=parse_subject("S2 index 11-12, S2 as (a)"))
     header = lines_of(state, 80, 6, is_main=True)[0]
     assert header.split()[:13] == ["index", *map(str, range(1, 13))]
 
@@ -89,7 +90,7 @@ def test_progress_of_the_subject_is_stated_if_it_has_no_columns(width, subject, 
     state.view.servers[1].progress = {
         follower: FollowerProgress(follower, next_index=11, match_index=0) for follower in (2, 3, 4)
     }
-    state.lesson.subject = parse_subject(subject)
+    present(state, subject=parse_subject(subject))
     assert note in "".join(lines_of(state, width, 14, is_main=True))
 
 
@@ -152,7 +153,7 @@ def test_a_command_is_said_once_unless_the_logs_disagree(rival, above, below):
 def test_entry_that_no_rival_can_replace_is_never_called_uncommitted(term):
     state = state_of([writes(1)] * 5, leader=1)
     state.view.servers[2].term = term
-    state.lesson.subject = parse_subject("index 1")
+    present(state, subject=parse_subject("index 1"))
     assert "on 5 of 5: not yet known to be committed" in "".join(lines_of(state, 100, 20))
 
 
@@ -226,10 +227,10 @@ def test_remark_of_figure_8():
     assert "on 3 of 5, yet not committed (from an older term)" in "".join(
         lines_of(state, 100, 20, is_main=True)
     )
-    state.lesson.hidden = frozenset({Withheld.REMARKS})
+    present(state, hidden=frozenset({ScreenPart.REMARKS}))
     assert "on 3 of 5" not in "".join(lines_of(state, 100, 20, is_main=True))
-    state.lesson.hidden = frozenset()
-    state.lesson.subject = Subject(entries=frozenset({(5, 2)}))
+    present(state, hidden=frozenset())
+    present(state, subject=Subject(entries=frozenset({(5, 2)})))
     lines = lines_of(state, 100, 20, is_main=True)
     assert "on 1 of 5: not committed" in "".join(lines)
 
@@ -325,7 +326,7 @@ def test_a_rule_separates_commands_that_would_read_as_one():
 
 def test_a_remark_names_the_term_of_its_entry_if_the_logs_disagree():
     state = state_of([[noop(2)], [noop(2)], [noop(1)]], commits=[1, 1, 0])
-    state.lesson.subject = parse_subject("S1 index 1")
+    present(state, subject=parse_subject("S1 index 1"))
     assert "▲ t2 on 2 of 3: committed" in "".join(lines_of(state, 80, 14, is_main=True))
 
 
