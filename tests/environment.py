@@ -14,6 +14,7 @@ _USERS_SETTINGS = re.compile(
     r"""
       (NO|FORCE)_COLOR | CLICOLOR.* | COLORTERM | COLUMNS | LINES | TTY_.* | TMUX.*
     | TEXTUAL(?!_SNAPSHOT_).*
+    | TERM_PROGRAM | (WAYLAND_)?DISPLAY | SSH_(CONNECTION|TTY)    # these choose the clipboard
     | LANGUAGE | LC_.*
     | BASH_ENV | CDPATH
     | PYTHON(?!(PATH|HOME|USERBASE|PYCACHEPREFIX)$).*    # all but where Python finds its files

@@ -27,7 +27,7 @@ RESPONSE_TIMEOUT = SECONDS_TO_END - 1
 
 
 class WatchdogDriver(Driver):
-    """Restores the terminal and exits if the app neither quits nor copies text after Ctrl-C."""
+    """Restores the terminal and exits if the app does not respond to Ctrl-C."""
 
     _disable_mouse_support: Callable[[], None]
     _countdown: threading.Timer | None = None
@@ -81,14 +81,32 @@ class WatchdogDriver(Driver):
         return stacks.getvalue()
 
 
+class CopyConfirmed(Message):
+    """Tells a screen that the copied text is on the clipboard."""
+
+
 class WatchdogApp(App[None]):
     """Tells a ``WatchdogDriver`` how the app has responded."""
 
-    def copy_to_clipboard(self, text: str) -> None:
-        """Copy text. The user's Ctrl-C therefore did not mean to quit."""
+    def keep_running(self) -> None:
+        """Report that the user's Ctrl-C has been handled, and did not mean to quit."""
         if isinstance(self._driver, WatchdogDriver):
             self._driver.cancel_countdown()
+
+    def copy_to_clipboard(self, text: str) -> None:
+        """Copy text. The screen gets ``CopyConfirmed`` if the success is known."""
+        self.keep_running()
+        if isinstance(self._driver, WatchdogDriver):
+            self.run_worker(self._copy_on_desktop(text), group="clipboard", exclusive=True)
         super().copy_to_clipboard(text)
+
+    async def _copy_on_desktop(self, text: str) -> None:
+        """Copy without the terminal, which may ignore the request (OSC 52) and never answers it."""
+        from raft.system import clipboard  # the web page has no processes
+
+        screen = self.screen
+        if await asyncio.to_thread(clipboard.copy, text):
+            screen.post_message(CopyConfirmed())
 
     def exit(self, *arguments: Any, **options: Any) -> None:
         """Quit. The shutdown has a countdown of its own, because it can hang too."""

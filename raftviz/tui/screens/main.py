@@ -11,7 +11,8 @@ from raftviz.tui.state.screen import ScreenState
 from raftviz.tui.widgets.panel import Panel
 
 MARKED = "the screen is held while text is selected · Ctrl-C copies it · Esc deselects"
-COPIED = "✓ copied · Esc deselects"
+COPIED = "sent to the clipboard, unconfirmed · Esc deselects"
+COPY_CONFIRMED = "✓ copied · Esc deselects"
 
 
 class MainScreen(Screen[None]):
@@ -35,3 +36,8 @@ class MainScreen(Screen[None]):
     def watch_selections(self, selections: dict[Widget, Selection]) -> None:
         """Show the keys for selected text in the status line."""
         self._state.prompt.selection_hint = MARKED if selections else ""
+
+    def on_copy_confirmed(self) -> None:
+        """Report the success, unless the selection has changed since."""
+        if self._state.prompt.selection_hint == COPIED:
+            self._state.prompt.selection_hint = COPY_CONFIRMED

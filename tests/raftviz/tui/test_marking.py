@@ -54,7 +54,7 @@ async def test_marked_text_is_copied(first: str, last: str, text: str) -> None:
         await drag(pilot, first, last)
         assert "Ctrl-C copies" in text_of(pilot)
         assert await copied(pilot) == text
-        assert "✓ copied" in text_of(pilot)
+        assert "sent to the clipboard, unconfirmed" in text_of(pilot)
     assert lab.commands == []
 
 
@@ -82,7 +82,7 @@ async def test_selected_text_is_not_redrawn_until_deselected() -> None:
         await pilot.press("escape")
         await show(pilot)
         assert "remember me" not in text_of(pilot)
-        assert "copied" not in text_of(pilot)
+        assert "clipboard" not in text_of(pilot)
 
 
 @pytest.mark.thorough

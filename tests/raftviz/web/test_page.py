@@ -76,7 +76,7 @@ def locate(page: ChromiumPage, words: str, offset: int = 0) -> Point:
 
 def clipboard(page: ChromiumPage) -> str:
     """Wait for the explorer to copy, and return the browser's clipboard."""
-    page.until(drawn("✓ copied"))
+    page.until(drawn("sent to the clipboard"))
     return page.evaluate("navigator.clipboard.readText()")
 
 
@@ -152,7 +152,7 @@ def test_the_mouse_selects_and_scrolls_and_the_clipboard_works(
             page.shortcut("c", modifier)
             assert clipboard(page) == words
             page.press("Escape")
-            page.until(f"!{drawn('✓ copied')}")
+            page.until(f"!{drawn('sent to the clipboard')}")
 
         page.evaluate("navigator.clipboard.writeText('put pasted 1')")
         page.press(":")
