@@ -22,11 +22,10 @@ from raftviz.api.options import LabOptions
 from raftviz.api.trust import Trusted
 from raftviz.environment import start_notice
 from raftviz.model.simulation import SIMULATION_VERSION
+from raftviz.tui.output.drivers import terminal_driver
 from raftviz.tui.state.preferences.document import NO_PREFERENCES, Preferences
 
 if TYPE_CHECKING:
-    from textual.driver import Driver
-
     from raftviz.lesson import Lesson
     from raftviz.lesson.saved_progress import ProgressStore
     from raftviz.script.walkthrough import Walkthrough
@@ -101,7 +100,7 @@ async def _explore(
     from raftviz.tui.output.frame_rate import FrameRate
     from raftviz.tui.state.preferences.file import SettingsFile
 
-    driver = _driver()
+    driver = terminal_driver()
     gc.freeze()  # later collections skip what has been imported
     gc.enable()
     explorer = Explorer(
@@ -140,17 +139,6 @@ def _open_progress() -> ProgressStore:
     from raftviz.lesson.saved_progress import ProgressStore
 
     return ProgressStore()
-
-
-def _driver() -> type[Driver]:
-    """Import the driver for this platform's terminals."""
-    if terminal.IS_WINDOWS_CONSOLE:
-        from raftviz.tui.output.console import WindowsConsole
-
-        return WindowsConsole
-    from raftviz.tui.output.terminal import Terminal
-
-    return Terminal
 
 
 class _OwnLab:

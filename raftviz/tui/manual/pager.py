@@ -10,7 +10,7 @@ from typing import ClassVar
 from rich.segment import Segment
 from rich.style import Style
 from textual import events
-from textual.app import App, ComposeResult
+from textual.app import ComposeResult
 from textual.binding import Binding, BindingType
 from textual.geometry import Size
 from textual.scroll_view import ScrollView
@@ -19,6 +19,8 @@ from textual.widgets import Footer, Static
 
 from raftviz.manual.pages import Manual, ManualError, ManualPage, ManualPlace
 from raftviz.tui.manual.typeset import PageLink, TypesetPage, is_website, typeset
+from raftviz.tui.output.drivers import terminal_driver
+from raftviz.tui.output.watchdog import WatchdogApp
 
 MIN_WIDTH = 20
 """The narrowest text. Rich cannot lay out nested lists in much less."""
@@ -210,7 +212,7 @@ def _without_internal_link(segment: Segment) -> Segment:
     return segment
 
 
-class ManualPager(App[None]):
+class ManualPager(WatchdogApp):
     """A page of the manual above a status line and the keys, in the terminal's own colours."""
 
     ENABLE_COMMAND_PALETTE = False
@@ -223,11 +225,17 @@ class ManualPager(App[None]):
     ]
 
     def __init__(self, manual: Manual, place: ManualPlace) -> None:
-        super().__init__()
+        super().__init__(terminal_driver())
         self.theme = "ansi-dark"
         self.animation_level = "none"
         self._status = Static(id="status", markup=False)
         self._view = PageView(manual, place, self._status)
+
+    async def on_event(self, event: events.Event) -> None:
+        """Respond to each Ctrl-C, which may only cancel a search."""
+        if isinstance(event, events.Key) and event.key == "ctrl+c":
+            self.keep_running()
+        await super().on_event(event)
 
     def compose(self) -> ComposeResult:
         yield self._view

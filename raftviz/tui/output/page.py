@@ -9,15 +9,16 @@ from contextlib import contextmanager
 from typing import Any
 
 from textual import _time, events
-from textual._xterm_parser import XTermParser
 from textual.constants import ESCAPE_DELAY
 from textual.driver import Driver
 from textual.geometry import Size
 from textual.message import Message
 
-ESCAPE = "\x1b"
+from raftviz.tui.output.paste import PasteParser
+from raftviz.tui.output.sequences import ESCAPE
+
 SEQUENCE_TIMEOUT = 2 * ESCAPE_DELAY
-"""Seconds after which the parser has certainly stopped waiting for the rest of a sequence."""
+"""Seconds after which the parser certainly reports an Alt key that could start a sequence."""
 MODES = (1049, 1000, 1003, 1006, 2004)
 """DEC private modes: the alternate screen, three for mouse reports, and bracketed paste."""
 HIDE_CURSOR = "\x1b[?25l"
@@ -52,7 +53,7 @@ class PageDriver(Driver):
     def __init__(self, terminal: PageTerminal, app: Any, **settings: Any) -> None:
         super().__init__(app, **{**settings, "size": terminal.size})
         self._terminal = terminal
-        self._parser = XTermParser()
+        self._parser = PasteParser()
         self._timeout: asyncio.TimerHandle | None = None
 
     def feed(self, text: str) -> None:

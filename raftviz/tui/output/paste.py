@@ -10,13 +10,14 @@ import re
 from collections.abc import Iterator
 
 from textual import _time
-from textual._xterm_parser import BRACKETED_PASTE_END, BRACKETED_PASTE_START, XTermParser
+from textual._xterm_parser import BRACKETED_PASTE_END, BRACKETED_PASTE_START
 from textual.events import Paste
 from textual.message import Message
 
+from raftviz.tui.output.sequences import ESCAPE, SequenceParser
+
 PASTE_PAUSE = 1.0
 """The real seconds without input after which a paste ends without its end marker."""
-_ESCAPE = "\x1b"
 _CTRL_C = r"\x03|\x1b\[99;\d+u"
 """Ctrl-C as a control character, and in kitty's keyboard protocol."""
 _MOUSE_OR_FOCUS = r"\x1b\[(?:<[\d;]+[Mm]|[IO])"
@@ -24,11 +25,11 @@ _INTERRUPTION = re.compile(f"(?:{_CTRL_C}|{_MOUSE_OR_FOCUS})+")
 """Input that, if it arrives by itself, shows that the terminal has finished the paste."""
 
 
-class PasteParser(XTermParser):
-    """Collects pasted text itself, and leaves all other input to Textual."""
+class PasteParser:
+    """Collects pasted text itself, and leaves all other input to a ``SequenceParser``."""
 
     def __init__(self, debug: bool = False) -> None:
-        super().__init__(debug)
+        self._sequences = SequenceParser(debug)
         self._pasted: str | None = None
         """The text of the unfinished paste; None outside a paste."""
         self._last_input = 0.0
@@ -39,18 +40,16 @@ class PasteParser(XTermParser):
         """The part of the end marker that the last paste lacked, and that may still arrive."""
 
     def feed(self, data: str) -> Iterator[Message]:
-        """Yield the events that this input completes. An empty string ends the input."""
+        """Yield the events that this input completes."""
         self._last_input = _time.get_time()
-        if not data:
-            yield from super().feed(data)
-        elif _INTERRUPTION.fullmatch(data):
+        if _INTERRUPTION.fullmatch(data):
             yield from self._end_early()
         elif self._missing_end and self._pasted is None:
             data = self._resume(data)
         while data:
             if self._pasted is None:
                 keys, data = self._split_at_start(data)
-                yield from self._parse_keys(keys)
+                yield from self._sequences.feed(keys)
             else:
                 self._pasted, end, data = (self._pasted + data).partition(BRACKETED_PASTE_END)
                 if end:
@@ -59,7 +58,7 @@ class PasteParser(XTermParser):
 
     def tick(self) -> Iterator[Message]:
         """Yield the events that a pause completes. The driver calls this regularly."""
-        yield from super().tick()
+        yield from self._sequences.tick()
         if _time.get_time() - self._last_input >= PASTE_PAUSE:
             yield from self._end_early()
 
@@ -72,14 +71,6 @@ class PasteParser(XTermParser):
             return data, ""
         self._start_so_far = self._missing_end = self._pasted = ""
         return data.removesuffix(pasted), pasted
-
-    def _parse_keys(self, keys: str) -> Iterator[Message]:
-        """Pass input to Textual. If it starts a paste, Textual gets an empty one."""
-        if self._pasted is not None:
-            keys += BRACKETED_PASTE_END
-        for message in super().feed(keys):
-            if not isinstance(message, Paste):
-                yield message
 
     def _end_early(self) -> Iterator[Message]:
         """Yield the unfinished paste, if there is one, without the start of its end marker."""
@@ -99,7 +90,7 @@ class PasteParser(XTermParser):
         if data.startswith(missing):
             return data.removeprefix(missing)
         late, end, _ = data.partition(BRACKETED_PASTE_END)
-        is_text = len(late) > 1 and not late.startswith(_ESCAPE)  # keys arrive one at a time
+        is_text = len(late) > 1 and not late.startswith(ESCAPE)  # keys arrive one at a time
         if (end or is_text) and BRACKETED_PASTE_START not in late:
             return BRACKETED_PASTE_START + data
         return data

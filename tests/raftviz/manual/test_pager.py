@@ -110,3 +110,13 @@ async def test_a_query_that_arrives_at_once_is_not_taken_for_commands(pager):
             pilot.app.post_message(Key(key, character))
         await pilot.press("N", "n")
         assert "ne: 1 of 2" in screen(pilot.app)
+
+
+async def test_ctrl_c_that_cancels_a_search_answers_the_watchdog(pager):
+    app = pager("one")
+    responses = []
+    app.keep_running = lambda: responses.append("running")
+    async with app.run_test() as pilot:
+        await pilot.press("slash", "ctrl+c")
+        assert responses
+        assert app.return_code is None

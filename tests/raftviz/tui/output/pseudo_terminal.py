@@ -43,11 +43,15 @@ class Emulator:
                 self._screen.write(self._decoder.decode(output))
 
 
-@contextmanager
 def explorer_on_pty(program=("-m", "raftviz"), flags=("--in-process",)):
     """Start an explorer of one server, and yield the ``Emulator`` of its terminal."""
+    return python_on_pty(*program, *flags, "--servers", "1")
+
+
+@contextmanager
+def python_on_pty(*arguments):
     emulator, device = os.openpty()
-    command = [sys.executable, *program, *flags, "--servers", "1"]
+    command = [sys.executable, *arguments]
     environment = os.environ | {"TERM": "xterm-256color", "PYTHONIOENCODING": "utf-8"}
     streams = dict.fromkeys(("stdin", "stdout", "stderr"), device)
     with subprocess.Popen(command, env=environment, **streams) as process:

@@ -1,11 +1,10 @@
 import pytest
-from textual._xterm_parser import XTermParser
 from textual.events import Key
 
+from raftviz.tui.output.paste import PasteParser
 from raftviz.tui.state.keys import key_name
 from raftviz.tui.state.shortcuts import (
     BareCommand,
-    SplitSequence,
     is_foreign,
     shortcut_of,
 )
@@ -56,7 +55,7 @@ def kitty(code, modifiers, text=""):
 
 async def send(pilot, *sequences):
     for sequence in sequences:
-        for event in XTermParser().feed(sequence):
+        for event in PasteParser().feed(sequence):
             pilot.app.post_message(event)
         await pilot.pause()
 
@@ -104,32 +103,6 @@ async def test_text_in_any_language_arrives_and_esc_closes_the_line():
             assert not pilot.app.state.prompt.typing
 
 
-@pytest.mark.parametrize(
-    ("parts", "acting"),
-    [
-        (["\x1b", "[B", "\x1b", "[B"], "\x1b[\x1b["),
-        (["\x1b[", "A", "\x1b[", "C"], "[["),
-        (["\x1b", "[", "B", "b"], "\x1b[b"),
-        (["\x1bO", "B"], "O"),
-        (["\x1b", "OB"], "\x1bO"),
-        (["\x1bO", ":"], "O:"),
-        (["\x1b", "[1;5B", "\x1b", "[6~"], "\x1b[\x1b["),
-        (["\x1b[<35;1", "0;5M", "1"], "[1"),
-        (["\x1b", "B", "[", "b", "[", "3"], "\x1bB[b[3"),
-    ],
-)
-def test_the_rest_of_a_split_escape_sequence_is_no_shortcut(monkeypatch, parts, acting):
-    monkeypatch.setattr("textual.constants.ESCAPE_DELAY", -1.0)  # every pause is too long
-    parser = XTermParser()
-    keys = []
-    for second, part in enumerate(parts):
-        for key in (*parser.feed(part), *parser.tick()):
-            key.time = second
-            keys.append(key)
-    split = SplitSequence()
-    assert "".join(key.character for key in keys if not split.takes(key)) == acting
-
-
 def typed(text):
     """Return the keys of a text that is typed quickly."""
     keys = [
@@ -139,11 +112,6 @@ def typed(text):
     for number, key in enumerate(keys):
         key.time = 0.15 * number
     return keys
-
-
-@pytest.mark.parametrize("text", ["\x1b[:", "\x1b[3", "\x1b[m", "\x1b[N", "\x1bO2", "\x1bOF"])
-def test_keys_that_are_typed_after_esc_stay_shortcuts(text):
-    assert not any(map(SplitSequence().takes, typed(text)))
 
 
 @pytest.mark.parametrize(
@@ -160,10 +128,3 @@ def test_keys_that_are_typed_after_esc_stay_shortcuts(text):
 def test_a_change_of_answer_is_no_command(text, acting):
     command = BareCommand()
     assert "".join(key.character for key in typed(text) if not command.takes(key)) == acting
-
-
-def test_a_capital_long_after_a_bracket_is_a_shortcut():
-    bracket, capital = Key("left_square_bracket", "["), Key("B", "B")
-    capital.time = bracket.time + 3
-    split = SplitSequence()
-    assert not any(map(split.takes, (bracket, capital)))
