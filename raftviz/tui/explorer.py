@@ -611,24 +611,22 @@ class Explorer(OrderedInputApp, WatchdogApp, ObservedApp):
         Every key except the copy key clears the text selection.
         """
         self._wake()
+        lesson = self.panels.lesson
         if isinstance(event, Key):
-            in_lesson = self.panels.lesson is not None
             self._missing_colon.follow(event)
             if verb_start := self._missing_colon.verb_start:
                 self._missing_colon.take_back()
-                if not in_lesson:
+                if lesson is None:
                     self.open_line(verb_start)
                     return
-            key = self._key_filter.meaning_of(event, in_lesson=in_lesson)
-            if key is None:
-                return
-            if key.key not in COPY and self.screen.selections:
+        lesson_keys = None if lesson is None else lesson.footer_keys
+        for meant in self._key_filter.meaning_of(event, lesson_keys):
+            if isinstance(meant, Key) and meant.key not in COPY and self.screen.selections:
                 self.screen.clear_selection()
-            event = key
-        if not isinstance(event, Paste) or isinstance(self.screen, PaletteScreen):
-            await super().route_input(event)
-        elif not self._has_dialog:
-            self._line_input.paste(event.text)
+            if not isinstance(meant, Paste) or isinstance(self.screen, PaletteScreen):
+                await super().route_input(meant)
+            elif not self._has_dialog:
+                self._line_input.paste(meant.text)
 
 
 def _by_command(events: list[Event]) -> Iterator[list[Event]]:

@@ -19,6 +19,7 @@ from raftviz.tui.actions import Actions
 from raftviz.tui.panels import Panels
 from raftviz.tui.screens.dialog import Dialog
 from raftviz.tui.state import shortcuts
+from raftviz.tui.state.bindings import CHOICES
 from raftviz.tui.state.preferences.appearance import Appearance, EarlierLook
 from raftviz.tui.state.screen import ScreenState
 
@@ -151,6 +152,9 @@ class MissingColon:
     def verb_start(self) -> str:
         """The latest keys, if they start a command outside a dialog; otherwise an empty string."""
         typed = "".join(letter.character for letter in self._letters)
+        changes_answer = self._panels.lesson is not None and set(typed[:-1]) <= set(CHOICES)
+        if changes_answer:  # such as b, a and then n, which also start "bandwidth"
+            return ""
         return typed if typed in _VERB_STARTS and not self._letters[0].has_dialog else ""
 
     def take_back(self) -> None:

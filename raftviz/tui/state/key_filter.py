@@ -1,15 +1,25 @@
-"""Decides whether a key is text, a shortcut or noise, given what is open on the screen."""
+"""Decides whether a key is text or a shortcut, given what is open on the screen.
+
+A lesson cannot undo an answer or a reset. So there, a key that may be the second letter of a
+command without its colon waits for the next input or a pause, and acts unless the command goes on.
+The task's key after an answer does not wait.
+"""
 
 from __future__ import annotations
 
+from collections.abc import Callable
+
 from textual.app import App
-from textual.events import Key
+from textual.events import InputEvent, Key, MouseMove, Paste
+from textual.timer import Timer
 from textual.widgets import Input
 
+from raftviz.tui.state import shortcuts
+from raftviz.tui.state.bindings import CHOICES
+from raftviz.tui.state.keys import Button
 from raftviz.tui.state.screen import ScreenState
 from raftviz.tui.state.shortcuts import (
     BareCommand,
-    SplitSequence,
     from_keypad,
     is_foreign,
     shortcut_of,
@@ -19,6 +29,10 @@ SWITCH_LAYOUT = "switch to a Latin keyboard layout"
 NEEDS_COLON = "press : to type a command"
 
 
+class _TypingPaused(InputEvent):
+    """No key has followed the waiting one. As input, this keeps its place among the keys."""
+
+
 class KeyFilter:
     """Follows an app's keys, before their bindings see them."""
 
@@ -26,30 +40,60 @@ class KeyFilter:
         self._app = app
         self._state = state
         self._bare_command = BareCommand()
-        self._split_sequence = SplitSequence()
         self._theme_before_key = app.theme
+        self._waiting: list[Key] = []
+        """The key, if any, that is either a shortcut or a letter of a command."""
+        self._pause_timer: Timer | None = None
+        self._follows_answer = False
         self._layout_notice = ""
         """The last notice about the keyboard layout, which the next valid key clears."""
 
-    def meaning_of(self, event: Key, *, in_lesson: bool) -> Key | None:
-        """Return the key that the user means, or None if the event must be ignored."""
-        may_be_text = self._state.prompt.typing or len(self._app.screen_stack) > 1
-        if self._split_sequence.takes(event) and not may_be_text:
-            return None
+    def meaning_of(
+        self, event: InputEvent | Paste, lesson_keys: Callable[[], list[Button]] | None
+    ) -> list[InputEvent | Paste]:
+        """Return the input that acts now. ``lesson_keys`` lists what the open lesson offers."""
+        if isinstance(event, MouseMove):
+            return [event]
+        waiting = self._stop_waiting()
+        if isinstance(event, _TypingPaused):
+            return [*waiting]
+        if not isinstance(event, Key):
+            return [*waiting, event]
         key = self._as_shortcut(from_keypad(event))
-        if in_lesson and not may_be_text and self._lacks_colon(key):
-            return None
-        return key
-
-    def _lacks_colon(self, event: Key) -> bool:
-        """Return whether the key is part of a command without its colon. If so, give a hint."""
-        if not self._bare_command.takes(event):
+        may_be_text = self._state.prompt.typing or len(self._app.screen_stack) > 1
+        if lesson_keys is None or may_be_text:
+            return [*waiting, key]
+        follows_answer = self._follows_answer
+        self._follows_answer = _is_answer(key, lesson_keys)
+        if not self._bare_command.takes(key):
             self._theme_before_key = self._app.theme
-            return False
+        elif self._bare_command.is_certain:
+            self._ask_for_colon()
+            return []
+        elif not follows_answer:
+            self._wait_with(key)
+            return [*waiting]
+        return [*waiting, key]
+
+    def _wait_with(self, key: Key) -> None:
+        self._waiting = [key]
+        self._follows_answer = False
+        self._pause_timer = self._app.set_timer(
+            shortcuts.WORD_PAUSE, lambda: self._app.post_message(_TypingPaused())
+        )
+
+    def _stop_waiting(self) -> list[Key]:
+        """Return the key that has waited, if any."""
+        if self._pause_timer is not None:
+            self._pause_timer.stop()
+        waiting = self._waiting
+        self._waiting = []
+        return waiting
+
+    def _ask_for_colon(self) -> None:
         self._app.theme = self._theme_before_key  # the first letter has acted, and may have been l
         self._state.prompt.last_command = None
         self._state.prompt.notice = NEEDS_COLON
-        return True
 
     def _as_shortcut(self, event: Key) -> Key:
         """Return the key that the user means, whatever the layout and the state of Caps Lock."""
@@ -63,3 +107,10 @@ class KeyFilter:
         elif self._state.prompt.notice == self._layout_notice:
             self._state.prompt.notice = ""
         return shortcut
+
+
+def _is_answer(key: Key, lesson_keys: Callable[[], list[Button]]) -> bool:
+    """Return whether a key chooses an answer to a question that is on the screen."""
+    if key.key not in set(CHOICES):
+        return False
+    return any(button.name == "answer" for button in lesson_keys())

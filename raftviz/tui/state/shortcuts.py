@@ -55,65 +55,11 @@ WORD_PAUSE = 1.0
 _VERB_START = re.compile(r"[a-e]{2,}.|..")
 """The first two letters of a command, or as many as distinguish it from a change of answer."""
 _VERB_STARTS = tuple(start[0] for spec in TABLE if (start := _VERB_START.match(f"{spec.name} ")))
-_LONGEST_VERB_START = max(map(len, _VERB_STARTS))
-SEQUENCE_PAUSE = 2.0
-"""The most real seconds by which a slow connection delays the rest of an escape sequence."""
-BURST_PAUSE = 0.05
-"""The most real seconds between two characters that arrive together. Nobody types that fast."""
-_ESCAPE = "\x1b"
-_SEQUENCE = re.compile(r"\x1b[\[O](?P<rest>(?:[0-9<][0-9;:]*)?[A-Z~mu]?)")
-"""An escape sequence for a key or the mouse, or its start. Down is ``ESC [ B``."""
-_WITHOUT_ESCAPE = re.compile(r"\[(?P<rest>[A-DFH]?|<[0-9;]*[Mm]?)")
-"""The same after a split behind ``ESC [``, where Textual drops the escape character.
-
-It has only the cursor keys and the mouse, because ``[`` is also a shortcut that digits may follow.
-"""
-
-
-class SplitSequence:
-    """Recognizes the rest of an escape sequence that a slow connection has split.
-
-    Textual stops waiting after 100 ms, and then reports each character as a key. Down would
-    become Esc, ``[`` and the answer B.
-    """
-
-    def __init__(self) -> None:
-        self._received = ""
-        """The latest characters, while they may form a sequence."""
-        self._was_split = False
-        """Whether the escape character arrived alone, as it does from the Esc key."""
-        self._previous_time = 0.0
-
-    def takes(self, event: Key) -> bool:
-        """Follow a key, and return whether it is the rest of a sequence.
-
-        Its start, up to the bracket, never is, because the user may have typed that. For the same
-        reason, what follows a lone escape character must arrive together.
-        """
-        pause = event.time - self._previous_time
-        self._previous_time = event.time
-        if event.key == "escape":
-            self._received = _ESCAPE
-            self._was_split = True
-            return False
-        if event.key.startswith("alt+"):  # Textual's name for a character right after an escape
-            self._received = _ESCAPE
-            self._was_split = False
-        elif pause > SEQUENCE_PAUSE:
-            self._received = ""
-        elif pause > BURST_PAUSE and self._was_split and self._received != _ESCAPE:
-            self._received = self._received.removeprefix(_ESCAPE)
-        character = event.character or ""
-        sequence = _match_sequence(self._received + character) or _match_sequence(character)
-        if not character or sequence is None:
-            self._received = ""
-            return False
-        self._received = sequence[0]
-        return bool(sequence["rest"])
-
-
-def _match_sequence(text: str) -> re.Match[str] | None:
-    return _SEQUENCE.fullmatch(text) or _WITHOUT_ESCAPE.fullmatch(text)
+_CERTAIN_STARTS = tuple(
+    f"{spec.name} "[: len(start) + 1] for spec, start in zip(TABLE, _VERB_STARTS, strict=True)
+)
+"""The same with the next letter. Without it, the keys may well be shortcuts, such as t and h."""
+_LONGEST_VERB_START = max(map(len, _CERTAIN_STARTS))
 
 
 class BareCommand:
@@ -124,9 +70,11 @@ class BareCommand:
         """The latest characters since a pause."""
         self._previous_time = 0.0
         self._in_command = False
+        self.is_certain = False
+        """Whether the latest key belongs to a command, whatever follows it."""
 
     def takes(self, event: Key) -> bool:
-        """Follow a key, and return whether it belongs to a command typed without its colon.
+        """Follow a key, and return whether it may belong to a command typed without its colon.
 
         Such a command is recognized by its first letters. Enter, Esc, a colon or a pause ends
         it. Keys with Ctrl always stay shortcuts.
@@ -134,11 +82,13 @@ class BareCommand:
         if event.time - self._previous_time > WORD_PAUSE or event.key in ("colon", "escape"):
             self._typed = ""
             self._in_command = False
-        self._typed = self._typed[-_LONGEST_VERB_START:] + (event.character or " ")
-        belongs = self._in_command or self._typed.endswith(_VERB_STARTS)
+        character = event.character if event.is_printable else None
+        self._typed = self._typed[-_LONGEST_VERB_START:] + (character or " ")
         self._previous_time = event.time
-        self._in_command = belongs and event.key != "enter"
-        return belongs and not event.key.startswith("ctrl+")
+        self.is_certain = self._in_command or self._typed.endswith(_CERTAIN_STARTS)
+        self._in_command = self.is_certain and event.key != "enter"
+        may_belong = self.is_certain or self._typed.endswith(_VERB_STARTS)
+        return may_belong and not event.key.startswith("ctrl+")
 
 
 def from_keypad(event: Key) -> Key:
