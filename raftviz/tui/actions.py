@@ -41,7 +41,7 @@ from raftviz.tui.panels import Panels
 from raftviz.tui.past_actions import PastActions
 from raftviz.tui.scene.offers.menus import OfCluster, OfStall, Topic
 from raftviz.tui.screens.ending import EndingScreen
-from raftviz.tui.screens.main import COPIED
+from raftviz.tui.screens.main import COPY_REQUESTED
 from raftviz.tui.screens.palette import PaletteActions, PaletteScreen, palette_entries
 from raftviz.tui.screens.text import JsonScreen, ProblemScreen, TextScreen
 from raftviz.tui.sharing import NO_LAB, Sharing
@@ -621,7 +621,7 @@ class Actions:
             raise SkipAction  # the next binding of Ctrl-C quits
         self._app.copy_to_clipboard(text)
         if self._state.prompt.selection_hint:
-            self._state.prompt.selection_hint = COPIED
+            self._state.prompt.selection_hint = COPY_REQUESTED
 
     def _press_stderr(self) -> None:
         """Show the output of the selected server or, if the user chose none, of one that failed."""

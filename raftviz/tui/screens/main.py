@@ -11,7 +11,7 @@ from raftviz.tui.state.screen import ScreenState
 from raftviz.tui.widgets.panel import Panel
 
 MARKED = "the screen is held while text is selected · Ctrl-C copies it · Esc deselects"
-COPIED = "sent to the clipboard, unconfirmed · Esc deselects"
+COPY_REQUESTED = "sent to the clipboard, unconfirmed · Esc deselects"
 COPY_CONFIRMED = "✓ copied · Esc deselects"
 
 
@@ -39,5 +39,5 @@ class MainScreen(Screen[None]):
 
     def on_copy_confirmed(self) -> None:
         """Report the success, unless the selection has changed since."""
-        if self._state.prompt.selection_hint == COPIED:
+        if self._state.prompt.selection_hint == COPY_REQUESTED:
             self._state.prompt.selection_hint = COPY_CONFIRMED
