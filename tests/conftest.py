@@ -81,8 +81,9 @@ def _own_settings(_own_data: None, tmp_path_factory: pytest.TempPathFactory) -> 
 
 
 def pytest_addoption(parser: pytest.Parser) -> None:
-    """Let a person who looks for a test that hangs be less patient."""
+    """Add the options that help to find a test that hangs, or that depends on another."""
     parser.addoption("--limit", type=float, default=600.0, help="Seconds that one test may take.")
+    parser.addoption("--shuffle", type=int, metavar="SEED", help="Run the tests in a random order.")
 
 
 _running: tuple[float, str] = math.inf, ""
@@ -151,8 +152,27 @@ def pytest_make_collect_report(collector: pytest.Collector) -> Iterator[None]:
         return (yield)
 
 
-@pytest.hookimpl(tryfirst=True)  # before -m and -k select
-def pytest_collection_modifyitems(items: list[pytest.Item]) -> None:
+@pytest.hookimpl(tryfirst=True)  # before -m and -k select, and pytest groups by shared fixtures
+def pytest_collection_modifyitems(config: pytest.Config, items: list[pytest.Item]) -> None:
+    """Mark the variants before shuffling, so that every order has the same tests."""
+    _mark_thorough_variants(items)
+    seed = config.getoption("shuffle")
+    if seed is not None:
+        items.sort(key=lambda item: _shuffled_position(item, seed))
+
+
+def _shuffled_position(item: pytest.Item, seed: int) -> tuple[float, float]:
+    """Return a random sort key that keeps a module's tests together, because they share a lab.
+
+    The key depends only on the seed and the test's name, so a selection keeps its relative order.
+    """
+    module, _, _ = item.nodeid.partition("::")
+    among_modules = random.Random(f"{seed} {module}").random()
+    within_module = random.Random(f"{seed} {item.nodeid}").random()
+    return among_modules, within_module
+
+
+def _mark_thorough_variants(items: list[pytest.Item]) -> None:
     """Leave one case of each test with ``thorough_variants`` in the usual suite."""
     represented = set()
     for item in items:

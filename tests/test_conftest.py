@@ -5,6 +5,7 @@ from __future__ import annotations
 import re
 import subprocess
 import sys
+from itertools import groupby
 from pathlib import Path
 
 import psutil
@@ -78,6 +79,14 @@ import pytest
 @pytest.mark.thorough_variants
 @pytest.mark.parametrize("case", [pytest.param(0, marks=pytest.mark.slow), 1, 2, 3])
 def test_table(case):
+    pass
+"""
+
+NUMBERED = """
+import pytest
+
+@pytest.mark.parametrize("number", range(10))
+def test_numbered(number):
     pass
 """
 
@@ -159,3 +168,36 @@ def test_a_process_that_ended_is_no_part_of_an_explorer_though_its_parent_does_n
 def test_all_variants_but_the_first_usual_one_are_thorough(tmp_path: Path) -> None:
     listed = run(tmp_path, VARIANTS, "--collect-only", "-q", "-W", "ignore", "-m", "thorough")
     assert re.findall(r"test_table\[(\d)\]", listed.stdout) == ["2", "3"]
+
+
+def passed_in_order(folder: Path, *options: str) -> list[str]:
+    """Run ``VARIANTS`` and three more modules, and return the ids of the tests as they passed."""
+    modules = [folder / f"test_{name}.py" for name in "abc"]
+    for module in modules:
+        module.write_text(NUMBERED)
+    usual = ["-m", "not slow and not thorough", "-W", "ignore"]
+    report = ["-rp", f"--rootdir={folder}"]
+    finished = run(folder, VARIANTS, *usual, *report, *options, *map(str, modules))
+    assert finished.returncode == 0, finished.stdout
+    return re.findall(r"^PASSED .*/(.*)", finished.stdout, re.MULTILINE)
+
+
+@pytest.mark.thorough
+def test_a_shuffle_reorders_the_same_tests_and_keeps_each_module_together(tmp_path: Path) -> None:
+    shuffled = passed_in_order(tmp_path, "--shuffle=1")
+    assert sorted(shuffled) == passed_in_order(tmp_path)
+    modules = []
+    for module, group in groupby(shuffled, key=lambda test: test.partition("::")[0]):
+        tests = list(group)
+        assert len(tests) == 1 or tests != sorted(tests)
+        modules.append(module)
+    assert len(modules) == len(set(modules))
+    assert modules != sorted(modules)
+
+
+@pytest.mark.thorough
+def test_the_seed_alone_decides_the_order_also_of_a_selection_on_a_worker(tmp_path: Path) -> None:
+    whole = passed_in_order(tmp_path, "--shuffle=1")
+    selection = passed_in_order(tmp_path, "--shuffle=1", "-n", "1", "-k", "not test_b.py")
+    assert selection == [test for test in whole if not test.startswith("test_b.py")]
+    assert passed_in_order(tmp_path, "--shuffle=2") != whole
