@@ -56,7 +56,6 @@ SECTIONS = {
     sections=SECTIONS,
     invoke_without_command=True,
     subcommand_metavar="[COMMAND [ARGS]...]",
-    context_settings={"help_option_names": ["-h", "--help"]},
     epilog=examples(
         ("raftviz", "explore a cluster of five servers"),
         ("raftviz lesson elections", "take a guided lesson"),

@@ -63,6 +63,11 @@ class Subcommand(click.Command):
 
     context_class = _WholeWordsContext
 
+    def __init__(self, *arguments: Any, **settings: Any) -> None:
+        super().__init__(*arguments, **settings)
+        # click caches the help option of a command's first run, so its names must not be inherited.
+        self.context_settings["help_option_names"] = ["-h", "--help"]
+
     def format_help_text(self, ctx: click.Context, formatter: click.HelpFormatter) -> None:
         super().format_help_text(ctx, formatter)
         if self.epilog:

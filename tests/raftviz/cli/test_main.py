@@ -13,6 +13,7 @@ from raftviz.api.lab import LabError
 from raftviz.api.options import LabOptions
 from raftviz.api.trust import Trusted
 from raftviz.cli.main import main
+from raftviz.cli.usage import subcommand
 from raftviz.commands.language import TABLE
 from raftviz.lesson import outlines
 from raftviz.lesson.curriculum.core_path import PARTS
@@ -268,6 +269,14 @@ def test_help(command: list[str], option: str) -> None:
     lines = found.output.splitlines()
     assert max(map(len, lines)) <= 80
     assert [line for line in lines if re.search(r"\w-$", line)] == [], "a name is split"
+
+
+def test_a_subcommand_has_both_help_options_without_its_group() -> None:
+    @subcommand("Do nothing.")
+    def idle() -> None:
+        pass
+
+    assert "-h, --help" in CliRunner().invoke(idle, ["--help"]).output
 
 
 def test_the_help_has_one_whole_line_for_each_subcommand() -> None:
