@@ -71,13 +71,16 @@ _test_numbers = count()
 
 
 @pytest.fixture(autouse=True)
-def _own_settings(_own_data: None, tmp_path_factory: pytest.TempPathFactory) -> None:
-    """Keep a theme or a dismissed invitation from reaching the next test.
+def _fresh_data(_own_data: None, tmp_path_factory: pytest.TempPathFactory) -> Iterator[None]:
+    """Keep a lesson's progress, a theme or a dismissed invitation from reaching the next test.
 
-    The folder is created only when a test saves its settings.
+    The folders are created only when a test saves something.
     """
-    folder = tmp_path_factory.getbasetemp() / "settings" / str(next(_test_numbers))
-    os.environ["XDG_CONFIG_HOME"] = str(folder)
+    folder = tmp_path_factory.getbasetemp() / "users" / str(next(_test_numbers))
+    with pytest.MonkeyPatch.context() as patch:
+        patch.setenv("XDG_DATA_HOME", str(folder / "data"))
+        patch.setenv("XDG_CONFIG_HOME", str(folder / "settings"))
+        yield
 
 
 def pytest_addoption(parser: pytest.Parser) -> None:

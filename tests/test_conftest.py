@@ -13,6 +13,7 @@ import pytest
 
 from tests.bench.terminal import Explorer
 from tests.deadline import DEADLINE
+from tests.systems import linux_only
 
 ROOT = Path(__file__).parent.parent
 
@@ -82,6 +83,21 @@ def test_table(case):
     pass
 """
 
+SAVING = """
+import platformdirs, pytest
+
+def folders():
+    return [platformdirs.user_data_path("raftviz"), platformdirs.user_config_path("raftviz")]
+
+@pytest.fixture(scope="module", params=["first", "second"])
+def shared():
+    assert not any(folder.exists() for folder in folders())
+
+def test_saves(shared):
+    for folder in folders():
+        folder.mkdir(parents=True)
+"""
+
 NUMBERED = """
 import pytest
 
@@ -123,6 +139,13 @@ def test_the_users_settings_and_locale_do_not_reach_the_tests(tmp_path, monkeypa
     (tmp_path / "a b").mkdir()
     monkeypatch.setenv("TMPDIR", str(tmp_path / "a b"))
     finished = run(tmp_path, ISOLATED)
+    assert finished.returncode == 0, finished.stdout
+
+
+@pytest.mark.thorough
+@linux_only("elsewhere, the user's folders need not follow the XDG variables")
+def test_saved_progress_and_settings_reach_no_later_test_or_fixture(tmp_path: Path) -> None:
+    finished = run(tmp_path, SAVING)
     assert finished.returncode == 0, finished.stdout
 
 
