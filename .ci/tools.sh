@@ -127,7 +127,7 @@ install_etcd() {
 }
 
 # shellcheck disable=SC2034  # .ci/slow reads them
-macos_python=3.9 newest_python=3.15
+macos_python=3.9 newest_python_with_pycapnp=3.14 newest_python=3.15
 
 # install_python RELEASE: succeed if that Python is installed. It goes last on the PATH, so python3
 # stays the host's.

@@ -71,6 +71,18 @@ def test_the_manual_describes_every_stage(script):
     assert [name for name in stages_of(script) if f"\n| `{name}` |" not in page] == []
 
 
+def test_the_manual_names_the_python_of_each_stage_that_has_its_own():
+    tools = (ROOT / ".ci" / "tools.sh").read_text("utf-8")
+    script = (ROOT / ".ci" / "slow").read_text("utf-8")
+    page = (ROOT / "docs" / "compatibility.md").read_text("utf-8")
+    releases = dict(re.findall(r"(\w+)=(3\.\d+)", tools))
+    stages = re.findall(r"stage_(\w+)\(\) \{[^}]*pytest_on \$(\w+)", script)
+    tested = {(releases[variable], stage.replace("_", "-")) for stage, variable in stages}
+    documented = set(re.findall(r"\| (3\.\d+) \| Linux \|.*`\.ci/slow ([\w-]+)`", page))
+    assert tested
+    assert tested == documented
+
+
 def test_each_stage_is_a_job_on_github():
     workflow = (ROOT / ".github" / "workflows" / "tests.yml").read_text("utf-8")
     assert f"stage: [{', '.join(stages_of('.ci/run'))}]" in workflow
