@@ -12,7 +12,7 @@ from unittest.mock import patch
 
 import pytest
 
-from raftviz.exam import search
+from raftviz.exam import reachability
 from raftviz.exam.analysis import analyse
 from raftviz.exam.answers.answer import solve
 from raftviz.exam.answers.problem import read_problem
@@ -58,7 +58,7 @@ REPORTED = {
 
 def reports():
     """Yield each report with the work of its search, which decides what is undecided."""
-    spend = search.SearchBudget.spend
+    spend = reachability.SearchBudget.spend
     work = []
 
     def counted(budget, amount):
@@ -67,12 +67,12 @@ def reports():
 
     for title, text in REPORTED.items():
         work.clear()
-        with patch.object(search.SearchBudget, "spend", counted):
+        with patch.object(reachability.SearchBudget, "spend", counted):
             answer = solve(read_problem(text))
         yield f"=== {title} (work: {sum(work)})"
         yield from report(answer)
     yield "=== no budget"
-    with patch.object(search, "BUDGET", 0):
+    with patch.object(reachability, "BUDGET", 0):
         yield from report(solve(read_problem("1 | -")))
 
 
