@@ -11,12 +11,12 @@ duplicates and reorders messages (§5.1).
 from __future__ import annotations
 
 import enum
-import random
 from abc import ABC, abstractmethod
 from collections.abc import Callable, Iterator
 from dataclasses import dataclass
 from decimal import Decimal
 from functools import lru_cache
+from random import Random
 from typing import NamedTuple, get_args
 
 from raft.core.messages import Message, ServerId
@@ -31,6 +31,8 @@ MESSAGE_KINDS: tuple[str, ...] = tuple(kind.__name__ for kind in get_args(Messag
 """The types of message between servers, as the paper names them."""
 REORDER_SECONDS = 0.1
 """The longest extra delay that a link adds to reorder a message, in seconds of cluster time."""
+_EFFECT_TRIALS = 100
+"""The number of messages on which a random effect is tried, to learn how long it delays them."""
 HEAL = "heal"
 """The verb that removes all faults of a link at once."""
 
@@ -88,7 +90,15 @@ class LinkRules:
     @property
     def blocked(self) -> bool:
         """Whether no message gets through."""
-        return self.cut or self.stalled or self.reset or self.held or self.loss >= 1
+        return self.cut or self.stalled or self.reset or self.held or self.lost_share >= 1
+
+    @property
+    def lost_share(self) -> float:
+        """The probability that some random fault loses a message."""
+        passing = 1.0
+        for fault in _LOSSES:
+            passing *= 1 - getattr(self, fault.field)
+        return 1 - passing
 
 
 NO_FAULTS = LinkRules()
@@ -137,7 +147,7 @@ class MessageOnLink:
     """One message on a link. Each of the link's faults changes it in turn."""
 
     rules: LinkRules
-    rng: random.Random
+    rng: Random
     size: int
     sent_at: float
     due: float
@@ -173,6 +183,31 @@ def _reorder(message: MessageOnLink) -> None:
 
 def _duplicate(message: MessageOnLink) -> None:
     message.copy_due = message.sent_at + message.draw_latency()
+
+
+class Lateness(NamedTuple):
+    """The seconds by which a fault delays messages."""
+
+    mean: float = 0.0
+    spread: float = 0.0
+    """How much later than its predecessor a message may be expected."""
+    longest: float = 0.0
+
+
+@lru_cache(100)
+def _lateness_of(effect: Callable[[MessageOnLink], None], rules: LinkRules) -> Lateness:
+    """Measure how an effect delays messages, so that no declaration can contradict it."""
+    rng = Random(0)  # noqa: S311 - no secrecy
+    delays = []
+    for _ in range(_EFFECT_TRIALS):
+        message = MessageOnLink(rules, rng, size=0, sent_at=0.0, due=0.0, link_free_at=0.0)
+        effect(message)
+        delays.append(message.due)
+    return Lateness(
+        mean=sum(delays) / len(delays),
+        spread=max(delays) - min(delays),
+        longest=max(delays),
+    )
 
 
 class Harm(enum.IntEnum):
@@ -229,6 +264,10 @@ class LinkFaultKind(ABC):
         return 1.0
 
     @abstractmethod
+    def lateness(self, rules: LinkRules, measured: float = 0.0) -> Lateness:
+        """Return how the fault delays messages. The latest ones took ``measured`` seconds."""
+
+    @abstractmethod
     def act(self, message: MessageOnLink) -> None:
         """Apply the fault to a message."""
 
@@ -262,6 +301,9 @@ class Blockage(LinkFaultKind):
 
     def pass_rate(self, rules: LinkRules) -> float:
         return 0.0
+
+    def lateness(self, rules: LinkRules, measured: float = 0.0) -> Lateness:
+        return Lateness()
 
     def act(self, message: MessageOnLink) -> None:
         message.dropped = self.drops
@@ -300,6 +342,15 @@ class RandomFault(LinkFaultKind):
     def pass_rate(self, rules: LinkRules) -> float:
         return 1 - self.share(rules) if self.harm is Harm.LOSES else 1.0
 
+    def lateness(self, rules: LinkRules, measured: float = 0.0) -> Lateness:
+        share = self.share(rules)
+        affected = _lateness_of(self.effect, self.alone(rules))
+        return Lateness(
+            mean=share * affected.mean,
+            spread=share * affected.spread,
+            longest=affected.longest,
+        )
+
     def act(self, message: MessageOnLink) -> None:
         if message.rng.random() < self.share(message.rules):
             self.effect(message)
@@ -329,6 +380,14 @@ class _Latency(LinkFaultKind):
     def is_in(self, rules: LinkRules, normal: LinkRules = NO_FAULTS) -> bool:
         return self.alone(rules) != self.alone(normal)
 
+    def lateness(self, rules: LinkRules, measured: float = 0.0) -> Lateness:
+        tail = rules.jitter if rules.distribution is Distribution.EXPONENTIAL else 0.0
+        return Lateness(
+            mean=rules.delay + tail,
+            spread=2 * rules.jitter,
+            longest=rules.delay + rules.jitter,
+        )
+
     def act(self, message: MessageOnLink) -> None:
         message.due += message.draw_latency()
 
@@ -354,6 +413,9 @@ class _Latency(LinkFaultKind):
 
 class _Bandwidth(LinkFaultKind):
     """A limit on the bytes per second, behind which messages queue."""
+
+    def lateness(self, rules: LinkRules, measured: float = 0.0) -> Lateness:
+        return Lateness(mean=measured, spread=measured, longest=measured)
 
     def act(self, message: MessageOnLink) -> None:
         start = max(message.due, message.link_free_at)
@@ -433,6 +495,7 @@ LINK_FAULTS: tuple[LinkFaultKind, ...] = (
 )
 FAULTS_BY_VERB = {fault.verb: fault for fault in LINK_FAULTS}
 FAULTS_BY_HARM = sorted(LINK_FAULTS, key=lambda fault: fault.harm)
+_LOSSES = [fault for fault in LINK_FAULTS if fault.harm is Harm.LOSES]
 
 
 @lru_cache(100)

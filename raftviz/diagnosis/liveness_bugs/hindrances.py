@@ -11,7 +11,7 @@ from raftviz.diagnosis.progress import COLLISION_SHARE, are_timeouts_too_alike
 from raftviz.model.active_faults import ActiveFault, active_faults
 from raftviz.model.explain.statement import is_quorum
 from raftviz.model.journal import Flight
-from raftviz.model.link_rules import CLIENT, Harm, LinkRules
+from raftviz.model.link_rules import CLIENT, Harm, LinkRules, faults_in
 from raftviz.model.view import ClusterView, RequestFlight
 
 _TOLERATED = Harm.REORDERS, Harm.COPIES, Harm.DELAYS
@@ -73,7 +73,12 @@ def _rules_among(view: ClusterView, ends: set[ServerId]) -> list[LinkRules]:
 
 def _longest_delay(view: ClusterView, ends: set[ServerId]) -> float:
     """Return the latency of the slowest link. The lab's initial delay counts, though no fault."""
-    return max((rules.delay + rules.jitter for rules in _rules_among(view, ends)), default=0.0)
+    return max(map(_latency, _rules_among(view, ends)), default=0.0)
+
+
+def _latency(rules: LinkRules) -> float:
+    delays = (fault for fault in faults_in(rules) if fault.harm is Harm.DELAYS)
+    return sum(fault.lateness(rules).longest for fault in delays)
 
 
 def _awaits_late_message(view: ClusterView, ends: set[ServerId]) -> bool:

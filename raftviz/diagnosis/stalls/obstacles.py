@@ -20,6 +20,7 @@ from raftviz.model.link_rules import (
     DELAY,
     NO_FAULTS,
     Harm,
+    Lateness,
     LinkFaultKind,
     LinkId,
     LinkRules,
@@ -75,6 +76,11 @@ class Obstacle:
     def pass_rate(self) -> float:
         """The probability that a message that meets this obstacle gets past it."""
         return 1.0 if self.fault is None else self.fault.pass_rate(self.rule)
+
+    @property
+    def lateness(self) -> Lateness:
+        """How this obstacle delays the messages that meet it."""
+        return Lateness() if self.fault is None else self.fault.lateness(self.rule, self.amount)
 
     def affects(self, link: LinkId, kind: str | None) -> bool:
         """Return whether a message of this type meets the obstacle on this link."""

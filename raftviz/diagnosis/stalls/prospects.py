@@ -16,7 +16,7 @@ from raftviz.diagnosis.stalls.record import TimeoutRange
 from raftviz.diagnosis.stalls.stall import StallFactor
 from raftviz.model.explain.ballots import voters_of
 from raftviz.model.explain.statement import is_quorum
-from raftviz.model.link_rules import CLIENT, Distribution
+from raftviz.model.link_rules import CLIENT
 from raftviz.model.pace import INSTANT
 from raftviz.model.rpc import REPLY_TO, Rpc
 from raftviz.model.view import ClusterView
@@ -115,12 +115,10 @@ class ClusterProspects:
         for obstacle in self.obstacles:
             if not obstacle.affects((src, dst), kind):
                 continue
-            rule = obstacle.rule
             chance *= obstacle.pass_rate
-            tail = rule.jitter if rule.distribution is Distribution.EXPONENTIAL else 0.0
-            queued = obstacle.amount if rule.bandwidth else 0.0
-            seconds = max(seconds, rule.delay + tail, queued)
-            spread = max(spread, 2 * rule.jitter, queued)
+            lateness = obstacle.lateness
+            seconds = max(seconds, lateness.mean)
+            spread = max(spread, lateness.spread)
         return Passage(chance, seconds, spread)
 
     def round_trip(self, src: ServerId, dst: ServerId, kind: Rpc | None) -> float:

@@ -200,7 +200,7 @@ def is_connected(view: ClusterView, server: ServerId, other: ServerId) -> bool:
     """Return whether a request and its reply can pass. A link that holds messages counts."""
     links = view.links.get((server, other)), view.links.get((other, server))
     return not any(
-        link is not None and (link.cut or link.reset or link.stalled or link.loss >= 1)
+        link is not None and (link.cut or link.reset or link.stalled or link.lost_share >= 1)
         for link in links
     )
 

@@ -232,7 +232,7 @@ def _effect_of_heartbeats(leader: ServerView, view: ClusterView) -> str:
     unreliable = []
     for voter in voters_of(leader, view):
         link = rules_for(Rpc.APPEND_ENTRIES, leader.id, voter, view)
-        if link.held or link.loss:
+        if link.held or link.lost_share:
             unreliable.append(voter)
     if unreliable:
         return f"those to {names_of(unreliable)} may not arrive"

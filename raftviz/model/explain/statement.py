@@ -104,7 +104,7 @@ def is_cut_off(other: ServerId, server: ServerView, view: ClusterView) -> bool:
 
 def is_broken(link: LinkRules) -> bool:
     """Return whether no message gets through a link. Messages that are only held do."""
-    return link.cut or link.reset or link.stalled or link.loss >= 1
+    return link.cut or link.reset or link.stalled or link.lost_share >= 1
 
 
 def connected_to(server: ServerView, view: ClusterView) -> set[ServerId]:

@@ -1,18 +1,28 @@
 """Each declared fault is applied, drawn, listed, known to the diagnosis, and removed."""
 
 import random
-from dataclasses import fields
+from dataclasses import fields, replace
 from itertools import combinations
 
 import pytest
 
+from raftviz.diagnosis.liveness_bugs.hindrances import is_hindered
 from raftviz.diagnosis.stalls.obstacles import obstacles
 from raftviz.diagnosis.stalls.wording import obstacle_text
 from raftviz.lab.network.link import Link
+from raftviz.model import link_rules
 from raftviz.model.active_faults import active_faults, remedies_for_all
 from raftviz.model.active_faults.servers import SERVER_FAULTS
-from raftviz.model.events import CommandGiven
-from raftviz.model.link_rules import LINK_FAULTS, NO_FAULTS, Harm, LinkRules
+from raftviz.model.events import CommandGiven, LinkChanged
+from raftviz.model.link_rules import (
+    FAULTS_BY_VERB,
+    LINK_FAULTS,
+    NO_FAULTS,
+    DropReason,
+    Harm,
+    LinkRules,
+    RandomFault,
+)
 from raftviz.tui.scene.seats import seating
 from raftviz.tui.scene.sides import groups_of
 from raftviz.tui.scene.wires.faults import faults_of
@@ -90,6 +100,52 @@ def test_each_rule_of_a_link_belongs_to_one_fault():
     for field in fields(LinkRules):
         rules = LinkRules(**{field.name: 1})
         assert sum(fault.is_in(rules) for fault in LINK_FAULTS) == 1, field.name
+
+
+def test_the_event_of_a_link_carries_each_rule():
+    rules = {field.name for field in fields(LinkRules)}
+    carried = {field.name for field in fields(LinkChanged)}
+    assert rules - carried == set(), "add the field to LinkChanged in raftviz/model/events.py"
+
+
+@pytest.mark.parametrize("fault", LINK_FAULTS, ids=lambda fault: fault.verb)
+def test_a_link_is_blocked_if_its_fault_stops_every_message(fault):
+    rules = LinkRules(**{fault.field: 1})
+    drops_all = all(isinstance(fate, DropReason) for fate in arrivals(rules))
+    if isinstance(fault, RandomFault):
+        assert drops_all == (fault.harm is Harm.LOSES), "a fault that drops has Harm.LOSES"
+    assert rules.blocked == (drops_all or fault.harm is Harm.BLOCKS)
+
+
+def test_a_second_fault_that_loses_messages_blocks_a_link(monkeypatch):
+    garble = replace(FAULTS_BY_VERB["loss"], field="duplication")
+    monkeypatch.setattr(link_rules, "_LOSSES", [FAULTS_BY_VERB["loss"], garble])
+    assert LinkRules(duplication=1).blocked
+    assert LinkRules(loss=0.5, duplication=0.5).lost_share == 0.75
+
+
+def test_reordering_that_outlasts_the_election_timeout_is_diagnosed():
+    viewer = watch(
+        "reorder all 100%; wait 500ms",
+        servers=3,
+        delay=0.0002,
+        heartbeat=0.002,
+        election_timeout=(0.005, 0.01),
+    )
+    assert "are reordered" in str(viewer.stall.cause)
+
+
+def test_a_new_fault_that_delays_messages_is_diagnosed(monkeypatch):
+    def postpone(message):
+        message.due += 1.0
+
+    declaration = vars(FAULTS_BY_VERB["reorder"])
+    monkeypatch.setitem(declaration, "effect", postpone)
+    monkeypatch.setitem(declaration, "harm", Harm.DELAYS)
+    monkeypatch.setitem(declaration, "passive", "postponed")
+    viewer = watch("reorder all 100%; wait 4s", servers=3)
+    assert "are postponed" in str(viewer.stall.cause)
+    assert is_hindered(watch("reorder all 100%", servers=3).view)
 
 
 def test_add_says_whom_a_server_reaches_across_a_partition():

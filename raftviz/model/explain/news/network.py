@@ -37,6 +37,6 @@ def _no_link_blocked(view: ClusterView) -> Statement:
     overrides = [rules for link in links for _, rules in link.kinds]
     if any(rules.blocked for rules in overrides):
         return Statement("No link is cut", "but some still block certain messages", Weight.NEWS)
-    if any(rules.loss for rules in (*links, *overrides)):
+    if any(rules.lost_share for rules in (*links, *overrides)):
         return Statement("No link is cut", "but some still lose messages", Weight.NEWS)
     return Statement("The network is healed", "every link carries messages again", Weight.NEWS)
