@@ -14,38 +14,43 @@ MODULES = sorted([*ROOT.glob("raft/**/*.py"), *ROOT.glob("raftviz/**/*.py")])
 
 MAX_FUNCTION_LINES = 60
 
-# The core receives the time, the messages and a random number generator (docs/architecture.md).
-NOT_IN_THE_CORE = {"asyncio", "time", "socket", "os", "logging", "threading", "subprocess"}
-
-# The model folds events; it neither reads nor writes anything (docs/architecture.md).
-IO = {
-    "asyncio",
-    "capnp",
-    "click",
-    "http",
-    "io",
-    "multiprocessing",
-    "os",
-    "pathlib",
-    "raft.client.handle",
-    "raft.server.server",
-    "raft.storage",
-    "raft.transport",
-    "raftviz.lab",
-    "raftviz.tui",
-    "select",
-    "selectors",
-    "shutil",
-    "signal",
-    "socket",
-    "subprocess",
-    "tempfile",
-    "textual",
-    "threading",
-    "urllib",
+PURE_STANDARD_LIBRARY = {
+    *("__future__", "abc", "base64", "bisect", "collections", "contextlib", "copy", "dataclasses"),
+    *("decimal", "difflib", "enum", "fractions", "functools", "heapq", "io.BytesIO", "itertools"),
+    *("json", "math", "operator", "random.Random", "re", "types", "typing", "unicodedata", "zlib"),
 }
+"""What code without IO may import. Add only what reads no file, socket, clock or global seed."""
+
+PURE_LIBRARY = {
+    *("raft.core", "raft.machine", "raft.printable", "raft.wire.encoding", "raft.wire.frames"),
+    *("raft.testing.linearizability", "raft.testing.mutants.catalogue"),
+}
+WITHOUT_IO = {
+    "raft.core": set(),
+    "raftviz.cel": {"raft.printable", "datetime"},
+    "raftviz.model": {*PURE_LIBRARY, "raftviz.cel"},
+    "raftviz.commands": {*PURE_LIBRARY, "raftviz.cel", "raftviz.model"},
+}
+"""What each package without IO may import, besides itself and ``PURE_STANDARD_LIBRARY``."""
+
+IMPORT_HOOKS = {
+    "raft.core.compat": {"sys", "importlib", "raft.deprecated"},
+    "raft.core.exports": {"sys", "importlib"},
+}
+"""The further imports of the modules that load names on first use."""
+
+BUILT_IN_IO = {"open", "print", "input", "breakpoint", "__import__"}
+RUN_GENERATED_CODE = {"raft.wire.templates", "raftviz.web.imports"}
 
 ONLY_HERE_CAPNP = {"raft.wire.schema"}
+
+CLI_AT_THE_START = {
+    "raftviz.cli.console",
+    "raftviz.cli.explorer",
+    "raftviz.cli.main",
+    "raftviz.cli.programs",
+    "raftviz.cli.usage",
+}
 
 OPTIONAL_FEATURES = {
     *("raftviz.exam", "raftviz.experiments", "raftviz.export", "raftviz.golab", "raftviz.kits"),
@@ -119,16 +124,32 @@ def offenders(package: str, forbidden: set[str]) -> list[str]:
     ]
 
 
-def test_the_core_imports_only_the_standard_library_and_itself() -> None:
-    allowed = set(sys.stdlib_module_names) - NOT_IN_THE_CORE | {"raft.core"}
+def called_names(path: Path) -> set[str]:
+    called = (node.func for node in nodes(path) if isinstance(node, ast.Call))
+    return {function.id for function in called if isinstance(function, ast.Name)}
+
+
+@pytest.mark.parametrize("package", WITHOUT_IO)
+def test_a_package_without_io_imports_only_what_is_allowed(package: str) -> None:
+    allowed = {package, *PURE_STANDARD_LIBRARY, *WITHOUT_IO[package]}
     strangers = [
         f"{name(path)} imports {imported}"
-        for path in modules_of("raft.core")
+        for path in modules_of(package)
         for imported in imports(path)
-        if not within(imported, allowed)
-        if not (name(path) == "raft.core.compat" and within(imported, {"raft.deprecated"}))
+        if not within(imported, allowed | IMPORT_HOOKS.get(name(path), set()))
     ]
-    assert strangers == []
+    assert strangers == [], "leave IO to the caller; if the module does none, allow it in this file"
+
+
+@pytest.mark.parametrize("package", WITHOUT_IO)
+def test_a_package_without_io_calls_no_built_in_io(package: str) -> None:
+    for path in modules_of(package):
+        assert called_names(path) & BUILT_IN_IO == set(), name(path)
+
+
+def test_only_generated_code_is_run_as_python() -> None:
+    running = {name(path) for path in MODULES if called_names(path) & {"eval", "exec"}}
+    assert running == RUN_GENERATED_CODE
 
 
 def test_the_hooks_for_deprecated_names_lead_to_nothing_else_of_the_library() -> None:
@@ -138,24 +159,8 @@ def test_the_hooks_for_deprecated_names_lead_to_nothing_else_of_the_library() ->
         assert [imported for imported in imports(path) if not within(imported, allowed)] == []
 
 
-def test_the_core_takes_randomness_from_outside() -> None:
-    """The type ``random.Random`` may be named; the module's own global generator may not."""
-    for path in modules_of("raft.core"):
-        drawn = [i for i in imports(path) if within(i, {"random"})]
-        assert set(drawn) <= {"random.Random"}, f"{name(path)} imports {drawn}"
-
-
 def test_the_library_knows_nothing_of_the_explorer() -> None:
     assert offenders("raft", {"raftviz", "textual", "click"}) == []
-
-
-def test_the_model_does_no_io() -> None:
-    assert offenders("raftviz.model", IO) == []
-    assert offenders("raftviz.cel", IO) == []
-
-
-def test_the_command_language_does_no_io() -> None:
-    assert offenders("raftviz.commands.language", IO) == []
 
 
 def test_the_screen_knows_the_lab_by_its_client_alone() -> None:
@@ -219,6 +224,12 @@ def test_a_server_process_loads_nothing_of_the_explorer(module: str) -> None:
         [sys.executable, "-c", code], cwd=ROOT, capture_output=True, text=True, check=False
     )
     assert run.returncode == 0, run.stderr
+
+
+def test_the_command_line_loads_no_subcommand_before_its_use() -> None:
+    command = [sys.executable, "-c", "import sys, raftviz.cli.main; print(*sys.modules)"]
+    loaded = subprocess.check_output(command, cwd=ROOT, text=True).split()
+    assert {module for module in loaded if module.startswith("raftviz.cli.")} == CLI_AT_THE_START
 
 
 @pytest.mark.thorough

@@ -7,9 +7,9 @@ lacks comes last in this module.
 
 from __future__ import annotations
 
-import io
 import zlib
 from collections.abc import Callable
+from io import BytesIO
 from typing import NamedTuple
 
 from raft.core.events import PreVoteCast, Role, VoteCast
@@ -168,7 +168,7 @@ class SnapshotReceiver:
         self._key: _SnapshotKey | None = None
         # The last chunk costs no more than the others: the checksum grows with the data, and
         # ``BytesIO.getvalue`` copies nothing.
-        self._data = io.BytesIO()
+        self._data = BytesIO()
         self._checksum = 0
 
     def receive(self, request: InstallSnapshot, now: float, accept_leader: AcceptLeader) -> None:
@@ -193,7 +193,7 @@ class SnapshotReceiver:
             #    because chunks may be reordered. A chunk that arrives early is requested again.
             self._reset()
             self._key = key
-            self._data = io.BytesIO(bytes(min(request.size, _MAX_RESERVED)))
+            self._data = BytesIO(bytes(min(request.size, _MAX_RESERVED)))
         if request.offset == self._data.tell():
             # 3. Write data into the snapshot file at the given offset.
             self._data.write(request.data)
@@ -231,7 +231,7 @@ class SnapshotReceiver:
 
     def _reset(self) -> None:
         self._key = None
-        self._data = io.BytesIO()
+        self._data = BytesIO()
         self._checksum = 0
 
     def _reply(self, request: InstallSnapshot, next_offset: int, *, installed: bool) -> None:

@@ -33,6 +33,7 @@ from raft.transport import (
     listener,
     parse_address,
 )
+from raft.transport.addresses import require_loopback
 from raft.transport.connection import HANDSHAKE_FRAME, MAX_UNSENT
 from raft.transport.dial import _open
 from raft.transport.listener import MAX_UNPROVEN
@@ -664,6 +665,12 @@ class TestAddresses:
         site = Site()
         cleanup.callback(site.listener.close)
         assert await is_served(await site.start(address))
+
+
+@pytest.mark.parametrize("host", ["::", "192.0.2.1", "example.org"])
+def test_a_host_beyond_loopback_needs_a_certificate(host):
+    with pytest.raises(ValueError, match="without a certificate"):
+        require_loopback(host)
 
 
 class TestWhatCallersMaySay:
