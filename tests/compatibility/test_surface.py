@@ -71,6 +71,15 @@ def test_everything_that_a_release_offered_is_still_there(release, offered):
     assert sorted(surface.broken(STORED[release], offered)) == sorted(EXCEPTIONS.get(release, ()))
 
 
+def test_lesson_run_gains_no_public_member():
+    """Each public member is permanent, and the class already has more than its users need."""
+    member = "name raftviz.lesson.LessonRun."
+    today = {fact for fact in surface.today() if fact.startswith(member)}
+    assert today
+    remedy = "make the member private, or move it to an internal class"
+    assert today - STORED["9e85b536"] == set(), remedy
+
+
 def test_deprecated_names_offer_what_they_did_in_every_release():
     _, promised = surface_deprecated.stored()
     broken = surface.broken(promised, set())
