@@ -5,7 +5,7 @@ content for damage, because it would set the files aside and give up their entri
 
 * A new kind of content (an entry kind, a flag, a command, a field) raises the version of each file
   that can hold it. ``founders`` and ``disks`` have no version; a change to them raises that of the
-  vote file. ``tests/compatibility/test_format_versions.py`` pins the content of each version.
+  vote file. ``tests/compatibility/test_shapes.py`` pins the content of each version.
 * Code that meets another version refuses the directory and changes nothing in it.
 * Every version keeps the magic, the version field, and the position of the header's checksum with
   the lengths that determine it. The checksum is what tells a newer version from a flipped bit.

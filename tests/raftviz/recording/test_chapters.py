@@ -124,7 +124,7 @@ def test_a_file_that_is_cut_off_is_good_up_to_its_last_whole_event(recorded):
         (b"", "not a recording"),
         (b"#!/bin/sh\necho no\n", "not a recording"),
         (MAGIC, "nothing is recorded"),
-        (b"raftviz recording 11\n", "a newer version"),
+        (b"raftviz recording 99\n", "a newer version"),
         (MAGIC + record(CONTINUES, 0, 0.0, b"12345"), f"damaged at byte {len(MAGIC)}"),
         (MAGIC + record(BEGINS, 0, 0.0, b"12345"), "damaged: "),
         (MAGIC + record(LOGS, 0, 0.0, b"12345"), "damaged: "),
