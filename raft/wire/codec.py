@@ -487,5 +487,6 @@ def _check_names(owner: str, schema: Any, wanted: set[str]) -> None:
     if there != wanted:
         raise SchemaMismatchError(
             f"{owner}: only in the schema {sorted(there - wanted)}, "
-            f"only in the dataclass {sorted(wanted - there)}"
+            f"only in the dataclass {sorted(wanted - there)}; "
+            "give the dataclass and its struct in schemas/ the same fields"
         )
