@@ -391,7 +391,7 @@ def _is_repaired(ended: Ended, change: LinkChanged | ServerSpawned) -> bool:
         return ended.dropped is DropReason.SERVER_DOWN and change.server in link
     if ended.dropped not in _LINK_LOSSES or link != (change.src, change.dst):
         return False
-    return not (change.cut or change.reset or change.loss)
+    return not (change.cut or change.reset or change.rules.lost_share)
 
 
 def _is_slow_motion(rate: float) -> bool:
