@@ -1,7 +1,7 @@
 """Decides whether a key is text or a shortcut, given what is open on the screen.
 
 A lesson cannot undo an answer or a reset. So there, a key that may be the second letter of a
-command without its colon waits for the next input or a pause, and acts unless the command goes on.
+command without its colon waits for the next input or a pause, and acts unless a letter follows.
 The task's key after an answer does not wait.
 """
 
@@ -65,6 +65,8 @@ class KeyFilter:
             return [*waiting, key]
         follows_answer = self._follows_answer
         self._follows_answer = _is_answer(key, lesson_keys)
+        if waiting and key.character and key.character.isalpha():
+            self._bare_command.assume_command()
         if not self._bare_command.takes(key):
             self._theme_before_key = self._app.theme
         elif self._bare_command.is_certain:

@@ -90,6 +90,10 @@ class BareCommand:
         may_belong = self.is_certain or self._typed.endswith(_VERB_STARTS)
         return may_belong and not event.key.startswith("ctrl+")
 
+    def assume_command(self) -> None:
+        """Take the latest keys for the start of a command, although it may be misspelled."""
+        self._in_command = True
+
 
 def from_keypad(event: Key) -> Key:
     """Return the event of the main keyboard's key that types the same character."""

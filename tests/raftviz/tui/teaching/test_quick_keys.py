@@ -58,6 +58,9 @@ async def test_a_waiting_key_acts_after_a_pause():
         (WITH_QUESTION, "restart", ["restart"]),
         (WITH_TASK, "isolate", ["isolate"]),
         (WITH_TASK, "drop", []),
+        (WITH_QUESTION, "leader", ["light"]),
+        (WITH_QUESTION, "patrition", ["pause"]),
+        (WITH_TASK, "read", ["restart"]),
     ],
 )
 async def test_the_second_letter_of_a_command_does_not_act(lesson, word, acting, monkeypatch):
