@@ -8,8 +8,10 @@ After raising a version, store its shape with::
 The command only adds files, so it cannot change the shape of a released version.
 """
 
+import ast
 import dataclasses
 import enum
+import inspect
 import json
 import struct
 import sys
@@ -88,6 +90,15 @@ def fields(label, record):
 def binary_records(label, module):
     records = [value for value in vars(module).values() if isinstance(value, struct.Struct)]
     return each(f"{label} record", (record.format for record in records))
+
+
+def numbered_kinds(label, module):
+    """Yield the constants that a module numbers in one statement, as in ``A, B = 1, 2``."""
+    for statement in ast.parse(inspect.getsource(module)).body:
+        match statement:
+            case ast.Assign(targets=[ast.Tuple(elts=names)]):
+                numbered = (f"{name.id} = {getattr(module, name.id)}" for name in names)
+                yield from each(f"{label} kind", numbered)
 
 
 def reachable(roots, children):
@@ -178,6 +189,7 @@ def log_shape():
     yield from configuration_shape()
     yield from each("session request", requests)
     yield from binary_records("session", sessions)
+    yield from numbered_kinds("session", sessions)
     yield from schema_fields("kv", "KvCommand")
 
 
@@ -200,6 +212,7 @@ def vote_shape():
 
 def recording_shape():
     yield from binary_records("chapter", chapters)
+    yield from numbered_kinds("chapter", chapters)
     yield from schema_fields("lab", "Event", "Mark", "LogPart")
     yield from schema_fields("kv", "KvCommand")
     yield from enumerants(Event, Mark, LogPart)
