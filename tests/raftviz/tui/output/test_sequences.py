@@ -1,19 +1,15 @@
 """Only keys act as keys, whatever else a terminal sends, and however slowly."""
 
 import pytest
-from textual import _parser, _time
 from textual._ansi_sequences import ANSI_SEQUENCES_KEYS
 from textual._xterm_parser import XTermParser
 from textual.app import App
-from textual.events import Key
 
 from raftviz.tui.output.page import PageDriver, PageTerminal
-from raftviz.tui.output.paste import PasteParser
 from tests.deadline import DEADLINE
 from tests.raftviz.tui.output.pseudo_terminal import python_on_pty
+from tests.raftviz.tui.output.slow_input import AT_ONCE, LOST, TYPING, keys_of
 
-AT_ONCE, TYPING, SLOW, LOST = 0.001, 0.15, 0.9, 3.0
-"""Seconds between two pieces of input."""
 BRACKET = "left_square_bracket"
 STRAY = {
     "mouse at NaN": "\x1b[<32;NaN;NaNM",
@@ -38,35 +34,15 @@ STRAY = {
 each_stray_sequence = pytest.mark.parametrize("sequence", STRAY.values(), ids=STRAY.keys())
 
 
-@pytest.fixture
-def keys_of(monkeypatch):
-    """Return a function that parses pieces of input, with a pause after each, into keys."""
-    now = 0.0
-    monkeypatch.setattr(_time, "get_time", lambda: now)
-    monkeypatch.setattr(_parser, "get_time", lambda: now)
-
-    def keys_of(*pieces, pause=SLOW, parser_class=PasteParser):
-        nonlocal now
-        parser = parser_class()
-        events = []
-        for piece in pieces:
-            events += parser.feed(piece)
-            now += pause
-            events += parser.tick()
-        return [event.key for event in events if isinstance(event, Key)]
-
-    return keys_of
-
-
 @each_stray_sequence
-def test_a_stray_sequence_is_ignored_and_its_neighbours_act(keys_of, sequence):
+def test_a_stray_sequence_is_ignored_and_its_neighbours_act(sequence):
     text = f"a{sequence}b{sequence}\x1b[B"
     assert keys_of(text) == ["a", "b", "down"]
     assert keys_of(*text, pause=AT_ONCE) == ["a", "b", "down"]
 
 
 @each_stray_sequence
-def test_the_late_rest_of_a_stray_sequence_is_ignored(keys_of, sequence):
+def test_the_late_rest_of_a_stray_sequence_is_ignored(sequence):
     for split in range(1, len(sequence)):
         start, rest = sequence[:split], sequence[split:]
         esc_or_alt_key = keys_of(start) if split <= len("\x1b[") else []
@@ -87,41 +63,41 @@ def test_the_late_rest_of_a_stray_sequence_is_ignored(keys_of, sequence):
         (["\x1b", "B", "[", "b", "[", "3"], ["escape", "B", BRACKET, "b", BRACKET, "3"]),
     ],
 )
-def test_the_rest_of_a_split_escape_sequence_is_no_shortcut(keys_of, pieces, keys):
+def test_the_rest_of_a_split_escape_sequence_is_no_shortcut(pieces, keys):
     assert keys_of(*pieces) == keys
 
 
 @pytest.mark.parametrize(
     "text", ["[:", "[3", "[m", "[N", "[M", "[<", "O2", "OF", "]1k", "X2", "Pk"]
 )
-def test_keys_that_are_typed_after_esc_stay_shortcuts(keys_of, text):
+def test_keys_that_are_typed_after_esc_stay_shortcuts(text):
     assert keys_of("\x1b", *text, pause=TYPING) == ["escape", *keys_of(text)]
 
 
-def test_a_capital_long_after_a_bracket_is_a_shortcut(keys_of):
+def test_a_capital_long_after_a_bracket_is_a_shortcut():
     assert keys_of("\x1b[", "B", pause=LOST) == [BRACKET, "B"]
 
 
 @pytest.mark.parametrize("start", ["\x1b[<35;1", "\x1b]11;rgb:", "\x1bP>|xt"])
 @pytest.mark.parametrize("key", ["k", "\x03", "\x1b[B", "\x1b"])
-def test_a_key_acts_after_a_sequence_whose_end_is_lost(keys_of, start, key):
+def test_a_key_acts_after_a_sequence_whose_end_is_lost(start, key):
     assert keys_of(start, key, "h") == keys_of(key, "h")
 
 
-def test_esc_and_alt_keys_mean_what_they_mean_to_textual(keys_of):
+def test_esc_and_alt_keys_mean_what_they_mean_to_textual():
     alt_keys = [f"\x1b{chr(code)}" for code in range(256)]
     for text in ("\x1b", "\x1b\x1b[A", "\x1b:kill 1\r", "\x1bX2", *alt_keys):
         assert keys_of(text, "k") == keys_of(text, "k", parser_class=XTermParser)
 
 
-def test_every_key_that_textual_reads_correctly_arrives(keys_of):
+def test_every_key_that_textual_reads_correctly_arrives():
     for sequence, meaning in ANSI_SEQUENCES_KEYS.items():
         keys = keys_of(sequence, parser_class=XTermParser)
         if isinstance(meaning, str) or tuple(keys) == meaning:
             assert keys_of(sequence) == keys
 
 
-def test_a_held_alt_key_is_not_the_plain_key(keys_of):
+def test_a_held_alt_key_is_not_the_plain_key():
     assert keys_of("\x1bk\x1bk") == ["alt+k", "alt+k"]
 
 

@@ -11,6 +11,7 @@ from raftviz.lesson.homework import SavedAnswers, read_hand_in
 from raftviz.tui.teaching.guides.proofs import ProofPlayback
 from tests.gallery.student import student_of
 from tests.raftviz.tui.harness import WIDE, text_of
+from tests.raftviz.tui.output.slow_input import keys_of
 
 WEEK = Assignment("week3", 3, 1)
 
@@ -43,7 +44,7 @@ async def test_an_answer_is_chosen_and_then_confirmed(answers):
         await student.press("a", "b")
         assert "press b again to confirm" in student.app.state.prompt.notice
         assert "confirm B" in student.box
-        await student.press(*["escape", "left_square_bracket", "B"] * 2)  # Down, split twice
+        await student.press(*keys_of("\x1b", "[", "B") * 2)  # Down, split twice
         student.panel.point_at(1)
         assert answers == {}
         await student.press("b")
