@@ -165,7 +165,7 @@ def pytest_collection_modifyitems(config: pytest.Config, items: list[pytest.Item
 
 
 def _shuffled_position(item: pytest.Item, seed: int) -> tuple[float, float]:
-    """Return a random sort key that keeps a module's tests together, because they share a lab.
+    """Return a random sort key that keeps a module's tests together, because they share work.
 
     The key depends only on the seed and the test's name, so a selection keeps its relative order.
     """

@@ -4,7 +4,6 @@ import asyncio
 
 import psutil
 import pytest
-import pytest_asyncio
 
 from raftviz.api.client import LabClient
 from raftviz.api.options import LabOptions
@@ -130,32 +129,14 @@ async def start_lab(request):
         await lab.close()
 
 
-@pytest_asyncio.fixture(scope="module", loop_scope="module")
-async def shared_lab(request):
-    """A lab of three for all tests of a module; they use it through ``reset_lab``."""
-    lab = WatchedLab(await _start(LabOptions(seed=1, servers=3), request))
-    yield lab
-    await lab.close()
+@pytest.fixture
+async def running_lab(start_lab):
+    """A new lab of three in which every server has committed the first leader's entry.
 
-
-@pytest_asyncio.fixture(loop_scope="module")
-async def reset_lab(shared_lab):
-    """The module's lab with all faults healed and ``events`` cleared.
-
-    A test that uses it runs in the module's loop: ``pytest.mark.asyncio(loop_scope="module")``.
+    Its ``events`` begin after that.
     """
-    lab = shared_lab
-    await lab.until(lambda view: view.servers)
-    for server in list(lab.view.servers.values()):
-        if server.process.paused:
-            await lab.do(f"resume {server.id}")
-        if not server.process.alive:
-            await lab.do(f"disk {server.id} ok")
-            await lab.do(f"restart {server.id}")
-    if lab.view.broken:
-        await lab.do("mend")
-    for command in ("rate 1", "delay 10ms", "heal all", "disk all ok", "clock all ok"):
-        await lab.do(command)
+    lab = await start_lab(seed=1, servers=3, rate=1, delay=0.01)
     await lab.leader()
+    await lab.until(lambda view: all(server.commit_index for server in view.servers.values()))
     lab.events.clear()
     return lab

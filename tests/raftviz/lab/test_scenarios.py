@@ -10,8 +10,6 @@ from raft.machine.kv import describe
 from raftviz.model.events import Outcome
 from tests.cases import few
 
-shared = pytest.mark.asyncio(loop_scope="module")
-
 
 def roles(view):
     return {server.id: server.role for server in view.servers.values() if server.process.alive}
@@ -30,12 +28,11 @@ def outcome_of(view, key):
     return next(op.outcome for op in view.operations if op.key == key)
 
 
-@shared
 @pytest.mark.parametrize("time", few(range(10), 2))
 async def test_a_killed_leader_is_replaced_in_a_higher_term_and_follows_when_it_is_back(
-    reset_lab, time
+    running_lab, time
 ):
-    lab = reset_lab
+    lab = running_lab
     first = lab.view.leader
     assert list(roles(lab.view).values()).count(Role.LEADER) == 1
     term, before = lab.view.term, len(commands(lab.view.servers[first]))
@@ -83,9 +80,8 @@ async def test_a_minority_acknowledges_nothing_and_takes_over_what_the_majority_
         assert commands(server) == ["before=0", "kept=2"]
 
 
-@shared
-async def test_a_leader_that_can_receive_but_not_send_is_replaced(reset_lab):
-    lab = reset_lab
+async def test_a_leader_that_can_receive_but_not_send_is_replaced(running_lab):
+    lab = running_lab
     deaf_to = lab.view.leader
     term = lab.view.term
     others = [server for server in lab.view.servers if server != deaf_to]
@@ -99,9 +95,8 @@ async def test_a_leader_that_can_receive_but_not_send_is_replaced(reset_lab):
     await lab.until(lambda view: "heard=1" in commands(view.servers[deaf_to]))
 
 
-@shared
-async def test_a_paused_leader_resumes_in_another_term_and_steps_down(reset_lab):
-    lab = reset_lab
+async def test_a_paused_leader_resumes_in_another_term_and_steps_down(running_lab):
+    lab = running_lab
     await lab.do("run until leader != 0")  # and time is frozen: it leads when it is paused
     paused = lab.view.leader
     others = [server for server in lab.view.servers if server != paused]
@@ -116,9 +111,8 @@ async def test_a_paused_leader_resumes_in_another_term_and_steps_down(reset_lab)
 
 
 @pytest.mark.thorough
-@shared
-async def test_all_killed_and_restarted_still_have_every_acknowledged_write(reset_lab):
-    lab = reset_lab
+async def test_all_killed_and_restarted_still_have_every_acknowledged_write(running_lab):
+    lab = running_lab
     for number in range(10):
         await lab.do(f"put k{number} {number}")
     await lab.do("kill all")

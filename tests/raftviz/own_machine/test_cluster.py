@@ -73,9 +73,8 @@ async def test_the_manuals_machine_survives_a_kill_and_catches_up_by_a_snapshot(
         assert "use propose TEXT or query TEXT" in await lab.refused(command)
 
 
-@pytest.mark.asyncio(loop_scope="module")
-async def test_the_key_value_store_refuses_text(reset_lab):
-    assert "start raftviz with --machine" in await reset_lab.refused("propose A7 Ann")
+async def test_the_key_value_store_refuses_text(running_lab):
+    assert "start raftviz with --machine" in await running_lab.refused("propose A7 Ann")
 
 
 def test_the_order_of_a_set_fails_a_script_in_the_same_way_each_time():

@@ -6,7 +6,6 @@ from pathlib import Path
 
 import psutil
 import pytest
-import pytest_asyncio
 
 from raft.core.events import Role
 from raftviz.model.events import (
@@ -30,26 +29,23 @@ def cut_links(view):
     return {link for link, rules in view.links.items() if rules.cut}
 
 
-shared = pytest.mark.asyncio(loop_scope="module")
+@pytest.fixture
+async def lab(running_lab):
+    """A lab in which time runs and a leader exists."""
+    return running_lab
 
 
-@pytest_asyncio.fixture(loop_scope="module")
-async def lab(reset_lab):
-    """The module's lab, in which time runs and a leader exists."""
-    return reset_lab
-
-
-@pytest_asyncio.fixture(loop_scope="module")
-async def still(reset_lab):
-    """The module's lab in frozen time: what is not commanded does not happen."""
-    await reset_lab.do("freeze")
-    reset_lab.events.clear()
-    return reset_lab
+@pytest.fixture
+async def still(running_lab):
+    """A lab in frozen time: what is not commanded does not happen."""
+    await running_lab.do("freeze")
+    running_lab.events.clear()
+    return running_lab
 
 
 @pytest.fixture
 async def unborn(start_lab):
-    """A lab of its own, in which no time has passed yet."""
+    """A lab in which no time has passed yet."""
     lab = await start_lab(seed=1, servers=3, rate=0)
     await lab.until(lambda view: view.sequence > 0)
     return lab
@@ -77,7 +73,6 @@ async def test_every_server_is_a_process_of_its_own_with_its_own_port_and_data(u
         assert directory.parts[-2:] == (f"s{server.id}", "data")
 
 
-@shared
 async def test_kill_answers_after_the_stream_reports_the_exit(still):
     pid = still.view.servers[2].process.pid
     assert await still.do("kill 2") == "S2 killed"
@@ -86,7 +81,6 @@ async def test_kill_answers_after_the_stream_reports_the_exit(still):
     assert await still.refused("kill 2") == "S2 is dead"
 
 
-@shared
 async def test_a_paused_server_can_be_killed(still):
     await still.do("pause 2")
     await still.do("kill 2")
@@ -103,7 +97,6 @@ async def test_kill_answers_after_a_running_or_stopped_process_is_reaped(unborn)
         assert not process.is_running()  # a zombie would count as running
 
 
-@shared
 async def test_restart_brings_another_process_with_the_old_data(lab):
     await lab.do("put x 1")
     leader = lab.view.leader
@@ -119,7 +112,6 @@ async def test_restart_brings_another_process_with_the_old_data(lab):
     assert lab.events_of(ServerSpawned)[-1] == spawned
 
 
-@shared
 async def test_a_follower_that_is_restarted_leaves_the_leader_in_peace(lab):
     leader, term = lab.view.leader, lab.view.term
     follower = next(server for server in lab.view.servers if server != leader)
@@ -163,7 +155,6 @@ async def test_a_server_that_dies_by_itself_is_reported_and_the_lab_continues(st
     await lab.do("put x 1")
 
 
-@shared
 async def test_servers_named_by_role_are_those_of_the_moment(lab):
     leader = lab.view.leader
     followers = set(lab.view.servers) - {leader}
@@ -176,7 +167,6 @@ async def test_servers_named_by_role_are_those_of_the_moment(lab):
     assert await lab.do("restart all") == f"S{leader} restarted"
 
 
-@shared
 async def test_without_a_leader_or_a_candidate_there_is_none_to_command(still):
     await still.do("kill leader")
     assert await still.refused("kill leader") == "there is no leader at the moment"
@@ -186,7 +176,6 @@ async def test_without_a_leader_or_a_candidate_there_is_none_to_command(still):
     assert "no live follower" in await still.refused("timeout followers")
 
 
-@shared
 async def test_of_servers_named_by_number_each_must_be_fit(still):
     await still.do("kill 1")
     assert await still.refused("kill 1 2") == "S1 is dead"
@@ -197,7 +186,6 @@ async def test_of_servers_named_by_number_each_must_be_fit(still):
 # --- Links -----------------------------------------------------------------------------------
 
 
-@shared
 async def test_network_commands_cut_exactly_the_expected_links(still):
     everything = set(itertools.permutations((1, 2, 3), 2))
     for command, cut in (
@@ -217,7 +205,6 @@ async def test_network_commands_cut_exactly_the_expected_links(still):
         assert cut_links(still.view) == set()
 
 
-@shared
 async def test_heal_and_partition_restore_what_they_name(still):
     await still.do("cut all all")
     assert await still.do("heal 1 -> 2") == "healed: S1 → S2"
@@ -233,13 +220,11 @@ async def test_heal_and_partition_restore_what_they_name(still):
     assert await still.do("heal 1") == "healed: client ↔ S1"
 
 
-@shared
 async def test_a_delay_holds_for_every_link(still):
     await still.do("delay 250ms")
     assert {rules.delay for rules in still.view.links.values()} == {0.250}
 
 
-@shared
 async def test_links_that_do_not_exist_are_refused(lab):
     leader = lab.view.leader
     assert await lab.refused(f"cut leader {leader}") == f"S{leader} has no link to itself"
@@ -252,7 +237,6 @@ async def test_links_that_do_not_exist_are_refused(lab):
 # --- Operations ------------------------------------------------------------------------------
 
 
-@shared
 async def test_put_get_and_delete(lab):
     assert await lab.do("put x 1") == "x = 1 is stored"
     assert await lab.do("get x") == "x is 1"
@@ -268,7 +252,6 @@ async def test_put_get_and_delete(lab):
     )
 
 
-@shared
 async def test_an_operation_for_one_server_goes_there_and_nowhere_else(lab):
     leader = lab.view.leader
     follower = next(server for server in lab.view.servers if server != leader)
@@ -281,7 +264,6 @@ async def test_an_operation_for_one_server_goes_there_and_nowhere_else(lab):
     assert await lab.refused("get x @9") == "there is no S9; the servers are S1, S2 and S3"
 
 
-@shared
 async def test_without_a_majority_a_write_may_happen_later_and_a_read_has_not(lab):
     await lab.do("put x 0")
     await lab.do("freeze")
@@ -298,7 +280,6 @@ async def test_without_a_majority_a_write_may_happen_later_and_a_read_has_not(la
     assert (await lab.do("put x 2")).startswith("nothing was done"), "it was never sent"
 
 
-@shared
 async def test_a_write_goes_to_the_leader_that_has_replaced_one_that_was_cut_off(lab):
     """The old one answered last, takes commands as ever, and can commit none of them."""
     old = lab.view.leader
@@ -320,7 +301,6 @@ async def test_a_write_that_is_sent_again_takes_effect_once(unborn):
     assert [operation.outcome for operation in unborn.view.operations] == [Outcome.OK] * 4
 
 
-@shared
 async def test_operations_find_servers_that_have_moved_while_they_wait(lab):
     await lab.do("kill all")
     await lab.do("rate 1/20")  # however long the restart takes, the client does not give up
@@ -331,7 +311,6 @@ async def test_operations_find_servers_that_have_moved_while_they_wait(lab):
     assert await waiting == "x = 1 is stored"
 
 
-@shared
 async def test_a_key_that_is_too_long_is_refused(lab):
     assert "at most 1024" in await lab.refused(f"put {'k' * 1025} 1")
     assert lab.events_of(OperationInvoked) == []
@@ -340,7 +319,6 @@ async def test_a_key_that_is_too_long_is_refused(lab):
 # --- The language ----------------------------------------------------------------------------
 
 
-@shared
 async def test_the_teachers_notes_appear_in_no_list_of_commands(still):
     await still.do('teach Elections "step 1" "Ask first."')
     assert still.view.lesson_step == StepTaught("Elections", "step 1", "Ask first.")
@@ -349,7 +327,6 @@ async def test_the_teachers_notes_appear_in_no_list_of_commands(still):
     assert still.view.lesson_step is None
 
 
-@shared
 async def test_every_command_is_reported_with_its_answer(still):
     await still.do("cut 1 2")
     await still.refused("kil 1")
@@ -411,13 +388,11 @@ async def test_of_a_write_that_was_only_removed_the_outcome_is_unknown(unborn):
     assert unborn.view.servers[1].commit_index == 1
 
 
-@shared
 async def test_a_server_that_does_not_lead_takes_no_write(lab):
     follower = next(server for server in lab.view.servers if server != lab.view.leader)
     assert f"server {follower} does not lead" in await lab.do(f"put x 1 @{follower}")
 
 
-@shared
 async def test_rates_have_bounds(still):
     reason = await still.refused("rate 11")
     assert "10" in reason
@@ -425,13 +400,11 @@ async def test_rates_have_bounds(still):
     assert still.view.clock.rate == 10
 
 
-@shared
 async def test_commands_given_together_are_executed_one_by_one(still):
     answers = await asyncio.gather(*(still.ask("kill 1") for _ in range(3)))
     assert sorted(answer.ok for answer in answers) == [False, False, True]
 
 
-@shared
 async def test_timeout_makes_a_candidate_while_time_runs(lab):
     follower = next(server for server in lab.view.servers if server != lab.view.leader)
     term = lab.view.term

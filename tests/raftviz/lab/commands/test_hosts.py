@@ -12,8 +12,6 @@ from raftviz.lab.cluster import corruption
 from raftviz.model.events import ServerExited
 from raftviz.model.faults import DiskChanged, DiskDamaged, PowerCut, ServerClockChanged
 
-shared = pytest.mark.asyncio(loop_scope="module")
-
 
 def follower(lab):
     return next(s.id for s in lab.view.servers.values() if s.role is Role.FOLLOWER)
@@ -23,9 +21,8 @@ def follower(lab):
 
 
 @pytest.mark.thorough
-@shared
-async def test_a_power_cut_ends_a_server_and_loses_nothing_that_was_acknowledged(reset_lab):
-    lab = reset_lab
+async def test_a_power_cut_ends_a_server_and_loses_nothing_that_was_acknowledged(running_lab):
+    lab = running_lab
     await lab.do("put x 1")
     pid = lab.view.servers[2].process.pid
     assert await lab.do("power 1,2,3") == "the power of S1, S2 and S3 was cut"
@@ -36,9 +33,8 @@ async def test_a_power_cut_ends_a_server_and_loses_nothing_that_was_acknowledged
     assert await lab.do("get x") == "x is 1"
 
 
-@shared
-async def test_a_paused_server_is_resumed_before_its_power_can_be_cut(reset_lab):
-    still = reset_lab
+async def test_a_paused_server_is_resumed_before_its_power_can_be_cut(running_lab):
+    still = running_lab
     await still.do("freeze")
     await still.do("pause 2")
     assert await still.refused("power 2") == "S2 is paused"
@@ -64,9 +60,8 @@ async def test_a_log_that_does_not_sync_forgets_in_a_power_cut_and_not_in_a_kill
 # --- Stop ----------------------------------------------------------------------------------------
 
 
-@shared
-async def test_a_leader_that_is_stopped_hands_over_first(reset_lab):
-    lab = reset_lab
+async def test_a_leader_that_is_stopped_hands_over_first(running_lab):
+    lab = running_lab
     leader = await lab.leader()
     term = lab.view.servers[leader].term
     assert await lab.do(f"stop {leader}") == f"S{leader} stopped"
@@ -80,9 +75,8 @@ async def test_a_leader_that_is_stopped_hands_over_first(reset_lab):
 # --- Disks ---------------------------------------------------------------------------------------
 
 
-@shared
-async def test_a_slow_disk_holds_up_what_waits_for_it_and_is_shown(reset_lab):
-    lab = reset_lab
+async def test_a_slow_disk_holds_up_what_waits_for_it_and_is_shown(running_lab):
+    lab = running_lab
     await lab.do("disk leader slow 50ms")
     leader = lab.view.leader
     assert lab.view.servers[leader].host.disk_faults == DiskChanged(leader, delay=0.05)
@@ -92,9 +86,8 @@ async def test_a_slow_disk_holds_up_what_waits_for_it_and_is_shown(reset_lab):
 
 
 @pytest.mark.thorough
-@shared
-async def test_all_disks_so_slow_that_no_write_ends_in_time(reset_lab):
-    lab = reset_lab
+async def test_all_disks_so_slow_that_no_write_ends_in_time(running_lab):
+    lab = running_lab
     await lab.do("disk all slow 60s")
     await lab.do("rate 10")
     assert "the outcome is unknown" in await lab.do("put x late")
@@ -102,9 +95,8 @@ async def test_all_disks_so_slow_that_no_write_ends_in_time(reset_lab):
     await lab.until(lambda view: view.servers[view.leader or 1].machine.kv.get(b"x") == b"late")
 
 
-@shared
-async def test_a_failed_fsync_ends_the_server_and_the_fault_with_it(reset_lab):
-    lab = reset_lab
+async def test_a_failed_fsync_ends_the_server_and_the_fault_with_it(running_lab):
+    lab = running_lab
     victim = follower(lab)
     await lab.do(f"disk {victim} failsync")
     assert lab.view.servers[victim].host.disk_faults.fails_sync
@@ -119,9 +111,8 @@ async def test_a_failed_fsync_ends_the_server_and_the_fault_with_it(reset_lab):
     await lab.until(lambda view: view.servers[victim].machine.kv.get(b"x") == b"1")
 
 
-@shared
-async def test_a_torn_write_is_dropped_by_the_next_process(reset_lab):
-    lab = reset_lab
+async def test_a_torn_write_is_dropped_by_the_next_process(running_lab):
+    lab = running_lab
     victim = follower(lab)
     await lab.do(f"disk {victim} tear")
     await lab.do("put x 1")
@@ -133,9 +124,8 @@ async def test_a_torn_write_is_dropped_by_the_next_process(reset_lab):
     await lab.until(lambda view: view.servers[victim].machine.kv.get(b"x") == b"1")
 
 
-@shared
-async def test_a_fault_of_the_disk_outlasts_the_process(reset_lab):
-    still = reset_lab
+async def test_a_fault_of_the_disk_outlasts_the_process(running_lab):
+    still = running_lab
     await still.do("freeze")
     await still.do("disk 2 slow 20ms")
     await still.do("disk 2 full")
@@ -144,9 +134,8 @@ async def test_a_fault_of_the_disk_outlasts_the_process(reset_lab):
     assert still.view.servers[2].host.disk_faults == DiskChanged(2, delay=0.02, full=True)
 
 
-@shared
-async def test_a_flipped_bit_and_a_wiped_disk_are_for_dead_servers(reset_lab):
-    lab = reset_lab
+async def test_a_flipped_bit_and_a_wiped_disk_are_for_dead_servers(running_lab):
+    lab = running_lab
     assert await lab.refused("disk 2 flip log") == "S2 is not dead"
     assert await lab.refused("disk 2 wipe") == "S2 is not dead"
     await lab.do("put x 1")
@@ -165,9 +154,8 @@ async def test_a_flipped_bit_and_a_wiped_disk_are_for_dead_servers(reset_lab):
     assert (wiped.term, wiped.voted_for, wiped.log.entries) == (0, None, [])
 
 
-@shared
-async def test_a_full_disk_can_be_damaged_too(reset_lab):
-    lab = reset_lab
+async def test_a_full_disk_can_be_damaged_too(running_lab):
+    lab = running_lab
     await lab.do("freeze")
     await lab.do("disk 2 full")
     await lab.do("kill 2")
@@ -175,9 +163,8 @@ async def test_a_full_disk_can_be_damaged_too(reset_lab):
     assert "everything is wiped" in await lab.do("disk 2 wipe")
 
 
-@shared
-async def test_a_command_that_the_host_refuses_does_not_end_the_lab(reset_lab, monkeypatch):
-    lab = reset_lab
+async def test_a_command_that_the_host_refuses_does_not_end_the_lab(running_lab, monkeypatch):
+    lab = running_lab
 
     def fail(*_):
         raise OSError(errno.EACCES, os.strerror(errno.EACCES))
@@ -191,9 +178,8 @@ async def test_a_command_that_the_host_refuses_does_not_end_the_lab(reset_lab, m
 # --- Clocks --------------------------------------------------------------------------------------
 
 
-@shared
-async def test_a_fast_clock_shortens_a_servers_timer_for_everybody_who_watches(reset_lab):
-    still = reset_lab
+async def test_a_fast_clock_shortens_a_servers_timer_for_everybody_who_watches(running_lab):
+    still = running_lab
     await still.do("freeze")
     before = still.view.servers[2]
     deadline, interval, now = before.timer.deadline, before.timer.interval, still.view.clock.virtual
@@ -221,9 +207,8 @@ async def test_a_step_fires_the_timer_of_a_fast_clock_when_it_is_due_by_the_clus
     assert still.view.servers[2].timer.deadline == pytest.approx(deadline + interval)
 
 
-@shared
-async def test_a_clock_that_ran_fast_runs_right_again_without_a_jump(reset_lab):
-    lab = reset_lab
+async def test_a_clock_that_ran_fast_runs_right_again_without_a_jump(running_lab):
+    lab = running_lab
     await lab.do("clock 3 x5")
     await lab.do("put x 1")
     await lab.do("clock 3 ok")

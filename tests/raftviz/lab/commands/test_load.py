@@ -3,22 +3,15 @@
 from __future__ import annotations
 
 import pytest
-import pytest_asyncio
 
 from raftviz.lab.commands.load import percentile
 from raftviz.model.events import OperationInvoked, OperationKind, OperationReturned, Outcome
 from raftviz.model.faults import LoadChanged, LoadMeasured
 
-shared = pytest.mark.asyncio(loop_scope="module")
 
-
-@pytest_asyncio.fixture(loop_scope="module")
-async def lab(reset_lab):
-    """A lab in order, in which no clients work before or after the test."""
-    yield reset_lab
-    await reset_lab.ask("thaw")
-    await reset_lab.ask("load off")
-    reset_lab.events.clear()
+@pytest.fixture
+def lab(running_lab):
+    return running_lab
 
 
 def test_percentiles_are_values_that_were_measured():
@@ -29,7 +22,6 @@ def test_percentiles_are_values_that_were_measured():
 
 
 @pytest.mark.thorough
-@shared
 async def test_a_load_at_a_rate_is_measured_and_every_operation_is_reported(lab):
     await lab.do("load 100/s put 70% get 30% keys 3")
     assert lab.view.load == "load 100/s put 70% get 30% keys 3"
@@ -51,7 +43,6 @@ async def test_a_load_at_a_rate_is_measured_and_every_operation_is_reported(lab)
 
 
 @pytest.mark.thorough
-@shared
 async def test_clients_in_turn_have_one_operation_each_in_flight(lab):
     await lab.do("load 4 clients sessions 2")
     await lab.until(lambda view: view.measured is not None and view.measured.ok > 20)
@@ -66,7 +57,6 @@ async def test_clients_in_turn_have_one_operation_each_in_flight(lab):
     assert most == 4
 
 
-@shared
 async def test_a_new_load_takes_the_place_of_the_old_one(lab):
     await lab.do("load 50/s")
     await lab.do("load 2 clients")
@@ -77,7 +67,6 @@ async def test_a_new_load_takes_the_place_of_the_old_one(lab):
 
 
 @pytest.mark.thorough
-@shared
 async def test_nothing_begins_and_nothing_is_measured_while_time_is_frozen(lab):
     await lab.do("load 200/s")
     await lab.until(lambda view: view.measured is not None)

@@ -10,12 +10,9 @@ from raftviz.model.checkers.safety import SafetyChecker
 from raftviz.model.faults import RuleBroken, RuleMended
 from raftviz.model.view import ClusterView
 
-shared = pytest.mark.asyncio(loop_scope="module")
 
-
-@shared
-async def test_a_broken_rule_is_a_restart_in_place_with_the_data_kept(reset_lab):
-    lab = reset_lab
+async def test_a_broken_rule_is_a_restart_in_place_with_the_data_kept(running_lab):
+    lab = running_lab
     await lab.do("put x 1")
     pids = {server.id: server.process.pid for server in lab.view.servers.values()}
     answer = await lab.do("break vote-twice in 2,3")
@@ -42,9 +39,8 @@ async def test_a_viewer_that_attaches_later_sees_the_load(start_lab):
     await other.close()
 
 
-@shared
-async def test_a_restart_does_not_mend_it_and_mend_does(reset_lab):
-    lab = reset_lab
+async def test_a_restart_does_not_mend_it_and_mend_does(running_lab):
+    lab = running_lab
     await lab.do("break vote-twice in 2")
     await lab.do("break gaps-accepted in 2")
     await lab.do("kill 2")
@@ -66,9 +62,8 @@ async def test_a_restart_does_not_mend_it_and_mend_does(reset_lab):
     assert "S2 keeps vote-twice" in await lab.refused("mend vote-twice in 2")
 
 
-@shared
-async def test_a_dead_server_breaks_it_from_its_next_start_on(reset_lab):
-    lab = reset_lab
+async def test_a_dead_server_breaks_it_from_its_next_start_on(running_lab):
+    lab = running_lab
     await lab.do("kill 2")
     await lab.do("break vote-twice in 2")
     assert not lab.view.servers[2].process.alive
