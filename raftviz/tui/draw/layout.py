@@ -55,6 +55,10 @@ MIN_WIDTH = 40
 MIN_HEIGHT = 12
 SIDE_BY_SIDE_WIDTH = 76
 """The fewest columns in which the cluster and the logs stand side by side."""
+MEDIUM_WIDTH = 100
+"""The fewest columns in which a projector shows cards with big digits beside the logs."""
+LARGE_WIDTH = 120
+"""The fewest columns in which those cards leave room for ten entries of each log."""
 EVERYTHING_WIDTH = 100
 """The fewest columns in which all panels are shown together."""
 EVERYTHING_ROWS = 24
@@ -90,8 +94,13 @@ TIMELINE_SERVERS = 9
 
 # --- The sizes of the panels ---------------------------------------------------------------------
 
+USUAL_SERVERS = 5
+NARROW_CLUSTER_WIDTH = 50
+"""The fewest columns in which ``USUAL_SERVERS`` have full cards and wires."""
 CLUSTER_WIDTH = 54
-"""The fewest columns in which five servers have full cards and wires."""
+"""The fewest columns in which up to nine servers have wires."""
+BIG_CLUSTER_WIDTH = 62
+"""The fewest columns in which the cards have big digits."""
 CLUSTER_ROWS = 13
 """The fewest rows in which five servers have full cards and wires."""
 BIG_CLUSTER_ROWS = 23
@@ -389,7 +398,7 @@ class _Arranger:
         if len(self._situation.slide) == 1:
             self._put(self._situation.slide[0], area)
             return
-        cluster, logs = area.split_vertical(area.width - _side_width(area.width))
+        cluster, logs = area.split_vertical(area.width - self._side_width(area.width))
         self._put(CLUSTER, cluster)
         self._put(LOGS, logs)
         self._result.shares_boundary = self._situation.is_partitioned
@@ -579,12 +588,25 @@ class _Arranger:
         situation = self._situation
         tabs = (LOGS, FEED, SERVER) if situation.has_logs else (FEED, SERVER, LOGS)
         tab = self._offer_tabs(*tabs)
-        width = _side_width(area.width)
+        width = self._side_width(area.width)
         if tab != LOGS and situation.tab:  # prose needs more columns than log entries do
             width = max(width, min(area.width // 2, WHY_WIDTH if tab == WHY else PROSE_WIDTH))
         cluster, side = area.split_vertical(area.width - width)
         self._put(CLUSTER, cluster)
         self._side_column(area, side, tab)
+
+    def _side_width(self, width: int) -> int:
+        """Return the columns beside the cluster: usually 30 of 80, 46 of 100 and 58 of 120."""
+        is_for_a_room = self._layout == "projector" or bool(self._situation.slide)
+        if width >= LARGE_WIDTH:
+            cluster = BIG_CLUSTER_WIDTH + (width - LARGE_WIDTH) // 2
+        elif width >= MEDIUM_WIDTH and is_for_a_room:
+            cluster = BIG_CLUSTER_WIDTH
+        elif width >= MEDIUM_WIDTH or self._situation.servers > USUAL_SERVERS:
+            cluster = CLUSTER_WIDTH
+        else:
+            cluster = NARROW_CLUSTER_WIDTH
+        return max(width - cluster, MIN_WIDTH_BESIDE_CLUSTER)
 
     def _side_column(self, area: Region, side: Region, tab: str) -> None:
         """Fill ``side``, the right part of ``area``, with ``tab`` and any panel that fits under it.
@@ -621,7 +643,7 @@ class _Arranger:
 
     def _logs_rows(self, side: Region) -> int:
         """Return the rows of the logs above another panel, with a border or a rule and a gap."""
-        rows = self._wanted(LOGS, _side_width(self._width), BOX)
+        rows = self._wanted(LOGS, self._side_width(self._width), BOX)
         keeps_legend = side.height - rows > self._situation.servers + BORDERS
         return rows if keeps_legend else rows - LEGEND_ROWS
 
@@ -651,19 +673,3 @@ def _fits_everything(body: Region) -> bool:
     """Return whether all panels fit. Narrow logs need more lines for their footer."""
     rows = EVERYTHING_ROWS if body.width >= BOXED_WIDTH else NARROW_EVERYTHING_ROWS
     return body.width >= EVERYTHING_WIDTH and body.height >= rows
-
-
-def _side_width(width: int) -> int:
-    """Return the columns beside the cluster on a screen of this width.
-
-    They are 26 of 80, 38 of 100 and 48 of 120: the wider the screen, the less of each further
-    column goes to the side.
-    """
-    if width <= 80:
-        return max(width - CLUSTER_WIDTH, MIN_WIDTH_BESIDE_CLUSTER)
-    if width <= 100:
-        cluster = CLUSTER_WIDTH + (width - 80) * 2 // 5
-        return width - cluster
-    if width <= 120:
-        return 38 + (width - 100) // 2
-    return 48 + (width - 120) // 4
