@@ -460,6 +460,7 @@ class Panels:
             self.logs.boundary_rows = self.cluster.boundary_rows
         else:
             self.logs.boundary_rows = lambda: ()
+        self.logs.is_airy = self.arrangement is not None and self.arrangement.has_airy_logs
         self.too_small.display = self.arrangement is None
         _place(self.too_small, Region(0, 0, size.width, size.height))
         self._place_panels(self.arrangement)

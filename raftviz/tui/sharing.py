@@ -21,7 +21,7 @@ from raftviz.tui.draw.layout import CLUSTER, LOGS
 from raftviz.tui.output.mirror import Mirror, Part
 from raftviz.tui.panels import Panels
 from raftviz.tui.scene.logs.drawing import draw_table
-from raftviz.tui.scene.logs.rows import SPACED
+from raftviz.tui.scene.logs.rows import AIRY, SPACED
 from raftviz.tui.scene.logs.table import arrange
 from raftviz.tui.widgets.cluster import ClusterPanel
 
@@ -43,7 +43,7 @@ The last two chapters are kept, so that browsers that join can show the recent p
 """
 PHONE_WIDTH, PHONE_ROWS = 54, 21
 """The cells of the cluster as a phone shows it, and the most cells of the logs."""
-LOGS_EXTRA_ROWS = 4
+LOGS_EXTRA_ROWS = 6
 """The rows that the picture of the logs gets on a phone, besides those of the servers."""
 NO_LAB = Answer(False, "the lab is not running")
 
@@ -222,7 +222,8 @@ class Sharing:
     def _logs_picture(self, width: int) -> Canvas:
         """Draw the logs for a phone."""
         state = self._state
-        rows = min(SPACED * len(state.view.servers) + LOGS_EXTRA_ROWS, PHONE_ROWS)
+        pitch = AIRY if self._panels.logs.is_main else SPACED
+        rows = min(pitch * len(state.view.servers) + LOGS_EXTRA_ROWS, PHONE_ROWS)
         canvas = state.new_canvas(width, rows)
         table = arrange(state, width, rows, is_main=self._panels.logs.is_main)
         draw_table(canvas, state, table)

@@ -21,7 +21,7 @@ LAYOUTS = {
     "cluster": "the servers and their messages",
     "logs": "the logs as the main picture",
     "lesson": "the picture and the lesson's text",
-    "projector": "the biggest picture",
+    "projector": "the biggest cards, and the logs if they fit beside them",
     "everything": "all panels that fit",
 }
 """The name and the description of each layout."""
@@ -66,7 +66,8 @@ EVERYTHING_ROWS = 24
 NARROW_EVERYTHING_ROWS = 32
 """What replaces ``EVERYTHING_ROWS`` below ``BOXED_WIDTH``."""
 BOXED_WIDTH = 116
-"""The fewest columns in which the panels beside the cluster have borders."""
+"""The fewest columns in which the events fit under the logs, and text beside the cluster has a
+border."""
 WIDE_PICTURE = 110
 """What replaces ``SIDE_BY_SIDE_WIDTH`` if only the picture is shown. Upright tablets have fewer."""
 WIDE_SCREEN = 140
@@ -226,6 +227,8 @@ class Arrangement:
     """The panels that share one region, starting with the default."""
     shares_boundary: bool = False
     """Whether a partition's line runs through both the cluster and the logs."""
+    has_airy_logs: bool = False
+    """Whether each log beside the cluster has a blank row after it, even above the votes."""
 
 
 def arrange(width: int, height: int, situation: Situation, rows: RowsWanted) -> Arrangement | None:
@@ -388,7 +391,7 @@ class _Arranger:
             and not is_place_taken
             and situation.tab in (None, LOGS)
             and area.width >= SIDE_BY_SIDE_WIDTH
-            and area.height - self._logs_rows(area) >= MIN_ROWS
+            and self._rows_under_logs(area) > 0
         )
 
     # --- Layouts -----------------------------------------------------------------------------
@@ -402,6 +405,7 @@ class _Arranger:
         self._put(CLUSTER, cluster)
         self._put(LOGS, logs)
         self._result.shares_boundary = self._situation.is_partitioned
+        self._result.has_airy_logs = logs.height >= self._airy_logs_rows()
 
     def _picture_only(self, area: Region) -> None:
         """Place the pictures one above the other, or side by side for a lesson on a wide screen."""
@@ -521,7 +525,7 @@ class _Arranger:
         situation = self._situation
         if situation.tab == DIAGRAM:
             self._put(DIAGRAM, area, RULE)
-        elif self._layout == "projector" and not situation.has_lesson:
+        elif self._layout == "projector" and not situation.has_lesson and area.width < MEDIUM_WIDTH:
             self._alone(self._invite_below(area))
         elif situation.omits(ScreenPart.LOGS):
             self._alone(area)
@@ -609,64 +613,73 @@ class _Arranger:
         return max(width - cluster, MIN_WIDTH_BESIDE_CLUSTER)
 
     def _side_column(self, area: Region, side: Region, tab: str) -> None:
-        """Fill ``side``, the right part of ``area``, with ``tab`` and any panel that fits under it.
-
-        A partition's boundary continues from the cluster through the logs, which get no frame then.
-        """
+        """Fill ``side``, the right part of ``area``, with ``tab`` and any panel under it."""
         situation = self._situation
         is_minimal = situation.has_lesson or self._layout == "projector"
-        frame = BOX if area.width >= BOXED_WIDTH and not is_minimal else RULE
-        if situation.is_inviting and not situation.has_lesson:
-            rest = self._bottom(INVITATION, side, self._invitation_rows(side, frame))
-            self._put(tab, rest, frame)
-        elif tab == LOGS and situation.is_partitioned:
-            self._result.shares_boundary = True
-            self._put(LOGS, side)
-        elif tab != LOGS or is_minimal:
-            self._put(tab, side, frame)
-        elif frame == RULE and not self._has_graphs_beside(area):
-            self._logs_and_votes(side)
-        else:
-            self._logs_and_text(side, frame)
+        is_inviting = situation.is_inviting and not situation.has_lesson
+        if is_inviting:
+            side = self._bottom(INVITATION, side, self._invitation_rows(side))
+        if tab != LOGS:
+            self._put(tab, side, BOX if area.width >= BOXED_WIDTH and not is_minimal else RULE)
+            return
+        # The logs' rows are placed as if the panel under them were always there.
+        lent = 0 if is_minimal or is_inviting else self._rows_under_logs(side)
+        spared = LEGEND_ROWS if lent else 0
+        self._result.has_airy_logs = side.height - lent + spared >= self._airy_logs_rows()
+        self._result.shares_boundary = situation.is_partitioned
+        frame = RULE if self._has_room_for_title(side) else None
+        if lent and not situation.is_partitioned:
+            side = self._under_logs(area, side, lent)
+        self._put(LOGS, side, frame)
 
-    def _invitation_rows(self, side: Region, frame: str) -> int:
+    def _logs_rows(self) -> int:
+        """Return the rows of the logs beside the cluster, whose title replaces a footer line."""
+        return self._wanted(LOGS, self._side_width(self._width))
+
+    def _airy_logs_rows(self) -> int:
+        return self._logs_rows() + self._situation.servers
+
+    def _has_room_for_title(self, side: Region) -> bool:
+        """Return whether the logs keep their title. It gives way to entries and remarks."""
+        lacking = self._logs_rows() - side.height
+        is_dense_anyway = lacking > LEGEND_ROWS + 1
+        situation = self._situation
+        if situation.has_lesson and not situation.has_prints:
+            return lacking <= 0 or is_dense_anyway
+        return lacking < LEGEND_ROWS or is_dense_anyway
+
+    def _invitation_rows(self, side: Region) -> int:
         """Return the invitation's rows under the logs.
 
-        It gives up its blank rows if that lets the logs keep the row that lists their commands.
+        It gives up its blank rows if that lets the logs keep their commands and their states.
         """
         wanted = self._wanted(INVITATION, side.width)
-        logs_without_legend = self._wanted(LOGS, side.width, frame) - LEGEND_ROWS
-        spare = side.height - logs_without_legend
-        if wanted - INVITATION_BLANK_ROWS <= spare < wanted:
-            return spare
+        logs_with_one_footer_line = self._logs_rows() - 1
+        spare = side.height - logs_with_one_footer_line
+        if spare >= MIN_INVITATION_ROWS:
+            return min(wanted, max(spare, wanted - INVITATION_BLANK_ROWS))
         return min(wanted, side.height - MIN_ROWS)
 
-    def _logs_rows(self, side: Region) -> int:
-        """Return the rows of the logs above another panel, with a border or a rule and a gap."""
-        rows = self._wanted(LOGS, self._side_width(self._width), BOX)
-        keeps_legend = side.height - rows > self._situation.servers + BORDERS
-        return rows if keeps_legend else rows - LEGEND_ROWS
+    def _rows_under_logs(self, side: Region) -> int:
+        """Return the rows for the graphs, the votes or the events; 0 if the logs need them."""
+        spare = side.height - self._logs_rows()
+        if spare < MIN_ROWS:
+            return 0
+        for_votes = self._situation.servers + 1
+        if self._situation.is_loaded:
+            return spare
+        beside_airy_logs = side.height - self._airy_logs_rows()
+        return min(spare, max(beside_airy_logs, for_votes, MIN_ROWS))
 
-    def _logs_and_votes(self, side: Region) -> None:
-        """Give a narrow column to the logs. An election's votes take the rows that they spare."""
-        spare = side.height - self._wanted(LOGS, side.width)  # the rule replaces the legend
-        if spare >= MIN_ROWS and self._wanted(VOTES, side.width):
-            side = self._bottom(VOTES, side, spare)
-        self._put(LOGS, side, RULE)
-
-    def _logs_and_text(self, side: Region, frame: str) -> None:
-        """Place the logs, and under them the graphs of a load, an election's votes, or events."""
-        rows = self._logs_rows(side)
-        if side.height - rows < MIN_ROWS:
-            self._put(LOGS, side, frame)
-            return
-        rest = self._top(LOGS, side, rows, frame)
+    def _under_logs(self, area: Region, side: Region, rows: int) -> Region:
+        """Place the graphs of a load, an election's votes, or the events. Return the rest."""
         if self._situation.is_loaded and GRAPHS not in self._result.regions:
-            self._put(GRAPHS, rest)
-        elif self._wanted(VOTES, side.width):
-            self._put(VOTES, rest)
-        else:
-            self._put(SERVER if FEED in self._result.regions else FEED, rest, frame)
+            return self._bottom(GRAPHS, side, rows)
+        if self._wanted(VOTES, side.width):
+            return self._bottom(VOTES, side, rows)
+        if area.width >= BOXED_WIDTH:
+            return self._bottom(SERVER if FEED in self._result.regions else FEED, side, rows, RULE)
+        return side
 
 
 def _fits_everything(body: Region) -> bool:

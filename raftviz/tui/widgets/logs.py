@@ -17,9 +17,9 @@ from raftviz.tui.widgets.panel import Panel, draw_paragraph
 _NOTE_ROWS = 3
 """The rows of the note that replaces the logs if no server reports its state."""
 _EXTRA_ROWS = 4
-"""The rows of the indexes, the commands and the footer, beside the cluster."""
+"""The rows of the indexes and the footer, beside the cluster."""
 _MAIN_EXTRA_ROWS = 7
-"""The rows of the indexes, the commands and the footer, in the main picture."""
+"""The rows of the indexes and the footer, in the main picture."""
 NO_STATE = "Logs and safety checks need state messages from the program."
 
 
@@ -32,6 +32,8 @@ class LogsPanel(Panel):
 
     is_main = False
     """Whether the logs are the main picture, which also shows terms and messages."""
+    is_airy = False
+    """Whether the panel beside the cluster can spare a blank line after each log."""
     boundary_rows: Callable[[], tuple[int, ...]] = tuple
     """Returns the screen rows of the partition's boundaries in the panel beside this one."""
     _scrolled_to: int | None = None
@@ -62,7 +64,7 @@ class LogsPanel(Panel):
         return highlights, lines
 
     def rows_wanted(self) -> int:
-        """Return the content rows that show every log with a gap after it, and the footer.
+        """Return the content rows that show every log on two lines, and the footer.
 
         If no server reports its state, there is only a note.
         """
@@ -132,6 +134,7 @@ class LogsPanel(Panel):
             width,
             height,
             is_main=self.is_main,
+            is_airy=self.is_airy,
             boundaries=[y - top for y in self.boundary_rows()],
             scrolled_to=self._scrolled_to,
         )

@@ -1,9 +1,8 @@
 """The table of logs: a grid with one row for each server, and one column for each log index.
 
-1. All columns have one width, and a long command is cut in its own column.
-2. Entries hold their commands while all of them have room for that. In longer logs, a command
-   stands once, above its column, and below each entry from the first conflict on. If a row has no
-   free line for that, the entries keep their commands, and fewer are in view.
+1. In a narrow panel, an entry is *stacked*: its term stands over its command, as in the paper's
+   Figure 6. Otherwise it takes one line. The panel chooses the form, never the log's content.
+2. A column is as wide as its own longest command. Only a long command is cut.
 3. The entries are drawn first, and all else only where the canvas is still blank.
 
 ``rows`` and ``columns`` decide what is shown and where, ``table`` combines their results, and

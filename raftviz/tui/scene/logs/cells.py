@@ -24,6 +24,8 @@ class CellSlot(NamedTuple):
     """Whether no blank separates the cell from its neighbours, so that a fill must leave one."""
     background: str = "background"
     """The colour around the cell."""
+    is_stacked: bool = False
+    """Whether the cell has a second line, for its command."""
 
 
 class Cell(NamedTuple):
@@ -34,7 +36,7 @@ class Cell(NamedTuple):
     title: str
     """The text in bold, usually the term, such as ``t2``."""
     command: str
-    """The text after the title, such as ``x=1``. It may be empty."""
+    """The text after or below the title, such as ``x=1``. It may be empty."""
     is_filled: bool
     """Whether the cell has a coloured background, which means that the entry is committed."""
     is_faded: bool = False
@@ -68,11 +70,24 @@ def draw_cell(canvas: Canvas, palette: Palette, slot: CellSlot, cell: Cell) -> N
     if cell.is_subject:
         title_style += _UNDERLINE
         command_style += _UNDERLINE
-    command = f" {cell.command}" if cell.command else ""
+    command = f" {cell.command}" if cell.command and not slot.is_stacked else ""
     indent = (slot.width - width_of(cell.title + command)) // 2
     x = canvas.text(slot.x + indent, slot.y, cell.title, title_style)
     if command:
         canvas.text(x, slot.y, command, command_style)
+    if slot.is_stacked:
+        _draw_command_below(canvas, palette, slot, cell)
+
+
+def _draw_command_below(canvas: Canvas, palette: Palette, slot: CellSlot, cell: Cell) -> None:
+    """Draw a cell's second line. Its fainter fill, or its colour, ties it to the term above."""
+    term_colours = palette.colours(cell.term)
+    background = term_colours.faded if cell.is_filled else slot.background
+    colour = "foreground" if cell.is_filled else term_colours.full
+    spare = slot.width - width_of(cell.command)
+    text = " " * (spare // 2) + cell.command + " " * (spare - spare // 2)
+    style = palette.style("rv-dim" if cell.is_faded else colour, on=background)
+    canvas.text(slot.x, slot.y + 1, text, style)
 
 
 def _colours_of(cell: Cell, slot: CellSlot, palette: Palette) -> _CellColours:

@@ -1,14 +1,14 @@
-"""Chooses the log indexes that are shown, and the one width of their columns.
+"""Chooses the log indexes that are shown, and places their columns.
 
-The newest indexes stay in view, and so do the *anchors*: the subject and the first conflict. An
-ellipsis stands for the indexes between them that are left out.
+The newest indexes stay in view, and so do the *anchors*: the subject, the first conflict, and the
+conflict between the most entries. An ellipsis stands for the indexes left out between them.
 """
 
 from __future__ import annotations
 
 from bisect import bisect_left
-from collections.abc import Iterable, Sequence
-from itertools import product
+from collections.abc import Callable, Iterable, Iterator, Sequence
+from itertools import chain, product
 from typing import NamedTuple
 
 from raft.core.messages import Entry
@@ -18,8 +18,6 @@ GAP = 1
 """The blanks between two columns."""
 _NEWEST = 4
 """The newest indexes that matter more than the last one at which conflicting logs agree."""
-_NARROWEST_WITH_GAP = len("[t1]") + GAP
-"""The least step from one column to the next that has a gap. With less, the cells touch."""
 
 
 class Column(NamedTuple):
@@ -40,11 +38,41 @@ class Column(NamedTuple):
         return self.x + (self.width - 1) // 2
 
 
-class Steps(NamedTuple):
-    """The limits on the distance from one column to the next, which includes their gap."""
+class ColumnWidths(NamedTuple):
+    """How wide the column of each log index is, and how far it is from the next."""
 
-    least: int
-    most: int
+    width_at: Callable[[int], int]
+    gap: int = GAP
+
+    def total(self, indexes: Iterable[int], room: int) -> int | None:
+        """Return the width of all these columns, or None if that exceeds ``room``."""
+        total = -self.gap
+        for index in indexes:
+            total += self.gap + self.width_at(index)
+            if total > room:
+                return None
+        return max(total, 0)
+
+    def fit(self, indexes: Iterable[int], room: int) -> bool:
+        return self.total(indexes, room) is not None
+
+    def place(self, by_importance: Iterable[int], x: int, room: int) -> list[Column]:
+        """Return columns from ``x`` on, for as many of the indexes as fit in ``room``."""
+        widths: dict[int, int] = {}
+        free = room
+        for index in by_importance:
+            if index in widths:
+                continue
+            width = min(self.width_at(index), room)
+            if width > free or width < len("[1]"):
+                break
+            widths[index] = width
+            free -= width + self.gap
+        columns = []
+        for index, width in sorted(widths.items()):
+            columns.append(Column(index, x, width))
+            x += width + self.gap
+        return columns
 
 
 class Logs:
@@ -63,7 +91,7 @@ class Logs:
         If it ``recalls``, the compacted entries that the viewer has seen keep their columns.
         """
         self.servers = servers
-        self._recalls = recalls
+        self.recalls = recalls
         self._entries: dict[int, frozenset[Entry]] = {}
         self.newest = max((server.log.last_index for server in servers), default=0)
         """The last index of the longest log."""
@@ -71,11 +99,10 @@ class Logs:
         first_indexes = (log.known_from if recalls else log.first_index for log in logs)
         self.oldest = max(min(first_indexes, default=1) - 1, first_index)
         """The first index worth a column. If every log is compacted, it shows their snapshots."""
-        self.has_recalled = recalls and any(log.compacted.entries for log in logs)
-        """Whether some commands belong to entries that are now part of a snapshot."""
         self.everything = range(self.oldest, self.newest + 1)
         """All indexes that are worth a column."""
-        self.conflict = _first_conflict(servers)
+        self._conflicts = _conflicts(servers)
+        self.conflict = min(self._conflicts, default=None)
         """The first index at which two logs hold different entries, or None."""
         self.subject = frozenset(index for index in subject if index in self.everything)
         """The highlighted indexes that are worth a column."""
@@ -84,49 +111,36 @@ class Logs:
         """Return the different entries that the logs hold at ``index``."""
         if index not in self._entries:
             logs = (server.log for server in self.servers)
-            held = (log.known_entry(index) if self._recalls else log.entry(index) for log in logs)
+            held = (log.known_entry(index) if self.recalls else log.entry(index) for log in logs)
             self._entries[index] = frozenset(entry for entry in held if entry is not None)
         return self._entries[index]
 
-    def most_important(self, count: int) -> list[int]:
-        """Return up to ``count`` indexes, in order: the anchors, and then the newest."""
+    def by_importance(self) -> Iterator[int]:
+        """Return the anchors, and then all indexes from the newest back. Some occur twice."""
         first_of_subject = min(self.subject, default=None)
         last_of_subject = max(self.subject, default=None)
-        anchors = first_of_subject, self.newest, self.conflict, last_of_subject
-        newest_first = self.everything[::-1][:count]
+        most_disputed = max(self._conflicts, key=self._count_entries, default=None)
+        anchors = first_of_subject, self.newest, self.conflict, most_disputed, last_of_subject
+        newest_first = self.everything[::-1]
         last_agreed = None if self.conflict is None else self.conflict - 1
-        candidates = *anchors, *newest_first[:_NEWEST], last_agreed, *newest_first[_NEWEST:]
-        by_importance = (index for index in candidates if index and index in self.everything)
-        return sorted(list(dict.fromkeys(by_importance))[:count])
+        candidates = chain(anchors, newest_first[:_NEWEST], [last_agreed], newest_first)
+        return (index for index in candidates if index and index in self.everything)
 
-    def ending_at(self, last: int, count: int) -> range:
-        """Return up to ``count`` indexes that end at ``last``, or else begin with the oldest."""
-        first = max(last - count + 1, self.oldest)
-        return range(first, min(first + count, self.newest + 1))
+    def _count_entries(self, index: int) -> int:
+        return len(self.entries_at(index))
 
-
-def capacity(room: int, step: int) -> int:
-    """Return how many columns fit in ``room`` characters. The last needs no gap after it."""
-    return max(room + _gap_for(step), 0) // step
-
-
-def place(indexes: Sequence[int], x: int, room: int, steps: Steps) -> list[Column]:
-    """Return columns from ``x`` on, as wide as ``room`` and ``steps`` allow. They must fit."""
-    possible = range(steps.least, steps.most + 1)
-    step = max((step for step in possible if capacity(room, step) >= len(indexes)), default=0)
-    width = step - _gap_for(step)
-    return [Column(index, x + number * step, width) for number, index in enumerate(indexes)]
-
-
-def _gap_for(step: int) -> int:
-    return GAP if step >= _NARROWEST_WITH_GAP else 0
+    def back_from(self, last: int) -> Iterator[int]:
+        """Return the indexes from ``last`` back to the oldest, and then those after ``last``."""
+        last = max(last, self.oldest)
+        older = range(min(last, self.newest), self.oldest - 1, -1)
+        return chain(older, range(last + 1, self.newest + 1))
 
 
 # --- Conflicts -----------------------------------------------------------------------------------
 
 
-def _first_conflict(servers: Sequence[ServerView]) -> int | None:
-    """Return the first index at which any two logs hold different entries, or None."""
+def _conflicts(servers: Sequence[ServerView]) -> list[int]:
+    """Return, in order, each index at which two logs first hold different entries."""
     # Logs with the same extent and the same last entry are equal (Log Matching, §5.3).
     distinct = {
         (server.log.first_index, server.log.last_index, server.log.entries[-1]): server
@@ -137,7 +151,7 @@ def _first_conflict(servers: Sequence[ServerView]) -> int | None:
     uncontained = _covering_logs(distinct.values())
     pairs = product(distinct.values(), uncontained)
     conflicts = (_conflict_between(server, other) for server, other in pairs)
-    return min((index for index in conflicts if index is not None), default=None)
+    return sorted({index for index in conflicts if index is not None})
 
 
 def _covering_logs(servers: Iterable[ServerView]) -> list[ServerView]:

@@ -1,4 +1,4 @@
-"""Draws the table of logs: its indexes, commands, entries and numbers, and then all that fits."""
+"""Draws the table of logs: its indexes, entries and numbers, and then all that fits."""
 
 from __future__ import annotations
 
@@ -7,7 +7,7 @@ from itertools import pairwise
 
 from rich.style import Style
 
-from raft.core.messages import Entry, Index
+from raft.core.messages import Entry, EntryKind, Index
 from raft.core.words import entries_text
 from raftviz.model.screen_parts import ScreenPart
 from raftviz.model.server_view import ServerView
@@ -17,10 +17,17 @@ from raftviz.tui.scene.logs.cells import Cell, CellSlot, draw_cell
 from raftviz.tui.scene.logs.columns import Column
 from raftviz.tui.scene.logs.footer import draw_footer
 from raftviz.tui.scene.logs.heads import draw_head
-from raftviz.tui.scene.logs.labels import labels_of, on_two_lines
+from raftviz.tui.scene.logs.labels import entry_text, labels_of, text_fits
 from raftviz.tui.scene.logs.marks.drawing import draw_marks
-from raftviz.tui.scene.logs.rows import DENSE, INDEX_Y, LogRow
-from raftviz.tui.scene.logs.table import GUTTER, NUMBER_GAP, Commands, LogTable
+from raftviz.tui.scene.logs.rows import INDEX_Y, LogRow
+from raftviz.tui.scene.logs.table import (
+    COMMIT_MARK,
+    GUTTER,
+    NUMBER_GAP,
+    LogTable,
+    shows_numbers,
+    width_around_command,
+)
 from raftviz.tui.state.screen import ScreenState
 
 _NO_NUMBER = "–"
@@ -44,7 +51,7 @@ def draw_table(canvas: Canvas, state: ScreenState, table: LogTable, left: int = 
 
 
 def draw_grid(canvas: Canvas, state: ScreenState, table: LogTable) -> None:
-    """Draw the indexes, the commands and the rows. Nothing that is drawn later covers them."""
+    """Draw the indexes and the rows. Nothing that is drawn later covers them."""
     _Grid(canvas, state, table).draw()
 
 
@@ -87,7 +94,7 @@ def _snapshot_wordings(server: ServerView, *, shows_term: bool) -> Sequence[str]
 
 
 class _Grid:
-    """Draws the indexes, the commands and the rows of one frame of the table."""
+    """Draws the indexes and the rows of one frame of the table."""
 
     def __init__(self, canvas: Canvas, state: ScreenState, table: LogTable) -> None:
         self._canvas = canvas
@@ -95,21 +102,16 @@ class _Grid:
         self._table = table
         self._palette = state.palette
         self._shows_terms = ScreenPart.TERMS not in state.lesson.hidden
-        explains_numbers = (
-            ScreenPart.COMMIT not in state.lesson.hidden and not state.lesson.is_touring
-        )
-        self._number_titles = table.numbers if explains_numbers else ()
+        self._shows_numbers = shows_numbers(state)
+        self._number_titles = table.numbers if self._shows_numbers else ()
         self._touch = any(before.right == after.x for before, after in pairwise(table.columns))
         """Whether the columns have no gaps."""
-        self._entries = table.entries()
-        self._common = {column: self._common_entry(column) for column in table.columns}
-        """For each column whose command stands above it, an entry with that command."""
-        self._own_labels = self._label_own_commands()
+        self._short_labels: dict[int, dict[Entry, str]] = {}
+        """For each width to which a command was cut, the labels of all entries in view."""
 
     def draw(self) -> None:
         self._draw_bands()
         self._draw_indexes()
-        self._draw_common_commands()
         for row in self._table.rows.shown:
             draw_head(self._canvas, self._state, self._table, row)
             self._draw_log(row)
@@ -127,7 +129,7 @@ class _Grid:
         bottom = max((row.y for row in self._table.rows.shown), default=INDEX_Y)
         for column in self._table.columns:
             if column.log_index in self._table.logs.subject:
-                for y in range(INDEX_Y, bottom + 1):
+                for y in range(INDEX_Y, bottom + self._table.entry_lines):
                     self._canvas.paint(y, column.x, column.right, self._palette.fill_panel)
 
     # --- The header ------------------------------------------------------------------------------
@@ -167,49 +169,21 @@ class _Grid:
             if after.log_index > before.log_index + 1:
                 self._canvas.text(before.right, INDEX_Y, "…", style)
 
-    # --- Commands --------------------------------------------------------------------------------
-
-    def _common_entry(self, column: Column) -> Entry | None:
-        """Return one of a column's entries if their command stands above it, or else None."""
-        entries = self._table.logs.entries_at(column.log_index)
-        commands = {(entry.kind, entry.data) for entry in entries}
-        conflict = self._table.logs.conflict
-        is_agreed = len(commands) == 1 and (conflict is None or column.log_index < conflict)
-        return next(iter(entries)) if is_agreed and self._table.commands is Commands.ABOVE else None
-
-    def _draw_common_commands(self) -> None:
-        """Draw below each index the command on which the logs agree, on up to two lines.
-
-        A rule separates two commands that would read as one.
-        """
-        table = self._table
-        if table.commands is not Commands.ABOVE or not table.columns:
-            return
-        width = table.columns[0].width
-        labels = labels_of(self._entries, limit=width * table.rows.command_lines)
-        for column, entry in self._common.items():
-            if entry is not None:
-                style = self._palette.style("foreground", on=self._background(column))
-                for y, line in enumerate(on_two_lines(labels[entry], width), start=INDEX_Y + 1):
-                    self._draw_centred(column, y, line, style)
-        for y in range(INDEX_Y + 1, INDEX_Y + 1 + table.rows.command_lines):
-            for before, after in pairwise(table.columns):
-                ends = before.right - 1, after.x
-                if not any(self._canvas.is_free(x, y, 1) for x in ends):
-                    self._canvas.text(before.right, y, "│", self._palette.faint)
-
-    def _label_own_commands(self) -> dict[Entry, str]:
-        """Return the command of each entry, cut to fit inside it or below it."""
-        table = self._table
-        if not self._entries or table.commands is Commands.NOWHERE or all(self._common.values()):
-            return {}
-        limit = table.columns[0].width
-        if table.commands is Commands.INSIDE:
-            newest_term = max(entry.term for entry in self._entries)
-            limit -= len(f"[t{newest_term} ]" if self._shows_terms else "[]")
-        return labels_of(self._entries, limit)
-
     # --- The entries of a row --------------------------------------------------------------------
+
+    def _command(self, column: Column, entry: Entry) -> str:
+        """Return an entry's command. If it must be cut, it differs from all others in view."""
+        table = self._table
+        around = width_around_command(self._state, entry.term, is_stacked=table.is_stacked)
+        limit = column.width - around
+        if not table.shows_commands or limit < len("x=1"):
+            return ""
+        text = entry_text(entry, brief=False)
+        if entry.kind is not EntryKind.BATCH and text_fits(text, limit):
+            return text
+        if limit not in self._short_labels:
+            self._short_labels[limit] = labels_of(table.entries(), limit)
+        return self._short_labels[limit][entry]
 
     def _draw_log(self, row: LogRow) -> None:
         """Draw a row's snapshot, its entries, and a dot for each entry that it lacks."""
@@ -226,10 +200,20 @@ class _Grid:
             elif column.log_index > log.last_index:
                 style = self._palette.style("rv-dim", on=self._background(column))
                 self._draw_centred(column, row.y, _NO_ENTRY, style)
+            elif self._table.logs.recalls and (compacted := log.known_entry(column.log_index)):
+                command = self._command(column, compacted)
+                self._draw_centred(column, row.y + 1, command, self._palette.dim)
 
     def _slot(self, row: LogRow, column: Column) -> CellSlot:
         """Return the place of the cell where a row and a column cross."""
-        return CellSlot(column.x, row.y, column.width, self._touch, self._background(column))
+        return CellSlot(
+            x=column.x,
+            y=row.y,
+            width=column.width,
+            touches=self._touch,
+            background=self._background(column),
+            is_stacked=self._table.is_stacked and self._table.shows_commands,
+        )
 
     def _draw_entry(self, row: LogRow, column: Column, entry: Entry) -> None:
         """Draw an entry's cell. Until a lesson introduces terms, the command takes their place."""
@@ -238,12 +222,9 @@ class _Grid:
         title = f"t{entry.term}"
         if len(f"[{title}]") > column.width:
             title = str(entry.term)
-        command = "" if self._common[column] else self._own_labels.get(entry, "")
+        command = self._command(column, entry)
         if not self._shows_terms:
             title = command or "…"
-            command = ""
-        elif self._table.commands is Commands.ABOVE:
-            self._draw_command_below(row, column, entry.term, command)
             command = ""
         is_filled = self._state.shows_as_committed(server, index, entry.term)
         subject = self._state.lesson.subject
@@ -260,13 +241,6 @@ class _Grid:
         )
         draw_cell(self._canvas.verbatim(), self._palette, self._slot(row, column), cell)
 
-    def _draw_command_below(self, row: LogRow, column: Column, term: int, command: str) -> None:
-        """Draw a command in its entry's colour, which ties it to the row above it."""
-        if command and self._table.rows.pitch != DENSE:
-            colour = self._palette.colours(term).full if row.server.process.alive else "rv-dim"
-            style = self._palette.style(colour, on=self._background(column), bold=True)
-            self._draw_centred(column, row.y + 1, command, style)
-
     def _draw_snapshot(self, row: LogRow) -> None:
         """Draw one grey cell across the columns that the server has compacted."""
         server = row.server
@@ -278,13 +252,13 @@ class _Grid:
         wordings = _snapshot_wordings(server, shows_term=self._shows_terms)
         cell = Cell(
             _GREY_TERM,
-            title=first_that_fits(wordings, width - len("[]")),
+            title=first_that_fits(wordings, max(width - len("[]"), min(width, len("snap")))),
             command="",
             is_filled=True,
             is_faded=not server.process.alive,
             is_synced=compacted[-1].log_index <= server.synced_index,
         )
-        slot = self._slot(row, compacted[0])._replace(width=width)
+        slot = self._slot(row, compacted[0])._replace(width=width, is_stacked=False)
         draw_cell(self._canvas, self._palette, slot, cell)
 
     def _draw_end(self, row: LogRow) -> None:
@@ -316,7 +290,12 @@ class _Grid:
     def _draw_numbers(self, row: LogRow) -> None:
         """Draw a row's commitIndex, matchIndex and nextIndex."""
         server = row.server
-        self._draw_in_number_columns(row.y, [self._commit_index(server), *self._progress(server)])
+        commit_index, style = self._commit_index(server)
+        if not self._table.has_commit_below_name:
+            self._draw_in_number_columns(row.y, [(commit_index, style), *self._progress(server)])
+        elif self._shows_numbers and commit_index != _NO_NUMBER:
+            text = COMMIT_MARK + commit_index
+            self._canvas.text(self._table.head.x, row.y + 1, text, self._palette.dim)
 
     def _commit_index(self, server: ServerView) -> Piece:
         """Return a server's commitIndex: bold for a leader, and with ``?`` if it is a guess.

@@ -20,14 +20,22 @@ from raftviz.tui.scene.boundary import DASH
 from raftviz.tui.scene.cards.face import face_of, without
 from raftviz.tui.scene.legend import fault_items
 from raftviz.tui.scene.logs.cells import UNSYNCED_MARK
+from raftviz.tui.scene.logs.columns import Column
 from raftviz.tui.scene.logs.labels import entry_text, text_fits
 from raftviz.tui.scene.logs.machines import equal_states, owners_of, shows_machines, state_pieces
 from raftviz.tui.scene.logs.marks.drawing import ForFooter
-from raftviz.tui.scene.logs.marks.mark import Legend
+from raftviz.tui.scene.logs.marks.mark import Legend, RowMark
 from raftviz.tui.scene.logs.remarks import CommitStatus, Remark, remark_on
-from raftviz.tui.scene.logs.rows import DENSE, Group, Section
-from raftviz.tui.scene.logs.table import GUTTER, MAX_FOOTER_LINES, Commands, LogTable, name_of
-from raftviz.tui.scene.sides import Side, groups_of, sides_of
+from raftviz.tui.scene.logs.rows import DENSE, INDEX_Y, Group, Section
+from raftviz.tui.scene.logs.table import (
+    COMMIT_MARK,
+    GUTTER,
+    MAX_FOOTER_LINES,
+    LogTable,
+    shows_numbers,
+    width_around_command,
+)
+from raftviz.tui.scene.sides import Side, sides_of
 from raftviz.tui.state.screen import ScreenState
 
 _SIDE_LABEL_MARGIN = 6
@@ -35,6 +43,8 @@ _SIDE_LABEL_MARGIN = 6
 _MEANINGS = "known committed", "not yet"
 _MEANINGS_IN_TOUR = "committed", "unconfirmed"
 """What the legend says of a filled entry, and of one in brackets."""
+_USUAL_LINES = 3
+"""The lines that the states and the legend usually take."""
 _SEPARATION = 2
 """The blanks between two texts on one line."""
 _STATE_TITLE = "state "
@@ -58,21 +68,33 @@ def draw_footer(canvas: Canvas, state: ScreenState, table: LogTable, marks: ForF
         _draw_side_labels(canvas, state, rows.boundaries)
 
     footer = _Footer(canvas, table)
-    for row, mark in marks.losses:
-        name = name_of(row.servers, state.lesson.example)
-        footer.add([(f"{name}: {text}", mark.style)] for text in mark.wordings)
+    _draw_unplaced_marks(footer, state, marks)
     for item in _faults_legend(state, table):
         footer.add([item])
     explains = hidden.isdisjoint((ScreenPart.COMMIT, ScreenPart.TERMS))
     if explains and table.is_main and not table.shows_progress and not state.lesson.is_touring:
         footer.add(_progress_forms(state))
-    if shows_machines(state) and table.commands is not Commands.NOWHERE:
+    if shows_machines(state) and table.shows_commands:
         _draw_states(footer, state)
     footer.add(_snapshot_forms(state, table))
     if explains:
         footer.add(_marks_legend_forms(state.palette, marks.legends), from_bottom=True)
+        if table.has_commit_below_name and shows_numbers(state):
+            _draw_commit_legend(canvas, footer, state.palette, table)
         _draw_legend(footer, state, table)
-        footer.add(_configuration_legend_forms(state.palette, table))
+        footer.add(_configuration_legend_forms(state, table))
+
+
+def _draw_unplaced_marks(footer: _Footer, state: ScreenState, marks: ForFooter) -> None:
+    """State each mark that has no place on its rows once, as in ``S1–2: x=1 overwritten at 3``."""
+    servers_by_mark: dict[RowMark, list[ServerView]] = {}
+    for row, mark in marks.unplaced:
+        servers_by_mark.setdefault(mark, []).extend(row.servers)
+    for mark, servers in servers_by_mark.items():
+        names = owners_of(state, sorted(servers, key=lambda server: server.id))
+        places = f" at {mark.log_index}", ""
+        texts = (f"{names}: {text}{place}" for text in mark.wordings for place in places)
+        footer.add([(text, mark.style)] for text in texts)
 
 
 def _draw_hidden_count(canvas: Canvas, palette: Palette, hidden: int) -> None:
@@ -97,9 +119,10 @@ class _Footer:
     def __init__(self, canvas: Canvas, table: LogTable) -> None:
         self._canvas = canvas.verbatim()
         self._lines = list(table.rows.sections[-1].below[:MAX_FOOTER_LINES])
-        # Beside the cluster, the last row seldom needs its second line.
-        last_line = table.rows.shown[-1].y + 1
-        is_short = len(self._lines) < 2 and not table.is_main and table.rows.pitch != DENSE
+        # Beside the cluster, the last row seldom needs its line for marks.
+        last_line = table.rows.shown[-1].y + table.entry_lines
+        has_mark_line = table.rows.pitch > table.entry_lines
+        is_short = len(self._lines) < _USUAL_LINES and has_mark_line and not table.is_main
         if is_short and canvas.is_free(0, last_line, canvas.width):
             self._lines.insert(0, last_line)
 
@@ -175,11 +198,11 @@ def _draw_remarks(canvas: Canvas, state: ScreenState, table: LogTable) -> None:
     """
     view = state.view
     is_called_for = bool(table.rows.boundaries or state.lesson.subject.entries)
-    has_only_terms = bool(state.lesson.example) or table.commands is Commands.NOWHERE
+    has_only_terms = bool(state.lesson.example) or not table.shows_commands
     if not is_called_for and (not table.is_main or has_only_terms):
         return
-    for section, side in zip(table.rows.sections, groups_of(view), strict=False):
-        servers = [view.servers[server] for server in side]
+    for section in table.rows.sections:
+        servers = [server for row in section.rows for server in row.servers]
         remark = remark_on(state.shown, servers, state.lesson.subject)
         if remark is not None and (is_called_for or _is_telling(remark, view.term)):
             _draw_remark(canvas, state.palette, table, section, remark)
@@ -405,15 +428,31 @@ def _draw_legend(footer: _Footer, state: ScreenState, table: LogTable) -> None:
             footer.draw(lines[-1], uncommitted)
 
 
-def _configuration_legend_forms(palette: Palette, table: LogTable) -> list[Pieces]:
-    """Return ways to explain the notation of configurations, if one in view may be abbreviated."""
-    width = table.columns[0].width if table.columns else 0
-    texts = (
-        entry_text(entry, brief=False)
-        for entry in table.entries()
-        if entry.kind is EntryKind.CONFIGURATION
-    )
-    if table.commands is Commands.NOWHERE or all(text_fits(text, width) for text in texts):
+def _draw_commit_legend(canvas: Canvas, footer: _Footer, palette: Palette, table: LogTable) -> None:
+    """Explain the numbers below the servers' names: after the indexes, or else in the footer."""
+    legend = f"{COMMIT_MARK}n = commitIndex"
+    right_of_columns = table.columns[-1].right if table.columns else table.head.right
+    room = canvas.width - right_of_columns - len("►")
+    if len(legend) > room and footer.add([[(legend, palette.dim)]], from_bottom=True):
+        return
+    text = first_that_fits((legend, f"{COMMIT_MARK} = commit"), room)
+    canvas.text(canvas.width - len(text), INDEX_Y, text, palette.dim)
+
+
+def _is_abbreviated(state: ScreenState, table: LogTable, column: Column) -> bool:
+    """Return whether a column has a configuration whose full text does not fit."""
+    for entry in table.logs.entries_at(column.log_index):
+        if entry.kind is EntryKind.CONFIGURATION:
+            around = width_around_command(state, entry.term, is_stacked=table.is_stacked)
+            if not text_fits(entry_text(entry, brief=False), column.width - around):
+                return True
+    return False
+
+
+def _configuration_legend_forms(state: ScreenState, table: LogTable) -> list[Pieces]:
+    """Return ways to explain the notation of configurations, if one in view is abbreviated."""
+    is_needed = any(_is_abbreviated(state, table, column) for column in table.columns)
+    if not (table.shows_commands and is_needed):
         return []
     forms = "{voters} ○learners  {old}►{new} = joint", "{old}►{new} ○learners"
-    return [[(form, palette.dim)] for form in forms]
+    return [[(form, state.palette.dim)] for form in forms]

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import re
 from collections import Counter
 from collections.abc import Collection, Iterable, Sequence
 from functools import lru_cache
@@ -23,8 +22,6 @@ _MAX_CODE_POINTS = 6
 """The most code points that are drawn as one character: a letter and its combining marks."""
 _DIFFERENCE_WIDTH = 3
 """The width that shows where a text differs: a double-width character and an ellipsis after it."""
-_BREAK = re.compile(r"[=► ]")
-"""The characters after which a label is best broken."""
 
 
 def ranges(numbers: Iterable[int], shortest: int) -> str:
@@ -140,6 +137,17 @@ def _clipped(text: str, width: int) -> str:
     return clip(text[: (max(width, 0) + 1) * _MAX_CODE_POINTS], width)
 
 
+@lru_cache(maxsize=2048)
+def command_width(entry: Entry, limit: int) -> int:
+    """Return the width of an entry's label: at most ``limit``, but a configuration is never cut."""
+    text = entry_text(entry, brief=False)
+    if entry.kind is EntryKind.CONFIGURATION and not text_fits(text, limit):
+        return width_of(entry_text(entry, brief=True))
+    if entry.kind is EntryKind.BATCH:
+        return limit  # its summary may have to give way to its commands
+    return text_width(text, limit)
+
+
 def labels_of(entries: Collection[Entry], limit: int) -> dict[Entry, str]:
     """Return a label at most ``limit`` wide for each entry. Different values differ in it.
 
@@ -231,19 +239,3 @@ def _head_before(text: str, difference: int, limit: int) -> str:
             return key
     width = min(limit // 3, room)
     return _clipped(text, width + len("…")).removesuffix("…")
-
-
-# --- Wrapping ------------------------------------------------------------------------------------
-
-
-def on_two_lines(label: str, width: int) -> tuple[str, str]:
-    """Break a label into two lines of ``width``, at the last sign or blank that lets both fit."""
-    if width_of(label) <= width:
-        return label, ""
-    breaks = [match.end() for match in _BREAK.finditer(label)]
-    for position in (*reversed(breaks), *range(len(label), 0, -1)):
-        first = label[:position].rstrip()
-        second = label[position:]
-        if width_of(first) <= width and (width_of(second) <= width or position not in breaks):
-            return first, clip(second, width)
-    return clip(label, width), ""

@@ -17,17 +17,14 @@ from raft.wire.frames import FollowerProgress
 from raftviz.model.server_view import ServerView
 from raftviz.model.view import ClusterView
 
-# The pitches: how many lines one row takes.
+# The pitches: how many lines one row takes. The first line that its entries leave is for marks.
 AIRY = 3
-"""The pitch of rows that have a line for marks below their entries, and then a blank line."""
 SPACED = 2
-"""The pitch of rows that have a line for marks below their entries."""
 DENSE = 1
-"""The pitch of rows without lines between them."""
 
 INDEX_Y = 0
-"""The line of the indexes. The lines of the commands follow it."""
-_MAX_UNGROUPED = 9
+"""The line of the indexes."""
+MAX_UNGROUPED = 9
 """The most servers that keep a row each at the cost of the lines between the rows."""
 _MAX_LAG = 100
 """The entries by which a log under load can trail the longest and still share its row."""
@@ -40,8 +37,6 @@ class Spacing(NamedTuple):
     """One way to spend the table's lines."""
 
     pitch: int
-    command_lines: int = 0
-    """The lines between the indexes and the first row."""
     footer_lines: int = 0
     """The fewest lines that must remain below the last row."""
 
@@ -71,7 +66,6 @@ class Rows(NamedTuple):
     """The vertical layout of the table."""
 
     pitch: int
-    command_lines: int
     sections: tuple[Section, ...]
     boundaries: tuple[int, ...] = ()
     """The lines between the sections."""
@@ -82,15 +76,6 @@ class Rows(NamedTuple):
     def shown(self) -> list[LogRow]:
         """The rows from top to bottom."""
         return [row for section in self.sections for row in section.rows]
-
-    def without_command_lines(self) -> Rows:
-        """Return these rows with the first section moved up to the line of the indexes."""
-        if not self.sections:
-            return self
-        first, *others = self.sections
-        rows = tuple(row._replace(y=row.y - self.command_lines) for row in first.rows)
-        below = range(first.below.start - self.command_lines, first.below.stop)
-        return self._replace(command_lines=0, sections=(Section(rows, below), *others))
 
     def at(self, y: int) -> LogRow | None:
         """Return the row that covers line ``y``. A gap between rows belongs to the row above."""
@@ -112,20 +97,26 @@ def arrange_rows(
     rows fit between them. A ``prominent`` server never shares its row, and is hidden last.
     """
     if not sides:
-        return Rows(DENSE, command_lines=0, sections=())
+        return Rows(DENSE, sections=())
 
-    is_large = len(view.servers) > _MAX_UNGROUPED
+    is_large = len(view.servers) > MAX_UNGROUPED
     ungrouped = [spacing for spacing in spacings if not (is_large and spacing.pitch == DENSE)]
     one_server_each = [[(view.servers[server],) for server in side] for side in sides]
     rows = _fitted(one_server_each, height, ungrouped, boundaries)
     if rows is not None:
         return rows
 
+    if spacings[-1].pitch != DENSE and not is_large:  # the boundaries go before any server's row
+        one_side = list(chain.from_iterable(one_server_each))
+        rows = _fitted([one_side], height, spacings, boundaries=())
+        if rows is not None:
+            return rows
+
     grouped = [_grouped(view, side, prominent) for side in sides]
     rows = _fitted(grouped, height, spacings, boundaries)
     if rows is not None:
         return rows
-    return _abridged(grouped, height, prominent)
+    return _abridged(grouped, height, spacings[-1].pitch, prominent)
 
 
 def _fitted(
@@ -150,21 +141,21 @@ def _plans(
 ) -> Iterator[tuple[Spacing, Sequence[int]]]:
     """Yield each spacing with the lines between a partition's sides, the best first.
 
-    The given ``boundaries`` line up with those of the panel beside the table. They matter less
-    than the pitch, and more than the other lines.
+    The given ``boundaries`` line up with those of the panel beside the table. One straight line
+    matters more than blank lines between the rows.
     """
-    for pitch in dict.fromkeys(spacing.pitch for spacing in spacings):
-        with_pitch = [spacing for spacing in spacings if spacing.pitch == pitch]
-        if boundaries and len(boundaries) == len(sides) - 1:
-            yield from ((spacing, boundaries) for spacing in with_pitch)
-        yield from ((spacing, _own_boundaries(sides, height, spacing)) for spacing in with_pitch)
+    if boundaries and len(boundaries) == len(sides) - 1:
+        for spacing in spacings:
+            yield spacing, boundaries
+    for spacing in spacings:
+        yield spacing, _own_boundaries(sides, height, spacing)
 
 
 def _own_boundaries(sides: Sequence[Sequence[Group]], height: int, spacing: Spacing) -> list[int]:
     """Return the lines between a partition's sides. Given room, each side has one for a remark."""
     side_heights = [len(side) * spacing.pitch for side in sides]
     boundary_count = len(sides) - 1
-    top = INDEX_Y + 1 + spacing.command_lines
+    top = INDEX_Y + 1
     spare = height - top - sum(side_heights) - boundary_count - spacing.footer_lines
     remark_lines = 1 if spare >= boundary_count else 0
     boundaries = []
@@ -180,7 +171,7 @@ def _laid_out(
 ) -> Rows | None:
     """Return the rows with a spacing, or None if a side does not fit between its boundaries."""
     pitch = spacing.pitch
-    dividers = INDEX_Y + spacing.command_lines, *boundaries, height
+    dividers = INDEX_Y, *boundaries, height
     sections = []
     for side, (upper, lower) in zip(sides, pairwise(dividers), strict=True):
         top = upper + 1
@@ -191,7 +182,7 @@ def _laid_out(
         sections.append(Section(rows, below=range(bottom, lower)))
     if len(sections[-1].below) < spacing.footer_lines:
         return None
-    return Rows(pitch, spacing.command_lines, tuple(sections), tuple(boundaries))
+    return Rows(pitch, tuple(sections), tuple(boundaries))
 
 
 def _grouped(
@@ -241,7 +232,7 @@ def _log_key(server: ServerView, progress: FollowerProgress | None) -> Hashable:
 
 
 def _abridged(
-    sides: Sequence[Sequence[Group]], height: int, prominent: Collection[ServerId]
+    sides: Sequence[Sequence[Group]], height: int, pitch: int, prominent: Collection[ServerId]
 ) -> Rows:
     """Return the most remarkable rows that fit above a last line that counts the other servers.
 
@@ -255,11 +246,11 @@ def _abridged(
     most_rows = min(height_above_count - (INDEX_Y + 1), len(ranked))
     for row_count in range(most_rows, 0, -1):
         kept = _only_groups_of(sides, set(ranked[:row_count]))
-        rows = _fitted(kept, height_above_count, [Spacing(DENSE)], boundaries=())
+        rows = _fitted(kept, height_above_count, [Spacing(pitch)], boundaries=())
         if rows is not None:
             shown_count = sum(len(row.servers) for row in rows.shown)
             return rows._replace(hidden=server_count - shown_count)
-    return Rows(DENSE, command_lines=0, sections=(), hidden=server_count)
+    return Rows(DENSE, sections=(), hidden=server_count)
 
 
 def _only_groups_of(

@@ -2,20 +2,27 @@
 
 from __future__ import annotations
 
-import enum
 from collections.abc import Sequence
-from math import ceil
 from statistics import median_low
 from typing import NamedTuple
 
-from raft.core.messages import Entry, EntryKind
+from raft.core.messages import Entry
 from raftviz.model.explain.news.own_machine import divergence
 from raftviz.model.screen_parts import ScreenPart
 from raftviz.script.example import NO_EXAMPLE, Example
 from raftviz.tui.draw.canvas import width_of
-from raftviz.tui.scene.logs.columns import GAP, Column, Logs, Steps, capacity, place
-from raftviz.tui.scene.logs.labels import entry_text, ranges, text_width
-from raftviz.tui.scene.logs.rows import AIRY, DENSE, SPACED, Group, Rows, Spacing, arrange_rows
+from raftviz.tui.scene.logs.columns import GAP, Column, ColumnWidths, Logs
+from raftviz.tui.scene.logs.labels import command_width, ranges
+from raftviz.tui.scene.logs.rows import (
+    AIRY,
+    DENSE,
+    MAX_UNGROUPED,
+    SPACED,
+    Group,
+    Rows,
+    Spacing,
+    arrange_rows,
+)
 from raftviz.tui.scene.sides import groups_of
 from raftviz.tui.state.screen import ScreenState
 
@@ -26,23 +33,15 @@ NUMBER_GAP = 2
 MAX_FOOTER_LINES = 6
 """The footer stays within this many lines below the rows."""
 
-_BESIDE_CLUSTER = (
-    Spacing(SPACED, command_lines=2),
-    Spacing(SPACED, command_lines=1),
-    Spacing(DENSE, command_lines=2, footer_lines=1),
-    Spacing(DENSE, command_lines=1),
-    Spacing(DENSE),
-)
-"""The spacings of the panel beside the cluster, the best first."""
-_MAIN_PICTURE = (
-    Spacing(AIRY, command_lines=2, footer_lines=2),
-    Spacing(SPACED, command_lines=2, footer_lines=3),
-    Spacing(SPACED, command_lines=1, footer_lines=2),
-    Spacing(SPACED),
-    Spacing(DENSE, command_lines=1, footer_lines=2),
-    Spacing(DENSE),
-)
-"""The spacings of the main picture, the best first. Its footer says more."""
+COMMIT_MARK = "✓"
+"""What precedes a commitIndex that stands below its server's name."""
+
+_MAIN_PICTURE = Spacing(AIRY, footer_lines=4), Spacing(SPACED), Spacing(DENSE)
+"""The spacings of the main picture, the best first."""
+_SECOND_PICTURE = Spacing(SPACED, footer_lines=1), Spacing(DENSE)
+"""The spacings of any other panel whose entries take one line."""
+_SHARED_ROWS = 5
+"""The rows to plan for if there are so many servers that they share rows."""
 
 _NUMBER_TITLES = ("commitIndex", "matchIndex", "nextIndex")
 _SHORT_NUMBER_TITLES = ("commit", "match", "next")
@@ -51,42 +50,27 @@ _ENTRIES_SHARE = 0.55
 _ROOM_FOR_MARKS = len(" 10 × rejected")
 """The width that dense rows keep for their marks."""
 _WIDE = 70
-"""The least width of a main picture that keeps that room even if no lesson is about messages."""
+"""The least width of a main picture that keeps that room even if no lesson is about messages.
+
+A narrower one, as on a phone, stacks its entries.
+"""
+_LARGE = 84
+"""The least width of any other panel whose entries take one line."""
 _ROOM_FOR_ROLES = 110
 """The least width of a main picture whose heads spell out the servers' roles."""
-_ROOM_FOR_COMMIT = 30
-"""The least width after the heads in which commitIndex keeps its column beside the cluster."""
 _ROOM_FOR_PROGRESS = 56
 """The least width after the heads in which matchIndex and nextIndex have columns."""
 _MAX_NAME_WIDTH = 8
 
 _FEWEST_COLUMNS = 3
-"""The columns that stay in view even if their commands must be cut for that."""
-_MEASURED_COLUMNS = 10
-"""The most important columns whose commands decide the width of all."""
+"""The newest columns, which matter more than any numbers."""
 _SHORTEST_COMMAND = len("x=1")
-"""The least width of a command inside an entry."""
-_SHORT_COMMAND = len("x=blue")
-"""The least width of a command above or below an entry."""
-_NARROW_COMMAND = len("no-op")
-"""The same if that brings the whole logs into view, as a question about them needs on a phone."""
 _USUAL_COMMAND = len("colour=yellow")
-"""The most width of a command for which older columns leave the view."""
-_ROOMY_STEP = 11
-"""The step between columns of short commands, given room."""
+"""The most width of a command while some entries are out of view."""
 _LONG_COMMAND = 32
 """The most width of a command, however much room there is."""
-
-
-class Commands(enum.Enum):
-    """Where the entries' commands stand."""
-
-    INSIDE = enum.auto()
-    """In each entry, after its term."""
-    ABOVE = enum.auto()
-    """Above their columns or, from the first conflict on, below each entry."""
-    NOWHERE = enum.auto()
-    """The columns are too narrow for any command. Such a table omits the states, too."""
+_WIDEST_TERM_STEP = len("prev t1?") + GAP
+"""The most distance from one column without commands to the next."""
 
 
 class Head(NamedTuple):
@@ -109,13 +93,25 @@ class LogTable(NamedTuple):
     rows: Rows
     head: Head
     columns: Sequence[Column]
-    commands: Commands
+    is_stacked: bool
+    """Whether an entry takes two lines: its term over its command."""
+    shows_commands: bool
+    """False if the entries have shrunk to their terms. Such a table omits the states, too."""
     numbers: Sequence[str]
     """The titles of the columns of numbers. They begin at ``right``, and are as wide as those."""
     right: int
     """The first x after the room for the entries, and for the marks of dense rows."""
     is_main: bool
     """Whether the logs are the main picture, rather than a panel beside the cluster."""
+
+    @property
+    def entry_lines(self) -> int:
+        return 2 if self.is_stacked else 1
+
+    @property
+    def has_commit_below_name(self) -> bool:
+        """Whether a server's commitIndex stands in its head, in place of a column of numbers."""
+        return self.is_stacked and not self.is_main
 
     @property
     def shows_progress(self) -> bool:
@@ -147,65 +143,99 @@ def is_figure(state: ScreenState) -> bool:
     return bool(state.lesson.subject.labels or state.lesson.example)
 
 
+def shows_numbers(state: ScreenState) -> bool:
+    """Return whether the reader knows commitIndex. A tour never introduces it."""
+    return ScreenPart.COMMIT not in state.lesson.hidden and not state.lesson.is_touring
+
+
 def arrange(
     state: ScreenState,
     width: int,
     height: int,
     *,
     is_main: bool = False,
+    is_airy: bool = False,
     boundaries: Sequence[int] = (),
     scrolled_to: int | None = None,
 ) -> LogTable:
     """Lay out the table. It follows the newest entries, unless it is ``scrolled_to`` an index.
 
     ``is_main`` says whether the logs are the main picture, rather than a panel beside the cluster.
+    Such a panel ``is_airy`` if it can spare a blank line after each row.
     ``boundaries`` are the preferred lines between the sides of a partition.
     """
-    spacings = _spacings(state, is_main=is_main)
+    is_stacked = _stacks_entries(state, width, height, is_main=is_main)
+    spacings = _spacings(state, is_main=is_main, is_stacked=is_stacked, is_airy=is_airy)
     rows = _rows_above_states(state, height, spacings, boundaries)
     if rows is None:
         rows = _rows(state, height, spacings, boundaries)
     logs = _logs_of(state, rows)
     head = _head(state, rows, width, is_main=is_main)
-    marks_width = _marks_width(state, rows, width, is_main=is_main)
-    room = width - head.right - marks_width
+    room = width - head.right - _marks_width(state, rows, width, is_main=is_main)
 
-    widths = _command_widths(logs, scrolled_to)
-    commands, readable = _commands(logs, rows, widths, room, is_main=is_main)
-    steps = readable
-    if (is_figure(state) or state.view.load) and ScreenPart.TERMS not in state.lesson.hidden:
-        steps = Steps(_narrowest_step(state, logs), readable.most)
-    needed = _room_before_numbers(state, logs, commands, steps.least, width, room)
-    numbers = _numbers(state, logs, steps, room, needed)
+    widths = _command_widths(state, logs, _USUAL_COMMAND, is_stacked=is_stacked)
+    numbers: Sequence[str] = ()
+    if is_main or not is_stacked:
+        numbers = _numbers(state, logs, widths, width, room)
     room -= _width_of(numbers)
 
-    indexes = _indexes(state, logs, rows, capacity(room, steps.least), scrolled_to)
-    columns = place(indexes, head.right, room, steps)
-    if capacity(room, readable.least) < len(columns):
-        commands = Commands.NOWHERE
-    # Unused lines for commands keep the rows in place as the logs grow, unless they are scarce.
-    if commands is Commands.INSIDE and (logs.subject or rows.pitch == DENSE):
-        rows = rows.without_command_lines()
-    right = width - _width_of(numbers)
-    return LogTable(logs, rows, head, columns, commands, numbers, right, is_main)
+    shows_commands = True
+    if widths.fit(logs.everything, room):
+        generous = _command_widths(state, logs, _LONG_COMMAND, is_stacked=is_stacked)
+        if generous.fit(logs.everything, room):
+            widths = generous
+    elif (is_figure(state) or state.view.load) and ScreenPart.TERMS not in state.lesson.hidden:
+        shows_commands = False
+        widths = _term_widths(state, logs, room)
+
+    last = scrolled_to or _end_under_load(state, logs, rows, widths, room)
+    indexes = logs.back_from(last) if last else logs.by_importance()
+    return LogTable(
+        logs=logs,
+        rows=rows,
+        head=head,
+        columns=widths.place(indexes, head.right, room),
+        is_stacked=is_stacked,
+        shows_commands=shows_commands,
+        numbers=numbers,
+        right=width - _width_of(numbers),
+        is_main=is_main,
+    )
 
 
 # --- Rows and their heads ------------------------------------------------------------------------
 
 
-def _spacings(state: ScreenState, *, is_main: bool) -> Sequence[Spacing]:
-    """Return the spacings to try. Figures, and entries without terms, need no line for commands."""
-    spacings: Sequence[Spacing] = _MAIN_PICTURE if is_main else _BESIDE_CLUSTER
+def _stacks_entries(state: ScreenState, width: int, height: int, *, is_main: bool) -> bool:
+    """Return whether a panel is narrow, and has the lines for terms over commands."""
     if is_figure(state) or ScreenPart.TERMS in state.lesson.hidden:
-        return [spacing._replace(command_lines=0) for spacing in spacings]
-    return spacings
+        return False
+    servers = len(state.view.servers)
+    row_count = servers if servers <= MAX_UNGROUPED else _SHARED_ROWS
+    if is_main:  # it needs a third line, for the marks of messages
+        return width < _WIDE and height > AIRY * row_count
+    return width < _LARGE and height > SPACED * row_count
+
+
+def _spacings(
+    state: ScreenState, *, is_main: bool, is_stacked: bool, is_airy: bool
+) -> Sequence[Spacing]:
+    """Return the spacings to try, the best first."""
+    if not is_stacked:
+        return _MAIN_PICTURE if is_main else _SECOND_PICTURE
+    if is_main:
+        return Spacing(AIRY), Spacing(SPACED)
+    if not is_airy:
+        return (Spacing(SPACED),)
+    is_partitioned = len(groups_of(state.view)) > 1  # the last side then has a remark
+    return Spacing(AIRY, footer_lines=2 if is_partitioned else 0), Spacing(SPACED)
 
 
 def _logs_of(state: ScreenState, rows: Rows) -> Logs:
     """Return the rows' logs. The user's own machine takes snapshots too often to hide commands."""
     servers = [row.server for row in rows.shown]
     subject_indexes = {index for _, index in state.lesson.subject.entries}
-    recalls = not state.view.settings.supports.key_value and rows.command_lines > 0
+    recalls = not state.view.settings.supports.key_value and rows.pitch != DENSE
     return Logs(servers, subject_indexes, state.lesson.example.first_index, recalls=recalls)
 
 
@@ -248,7 +278,8 @@ def _head(state: ScreenState, rows: Rows, width: int, *, is_main: bool) -> Head:
     name_width = max(map(width_of, names), default=len("S1"))
     if not is_main:
         x = GUTTER + label_width + len(" ") if label_width else GUTTER
-        return Head(x, name_width + len(" ★"))
+        commit_index = max((row.server.commit_index for row in rows.shown), default=0)
+        return Head(x, max(name_width + len(" ★"), len(f"{COMMIT_MARK}{commit_index}")))
     role = " candidate" if width >= _ROOM_FOR_ROLES else " ★"
     text_width = name_width + len(f"{role} term {state.view.term}")
     return Head(GUTTER + label_width, text_width + 2 * len(" "))
@@ -264,34 +295,36 @@ def _marks_width(state: ScreenState, rows: Rows, width: int, *, is_main: bool) -
 
 
 def _room_before_numbers(
-    state: ScreenState, logs: Logs, commands: Commands, step: int, width: int, room: int
+    state: ScreenState, logs: Logs, widths: ColumnWidths, width: int, room: int
 ) -> int:
     """Return how much of ``room`` the entries get before any goes to numbers.
 
-    A figure needs all its columns, and so do entries that hold their commands. Other logs get their
-    share of the table's ``width``, or the columns from their first conflict on, if those fit.
+    A figure needs all its columns, and so do other logs that fit. Longer logs get their share of
+    the table's ``width``, or the columns from their first conflict on, if those fit.
     """
     if is_figure(state):
         return len(logs.everything) * (len(f"[t{_newest_term(logs)}]") + GAP)
-    whole = len(logs.everything) * step - GAP
-    if commands is Commands.INSIDE and whole <= room:
+    whole = widths.total(logs.everything, room)
+    if whole is not None:
         return whole
-    share = max(int(width * _ENTRIES_SHARE), _FEWEST_COLUMNS * step - GAP)
-    if logs.conflict is not None:
-        from_conflict = (logs.newest - logs.conflict + 1) * step - GAP
-        if from_conflict <= room:
-            share = max(share, from_conflict)
-    return min(whole, share)
+    newest = widths.total(logs.everything[-_FEWEST_COLUMNS:], room) or room
+    from_conflict = widths.total(range(logs.conflict or logs.newest, logs.newest + 1), room) or 0
+    share = int(width * _ENTRIES_SHARE)
+    return share if state.view.load else max(share, newest, from_conflict)
 
 
-def _numbers(state: ScreenState, logs: Logs, steps: Steps, room: int, needed: int) -> Sequence[str]:
-    """Return the most titles of numbers that leave the entries ``needed`` of ``room``.
+def _numbers(
+    state: ScreenState, logs: Logs, widths: ColumnWidths, width: int, room: int
+) -> Sequence[str]:
+    """Return the most titles of numbers that leave the entries what they need of ``room``.
 
     The titles are spelled out only if that takes nothing from the entries.
     """
+    needed = _room_before_numbers(state, logs, widths, width, room)
     has_progress = state.view.settings.supports.full_state and room >= _ROOM_FOR_PROGRESS
     for count in (len(_NUMBER_TITLES), 1) if has_progress else (1,):
-        if room - _width_of(_NUMBER_TITLES[:count]) >= len(logs.everything) * steps.most:
+        beside_full_titles = room - _width_of(_NUMBER_TITLES[:count])
+        if beside_full_titles >= needed and widths.fit(logs.everything, beside_full_titles):
             return _NUMBER_TITLES[:count]
         if room - _width_of(_SHORT_NUMBER_TITLES[:count]) >= needed:
             return _SHORT_NUMBER_TITLES[:count]
@@ -306,97 +339,60 @@ def _width_of(titles: Sequence[str]) -> int:
 # --- Entries -------------------------------------------------------------------------------------
 
 
-class _CommandWidths(NamedTuple):
-    """How wide the commands in view are."""
-
-    usual: int
-    """The second longest, which decides how many columns fit. So a single long one affects none."""
-    longest: int
-    """The longest, which gets only room that is spare."""
+def width_around_command(state: ScreenState, term: int, *, is_stacked: bool) -> int:
+    """Return the width of what shares a command's line in a cell."""
+    if is_stacked:
+        return 0
+    return len("[]" if ScreenPart.TERMS in state.lesson.hidden else f"[t{term} ]")
 
 
-def _command_widths(logs: Logs, scrolled_to: int | None) -> _CommandWidths:
-    indexes: Sequence[int]
-    if scrolled_to is None:
-        indexes = logs.most_important(_MEASURED_COLUMNS)
-    else:
-        indexes = logs.ending_at(scrolled_to, _MEASURED_COLUMNS)
-    entries = [entry for index in indexes for entry in logs.entries_at(index)]
-    values = (entry for entry in entries if entry.kind is not EntryKind.NOOP)
-    briefs = sorted(text_width(entry_text(entry, brief=True), _USUAL_COMMAND) for entry in values)
-    fulls = (text_width(entry_text(entry, brief=False), _LONG_COMMAND) for entry in entries)
-    return _CommandWidths(usual=max(briefs[:-1], default=0), longest=max(fulls, default=0))
+def _command_widths(
+    state: ScreenState, logs: Logs, limit: int, *, is_stacked: bool
+) -> ColumnWidths:
+    """Return columns that are as wide as their own commands, which are cut to ``limit``."""
+
+    def width_at(index: int) -> int:
+        entries = logs.entries_at(index)
+        width = max(len(f" {index}"), 0 if entries else len(" snap "))
+        for entry in entries:
+            command = max(command_width(entry, limit), _SHORTEST_COMMAND)
+            around = width_around_command(state, entry.term, is_stacked=is_stacked)
+            width = max(width, around + command, len(f"[t{entry.term}]"))
+        return width
+
+    return ColumnWidths(width_at)
 
 
-def _commands(
-    logs: Logs, rows: Rows, widths: _CommandWidths, room: int, *, is_main: bool
-) -> tuple[Commands, Steps]:
-    """Return where the commands stand, and the steps between columns at which they can be read."""
-    around = len(f"[t{_newest_term(logs)} ]") + GAP
-    whole_step = around + max(widths.longest, _SHORTEST_COMMAND)
-    keeps_commit = not is_main and room >= _ROOM_FOR_COMMIT
-    commit_width = _width_of(_SHORT_NUMBER_TITLES[:1]) if keeps_commit else 0
-    fits_inside = capacity(room - commit_width, whole_step) >= len(logs.everything)
-    if fits_inside and not logs.has_recalled:
-        return Commands.INSIDE, Steps(whole_step, max(whole_step, _ROOMY_STEP))
-
-    has_conflict = logs.conflict is not None
-    has_free_line = not is_main and rows.pitch != DENSE  # the main picture marks messages there
-    if rows.command_lines == 0 or (has_conflict and not has_free_line):
-        return Commands.INSIDE, _steps(logs, widths, room, around, _SHORTEST_COMMAND)
-    lines = 1 if has_conflict else rows.command_lines
-    wrapped = widths._replace(usual=ceil(widths.usual / lines))
-    shortest = _SHORT_COMMAND
-    if is_main and _fits_only_if_narrow(logs, widths, room):
-        shortest = _NARROW_COMMAND
-    return Commands.ABOVE, _steps(logs, wrapped, room, GAP, shortest)
-
-
-def _fits_only_if_narrow(logs: Logs, widths: _CommandWidths, room: int) -> bool:
-    """Return whether narrower columns show the whole logs beside commitIndex, and cut nothing."""
-    room -= _width_of(_SHORT_NUMBER_TITLES[:1])
-    usual_count = capacity(room, _SHORT_COMMAND + GAP)
-    narrow_count = capacity(room, _NARROW_COMMAND + GAP)
-    return widths.longest <= _NARROW_COMMAND and usual_count < len(logs.everything) <= narrow_count
-
-
-def _steps(logs: Logs, widths: _CommandWidths, room: int, around: int, shortest: int) -> Steps:
-    """Return the steps for commands of at least ``shortest``, with ``around`` added to each."""
-    with_fewest_columns = (room + GAP) // _FEWEST_COLUMNS
-    for_command = max(min(around + widths.usual, with_fewest_columns), around + shortest)
-    least = max(for_command, len(f" {logs.newest}") + GAP)
-    return Steps(least, most=max(around + widths.longest, least, _ROOMY_STEP))
-
-
-def _narrowest_step(state: ScreenState, logs: Logs) -> int:
-    """Return the least step between columns that show only terms. A figure may omit the ``t``."""
+def _term_widths(state: ScreenState, logs: Logs, room: int) -> ColumnWidths:
+    """Return equal columns that show only terms. A figure may omit their gaps, and the ``t``."""
     term = _newest_term(logs)
     index_width = len(f" {logs.newest}")
-    if is_figure(state):
-        return max(len(f"[{term}]"), index_width)
-    return max(len(f"[t{term}]"), index_width) + GAP
+    narrowest = max(len(f"[t{term}]"), index_width)
+    step = min((room + GAP) // len(logs.everything), _WIDEST_TERM_STEP)
+    if step - GAP >= narrowest or not is_figure(state):
+        return ColumnWidths(lambda _: max(step - GAP, narrowest))
+    touching = max(room // len(logs.everything), len(f"[{term}]"), index_width)
+    return ColumnWidths(lambda _: touching, gap=0)
 
 
 def _newest_term(logs: Logs) -> int:
     return max((server.log.last_term for server in logs.servers), default=0)
 
 
-def _indexes(
-    state: ScreenState, logs: Logs, rows: Rows, count: int, scrolled_to: int | None
-) -> Sequence[int]:
-    """Return the indexes of up to ``count`` columns.
+def _end_under_load(
+    state: ScreenState, logs: Logs, rows: Rows, widths: ColumnWidths, room: int
+) -> int | None:
+    """Return the index at which the columns end, or None if they follow the newest entries.
 
     Under load, the leader can be so far ahead that most running servers have no cell in view. The
     table then follows the median log instead, unless it has a subject or a conflict to show.
     """
-    if scrolled_to is not None:
-        return logs.ending_at(scrolled_to, count)
-    indexes = logs.most_important(count)
-    if state.view.load and not logs.subject and logs.conflict is None:
-        median = _median_last_index(rows)
-        if median >= logs.oldest and median not in indexes:
-            return logs.ending_at(median, count)
-    return indexes
+    if not state.view.load or logs.subject or logs.conflict is not None:
+        return None
+    median = _median_last_index(rows)
+    if median < logs.oldest or widths.fit(range(median, logs.newest + 1), room):
+        return None
+    return median
 
 
 def _median_last_index(rows: Rows) -> int:

@@ -28,7 +28,7 @@ from raftviz.tui.scene.logs.labels import labels_of
 from raftviz.tui.scene.logs.marks.mark import Legend, RowMark
 from raftviz.tui.scene.logs.marks.votes import vote_marks
 from raftviz.tui.scene.logs.rows import LogRow
-from raftviz.tui.scene.logs.table import Commands, LogTable
+from raftviz.tui.scene.logs.table import LogTable
 from raftviz.tui.state.messages import SLOW, arrival
 from raftviz.tui.state.screen import ScreenState
 
@@ -183,7 +183,7 @@ def _offer_wordings(entry: Entry, width: int, table: LogTable) -> Sequence[str]:
     """Return an entry on offer as ``+t2 x=1``, if its command fits ``width``, and as ``+t2``."""
     term = f"+t{entry.term}"
     limit = width - len(f"{term} ")
-    if table.commands is Commands.NOWHERE or limit < len("x=1"):
+    if not table.shows_commands or limit < len("x=1"):
         return (term,)
     command = labels_of([entry], limit)[entry]
     return f"{term} {command}".rstrip(), term

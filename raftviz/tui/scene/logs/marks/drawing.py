@@ -12,7 +12,7 @@ from raftviz.tui.scene.logs.marks.appends import Traveller, draw_traveller, mark
 from raftviz.tui.scene.logs.marks.entries import overwrite_marks, skip_marks
 from raftviz.tui.scene.logs.marks.mark import Legend, RowMark
 from raftviz.tui.scene.logs.marks.votes import vote_marks
-from raftviz.tui.scene.logs.rows import DENSE, LogRow
+from raftviz.tui.scene.logs.rows import LogRow
 from raftviz.tui.scene.logs.table import LogTable
 from raftviz.tui.state.screen import ScreenState
 
@@ -21,8 +21,8 @@ class ForFooter(NamedTuple):
     """What the marks leave to the footer."""
 
     legends: Sequence[Legend] = ()
-    losses: Sequence[tuple[LogRow, RowMark]] = ()
-    """The marks of deleted entries that found no place on their rows."""
+    unplaced: Sequence[tuple[LogRow, RowMark]] = ()
+    """The marks of deleted or skipped entries that found no place on their rows."""
 
 
 def draw_marks(canvas: Canvas, state: ScreenState, table: LogTable) -> ForFooter:
@@ -39,16 +39,15 @@ def draw_marks(canvas: Canvas, state: ScreenState, table: LogTable) -> ForFooter
         draw_traveller(canvas, state, traveller)
 
     legends: dict[tuple[str, str], Legend] = {}
-    losses = []
-    draw = _draw_beside if table.rows.pitch == DENSE else _draw_below
+    unplaced = []
     for row in table.rows.shown:
         of_messages = _message_marks(state, table, row, moving, votes)
         of_losses = overwrite_marks(state, row.server, is_busy=bool(of_messages))
         of_skips = skip_marks(state, table, row.server)
-        drawn = draw(canvas, table, row, [*of_losses, *of_messages, *of_skips])
+        drawn = _draw_on_row(canvas, table, row, [*of_losses, *of_messages, *of_skips])
         legends |= {mark.legend.meanings: mark.legend for mark in drawn if mark.legend}
-        losses += [(row, mark) for mark in of_losses if mark not in drawn]
-    return ForFooter(list(legends.values()), losses)
+        unplaced += [(row, mark) for mark in (*of_losses, *of_skips) if mark not in drawn]
+    return ForFooter(list(legends.values()), unplaced)
 
 
 def _message_marks(
@@ -70,12 +69,23 @@ def _message_marks(
     return marks
 
 
+def _draw_on_row(
+    canvas: Canvas, table: LogTable, row: LogRow, marks: Sequence[RowMark]
+) -> list[RowMark]:
+    """Draw the marks for which a row has room, and return them."""
+    if table.rows.pitch > table.entry_lines:
+        return _draw_below(canvas, table, row, marks)
+    if table.is_stacked and not table.is_main:
+        return []  # only the footer has room to name a value
+    return _draw_beside(canvas, table, row, marks)
+
+
 def _draw_below(
     canvas: Canvas, table: LogTable, row: LogRow, marks: Sequence[RowMark]
 ) -> list[RowMark]:
     """Draw each mark in the longest wording that finds a blank place. Return those drawn."""
     drawn = []
-    y = row.y + 1
+    y = row.y + table.entry_lines
     for mark in marks:
         for x, text in _places(canvas, table, mark):
             margin = 0 if mark.fills_column else len(" ")

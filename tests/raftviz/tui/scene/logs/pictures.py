@@ -70,11 +70,16 @@ def text_at(table, canvas, server, index, below=0):
     return canvas.read(y + below, column.x, column.right).strip()
 
 
-def command_above(table, canvas, index):
-    """Return the command above a column, without the blanks at which it was broken."""
-    column = table.column(index)
-    lines = range(1, 1 + table.rows.command_lines)
-    return "".join(canvas.read(y, column.x, column.right).strip() for y in lines)
+def command_of(table, canvas, server, index):
+    """Return the command that a reader finds for an entry: below its term, or beside it."""
+    inside = text_at(table, canvas, server, index)
+    if inside.startswith("["):
+        inside = inside[1:-1].strip()
+    _, _, beside = inside.partition(" ")
+    if not table.is_stacked:
+        return beside
+    assert not beside, "a command stands in exactly one place"
+    return text_at(table, canvas, server, index, below=1)
 
 
 def lines_of(state, width, height, **options):

@@ -17,7 +17,7 @@ from raftviz.tui.widgets.logs import LogsPanel
 from tests.gallery.scenes import SCENES, Run
 from tests.gallery.stage import prepare, record
 from tests.raftviz.tui.presenting import present
-from tests.raftviz.tui.scene.logs.pictures import command_above, drawn, lines_of, state_of, text_at
+from tests.raftviz.tui.scene.logs.pictures import command_of, drawn, lines_of, state_of, text_at
 from tests.raftviz.tui.scenes import noop, put
 
 
@@ -30,7 +30,7 @@ def on_screen(state, size, *, votes=0, **situation):
     width, height = found.regions[LOGS].size
     frame = found.frames.get(LOGS)
     size = width - 2 * (frame == BOX), height - {BOX: 2, RULE: 1, None: 0}[frame]
-    return drawn(state, *size, is_main=panel.is_main)
+    return drawn(state, *size, is_main=panel.is_main, is_airy=found.has_airy_logs)
 
 
 def text_of(canvas):
@@ -65,7 +65,7 @@ async def test_commands_are_whole_after_six_writes_and_a_failover(size, count):
     state = ScreenState()
     state.fold(events, now)
     table, canvas = on_screen(state, size)
-    commands = [command_above(table, canvas, column.log_index) for column in table.columns]
+    commands = [command_of(table, canvas, 2, column.log_index) for column in table.columns]
     writes = [pair.replace(" ", "=") for pair in before + after]
     assert [command for command in commands if command != "no-op"][-count:] == writes[-count:]
 
@@ -99,12 +99,42 @@ def test_commands_are_in_their_entries_if_there_is_no_line_above_the_rows(count)
     assert "".join(lines_of(written(count), 80, 13, is_main=True)).count("t1 x=south") == 5
 
 
-@pytest.mark.parametrize("size", [(100, 30), (120, 30)])
+@pytest.mark.parametrize("size", [(80, 24), (100, 30), (120, 30)])
 @pytest.mark.parametrize("count", [3, 4, 40])
 def test_commit_index_stays_in_view_as_the_logs_grow(size, count):
     table, canvas = on_screen(written(count), size)
-    numbers = [canvas.read(row.y, table.right, canvas.width).split() for row in table.rows.shown]
-    assert numbers == [[str(count)]] * 5
+    numbers = [canvas.read(row.y + 1, 0, table.head.right).strip() for row in table.rows.shown]
+    assert numbers == [f"✓{count}"] * 5
+    assert "✓n = commitIndex" in text_of(canvas)
+
+
+@pytest.mark.parametrize(("size", "count"), [((80, 24), 5), ((100, 28), 8), ((120, 30), 10)])
+@pytest.mark.parametrize("situation", [{}, {"votes": 6}, {"is_inviting": True}])
+def test_free_play_shows_many_short_entries(size, count, situation):
+    log = [noop(1), *(put(1, "x", str(value)) for value in range(1, 10))]
+    table, canvas = on_screen(state_of([log] * 5, commits=[10] * 5), size, **situation)
+    commands = [command_of(table, canvas, 5, column.log_index) for column in table.columns]
+    assert commands == ["no-op", *(f"x={value}" for value in range(1, 10))][-count:]
+
+
+@pytest.mark.parametrize("size", [(80, 24), (100, 28), (120, 30), (160, 48)])
+@pytest.mark.parametrize("situation", [{}, {"votes": 6}, {"layout": "logs"}, {"is_inviting": True}])
+def test_two_newest_commands_are_readable(size, situation):
+    for count in (3, 4, 5, 10, 40):
+        _, canvas = on_screen(written(count), size, **situation)
+        assert text_of(canvas).count("x=north") == 5
+        assert text_of(canvas).count("x=south") == 5
+
+
+@pytest.mark.parametrize("size", [(100, 28), (120, 30), (200, 50)])
+def test_the_projector_shows_the_logs(size):
+    table, _ = on_screen(written(5), size, layout="projector")
+    assert len(table.columns) >= 4
+
+
+@pytest.mark.parametrize("count", [3, 5, 40])
+def test_newest_command_is_in_its_cell_if_no_line_can_list_it(count):
+    assert "".join(lines_of(written(count), 26, 9)).count("t1 x=south") == 5
 
 
 def test_dense_rows_on_a_phone_show_state_machines():
@@ -177,7 +207,7 @@ async def test_logs_layout_shows_who_voted_for_whom(size):
 async def test_a_request_is_marked_in_the_columns_of_its_indexes():
     table, canvas = drawn(await scene("logs-offer"), 120, 20, is_main=True)
     marks = [text_at(table, canvas, 5, index, below=1) for index in (11, 12, 13)]
-    assert marks == ["", "t1?", "+t1"]
+    assert marks == ["", "prev t1?", "+t1 x=south"]
 
 
 @pytest.mark.thorough
@@ -240,7 +270,8 @@ async def test_duplicate_is_marked_and_leaves_the_state_machine_unchanged():
     assert "skip" not in below(state, 3, 4)
     narrow = "".join(lines_of(state, 26, 20))
     assert "x=blue on S2–5" in narrow
-    assert narrow.count("skipped") == 4
+    assert "S2–5: skipped at 7" in narrow
+    assert "".join(lines_of(state, 26, 20, is_airy=True)).count("skipped") == 4
 
 
 @pytest.mark.thorough
@@ -260,8 +291,19 @@ def test_a_deleted_entry_is_marked_beside_the_command_of_a_conflict():
     state = state_of(rivals)
     state.view.servers[1].log.truncated = LogChange(state.virtual, 2, range(1, 2))
     state.view.settings = replace(state.view.settings, heartbeat_interval=0.05)
-    table, canvas = drawn(state, 26, 9)
-    assert canvas.read(table.rows.shown[0].y + 1, 0, 26).split() == ["overwritten", "y=2"]
+    _, commands, marks = lines_of(state, 26, 9, is_airy=True)[1:4]
+    assert commands.split() == ["✓0", "x=1", "x=1", "y=2"]
+    assert marks.split() == ["overwritten"]
+
+
+def test_the_note_on_a_deleted_entry_does_not_run_into_the_next_mark():
+    state = state_of([[put(1, "x", "1"), put(1, "x", "2")]] * 3)
+    server = state.view.servers[1]
+    server.log.truncated = LogChange(state.virtual, 1, range(1, 2))
+    server.machine.state.apply(1, put(1, "x", "1"))
+    server.machine.state.skipped.append(2)
+    state.view.settings = replace(state.view.settings, heartbeat_interval=0.05)
+    assert lines_of(state, 80, 9, is_main=True)[2].split()[:2] == ["overwritten", "skipped"]
 
 
 @pytest.mark.parametrize("length", [0, 1])

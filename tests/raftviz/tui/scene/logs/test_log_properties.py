@@ -3,6 +3,7 @@
 import re
 from dataclasses import replace
 from functools import cache
+from itertools import pairwise, product
 from unittest.mock import patch
 
 import pytest
@@ -27,14 +28,14 @@ from raftviz.script.subject import Subject
 from raftviz.tui.draw.canvas import Canvas, cells_of, width_of
 from raftviz.tui.draw.theme import THEMES, Palette
 from raftviz.tui.scene.logs.drawing import draw_grid
-from raftviz.tui.scene.logs.labels import entry_text, on_two_lines, shortened
-from raftviz.tui.scene.logs.table import Commands, name_of
+from raftviz.tui.scene.logs.labels import entry_text, shortened
+from raftviz.tui.scene.logs.table import name_of
 from raftviz.tui.state.screen import ScreenState
 from tests import sample
 from tests.raftviz.tui.colour import contrast
 from tests.raftviz.tui.presenting import present
 from tests.raftviz.tui.scene.logs.pictures import (
-    command_above,
+    command_of,
     compact,
     crash,
     drawn,
@@ -148,19 +149,6 @@ def check_nothing_covers_the_grid(state, table, canvas):
     return grid
 
 
-def command_of(table, grid, server, index):
-    """Return the command that a reader finds for an entry: inside it, below it or above it."""
-    inside = text_at(table, grid, server, index)
-    if inside.startswith("["):
-        inside = inside[1:-1].strip()
-    _, _, own = inside.partition(" ")
-    if table.commands is Commands.ABOVE and table.rows.pitch > 1:
-        own = text_at(table, grid, server, index, below=1)
-    above = command_above(table, grid, index)
-    assert bool(own) != bool(above), "a command stands in exactly one place"
-    return own or above
-
-
 def is_label_of(label, entry):
     """Return whether a label is an entry's text, or parts of it between ellipses."""
     if entry.kind is EntryKind.BATCH:
@@ -189,9 +177,35 @@ def check_cells(state, table, grid):
             is_filled = ground in (colours.committed, colours.faded)
             assert is_filled == (column.log_index <= committed)
             assert is_filled or text[0] + text[-1] == "[]"
+        if table.has_commit_below_name:
+            shown = grid.read(row.y + 1, 0, table.head.right).strip()
+            assert shown == (f"✓{server.commit_index}" if server.process.alive else "")
         if table.numbers:
             shown = grid.read(row.y, table.right, grid.width).split()[0]
             assert {str(s.commit_index) if s.process.alive else "–" for s in row.servers} == {shown}
+
+
+def check_short_commands_are_whole(table, grid):
+    """Only a panel that is narrower than one entry cuts a short command, or a configuration."""
+    for row, column in product(table.rows.shown, table.columns):
+        entry = row.server.log.entry(column.log_index)
+        fills_the_panel = len(table.columns) == 1 and grid.width < 50
+        if entry is None or entry.kind is EntryKind.BATCH:
+            continue
+        texts = {"".join(cells_of(entry_text(entry, brief))) for brief in (False, True)}
+        is_short = min(map(width_of, texts)) <= 13
+        if fills_the_panel and (table.is_main or not is_short):
+            continue
+        if is_short or entry.kind is EntryKind.CONFIGURATION:
+            assert command_of(table, grid, row.server.id, column.log_index) in texts
+
+
+def check_the_panel_decides_the_form(state, table, canvas):
+    """Empty logs in a whole network have the same form."""
+    empty = state_of([[]] * len(state.view.servers))
+    plain, _ = drawn(empty, canvas.width, canvas.height, is_main=table.is_main)
+    assert table.is_stacked == plain.is_stacked
+    assert table.shows_commands
 
 
 def check_rivals_differ(table, grid):
@@ -205,7 +219,7 @@ def check_rivals_differ(table, grid):
 
 
 def check_columns(state, table, canvas):
-    """Columns are even. The end is in view and so, given room, is the first conflict."""
+    """Columns are apart. The end is in view and so, given room, is the first conflict."""
     servers = [row.server for row in table.rows.shown]
     newest = max(server.log.last_index for server in servers)
     shown = [column.log_index for column in table.columns]
@@ -215,7 +229,7 @@ def check_columns(state, table, canvas):
     held = {i: {server.log.entry(i) for server in servers} - {None} for i in range(1, newest + 1)}
     conflicts = [index for index, entries in held.items() if len(entries) > 1]
     assert table.logs.conflict == min(conflicts, default=None)
-    assert len({column.width for column in table.columns}) <= 1
+    assert all(before.right < after.x for before, after in pairwise(table.columns))
     if len(shown) >= 2:
         assert newest in shown
     if len(shown) >= 3:
@@ -250,10 +264,12 @@ def check_counts(state, table, canvas):
 def check(random, values, width, height, is_main):
     state = state_from(random, values)
     with patch.object(ScreenState, "rate", 0):  # slow enough for the marks of messages
-        table, canvas = drawn(state, width, height, is_main=is_main)
+        table, canvas = drawn(state, width, height, is_main=is_main, is_airy=random.random() < 0.5)
         drawn(state, random.randint(1, 24), random.randint(1, 9), is_main=is_main)
     grid = check_nothing_covers_the_grid(state, table, canvas)
     check_cells(state, table, grid)
+    check_short_commands_are_whole(table, grid)
+    check_the_panel_decides_the_form(state, table, canvas)
     check_rivals_differ(table, grid)
     check_columns(state, table, canvas)
     check_counts(state, table, canvas)
@@ -296,10 +312,11 @@ def test_shortened_values_fit_and_differ(texts, limit):
         assert label == text if width_of(text) <= limit else {"…", "#"} & set(label)
 
 
-@given(VALUES.map("x={}".format), st.integers(3, 20))
-def test_a_label_is_broken_into_lines_that_fit(text, width):
-    label = shortened([text], 2 * width)[text]
-    first, second = on_two_lines(label, width)
-    assert max(width_of(first), width_of(second)) <= width
-    if label.isascii() and label.isprintable():
-        assert (first + second).replace(" ", "") == label.replace(" ", "")
+def test_a_remark_and_a_label_on_a_narrow_boundary_do_not_merge():
+    log = [put(1, "x", "1")]
+    state = state_of([log, log, log, [], []], leader=1, sides=[(1, 2, 3), (4, 5)])
+    for width in range(37, 80):
+        table, canvas = drawn(state, width, 7, is_main=True)
+        (boundary,) = table.rows.boundaries
+        assert "on 3 of 5" in canvas.read(boundary, 0, width)
+        check_counts(state, table, canvas)

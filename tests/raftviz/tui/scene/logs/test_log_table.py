@@ -9,7 +9,7 @@ from raftviz.script.subject import Subject, parse_subject
 from raftviz.tui.scene.logs.labels import entry_text, shortened
 from tests.raftviz.tui.presenting import present
 from tests.raftviz.tui.scene.logs.pictures import (
-    command_above,
+    command_of,
     compact,
     crash,
     drawn,
@@ -58,8 +58,16 @@ def test_a_figure_shows_every_index_and_sets_a_servers_term_apart(width):
 
 
 def test_first_conflict_stays_in_view_beside_the_newest_indexes():
-    header = lines_of(figure_7(common=90), 26, 20)[0]
-    assert header.split() == ["◄index", "94", "…", "101", "102"]
+    header = lines_of(figure_7(common=90), 30, 20)[0]
+    assert header.replace("…", " … ").split() == ["◄index", "94", "…", "96", "…", "101", "102"]
+
+
+def test_the_index_at_which_three_logs_differ_stays_in_view():
+    first = writes(9)
+    second = [*first[:1], *writes(8, term=2)]
+    third = [*second[:3], *writes(6, term=3)]
+    table, _ = drawn(state_of([first, second, third]), 30, 14)
+    assert [column.log_index for column in table.columns] == [2, 4, 7, 8, 9]
 
 
 def test_logs_carry_the_labels_of_the_subject():
@@ -95,37 +103,60 @@ def test_progress_of_the_subject_is_stated_if_it_has_no_columns(width, subject, 
 
 
 @pytest.mark.parametrize("width", [26, 46, 120])
-def test_a_long_command_takes_no_column_from_the_others(width):
-    def columns(value):
-        return drawn(state_of([[*writes(30), put(1, "x", value), *writes(1)]]), width, 14)[
-            0
-        ].columns
-
-    assert columns("long" * 20) == columns("1")
+def test_a_long_command_widens_only_its_own_column(width):
+    log = [*writes(30), put(1, "x", "long" * 20), *writes(1)]
+    table, canvas = drawn(state_of([log]), width, 14)
+    assert command_of(table, canvas, 1, 31) == "x=longlonglo…"
+    others = {column.width for column in table.columns if column.log_index != 31}
+    assert others == {len("[t1]" if table.is_stacked else "[t1 x=1]")}
 
 
 def test_spare_room_goes_to_a_long_command():
-    table, canvas = drawn(state_of([[put(1, "x", "1"), put(1, "name", "a long value")]]), 80, 14)
+    table, canvas = drawn(state_of([[put(1, "x", "1"), put(1, "name", "a long value")]]), 100, 14)
     assert text_at(table, canvas, 1, 2) == "[t1 name=a long value]"
 
 
+@pytest.mark.parametrize("height", [4, 14])
 @pytest.mark.parametrize(
-    ("entry", "lines"),
+    ("entry", "command"),
     [
-        (put(1, "colour", "blue"), ["colour", "=blue"]),
-        (put(1, "x", "north"), ["x=", "north"]),
-        (members(1, (1, 2, 3, 4, 5), (1, 2, 3)), ["{1–3}►", "{1–5}"]),
-        (members(1, (1, 2, 3), learners=(4, 5)), ["{1–3}", "○4 5"]),
+        (put(1, "colour", "yellow"), "colour=yellow"),
+        (put(1, "x", "north"), "x=north"),
+        (members(1, (1, 2, 3, 4, 5), (1, 2, 3)), "{1–3}►{1–5}"),
+        (members(1, (1, 2, 3), learners=(4, 5)), "{1–3} ○4 5"),
     ],
 )
-def test_a_narrow_column_has_its_command_on_two_lines(entry, lines):
-    table, canvas = drawn(state_of([[*writes(5), entry]] * 3), 26, 14)
-    column = table.column(6)
-    assert [canvas.read(y, column.x, column.right).strip() for y in (1, 2)] == lines
+def test_a_narrow_panel_has_a_whole_command(entry, command, height):
+    table, canvas = drawn(state_of([[*writes(5), entry]] * 3), 26, height)
+    assert command_of(table, canvas, 1, 6) == command
+
+
+@pytest.mark.parametrize("height", [4, 8])
+@pytest.mark.parametrize("width", [23, 25, 26])
+def test_a_joint_configuration_is_not_cut_off(width, height):
+    log = [
+        put(1, "x", "1"),
+        members(1, (1, 2, 3), learners=(4,)),
+        members(1, (1, 2, 3), learners=(4, 5)),
+        members(1, (1, 2, 3, 4, 5), outgoing=(1, 2, 3)),
+    ]
+    picture = "\n".join(lines_of(state_of([log]), width, height))
+    assert "{1–3}►{1–5}" in picture
+    assert "…" not in picture
+
+
+def test_log_that_is_one_wide_entry_behind_shows_its_last_term():
+    log = [members(1, (1, 2, 3), learners=(4, 5)), members(1, (1, 2, 3, 4, 5), (1, 2, 3))]
+    assert "t1" in line(lines_of(state_of([log, log[:1]]), 26, 9), "S2")
+
+
+def test_two_values_stay_in_view_after_two_no_ops():
+    log = [noop(1), *writes(5), noop(2), noop(3)]
+    assert "x=4  x=5  no-op no-op" in "".join(lines_of(state_of([log] * 3), 30, 14))
 
 
 def test_under_load_entries_shrink_to_their_terms():
-    state = state_of([writes(50)] * 3)
+    state = state_of([[put(1, "x", "north")] * 50] * 3)
     with_commands = len(drawn(state, 46, 14)[0].columns)
     state.view.load = "load 100/s"
     assert len(drawn(state, 46, 14)[0].columns) > with_commands
@@ -140,12 +171,10 @@ def test_the_legend_names_no_term(width):
 
 
 @pytest.mark.parametrize(
-    ("rival", "above", "below"),
-    [(put(2, "y", "7"), "", ["x=5", "y=7"]), (put(1, "x", "5"), "x=5", ["", ""])],
+    ("rival", "below"), [(put(2, "y", "7"), ["x=5", "y=7"]), (put(1, "x", "5"), ["x=5", "x=5"])]
 )
-def test_a_command_is_said_once_unless_the_logs_disagree(rival, above, below):
+def test_each_entry_has_its_command_below_its_term(rival, below):
     table, canvas = drawn(state_of([writes(5), [*writes(4), rival]]), 26, 9)
-    assert command_above(table, canvas, 5) == above
     assert [text_at(table, canvas, server, 5, below=1) for server in (1, 2)] == below
 
 
@@ -158,16 +187,16 @@ def test_entry_that_no_rival_can_replace_is_never_called_uncommitted(term):
 
 
 def test_entry_is_bracketed_until_its_own_server_knows_it_committed():
-    lines = lines_of(state_of([writes(2)] * 2, commits=[2, 1], leader=1), 41, 6)
+    lines = lines_of(state_of([writes(2)] * 2, commits=[2, 1], leader=1), 41, 4)
     assert line(lines, "S1").split() == ["S1", "★", "t1", "x=1", "t1", "x=2", "2"]
-    assert line(lines, "S2").split() == ["S2", "t1", "x=1", "[", "t1", "x=2", "]", "1"]
+    assert line(lines, "S2").split() == ["S2", "t1", "x=1", "[t1", "x=2]", "1"]
 
 
 def test_crashed_server_has_no_commit_index_and_keeps_committed_entries():
     state = state_of([writes(2)] * 2, commits=[1, 1])
     crash(state.view.servers[2])
-    shown = line(lines_of(state, 41, 6), "S2")
-    assert shown.split() == ["S2", "×", "t1", "x=1", "[", "t1", "x=2", "]", "–"]
+    shown = line(lines_of(state, 41, 4), "S2")
+    assert shown.split() == ["S2", "×", "t1", "x=1", "[t1", "x=2]", "–"]
 
 
 def test_lagging_log_says_where_it_ends():
@@ -180,7 +209,7 @@ def test_lagging_log_says_where_it_ends():
 def test_snapshot_stands_for_compacted_entries():
     state = state_of([writes(6)] * 2, commits=[6, 6])
     compact(state.view.servers[1], 4)
-    assert "snapshot to index 4 (t1)" in line(lines_of(state, 80, 7), "S1")
+    assert "snapshot to index 4 (t1)" in line(lines_of(state, 100, 7), "S1")
 
 
 def test_snapshot_is_named_in_one_narrow_column():
@@ -205,7 +234,7 @@ def test_long_values_are_shortened_around_their_difference():
 def test_partition_groups_rows_at_the_given_boundary():
     old, new = [noop(1), put(1, "x", "2")], [noop(1), put(2, "x", "3")]
     state = state_of([new, new, new, old, old], commits=[2, 2, 2, 1, 1], sides=[(1, 2, 3), (4, 5)])
-    lines = lines_of(state, 37, 24, boundaries=[13])
+    lines = lines_of(state, 46, 24, boundaries=[13])
     above, below = "\n".join(lines[:13]), "\n".join(lines[14:])
     assert set(lines[13]) == {"━", " "}
     assert "S3" in above
@@ -217,7 +246,24 @@ def test_partition_groups_rows_at_the_given_boundary():
 def test_rows_keep_their_gaps_if_the_given_boundary_leaves_no_room():
     state = state_of([writes(1)] * 5, sides=[(1, 2), (3, 4, 5)])
     table, _ = drawn(state, 26, 13, boundaries=[4])
-    assert [row.y for row in table.rows.shown] == [2, 4, 7, 9, 11]
+    assert [row.y for row in table.rows.shown] == [1, 3, 7, 9, 11]
+
+
+def test_one_straight_line_comes_before_blank_rows():
+    state = state_of([writes(1)] * 5, sides=[(1, 2, 3), (4, 5)])
+    table, _ = drawn(state, 46, 24, boundaries=[8], is_airy=True)
+    assert table.rows.boundaries == (8,)
+
+
+def test_state_machines_keep_their_lines_if_the_given_boundary_leaves_no_room():
+    state = state_of([writes(1)] * 5, sides=[(1, 2), (3, 4, 5)])
+    state.view.servers[1].machine.state.apply(1, put(1, "x", "1"))
+    assert "state x=1 on S1" in "".join(lines_of(state, 30, 16, boundaries=[3]))
+
+
+def test_every_isolated_server_keeps_its_row():
+    state = state_of([writes(1)] * 5, sides=[(server,) for server in range(1, 6)])
+    assert "".join(lines_of(state, 30, 13)).count("x=1") == 5
 
 
 def test_remark_of_figure_8():
@@ -258,7 +304,7 @@ def test_hidden_servers_are_counted_and_the_leader_is_not_among_them():
 
 def test_many_servers_share_rows_before_the_rows_lose_their_gaps():
     table, _ = drawn(state_of([writes(2)] * 15, leader=1), 26, 18)
-    assert [(len(row.servers), row.y) for row in table.rows.shown] == [(1, 3), (14, 5)]
+    assert [(len(row.servers), row.y) for row in table.rows.shown] == [(1, 1), (14, 3)]
 
 
 def test_under_load_followers_share_one_row_whose_last_entry_is_in_view():
@@ -266,7 +312,7 @@ def test_under_load_followers_share_one_row_whose_last_entry_is_in_view():
     state.view.load = "load 100/s"
     lines = lines_of(state, 26, 18)
     assert "119" in lines[0]
-    assert line(lines, "S2–15").endswith("[t1 ]")
+    assert line(lines, "S2–15").endswith("[t1]")
 
 
 def test_a_missing_entry_is_a_dot():
@@ -281,7 +327,7 @@ def test_remark_says_committed_if_any_server_has_committed_the_entry():
 
 
 def test_short_logs_beside_the_cluster_show_only_commit_index():
-    assert lines_of(state_of([writes(1)] * 5), 41, 11)[0].split() == ["index", "1", "commitIndex"]
+    assert lines_of(state_of([writes(1)] * 5), 41, 9)[0].split() == ["index", "1", "commitIndex"]
 
 
 def test_nine_servers_keep_a_row_each():
@@ -312,16 +358,11 @@ def test_the_footer_names_a_snapshot_that_is_out_of_view():
 
 
 def test_cut_commands_differ_wherever_they_stand():
-    old = [*writes(2), put(1, "colour", "red")]
-    new = [*writes(2), noop(2), put(2, "colour", "blue")]
-    table, canvas = drawn(state_of([old, new]), 26, 6)
-    assert "red" in text_at(table, canvas, 1, 3, below=1)
-    assert "bl" in text_at(table, canvas, 2, 4, below=1)
-
-
-def test_a_rule_separates_commands_that_would_read_as_one():
-    log = [*writes(5), put(1, "x", "long"), put(1, "y", "word")]
-    assert "x=long│y=word" in lines_of(state_of([log]), 26, 9)[1]
+    old = [*writes(2), put(1, "background-colour", "red")]
+    new = [*writes(2), noop(2), put(2, "background-colour", "blue")]
+    table, canvas = drawn(state_of([old, new]), 36, 6)
+    assert command_of(table, canvas, 1, 3).endswith("red")
+    assert command_of(table, canvas, 2, 4).endswith("blue")
 
 
 def test_a_remark_names_the_term_of_its_entry_if_the_logs_disagree():
@@ -341,6 +382,6 @@ def test_states_that_are_cut_begin_with_their_difference():
 
 
 def test_scrolled_columns_are_as_wide_as_their_own_commands():
-    log = [put(1, "username", f"number{number}") for number in range(20)] + writes(20)
+    log = [put(1, "user", f"number{number}") for number in range(20)] + writes(20)
     table, canvas = drawn(state_of([log]), 60, 10, scrolled_to=8)
-    assert command_above(table, canvas, 8) == "username=number7"
+    assert command_of(table, canvas, 1, 8) == "user=number7"

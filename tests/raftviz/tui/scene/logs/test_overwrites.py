@@ -16,15 +16,20 @@ from tests.raftviz.tui.scenes import noop, put
 
 
 @pytest.mark.thorough
-@pytest.mark.parametrize("size", [(80, 24), (120, 30)])
 @pytest.mark.parametrize(
-    ("scene", "pattern"), [("rival-writes", r"\[ +t2 +\].*\n.* x=1 "), ("lost-write", "x=1 overwr")]
+    ("scene", "size", "pattern", "count"),
+    [
+        ("rival-writes", (80, 24), r"\[t2 \].*\n.* x=1 ", 2),
+        ("rival-writes", (120, 30), r"\[t2 \].*\n.* x=1 ", 2),
+        ("lost-write", (80, 24), "S1–2: x=1 overwritten at 3", 1),
+        ("lost-write", (120, 30), "x=1 overwritten", 2),
+    ],
 )
-async def test_the_default_layout_shows_both_writes(scene, pattern, size):
+async def test_the_default_layout_shows_both_writes(scene, size, pattern, count):
     opened = await prepare(SCENES[scene], frames=0)
     async with opened(size) as (pilot, _):
         picture = "\n".join("".join(segment.text for segment in row) for row in rows_of(pilot.app))
-    assert len(re.findall(pattern, picture)) == 2
+    assert len(re.findall(pattern, picture)) == count
     assert re.search("(index .* 4|t3) .*\n.* x=2 ", picture)
 
 
@@ -57,7 +62,9 @@ def test_a_narrow_panel_names_the_lost_values(lost, replacements, note):
     appended = EntriesAppended(1, (put(2, "z", "0"),) * replacements)
     state.fold(Stream().events((1, EntriesTruncated(1)), (1, appended)), 0.0)
     notes = [
-        line.strip() for line in lines_of(state, 26, 12) if re.search("overwritten|lost", line)
+        line.strip()
+        for line in lines_of(state, 26, 12, is_airy=True)
+        if re.search("overwritten|lost", line)
     ]
     assert notes == ([note] if note else [])
 
