@@ -112,11 +112,12 @@ class Audience:
 
 
 @contextmanager
-def audience_of(size, seed, record=None):
+def audience_of(size, seed, record=None, *, is_first_start=False):
     options = resolve_options({"seed": seed, "in_process": True}, on_screen=True)
     with frame_recorder(TICK) as recorder:
         lab = EmbeddedLab()
-        recorder.open(Explorer(lab.start(replace(options, record=record)), pace=FrameRate()), size)
+        starting = lab.start(replace(options, record=record))
+        recorder.open(Explorer(starting, pace=FrameRate(), invite=is_first_start), size)
         try:
             yield Audience(recorder)
         finally:

@@ -176,3 +176,18 @@ def test_the_demo_of_fifteen_minutes(size, pause):
                 audience.wait_for("x=2 overwritten", "x=2 (× )?failed", "x=3 ✓ OK")
         check_never(audience.pictures, *NEVER)
         check_captions_agree_with_header(audience.pictures)
+
+
+@pytest.mark.thorough_variants
+@pytest.mark.parametrize("size", [SMALL, (100, 28), LARGE])
+@pytest.mark.parametrize("is_first_start", [True, False])
+def test_the_readmes_story_shows_all_four_entries(size, is_first_start):
+    all_four = r"index +1 +2 +3 +4\b", "no-op no-op no-op x=2"
+    with audience_of(size, seed=7, is_first_start=is_first_start) as audience:
+        audience.wait_for("commits index 1")
+        audience.press("k")
+        audience.wait_for("commits index 2")
+        write_to_both_sides(audience, AT_ONCE)
+        audience.wait_for(*all_four, "no-op no-op +x=1")
+        audience.press("h")
+        audience.wait_for(*all_four, "x=1 overwritten")

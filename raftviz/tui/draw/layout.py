@@ -21,7 +21,7 @@ LAYOUTS = {
     "cluster": "the servers and their messages",
     "logs": "the logs as the main picture",
     "lesson": "the picture and the lesson's text",
-    "projector": "the biggest cards, and the logs if they fit beside them",
+    "projector": "the biggest cards, with the logs if they fit",
     "everything": "all panels that fit",
 }
 """The name and the description of each layout."""
@@ -602,10 +602,9 @@ class _Arranger:
     def _side_width(self, width: int) -> int:
         """Return the columns beside the cluster: usually 30 of 80, 46 of 100 and 58 of 120."""
         is_for_a_room = self._layout == "projector" or bool(self._situation.slide)
-        if width >= LARGE_WIDTH:
-            cluster = BIG_CLUSTER_WIDTH + (width - LARGE_WIDTH) // 2
-        elif width >= MEDIUM_WIDTH and is_for_a_room:
-            cluster = BIG_CLUSTER_WIDTH
+        with_big_cards = MEDIUM_WIDTH if is_for_a_room else LARGE_WIDTH
+        if width >= with_big_cards:
+            cluster = BIG_CLUSTER_WIDTH + (width - with_big_cards) // 2
         elif width >= MEDIUM_WIDTH or self._situation.servers > USUAL_SERVERS:
             cluster = CLUSTER_WIDTH
         else:
@@ -626,7 +625,7 @@ class _Arranger:
         lent = 0 if is_minimal or is_inviting else self._rows_under_logs(side)
         spared = LEGEND_ROWS if lent else 0
         self._result.has_airy_logs = side.height - lent + spared >= self._airy_logs_rows()
-        self._result.shares_boundary = situation.is_partitioned
+        self._result.shares_boundary = situation.is_partitioned and not is_inviting
         frame = RULE if self._has_room_for_title(side) else None
         if lent and not situation.is_partitioned:
             side = self._under_logs(area, side, lent)

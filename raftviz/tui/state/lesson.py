@@ -31,6 +31,7 @@ class LessonPresentation:
     liveness_bug_origins: tuple[int, ...] = ()
     """The events at which the failure of progress began that the open walkthrough leads to."""
     in_walkthrough: bool = False
+    is_quiz: bool = False
     is_touring: bool = False
     """Whether a tour is being shown. Its cards then hold their servers' values."""
     is_setting_up: bool = False

@@ -115,6 +115,7 @@ class LessonPanel(SheetPanel):
             main_picture=run.step.layout,
             subject=resolve_subject(subject, self.state.live.view.leader),
             example=run.step.example,
+            is_quiz=self.guide.quiz_answers is not None,
             is_touring=self.guide.is_tour and not self.is_finished,
             is_setting_up=self._is_unwatched(run),
             repeats_scene=playback is not None and playback.repeats_scene,

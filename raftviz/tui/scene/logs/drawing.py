@@ -249,14 +249,16 @@ class _Grid:
         if not compacted:
             return
         width = compacted[-1].right - compacted[0].x
+        is_synced = compacted[-1].log_index <= server.synced_index
+        ends = 0 if is_synced and not self._touch else len("~~")
         wordings = _snapshot_wordings(server, shows_term=self._shows_terms)
         cell = Cell(
             _GREY_TERM,
-            title=first_that_fits(wordings, max(width - len("[]"), min(width, len("snap")))),
+            title=first_that_fits(wordings, width - ends),
             command="",
             is_filled=True,
             is_faded=not server.process.alive,
-            is_synced=compacted[-1].log_index <= server.synced_index,
+            is_synced=is_synced,
         )
         slot = self._slot(row, compacted[0])._replace(width=width, is_stacked=False)
         draw_cell(self._canvas, self._palette, slot, cell)

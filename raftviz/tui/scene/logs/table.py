@@ -52,7 +52,7 @@ _ROOM_FOR_MARKS = len(" 10 × rejected")
 _WIDE = 70
 """The least width of a main picture that keeps that room even if no lesson is about messages.
 
-A narrower one, as on a phone, stacks its entries.
+A narrower one, as on a phone, stacks its entries in a quiz, whose questions need whole logs.
 """
 _LARGE = 84
 """The least width of any other panel whose entries take one line."""
@@ -212,9 +212,11 @@ def _stacks_entries(state: ScreenState, width: int, height: int, *, is_main: boo
         return False
     servers = len(state.view.servers)
     row_count = servers if servers <= MAX_UNGROUPED else _SHARED_ROWS
-    if is_main:  # it needs a third line, for the marks of messages
-        return width < _WIDE and height > AIRY * row_count
-    return width < _LARGE and height > SPACED * row_count
+    if height <= SPACED * row_count:
+        return False
+    if is_main:
+        return width < _WIDE and state.lesson.is_quiz
+    return width < _LARGE
 
 
 def _spacings(
@@ -350,11 +352,13 @@ def _command_widths(
     state: ScreenState, logs: Logs, limit: int, *, is_stacked: bool
 ) -> ColumnWidths:
     """Return columns that are as wide as their own commands, which are cut to ``limit``."""
+    first_uncompacted = max((server.log.first_index for server in logs.servers), default=1)
 
     def width_at(index: int) -> int:
-        entries = logs.entries_at(index)
-        width = max(len(f" {index}"), 0 if entries else len(" snap "))
-        for entry in entries:
+        width = len(f" {index}")
+        if index < first_uncompacted:
+            width = max(width, len(" snap "))
+        for entry in logs.entries_at(index):
             command = max(command_width(entry, limit), _SHORTEST_COMMAND)
             around = width_around_command(state, entry.term, is_stacked=is_stacked)
             width = max(width, around + command, len(f"[t{entry.term}]"))

@@ -132,7 +132,7 @@ def test_a_terminal_below_the_minimum_has_no_arrangement(size):
 
 
 @pytest.mark.parametrize(
-    ("size", "cluster"), list(zip(USUAL, [(54, 20), (62, 24), (72, 25), (108, 23)], strict=True))
+    ("size", "cluster"), list(zip(USUAL, [(50, 20), (54, 24), (62, 25), (108, 23)], strict=True))
 )
 def test_the_cluster_keeps_its_size_through_invitation_and_partition(size, cluster):
     for activity in ({}, {"is_inviting": True}, {"is_partitioned": True}):
@@ -166,7 +166,7 @@ def test_auto_follows_size_and_activity():
 
 def test_the_projector_shows_nothing_but_the_picture():
     placed = regions((160, 48), needs(votes=6), layout="projector")
-    assert placed.keys() == {"header", "cluster", "caption", "status", "keys"}
+    assert placed.keys() == {"header", "cluster", "logs", "caption", "status", "keys"}
 
 
 @pytest.mark.parametrize("size", USUAL)

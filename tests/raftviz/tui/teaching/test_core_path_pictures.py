@@ -7,6 +7,8 @@ import pytest
 
 from raftviz.lesson import load
 from raftviz.tui.draw.layout import LOGS, Situation, arrange
+from raftviz.tui.scene.seats import seating
+from raftviz.tui.scene.sides import groups_of
 from tests.gallery.student import student_of
 from tests.raftviz.tui.harness import NARROW
 from tests.raftviz.tui.teaching.core_path_claims import CLAIMS
@@ -67,6 +69,28 @@ def false_claims(student, moment, claims):
     return [f"{student.run.step.id}, {moment}: found {wrong}\n{picture}"] if wrong else []
 
 
+def places_of(student):
+    """Return the sides of the network, and where the cards and the rows of the logs are."""
+    cluster, logs = student.app.panels.cluster, student.app.panels.logs
+    groups = groups_of(student.app.state.view)
+    places = []
+    if cluster.display:
+        places += [cluster.region, seating(groups, *cluster.content_size).cards]
+    if logs.display:
+        table, _ = logs._drawn
+        places += [logs.content_region.y + row.y for row in table.rows.shown]
+    return groups, places
+
+
+def moves_since(student, earlier):
+    """Describe what has moved, unless the servers or their partition have changed."""
+    earlier_groups, earlier_places = earlier
+    groups, places = places_of(student)
+    if groups != earlier_groups or places == earlier_places:
+        return []
+    return [f"{student.run.step.id}: moved from {earlier_places} to {places}"]
+
+
 @pytest.mark.thorough
 @pytest.mark.parametrize("name", CORE_PARTS)
 @pytest.mark.parametrize("size", [NARROW, PHONE], ids=["terminal", "phone"])
@@ -76,7 +100,9 @@ async def test_each_picture_shows_what_its_text_says(name, size):
         for step_id, claims in CLAIMS[name].items():
             await open_step(student, step_id)
             problems += false_claims(student, "before", claims.before)
+            at_question = places_of(student)
             await answer(student)
+            problems += moves_since(student, at_question)
             if claims.midway is not None:
                 for command in claims.midway.commands:
                     await student.type(command)
@@ -85,6 +111,7 @@ async def test_each_picture_shows_what_its_text_says(name, size):
                 await answer(student)
             assert await student.solve(), student.text()
             problems += false_claims(student, "after", claims.after)
+            problems += moves_since(student, at_question)
             if size == NARROW:
                 problems += false_claims(student, "after", claims.after_on_terminal)
     assert not problems, "\n".join(problems)

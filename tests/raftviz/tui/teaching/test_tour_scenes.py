@@ -6,6 +6,7 @@ import pytest
 
 from tests.gallery.stage import settle
 from tests.raftviz.tui.harness import NARROW, show, text_of
+from tests.raftviz.tui.teaching.stacked import with_entries_on_one_line
 from tests.raftviz.tui.teaching.test_tour import IDS, touring
 
 PHONE = (55, 28)
@@ -73,7 +74,7 @@ CLAIMS = {
 def picture_of(pilot):
     """Return the screen above the lesson's text."""
     panel = pilot.app.panels.lesson
-    rows = text_of(pilot).splitlines()
+    rows = with_entries_on_one_line(text_of(pilot).splitlines(), pilot.app.panels.logs)
     return "\n".join(rows[: panel.region.y] if panel.display else rows)
 
 

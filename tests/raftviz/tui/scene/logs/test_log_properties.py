@@ -318,5 +318,5 @@ def test_a_remark_and_a_label_on_a_narrow_boundary_do_not_merge():
     for width in range(37, 80):
         table, canvas = drawn(state, width, 7, is_main=True)
         (boundary,) = table.rows.boundaries
-        assert "on 3 of 5" in canvas.read(boundary, 0, width)
+        assert " 3 of 5" in canvas.read(boundary, 0, width)
         check_counts(state, table, canvas)
