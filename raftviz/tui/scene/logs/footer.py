@@ -5,7 +5,7 @@ Each text takes the first blank place that fits it, so the most important is dra
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Sequence
+from collections.abc import Iterable, Iterator, Sequence
 from typing import NamedTuple, assert_never
 
 from rich.style import Style
@@ -237,16 +237,31 @@ def _draw_remark(
     entries = (row.server.log.entry(remark.log_index) for row in section.rows)
     has_rivals = any(entry is not None and entry.term != remark.term for entry in entries)
     which = f"t{remark.term} " if has_rivals else ""  # the entry above the pointer may be another
-    for text in (which + wording for wording in remark.wordings):
+    for before, after in _around_pointer([which + wording for wording in remark.wordings]):
         # The pointer may be anywhere in its column.
-        right_x = min(column.middle, canvas.width - len(f"▲ {text}"))
-        left_x = max(column.middle - len(f"{text} "), 0)
-        if right_x >= column.x:
-            canvas.text(right_x, y, f"▲ {text}", style)
+        leftmost = max(column.x, len(before))
+        rightmost = min(column.right, canvas.width - len(after)) - len("▲")
+        if leftmost <= rightmost:
+            pointer_x = min(max(column.middle, leftmost), rightmost)
+            canvas.text(pointer_x - len(before), y, f"{before}▲{after}", style)
             return
-        if left_x + len(f"{text} ") < column.right:
-            canvas.text(left_x, y, f"{text} ▲", style)
-            return
+
+
+def _around_pointer(wordings: Sequence[str]) -> Iterator[tuple[str, str]]:
+    """Yield the texts before and after a remark's pointer, the best first.
+
+    The last wording is only the count. Before it, the pointer may stand between two clauses.
+    """
+    *with_status, count = wordings
+    for text in with_status:
+        yield "", f" {text}"
+        yield f"{text} ", ""
+    for text in with_status:
+        first, colon, second = text.partition(": ")
+        if colon:
+            yield first + colon, f" {second}"
+    yield "", f" {count}"
+    yield f"{count} ", ""
 
 
 def _line_for_remark(

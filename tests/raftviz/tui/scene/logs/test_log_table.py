@@ -385,3 +385,12 @@ def test_scrolled_columns_are_as_wide_as_their_own_commands():
     log = [put(1, "user", f"number{number}") for number in range(20)] + writes(20)
     table, canvas = drawn(state_of([log]), 60, 10, scrolled_to=8)
     assert command_of(table, canvas, 1, 8) == "user=number7"
+
+
+@pytest.mark.parametrize("index", range(1, 6))
+def test_a_narrow_remark_keeps_its_status_under_any_column(index):
+    state = state_of([writes(5), [], [], [], []])
+    present(state, subject=parse_subject(f"S1 index {index}"))
+    table, canvas = drawn(state, 30, 14)
+    assert "▲" in text_at(table, canvas, 5, index, below=2)
+    assert "committed" in line(lines_of(state, 30, 14), "1 of 5")
