@@ -196,6 +196,13 @@ class Canvas:
         _, styles = self.rows[y]
         styles[start:end] = [style] * (end - start)
 
+    def repeat_row(self, source_y: int, y: int, start: int, end: int) -> None:
+        """Copy the cells ``start:end`` of row ``source_y`` to row ``y``."""
+        source_chars, source_styles = self.rows[source_y]
+        chars, styles = self.rows[y]
+        chars[start:end] = source_chars[start:end]
+        styles[start:end] = source_styles[start:end]
+
     def read(self, y: int, start: int, end: int) -> str:
         """Return the text in the cells ``start:end`` of row ``y``."""
         chars, _ = self.rows[y]

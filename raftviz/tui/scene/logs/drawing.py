@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 from itertools import pairwise
+from typing import NamedTuple
 
 from rich.style import Style
 
@@ -93,6 +94,17 @@ def _snapshot_wordings(server: ServerView, *, shows_term: bool) -> Sequence[str]
     )
 
 
+class _ShownEntry(NamedTuple):
+    """An entry in view, with all that its server adds to its look."""
+
+    column: Column
+    entry: Entry
+    is_filled: bool
+    is_faded: bool
+    is_subject: bool
+    is_synced: bool
+
+
 class _Grid:
     """Draws the indexes and the rows of one frame of the table."""
 
@@ -108,6 +120,8 @@ class _Grid:
         """Whether the columns have no gaps."""
         self._short_labels: dict[int, dict[Entry, str]] = {}
         """For each width to which a command was cut, the labels of all entries in view."""
+        self._drawn_rows: list[tuple[int, list[_ShownEntry]]] = []
+        """The line and the entries of each row that differs from all above it."""
 
     def draw(self) -> None:
         self._draw_bands()
@@ -193,11 +207,12 @@ class _Grid:
             self._draw_end(row)
             return
         self._draw_snapshot(row)
+        self._draw_entries(row)
+        held = range(log.first_index, log.last_index + 1)
         for column in columns:
-            entry = log.entry(column.log_index)
-            if entry is not None:
-                self._draw_entry(row, column, entry)
-            elif column.log_index > log.last_index:
+            if column.log_index in held:
+                continue
+            if column.log_index > log.last_index:
                 style = self._palette.style("rv-dim", on=self._background(column))
                 self._draw_centred(column, row.y, _NO_ENTRY, style)
             elif self._table.logs.recalls and (compacted := log.known_entry(column.log_index)):
@@ -215,10 +230,53 @@ class _Grid:
             is_stacked=self._table.is_stacked and self._table.shows_commands,
         )
 
-    def _draw_entry(self, row: LogRow, column: Column, entry: Entry) -> None:
+    def _entries_of(self, server: ServerView) -> list[_ShownEntry]:
+        """Return a server's entries that have a column."""
+        state = self._state
+        of_lesson = state.lesson.subject
+        of_uncommitted = of_lesson
+        if not of_lesson and self._table.is_main:
+            of_uncommitted = state.caption.subject  # it changes too often for a small panel
+        synced_index = server.synced_index
+        entries = []
+        for column in self._table.columns:
+            index = column.log_index
+            entry = server.log.entry(index)
+            if entry is None:
+                continue
+            is_filled = state.shows_as_committed(server, index, entry.term)
+            subject = of_lesson if is_filled else of_uncommitted
+            shown = _ShownEntry(
+                column=column,
+                entry=entry,
+                is_filled=is_filled,
+                is_faded=not server.process.alive,
+                is_subject=subject.has_entry(server.id, index),
+                is_synced=index <= synced_index,
+            )
+            entries.append(shown)
+        return entries
+
+    def _draw_entries(self, row: LogRow) -> None:
+        """Draw a row's entries. Most logs are equal, and copying their cells is much faster."""
+        entries = self._entries_of(row.server)
+        if not entries:
+            return
+        equal_y = next((y for y, drawn in self._drawn_rows if drawn == entries), None)
+        if equal_y is None:
+            self._drawn_rows.append((row.y, entries))
+            for shown in entries:
+                self._draw_entry(row, shown)
+            return
+        left = entries[0].column.x
+        right = entries[-1].column.right
+        for line in range(self._table.entry_lines):
+            self._canvas.repeat_row(equal_y + line, row.y + line, left, right)
+
+    def _draw_entry(self, row: LogRow, shown: _ShownEntry) -> None:
         """Draw an entry's cell. Until a lesson introduces terms, the command takes their place."""
-        server = row.server
-        index = column.log_index
+        column = shown.column
+        entry = shown.entry
         title = f"t{entry.term}"
         if len(f"[{title}]") > column.width:
             title = str(entry.term)
@@ -226,18 +284,14 @@ class _Grid:
         if not self._shows_terms:
             title = command or "…"
             command = ""
-        is_filled = self._state.shows_as_committed(server, index, entry.term)
-        subject = self._state.lesson.subject
-        if not subject and not is_filled and self._table.is_main:
-            subject = self._state.caption.subject  # it changes too often for a small panel
         cell = Cell(
             entry.term,
             title,
             command,
-            is_filled=is_filled,
-            is_faded=not server.process.alive,
-            is_subject=subject.has_entry(server.id, index),
-            is_synced=index <= server.synced_index,
+            is_filled=shown.is_filled,
+            is_faded=shown.is_faded,
+            is_subject=shown.is_subject,
+            is_synced=shown.is_synced,
         )
         draw_cell(self._canvas.verbatim(), self._palette, self._slot(row, column), cell)
 

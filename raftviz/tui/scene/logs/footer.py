@@ -131,12 +131,12 @@ class _Footer:
         canvas = self._canvas
         gaps = []
         for y in self._lines:
-            blanks = [character == " " for character in canvas.rows[y][0]]
-            if all(blanks):
+            line = canvas.read(y, 0, canvas.width)
+            if not line.strip(" "):
                 gaps.append(_Gap(GUTTER, y, canvas.width - GUTTER))
                 continue
-            before = blanks.index(False) - GUTTER - _SEPARATION
-            after = blanks[::-1].index(False) - _SEPARATION
+            before = len(line) - len(line.lstrip(" ")) - GUTTER - _SEPARATION
+            after = len(line) - len(line.rstrip(" ")) - _SEPARATION
             gaps += [_Gap(GUTTER, y, before), _Gap(canvas.width - after, y, after)]
         return gaps
 
@@ -399,7 +399,11 @@ def _faults_legend(state: ScreenState, table: LogTable) -> list[Pieces]:
     servers = [row.server for row in table.rows.shown]
     indexes = [column.log_index for column in table.columns]
     items: list[Pieces] = []
-    unsynced = [server for server in servers if any(index in server.unsynced for index in indexes)]
+    unsynced = [
+        server
+        for server in servers
+        if server.unsynced and any(index in server.unsynced for index in indexes)
+    ]
     if unsynced:
         is_lost = all(server.disk.lost_power for server in unsynced)
         meaning = " not synced: lost" if is_lost else " not synced"

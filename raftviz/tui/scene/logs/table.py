@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Sequence
+from functools import cache
 from statistics import median_low
 from typing import NamedTuple
 
@@ -354,6 +355,7 @@ def _command_widths(
     """Return columns that are as wide as their own commands, which are cut to ``limit``."""
     first_uncompacted = max((server.log.first_index for server in logs.servers), default=1)
 
+    @cache
     def width_at(index: int) -> int:
         width = len(f" {index}")
         if index < first_uncompacted:

@@ -196,4 +196,4 @@ def test_the_page_has_a_lessons_logs_beside_the_cluster_only_on_a_wide_screen(si
 @pytest.mark.parametrize("is_past", [False, True])
 def test_the_cluster_above_a_lesson_keeps_its_ring_in_the_past(is_past):
     placed = regions((80, 24), needs(lesson=20), has_lesson=True, is_past=is_past)
-    assert placed["cluster"].size == (54, CLUSTER_ROWS)
+    assert placed["cluster"].size == (50, CLUSTER_ROWS)
