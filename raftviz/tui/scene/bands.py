@@ -1,4 +1,4 @@
-"""The geometry of a partition: each side of the network gets a horizontal band of the panel.
+"""The geometry of a partition that does not suit the ring: each side gets a horizontal band.
 
 A band holds a ring or a grid of cards, a client and a label. One row, the boundary, separates it
 from the next band. Either all bands hold rings and have wires, or all hold grids.
@@ -154,7 +154,7 @@ def _place_band(band: Band, area: Region, *, is_first: bool) -> PlacedBand:
     ring = band.ring
     if ring and band.server_count == 1:
         return _place_isolated(ring, area, label_row.y)
-    label, client = _label_and_client(label_row)
+    label, client = label_and_client(label_row)
     if ring is None:
         seats = grid_seats(band.card, band.server_count, rest)
         return PlacedBand(seats, client, label, area.bottom)
@@ -177,7 +177,7 @@ def _place_isolated(ring: CardRing, area: Region, label_y: int) -> PlacedBand:
     return PlacedBand([seat], client, label, area.bottom)
 
 
-def _label_and_client(row: Region) -> tuple[Region, Region]:
+def label_and_client(row: Region) -> tuple[Region, Region]:
     """Return the regions of a label at the left end of a row, and of a client at the right end."""
     room = row.width // 2 - MIDDLE_GAP
     label = Region(row.x, row.y, min(room, LABEL_WIDTH), 1)

@@ -52,6 +52,7 @@ def draw_label(
         forms.append(label)
     text = fit_or_clip(forms, region.width)
     style = palette.style("success" if side.is_majority else "error", bold=True)
+    canvas.text(region.x - 1, region.y, " ", palette.text)  # the label may be on a boundary
     canvas.text(region.x, region.y, f"{text} "[: region.width], style)
 
 

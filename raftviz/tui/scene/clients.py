@@ -95,7 +95,8 @@ def clients_of(view: ClusterView, seating: Seating, *, can_write: bool = False) 
         action = "writes" if view.settings.supports.key_value else "proposes"
         return [Client(region, "client", operations=(), can_write=can_write, action=action)]
     clients = []
-    for number, side in enumerate(sorted(requests)):
+    by_lowest_id = sorted(requests, key=lambda side: seating.groups[side])  # lessons name client A
+    for number, side in enumerate(by_lowest_id):
         letter = ascii_uppercase[number % len(ascii_uppercase)]
         name = f"client {letter}" if len(requests) > 1 else "client"
         clients.append(_client(view, seating.clients[side], name, requests[side]))

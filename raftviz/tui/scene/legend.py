@@ -116,6 +116,7 @@ def draw_legend(
     """Explain the election timer, if a card shows one, and one other symbol of the picture.
 
     ``faces`` are the contents of the cards. ``hidden`` is what a lesson has not yet introduced.
+    In a narrow region, each explanation gets a row of its own.
     """
     latest_term = max((face.term for face in faces), default=0)
     items: list[Pieces] = []
@@ -131,7 +132,11 @@ def draw_legend(
         items.append(received + needed)
     elif ScreenPart.RPCS not in hidden:
         items.append([("heartbeat", strong), (" = an empty AppendEntries", palette.dim)])
-    _draw_items(canvas, region, items, ellipsis=())
+    if _width(items) <= region.width:
+        _draw_items(canvas, region, items, ellipsis=())
+        return
+    for y, item in zip(region.line_range, items, strict=False):
+        _draw_items(canvas, region._replace(y=y), [item], ellipsis=())
 
 
 def draw_summary(canvas: Canvas, region: Region, faces: Sequence[Face], palette: Palette) -> None:

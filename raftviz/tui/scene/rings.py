@@ -39,6 +39,10 @@ SHAPES: dict[int, tuple[Shape, ...]] = {
 """The shapes of a ring for each number of servers, roundest first."""
 MAX_WIRED_SERVERS = max(SHAPES)
 """The most servers that get a ring, and so wires."""
+PENTAGON = (1, 2, 2)
+"""The shape of the usual ring of five servers."""
+PARTITION_GAP = 2
+"""The rows for a partition's line, and for the label and the client of the side below it."""
 
 CHIP_GAP = 18
 """The fewest columns between two cards that share a row: room for a message's label."""
@@ -127,15 +131,22 @@ class CardRing(NamedTuple):
         return [*top, *right_side, *reversed(bottom), *reversed(left_side)]
 
     def _tops(self, area: Region) -> list[int]:
-        """Return the top edge of each row of cards, evenly spaced and centred in ``area``."""
+        """Return the top edge of each row of cards, evenly spaced and centred in ``area``.
+
+        A pentagon's first free rows go above its bottom cards, where a partition's line may run.
+        """
         rows = len(self.shape)
         free = area.height - rows * self.card.height
         between_rows = min(free, (rows - 1) * MAX_ROW_GAP)
         top = area.y + (free - between_rows) // 2
-        return [
+        tops = [
             top + row * self.card.height + between_rows * row // max(rows - 1, 1)
             for row in range(rows)
         ]
+        wires_pass_top_card = self.card in (NARROW_CARD, SHORT_CARD)
+        if self.shape == PENTAGON and wires_pass_top_card and free <= PARTITION_GAP:
+            tops[1] = top + self.card.height
+        return tops
 
     def _lefts(self, row: int, area: Region) -> list[int]:
         """Return the left edge of each card in a row, spread over the width of ``area``.

@@ -2,14 +2,16 @@
 
 A card is the box that shows one server, and its seat is the region that it takes. Seats depend only
 on the sides of the network and the size of the panel, never on roles. Up to nine servers sit in a
-ring (``rings``), with the largest cards that leave room for wires. A partition gives each side a
-horizontal band (``bands``). In a panel too narrow for wires, counts of the messages replace them.
+ring (``rings``), with the largest cards that leave room for wires. A partition's line runs
+between two rows of that ring, and only the cards on the wrong side of it trade seats. If no such
+line divides the seats as the partition divides the servers, each side gets a horizontal band
+(``bands``). In a panel too narrow for wires, counts of the messages replace them.
 With more servers or still less room, the cards form a grid (``grids``).
 """
 
 from __future__ import annotations
 
-from collections.abc import Mapping, Sequence
+from collections.abc import Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from functools import lru_cache
 from itertools import chain, product
@@ -19,9 +21,17 @@ from typing import NamedTuple
 from textual.geometry import NULL_REGION, Region, Size
 
 from raft.core.messages import ServerId
-from raftviz.tui.scene.bands import Band, band_plans, stack_bands, with_spare_rows
+from raftviz.tui.scene.bands import Band, band_plans, label_and_client, stack_bands, with_spare_rows
 from raftviz.tui.scene.grids import grid_height, grid_seats
-from raftviz.tui.scene.rings import SHAPES, CardRing, client_corner, counts_corner, ring_area
+from raftviz.tui.scene.rings import (
+    PARTITION_GAP,
+    PENTAGON,
+    SHAPES,
+    CardRing,
+    client_corner,
+    counts_corner,
+    ring_area,
+)
 from raftviz.tui.scene.sizes import (
     CARDS,
     CLIENT_SIZE,
@@ -39,14 +49,14 @@ Group = tuple[ServerId, ...]
 Groups = tuple[Group, ...]
 """The sides of the network. There is only one unless the network is partitioned."""
 
-PENTAGON = (1, 2, 2)
-"""The shape of the usual ring of five servers."""
+FLAT_RING_OF_FIVE = CardRing(NARROW_CARD, (2, 3))
+"""Never used: where it fits, so does a pentagon of short cards, which a partition can divide."""
 SPARE_FOR_TOP_MARGIN = 4
 """The minimum number of spare rows for an empty row at the top of a ring's panel."""
 SPARE_FOR_LEGEND = 5
 """The minimum number of spare rows for a legend below a ring."""
 LEGEND_ROWS = 3
-"""The rows of the legend below a ring: its text, between two empty rows."""
+"""The rows of the legend below a ring: an empty one, and up to two of text."""
 MIN_SHARED_WIDTH = 2 * CLIENT_SIZE.width
 """The narrowest panel in which a client can share a row with a label or the counts."""
 CELL_ASPECT = 2
@@ -77,7 +87,7 @@ class Seating:
     """The place for the counts of messages and faults that are not drawn on a wire."""
     has_wires: bool = False
     has_bands: bool = False
-    """Whether the cards sit in horizontal bands, even if no boundary separates those."""
+    """Whether the cards are seated by the sides of a partition, even if no boundary is drawn."""
 
     @property
     def regions(self) -> list[Region]:
@@ -94,9 +104,22 @@ def seating(groups: Groups, width: int, height: int) -> Seating:
         empty = (NULL_REGION,) * len(groups)
         return Seating(groups=groups, size=size, clients=empty, labels=empty)
     if len(groups) > 1:
-        return _partition(groups, size) or _one_grid(groups, size)
+        return _divided_ring(groups, size) or _bands(groups, size) or _one_grid(groups, size)
     (group,) = groups
-    return _wired_ring(group, size) or _ring_without_wires(group, size) or _one_grid(groups, size)
+    wired_ring = next(_wired_rings(group, size), None)
+    return wired_ring or _ring_without_wires(group, size) or _one_grid(groups, size)
+
+
+def in_seating_order(groups: Iterable[Group]) -> Groups:
+    """Return the sides of the network from the top of the picture down.
+
+    A ring has one card above rows of two. So of two sides, the one with an odd number of servers
+    is on top: three above two, and one above four. Otherwise the lowest id decides.
+    """
+    ordered = sorted(groups)
+    if len(ordered) == 2:
+        ordered.sort(key=lambda group: len(group) % 2 == 0)
+    return tuple(ordered)
 
 
 def _whole_row(size: Size, y: int) -> Region:
@@ -107,13 +130,12 @@ def _whole_row(size: Size, y: int) -> Region:
 # --- Rings -----------------------------------------------------------------------------------
 
 
-def _wired_ring(group: Group, size: Size) -> Seating | None:
-    """Seat a connected cluster in the best ring that has room for wires, or return None."""
+def _wired_rings(group: Group, size: Size) -> Iterator[Seating]:
+    """Yield the seatings of a connected cluster in rings that have room for wires, best first."""
     for card, shape in product(WIRED_CARDS, SHAPES.get(len(group), ())):
         ring = CardRing(card, shape)
-        if _has_room_for_wires(ring, size):
-            return _seat_ring(group, ring, size)
-    return None
+        if ring != FLAT_RING_OF_FIVE and _has_room_for_wires(ring, size):
+            yield _seat_ring(group, ring, size)
 
 
 def _has_room_for_wires(ring: CardRing, size: Size) -> bool:
@@ -122,7 +144,9 @@ def _has_room_for_wires(ring: CardRing, size: Size) -> bool:
         return False
     if ring.shape == PENTAGON and ring.card in (WIDE_CARD, NARROW_CARD):
         # The top and bottom rows of these cards are half empty, so the wires need no gaps.
-        return size.height >= len(PENTAGON) * ring.card.height
+        # Only big digits are worth more than a free row for a partition's line.
+        boundary_rows = 0 if ring.card == WIDE_CARD else 1
+        return size.height >= len(PENTAGON) * ring.card.height + boundary_rows
     return _spare_rows(ring, size) >= 0
 
 
@@ -157,7 +181,7 @@ def _seat_ring(group: Group, ring: CardRing, size: Size) -> Seating:
     legend = None
     if spare >= SPARE_FOR_LEGEND:
         bottom -= LEGEND_ROWS
-        legend = _whole_row(size, bottom + 1)
+        legend = _whole_row(size, bottom + 1)._replace(height=LEGEND_ROWS - 1)
     if ring.has_corners:
         area = ring_area(size.width, top, bottom)
         seats = ring.seats(area)
@@ -206,10 +230,124 @@ def _ring_without_wires(group: Group, size: Size) -> Seating | None:
     return None
 
 
-# --- Partitions ------------------------------------------------------------------------------
+# --- Partitions of a ring --------------------------------------------------------------------
 
 
-def _partition(groups: Groups, size: Size) -> Seating | None:
+def _divided_ring(groups: Groups, size: Size) -> Seating | None:
+    """Seat two sides in the connected cluster's ring, or return None if no line divides it so."""
+    if len(groups) != 2:
+        return None
+    upper, lower = groups
+    rings = _wired_rings(tuple(sorted(upper + lower)), size)
+    ring = next(filter(_has_free_row, rings), None)
+    if ring is None:
+        return None
+    seats = sorted(ring.cards.values(), key=attrgetter("y", "x"))
+    last_above = seats[len(upper) - 1]
+    first_below = seats[len(upper)]
+    gap = range(last_above.bottom, first_below.y)
+    has_corners = seats[0].y < seats[1].y
+    has_room_beside_cards = has_corners and first_below.height >= SHORT_CARD.height
+    if len(gap) <= PARTITION_GAP and not has_room_beside_cards:
+        return None  # the labels would leave no room for wires
+    if len(gap) >= PARTITION_GAP:
+        divided = _with_boundary_in(ring, gap)
+    elif gap and (len(upper), len(lower)) == (3, 2):
+        divided = _with_tight_boundary(ring, gap.start)
+    else:
+        return None
+    cards = _traded_seats(ring.cards, groups, boundary=gap.start)
+    return replace(divided, groups=groups, cards=cards, legend=None, has_bands=True)
+
+
+def _has_free_row(ring: Seating) -> bool:
+    """Return whether a ring's cards leave any row of the panel free."""
+    taken = {y for card in ring.cards.values() for y in card.line_range}
+    return len(taken) < ring.size.height
+
+
+def _with_boundary_in(ring: Seating, gap: range) -> Seating:
+    """Add a boundary in the free rows ``gap``, with both labels and the lower side's client.
+
+    The upper label is above the boundary or, without a row for it, on the boundary. A single card
+    needs that place for its wire, and has its label beside it. The client has a box in the legend's
+    place, or else shares the row of the lower label.
+    """
+    width, height = ring.size
+    boundary = gap[(len(gap) - 1) // 2]
+    lower_label, client = label_and_client(ring_area(width, boundary + 1, boundary + 2))
+    cards_above = [card for card in ring.cards.values() if card.y < boundary]
+    counts = ring.counts
+    if boundary - 1 in gap:
+        upper_label = lower_label._replace(y=boundary - 1)
+    elif len(cards_above) == 1:
+        upper_label, counts = _label_above_counts(ring.counts)
+    else:
+        upper_label = _label_on_boundary(width, boundary)
+    if ring.legend:
+        client = Region((width - CLIENT_SIZE.width) // 2, height - LEGEND_ROWS, *CLIENT_SIZE)
+    return replace(
+        ring,
+        clients=(*ring.clients, client),
+        labels=(upper_label, lower_label),
+        boundaries=(boundary,),
+        counts=counts,
+    )
+
+
+def _with_tight_boundary(pentagon: Seating, boundary: int) -> Seating:
+    """Add a boundary that has cards directly above and below it, both labels and a second client.
+
+    The upper label is in the top right corner, above the counts. The lower label is on the
+    boundary, and the lower side's client is between the two bottom cards.
+    """
+    *_, left, right = sorted(pentagon.cards.values(), key=attrgetter("y", "x"))
+    room = right.x - left.right - MARGIN
+    client_width = min(room, CLIENT_SIZE.width)
+    client_x = left.right + MARGIN + (room - client_width) // 2
+    client = Region(client_x, left.bottom - 1, client_width, 1)
+    upper_label, counts = _label_above_counts(pentagon.counts)
+    return replace(
+        pentagon,
+        clients=(*pentagon.clients, client),
+        labels=(upper_label, _label_on_boundary(pentagon.size.width, boundary)),
+        boundaries=(boundary,),
+        counts=counts,
+    )
+
+
+def _label_above_counts(corner: Region) -> tuple[Region, Region]:
+    """Return a row for a label and one for the counts, in a ring's top right corner."""
+    label = corner._replace(height=1)
+    return label, label._replace(y=label.bottom)
+
+
+def _label_on_boundary(panel_width: int, boundary: int) -> Region:
+    """Return the region of a label at the right end of a boundary."""
+    row = ring_area(panel_width, boundary, boundary + 1)
+    label, _ = label_and_client(row)
+    return label._replace(x=row.right - label.width)
+
+
+def _traded_seats(
+    cards: Mapping[ServerId, Region], groups: Groups, *, boundary: int
+) -> dict[ServerId, Region]:
+    """Return the seats after the cards on the wrong side of a boundary have traded in pairs."""
+    upper, lower = groups
+    from_left = sorted(cards, key=lambda server: cards[server].x)
+    rising = [server for server in from_left if server in upper and cards[server].y > boundary]
+    sinking = [server for server in from_left if server in lower and cards[server].y < boundary]
+    traded = dict(cards)
+    for server, partner in zip(rising, sinking, strict=True):
+        traded[server] = cards[partner]
+        traded[partner] = cards[server]
+    return traded
+
+
+# --- Partitions in bands ---------------------------------------------------------------------
+
+
+def _bands(groups: Groups, size: Size) -> Seating | None:
     """Give each side of a partition a horizontal band, by the best plan that fits, if any does."""
     if size.width < MIN_SHARED_WIDTH:
         return None

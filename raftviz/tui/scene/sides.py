@@ -13,7 +13,7 @@ from raft.core.value import value
 from raftviz.model.link_rules import LinkId
 from raftviz.model.server_view import ServerView
 from raftviz.model.view import ClusterView, LinkView
-from raftviz.tui.scene.seats import Group, Groups
+from raftviz.tui.scene.seats import Group, Groups, in_seating_order
 
 K = TypeVar("K")
 T = TypeVar("T")
@@ -131,7 +131,7 @@ def sides_of(view: ClusterView, groups: Groups | None = None) -> tuple[Side, ...
     if not groups:
         groups = groups_of(view)
         unreached = _unreached(view, groups)
-    return tuple(_side(view, group, unreached) for group in groups)
+    return tuple(_side(view, group, unreached) for group in in_seating_order(groups))
 
 
 def _side(view: ClusterView, group: Group, unreached: _Unreached) -> Side:
@@ -252,7 +252,7 @@ def _components(view: ClusterView, servers: tuple[ServerId, ...]) -> Groups:
             for server in merged:
                 component_of[server] = merged
     groups = {tuple(sorted(component)) for component in component_of.values()}
-    return tuple(sorted(groups))
+    return in_seating_order(groups)
 
 
 @cached_by_links
@@ -268,5 +268,8 @@ def _unreached(view: ClusterView, groups: Groups) -> _Unreached:
 
 
 def groups_of(view: ClusterView) -> Groups:
-    """Return a view's connected components. A link that works in either direction connects."""
+    """Return a view's connected components, from the top of the picture down.
+
+    A link that works in either direction connects.
+    """
     return _components(view, tuple(view.servers))

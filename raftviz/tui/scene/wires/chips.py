@@ -5,7 +5,8 @@ sideways while it still touches its wire, then moves a little along the wire, th
 wire, then takes a shorter label, and last takes any free spot. Chips in adjacent rows would merge
 into one shape, so a nearby spot with a free row above and below is preferred.
 
-A message's chip has its own arrow, because a request and a reply may share a wire.
+A message's chip has its own arrow, because a request and a reply may share a wire. The label of
+a fault or a loss has no arrow, so it keeps off other wires, which would seem to own it.
 """
 
 from __future__ import annotations
@@ -18,7 +19,7 @@ from raft.core.messages import ServerId
 from raftviz.tui.draw.canvas import width_of
 from raftviz.tui.scene.wires.geometry import RIGHT
 from raftviz.tui.scene.wires.routes import HEADS, Route, Wiring
-from raftviz.tui.scene.wires.spots import Spot, passing_spots, spots_on
+from raftviz.tui.scene.wires.spots import Spot, own_spots, passing_spots, spots_on
 
 NUDGE = 16
 """How far a chip moves along its wire, in columns, before it takes a shorter label instead."""
@@ -28,8 +29,8 @@ MAX_BRIEF_LABEL = len("AppendEntries")
 """Labels of several words that are longer than this are used only where there is ample room."""
 AMPLE_CLEAR_SHARE = 0.6
 """With ample room, a label covers no other wire along at least this fraction of its route."""
-AMPLE_LABELS_PER_ROW = 4
-"""With ample room, at least this many such labels would fit in a row of the panel."""
+AMPLE_WIDTH_SHARE = 0.3
+"""With ample room, a label takes at most this fraction of the panel's width."""
 ARROW_SLOT = "►"
 """Stands for a message's arrow in its chip's text until the chip's place is known."""
 
@@ -58,6 +59,8 @@ class _Form(NamedTuple):
 
     text: str
     spots: tuple[Spot, ...]
+    may_pass: bool = True
+    """Whether the chip may stand beside its wire if those spots are taken."""
 
 
 class Placer:
@@ -77,15 +80,21 @@ class Placer:
         return not self._taken[y] & (1 << x)
 
     def place(
-        self, route: Route, hub: ServerId, labels: tuple[str, ...], share: float
+        self,
+        route: Route,
+        hub: ServerId,
+        labels: tuple[str, ...],
+        share: float,
+        named: tuple[str, ...] = (),
     ) -> Place | None:
-        """Place a chip ``share`` of the way along a route, or return None if there is no room.
+        """Place a fault's or a loss's label about ``share`` along a route, if there is room.
 
         ``labels`` are its forms, longest first. The chip leans away from the other wires of the
-        server ``hub``, which are likely to carry chips at the same time.
+        server ``hub``, which are likely to carry chips at the same time. The ``named`` forms say
+        which link they mean, so they may lie along another wire.
         """
-        padded = [f" {label} " for label in labels]
-        return self._place(route, hub, (*padded, labels[-1]), share)
+        forms = _unambiguous_forms(self._wiring, route, hub, labels, named)
+        return self._place(route, forms, share)
 
     def place_message(
         self, route: Route, hub: ServerId, labels: tuple[str, ...], share: float
@@ -95,25 +104,22 @@ class Placer:
         for label in labels:
             texts += (f" {ARROW_SLOT} {label} ", f"{ARROW_SLOT}{label} ")
         texts.append(f"{ARROW_SLOT}{labels[-1]}")
-        place = self._place(route, hub, tuple(texts), share)
+        forms = _usable_forms(self._wiring, route, hub, tuple(texts))
+        place = self._place(route, forms, share)
         return _with_arrow(place, route) if place else None
 
-    def _place(
-        self, route: Route, hub: ServerId, texts: tuple[str, ...], share: float
-    ) -> Place | None:
-        """Reserve a place for the first of ``texts`` that fits near ``share`` of a route's length.
+    def _place(self, route: Route, forms: Sequence[_Form], share: float) -> Place | None:
+        """Reserve a place for the first of ``forms`` that fits near ``share`` of a route's length.
 
-        If none does, accept any free spot of the route. Return None if there is none. ``texts`` are
-        the forms of a label with their padding, longest first. The label leans away from the other
-        wires of the server ``hub``.
+        If none does, accept any free spot of the route. Return None if there is none.
         """
-        forms = _usable_forms(self._wiring, route, hub, texts)
         for may_go_far in (False, True):
-            for text, spots in forms:
+            for form in forms:
+                text = form.text
                 width = width_of(text)
-                ideal = round(share * (len(spots) - 1))
-                reach = len(spots) if may_go_far else NUDGE
-                for spot, margin in self._attempts(route, spots, ideal, reach, width):
+                ideal = round(share * (len(form.spots) - 1))
+                reach = len(form.spots) if may_go_far else NUDGE
+                for spot, margin in self._attempts(route, form, ideal, reach, width):
                     x = self._free_column(spot, width, margin)
                     if x is not None:
                         self.reserve(x, spot.y, width)
@@ -121,7 +127,7 @@ class Placer:
         return None
 
     def _attempts(
-        self, route: Route, spots: Sequence[Spot], ideal: int, reach: int, width: int
+        self, route: Route, form: _Form, ideal: int, reach: int, width: int
     ) -> Iterator[tuple[Spot, int]]:
         """Yield the spots to try, best first, each with the free rows to demand above and below.
 
@@ -129,12 +135,13 @@ class Placer:
         spots with free rows come first, and those beside the wire last. ``ideal`` is the index of
         the best spot, and ``reach`` limits the distance from it.
         """
-        for spot in _nearest_first(spots, ideal, SPACING):
+        for spot in _nearest_first(form.spots, ideal, SPACING):
             yield spot, 1
-        for spot in _nearest_first(spots, ideal, reach):
+        for spot in _nearest_first(form.spots, ideal, reach):
             yield spot, 0
-        for spot in passing_spots(self._wiring, route, spots[ideal], width):
-            yield spot, 0
+        if form.may_pass:
+            for spot in passing_spots(self._wiring, route, form.spots[ideal], width):
+                yield spot, 0
 
     def _free_column(self, spot: Spot, width: int, margin: int) -> int | None:
         """Return the left edge nearest to a spot's best at which a chip touches no other, or None.
@@ -192,7 +199,7 @@ def _usable_forms(
     A long text of several words needs ample room. It is left out if it is wide for the panel, or if
     along much of the route it would not fit or would cover another of server ``hub``'s wires.
     """
-    widest_detailed = wiring.seating.size.width // AMPLE_LABELS_PER_ROW
+    widest_detailed = wiring.seating.size.width * AMPLE_WIDTH_SHARE
     forms = []
     for text in texts:
         spots, clear_share = spots_on(wiring, route, hub, width_of(text))
@@ -201,4 +208,40 @@ def _usable_forms(
         has_ample_room = clear_share >= AMPLE_CLEAR_SHARE and label_width <= widest_detailed
         if spots and (is_brief or has_ample_room):
             forms.append(_Form(text, spots))
+    return tuple(forms)
+
+
+@lru_cache(maxsize=1024)
+def _unambiguous_forms(
+    wiring: Wiring, route: Route, hub: ServerId, labels: tuple[str, ...], named: tuple[str, ...]
+) -> tuple[_Form, ...]:
+    """Return the forms of a label without an arrow, best first. The last of ``labels`` is a sign.
+
+    Only a form that names its link, and the bare sign as a last resort, may lie along another wire.
+    """
+    *words, sign = labels
+    return (
+        *_forms_on_own_wire(wiring, route, hub, _padded(words)),
+        *_usable_forms(wiring, route, hub, _padded(named)),
+        *_forms_on_own_wire(wiring, route, hub, (f" {sign} ", sign)),
+        *_usable_forms(wiring, route, hub, (sign,)),
+    )
+
+
+def _padded(labels: Sequence[str]) -> tuple[str, ...]:
+    return tuple(f" {label} " for label in labels)
+
+
+def _forms_on_own_wire(
+    wiring: Wiring, route: Route, hub: ServerId, texts: tuple[str, ...]
+) -> tuple[_Form, ...]:
+    """Return the usable forms with only those spots that lie along no other wire.
+
+    Each text comes first with the spots in which it crosses the fewest wires.
+    """
+    forms = []
+    for form in _usable_forms(wiring, route, hub, texts):
+        by_crossings = own_spots(wiring, route, form.spots, width_of(form.text))
+        for _, spots in sorted(by_crossings.items()):
+            forms.append(_Form(form.text, tuple(spots), may_pass=False))
     return tuple(forms)

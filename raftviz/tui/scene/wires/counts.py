@@ -195,8 +195,7 @@ def _fault_count(faults: Sequence[LinkFault], palette: Palette) -> list[Piece]:
 
 def _fault_text(fault: LinkFault) -> str:
     """Name a faulty link with its longest label, such as "S1►S2 × cut"."""
-    connector = "–" if fault.is_mutual else "►"
-    return f"S{fault.src}{connector}S{fault.dst} {fault.labels[0]}"
+    return f"{fault.link_name} {fault.labels[0]}"
 
 
 def _width(line: Line) -> int:

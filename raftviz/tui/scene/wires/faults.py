@@ -28,6 +28,12 @@ class LinkFault(NamedTuple):
     """Whether no message gets through, rather than some or all of them late."""
     is_mutual: bool
 
+    @property
+    def link_name(self) -> str:
+        """The link's servers, such as "S1–S2", or "S1►S2" for one direction."""
+        connector = "–" if self.is_mutual else "►"
+        return f"S{self.src}{connector}S{self.dst}"
+
 
 class LinkFaults(NamedTuple):
     """The faults of a network."""

@@ -76,15 +76,17 @@ class PathFinder:
         """Return a path from a server's card to the boundary in ``row``, or None if there is none.
 
         A boundary is the line between two sides of a partition. The path may end anywhere on it
-        except at its title and at the counts of messages. ``side`` is the direction from the
+        except at its title, a label and the counts of messages. ``side`` is the direction from the
         boundary to the card: up or down.
         """
         starts = self._router.ports(self._cards[server], towards=NULL_REGION)
+        labels = [label.grow((0, 1, 0, 1)) for label in self._seating.labels]  # with their blanks
+        texts = (self._seating.counts, *labels)
         ends = tuple(
             self._router.port(x, row, side)
             for x in range(TITLE_WIDTH + 1, self._seating.size.width - 1)
             if self._router.is_free(*neighbour((x, row), side))
-            and not self._seating.counts.contains(x, row)
+            and not any(text.contains(x, row) for text in texts)
         )
         return self._find((server,), starts, ends, has_chips=False)
 

@@ -172,6 +172,12 @@ class Wiring:
         """Return the routes from a server to the others on its side."""
         return [route for (src, _), route in self._between_cards.items() if src == server]
 
+    def routes_besides(self, route: Route) -> list[Route]:
+        """Return one direction of each wire between two cards, except the wire of ``route``."""
+        own = (route.cells, route.cells[::-1])
+        routes = (other for (src, dst), other in self._between_cards.items() if src < dst)
+        return [other for other in routes if other.cells not in own]
+
 
 @lru_cache(maxsize=16)
 def wiring(seating: Seating) -> Wiring:

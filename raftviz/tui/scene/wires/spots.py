@@ -5,6 +5,7 @@ The results depend only on the seating, not on other chips, so they are cached.
 
 from __future__ import annotations
 
+from collections import defaultdict
 from collections.abc import Iterable, Iterator, Sequence
 from functools import lru_cache
 from typing import NamedTuple
@@ -82,6 +83,33 @@ def spots_on(wiring: Wiring, route: Route, hub: ServerId, width: int) -> RouteSp
         spots=tuple(spots or _beside_ends(wiring, route, width)),
         clear_share=clear_length / total_length,
     )
+
+
+def own_spots(
+    wiring: Wiring, route: Route, spots: Iterable[Spot], width: int
+) -> dict[int, list[Spot]]:
+    """Return the spots in which a label lies along no other wire, by how many wires it crosses.
+
+    Each has slid to where it crosses the fewest, and is fixed there.
+    """
+    upright: dict[int, set[int]] = defaultdict(set)  # the other wires' columns in each row
+    level: dict[int, set[int]] = defaultdict(set)
+    for other in wiring.routes_besides(route):
+        for step, (x, y) in enumerate(other.cells):
+            columns = upright if other.is_vertical_at(step) else level
+            columns[y].add(x)
+    by_crossings: dict[int, list[Spot]] = {}
+    for spot in spots:
+        crossings_at: dict[int, int] = {}
+        for x in range(spot.leftmost, spot.rightmost + 1):
+            covered = range(x, x + width)
+            if level[spot.y].isdisjoint(covered):
+                crossings_at[x] = len(upright[spot.y].intersection(covered))
+        if crossings_at:
+            best = min(crossings_at, key=lambda x: (crossings_at[x], abs(x - spot.x)))
+            fixed = Spot.fixed(spot.step, best, spot.y)
+            by_crossings.setdefault(crossings_at[best], []).append(fixed)
+    return by_crossings
 
 
 def passing_spots(wiring: Wiring, route: Route, spot: Spot, width: int) -> Iterator[Spot]:

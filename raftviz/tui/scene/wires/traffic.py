@@ -156,9 +156,9 @@ class _Planner:
             route = self._wiring.route(fault.src, fault.dst)
             place = None
             if route is not None:
-                place = self._placer.place(
-                    route, fault.src, _fault_labels(fault, self._frame.example), HALF_WAY
-                )
+                named = _named_labels(fault, self._frame.example)
+                labels = fault.labels if fault.is_mutual else (*named, *fault.labels)
+                place = self._placer.place(route, fault.src, labels, HALF_WAY, named)
             if route is not None and place is not None:
                 self._traffic.broken.append(BrokenWire(fault, route, place))
             else:
@@ -370,12 +370,9 @@ class _Planner:
         self._traffic.chips.append(Chip(flight, look, route, place, lit=len(route.cells)))
 
 
-def _fault_labels(fault: LinkFault, example: Example) -> tuple[str, ...]:
-    """Return the forms of a fault's label, longest first. A one-way fault names its direction."""
-    if fault.is_mutual:
-        return fault.labels
-    directed = [f"{label} S{fault.src}►S{fault.dst}" for label in fault.labels[:-1]]
-    return (*map(example.relabel, directed), *fault.labels)
+def _named_labels(fault: LinkFault, example: Example) -> tuple[str, ...]:
+    """Return the forms of a fault's label that name its link, longest first."""
+    return tuple(example.relabel(f"{label} {fault.link_name}") for label in fault.labels[:-1])
 
 
 def _bundles(route: Route, sightings: list[Sighting]) -> list[_Bundle]:

@@ -67,8 +67,8 @@ def test_a_write_stays_with_the_deposed_leader_that_took_it():
     view.servers[4].role, view.servers[4].term = Role.LEADER, 2
     answer(view, ask(view, b"3"))
     above, below = picture(view).split("partition")
-    assert all(text in above for text in ("client A", "x=2", "waiting…"))
-    assert all(text in below for text in ("client B", "x=3", "✓ OK"))
+    assert all(text in below for text in ("client A", "x=2", "waiting…"))
+    assert all(text in above for text in ("client B", "x=3", "✓ OK"))
     assert wires(view) == [Wire(1, False, False), Wire(4, True, False)]
     assert wires(view, virtual=1.0) == [Wire(1, False, False), None]
 

@@ -29,7 +29,7 @@ def test_both_sides_have_a_majority_after_an_unsafe_change_of_members():
     for server in (1, 2, 4, 5):
         view.servers[server].configuration = members((1, 2, 3), learners=(4, 5))
     view.servers[3].role, view.servers[3].configuration = Role.LEADER, members(range(1, 6))
-    assert labels(view) == ["majority 2 of 3", "majority 3 of 5"]
+    assert labels(view) == ["majority 3 of 5", "majority 2 of 3"]
 
 
 def test_a_joint_configuration_needs_both_majorities():
@@ -38,8 +38,8 @@ def test_a_joint_configuration_needs_both_majorities():
     for server in view.servers.values():
         server.configuration = members(range(1, 6), outgoing=(1, 2, 3))
     assert labels(view) == [
-        "no majority 2 of 3 old, 2 of 5 new",
         "no majority 1 of 3 old, 3 of 5 new",
+        "no majority 2 of 3 old, 2 of 5 new",
     ]
 
 
@@ -103,4 +103,4 @@ def test_a_partition_leaves_the_cards_on_their_half_of_the_ring(groups, size):
 
 def test_the_preview_of_a_partition_ignores_the_cuts_that_it_repairs():
     sides = sides_of(star(), ((1, 2), (3, 4, 5)))
-    assert [side.labels[0] for side in sides] == ["minority 2 of 5", "majority 3 of 5"]
+    assert [side.labels[0] for side in sides] == ["majority 3 of 5", "minority 2 of 5"]

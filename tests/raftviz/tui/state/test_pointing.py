@@ -27,7 +27,7 @@ def screen(*events, **fields):
 
 @pytest.mark.parametrize(
     ("servers", "leading", "sides"),
-    [(2, 1, "1 | 2"), (3, None, "1 | 2 3"), (4, 2, "1 3 4 | 2"), (5, 5, "1 2 3 | 4 5")],
+    [(2, 1, "1 | 2"), (3, None, "1 | 2 3"), (4, 2, "1 3 4 | 2"), (5, 5, "1 2 4 | 3 5")],
 )
 def test_a_split_begins_with_the_largest_minority_around_the_leader(servers, leading, sides):
     shown = screen(*cluster(servers, leader=leading, term=1))

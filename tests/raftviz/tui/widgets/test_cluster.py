@@ -17,7 +17,7 @@ from raftviz.tui.draw.theme import DARK, THEMES, Palette
 from raftviz.tui.scene.cards.full import block_digits
 from raftviz.tui.scene.cards.glide import GLIDE_SECONDS
 from raftviz.tui.scene.legend import symbols
-from raftviz.tui.scene.seats import seating
+from raftviz.tui.scene.seats import in_seating_order, seating
 from raftviz.tui.state.animation import AnimationState
 from raftviz.tui.state.user import ServerSelection
 from tests import sample
@@ -151,7 +151,9 @@ def random_cluster(count, seed):
     view, ids = cluster(count), list(range(1, count + 1))
     home = {server: rng.randrange(side_count) for server in ids}
     view.links.update({link: CUT for link in view.links if home[link[0]] != home[link[1]]})
-    groups = sorted({tuple(peer for peer in ids if home[peer] == home[server]) for server in ids})
+    groups = in_seating_order(
+        {tuple(peer for peer in ids if home[peer] == home[server]) for server in ids}
+    )
     sides = {group: random_configuration(rng, ids, group[0]) for group in groups}
     for group, configuration in sides.items():
         for server in group:
@@ -264,7 +266,7 @@ def check_picture(count, seed, width, height, theme):
 PICTURES = st.tuples(
     st.one_of(st.integers(1, 9), st.integers(3, 7), st.integers(10, 101)),
     st.integers(0, 2**32),
-    st.integers(54, 158),
+    st.integers(50, 158),
     st.integers(13, 42),
     st.integers(0, len(PALETTES) - 1),
 )

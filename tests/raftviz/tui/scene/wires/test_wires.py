@@ -44,7 +44,7 @@ from tests.fake_lab import Stream
 from tests.raftviz.tui.scene.clusters import members
 from tests.raftviz.tui.scenes import LOG, append, ask, beat, stored, vote
 
-SIZES = [(54, 13), (54, 20), (62, 24), (64, 14), (77, 25), (106, 21), (158, 42)]
+SIZES = [(54, 13), (54, 20), (62, 24), (64, 14), (77, 25), (106, 21), (158, 42), (50, 20)]
 LOW_SIZES = [(80, 11), (80, 13), (120, 18)]
 ARROWS = {"◄": (-1, 0), "►": (1, 0), "▲": (0, -1), "▼": (0, 1)}
 FIVE = ((1, 2, 3, 4, 5),)
@@ -100,9 +100,9 @@ def find(frame, text):
 
 @pytest.mark.thorough_variants
 @pytest.mark.parametrize(
-    ("size", "card"), [((54, 13), (13, 4)), ((54, 20), (15, 5)), ((62, 24), (21, 5))]
+    ("size", "card"), [((50, 13), (13, 4)), ((50, 20), (15, 5)), ((62, 24), (21, 5))]
 )
-@pytest.mark.parametrize("groups", [FIVE, ((1, 2), (3, 4, 5)), ((1, 2, 4, 5), (3,))])
+@pytest.mark.parametrize("groups", [FIVE, ((3, 4, 5), (1, 2)), ((3,), (1, 2, 4, 5))])
 def test_a_partition_keeps_the_size_of_cards_the_wires_and_the_clients(groups, size, card):
     seats = seating(groups, *size)
     assert seats.cards[1].size == card
@@ -155,6 +155,19 @@ def test_the_wires_from_the_top_card_to_its_neighbours_mirror_each_other(size):
 
 
 # --- Chips -----------------------------------------------------------------------------------
+
+
+@pytest.mark.parametrize("size", [(62, 25), (50, 13), (50, 20), (54, 24)])
+def test_the_label_of_a_cut_names_its_link_or_lies_along_no_other_wire(size):
+    links = list(combinations(FIVE[0], 2))
+    for link in links:
+        frame = frame_of(*cut(link, link[::-1]), size=size)
+        ((fault, _, label),) = traffic_of(frame).broken
+        assert "× cut" in label.text
+        others = [wiring(frame.seating).route(*other) for other in links if other != link]
+        level = {cell for route in others for cell in set(route.cells) - route.vertical_cells}
+        if any(label.contains(*cell) for cell in level):
+            assert f"S{fault.src}–S{fault.dst}" in label.text
 
 
 def test_an_idle_healthy_network_is_not_drawn():
