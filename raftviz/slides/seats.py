@@ -1,7 +1,7 @@
 """Plans the seats of a deck's cards, so that they stay in place when the network splits or heals.
 
 In the explorer and in an animation, the cards glide to the sides of a partition. Pages cannot show
-that movement, so they seat the cards in the bands of the partition from the first page on.
+that movement, so they seat the cards by the sides of the partition from the first page on.
 """
 
 from __future__ import annotations

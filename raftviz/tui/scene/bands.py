@@ -20,6 +20,11 @@ LABEL_WIDTH = 32
 """The most columns for a side's label, such as "majority 3 of 5"."""
 MIDDLE_GAP = 4
 """The columns that a label and a client in one row each leave free at the middle, for wires."""
+PASSAGE_WIDTH = 2
+"""The columns that a label leaves for wires beside a card which covers that middle."""
+WAITING_WRITE_WIDTH = len("put x=1 waiting…")
+"""The columns of a client's row for which its wire shrinks to ``MIN_WIRE_LENGTH``."""
+MIN_WIRE_LENGTH = 2
 CLIENT_BOX_ROWS = CLIENT_SIZE.height + 1
 """The rows that a client's box adds to a band: the box, and one for its wire."""
 
@@ -153,7 +158,7 @@ def _place_band(band: Band, area: Region, *, is_first: bool) -> PlacedBand:
     label_row, rest = _split_rows(area, 1, from_top=not is_first)
     ring = band.ring
     if ring and band.server_count == 1:
-        return _place_isolated(ring, area, label_row.y)
+        return place_isolated(ring, area, label_row.y)
     label, client = label_and_client(label_row)
     if ring is None:
         seats = grid_seats(band.card, band.server_count, rest)
@@ -165,15 +170,29 @@ def _place_band(band: Band, area: Region, *, is_first: bool) -> PlacedBand:
     seats = ring.seats(rest)
     if ring.has_corners and band.card.height >= CLIENT_SIZE.height:
         client = client_corner(seats[0], rest)
+    elif not band.has_client_box:
+        label = _leaving_passage(label, client, seats)
     return PlacedBand(seats, client, label, area.bottom)
 
 
-def _place_isolated(ring: CardRing, area: Region, label_y: int) -> PlacedBand:
+def _leaving_passage(label: Region, client: Region, seats: Sequence[Region]) -> Region:
+    """Shorten a label if a card closes the gap through which wires pass it and the client."""
+    for seat in seats:
+        touches_row = seat.bottom == label.y or seat.y == label.bottom
+        if touches_row and seat.x <= label.right and seat.right >= client.x:
+            return label._replace(width=seat.x - PASSAGE_WIDTH - label.x)
+    return label
+
+
+def place_isolated(ring: CardRing, area: Region, label_y: int) -> PlacedBand:
     """Place a server that a partition isolates: its card centred, label left and client right."""
     (seat,) = ring.seats(area)
     label = Region(area.x, label_y, min(seat.x - area.x - 1, LABEL_WIDTH), 1)
-    left_corner = client_corner(seat, area)
-    client = left_corner._replace(x=area.right - left_corner.width)
+    corner = client_corner(seat, area)
+    width = corner.width
+    if corner.height == 1:
+        width = max(width, min(area.right - seat.right - MIN_WIRE_LENGTH, WAITING_WRITE_WIDTH))
+    client = corner._replace(x=area.right - width, width=width)
     return PlacedBand([seat], client, label, area.bottom)
 
 

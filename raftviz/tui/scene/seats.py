@@ -21,7 +21,14 @@ from typing import NamedTuple
 from textual.geometry import NULL_REGION, Region, Size
 
 from raft.core.messages import ServerId
-from raftviz.tui.scene.bands import Band, band_plans, label_and_client, stack_bands, with_spare_rows
+from raftviz.tui.scene.bands import (
+    Band,
+    band_plans,
+    label_and_client,
+    place_isolated,
+    stack_bands,
+    with_spare_rows,
+)
 from raftviz.tui.scene.grids import grid_height, grid_seats
 from raftviz.tui.scene.rings import (
     PARTITION_GAP,
@@ -242,22 +249,30 @@ def _divided_ring(groups: Groups, size: Size) -> Seating | None:
     ring = next(filter(_has_free_row, rings), None)
     if ring is None:
         return None
-    seats = sorted(ring.cards.values(), key=attrgetter("y", "x"))
-    last_above = seats[len(upper) - 1]
-    first_below = seats[len(upper)]
-    gap = range(last_above.bottom, first_below.y)
-    has_corners = seats[0].y < seats[1].y
-    has_room_beside_cards = has_corners and first_below.height >= SHORT_CARD.height
-    if len(gap) <= PARTITION_GAP and not has_room_beside_cards:
-        return None  # the labels would leave no room for wires
-    if len(gap) >= PARTITION_GAP:
-        divided = _with_boundary_in(ring, gap)
-    elif gap and (len(upper), len(lower)) == (3, 2):
-        divided = _with_tight_boundary(ring, gap.start)
-    else:
+    divided = _with_boundary(ring, seats_above=len(upper))
+    if divided is None:
         return None
-    cards = _traded_seats(ring.cards, groups, boundary=gap.start)
+    cards = _traded_seats(divided.cards, groups, boundary=divided.boundaries[0])
     return replace(divided, groups=groups, cards=cards, legend=None, has_bands=True)
+
+
+def _with_boundary(ring: Seating, *, seats_above: int) -> Seating | None:
+    """Add a boundary below a ring's first seats, or return None if there is no room for one."""
+    seats = sorted(ring.cards.values(), key=attrgetter("y", "x"))
+    last_above = seats[seats_above - 1]
+    first_below = seats[seats_above]
+    gap = range(last_above.bottom, first_below.y)
+    if len(gap) > PARTITION_GAP:
+        return _with_boundary_in(ring, gap)
+    has_corners = seats[0].y < seats[1].y
+    if not has_corners or first_below.height < SHORT_CARD.height:
+        return None  # the labels would leave no room for wires
+    if len(gap) == PARTITION_GAP:
+        return _with_boundary_in(ring, gap)
+    if seats_above == 1:
+        return _with_shrunken_top_card(ring, boundary=first_below.y - PARTITION_GAP)
+    has_pair_below = len(seats) - seats_above == 2
+    return _with_tight_boundary(ring, gap.start) if gap and has_pair_below else None
 
 
 def _has_free_row(ring: Seating) -> bool:
@@ -295,31 +310,55 @@ def _with_boundary_in(ring: Seating, gap: range) -> Seating:
     )
 
 
-def _with_tight_boundary(pentagon: Seating, boundary: int) -> Seating:
+def _with_tight_boundary(ring: Seating, boundary: int) -> Seating:
     """Add a boundary that has cards directly above and below it, both labels and a second client.
 
     The upper label is in the top right corner, above the counts. The lower label is on the
     boundary, and the lower side's client is between the two bottom cards.
     """
-    *_, left, right = sorted(pentagon.cards.values(), key=attrgetter("y", "x"))
+    *_, left, right = sorted(ring.cards.values(), key=attrgetter("y", "x"))
     room = right.x - left.right - MARGIN
     client_width = min(room, CLIENT_SIZE.width)
     client_x = left.right + MARGIN + (room - client_width) // 2
     client = Region(client_x, left.bottom - 1, client_width, 1)
-    upper_label, counts = _label_above_counts(pentagon.counts)
+    upper_label, counts = _label_above_counts(ring.counts)
     return replace(
-        pentagon,
-        clients=(*pentagon.clients, client),
-        labels=(upper_label, _label_on_boundary(pentagon.size.width, boundary)),
+        ring,
+        clients=(*ring.clients, client),
+        labels=(upper_label, _label_on_boundary(ring.size.width, boundary)),
         boundaries=(boundary,),
         counts=counts,
     )
 
 
+def _with_shrunken_top_card(ring: Seating, *, boundary: int) -> Seating:
+    """Add a boundary for which the top card makes room, with both labels and a second client."""
+    width = ring.size.width
+    card = next(card for card in WIRED_CARDS if card.height <= boundary)
+    above = place_isolated(CardRing(card, (1,)), ring_area(width, 0, boundary), boundary - 1)
+    label, client = label_and_client(ring_area(width, boundary + 1, boundary + 2))
+    top_server = min(ring.cards)
+    return replace(
+        ring,
+        cards={**ring.cards, top_server: above.seats[0]},
+        clients=(above.client, client),
+        labels=(above.label, label),
+        boundaries=(boundary,),
+        counts=_counts_on_boundary(width, boundary),
+    )
+
+
+def _counts_on_boundary(panel_width: int, boundary: int) -> Region:
+    """Return the region of the counts in the right third of a boundary."""
+    width = max(panel_width // 3, COUNTS_WIDTH)
+    return Region(panel_width - MARGIN - width, boundary, width, 1)
+
+
 def _label_above_counts(corner: Region) -> tuple[Region, Region]:
     """Return a row for a label and one for the counts, in a ring's top right corner."""
-    label = corner._replace(height=1)
-    return label, label._replace(y=label.bottom)
+    label = Region(corner.x - MARGIN, corner.y, corner.width + 2 * MARGIN, 1)
+    counts = Region(corner.x, label.bottom, corner.width, 1)
+    return label, counts
 
 
 def _label_on_boundary(panel_width: int, boundary: int) -> Region:
@@ -387,8 +426,7 @@ def _seat_bands(groups: Groups, bands: Sequence[Band], size: Size) -> Seating:
     placed = stack_bands(with_spare_rows(bands, spare), size.width)
     boundaries = tuple(band.bottom for band in placed[:-1])
     if has_wires:
-        width = max(size.width // 3, COUNTS_WIDTH)  # the right third of the first boundary
-        counts = Region(size.width - MARGIN - width, boundaries[0], width, 1)
+        counts = _counts_on_boundary(size.width, boundaries[0])
     else:
         counts = _whole_row(size, placed[-1].bottom)
     everyone = tuple(sorted(chain.from_iterable(groups)))

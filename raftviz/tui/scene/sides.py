@@ -107,11 +107,11 @@ class Side:
         fractions = [f"{half.have}/{half.voters}" for half in self.counts]
         brief = "+".join(fractions)
         mark = "✓" if self.is_majority else "×"
-        shorter = f"{self._verdict} {brief}"
+        shorter = [f"{self._verdict} {brief}"]
         if len(fractions) > 1:
             old, new = fractions
-            shorter = f"{mark} {old} old, {new} new"
-        return (*explained, self.label, shorter, f"{mark} {brief}")
+            shorter = [f"{mark} {old} old, {new} new", f"{mark} {old} old {new} new"]
+        return (*explained, self.label, *shorter, f"{mark} {brief}")
 
     @property
     def _verdict(self) -> str:

@@ -39,10 +39,10 @@ async def advance_until(pilot, condition):
 @pytest.mark.parametrize(
     ("keys", "commands"),
     [
-        ("% enter", ["partition 1 2 | 3 4 5"]),
-        ("% 2 5 9 % enter", ["partition 1 5 | 2 3 4"]),
-        ("% 1 2 enter", ["heal all"]),
-        ("% 1 2 4 enter", ["partition 4 | 1 2 3 5"]),
+        ("% enter", ["partition 1 4 | 2 3 5"]),
+        ("% 4 5 9 % enter", ["partition 1 5 | 2 3 4"]),
+        ("% 1 4 enter", ["heal all"]),
+        ("% 1 2 4 enter", ["partition 2 | 1 3 4 5"]),
         ("% escape enter", []),
         ("% k enter", ["kill 1"]),
         ("w enter w enter", ["put x 1", "put x 2"]),
@@ -53,7 +53,7 @@ async def advance_until(pilot, condition):
         ("& 3 k", ["kill 3"]),
         ("3 enter down enter", ["kill 3"]),
         ("& up enter down down enter", ["cut 1 -> 5"]),
-        ("& 5 right % enter", ["partition 1 2 | 3 4 5"]),
+        ("& 5 right % enter", ["partition 1 4 | 2 3 5"]),
         ("2 ctrl+p s l o w space d i s k enter", ["disk 2 slow 100ms"]),
     ],
 )
@@ -75,14 +75,14 @@ async def test_the_first_screen_offers_the_main_actions():
 
 async def test_a_dead_server_joins_the_minority_so_that_the_majority_can_elect():
     lab = quiet_lab()
-    lab.feed(ServerExited(4, 84, "killed", True))
+    lab.feed(ServerExited(2, 82, "killed", True))
     async with explorer(lab, NARROW) as pilot:
         await pilot.press("%")
         await show(pilot)
-        assert "partition 1 4 | 2 3 5" in text_of(pilot)
+        assert "partition 1 2 | 3 4 5" in text_of(pilot)
         await click(pilot, "S5", panel="cluster")
         await click(pilot, "Enter apply")
-    assert lab.commands == ["partition 1 4 5 | 2 3"]
+    assert lab.commands == ["partition 1 2 5 | 3 4"]
 
 
 async def test_one_server_cannot_be_partitioned():
@@ -224,4 +224,4 @@ async def test_the_user_picks_a_leader_and_edits_the_partition():
         await pilot.press("g", "down", "enter")
         assert pilot.app.state.prompt.last_command.text == "get x @5"
         await pilot.press("%", "2", "enter")
-        assert pilot.app.state.prompt.last_command.text == "partition 1 2 3 | 4 5"
+        assert pilot.app.state.prompt.last_command.text == "partition 4 5 | 1 2 3"

@@ -39,6 +39,13 @@ def moved(groups, size):
     return {server for server in everyone if before[server] != after[server]}
 
 
+def is_walled_off(seats, server):
+    """Whether big cards touch each other between the top left corner and a card on the right."""
+    top = min(seats.cards.values(), key=lambda card: card.y)
+    card = seats.cards[server]
+    return card.y == top.bottom and top.x < card.x <= top.right
+
+
 @given(WIDTHS, HEIGHTS, PAIRS)
 @example(50, 13, (1, 2))
 @example(55, 15, (1, 3))
@@ -68,6 +75,11 @@ def test_other_partitions_move_only_the_cards_on_the_wrong_side(count, minority,
     assert moved(sides(minority, range(1, count + 1)), (62, 25)) == trading
 
 
+@given(st.integers(50, 61), HEIGHTS, st.sampled_from(FIVE))
+def test_an_isolated_server_trades_seats_with_the_top_card(width, height, isolated):
+    assert moved(sides((isolated,)), (width, height)) <= {1, isolated}
+
+
 @pytest.mark.thorough
 @settings(max_examples=40)
 @given(WIDTHS, HEIGHTS, PAIRS | st.tuples(st.sampled_from(FIVE)))
@@ -81,7 +93,16 @@ def test_each_side_has_its_label_its_client_and_all_wires(width, height, minorit
     assert not any(region.overlaps(other) for region, other in combinations(seats.regions, 2))
     assert all(wires.route(*link) for link in permutations(FIVE, 2))
     for group, client in zip(seats.groups, seats.clients, strict=True):
-        assert all(wires.client_route(client, server, is_reply=False) for server in group)
+        for server in group:
+            if not is_walled_off(seats, server):
+                assert wires.client_route(client, server, is_reply=False)
+
+
+def test_nine_servers_in_narrow_bands_have_wires_to_the_line():
+    nine = range(1, 10)
+    for groups in permutations(sides((1, 2, 3, 4), nine)):
+        wires = Wiring(seating(groups, 54, 24))
+        assert all(wires.route(*link) for link in permutations(nine, 2))
 
 
 @pytest.mark.parametrize("leader", FIVE)
