@@ -284,6 +284,10 @@ class Lanes:
         for arrow in reversed(arrows):
             if self._is_bright(arrow.event):
                 self._draw_chip(arrow)
+        for arrow in reversed(arrows):
+            _, departure = arrow.start
+            if departure < TOP and arrow.passage.look.is_request and self._is_bright(arrow.event):
+                self._draw_chip_at_arrival(arrow)
 
     def _prominence(self, arrow: _Arrow) -> tuple[bool, bool]:
         """Return a sort key: dimmed messages first, then bright ones, and the selected one last."""
@@ -392,6 +396,21 @@ class Lanes:
                     self._taken |= cells
                     self._put(x, y, text, style, arrow.event)
                     return
+
+    def _draw_chip_at_arrival(self, arrow: _Arrow) -> None:
+        """Label a request whose chip is above the window, in blank cells at the end of its drop."""
+        passage = arrow.passage
+        x, y = arrow.drop_bottom
+        lane = self.column(self.servers[passage.target])
+        room = self.lane_width - abs(x - lane) - DROP_OFFSET
+        for text in passage.look.labels:
+            left = x + 1 if x > lane else x - width_of(text)
+            cells = _cells_of(left, y, text)
+            is_blank = cells.isdisjoint(self._taken) and self._joints.keys().isdisjoint(cells)
+            if is_blank and len(cells) <= room:
+                self._taken |= cells
+                self._put(left, y, text, self.palette.fill_term(passage.look.term), arrow.event)
+                return
 
     def _chip_places(self, arrow: _Arrow) -> Iterator[tuple[Cell, str]]:
         """Yield each form of a wire's chip with each first cell that it can have, best first."""

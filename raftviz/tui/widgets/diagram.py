@@ -6,7 +6,7 @@ Selecting a message highlights its causes and effects, and dims everything else.
 from __future__ import annotations
 
 from bisect import bisect_left, bisect_right
-from collections.abc import Iterator
+from collections.abc import Iterable, Iterator
 from dataclasses import fields, is_dataclass
 from itertools import islice
 from textwrap import wrap
@@ -19,8 +19,10 @@ from raft.printable import printable
 from raft.wire.frames import JsonMessage, PeerMessage
 from raftviz.model import events as ev
 from raftviz.model.explain.causes import CausalEvent
-from raftviz.model.journal import Transmission
+from raftviz.model.journal import RECENT, Journal, Transmission
 from raftviz.model.key_value import command_text
+from raftviz.model.maelstrom import rpc_of
+from raftviz.model.rpc import REPLIES, REPLY_TO
 from raftviz.model.text.messages import message_text
 from raftviz.tui.draw.canvas import Canvas, Piece
 from raftviz.tui.scene.lanes import Lanes, labels_for, time_text
@@ -74,6 +76,8 @@ class Diagram(Panel):
         self._cache_key: object = None
         self._found: list[Transmission] = []
         """The visible messages, cached for the events and filters in ``_cache_key``."""
+        self._requests: dict[Transmission, Transmission | None] = {}
+        """The request that each message which passes the filters answers, if any."""
 
     # --- Selecting ---------------------------------------------------------------------------
 
@@ -134,7 +138,7 @@ class Diagram(Panel):
         self.select(0)
 
     def _transmissions(self) -> list[Transmission]:
-        """Return the messages near the selected event that pass the filters."""
+        """Return the messages near the selected event that pass the filters, and their requests."""
         state = self.state
         messages = state.view.journal.messages
         filters = (
@@ -152,28 +156,46 @@ class Diagram(Panel):
             )
         else:
             split = len(messages)
-        earlier = list(islice(filter(self._is_shown, reversed(messages[:split])), NEAR))
-        later = list(islice(filter(self._is_shown, messages[split:]), NEAR))
-        self._found = [*reversed(earlier), *later]
+        earlier = list(islice(self._filtered(reversed(messages[:split])), NEAR))
+        later = list(islice(self._filtered(messages[split:]), NEAR))
+        self._found = self._with_requests([*reversed(earlier), *later])
         self._cache_key = key
         return self._found
 
-    def _is_shown(self, transmission: Transmission) -> bool:
-        """Return whether a message passes the filters.
+    def _with_requests(self, messages: list[Transmission]) -> list[Transmission]:
+        """Add the request of each reply, which would otherwise seem to answer another one."""
+        journal = self.state.view.journal
+        known = self._requests
+        self._requests = {
+            message: known[message] if message in known else _request_of(message, journal)
+            for message in messages
+        }
+        requests = filter(None, self._requests.values())
+        distinct = dict.fromkeys([*messages, *requests])
+        return sorted(distinct, key=lambda transmission: transmission.sent_in)
+
+    def _filtered(self, transmissions: Iterable[Transmission]) -> Iterator[Transmission]:
+        """Yield the messages that pass the filters.
 
         Routine messages, such as heartbeats, pass only in verbose mode or when selected.
         """
         moment = self.state.shown
-        if moment.conceals and transmission.ending and is_injected_loss(transmission.ending.what):
-            return False
-        is_listed = (
-            self.state.display.verbose
-            or transmission.flight.message_id in moment.causes.notable
-            or transmission.sent_in == self._selected
-        )
-        message = transmission.message
-        text = message_text(message) if self.state.display.search else ""
-        return is_listed and self._matches(text, message.src, message.dst)
+        display = self.state.display
+        for transmission in transmissions:
+            is_listed = (
+                display.verbose
+                or transmission.flight.message_id in moment.causes.notable
+                or transmission.sent_in == self._selected
+            )
+            if not is_listed:
+                continue
+            ending = transmission.ending
+            if moment.conceals and ending and is_injected_loss(ending.what):
+                continue
+            message = transmission.message
+            text = message_text(message) if display.search else ""
+            if self._matches(text, message.src, message.dst):
+                yield transmission
 
     def _matches(self, text: str, *servers: ServerId) -> bool:
         """Return whether an event involves the chosen server and matches the search."""
@@ -308,6 +330,39 @@ class Diagram(Panel):
             yield " ◄ no cause is known", palette.dim
         for effect in effects:
             yield f" ► {_timed_text(effect)}", palette.text
+
+
+def _request_of(reply: Transmission, journal: Journal) -> Transmission | None:
+    """Return the request that a message answers; None if it is no reply, or the journal has none.
+
+    Pairing the whole journal takes too long for a frame, so this pairs an excerpt. A program's
+    reply that identifies no request gets the last one that arrived.
+    """
+    if rpc_of(reply.message) not in REPLIES:
+        return None
+    while reply.original is not None:
+        reply = reply.original
+    excerpt = Journal()
+    excerpt.messages = [reply]
+    for request in islice(_requests_before(reply, journal), RECENT):
+        excerpt.ended = [request]
+        if excerpt.requests_by_reply():
+            return request
+    return next(_requests_before(reply, journal), None)
+
+
+def _requests_before(reply: Transmission, journal: Journal) -> Iterator[Transmission]:
+    """Yield the requests of a reply's RPC and link that had arrived by then, newest first."""
+    link = reply.message.dst, reply.message.src
+    count = bisect_left(journal.ended, reply.sent_in, key=lambda ended: ended.ended_in)
+    for index in reversed(range(count)):
+        ended = journal.ended[index]
+        message = ended.message
+        if (message.src, message.dst) != link or not ended.is_delivered:
+            continue
+        rpc = rpc_of(message)
+        if rpc in REPLY_TO and REPLY_TO[rpc] is rpc_of(reply.message):
+            yield ended
 
 
 def _timed_text(event: CausalEvent) -> str:

@@ -3,6 +3,8 @@
 from __future__ import annotations
 
 import re
+from itertools import product
+from random import Random
 
 import pytest
 
@@ -28,12 +30,15 @@ from raftviz.model.events import (
     OperationKind,
     ServerExited,
 )
+from raftviz.model.maelstrom import rpc_of
+from raftviz.model.rpc import REPLIES
 from raftviz.tui.state.screen import ScreenState
 from raftviz.tui.widgets.diagram import Diagram
 from tests.fake_lab import Emitted, FakeLab, cluster
 from tests.raftviz.tui.bars.drawing import drawn
 from tests.raftviz.tui.harness import MIDDLE, NARROW, WIDE, explorer, show, text_of
 from tests.raftviz.tui.scenes import append, ask, put, stored, vote
+from tests.raftviz.tui.seeded_runs import SEEDS, played, random_commands
 
 ENTRY = put(4, "k", "5")
 
@@ -187,3 +192,42 @@ def test_a_reply_that_has_not_arrived_names_its_receiver():
     state = ScreenState()
     state.fold(lab.emitted, 0.0)
     assert "✓ vote→S1×" in "".join(drawn(Diagram, state, 80, TALL))
+
+
+@pytest.mark.parametrize("size", [(120, TALL), (80, 19)], ids=["whole", "sent above the window"])
+async def test_a_rejected_heartbeat_is_drawn_above_its_rejection(size):
+    state = ScreenState()
+    async with played(7, ["advance 676ms", "timeout 2", "advance 45ms"]) as (_, events):
+        state.fold(events, 0.0)
+    text = "\n".join(drawn(Diagram, state, *size))
+    assert text.count("beat") == text.count("×") == len(SERVERS) - 1
+    assert text.rindex("beat") < text.index("rejected")
+
+
+EVENTS_PER_FRAME = 50
+
+
+@pytest.mark.thorough_variants
+@pytest.mark.parametrize("seed", SEEDS)
+async def test_each_reply_has_its_request_whatever_the_filters(seed):
+    random = Random(seed)
+    state = ScreenState()
+    diagram = Diagram(state, id="diagram")
+    checked = set()
+    async with played(seed, ["duplicate all 20%", *random_commands(seed)]) as (_, events):
+        pass
+    for start in range(0, len(events), EVENTS_PER_FRAME):
+        state.fold(events[start : start + EVENTS_PER_FRAME], 0.0)
+        journal = state.view.journal
+        requests = journal.requests_by_reply()
+        selections = [0, *(sent.sent_in for sent in journal.messages[-1:])]
+        for verbose, search, selected in product([False, True], ["", "reply"], selections):
+            state.display.verbose = verbose
+            state.display.search = search
+            state.selection.chosen = random.choice([None, random.choice(SERVERS)])
+            diagram._selected = selected
+            shown = diagram._transmissions()
+            replies = {sent for sent in shown if rpc_of(sent.message) in REPLIES}
+            assert {requests[reply] for reply in replies} <= set(shown)
+            checked |= replies
+    assert checked
