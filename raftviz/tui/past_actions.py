@@ -54,7 +54,7 @@ class PastActions:
         """
         from raftviz.tui.screens.cause import CauseScreen
 
-        await self._travel.seek_instant(origins[index])
+        await self._travel.seek_origin(origins[index])
         state = self._state
         origin = state.shown.causes.find(origins[index])
         if origin is None:

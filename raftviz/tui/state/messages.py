@@ -345,6 +345,10 @@ class MessageLooks:
         self.ended = self._still_visible(now, rate)
         self._update_rates(now)
 
+    def forget_deliveries(self) -> None:
+        """Discard the delivered messages, which a still picture would show as if in flight."""
+        self.ended = [ended for ended in self.ended if ended.dropped is not None]
+
     def _still_visible(self, now: float, rate: float) -> list[Ended]:
         """Return the delivered or dropped messages to draw: the latest of each link, name and fate.
 

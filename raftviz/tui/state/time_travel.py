@@ -2,6 +2,9 @@
 
 The lab returns its recorded events one chapter at a time. To show a past moment, the screen folds
 that chapter up to the chosen event. The live cluster keeps running meanwhile.
+
+The rewind stops only at the end of an instant, where the lab was idle. Within one, a candidate may
+not have sent its requests yet. Each command begins an instant, even while time is frozen.
 """
 
 from __future__ import annotations
@@ -10,18 +13,24 @@ import asyncio
 import time
 from bisect import bisect_left, bisect_right
 from collections.abc import Iterable, Sequence
-from contextlib import suppress
 from dataclasses import replace
 from functools import cache, partial
-from itertools import groupby, takewhile
+from itertools import groupby
 from typing import TYPE_CHECKING
 
 from raftviz.api.lab import Lab, LabError, Past
 from raftviz.commands.language import is_script_command
 from raftviz.model.conditions.error import ConditionError
-from raftviz.model.events import CommandBegun, CommandGiven, Event, Printed
+from raftviz.model.events import (
+    ClockChanged,
+    CommandBegun,
+    CommandGiven,
+    Event,
+    LabStarted,
+    Printed,
+)
 from raftviz.model.explain.timeline import MAX_MARKS, Mark, mark_of
-from raftviz.model.pace import HOP
+from raftviz.model.pace import HOP, INSTANT
 from raftviz.model.presentation import MarkKind
 from raftviz.model.text.events import noteworthy
 from raftviz.model.text.values import clock_text
@@ -46,6 +55,8 @@ REPLAY_FACTOR = 1.5
 MAX_SEARCH = 20_000
 """The number of recent events among which a replay looks for an election or a commit."""
 _COMMANDS = CommandBegun, CommandGiven
+_BOOKKEEPING = CommandBegun, CommandGiven, ClockChanged
+"""The only events of a command that leaves the cluster as it is, such as ``thaw``."""
 _STOPS = MarkKind.FAULT, MarkKind.LEADER, MarkKind.VIOLATION
 _RESTATED = MarkKind.BEGINNING, MarkKind.VIOLATION
 """The kinds of mark that a snapshot produces again, at the event where the viewer joined."""
@@ -111,6 +122,17 @@ class _Chapter:
             return self.events[:stop]
         run_up = self.events[self._index_after(begin) : stop]
         return (*self._snapshot_after(begin), *run_up)
+
+    def end_of_instant(self, event: int) -> int:
+        """Return the number of the last event of an event's instant, clamped to this segment."""
+        following = self._index_after(max(event, self.first))
+        # The later events of a snapshot carry earlier times, such as that of a message's sending.
+        last = self.events[following - 1] if event > self.first else self.events[0]
+        for later in self.events[following:]:
+            if _begins_instant(later, last.virtual_time):
+                break
+            last = later
+        return last.sequence
 
     def _snapshot_after(self, event: int) -> list[Event]:
         """Return the cluster's state just after an event, encoded as events."""
@@ -265,23 +287,32 @@ class TimeTravel:
         if event < past.first + RUN_UP:  # the run-up starts in the chapter before
             past = await self._extended(past) or past
         conceals = self._state.masked is not None
-        self._state.past = Moment.after(past.leading_to(event), conceals=conceals)
+        self._state.past = _still_picture(past.leading_to(event), conceals=conceals)
 
     async def seek_instant(self, event: int) -> None:
-        """Show the cluster after an event and all others of the same instant.
+        """Show the cluster at the end of an event's instant."""
+        await self.seek(await self._end_of_instant(event))
+
+    async def seek_origin(self, event: int) -> None:
+        """Show the end of an event's instant, or as much of it as keeps the event's causes known.
 
         A seek replays only about the last ``RUN_UP`` events, so this one goes at most half as many
         further: the event must be among those replayed.
         """
+        end = await self._end_of_instant(event)
+        await self.seek(min(end, event + RUN_UP // 2))
+
+    async def _end_of_instant(self, event: int) -> int:
+        """Return the number of the last event of an event's instant, which may span chapters."""
         past = await self._recall(event)
-        if past is None:
-            return
-        later = [recorded for recorded in past.events if recorded.sequence >= event] or past.events[
-            -1:
-        ]
-        instant = later[0].virtual_time
-        together = list(takewhile(lambda recorded: recorded.virtual_time == instant, later))
-        await self.seek(min(together[-1].sequence, event + RUN_UP // 2))
+        while past is not None:
+            event = past.end_of_instant(event)
+            if event < past.last:
+                break
+            past = await self._recall(event + 1)
+            if past is not None and not past.first <= event < past.last:
+                break  # the recording ends here, or another cluster begins
+        return event
 
     async def _extended(self, past: _Chapter) -> _Chapter | None:
         """Return a segment of the recording joined to the one before it, and cache the result.
@@ -383,14 +414,24 @@ class TimeTravel:
 
     # --- Stepping ----------------------------------------------------------------------------
 
+    async def _seek_before(self, stops: Sequence[int], position: int) -> bool:
+        """Seek to the instant of the last stop before ``position``; return whether there is one.
+
+        In the past, the stops within the instant on screen do not count.
+        """
+        for stop in reversed(stops[: bisect_left(stops, position)]):
+            end = await self._end_of_instant(stop)
+            if end < position or not self.in_past:
+                await self.seek(end)
+                return True
+        return False
+
     async def earlier(self) -> None:
         """Seek to the previous notable event."""
         end = position = self.position
         only = self._state.feed_filter
         while (past := await self._recall(end)) is not None:
-            stops = past.stops(only)
-            if before := stops[: bisect_left(stops, position)]:
-                await self.seek(before[-1])
+            if await self._seek_before(past.stops(only), position):
                 return
             if past.first > end:  # there is no older chapter
                 self._state.prompt.notice = (
@@ -407,7 +448,7 @@ class TimeTravel:
         while past is not None and self.in_past:
             stops = past.stops(self._state.feed_filter)
             if after := stops[bisect_right(stops, position) :]:
-                await self.seek(after[0])
+                await self.seek_instant(after[0])
                 return
             if past.first == previous_first:  # the lab has no newer chapter
                 self.leave()
@@ -417,17 +458,14 @@ class TimeTravel:
 
     async def previous_mark(self) -> None:
         """Seek to the previous election, fault or violation."""
-        behind = [event for event in _mark_stops(self.marks) if event < self.position]
-        if behind:
-            await self.seek(behind[-1])
-        else:
+        if not await self._seek_before(_mark_stops(self.marks), self.position):
             self._state.prompt.notice = NO_PAST
 
     async def next_mark(self) -> None:
         """Seek to the next election, fault or violation; after the last one, to the present."""
         ahead = [event for event in _mark_stops(self.marks) if event > self.position]
         if ahead and self.in_past:
-            await self.seek(ahead[0])
+            await self.seek_instant(ahead[0])
         else:
             self.leave()
 
@@ -457,6 +495,36 @@ class TimeTravel:
             await asyncio.sleep(0)
 
 
+def _begins_instant(event: Event, previous_time: float) -> bool:
+    """Return whether an event begins an instant, given the simulated time of the one before it."""
+    return isinstance(event.what, CommandBegun | LabStarted) or _is_later(event, previous_time)
+
+
+def _is_later(event: Event, simulated_time: float) -> bool:
+    """Return whether an event follows a time by more than a rounding error."""
+    return event.virtual_time > simulated_time + INSTANT
+
+
+def _still_picture(events: Sequence[Event], *, conceals: bool) -> Moment:
+    """Return the moment after ``events``, with the losses that slow motion would still show.
+
+    Those are the losses of the last hop, which is one network delay.
+    """
+    start = events[0]
+    hop = start.what.delay if isinstance(start.what, LabStarted) else 0.0
+    hop_start = events[-1].virtual_time - hop - INSTANT
+    after_snapshot = bisect_right(events, start.sequence, key=lambda event: event.sequence)
+    split = bisect_left(events, hop_start, lo=after_snapshot, key=lambda event: event.virtual_time)
+    moment = Moment(conceals=conceals)
+    moment.fold(events[:split])
+    moment.traffic.ended.clear()
+    moment.fold(events[split:])
+    moment.traffic.forget_deliveries()
+    moment.caption.settle(moment.view)
+    moment.progress.is_stepping = True
+    return moment
+
+
 def _starts_with_snapshot(events: Sequence[Event]) -> bool:
     """Return whether the events begin with a cluster's state, whose events share one number."""
     return len(events) > 1 and events[1].sequence == events[0].sequence
@@ -477,19 +545,38 @@ def _last_command(events: Sequence[Event], end: int) -> int:
 
 
 def _last_true(condition: Condition, events: tuple[Event, ...], end: int) -> int:
-    """Return the last event before ``end`` after which a condition held, 0 if there is none."""
+    """Return the last event before ``end`` after which a condition held, 0 if there is none.
+
+    That is the end of an instant, unless the condition last held only within one.
+    """
     view = ClusterView()
     found = 0
+    held = False
+    has_outlasted_instant = False
     # A snapshot's events share one number, and the view is complete only after all of them.
-    for number, together in groupby(events, lambda event: event.sequence):
+    for number, group in groupby(events, lambda event: event.sequence):
+        together = list(group)
+        if held and _begins_instant(together[0], view.time):
+            found = view.sequence
+            has_outlasted_instant = True
         if number >= end:
             break
         for event in together:
             view.apply(event)
-        with suppress(ConditionError):  # a server that it names was not there yet
-            if not _is_starting(view) and condition.holds(view):
-                found = number
+        held = _holds(condition, view)
+        if not held:
+            has_outlasted_instant = False
+        elif not has_outlasted_instant:
+            found = number
     return found
+
+
+def _holds(condition: Condition, view: ClusterView) -> bool:
+    """Return whether a condition holds in a cluster that has started."""
+    try:
+        return not _is_starting(view) and condition.holds(view)
+    except ConditionError:  # a server that it names was not there yet
+        return False
 
 
 def _is_starting(view: ClusterView) -> bool:
@@ -499,34 +586,35 @@ def _is_starting(view: ClusterView) -> bool:
 
 
 def _stops(events: tuple[Event, ...], only: FeedFilter) -> list[int]:
-    """Return the numbers of the events at which stepping through the past stops.
+    """Return the last notable event of each instant at which stepping through the past stops.
 
-    Each is the last notable event of an instant of simulated time. The snapshot that opens a
-    segment of the recording is not notable. The start of a cluster is, and so is a printed line
+    The snapshot that opens a segment of the recording is not notable, nor is a command that leaves
+    the picture as it was at the previous stop. The start of a cluster is, and so is a printed line
     that ``only`` shows.
     """
     view = ClusterView()
-    stops: list[int] = []
-    last_stop_time: float | None = None
+    stops: dict[int, int] = {}  # by the first event of the instant
+    instant = 0
+    has_changed = True  # since the previous stop
     snapshot = events[0].sequence if _starts_with_snapshot(events) else 0
     for event in events:
+        if _begins_instant(event, view.time):
+            has_changed = has_changed and instant not in stops
+            instant = event.sequence
+        if _is_later(event, view.time) or not isinstance(event.what, _BOOKKEEPING):
+            has_changed = True
         if isinstance(event.what, Printed):
             matters = only.shows_prints_of(event.source)
         else:
             matters = only.has_events and noteworthy(event, view)
         view.apply(event)
-        if not matters or event.sequence == snapshot:
-            continue
-        if event.virtual_time == last_stop_time:
-            stops[-1] = event.sequence
-        else:
-            stops.append(event.sequence)
-            last_stop_time = event.virtual_time
-    return stops
+        if matters and has_changed and event.sequence != snapshot:
+            stops[instant] = event.sequence
+    return list(stops.values())
 
 
 def _mark_stops(marks: Iterable[Mark]) -> list[int]:
-    """Return the sequence numbers at which ``previous_mark`` and ``next_mark`` stop.
+    """Return the events at whose instants ``previous_mark`` and ``next_mark`` stop.
 
     The simultaneous faults of one command, such as the cuts of a partition, are a single stop.
     """

@@ -85,8 +85,9 @@ class Timeline(Panel):
         return sorted(marks, key=lambda mark: mark.kind)
 
     def clicked(self, at: Offset) -> None:
-        """Travel to the event under the pointer. A later click cancels an unfinished seek."""
-        self.app.run_worker(self._travel.seek(self._event_at(at)), group="travel", exclusive=True)
+        """Travel to the instant under the pointer. A later click cancels an unfinished seek."""
+        seek = self._travel.seek_instant(self._event_at(at))
+        self.app.run_worker(seek, group="travel", exclusive=True)
 
     def _event_at(self, at: Offset) -> int:
         """Return the number of the event to which a click on a cell of the timeline travels.

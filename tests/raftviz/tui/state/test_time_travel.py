@@ -36,7 +36,9 @@ async def press(pilot, *keys):
 
 @pytest.mark.thorough
 async def test_the_present_keeps_running_while_the_past_is_shown():
-    lab = lab_of(scenes.replication())
+    # The scene backdates its messages. In a run, the cluster precedes them and time never falls.
+    scene = [(at - 1 if at == scenes.AT else at, what) for at, what in scenes.replication()]
+    lab = lab_of(sorted(scene, key=lambda moment: moment[0]))
     async with explorer(lab, WIDE) as pilot:
         state = pilot.app.state
         end = state.live.view.sequence
