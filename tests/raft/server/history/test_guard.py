@@ -1,6 +1,7 @@
 """Which messages of server 2 reach the core of server 1, by the claims of both."""
 
 from random import Random
+from unittest.mock import Mock
 
 import pytest
 
@@ -10,13 +11,17 @@ from raft.core.messages import (
     AppendEntries,
     Granted,
     InstallSnapshot,
+    RequestPreVote,
     RequestVote,
     RequestVoteReply,
+    TimeoutNow,
 )
+from raft.security.handshake import Identity
 from raft.security.histories import KnownHistories
 from raft.server.history.guard import HistoryGuard
+from raft.server.identity.roster import Roster
 from raft.testing.network import entries_of
-from raft.wire.frames import HistoryClaim
+from raft.wire.frames import Caller, HistoryClaim, Preamble
 
 EARLIER_RELEASE = None
 NO_ID = HistoryClaim()
@@ -26,6 +31,7 @@ OTHER = HistoryClaim(0xB, 3)
 OTHER_AT_2 = HistoryClaim(0xB, 2)
 
 VOTE = RequestVote(2, 1, term=3, last_log_index=9, last_log_term=2)
+PRE_VOTE = RequestPreVote(2, 1, term=3, last_log_index=9, last_log_term=2)
 FIRST_VOTE = RequestVote(2, 1, term=1, last_log_index=0, last_log_term=0)
 
 
@@ -48,12 +54,48 @@ def empty(members):
     return Core(Config(1, members), HardState(), [], Random(1), 0.0)
 
 
-def guard_of(core, mine, theirs):
+def histories_of(mine, theirs):
     histories = KnownHistories()
     histories.mine = mine
     if theirs is not EARLIER_RELEASE:
         histories.peers[2] = theirs
-    return HistoryGuard(core, histories)
+    return histories
+
+
+def guard_of(core, mine, theirs):
+    return HistoryGuard(core, histories_of(mine, theirs))
+
+
+def roster_of(core, mine, theirs):
+    """Return the roster of server 1, to which server 2 is connected. No disk was lost."""
+    identity = Identity("test", 1, secret=b"a secret that is long enough")
+    own_disk = Mock(is_lost_according_to=lambda preamble: False)
+    histories = histories_of(mine, theirs)
+    roster = Roster(core, identity, histories, own_disk, links=Mock(), disconnect=Mock())
+    roster.attached(Preamble(1, "test", Caller.PEER, src=2, dst=1, nonce=b""), now=0.0)
+    return roster
+
+
+@pytest.mark.parametrize(
+    ("mine", "theirs", "is_believed"),
+    [
+        (COMMITTED, EARLIER_RELEASE, True),
+        (COMMITTED, COMMITTED, True),
+        (COMMITTED, PROPOSED, True),
+        (COMMITTED, NO_ID, False),
+        (COMMITTED, OTHER, False),
+        (PROPOSED, OTHER, True),
+        (PROPOSED, NO_ID, True),
+        (NO_ID, COMMITTED, True),
+        (NO_ID, NO_ID, True),
+    ],
+)
+def test_only_a_committed_id_keeps_a_peer_from_leading(mine, theirs, is_believed, caplog):
+    roster = roster_of(follower(), mine, theirs)
+    for message in (VOTE, PRE_VOTE, TimeoutNow(2, 1, 3)):
+        assert (roster.admit(message, now=0.0) is not None) == is_believed
+    assert not caplog.messages, "a member that lags may campaign"
+    assert (roster.admit(append(), now=0.0) is not None) == is_believed
 
 
 @pytest.mark.parametrize(
