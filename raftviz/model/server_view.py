@@ -60,6 +60,9 @@ class ServerView:
     """Whether ``role`` and ``term`` are the lab's guesses rather than the server's report."""
     leader: ServerId | None = None
     commit_index: Index = Index(0)
+    commit_index_at_exit: Index = field(default=Index(0), compare=False, repr=False)
+    """The commitIndex with which the last process exited. It is restated only while the server is
+    down."""
     progress: dict[ServerId, FollowerProgress] = field(default_factory=dict)
     """A leader's nextIndex and matchIndex of each follower; empty for others."""
     transferee: ServerId | None = None
@@ -85,6 +88,11 @@ class ServerView:
         return ev.ServerExited(
             self.id, process.pid, how, expected, process.exit_status, process.hung
         )
+
+    @property
+    def last_commit_index(self) -> Index:
+        """The commitIndex or, if the server is down, the one with which it exited."""
+        return self.commit_index if self.process.alive else self.commit_index_at_exit
 
     @property
     def synced_index(self) -> Index:
@@ -191,7 +199,7 @@ class ServerView:
             leader=self.leader,
             first_index=self.log.known_from,
             entries=tuple(self.log.known),
-            commit_index=self.commit_index,
+            commit_index=self.last_commit_index,
             last_applied=self.machine.last_applied,
             votes=tuple(self.election.granted),
             progress=tuple(self.progress.values()),
@@ -212,6 +220,7 @@ class ServerView:
             voted_for=None,
             first_index=Index(1),
             entries=(),
+            commit_index=Index(0),
             snapshot_term=Term(0),
         )
 
@@ -219,7 +228,9 @@ class ServerView:
         """Return a copy without what ``log.is_guessed`` refers to. It shares the other parts."""
         log = LogView(is_guessed=self.log.is_guessed, truncated=self.log.truncated)
         machine = replace(self.machine, last_applied=Index(0), state=KnownMachine())
-        return replace(self, log=log, machine=machine, commit_index=Index(0))
+        return replace(
+            self, log=log, machine=machine, commit_index=Index(0), commit_index_at_exit=Index(0)
+        )
 
     def _reset_volatile_state(self) -> None:
         self.role = core.Role.FOLLOWER
@@ -240,6 +251,7 @@ class ServerView:
         self.process = ProcessView(what.address, what.pid, what.port, alive=True)
 
     def _exited(self, what: ev.ServerExited) -> None:
+        self.commit_index_at_exit = self.last_commit_index
         self._reset_volatile_state()
         self.process.end(what)
 
@@ -267,6 +279,7 @@ class ServerView:
         self.configuration, self.forgotten = what.configuration, what.forgotten
         self.disk = DiskView()
         if not self.process.alive:
+            self.commit_index_at_exit = what.commit_index
             return
         self.process.pid, self.process.address = what.pid, what.address
         self.role, self.leader = what.role, what.leader

@@ -139,7 +139,7 @@ def _leader_words(label: str, term: int | None) -> list[str]:
 
 
 def _is_within_commit_index(server: ServerView, index: int, term: Term) -> bool:
-    return index <= server.commit_index
+    return index <= server.last_commit_index
 
 
 def figure_of_cluster(

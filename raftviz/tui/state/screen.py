@@ -151,16 +151,14 @@ class ScreenState:
     def shows_as_committed(self, server: ServerView, index: int, term: Term) -> bool:
         """Return whether a server's entry is drawn as committed.
 
-        A live server goes by its own commitIndex. That is volatile, so a crashed server goes by
-        what the cluster has committed. So does a restarted one in a tour, where a beginner would
-        otherwise see a commit undone. Until a lesson introduces commitment, every entry counts.
+        A server goes by its own commitIndex, and a crashed one by the last that it had. In a tour,
+        a restarted server also keeps the marks that it had, because a beginner would otherwise see
+        a commit undone. Until a lesson introduces commitment, every entry counts.
         """
-        if ScreenPart.COMMIT in self.lesson.hidden:
+        if ScreenPart.COMMIT in self.lesson.hidden or index <= server.last_commit_index:
             return True
-        has_just_restarted = self.lesson.is_touring and server.commit_index == 0
-        if server.process.alive and not has_just_restarted:
-            return index <= server.commit_index
-        return self.shown.committed.has(index, term)
+        knew_before_restart = self.lesson.is_touring and index <= server.commit_index_at_exit
+        return knew_before_restart and self.shown.committed.has(index, term)
 
     # --- What is shown -----------------------------------------------------------------------
 
