@@ -28,7 +28,10 @@ MARGIN = 40
 TITLE_HEIGHT = 60
 PICTURE_WIDTH, PICTURE_HEIGHT = 1248, 528
 CAPTION_TOP = TITLE_HEIGHT + PICTURE_HEIGHT
-TITLE_SIZE, CAPTION_SIZE, MIN_TEXT_SIZE = 34, 26, 14
+BOTTOM_MARGIN = 16
+"""The space that even the longest caption leaves free, because projectors crop the edges."""
+CAPTION_HEIGHT = HEIGHT - CAPTION_TOP - BOTTOM_MARGIN
+TITLE_SIZE, CAPTION_SIZE, MIN_TEXT_SIZE = 34, 26, 13
 TITLE_PADDING = 7
 """The space above a title. Texts hang from the top, so that they stay put when a page turns."""
 LINE_HEIGHT = 1.25
@@ -75,7 +78,7 @@ class SlidePainter:
         image = Image.new("RGB", size, self._colours.background)
         title = self._text(shot.title, TITLE_HEIGHT - TITLE_PADDING, TITLE_SIZE, "bold")
         image.paste(title, (0, self._pixels(TITLE_PADDING)))
-        caption = self._text(shot.caption, HEIGHT - CAPTION_TOP, CAPTION_SIZE, "normal")
+        caption = self._text(shot.caption, CAPTION_HEIGHT, CAPTION_SIZE, "normal")
         image.paste(caption, (0, self._pixels(CAPTION_TOP)))
         if isinstance(shot.picture, LogsFigure):
             figure = figure_svg(shot.picture, self._colours, (PICTURE_WIDTH, PICTURE_HEIGHT))
