@@ -21,6 +21,7 @@ PLACEHOLDERS = {
     **dict.fromkeys(NUMBERS, r"\d+"),
     "names": r"S\d+(?:, S\d+)*(?: and S\d+)?|\d+ servers",
     "share": r"\d+ of \d+(?: old(?: and|,) \d+ of \d+ new)?",
+    "majority": r"majority(?: of the (?:old|new))?",
     "operation": r"(?:put|get|delete) \w+(?:=\S+| lease| stale)?",
     "duration": r"[\d.]+ m?s",
     "text": r".+",
@@ -78,6 +79,14 @@ def claim(*wordings):
 def _group(placeholder):
     name = placeholder[1]
     return f"(?P<{name}>{PLACEHOLDERS[name]})"
+
+
+def lacks(majority, share):
+    """Return whether a share lacks the majority that these words name, and no other."""
+    is_lacking = [2 * count <= total for count, total in share]
+    if majority == "majority":
+        return all(is_lacking)
+    return is_lacking == [majority.endswith("old"), majority.endswith("new")]
 
 
 def numbers_in(text):

@@ -2,7 +2,7 @@
 
 from raft.core import messages as rpc
 from raftviz.model.key_value import command_text, is_placeholder
-from tests.truth.claims import Prediction, claim, numbers_in
+from tests.truth.claims import Prediction, claim, lacks, numbers_in
 from tests.truth.of_elections import REQUESTS
 from tests.truth.reality import is_majority, messages
 
@@ -19,8 +19,10 @@ def cannot_commit(real, server, last=None):
     return is_stuck and Prediction((server.id, server.term, last), server.watch_commits(last))
 
 
-@claim("it reaches only {share} voters(?:, not a majority)?")
-def reaches(real, server, share):
+@claim("it reaches only {share} voters(?:, not a {majority})?")
+def reaches(real, server, share, majority=None):
+    if majority and not lacks(majority, share):
+        return False
     return not is_majority(share) and server.share(real.connected(server)) == share
 
 

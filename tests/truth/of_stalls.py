@@ -6,8 +6,8 @@ from collections import defaultdict
 from raft.core.events import Role
 from raft.core.messages import RequestVote
 from raftviz.model.link_rules import CLIENT
-from tests.truth.claims import claim, has_claim, numbers_in
-from tests.truth.reality import REPLICATION, VOTING, is_majority, messages
+from tests.truth.claims import claim, has_claim, lacks, numbers_in
+from tests.truth.reality import REPLICATION, VOTING, messages
 
 ROUNDING = 0.006
 """The seconds by which a printed duration may be off."""
@@ -156,10 +156,10 @@ def _electable(real):
     return {machine.id for machine in able if machine.is_majority(real.responders(machine, VOTING))}
 
 
-@claim("at most {share} servers can vote, not a majority")
-def too_few_voters(real, share):
+@claim("at most {share} servers can vote, not a {majority}")
+def too_few_voters(real, share, majority):
     able = real.ids(lambda machine: machine.runs and not machine.core.recovering)
-    return not is_majority(share) and any(machine.share(able) <= share for machine in real)
+    return lacks(majority, share) and any(machine.share(able) <= share for machine in real)
 
 
 @claim("no candidate gets votes from a majority", "no voter can start an election")
@@ -202,11 +202,11 @@ def log_ends(real, index, term, other, last, count):
     return (term, index) in ends.values() and (term, index) < (count, last) == ends[other.id]
 
 
-@claim("(?:a leader|{server}) can count on at most {share} servers, not a majority")
-def too_few_followers(real, share, server=None):
+@claim("(?:a leader|{server}) can count on at most {share} servers, not a {majority}")
+def too_few_followers(real, share, majority, server=None):
     leaders = [server] if server else real
     shares = (leader.share(real.responders(leader, REPLICATION)) for leader in leaders)
-    return not is_majority(share) and min(shares) <= share
+    return lacks(majority, share) and min(shares) <= share
 
 
 @claim("{server} has no majority, (?:yet still leads {names}|and no other server can win one)")

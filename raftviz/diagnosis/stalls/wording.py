@@ -13,6 +13,7 @@ from raftviz.diagnosis.stalls.prospects import ABSENCES, ClusterProspects
 from raftviz.diagnosis.stalls.record import TimeoutRange
 from raftviz.diagnosis.stalls.stall import StallCause, StallFactor
 from raftviz.model.active_faults.bundles import bundles_of, partition_of
+from raftviz.model.explain.statement import missed_majority
 from raftviz.model.explain.statement import share_text as count_text
 from raftviz.model.link_rules import (
     CLIENT,
@@ -173,7 +174,8 @@ def election_cause(blamed: ClusterProspects) -> StallCause:
         return _slow_vote(blamed, best)
     if all(obstacle.factor in ABSENCES for obstacle in blamed.obstacles):
         count = count_text(blamed.present, view.servers[best], view)
-        return _cause(blamed, f"at most {count} servers can vote, not a majority")
+        majority = missed_majority(blamed.present, view.servers[best], view)
+        return _cause(blamed, f"at most {count} servers can vote, not a {majority}")
     if _is_by_chance(blamed):
         return _cause(blamed, "candidates rarely hear from a majority")
     return _cause(blamed, "no candidate gets votes from a majority")
@@ -264,7 +266,8 @@ def commit_cause(blamed: ClusterProspects, leader: ServerId, who: str = "") -> S
         return _cause(blamed, f"{who} rarely hears from a majority")
     reached = [server for server, arrival in replies.items() if arrival < math.inf]
     count = count_text(reached, blamed.view.servers[leader], blamed.view)
-    return _cause(blamed, f"{who} can count on at most {count} servers, not a majority")
+    majority = missed_majority(reached, blamed.view.servers[leader], blamed.view)
+    return _cause(blamed, f"{who} can count on at most {count} servers, not a {majority}")
 
 
 def turnover_cause(blamed: ClusterProspects, leader: ServerId) -> StallCause:

@@ -5,6 +5,7 @@ from __future__ import annotations
 from itertools import chain
 
 from raft.core.events import Role
+from raft.core.messages import ServerId
 from raftviz.model.events import Outcome
 from raftviz.model.explain.ballots import candidates_of, election_term, voters_of
 from raftviz.model.explain.disks import (
@@ -25,6 +26,7 @@ from raftviz.model.explain.statement import (
     is_cut_off,
     is_quorum,
     known_holders,
+    missed_majority,
     reached_by,
     reaches_quorum,
     rules_for,
@@ -90,6 +92,11 @@ def _stuck(headline: str, reason: str) -> Statement:
     return Statement(headline, reason, Weight.TURN, is_bad=True)
 
 
+def _reaches_too_few(reached: set[ServerId], leader: ServerView, view: ClusterView) -> str:
+    share = share_text(reached, leader, view)
+    return f"it reaches only {share} voters, not a {missed_majority(reached, leader, view)}"
+
+
 def _of_programs(leaders: list[ServerView], view: ClusterView) -> Statement:
     """State the roles of Maelstrom programs, without assuming that they follow Raft's rules."""
     if not leaders:
@@ -108,11 +115,12 @@ def _of_programs(leaders: list[ServerView], view: ClusterView) -> Statement:
         reason = f"S{newest.id} has the highest term" if leaders[-2].term < newest.term else ""
         return Statement(f"{names} act as leaders", reason, Weight.TURN, newest.term)
     headline = f"S{newest.id} {'appears to lead' if is_guessed else 'leads'} term {newest.term}"
-    share = share_text(reached_by(newest, view), newest, view)
+    reached = reached_by(newest, view)
+    share = share_text(reached, newest, view)
     if newest.process.paused:
         return _stuck(headline, "it is paused")
     if not reaches_quorum(newest, view):
-        return _stuck(headline, f"it reaches only {share} voters, not a majority")
+        return _stuck(headline, _reaches_too_few(reached, newest, view))
     return Statement(
         headline, GUESSED if is_guessed else f"it reaches {share} voters", term=newest.term
     )
@@ -178,7 +186,7 @@ def _of_leader_without_majority(leader: ServerView, view: ClusterView) -> Statem
     if lost := lost_data_reason(connected, leader, view):
         return _stuck(headline, lost.text).or_briefly(lost.brief)
     share = share_text(connected, leader, view)
-    stuck = _stuck(headline, f"it reaches only {share} voters, not a majority")
+    stuck = _stuck(headline, _reaches_too_few(connected, leader, view))
     return stuck.or_briefly(f"it reaches only {share} voters")
 
 

@@ -73,7 +73,22 @@ def has_guesses(view: ClusterView) -> bool:
 def is_quorum(servers: Collection[ServerId], observer: ServerView, view: ClusterView) -> bool:
     """Return whether the servers are a majority in the configuration of ``observer``."""
     halves = electorates(observer, view)
-    return all(2 * sum(voter in servers for voter in half) > len(half) for half in halves)
+    return all(_is_majority(servers, half) for half in halves)
+
+
+def _is_majority(servers: Collection[ServerId], voters: Collection[ServerId]) -> bool:
+    return 2 * sum(voter in servers for voter in voters) > len(voters)
+
+
+def missed_majority(servers: Collection[ServerId], observer: ServerView, view: ClusterView) -> str:
+    """Name the majority that the servers lack. If it is one of two joint ones, say which."""
+    halves = electorates(observer, view)
+    majorities = [_is_majority(servers, half) for half in halves]
+    if all(majorities) or not any(majorities):
+        return "majority"
+    has_old_majority, _ = majorities
+    missed = "new" if has_old_majority else "old"
+    return f"majority of the {missed}"
 
 
 def share_text(servers: Collection[ServerId], observer: ServerView, view: ClusterView) -> str:

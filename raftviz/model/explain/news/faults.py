@@ -8,7 +8,7 @@ from raft.printable import printable
 from raftviz.model import events as ev
 from raftviz.model.explain.disks import lost_data_reason, power_cut
 from raftviz.model.explain.news.item import NewsContext
-from raftviz.model.explain.statement import Statement, is_quorum, share_text
+from raftviz.model.explain.statement import Statement, is_quorum, missed_majority, share_text
 from raftviz.model.faults import (
     DiskChanged,
     DiskDamaged,
@@ -34,8 +34,9 @@ def of_exit(what: ev.ServerExited, at: NewsContext) -> Statement | None:
     observer = _authority_on_voters(at)
     share = share_text(running, observer, at.view)
     if not is_quorum(running, observer, at.view):
-        reason = f"that leaves {share} voters running, which is not a majority"
-        brief = f"{share} voters are no majority"
+        majority = missed_majority(running, observer, at.view)
+        reason = f"that leaves {share} voters running, which is not a {majority}"
+        brief = f"{share} voters are no {majority}"
     elif lost := lost_data_reason(running, observer, at.view):
         reason, brief = lost
     elif at.role_before is Role.LEADER:
