@@ -81,7 +81,7 @@ def _group(placeholder):
     return f"(?P<{name}>{PLACEHOLDERS[name]})"
 
 
-def lacks(majority, share):
+def misses(majority, share):
     """Return whether a share lacks the majority that these words name, and no other."""
     is_lacking = [2 * count <= total for count, total in share]
     if majority == "majority":

@@ -2,7 +2,7 @@
 
 from raft.core.events import Role
 from raft.core.messages import Granted, RequestVoteReply
-from tests.truth.claims import claim, lacks, numbers_in
+from tests.truth.claims import claim, misses, numbers_in
 from tests.truth.reality import is_majority, messages
 
 # --- Processes ---------------------------------------------------------------------------------
@@ -52,7 +52,7 @@ def survivors(real, server, share, verdict, majority):
     current = [leader for leader in real.leaders if leader.term >= server.term]
     is_counted = any(machine.share(running) == share for machine in current or real)
     if verdict != "still":
-        return is_counted and lacks(majority, share)
+        return is_counted and misses(majority, share)
     able = real.ids(lambda machine: machine.runs and not machine.core.has_forgotten)
     return is_counted and is_majority(share) and any(machine.is_majority(able) for machine in real)
 

@@ -2,7 +2,7 @@
 
 from raft.core import messages as rpc
 from raftviz.model.key_value import command_text, is_placeholder
-from tests.truth.claims import Prediction, claim, lacks, numbers_in
+from tests.truth.claims import Prediction, claim, misses, numbers_in
 from tests.truth.of_elections import REQUESTS
 from tests.truth.reality import is_majority, messages
 
@@ -21,7 +21,7 @@ def cannot_commit(real, server, last=None):
 
 @claim("it reaches only {share} voters(?:, not a {majority})?")
 def reaches(real, server, share, majority=None):
-    if majority and not lacks(majority, share):
+    if majority and not misses(majority, share):
         return False
     return not is_majority(share) and server.share(real.connected(server)) == share
 

@@ -6,7 +6,7 @@ from collections import defaultdict
 from raft.core.events import Role
 from raft.core.messages import RequestVote
 from raftviz.model.link_rules import CLIENT
-from tests.truth.claims import claim, has_claim, lacks, numbers_in
+from tests.truth.claims import claim, has_claim, misses, numbers_in
 from tests.truth.reality import REPLICATION, VOTING, messages
 
 ROUNDING = 0.006
@@ -159,7 +159,7 @@ def _electable(real):
 @claim("at most {share} servers can vote, not a {majority}")
 def too_few_voters(real, share, majority):
     able = real.ids(lambda machine: machine.runs and not machine.core.recovering)
-    return lacks(majority, share) and any(machine.share(able) <= share for machine in real)
+    return misses(majority, share) and any(machine.share(able) <= share for machine in real)
 
 
 @claim("no candidate gets votes from a majority", "no voter can start an election")
@@ -206,7 +206,7 @@ def log_ends(real, index, term, other, last, count):
 def too_few_followers(real, share, majority, server=None):
     leaders = [server] if server else real
     shares = (leader.share(real.responders(leader, REPLICATION)) for leader in leaders)
-    return lacks(majority, share) and min(shares) <= share
+    return misses(majority, share) and min(shares) <= share
 
 
 @claim("{server} has no majority, (?:yet still leads {names}|and no other server can win one)")
