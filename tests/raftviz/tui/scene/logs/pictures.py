@@ -41,6 +41,7 @@ def state_of(logs, *, commits=(), leader=None, sides=None):
 
 
 def crash(server):
+    server.commit_index_at_exit = server.commit_index
     server.process.alive, server.process.exit, server.commit_index, server.role = (
         False,
         "killed",

@@ -183,7 +183,7 @@ def check_cells(state, table, grid):
             text = text_at(table, grid, server.id, column.log_index)
             assert text.strip("[] ").split()[0] == f"t{entry.term}"
             assert is_label_of(command_of(table, grid, server.id, column.log_index), entry)
-            committed = server.commit_index if server.process.alive else state.shown.committed.last
+            committed = server.last_commit_index
             colours = state.palette.colours(entry.term)
             ground = grid.rows[row.y][1][column.middle].bgcolor.get_truecolor().hex
             is_filled = ground in (colours.committed, colours.faded)
