@@ -9,10 +9,13 @@ from pathlib import Path
 import pytest
 import resvg_py
 from PIL import Image, ImageSequence
+from rich.segment import Segment
 
 from raftviz.api.trust import Trusted
 from raftviz.cli.scene_choice import LONG_DECK
 from raftviz.exam.answers.problem import read_problem
+from raftviz.slides.painter import SlidePainter
+from raftviz.slides.shots import Shot
 from tests.journeys.audience import audience_of
 from tests.journeys.test_journeys import AT_ONCE, LECTURING, SMALL, TWO_LEADERS
 from tests.raftviz.cli.test_main import raftviz
@@ -402,3 +405,12 @@ def test_notes_on_typed_logs_go_to_standard_error(script, shots, command, logs):
     (note, *_) = read_problem(logs).table.notes
     assert note in export("a.txt --to pdf")
     assert not any(note in shot.caption for shot in shots)
+
+
+@pytest.mark.parametrize("words", [50, 60, 100, 200])
+def test_a_long_caption_keeps_clear_of_the_slides_edge(words):
+    free_rows = 14
+    shot = Shot("Title", [[Segment(" " * 80)]], "copy " * words)
+    page = SlidePainter("light", zoom=1).paint(shot)
+    bottom = page.crop((0, page.height - free_rows, page.width, page.height))
+    assert len(bottom.getcolors()) == 1
