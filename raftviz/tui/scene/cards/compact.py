@@ -24,17 +24,19 @@ def draw_two_rows(card: Canvas, face: Face, palette: Palette) -> Timer:
     _clear(card, styles)
     right = card.width - _PADDING
     name_end = card.text(_PADDING, 0, face.name_within(right - _PADDING), styles.name)
+    value_x = name_end + len(" ")
     if face.value:
-        x = name_end + len(" ")
-        card.spans(x, 0, parts.value_and_term(face, styles, palette, right - x))
+        card.spans(value_x, 0, parts.value_and_term(face, styles, palette, right - value_x))
     else:
         term = fit_or_clip((f" {form}" for form in face.terms), right - name_end)
         card.text(right - len(term), 0, term, styles.term)
 
-    second_row = _role_or_tally(face, styles, card.width)
+    lower_term = parts.term_after_role(face, right - value_x)
+    width = card.width - len(lower_term)
+    second_row = _role_or_tally(face, styles, width)
     if face.faults and not face.tally:
-        second_row = _sign_and_fault(face, styles, palette, card.width)
-    role_end = card.spans(0, 1, second_row)
+        second_row = _sign_and_fault(face, styles, palette, width)
+    role_end = card.spans(0, 1, [*second_row, (lower_term, styles.term)])
     gauge = Region(max(role_end, right - _GAUGE_WIDTH), 1, _GAUGE_WIDTH, height=1)
     if face.is_paused:
         card.text(gauge.x, gauge.y, PAUSE_MARK, palette.warn_bold)

@@ -118,11 +118,12 @@ def _draw_beside_digits(
     term: Pieces = [(fit_or_clip(face.terms, width), styles.term)]
     if face.value:
         term = parts.value_and_term(face, styles, palette, width)
+    role = parts.role_and_term(face, styles, parts.term_after_role(face, width), width)
     if face.tally:
         card.spans(x, _UPPER_ROW, term)
-        _draw_tally(card, face, styles, x, width)
+        _draw_lower_row(card, x, role)
     else:
-        card.text(x, _UPPER_ROW, parts.role_text(face, width), styles.role)
+        card.spans(x, _UPPER_ROW, role)
         card.spans(x, _LOWER_ROW, term)
 
 
@@ -140,18 +141,16 @@ def _draw_plain(card: Canvas, face: Face, styles: CardStyles, palette: Palette) 
         if len(term) >= room:  # it would touch the id
             term = face.terms.short
         card.text(max(right - len(term), name_end + len(" ")), _UPPER_ROW, term, styles.term)
-    if face.tally:
-        _draw_tally(card, face, styles, INSET, width=card.width - 2 * _EDGE)
-    else:
-        role = parts.role_text(face, card.width - _EDGE - INSET)
-        card.text(INSET, _LOWER_ROW, role, styles.role)
+    lower_term = parts.term_after_role(face, room - len(" "))
+    leftmost = _EDGE if face.tally or lower_term else INSET
+    role = parts.role_and_term(face, styles, lower_term, card.width - _EDGE - leftmost)
+    _draw_lower_row(card, INSET, role)
 
 
-def _draw_tally(card: Canvas, face: Face, styles: CardStyles, x: int, width: int) -> None:
-    """Draw a form of the tally that fits ``width``: at ``x``, or further left to spare the edge."""
-    tally = parts.tally_spans(face, styles, width)
-    rightmost = card.width - _EDGE - width_of_pieces(tally)
-    card.spans(min(x, rightmost), _LOWER_ROW, tally)
+def _draw_lower_row(card: Canvas, x: int, pieces: Pieces) -> None:
+    """Draw the lower row of text at ``x``, or further left to spare the edge."""
+    rightmost = card.width - _EDGE - width_of_pieces(pieces)
+    card.spans(min(x, rightmost), _LOWER_ROW, pieces)
 
 
 def _draw_paused(card: Canvas, timer: Region, palette: Palette) -> None:

@@ -19,6 +19,7 @@ from raftviz.tui.draw.canvas import (
     clip,
     fit_or_clip,
     fit_or_overflow,
+    width_of,
 )
 from raftviz.tui.draw.theme import Palette, TermColours, mix
 from raftviz.tui.scene.cards.face import Body, CardStatus, Face
@@ -156,17 +157,36 @@ def role_text(face: Face, width: int) -> str:
 
 
 def value_and_term(face: Face, styles: CardStyles, palette: Palette, width: int) -> Pieces:
-    """Return a card's value in inverse video, and after it the longest form of its term that fits.
+    """Return a card's value in inverse video, and after it ``term 3`` if that fits.
 
     A crashed server's value is dim, because it is only on the server's disk.
     """
     is_live = face.status.body is not Body.DASHED
     style = palette.style("background", on="foreground", bold=True) if is_live else palette.dim
     forms: list[Pieces] = []
-    for term in (*face.terms, ""):
+    for term in (face.terms.long, ""):
         after = [(f" {term}", styles.term)] if term else []
         forms += [[(f" {face.value} ", style), *after], [(face.value, style), *after]]
     return fit_or_overflow([*forms, [(clip(face.value, width), style)]], width)
+
+
+def term_after_role(face: Face, value_width: int) -> str:
+    """Return `` t3`` if a card's value leaves no room for ``term 3``; otherwise nothing.
+
+    The short form never stands beside the value, where it would read as the term of that entry.
+    """
+    if not face.value or not face.shows_term:
+        return ""
+    fits_beside_value = width_of(f"{face.value} {face.terms.long}") <= value_width
+    return "" if fits_beside_value else f" {face.terms.short}"
+
+
+def role_and_term(face: Face, styles: CardStyles, term: str, width: int) -> Pieces:
+    """Return the role or, for a candidate, the tally, followed by ``term``, which may be empty."""
+    room = width - len(term)
+    if face.tally:
+        return [*tally_spans(face, styles, room), (term, styles.term)]
+    return [(role_text(face, room), styles.role), (term, styles.term)]
 
 
 def fractions(tally: Sequence[Count]) -> str:

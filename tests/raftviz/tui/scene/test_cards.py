@@ -147,3 +147,21 @@ def test_a_snapshot_shows_its_progress_until_it_is_installed_or_lost():
     assert "snapshot" not in card(view, 2)
     emit(view, ev.ServerExited(2, 1, "killed (SIGKILL)", True))
     assert view.snapshot_received(2) is None
+
+
+@pytest.mark.parametrize("size", [size for size in CARDS if size.height > 1])
+@pytest.mark.parametrize("value", ["x=2", "x=north"])
+@pytest.mark.parametrize("is_candidate", [False, True])
+def test_a_servers_term_never_reads_as_that_of_its_value(size, value, is_candidate):
+    view = cluster()
+    if is_candidate:
+        campaign(view.servers[3], [3])
+    face = replace(face_of(view.servers[3], view), value=value, term=7)
+    canvas = Canvas(*size, PALETTE.text)
+    draw_card(canvas, Region(0, 0, *size), face, PALETTE)
+    draw_timer(canvas, Region(0, 0, *size), face, 0.5, PALETTE)
+    text = text_in(canvas)
+    (row_of_value,) = (row for row in text.splitlines() if "x=" in row)
+    assert "t7" not in row_of_value
+    assert "t7" in text or "term 7" in text
+    assert is_candidate or "follower" in text
