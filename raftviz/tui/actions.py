@@ -29,6 +29,7 @@ from raftviz.commands.servers import Kill
 from raftviz.commands.status import ShowStatus
 from raftviz.commands.syntax.reader import CommandError
 from raftviz.commands.targets import select, servers_named
+from raftviz.commands.time import Freeze, Thaw
 from raftviz.model.conditions.error import ConditionError
 from raftviz.model.explain.news.own_machine import problem_of_machine
 from raftviz.model.screen_parts import ScreenPart
@@ -129,6 +130,7 @@ class Actions:
         self._undo = Undo(app, panels, travel, self._answers)
         self._sent: deque[Worker[Answer]] = deque(maxlen=KEPT_COMMANDS)
         self._state.prompt.task_needs = self._task_needs
+        self._state.prompt.lesson_holds_time = self._lesson_holds_time
 
     # --- Commands ----------------------------------------------------------------------------
 
@@ -310,6 +312,11 @@ class Actions:
         guide = self._panels.lesson
         return () if guide is None else guide.sheet.needs
 
+    def _lesson_holds_time(self) -> bool:
+        guide = self._panels.lesson
+        command = Thaw() if self._state.frozen else Freeze()
+        return guide is not None and bool(guide.refusal(command))
+
     def _lack_of_store(self) -> str | None:
         """Return why no lesson opens, if the servers run the user's own state machine."""
         supports = self._state.view.settings.supports
@@ -433,11 +440,7 @@ class Actions:
             self._past.start_seek(self._travel.later())
         elif name == "event" and self._travel.in_past:
             self._past.start_seek(self._travel.next_mark())
-        elif (
-            name == "kill"
-            and self._state.invitation.is_shown
-            and not self._state.invitation.has_killed
-        ):
+        elif name == "kill" and self._state.invitation.proposes_kill:
             self._accept_invitation()
         elif key in LESSON_KEYS:
             self._press_in_lesson(name)
@@ -579,7 +582,7 @@ class Actions:
         """Handle Esc: cancel a fork, close a panel, clear the search, or restore the layout.
 
         Only the first of these that applies happens. If none does, Esc returns to the present, or
-        else dismisses the invitation.
+        else deselects the server and dismisses the invitation.
         """
         if self._state.lab.forking != NOT_FORKING and not self._state.lab.watching:
             self._app.run_worker(self.perform(CommandText("fork off")), group="commands")
@@ -595,6 +598,7 @@ class Actions:
             self._panels.enlarge()
         else:
             if self._state.past is None:
+                self.gestures.follow_leader()
                 self._appearance.dismiss_invitation()
             self._past.show_present()  # even in the present, it cancels a search through the past
 

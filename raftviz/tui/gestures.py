@@ -18,6 +18,9 @@ from raftviz.tui.state.screen import ScreenState
 from raftviz.tui.state.split import PendingSplit
 from raftviz.tui.state.user import PendingCut
 
+_LEADING_TO_WHY = ("why", "palette", "menu", "read", "freeze")
+"""The keys after which a server still counts as just selected."""
+
 
 class Gestures:
     """``run`` starts a command, and calls its second argument on success. ``press`` is by name."""
@@ -42,6 +45,7 @@ class Gestures:
     def run_all(self, commands: Sequence[str], then: Callable[[], object] = lambda: None) -> None:
         """Run commands one after another, until one fails. Call ``then`` if none does."""
         if commands:
+            self._state.selection.chosen_at = None
             self._run(commands[0], partial(self.run_all, commands[1:], then))
         else:
             then()
@@ -85,7 +89,7 @@ class Gestures:
         if server is None:
             self._answers.refuse(text, "there is no such server now")
         else:
-            self._state.selection.chosen = server
+            self._state.select(server)
             self._appearance.hide_invitation()  # k no longer means the leader
 
     def select_next(self) -> None:
@@ -122,6 +126,8 @@ class Gestures:
     def settle(self, key: str) -> bool:
         """Let a key end a pending cut or split. Return whether that was all of its meaning."""
         state = self._state
+        if key not in _LEADING_TO_WHY:
+            state.selection.chosen_at = None
         cut, split = state.selection.pending_cut, state.selection.pending_split
         if split is not None and key == "partition":
             return True

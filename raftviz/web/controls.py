@@ -27,7 +27,7 @@ from raftviz.model.text.logs import log_table
 from raftviz.tui.explorer import Explorer
 from raftviz.tui.state.keys import KEYS, LESSON_KEYS, PROMPTING, offered
 from raftviz.tui.widgets.invitation import LATER_OFFERS, OFFERS, sentence
-from raftviz.web.menus import MORE, Control, Menus, key_control, label_of
+from raftviz.web.menus import MORE, Control, Menus, button_of, key_control, label_of
 
 if TYPE_CHECKING:
     from raftviz.lesson import Outline
@@ -271,7 +271,7 @@ class Controls:
         keys = offered(lesson=False, watching=state.lab.watching, lab=state.view.settings)
         if state.past is not None:
             keys = tuple(key for key in keys if key.name in PAST_KEYS)
-        return {key.name: key_control(key.name, label_of(key, state)) for key in keys}
+        return {key.name: button_of(key, state) for key in keys}
 
     def _remedies(self) -> list[str]:
         """Return the names of the keys that remove the present faults, unless those are hidden."""

@@ -22,7 +22,7 @@ from raftviz.tui.scene.offers.menus import (
 )
 from raftviz.tui.scene.offers.message_fields import fields_of
 from raftviz.tui.scene.offers.proposals import proposals
-from raftviz.tui.state.keys import KEYS_BY_NAME, Key, by_topic, offered
+from raftviz.tui.state.keys import KEYS_BY_NAME, Key, by_topic, label_with_target, offered
 from raftviz.tui.state.screen import ScreenState
 from raftviz.tui.widgets.server import ServerPanel
 
@@ -73,6 +73,11 @@ def key_control(name: str, label: str) -> Control:
 def label_of(key: Key, state: ScreenState) -> str:
     """Return what a key would do now."""
     return "resume" if key.name == "freeze" and state.view.clock.rate == 0 else key.label
+
+
+def button_of(key: Key, state: ScreenState) -> Control:
+    """Return a key's button, which names the server that it would act on."""
+    return key_control(key.name, label_with_target(key.name, state) or label_of(key, state))
 
 
 class Menus:
@@ -150,9 +155,7 @@ class Menus:
         keys = offered(lesson=in_lesson, watching=state.lab.watching, lab=state.view.settings)
         groups = by_topic(key for key in keys if key.name not in WITHOUT_BUTTON)
         return {
-            heading: [
-                _Row(key_control(key.name, label_of(key, state)), keycap=key.shown) for key in group
-            ]
+            heading: [_Row(button_of(key, state), keycap=key.shown) for key in group]
             for heading, group in groups.items()
         }
 

@@ -11,6 +11,7 @@ from raft.core.messages import ServerId
 from raft.core.value import value
 from raft.printable import printable
 from raftviz.model.events import Event, Payload
+from raftviz.model.explain.news.item import News
 from raftviz.model.text.events import describe
 from raftviz.model.text.messages import LONG
 from raftviz.model.view import ClusterView
@@ -30,6 +31,8 @@ class Decision:
     server: ServerId
     reason: core.RuleApplied
     text: str
+    sequence: int = 0
+    """The sequence number of the event that reported the rule."""
     has_outcome: bool = False
     """Whether an event has reported the outcome."""
 
@@ -207,10 +210,25 @@ class Decisions:
         """Open a decision. It is listed at once if it has a text for the case of no outcome."""
         otherwise = _ACCEPTANCES.get((reason.rule, reason.result), _rule(reason.rule).otherwise)
         text = f"S{event.source} {otherwise}" if otherwise else ""
-        decision = Decision(event.virtual_time, event.source, reason, text)
+        decision = Decision(event.virtual_time, event.source, reason, text, event.sequence)
         self._open[event.source] = decision
         if text:
             self.all.append(decision)
+
+    def behind(self, news: News) -> Decision | None:
+        """Return the decision that led to a caption's event, if a rule decided it."""
+        event = news.event
+        earlier = (known for known in reversed(self.all) if known.sequence <= event.sequence)
+        for decision in earlier:
+            if isinstance(event.what, core.VoteReceived):  # the voter decided a while ago
+                is_vote = _rule(decision.reason.rule).leads_to == _VOTES
+                if is_vote and decision.server == event.what.voter:
+                    return decision
+            elif decision.at < event.virtual_time:
+                break
+            elif decision.server == news.server:
+                return decision
+        return None
 
     def of(self, server: ServerId | None) -> Sequence[Decision]:
         """Return the decisions of ``server``, or of all servers if it is None."""

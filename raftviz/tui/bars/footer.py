@@ -4,16 +4,18 @@ from __future__ import annotations
 
 from collections.abc import Callable, Iterable, Iterator
 from functools import lru_cache
+from itertools import chain
 from typing import NamedTuple
 
 from textual.geometry import Region
 
+from raft.core.messages import ServerId
 from raftviz.model.events import LabStarted
 from raftviz.model.explain.news.own_machine import problem_of_machine
 from raftviz.model.screen_parts import ScreenPart
 from raftviz.tui.draw import layout
 from raftviz.tui.draw.canvas import Canvas, width_of
-from raftviz.tui.state.keys import Button, offered, request_label
+from raftviz.tui.state.keys import Button, label_with_target, offered, request_label
 from raftviz.tui.state.screen import ScreenState
 from raftviz.tui.widgets.panel import Panel
 
@@ -26,8 +28,10 @@ NARROW_IN_FREE_PLAY = 100
 """The same in free play, which has more keys to offer. It then leaves out the palette."""
 QUIT_WIDTH = 120
 """The minimum width for a footer that also shows how to quit."""
-MIN_FULL_WIDTH = 78
+MIN_FULL_WIDTH = 80
 """The same in free play, while no fault is active."""
+MARGIN = 1
+"""The blank cells at each end. Free play gives them up where its main keys need the room."""
 
 
 LESSONS = Button("lessons", "L", "lessons")
@@ -128,6 +132,7 @@ class KeysLine(Panel):
     """The row at the bottom of the screen. The lessons and the help fit at any width."""
 
     ALLOW_SELECT = False
+    VERBATIM = True
     MOVES = True  # the keys of a lesson change without an event
 
     guide_keys: Callable[[], list[Button]] | None = None
@@ -139,15 +144,34 @@ class KeysLine(Panel):
         gap = NARROW_GAP if canvas.width < narrow else GAP
         canvas.text(0, 0, " " * canvas.width, self.state.palette.fill_faint)
         self._keys_at = {}
-        right = canvas.width - 1
+        is_tight = self._is_free_play and canvas.width < MIN_FULL_WIDTH + 2 * MARGIN
+        margin = 0 if is_tight else MARGIN
+        right = canvas.width - margin
         for button in reversed(self._fixed(canvas.width)):
             self._draw_button(canvas, right - _width(button), button)
             right -= _width(button) + gap
-        x = 1
-        for button in TYPING if self.state.prompt.typing else self._suggested():
-            if x + _width(button) > right:
-                break
+        x = margin
+        for button in self._buttons_within(right - margin, gap):
             x = self._draw_button(canvas, x, button) + gap
+
+    def _buttons_within(self, room: int, gap: int) -> list[Button]:
+        """Return the most useful buttons that fit. All but the first make way for Space."""
+        suggested = iter(TYPING) if self.state.prompt.typing else self._suggested()
+        if self.state.is_read_only:  # Space does nothing, so spare the search for it
+            return _leading(suggested, room, gap)
+        buttons = []
+        for button in suggested:
+            buttons.append(button)
+            if button.name == FREEZE.name:
+                break
+        else:
+            return _leading(buttons, room, gap)
+        *before, time_key = buttons
+        kept = _leading(before, room - _width(time_key) - gap, gap)
+        displaces_others = 0 < len(kept) < len(before)
+        if displaces_others and not self.state.prompt.lesson_holds_time():
+            return [*kept, time_key]
+        return _leading(chain(buttons, suggested), room, gap)
 
     @property
     def _is_free_play(self) -> bool:
@@ -176,7 +200,7 @@ class KeysLine(Panel):
         end = canvas.text(x, 0, button.key, palette.style("foreground", on="panel", bold=True))
         end = canvas.text(end + 1, 0, button.label, palette.fill_faint)
         if button.is_primary:
-            canvas.paint(0, x - 1, end + 1, palette.fill_accent)
+            canvas.paint(0, max(x - 1, 0), end + 1, palette.fill_accent)
         self._keys_at[Region(x, 0, end - x, 1)] = button.name
         return end
 
@@ -211,8 +235,8 @@ class KeysLine(Panel):
         for name, label in _suggestions(state, is_guided=self.guide_keys is not None):
             if name in keycaps and name not in taken:
                 taken.add(name)
-                shown = request_label(name, state.view.settings) or label
-                yield Button(name, keycaps[name].replace("Ctrl-", "^"), shown)
+                special = label_with_target(name, state) or request_label(name, state.view.settings)
+                yield Button(name, keycaps[name].replace("Ctrl-", "^"), special or label)
 
     def _offers_details(self) -> bool:
         """Return whether ``y`` shows a problem of the user's state machine."""
@@ -234,6 +258,18 @@ class KeysLine(Panel):
 def _width(button: Button) -> int:
     """Return the cells of a button: its key, a blank and its label."""
     return width_of(button.key) + 1 + width_of(button.label)
+
+
+def _leading(buttons: Iterable[Button], room: int, gap: int) -> list[Button]:
+    """Return the buttons before the first that does not fit into ``room`` cells."""
+    fitting = []
+    for button in buttons:
+        room -= _width(button)
+        if room < 0:
+            break
+        fitting.append(button)
+        room -= gap
+    return fitting
 
 
 @lru_cache(maxsize=4)
@@ -291,28 +327,36 @@ def _in_the_present(state: ScreenState, *, is_guided: bool) -> Iterator[Suggesti
             yield from (REWIND, STDERR)
         yield from reversed(time_keys)
     yield from _repairs(state, is_guided=is_guided)
+    is_cut = any(link.blocked for link in view.links.values())
+    if is_cut:
+        yield from (HEAL, WRITE)
     if state.frozen:
         yield from (*time_keys, REWIND, *PRINTS, WHY, MESSAGES)
-    if not is_guided and state.shown.fault_count:
+    can_undo = not is_guided and state.shown.fault_count > 0
+    if can_undo and is_cut:
         yield UNDO
-    yield KILL
+    if not _is_down(state.selected, state):
+        yield KILL
     yield PARTITION
+    if can_undo:
+        yield UNDO
     yield WRITE
     yield from time_keys
     yield from LESS_USED
 
 
 def _repairs(state: ScreenState, *, is_guided: bool) -> Iterator[Suggestion]:
-    """Yield the keys that undo the present faults: crashes, pauses and cut links."""
+    """Yield the keys that would undo a crash or a pause."""
+    if _is_down(state.selected, state):
+        yield from (RESTART, STDERR)
     selected = state.selected_server
-    if selected is not None and not state.starting:
-        if not selected.process.alive:
-            yield from (RESTART, STDERR)
-        if selected.process.paused:
-            yield RESUME
-        is_any_down = not all(server.process.alive for server in state.view.servers.values())
-        if selected.process.alive and is_any_down and not is_guided:
-            yield RESTART
-    if any(link.blocked for link in state.view.links.values()):
-        yield HEAL
-        yield WRITE
+    if selected is not None and selected.process.paused:
+        yield RESUME
+    if not is_guided and _is_down(state.to_restart, state):
+        yield RESTART
+
+
+def _is_down(server: ServerId | None, state: ScreenState) -> bool:
+    """Return whether a server has exited, and has not been restarted."""
+    known = None if server is None else state.view.servers.get(server)
+    return known is not None and known.process.exit is not None

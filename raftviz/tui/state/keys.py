@@ -13,6 +13,7 @@ from typing import TypeVar
 
 from textual.keys import KEY_NAME_REPLACEMENTS
 
+from raft.core.messages import ServerId
 from raft.core.value import value
 from raftviz.commands.availability import refused_verbs
 from raftviz.commands.syntax.reader import format_rate
@@ -101,6 +102,28 @@ def request_label(name: str | None, lab: LabStarted) -> str | None:
         return None
     verb, _ = _WITH_OWN_MACHINE[name]
     return verb
+
+
+def target_of(name: str, state: ScreenState) -> ServerId | None:
+    """Return the server on which the key with this name would act at once, if there is one."""
+    match name:
+        case "kill" if state.invitation.proposes_kill:
+            return state.live.view.leader
+        case "restart":
+            return state.to_restart
+        case "kill" | "pause" | "isolate" | "timeout":
+            return state.selected
+    return None
+
+
+def label_with_target(name: str, state: ScreenState) -> str | None:
+    """Return a label such as "kill S2", if the key with this name would act on a server."""
+    target = target_of(name, state)
+    if target is None or target not in state.view.servers:
+        return None
+    resumes = name == "pause" and state.view.servers[target].process.paused
+    verb = "resume" if resumes else KEYS_BY_NAME[name].label
+    return f"{verb} {state.lesson.example.name(target)}"
 
 
 def request_verb(name: str, lab: LabStarted) -> str:
@@ -322,7 +345,7 @@ KEYS: tuple[Key, ...] = (
         "Esc",
         "leave",
         "close the command line, a panel or the invitation; cancel a cut, a preview or a fork; "
-        "leave the past",
+        "leave the past; deselect the server",
         bound=("escape",),
     ),
     Key(

@@ -35,6 +35,7 @@ from raftviz.tui.state.user import (
     DisplayOptions,
     InvitationState,
     PromptState,
+    SelectionTime,
     ServerSelection,
 )
 
@@ -317,6 +318,19 @@ class ScreenState:
         if self.selection.chosen is not None and self.selection.chosen in self.view.servers:
             return self.selection.chosen
         return self.shown.last_leader or next(iter(self.view.servers), None)
+
+    def select(self, server: ServerId) -> None:
+        """Make a server the user's choice, as of now."""
+        self.selection.chosen = server
+        self.selection.chosen_at = SelectionTime(self.view.sequence, self.real_now)
+        self.selection.filters_decisions = True
+
+    @property
+    def has_just_selected(self) -> bool:
+        """Whether the user's last action was to select a server, and is still recent."""
+        chosen_at = self.selection.chosen_at
+        now = SelectionTime(self.view.sequence, self.real_now)
+        return chosen_at is not None and chosen_at.is_just_before(now)
 
     @property
     def origins(self) -> tuple[int, ...]:

@@ -12,6 +12,9 @@ from raftviz.commands.clients import ClientCommand
 from raftviz.tui.state.feed import Listing
 from raftviz.tui.state.split import PendingSplit
 
+JUST_SELECTED_SECONDS = 3.0
+"""The real seconds that a user may take from selecting a server to the key that is meant for it."""
+
 
 @value
 class CommandStatus:
@@ -40,12 +43,32 @@ class PendingCut:
         return f"cut {self.server} -> {other}"
 
 
+@value
+class SelectionTime:
+    """When the user selected a server: after which event, and at which real time, if known."""
+
+    sequence: int
+    real: float | None
+
+    def is_just_before(self, now: SelectionTime) -> bool:
+        """Return whether the cluster has stood still since, or only a moment has passed."""
+        if now.sequence == self.sequence:
+            return True
+        if now.real is None or self.real is None:
+            return False
+        return now.real - self.real <= JUST_SELECTED_SECONDS
+
+
 @dataclass(slots=True)
 class ServerSelection:
     """The servers that the user has picked, for the keys or for an unfinished command."""
 
     chosen: ServerId | None = None
     """The server that the user picked. If None, the selection follows the leader."""
+    chosen_at: SelectionTime | None = field(default=None, compare=False)
+    """When the user picked it; None once they have done something else."""
+    filters_decisions: bool = True
+    """Whether the why panel lists only the decisions of the chosen server."""
     pending_cut: PendingCut | None = None
     pending_split: PendingSplit | None = None
 
@@ -66,6 +89,8 @@ class PromptState:
     """The status message while text is selected with the mouse; otherwise empty."""
     task_needs: Callable[[], tuple[str, ...]] = field(default=tuple, compare=False)
     """A function that returns the next moves of a lesson's task, such as ``put * * @1``."""
+    lesson_holds_time: Callable[[], bool] = field(default=bool, compare=False)
+    """A function that returns whether a lesson refuses to freeze or resume time now."""
 
 
 @dataclass(slots=True)
@@ -95,3 +120,8 @@ class InvitationState:
     """Whether the invitation for first-time users is shown."""
     has_killed: bool = False
     """Whether the user has killed a server, after which the invitation proposes a partition."""
+
+    @property
+    def proposes_kill(self) -> bool:
+        """Whether the invitation offers to kill the leader, whichever server is selected."""
+        return self.is_shown and not self.has_killed

@@ -7,6 +7,7 @@ from textwrap import wrap
 from typing import NamedTuple
 
 from rich.style import Style
+from textual.geometry import clamp
 
 from raft.core.events import RuleApplied, RuleValue
 from raft.core.messages import ServerId
@@ -43,40 +44,53 @@ class _Listing(NamedTuple):
 class WhyPanel(Panel):
     """The panel that explains how a server applied a Raft rule.
 
-    It shows the latest decision of the chosen server (of any, if none is chosen) until the user
-    scrolls back.
+    Until the user scrolls, it shows the decision behind the caption, or else the latest one. If the
+    user selects a server just before it opens, or while it is open, it shows only that server's.
     """
 
     VERBATIM = True
     BORDER_TITLE = "Why? · ▲ ▼ other decisions"
 
     _pinned: Decision | None = None
-    """The decision that the user scrolled back to, or None while the latest is followed."""
+    """The decision that the user scrolled to, or None while the panel follows the cluster."""
 
     def scroll(self, decisions: int) -> None:
-        """Go to earlier decisions (positive), or towards the latest, which is then followed.
-
-        The panel stays on a pinned decision; with none pinned, it shows each new one.
-        """
+        """Go to earlier decisions (positive) or later ones. Back at the current one, follow it."""
         shown = self._decisions()
         if shown:
-            index = max(self._index_of(shown) - decisions, 0)
-            self._pinned = shown[index] if index < len(shown) - 1 else None
+            index = clamp(self._index_of(shown) - decisions, 0, len(shown) - 1)
+            self._pinned = None if index == self._current_index(shown) else shown[index]
         self.repaint()
 
     def follow(self) -> None:
-        """Show the latest decision."""
+        """Begin with the caption, unless the user has just selected a server."""
         self._pinned = None
+        selection = self.state.selection
+        selection.filters_decisions = selection.chosen is None or self.state.has_just_selected
+
+    @property
+    def _server(self) -> ServerId | None:
+        """The server whose decisions are listed; None for all servers."""
+        selection = self.state.selection
+        return selection.chosen if selection.filters_decisions else None
 
     def _decisions(self) -> Sequence[Decision]:
-        """Return the rules that the chosen server (or else any) applied, oldest first."""
-        return self.state.shown.decisions.of(self.state.selection.chosen)
+        """Return the listed decisions, oldest first."""
+        return self.state.shown.decisions.of(self._server)
 
     def _index_of(self, shown: Sequence[Decision]) -> int:
-        """Return the index of the decision that the user scrolled to if listed, else the last."""
-        return next(
-            (at for at, decision in enumerate(shown) if decision is self._pinned), len(shown) - 1
-        )
+        """Return the index of the pinned decision if it is listed, else of the current one."""
+        pinned = _position(self._pinned, shown)
+        return self._current_index(shown) if pinned is None else pinned
+
+    def _current_index(self, shown: Sequence[Decision]) -> int:
+        """Return the index of the caption's decision if all servers are listed, else the last."""
+        news = self.state.caption.news
+        last = len(shown) - 1
+        if news is None or self._server is not None:
+            return last
+        of_caption = _position(self.state.shown.decisions.behind(news), shown)
+        return last if of_caption is None else of_caption
 
     def draw(self, canvas: Canvas) -> None:
         """Draw one decision. If it does not fit, the blank rows are dropped first."""
@@ -101,7 +115,7 @@ class WhyPanel(Panel):
 
     def _empty_text(self) -> str:
         """Return why there is no decision to show."""
-        chosen = self.state.selection.chosen
+        chosen = self._server
         if self._is_external(chosen or EVERY_SERVER):
             who = f"S{chosen} runs" if chosen else "these servers run"
             return f"{who} an external program, which has not reported any decisions"
@@ -176,6 +190,13 @@ class WhyPanel(Panel):
         inputs = source.inputs_text(values) if source else listed_values(values)
         outcome = printable(f"{inputs}  ►  {listing.result}".lstrip(), MAX_REPORT_LENGTH)
         yield from _wrapped(outcome, width, listing.style, indent=INDENT)
+
+
+def _position(wanted: Decision | None, shown: Sequence[Decision]) -> int | None:
+    """Return the index of a decision in a list; None if it is not there."""
+    if wanted is None:
+        return None
+    return next((index for index, decision in enumerate(shown) if decision is wanted), None)
 
 
 def _statement(reason: RuleApplied) -> str:

@@ -225,3 +225,16 @@ async def test_the_user_picks_a_leader_and_edits_the_partition():
         assert pilot.app.state.prompt.last_command.text == "get x @5"
         await pilot.press("%", "2", "enter")
         assert pilot.app.state.prompt.last_command.text == "partition 1 2 3 | 4 5"
+
+
+async def test_escape_closes_a_menu_and_then_deselects():
+    lab = quiet_lab()
+    async with explorer(lab, NARROW) as pilot:
+        before = text_of(pilot).splitlines()[-1]
+        await pilot.press("4", "enter", "escape")
+        await show(pilot)
+        assert "k kill S4" in text_of(pilot)
+        await pilot.press("escape", "k")
+        await show(pilot)
+        (command,) = lab.commands
+        assert command.replace(" ", " S") in before

@@ -6,14 +6,18 @@ import pytest
 
 from raftviz.model.events import LinkChanged, ServerExited, Verdict
 from raftviz.model.faults import RuleBroken
+from raftviz.script.example import Example
 from raftviz.tui.bars.footer import KeysLine
 from raftviz.tui.bars.header import Header, pace_text
 from raftviz.tui.bars.status import Status
 from raftviz.tui.state.keys import Button
+from tests.raftviz.tui import presenting
 from tests.raftviz.tui.bars.drawing import drawn, state_of, words
 from tests.raftviz.tui.scenes import clock, frozen, partition, replication
 
 VIOLATION = Verdict("Election Safety", "§5.2", "two leaders")
+CRASH = ServerExited(5, 85, "killed", True)
+CUT = LinkChanged(1, 2, True, 0.01)
 
 
 def test_the_header_explains_itself():
@@ -76,3 +80,44 @@ def test_the_footer_always_leads_to_lessons_and_help(width):
     texts.append(words(drawn(KeysLine, present, width, guide_keys=lambda: keys)))
     assert all("L lessons ? help" in text for text in texts)
     assert [text.split()[1] for text in texts] == ["kill", "earlier", "rewind", "next"]
+
+
+@pytest.mark.parametrize(
+    ("events", "chosen", "keys"),
+    [
+        ((), None, "k kill S2 % partition w write Space freeze"),
+        ((), 4, "k kill S4 % partition w write Space freeze"),
+        ((CRASH,), None, "r restart S5 k kill S2 % partition Space freeze"),
+        ((CRASH,), 5, "r restart S5 % partition ^U undo Space freeze"),
+        ((CRASH, CUT), None, "r restart S5 h heal w write ^U undo Space freeze"),
+        ((CRASH, CUT), 4, "h heal w write ^U undo k kill S4 Space freeze"),
+    ],
+)
+def test_a_narrow_footer_names_targets_and_offers_to_freeze(events, chosen, keys):
+    state = state_of(replication(), *events)
+    state.selection.chosen = chosen
+    assert words(drawn(KeysLine, state, 80)).startswith(keys)
+    for width in range(60, 130):
+        assert "Space freeze" in words(drawn(KeysLine, state, width))
+
+
+def test_the_footer_names_the_leader_that_the_invitation_would_kill():
+    state = state_of(replication())
+    state.selection.chosen = 4
+    state.invitation.is_shown = True
+    assert "k kill S2" in words(drawn(KeysLine, state, 80))
+
+
+def test_the_footer_calls_a_target_by_its_label():
+    state = state_of(replication())
+    presenting.present(state, example=Example(labels=((2, "(b)"),)))
+    assert "k kill (b)" in words(drawn(KeysLine, state, 80))
+
+
+@pytest.mark.parametrize("holds_time", [False, True])
+def test_a_lessons_keys_make_way_for_space_only_if_it_works(holds_time):
+    state = state_of(replication())
+    state.prompt.lesson_holds_time = lambda: holds_time
+    keys = [Button("next", "n", "next")] * 9
+    footer = words(drawn(KeysLine, state, 80, guide_keys=lambda: keys))
+    assert ("Space freeze" in footer) is not holds_time

@@ -4,10 +4,20 @@ from __future__ import annotations
 
 import pytest
 
-from raft.core.events import Role, RoleChanged, RoleReason, RuleApplied, RuleValue, VoteCast
+from raft.core.events import (
+    CommitAdvanced,
+    Role,
+    RoleChanged,
+    RoleReason,
+    RuleApplied,
+    RuleValue,
+    VoteCast,
+)
 from raft.core.messages import Granted, LogBehind, Term
+from raftviz.tui.state.user import JUST_SELECTED_SECONDS, SelectionTime
 from tests.fake_lab import FakeLab, cluster
 from tests.raftviz.tui.harness import MIDDLE, NARROW, WIDE, explorer, lab_of, show, text_of
+from tests.raftviz.tui.scenes import clock
 
 VALUES = tuple(
     map(RuleValue, ("last_term", "last_index", "own_last_term", "own_last_index"), "1724")
@@ -65,3 +75,41 @@ async def test_an_unknown_rule_is_shown_as_reported() -> None:
         await show(pilot)
         assert "its source is not installed" in text_of(pilot)
         assert "\x1b" not in text_of(pilot)
+
+
+@pytest.mark.parametrize(
+    ("keys", "rule"),
+    [
+        ("y", "is_log_up_to_date"),
+        ("1 v y", "is_log_up_to_date"),
+        ("1 y", "follower_commit"),
+        ("y 1", "follower_commit"),
+        ("y down", "follower_commit"),
+    ],
+)
+async def test_why_begins_with_the_caption_unless_a_server_was_just_selected(
+    keys: str, rule: str
+) -> None:
+    lab = lab_of((1.0, payload) for payload in cluster(3, leader=None, term=2))
+    lab.feed((3, RoleChanged(Role.CANDIDATE, Term(3), RoleReason.ASKED)), at=1.0)
+    lab.feed(
+        clock(0, at=2.0),
+        (2, RuleApplied("is_log_up_to_date", VALUES, "False")),
+        (2, VoteCast(3, 3, LogBehind(4, 2))),
+        (1, RuleApplied("follower_commit", (), "0")),
+        (1, CommitAdvanced(0)),
+        at=2.0,
+    )
+    async with explorer(lab, MIDDLE) as pilot:
+        assert "S2 denies S3 its vote" in text_of(pilot)
+        await pilot.press(*keys.split())
+        await show(pilot)
+        assert rule in text_of(pilot)
+
+
+def test_a_selection_ages_only_while_the_cluster_moves_on() -> None:
+    selected = SelectionTime(sequence=1, real=0.0)
+    late = 2 * JUST_SELECTED_SECONDS
+    assert selected.is_just_before(SelectionTime(sequence=1, real=late))
+    assert selected.is_just_before(SelectionTime(sequence=2, real=JUST_SELECTED_SECONDS))
+    assert not selected.is_just_before(SelectionTime(sequence=2, real=late))
