@@ -95,7 +95,9 @@ async def test_a_narrow_footer_offers_the_time_keys_that_the_solution_needs():
     worded = replace(STEP, question=None, task="Kill S2, and press neither `.` nor Space.")
     stepped = replace(STEP, question=None, solution=("kill 2", "step"))
     async with student_of(replace(LESSON, steps=(worded, stepped)), NARROW) as student:
-        assert "Space" not in student.text().splitlines()[-1]
+        footer = student.text().splitlines()[-1]
+        assert ". step" not in footer
+        assert "Space run" in footer
         await student.press(*"nn")
         footer = student.text().splitlines()[-1]
         assert ". step" in footer
