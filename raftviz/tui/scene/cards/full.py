@@ -51,15 +51,16 @@ def draw_full(card: Canvas, face: Face, palette: Palette) -> Timer:
     styles = parts.card_styles(face, palette)
     parts.draw_body(card, Region(0, 0, card.width, card.height), face, styles, palette)
     has_digits = _has_block_digits(card, face, palette)
+    tab_term = ""
     if has_digits:
         text_x = _draw_id_in_digits(card, face, styles)
         _draw_beside_digits(card, face, styles, palette, text_x)
     else:
         text_x = INSET
-        _draw_plain(card, face, styles, palette)
+        tab_term = _draw_plain(card, face, styles, palette)
 
     if face.status.body is Body.FRAMED:
-        _draw_tab(card, face, palette, has_digits=has_digits)
+        _draw_tab(card, face, palette, tab_term, has_digits=has_digits)
         free_edge_end = _draw_bottom_note(card, face, palette)
     else:
         _draw_top_note(card, face, styles, palette)
@@ -127,8 +128,11 @@ def _draw_beside_digits(
         card.spans(x, _LOWER_ROW, term)
 
 
-def _draw_plain(card: Canvas, face: Face, styles: CardStyles, palette: Palette) -> None:
-    """Draw the id, any value and the term, above the role or, for a candidate, the tally."""
+def _draw_plain(card: Canvas, face: Face, styles: CardStyles, palette: Palette) -> str:
+    """Draw the id, any value and the term, above the role or, for a candidate, the tally.
+
+    Return the term if it is left to a candidate's tab, so that the tally keeps its words.
+    """
     name = face.name_within(card.width - INSET - _EDGE - len(f" {face.terms.short}"))
     name_end = card.text(INSET, _UPPER_ROW, name, styles.name)
     right = card.width - INSET
@@ -141,10 +145,14 @@ def _draw_plain(card: Canvas, face: Face, styles: CardStyles, palette: Palette) 
         if len(term) >= room:  # it would touch the id
             term = face.terms.short
         card.text(max(right - len(term), name_end + len(" ")), _UPPER_ROW, term, styles.term)
-    lower_term = parts.term_after_role(face, room - len(" "))
+    role_term = parts.term_after_role(face, room - len(" "))
+    has_tab = face.status.body is Body.FRAMED
+    is_in_tab = has_tab and len(face.word + role_term) <= card.width - 2 * _EDGE
+    lower_term = "" if is_in_tab else role_term
     leftmost = _EDGE if face.tally or lower_term else INSET
     role = parts.role_and_term(face, styles, lower_term, card.width - _EDGE - leftmost)
     _draw_lower_row(card, INSET, role)
+    return role_term if is_in_tab else ""
 
 
 def _draw_lower_row(card: Canvas, x: int, pieces: Pieces) -> None:
@@ -162,12 +170,14 @@ def _draw_paused(card: Canvas, timer: Region, palette: Palette) -> None:
 # --- The edges -----------------------------------------------------------------------------------
 
 
-def _draw_tab(card: Canvas, face: Face, palette: Palette, *, has_digits: bool) -> None:
-    """Draw a candidate's role as a tab in the middle of the top edge.
+def _draw_tab(card: Canvas, face: Face, palette: Palette, term: str, *, has_digits: bool) -> None:
+    """Draw a candidate's role and any ``term`` as a tab in the middle of the top edge.
 
     On a card with block digits it goes to the right, or it would seem to be part of them.
     """
     tab = f" {face.word} "
+    if term:
+        tab = f"{face.word}{term}".center(card.width - 2 * _EDGE)
     spare = card.width - len(tab)
     x = spare - _EDGE if has_digits else spare // 2
     card.text(x, 0, tab, palette.fill_term(face.term))

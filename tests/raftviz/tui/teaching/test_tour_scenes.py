@@ -15,6 +15,8 @@ ON_CARD = r"(?<!t\d )(?<!put )(?<!copy )(?<!│ )"
 NOT_IN_TABLE = "(?! *$)"
 """Excludes a command above or below the last column of the logs."""
 CARDS_X1, CARDS_X2, CARDS_X4 = (f"{ON_CARD}x={value}{NOT_IN_TABLE}" for value in (1, 2, 4))
+CARD_TERM = r"(?:x=\d +term |(?:follower|LEADER|CANDIDATE|○) t)"
+"""Precedes a card's term: in full beside its value, or else short after its role or tally."""
 COMMITTED_X2, PENDING_X2 = r"t4 x=2(?! *\])", r"\[ *t4 x=2 *\]"
 PENDING_X3 = r"\[ *t6( x=3)? *\]"
 LOG_WITH_X4 = r"S\d [ ★] +t1 .* t7"
@@ -30,10 +32,10 @@ CLAIMS = {
     "silence": {"crashed": 1, "LEADER|CANDIDATE|beat": 0, " ▄{10,11} ▌": 4},
     "timeouts": {"CANDIDATE": 1, "follower": 3, "LEADER": 0},
     "election": {"LEADER": 1, "follower": 3, "crashed": 1, "3 (of 5 )?votes": 1},
-    "terms": {"x=1 +t(erm )?2": 5, "LEADER": 1, "follower": 4, "votes": 0},
+    "terms": {CARD_TERM + "2": 5, CARDS_X1: 5, "LEADER": 1, "follower": 4, "votes": 0},
     "one-vote": {"CANDIDATE": 2, "voted for S2": 1, "voted for S5": 1},
     "split-vote": {"2 votes ●●○": 2, "no leader": 1},
-    "new-term": {"LEADER": 1, "x=1 +t(erm )?4": 4},
+    "new-term": {"LEADER": 1, CARD_TERM + "4": 4, CARDS_X1: 5},
     "log": {PENDING_X2: 1, COMMITTED_X2: 0, "waiting…": 1, "1 of 5: (not |un)committed": 1},
     "commit": {PENDING_X2: 2, COMMITTED_X2: 1, "✓ OK": 1, "on 3 of 5: committed": 1, CARDS_X2: 1},
     "apply": {PENDING_X2: 0, COMMITTED_X2: 4, CARDS_X2: 4},
@@ -47,14 +49,14 @@ CLAIMS = {
     "behind": {
         "CANDIDATE": 1,
         "× (no: log )?behind": 3,
-        "x=[12] +t(erm )?5": 4,
+        CARD_TERM + "5": 4,
         r"S3 ◇ +t1 x=1[ ·]*$": 1,
     },
     "up-to-date": {"LEADER": 1, COMMITTED_X2: 5, CARDS_X2: 5},
     "restart": {"crashed": 0, "follower": 4, COMMITTED_X2: 5},
     "partition": {"━ partition ━": 1, "minority 1 of 5": 1, "majority 4 of 5": 1, "LEADER": 1},
     "minority": {PENDING_X3: 1, WAITING_X3: 1, "1 of 5: (not |un)committed": 1},
-    "majority": {"LEADER": 2, "x=2 +t(erm )?7": 4},
+    "majority": {"LEADER": 2, CARD_TERM + "7": 4, r"S\d +x=2|x=2 +term": 5},
     "two-leaders": {
         WAITING_X3: 1,
         "put x=4 ✓ OK": 1,
