@@ -8,7 +8,7 @@ gets the rows that it asks for, and the picture gets the rest. Panels that come 
 from __future__ import annotations
 
 from collections.abc import Callable
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 
 from textual.geometry import Region
 
@@ -104,6 +104,8 @@ BIG_CLUSTER_WIDTH = 62
 """The fewest columns in which the cards have big digits."""
 CLUSTER_ROWS = 13
 """The fewest rows in which five servers have full cards and wires."""
+ROOMY_CLUSTER_ROWS = 20
+"""The fewest rows of which the cluster can spare one."""
 BIG_CLUSTER_ROWS = 23
 """The rows, with a border, in which the cluster has its biggest cards."""
 MIN_ROWS = 4
@@ -227,6 +229,8 @@ class Arrangement:
     """The panels that share one region, starting with the default."""
     shares_boundary: bool = False
     """Whether a partition's line runs through both the cluster and the logs."""
+    spare_cluster_rows: int = 0
+    """The cluster's bottom rows that stay blank, so that no card moves if a strip takes them."""
     has_airy_logs: bool = False
     """Whether each log beside the cluster has a blank row after it, even above the votes."""
 
@@ -235,7 +239,14 @@ def arrange(width: int, height: int, situation: Situation, rows: RowsWanted) -> 
     """Arrange the panels for a terminal of this size. Return None if it is too small."""
     if width < MIN_WIDTH or height < MIN_HEIGHT:
         return None
-    return _Arranger(width, height, situation, rows).arrange()
+    result = _Arranger(width, height, situation, rows).arrange()
+    cluster = result.regions.get(CLUSTER)
+    if cluster is not None and cluster.height >= ROOMY_CLUSTER_ROWS and not situation.has_lesson:
+        # The timeline takes one row, and so may a long caption.
+        rewound = replace(situation, is_past=True, has_long_caption=False)
+        in_past = _Arranger(width, height, rewound, rows).arrange().regions.get(CLUSTER, cluster)
+        result.spare_cluster_rows = max(cluster.height - in_past.height, 0)
+    return result
 
 
 def resolve(width: int, height: int, situation: Situation) -> str:

@@ -60,7 +60,7 @@ FLAT_RING_OF_FIVE = CardRing(NARROW_CARD, (2, 3))
 """Never used: where it fits, so does a pentagon of short cards, which a partition can divide."""
 SPARE_FOR_TOP_MARGIN = 4
 """The minimum number of spare rows for an empty row at the top of a ring's panel."""
-SPARE_FOR_LEGEND = 5
+SPARE_FOR_LEGEND = 4
 """The minimum number of spare rows for a legend below a ring."""
 LEGEND_ROWS = 3
 """The rows of the legend below a ring: an empty one, and up to two of text."""

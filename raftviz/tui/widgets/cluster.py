@@ -107,6 +107,9 @@ class ClusterPanel(Panel):
     FADES = True
     MOVES = True
 
+    spare_rows = 0
+    """The rows at the bottom that the picture leaves blank."""
+
     @dataclass
     class MessageClicked(Message):
         """A message in flight was clicked."""
@@ -144,7 +147,8 @@ class ClusterPanel(Panel):
         split = state.selection.pending_split
         sides = sides_of(view, None if split is None else split.groups)
         groups = tuple(side.servers for side in sides)
-        seats = seating_in_bands(groups, state.lesson.bands, canvas.width, canvas.height)
+        height = canvas.height - self.spare_rows
+        seats = seating_in_bands(groups, state.lesson.bands, canvas.width, height)
         frame = self._frame(seats)
         self._glide.advance(seats, state.real_now if state.animation.enabled else None)
         state.animation.gliding = self._glide.is_moving
@@ -166,7 +170,7 @@ class ClusterPanel(Panel):
         if backdrop != self._backdrop:
             self._layer = backdrop.drawn()
             self._backdrop = backdrop
-        canvas.rows[:] = self._layer.copy().rows
+        canvas.rows[:height] = self._layer.copy().rows
         if cards_only:
             self._draw_cards(canvas, frame, faces)
             return
@@ -239,6 +243,7 @@ class ClusterPanel(Panel):
     def _seating(self) -> Seating:
         """Return the places of the cards at the panel's present size."""
         width, height = self.content_size
+        height -= self.spare_rows
         return seating_in_bands(groups_of(self.state.view), self.state.lesson.bands, width, height)
 
     def _frame(self, seats: Seating) -> Frame:

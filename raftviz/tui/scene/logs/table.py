@@ -41,6 +41,8 @@ _MAIN_PICTURE = Spacing(AIRY, footer_lines=4), Spacing(SPACED), Spacing(DENSE)
 """The spacings of the main picture, the best first."""
 _SECOND_PICTURE = Spacing(SPACED, footer_lines=1), Spacing(DENSE)
 """The spacings of any other panel whose entries take one line."""
+_TOUR_LINES = 4
+"""The lines that a tour needs for the indexes, a boundary, and a remark on each side."""
 _SHARED_ROWS = 5
 """The rows to plan for if there are so many servers that they share rows."""
 
@@ -213,7 +215,8 @@ def _stacks_entries(state: ScreenState, width: int, height: int, *, is_main: boo
         return False
     servers = len(state.view.servers)
     row_count = servers if servers <= MAX_UNGROUPED else _SHARED_ROWS
-    if height <= SPACED * row_count:
+    other_lines = _TOUR_LINES if state.lesson.is_touring else 1
+    if height < SPACED * row_count + other_lines:
         return False
     if is_main:
         return width < _WIDE and state.lesson.is_quiz

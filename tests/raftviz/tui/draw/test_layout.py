@@ -197,3 +197,12 @@ def test_the_page_has_a_lessons_logs_beside_the_cluster_only_on_a_wide_screen(si
 def test_the_cluster_above_a_lesson_keeps_its_ring_in_the_past(is_past):
     placed = regions((80, 24), needs(lesson=20), has_lesson=True, is_past=is_past)
     assert placed["cluster"].size == (50, CLUSTER_ROWS)
+
+
+@pytest.mark.parametrize("size", USUAL)
+def test_neither_a_long_caption_nor_the_past_moves_the_cards(size):
+    heights = set()
+    for situation in (Situation(), Situation(has_long_caption=True), Situation(is_past=True)):
+        found = arrange(*size, situation, needs())
+        heights.add(found.regions["cluster"].height - found.spare_cluster_rows)
+    assert len(heights) == 1

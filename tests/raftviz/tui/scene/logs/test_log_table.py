@@ -246,7 +246,7 @@ def test_partition_groups_rows_at_the_given_boundary():
 def test_rows_keep_their_gaps_if_the_given_boundary_leaves_no_room():
     state = state_of([writes(1)] * 5, sides=[(1, 2), (3, 4, 5)])
     table, _ = drawn(state, 26, 13, boundaries=[4])
-    assert [row.y for row in table.rows.shown] == [1, 3, 7, 9, 11]
+    assert [row.y for row in table.rows.shown] == [1, 3, 5, 9, 11]
 
 
 def test_one_straight_line_comes_before_blank_rows():

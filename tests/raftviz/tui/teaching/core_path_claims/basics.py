@@ -105,7 +105,7 @@ REPLICATION = {
     ),
     "two-leaders": Claims(
         before={"━ partition": 1, "LEADER": 2, card(2, 1): 1},
-        after={"y=red waiting…": 1, "y=blue ✓ OK": 1, pending("t1 y=red"): 2},
+        after={"y=red waiting…": 1, r"y=blue( |.*\n.*)✓ OK": 1, pending("t1 y=red"): 2},
     ),
     "overwritten": Claims(
         before={"━ partition": 1, pending("t1 y=red"): 2, "S3 ★ +t2 y=blue": 1},
