@@ -141,7 +141,8 @@ class KeysLine(Panel):
     def draw(self, canvas: Canvas) -> None:
         """Draw the fixed keys on the right, and on the left the most useful keys that fit."""
         narrow = NARROW_IN_FREE_PLAY if self._is_free_play else NARROW
-        gap = NARROW_GAP if canvas.width < narrow else GAP
+        offers_repairs = self._is_free_play and self.state.shown.fault_count > 0
+        gap = NARROW_GAP if canvas.width < narrow or offers_repairs else GAP
         canvas.text(0, 0, " " * canvas.width, self.state.palette.fill_faint)
         self._keys_at = {}
         is_tight = self._is_free_play and canvas.width < MIN_FULL_WIDTH + 2 * MARGIN

@@ -78,6 +78,7 @@ def draw_footer(canvas: Canvas, state: ScreenState, table: LogTable, marks: ForF
         _draw_states(footer, state)
     footer.add(_snapshot_forms(state, table))
     if explains:
+        footer.include_lines_between(rows.sections)
         footer.add(_marks_legend_forms(state.palette, marks.legends), from_bottom=True)
         if table.has_commit_below_name and shows_numbers(state):
             _draw_commit_legend(canvas, footer, state.palette, table)
@@ -125,6 +126,11 @@ class _Footer:
         is_short = len(self._lines) < _USUAL_LINES and has_mark_line and not table.is_main
         if is_short and canvas.is_free(0, last_line, canvas.width):
             self._lines.insert(0, last_line)
+
+    def include_lines_between(self, sections: Sequence[Section]) -> None:
+        """Also use the spare lines above a partition's boundaries, except those for remarks."""
+        spare = [y for section in sections[:-1] for y in section.below[1:]]
+        self._lines = [*spare, *self._lines]
 
     def gaps(self) -> list[_Gap]:
         """Return the blank runs at the start and at the end of each line, from the top."""
@@ -231,20 +237,44 @@ def _draw_remark(
     """Draw a remark such as ``on 3 of 5: committed`` beside a pointer to its column."""
     column = table.column(remark.log_index)
     y = _line_for_remark(canvas, table, section, remark)
-    if column is None or y is None:
+    if column is None:
         return
     style = _remark_style(remark, palette)
     entries = (row.server.log.entry(remark.log_index) for row in section.rows)
     has_rivals = any(entry is not None and entry.term != remark.term for entry in entries)
     which = f"t{remark.term} " if has_rivals else ""  # the entry above the pointer may be another
-    for before, after in _around_pointer([which + wording for wording in remark.wordings]):
+    wordings = [which + wording for wording in remark.wordings]
+    pointer = "▲"
+    if y is None:
+        y = section.rows[0].y - 1
+        pointer = "▼"
+        is_bare_boundary = y in table.rows.boundaries and _has_only_dashes(canvas, y)
+        if table.is_main or not is_bare_boundary:  # the main picture labels the sides there
+            if column == table.columns[-1]:
+                _draw_after_entries(canvas, table, section.rows[-1].y, wordings, style)
+            return
+    for before, after in _around_pointer(wordings):
         # The pointer may be anywhere in its column.
         leftmost = max(column.x, len(before))
-        rightmost = min(column.right, canvas.width - len(after)) - len("▲")
+        rightmost = min(column.right, canvas.width - len(after)) - len(pointer)
         if leftmost <= rightmost:
             pointer_x = min(max(column.middle, leftmost), rightmost)
-            canvas.text(pointer_x - len(before), y, f"{before}▲{after}", style)
+            canvas.text(pointer_x - len(before), y, before + pointer + after, style)
             return
+
+
+def _has_only_dashes(canvas: Canvas, y: int) -> bool:
+    return not canvas.read(y, 0, canvas.width).strip(DASH)
+
+
+def _draw_after_entries(
+    canvas: Canvas, table: LogTable, y: int, wordings: Sequence[str], style: Style
+) -> None:
+    """Draw a remark on the last column to the right of that column, if there is room."""
+    x = table.columns[-1].right + len(" ")
+    text = first_that_fits((f"◄ {wording}" for wording in wordings), table.right - x)
+    if canvas.is_free(x, y, len(text)):
+        canvas.text(x, y, text, style)
 
 
 def _around_pointer(wordings: Sequence[str]) -> Iterator[tuple[str, str]]:

@@ -106,16 +106,16 @@ def arrange_rows(
     if rows is not None:
         return rows
 
+    grouped = [_grouped(view, side, prominent) for side in sides]
+    rows = _fitted(grouped, height, spacings, boundaries)
+    if rows is not None:
+        return rows
+
     if spacings[-1].pitch != DENSE and not is_large:  # the boundaries go before any server's row
         one_side = list(chain.from_iterable(one_server_each))
         rows = _fitted([one_side], height, spacings, boundaries=())
         if rows is not None:
             return rows
-
-    grouped = [_grouped(view, side, prominent) for side in sides]
-    rows = _fitted(grouped, height, spacings, boundaries)
-    if rows is not None:
-        return rows
     return _abridged(grouped, height, spacings[-1].pitch, prominent)
 
 

@@ -1,5 +1,7 @@
 """The table of logs in the situations that the lessons teach."""
 
+import re
+
 import pytest
 
 from raft.core.events import ConfigurationChanged
@@ -394,3 +396,24 @@ def test_a_narrow_remark_keeps_its_status_under_any_column(index):
     table, canvas = drawn(state, 30, 14)
     assert "▲" in text_at(table, canvas, 5, index, below=2)
     assert "committed" in line(lines_of(state, 30, 14), "1 of 5")
+
+
+def two_leaders():
+    old, new = [put(1, "x", "2")], [put(2, "x", "3")]
+    return state_of([new] * 3 + [old] * 2, commits=[1, 1, 1, 0, 0], sides=[(1, 2, 3), (4, 5)])
+
+
+@pytest.mark.parametrize(("width", "height", "boundaries"), [(30, 13, [8]), (55, 7, [])])
+def test_the_minority_keeps_its_count_without_a_line_below_it(width, height, boundaries):
+    picture = "".join(lines_of(two_leaders(), width, height, boundaries=boundaries))
+    assert "3 of 5: committed" in picture
+    assert re.search("2 of 5: (not |un)committed", picture)
+
+
+def test_the_legend_takes_the_spare_lines_above_a_boundary():
+    assert "known committed" in "".join(lines_of(two_leaders(), 30, 17, boundaries=[11])[:11])
+
+
+def test_nine_servers_share_rows_before_a_partition_loses_its_boundaries():
+    state = state_of([writes(1)] * 9, sides=[(1, 2), (3, 4, 5, 6, 7), (8, 9)])
+    assert len(drawn(state, 26, 20)[0].rows.boundaries) == 2
