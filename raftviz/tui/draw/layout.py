@@ -654,7 +654,7 @@ class _Arranger:
         lacking = self._logs_rows() - side.height
         is_dense_anyway = lacking > LEGEND_ROWS + 1
         situation = self._situation
-        if situation.has_lesson and not situation.has_prints:
+        if situation.is_partitioned or (situation.has_lesson and not situation.has_prints):
             return lacking <= 0 or is_dense_anyway
         return lacking < LEGEND_ROWS or is_dense_anyway
 

@@ -116,8 +116,10 @@ def draw_client_wire(canvas: Canvas, frame: Frame, client: Region, wire: Wire) -
     if route is None:
         return
     palette = frame.palette
+    # Without its end at the client, the arrow would seem to belong to the wire that covers it.
+    at_client = route.cells[-1] if wire.is_reply else route.cells[0]
     for (x, y), char in zip(route.cells, route.line, strict=True):
-        if canvas.read(y, x, x + 1) == " ":
+        if (x, y) == at_client or canvas.read(y, x, x + 1) == " ":
             canvas.text(x, y, char, palette.dim)
     if wire.is_lost:
         canvas.text(*route.cells[-1], "×", palette.bad_bold)

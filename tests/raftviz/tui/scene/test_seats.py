@@ -1,6 +1,7 @@
 """Cards keep their seats when the network splits, and the picture keeps all of its parts."""
 
 from itertools import combinations, permutations
+from types import SimpleNamespace
 
 import pytest
 from hypothesis import assume, example, given, settings
@@ -9,9 +10,12 @@ from hypothesis import strategies as st
 from raft.core.events import Role
 from raftviz.tui.scene.seats import in_seating_order, seating
 from raftviz.tui.scene.sizes import WIDE_CARD
-from raftviz.tui.scene.wires.routes import Wiring
+from raftviz.tui.scene.wires.paint import draw_client_wire
+from raftviz.tui.scene.wires.routes import Wiring, wiring
+from raftviz.tui.state.screen import ScreenState
 from raftviz.tui.state.split import PendingSplit
 from raftviz.tui.state.user import ServerSelection
+from raftviz.tui.widgets.cluster import ClusterPanel
 from tests.raftviz.tui.scene.clusters import cluster, kill, picture, split
 
 FIVE = (1, 2, 3, 4, 5)
@@ -134,3 +138,19 @@ def test_a_narrow_legend_keeps_both_explanations():
     text = picture(cluster(), 54, 24)
     assert "election timer" in text
     assert "heartbeat = an empty AppendEntries" in text
+
+
+@pytest.mark.parametrize("leader", [3, 4])
+def test_a_request_visibly_starts_at_its_client_among_other_wires(leader):
+    seats = seating(((1, 2, 5), (3, 4)), 50, 13)
+    client = seats.clients[1]
+    route = wiring(seats).client_route(client, leader, is_reply=False)
+    state = ScreenState()
+    canvas = state.new_canvas(*seats.size)
+    for x, y in route.cells:
+        canvas.text(x, y, "┼", state.palette.dim)
+    frame = ClusterPanel(state, id="cluster")._frame(seats)
+    request = SimpleNamespace(server=leader, is_reply=False, is_lost=False)
+    draw_client_wire(canvas, frame, client, request)
+    x, y = route.cells[0]
+    assert canvas.read(y, x, x + 1) == route.line[0]
