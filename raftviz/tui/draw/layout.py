@@ -242,10 +242,12 @@ def arrange(width: int, height: int, situation: Situation, rows: RowsWanted) -> 
     result = _Arranger(width, height, situation, rows).arrange()
     cluster = result.regions.get(CLUSTER)
     if cluster is not None and cluster.height >= ROOMY_CLUSTER_ROWS and not situation.has_lesson:
-        # The timeline takes one row, and so may a long caption.
         rewound = replace(situation, is_past=True, has_long_caption=False)
-        in_past = _Arranger(width, height, rewound, rows).arrange().regions.get(CLUSTER, cluster)
-        result.spare_cluster_rows = max(cluster.height - in_past.height, 0)
+        captioned = replace(situation, is_past=False, has_long_caption=True)
+        for other in (rewound, captioned):
+            regions = _Arranger(width, height, other, rows).arrange().regions
+            taken = cluster.height - regions.get(CLUSTER, cluster).height
+            result.spare_cluster_rows = max(result.spare_cluster_rows, taken)
     return result
 
 

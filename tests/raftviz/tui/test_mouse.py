@@ -8,8 +8,6 @@ from textual.pilot import Pilot
 from raft.core.messages import ServerId
 from raftviz.model.events import LinkChanged, ServerPaused
 from raftviz.tui.explorer import Explorer
-from raftviz.tui.scene.seats import seating
-from raftviz.tui.scene.sides import groups_of
 from raftviz.tui.scene.wires.routes import wiring
 from tests.fake_lab import FakeLab
 from tests.raftviz.tui.harness import NARROW, WIDE, explorer, lab_of, show, text_of
@@ -28,7 +26,7 @@ async def click(pilot: Pilot[None], text: str, *, shift: int = 0, panel: str = "
 
 
 def seats_of(pilot):
-    return seating(groups_of(pilot.app.state.view), *pilot.app.panels.cluster.content_size)
+    return pilot.app.panels.cluster._seating()
 
 
 async def click_in_cluster(pilot, cell):
@@ -151,6 +149,8 @@ async def test_the_wheel_scrolls_what_is_under_it() -> None:
         app.panels.feed.on_mouse_scroll_up()
         await show(pilot)
         assert "▼ 3 newer" in text_of(pilot)
+        await pilot.resize_terminal(80, 24)  # so that some entries are out of view
+        await show(pilot)
         assert "►" not in app.panels.logs.render_line(0).text
         app.panels.logs.on_mouse_scroll_up()
         await show(pilot)

@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+import re
+
 import pytest
 
 from raftviz.lesson import load
@@ -37,5 +39,7 @@ async def test_shapes_and_words_tell_roles_and_what_is_committed() -> None:
         for expected in ("◇", "CANDIDATE", "× crashed", "follower"):
             assert expected in text_of(pilot)
     async with explorer(lab_of(replication())) as pilot:
-        for expected in ("S2 ★", "★ LEADER", " t2  ", "[  t3   ]"):
+        for expected in ("S2 ★", "★ LEADER"):
             assert expected in text_of(pilot)
+        assert re.search(r"  t2 [\w=-]+  ", text_of(pilot))
+        assert re.search(r"\[t3 [\w=-]+\]", text_of(pilot))

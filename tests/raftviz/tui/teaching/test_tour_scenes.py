@@ -38,7 +38,7 @@ CLAIMS = {
     "split-vote": {"2 votes ●●○": 2, "no leader": 1},
     "new-term": {"LEADER": 1, CARD_TERM + "4": 4, CARDS_X1: 5},
     "log": {PENDING_X2: 1, COMMITTED_X2: 0, "waiting…": 1, "1 of 5: (▲ )?(not |un)committed": 1},
-    "commit": {PENDING_X2: 2, COMMITTED_X2: 1, "✓ OK": 1, "on 3 of 5: committed": 1, CARDS_X2: 1},
+    "commit": {PENDING_X2: 2, COMMITTED_X2: 1, "✓ OK": 1, "3 of 5: committed": 1, CARDS_X2: 1},
     "apply": {PENDING_X2: 0, COMMITTED_X2: 4, CARDS_X2: 4},
     "crash": {
         "crashed": 1,
