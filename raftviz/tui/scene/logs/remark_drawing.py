@@ -1,0 +1,153 @@
+"""Places the remark on an entry's copies, such as ``on 3 of 5: committed``, near its column."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Sequence
+from typing import assert_never
+
+from rich.style import Style
+
+from raftviz.tui.draw.canvas import Canvas, first_that_fits
+from raftviz.tui.draw.theme import Palette
+from raftviz.tui.scene.boundary import DASH
+from raftviz.tui.scene.logs.columns import Column
+from raftviz.tui.scene.logs.remarks import CommitStatus, Remark, remark_on
+from raftviz.tui.scene.logs.rows import Section
+from raftviz.tui.scene.logs.table import (
+    LogTable,
+)
+from raftviz.tui.state.screen import ScreenState
+
+
+def draw_remarks(canvas: Canvas, state: ScreenState, table: LogTable) -> None:
+    """Say below each side how many servers store one of its entries.
+
+    A partition or a highlighted entry always calls for such a remark. Otherwise the logs have one
+    only if they are the main picture, show their commands, and the entry is on a minority or is
+    left uncommitted from an older term.
+    """
+    view = state.view
+    is_called_for = bool(table.rows.boundaries or state.lesson.subject.entries)
+    has_only_terms = bool(state.lesson.example) or not table.shows_commands
+    if not is_called_for and (not table.is_main or has_only_terms):
+        return
+    for section in table.rows.sections:
+        servers = [server for row in section.rows for server in row.servers]
+        remark = remark_on(state.shown, servers, state.lesson.subject)
+        if remark is not None and (is_called_for or _is_telling(remark, view.term)):
+            _draw_remark(canvas, state.palette, table, section, remark)
+
+
+def _is_telling(remark: Remark, current_term: int) -> bool:
+    """Return whether a remark on an entry's copies is worth showing unasked.
+
+    It is, unless the entry is committed, or is from the current term and on a majority, and so is
+    merely waiting for replies in flight.
+    """
+    match remark.status:
+        case CommitStatus.COMMITTED:
+            return False
+        case CommitStatus.PENDING | CommitStatus.REPLACEABLE:
+            return remark.term < current_term
+        case CommitStatus.ON_MINORITY:
+            return True
+        case _:
+            assert_never(remark.status)
+
+
+def _draw_remark(
+    canvas: Canvas, palette: Palette, table: LogTable, section: Section, remark: Remark
+) -> None:
+    """Draw a remark such as ``on 3 of 5: committed`` beside a pointer to its column."""
+    column = table.column(remark.log_index)
+    y = _line_for_remark(canvas, table, section, remark)
+    if column is None:
+        return
+    style = _remark_style(remark, palette)
+    entries = (row.server.log.entry(remark.log_index) for row in section.rows)
+    has_rivals = any(entry is not None and entry.term != remark.term for entry in entries)
+    which = f"t{remark.term} " if has_rivals else ""  # the entry above the pointer may be another
+    wordings = [which + wording for wording in remark.wordings]
+    above = section.rows[0].y - 1
+    is_bare_boundary = above in table.rows.boundaries and _has_only_dashes(canvas, above)
+    if y is not None:
+        _draw_with_pointer(canvas, column, y, "▲", wordings, style)
+    elif is_bare_boundary and not table.is_main:  # the main picture labels the sides there
+        _draw_with_pointer(canvas, column, above, "▼", wordings, style)
+    elif column == table.columns[-1]:
+        _draw_after_entries(canvas, table, section.rows[-1].y, wordings, style)
+
+
+def _draw_with_pointer(
+    canvas: Canvas, column: Column, y: int, pointer: str, wordings: Sequence[str], style: Style
+) -> None:
+    """Draw the best wording that fits on line ``y`` with its pointer in ``column``."""
+    for before, after in _around_pointer(wordings):
+        # The pointer may be anywhere in its column.
+        leftmost = max(column.x, len(before))
+        rightmost = min(column.right, canvas.width - len(after)) - len(pointer)
+        if leftmost <= rightmost:
+            pointer_x = min(max(column.middle, leftmost), rightmost)
+            canvas.text(pointer_x - len(before), y, before + pointer + after, style)
+            return
+
+
+def _has_only_dashes(canvas: Canvas, y: int) -> bool:
+    return not canvas.read(y, 0, canvas.width).strip(DASH)
+
+
+def _draw_after_entries(
+    canvas: Canvas, table: LogTable, y: int, wordings: Sequence[str], style: Style
+) -> None:
+    """Draw a remark on the last column to the right of that column, if there is room."""
+    x = table.columns[-1].right + len(" ")
+    text = first_that_fits((f"◄ {wording}" for wording in wordings), table.right - x)
+    if canvas.is_free(x, y, len(text)):
+        canvas.text(x, y, text, style)
+
+
+def _around_pointer(wordings: Sequence[str]) -> Iterator[tuple[str, str]]:
+    """Yield the texts before and after a remark's pointer, the best first.
+
+    The last wording is only the count. Before it, the pointer may stand between two clauses.
+    """
+    *with_status, count = wordings
+    for text in with_status:
+        yield "", f" {text}"
+        yield f"{text} ", ""
+    for text in with_status:
+        first, colon, second = text.partition(": ")
+        if colon:
+            yield first + colon, f" {second}"
+    yield "", f" {count}"
+    yield f"{count} ", ""
+
+
+def _line_for_remark(
+    canvas: Canvas, table: LogTable, section: Section, remark: Remark
+) -> int | None:
+    """Return the line after a section's rows; if lines are scarce, its last one or its boundary.
+
+    The filling already says that an entry is committed, so that leaves an only line to the states.
+    """
+    next_line = section.below.start
+    has_next_line = bool(section.below) or next_line in table.rows.boundaries
+    is_scarce = len(section.below) < (1 if table.is_main else 2)
+    is_worth_last_line = has_next_line or remark.status is not CommitStatus.COMMITTED
+    if is_scarce and is_worth_last_line and canvas.is_free(0, next_line - 1, canvas.width):
+        return next_line - 1
+    return next_line if has_next_line else None
+
+
+def _remark_style(remark: Remark, palette: Palette) -> Style:
+    """Return the style of a remark. An entry whose fate is still open has its term's colour."""
+    match remark.status:
+        case CommitStatus.COMMITTED:
+            colour = "success"
+        case CommitStatus.PENDING | CommitStatus.REPLACEABLE:
+            colour = palette.colours(remark.term).full
+        case CommitStatus.ON_MINORITY:
+            colour = "error"
+        case _:
+            assert_never(remark.status)
+    return palette.style(colour, bold=True)
