@@ -1,7 +1,8 @@
 """The lab: runs one cluster at a time and reports all of them in a single event stream.
 
 ``Laboratory.execute`` handles ``begin`` and ``fork``, which replace the cluster. Every other
-command goes through ``ClusterRun.submit`` to ``Dispatcher.execute``.
+command goes through ``ClusterRun.submit`` to ``Dispatcher.execute``, and a request to hold time
+goes to ``Holds.execute``.
 
 ``execute`` also applies the rule for commands that overlap: a command belongs to the cluster that
 runs when it arrives, and is cancelled if that cluster is replaced.
@@ -18,6 +19,7 @@ from typing import Any, Protocol
 from raft.clock import VirtualClock
 from raft.core.value import value
 from raft.deterministic.loop import until_idle
+from raftviz.api.holds import parse_hold
 from raftviz.api.lab import Answer, RecordingError, first_error
 from raftviz.api.options import LabOptions
 from raftviz.commands.begin import Begin, BeginCommand, Fork, ForkOff
@@ -25,6 +27,7 @@ from raftviz.commands.language import CommandText, is_blank, join_lines, split_l
 from raftviz.lab.backends.base import Backend, ServerStartError
 from raftviz.lab.clock.scheduler import Speed
 from raftviz.lab.cluster.stream import Stream
+from raftviz.lab.holds import Holds
 from raftviz.lab.replayer import Replayer
 from raftviz.lab.run import REPLACED, ClusterRun, EventCounter
 from raftviz.model.events import NO_TOPIC, Topic, Warned
@@ -97,6 +100,7 @@ class Laboratory:
         """The current cluster; None until all its servers are up."""
         self._run_task: asyncio.Task[None] | None = None
         self._replayer: Replayer | None = None
+        self._holds: Holds | None = None
         self._replacing = asyncio.Lock()
         """A lock that is held while a ``begin`` or ``fork`` command replaces the cluster."""
         self._replacements = 0
@@ -203,7 +207,11 @@ class Laboratory:
             return self._final_answer
         if isinstance(opening, Fork):
             return await self._replace(partial(self._fork, opening, script))
-        return Answer(False, NO_CLUSTER) if self._run is None else await self._run.submit(lines)
+        if self._run is None or self._holds is None:
+            return Answer(False, NO_CLUSTER)
+        if (hold := parse_hold(text)) is not None:
+            return await self._holds.execute(hold)
+        return await self._run.submit(lines)
 
     def retire(self) -> None:
         """Refuse all further commands, because a fork has replaced this lab."""
@@ -232,6 +240,7 @@ class Laboratory:
         if self._replayer is not None:
             self._replayer.close()
         self._replayer = Replayer(run, self._advanced)
+        self._holds = Holds(run)
         self._run_task = task = asyncio.get_running_loop().create_task(run.run())
         started: set[asyncio.Future[Any]] = {task, run.dispatcher}
         await asyncio.wait(started, return_when=asyncio.FIRST_COMPLETED)
@@ -257,6 +266,7 @@ class Laboratory:
     async def _stop_cluster(self) -> None:
         """Stop the current cluster and its commands in flight, and wait until nothing is left."""
         if self._run is not None:
+            self._run.time.end_rest()
             self._run.time.resume_simulation()
         stopping = self._cancel_commands()
         if self._run_task is not None:

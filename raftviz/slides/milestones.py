@@ -22,6 +22,7 @@ from raft.printable import printable
 from raftviz.model import events as ev
 from raftviz.model.active_faults.fault import ActiveFault
 from raftviz.model.active_faults.links import network_faults
+from raftviz.model.explain.instants import instants
 from raftviz.model.explain.news.dispatch import news_of, statement_of
 from raftviz.model.explain.news.item import News
 from raftviz.model.explain.outcomes import RequestOutcomes
@@ -77,7 +78,7 @@ def milestones_of(
     for event in set_up:
         view.apply(event)
     finder = _MilestoneFinder(view)
-    for step in _steps(events):
+    for step in instants(events):
         finder.add(step)
     if with_end or finder.has_unshown_news:
         return [*finder.milestones, Milestone(view.sequence, "The end of the run")]
@@ -110,18 +111,6 @@ def _applied(events: Iterator[ev.Event], view: ClusterView, until: int) -> Itera
     while view.sequence < until and (event := next(events, None)):
         view.apply(event)
         yield event
-
-
-def _steps(events: Iterable[ev.Event]) -> Iterator[list[ev.Event]]:
-    step: list[ev.Event] = []
-    for event in events:
-        is_beginning = isinstance(event.what, ev.CommandBegun | ev.LabStarted)
-        if step and (is_beginning or event.virtual_time != step[-1].virtual_time):
-            yield step
-            step = []
-        step.append(event)
-    if step:
-        yield step
 
 
 class _MilestoneFinder:

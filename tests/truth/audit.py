@@ -8,12 +8,15 @@ from copy import copy
 from dataclasses import dataclass, field
 from unittest.mock import patch
 
+import pytest
+
 from raftviz.api.options import LabOptions
 from raftviz.lab import run
 from raftviz.lab.laboratory import Laboratory
 from raftviz.lab.launch.batch import run_batch
 from raftviz.lesson import load
 from raftviz.lesson.rehearsal import headless, on_new_lab
+from raftviz.model.events import ClockChanged
 from raftviz.model.explain.in_flight import replication_in_flight
 from raftviz.model.explain.situation import situation_of
 from raftviz.script.subject import NO_SUBJECT
@@ -62,6 +65,8 @@ class Findings:
     """The captions of a replay and the outcomes of requests, in order."""
     clauses: set = field(default_factory=set)
     """The clauses of all captions that were checked."""
+    stops: list = field(default_factory=list)
+    """The caption at each freeze, and whether it is about that instant or the lasting state."""
 
 
 class Auditor:
@@ -111,6 +116,13 @@ class Auditor:
             self._check_unsynced_marks(moment.view)
         for statement in filter(None, statements):
             self._check_statement(statement)
+        if any(isinstance(event.what, ClockChanged) and not event.what.rate for event in events):
+            self._note_stop(moment)
+
+    def _note_stop(self, moment):
+        news = moment.caption.news
+        is_current = news is None or news.event.virtual_time == pytest.approx(moment.view.time)
+        self.findings.stops.append((moment.statement, is_current))
 
     def _check_statement(self, statement):
         """Check both wordings. The highlighted entry tells which entry "it" is."""

@@ -323,3 +323,9 @@ def term_over(real, server):
 @claim("it steps down when it hears from {other}, whose term is higher")
 def higher_term(real, server, other):
     return other.term > server.term
+
+
+@claim("clients had waited for up to {duration}")
+def clients_waited(real, server, duration):
+    waits = (server.changed_at - call.began for call in real.calls.values() if call.reply is None)
+    return any(abs(wait - duration) <= max(0.001, duration / 100) for wait in waits)

@@ -190,16 +190,60 @@ def on_majority(real, server, index, is_current=None):
     return server.is_majority(_storing(real, server, index)) and is_of_own_term == bool(is_current)
 
 
-@claim("the leader's AppendEntries carries its commitIndex")
-def told_commit(real, server, index):
-    requests = messages(real.delivered, rpc.AppendEntries, dst=server.id)
-    return any(request.leader_commit >= index for request in requests)
+def _followers_of(real, leader):
+    others = (machine for machine in real if machine is not leader and machine.alive)
+    return [machine for machine in others if machine.core.leader == leader.id]
+
+
+@claim("{other}'s followers commit index {index}")
+def followers_commit(real, other, index):
+    followers = _followers_of(real, other)
+    return other.leads and {follower.core.commit_index for follower in followers} == {index}
+
+
+@claim("the leader's AppendEntries carries its commitIndex", "its AppendEntries told them")
+def told_commit(real, index, server=None, other=None):
+    def was_told(follower):
+        requests = messages(real.delivered, rpc.AppendEntries, dst=follower.id)
+        return any(request.leader_commit >= index for request in requests)
+
+    return all(map(was_told, [server] if server else _followers_of(real, other)))
+
+
+@claim("{server} catches up to index {index}")
+def catches_up(real, server, index):
+    ends_there = server.memory.last_index == index
+    return ends_there and any(server.id in _storing(real, leader, index) for leader in real.leaders)
+
+
+@claim("the leader sent it entries that it had missed", "it had missed entries")
+def had_missed(real, server):
+    return server.appended_from <= server.committed_before_append
 
 
 @claim("{server} learns that {other} stores index {index}")
 def learns(real, server, other, index):
     is_known = server.leads and server.core.progress[other.id].match_index == index
     return is_known and other.id in _storing(real, server, index)
+
+
+@claim("the reply says nothing about later entries")
+def acknowledges_a_prefix(real, server, other):
+    return server.core.progress[other.id].match_index < server.memory.last_index
+
+
+@claim("{server} keeps its log up to index {index}")
+def keeps_its_log(real, server, index):
+    return server.alive and server.memory.last_index == index
+
+
+@claim("the request had only entries that it stores")
+def got_old_entries(real, server, index):
+    requests = messages(real.delivered, rpc.AppendEntries, dst=server.id)
+    ends = ((sent.prev_log_index + len(sent.entries), sent) for sent in requests if sent.entries)
+    return any(
+        end < index and real.holds(server.memory, end, sent.entries[-1].term) for end, sent in ends
+    )
 
 
 @claim("it knows of {share} copies", "that makes {share}")

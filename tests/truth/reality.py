@@ -100,6 +100,10 @@ class Machine:
         """The entries that the latest truncation at each index deleted."""
         self.terms_held = {}
         """The term of each entry that the log has held, by index. Compaction removes none."""
+        self.appended_from = 0
+        """The first index of the latest entries that the log got."""
+        self.committed_before_append = 0
+        """The highest index that any core had committed by then."""
         self._files = self._reading = None
         _spy(self.disk, "cut_power", lambda *fates: setattr(self, "lost_power", True))
 
@@ -142,7 +146,11 @@ class Machine:
             if not is_kept:
                 self.deleted[index] = old.entries[index - old.compacted - 1 :]
                 break
-        for index, entry in enumerate(new.entries, new.compacted + 1):
+        numbered = list(enumerate(new.entries, new.compacted + 1))
+        if appended := [index for index, entry in numbered if entry is not old.entry(index)]:
+            self.appended_from = appended[0]
+            self.committed_before_append = len(committed)
+        for index, entry in numbered:
             self.terms_held[index] = entry.term
 
     @property

@@ -2,6 +2,7 @@
 
 import random
 
+from raftviz.api.holds import NextStop
 from tests.truth.audit import audit
 
 FAULTS = (
@@ -85,6 +86,7 @@ def seeded(seed):
     )
 
 
+NEXT = str(NextStop())
 ELECTED = "timeout 1; wait settled; put x 1"
 STAGED = {
     "load on stuck disks": "load 5/s; wait 500ms; disk followers slow 600s; wait 3s",
@@ -179,6 +181,16 @@ STAGED = {
     "half is a quorum": (
         "remove 3; break half-is-a-quorum; partition 1 | 2; wait leaders == 2; put y 2 @1"
     ),
+    "delayed request": (
+        "wait settled; reorder AppendEntries 1 -> 2 50%; duplicate AppendEntries 1 -> 2 50%; "
+        "load 50/s; wait 500ms"
+    ),
+    "one stop at a time": "; ".join(
+        (
+            *("freeze", NEXT, NEXT, "put y 2", NEXT, NEXT, "kill 1", *[NEXT] * 6),
+            *("restart 1", NEXT, "isolate leader", "put y 3", *[NEXT] * 6, "heal all", NEXT, NEXT),
+        )
+    ),
     "first learner": "remove 3; remove 2; wait 400ms; add 4 as learner",
     "last acknowledgement": "cut 1 3; put y 2 @1 &; wait 15ms; cut 1 -> 2; wait 400ms",
     "last vote": "kill 1; timeout 2; wait 15ms; cut 2 -> 3; wait 400ms",
@@ -198,6 +210,7 @@ STALLS = {
     "chaos": "load 5/s; chaos on every 200ms; wait 1500ms",
 }
 SETTINGS = {
+    "delayed request": {"delay": 0.001},
     "slow leader": {"textbook": True},
     "old term": {"textbook": True},
     "counted replicas": {"textbook": True},

@@ -2,6 +2,7 @@
 
 import ast
 import pickle
+from itertools import pairwise
 from pathlib import Path
 
 import pytest
@@ -11,7 +12,7 @@ from raftviz.lesson.curriculum import core_path
 from tests.cases import slow
 from tests.truth.audit import audit_lesson
 from tests.truth.claims import CLAIMS, claimed_clauses, verdicts
-from tests.truth.runs import FAULTS, STAGED, STALLS, seeded, staged
+from tests.truth.runs import FAULTS, NEXT, STAGED, STALLS, seeded, staged
 from tests.truth.unaudited import UNAUDITED
 from tests.truth.wordings import Module, wordings, wordings_in
 from tests.workers import in_turn
@@ -23,6 +24,7 @@ USUAL_RUNS = {
     "power cut",
     "slow network",
     "deposed leader commits",
+    "one stop at a time",
 }
 """The staged runs in the usual suite. With ``USUAL_SEED``, they take about six seconds."""
 USUAL_SEED = 1
@@ -189,6 +191,7 @@ POINTS = [
     ("classic demo", "get y stale returned no value: that is outdated."),
     ("classic demo", "y=2 survives, y=1 was overwritten: S1 was in a minority."),
     ("stale reply", "S1 ignores S3's reply: it was sent in term 1, which is over."),
+    ("one stop at a time", "S1 catches up to index 4: it had missed entries."),
     ("five copies", "5 servers store y=2: their logs match to index 7."),
     ("crash under a new configuration", "S3 crashed: 3 of 5 voters are still a majority."),
     ("client cut off", "get x waits: the client's link to S2 is blocked."),
@@ -212,3 +215,10 @@ POINTS = [
 def test_a_staged_run_explains_its_point(name, caption, findings_of):
     captions = findings_of(staged, name).captions
     assert caption in [form.text for shown in captions for form in shown.forms]
+
+
+def test_each_stop_has_a_caption_of_its_own(findings_of):
+    name = "one stop at a time"
+    stops = findings_of(staged, name).stops[-STAGED[name].count(NEXT) :]
+    assert [caption.text for caption, is_current in stops if not is_current] == []
+    assert [later for (caption, _), (later, _) in pairwise(stops) if later == caption] == []

@@ -6,7 +6,7 @@ simulated time passes in real time, so no event depends on it.
 Client retries and reconnections use simulated time, so they also work between single steps. But
 from a freeze until the next command, simulated time stops too. How long a user looks at a frozen
 cluster therefore does not affect the run. Nor does the time between the steps of a walkthrough,
-which holds simulated time without freezing the cluster.
+which holds simulated time without freezing the cluster, or a rest at a lesson's goal.
 """
 
 from __future__ import annotations
@@ -47,6 +47,8 @@ class ClusterTime:
         time then stops too, so the length of the pause cannot affect the run."""
         self._holds = False
         """Whether the latest command asked that a running clock rest until the next command."""
+        self._is_resting = False
+        """Whether simulated time rests until ``end_rest`` or a freeze, whatever the commands."""
         self._commands_in_flight = 0
         self._last_running = self.setting
         """The offset and rate that the clock had when it last ran, that is, was not frozen."""
@@ -61,6 +63,11 @@ class ClusterTime:
         return self.clock.rate == 0
 
     @property
+    def is_held(self) -> bool:
+        """Whether the latest command asked that a running clock rest after it."""
+        return self._holds
+
+    @property
     def setting(self) -> SetClock:
         """The clock's offset and rate, as a frame for the servers."""
         return SetClock(self.clock.virtual, self.clock.monotonic, self.clock.rate)
@@ -69,6 +76,8 @@ class ClusterTime:
         """Run at this rate from now on. Rate 0 freezes time."""
         if rate:
             self._thawed_rate = rate
+        else:
+            self._is_resting = False
         self._just_frozen = not rate and not self.frozen
         self.rate = rate
         self._update_speed()
@@ -86,7 +95,21 @@ class ClusterTime:
         speed: Speed = 0.0 if is_stopped else running
         if self._holds and self.rate and not self._commands_in_flight:
             speed = Rest.AT_REST
-        self._set_speed(math.inf if self._full_speed_requests else speed)
+        if self._full_speed_requests:
+            speed = math.inf
+        if self._is_resting and self.rate:
+            speed = Rest.AT_REST
+        self._set_speed(speed)
+
+    def rest(self) -> None:
+        """Keep a running clock at this instant, without an event. Commands still take effect."""
+        self._is_resting = True
+        self._update_speed()
+
+    def end_rest(self) -> None:
+        if self._is_resting:
+            self._is_resting = False
+            self._update_speed()
 
     def resume_simulation(self) -> None:
         """Let simulated time advance, even if it is held or the cluster has just been frozen."""

@@ -46,6 +46,8 @@ class Stream:
         self._discarding = False
         self.last_change: CommandBegun | None = None
         """The announcement of the latest command that can be undone."""
+        self.last_command = 0
+        """The sequence number at which the latest command was announced; 0 before the first."""
         self.sequence = 0
         """The sequence number of the newest event; 0 before the first event."""
 
@@ -89,6 +91,7 @@ class Stream:
         """Emit the start of a command. No subscriber has to parse it to recognise a change."""
         if is_change:
             self.last_change = begun
+        self.last_command = self.sequence + 1
         self.emit(begun)
 
     def emit(self, what: Payload, source: ServerId = LAB) -> None:

@@ -70,7 +70,7 @@ class Dispatcher:
 
     def __init__(self, context: Context, log_command: Callable[[int, str], object]) -> None:
         self._log_command = log_command
-        self._command_in_flight = context.time.command_in_flight
+        self._time = context.time
         self._stream = context.stream
         self._numbers = itertools.count(1)
         self._handler_lock = asyncio.Lock()
@@ -103,7 +103,9 @@ class Dispatcher:
         """Execute a command or a script, which may end with a cue."""
         first, *rest = lines
         cue = parse_cue(rest[-1].text) if rest else None
-        with self._command_in_flight(then_hold=cue is not None):
+        announces_step = not rest and isinstance(first.parsed, Teach) and first.parsed.lesson
+        then_hold = self._time.is_held if announces_step else cue is not None
+        with self._time.command_in_flight(then_hold=then_hold):
             if cue is not None and cue.is_step and len(rest) == 1:
                 following = CommandText(cue.following) if cue.following else None
                 return await self._scripts.play_line(first, following)

@@ -15,10 +15,10 @@ from raftviz.commands.syntax.reader import Selector
 from raftviz.commands.syntax.spec import OnServers
 from raftviz.lesson.lesson import Step
 from raftviz.lesson.referee.effects import parse_action
-from raftviz.lesson.referee.goals import is_met
 from raftviz.lesson.referee.moves import ANY, Pattern
 from raftviz.model.conditions.condition import Condition
 from raftviz.model.conditions.error import ConditionError
+from raftviz.model.conditions.goals import is_met
 from raftviz.model.view import ClusterView
 
 Variables = Mapping[str, Any]

@@ -23,12 +23,12 @@ from raftviz.commands.time import Advance, Freeze, Rate, RunUntil, StepCommand, 
 from raftviz.lesson.lesson import Step
 from raftviz.lesson.notices import OUTDATED, PAST_GOAL, RESET, Notice, NoticeKind
 from raftviz.lesson.referee.effects import as_action
-from raftviz.lesson.referee.goals import Evaluate, is_met
 from raftviz.lesson.referee.moves import Action, LeaderAndTerm, Task
 from raftviz.lesson.referee.reads import is_about_logs, refusal_of, would_spoil
 from raftviz.lesson.referee.states import State, change_of_logs, change_of_roles, state_of
 from raftviz.model import events as ev
 from raftviz.model.conditions.condition import Condition
+from raftviz.model.conditions.goals import Evaluate, is_met
 from raftviz.model.view import ClusterView
 
 OVERDUE_TIMEOUTS = 10
@@ -172,6 +172,13 @@ class Referee:
         """Whether the student has nothing left to do or to work out, and need not step."""
         is_stepped = any(isinstance(command, StepCommand | StepUntil) for command in self._solution)
         return not (self._tally.pending or self._task.has_unnamed_moves or is_stepped)
+
+    @property
+    def needs_command(self) -> bool:
+        """Whether the goal cannot count before the student gives another command."""
+        if self._has_unconfirmed_action:
+            return False
+        return bool(self._tally.pending) or self._obstacle() is not None
 
     def refusal(self, read: Get) -> str:
         """Return why a read would spoil the step; empty if it is harmless, named or allowed."""

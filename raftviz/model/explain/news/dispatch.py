@@ -12,7 +12,7 @@ from typing import Any
 
 from raft.core import events as core
 from raft.core.events import Role
-from raft.core.messages import AppendEntriesReply, Entry, EntryKind, Mismatch
+from raft.core.messages import AppendEntries, AppendEntriesReply, Entry, EntryKind, Mismatch
 from raft.printable import printable
 from raftviz.model import events as ev
 from raftviz.model.explain.news import elections, faults, logs, network, own_machine
@@ -39,6 +39,8 @@ def news_of(event: ev.Event, view: ClusterView) -> News | None:
     about = event.source
     if type(what) not in _OF_SERVER and type(what) not in _OF_LAB:
         return None
+    if isinstance(what, ev.MessageDelivered):
+        return _delayed_request(event, what, view)
     if isinstance(what, ev.MessageSent):
         reply = what.message
         if not (isinstance(reply, AppendEntriesReply) and isinstance(reply.outcome, Mismatch)):
@@ -62,7 +64,24 @@ def news_of(event: ev.Event, view: ClusterView) -> News | None:
         return News(event, about, server.role, may_be_torn=server.host.disk_faults.tears)
     if isinstance(what, core.EntriesTruncated) and server:
         return News(event, about, server.role, deleted=_first_command(server, what.from_index))
+    if isinstance(what, core.EntriesAppended) and server:
+        return News(event, about, server.role, committed_before=view.commit_index)
     return News(event, about, server.role if server else Role.FOLLOWER)
+
+
+def _delayed_request(event: ev.Event, what: ev.MessageDelivered, view: ClusterView) -> News | None:
+    """Return a delivery as news if its receiver has all of its entries, and later ones too."""
+    flight = view.flights.get(what.message_id)
+    request = None if flight is None else flight.message
+    if not (isinstance(request, AppendEntries) and request.entries):
+        return None
+    server = view.servers.get(request.dst)
+    if server is None or not server.process.is_running or server.term != request.term:
+        return None
+    last_index = request.prev_log_index + len(request.entries)
+    if last_index >= server.log.last_index or server.log.entry(last_index) != request.entries[-1]:
+        return None
+    return News(event, server.id, server.role, last_index_before=server.log.last_index)
 
 
 def _stale_reply(
@@ -99,6 +118,11 @@ def statement_of(news: News, view: ClusterView) -> Statement | None:
     return _OF_SERVER[type(what)](what, NewsContext(server, view, news))
 
 
+def importance_of(news: News, statement: Statement) -> tuple[bool, Weight, int]:
+    """Return a sort key: a verdict ranks highest, then the heavier, then the newer event."""
+    return isinstance(news.event.what, ev.Verdict), statement.weight, news.event.sequence
+
+
 def _returned(what: ev.OperationReturned, view: ClusterView) -> Statement | None:
     operation = view.operation(what.operation_id)
     if operation is None or view.load:
@@ -133,6 +157,7 @@ _OF_SERVER: dict[type, Callable[[Any, NewsContext], Statement | None]] = {
     RuleBroken: faults.of_rule_change,
     RuleMended: faults.of_rule_change,
     ev.MessageSent: logs.of_rejection,
+    ev.MessageDelivered: logs.of_delayed_request,
     core.MessageIgnored: logs.of_stale_reply,
     core.PromisesForgotten: faults.of_lost_state,
     core.RoleChanged: elections.of_role_change,

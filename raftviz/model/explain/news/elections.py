@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import math
 from dataclasses import replace
 from typing import assert_never
 
@@ -23,6 +24,7 @@ from raftviz.model.explain.statement import (
 )
 from raftviz.model.presentation import Weight
 from raftviz.model.server_view import ServerView
+from raftviz.model.text.durations import duration_text
 from raftviz.model.text.servers import names_of
 from raftviz.model.view import ClusterView
 
@@ -67,7 +69,17 @@ def _became_leader(what: core.RoleChanged, at: NewsContext) -> Statement:
         voters = {*server.election.granted, *server.election.late_votes}
         votes = f"it reports {share_text(voters, server, at.view)} votes" if voters else ""
         return at.says(f"becomes the leader of term {what.term}", votes, Weight.TURN)
-    return at.says(f"wins term {what.term}", _winning_votes(server, at.view), Weight.TURN)
+    reason = _pause_of_load(server, at.view) or _winning_votes(server, at.view)
+    return at.says(f"wins term {what.term}", reason, Weight.TURN)
+
+
+def _pause_of_load(leader: ServerView, view: ClusterView) -> str:
+    """Return how long the load's clients had waited at an election's end; "" if none still does."""
+    if not view.load:
+        return ""
+    invoked = [operation.invoked for operation in view.operations if operation.outcome is None]
+    waited = leader.election.won_at - min(invoked, default=math.inf)
+    return f"clients had waited for up to {duration_text(waited)}" if waited > 0 else ""
 
 
 def _winning_votes(leader: ServerView, view: ClusterView) -> str:

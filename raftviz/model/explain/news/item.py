@@ -32,6 +32,7 @@ NAMING_A_SERVER = (
     RuleMended,
 )
 """The lab's own events about a server, which their field ``server`` names."""
+_PER_ENTRY = core.EntriesAppended, core.CommitAdvanced, core.ProgressChanged
 
 
 class News(NamedTuple):
@@ -49,6 +50,10 @@ class News(NamedTuple):
     """Whether the disk was set to tear a write, which the server then never reports."""
     stale_term: int = 0
     """The term of the reply that the server ignored; 0 for any other event."""
+    committed_before: int = 0
+    """For an append, the highest commitIndex of any server at that time."""
+    last_index_before: int = 0
+    """For a delayed request, the last index of its receiver's log."""
 
     @property
     def is_fault(self) -> bool:
@@ -68,6 +73,10 @@ class News(NamedTuple):
         """Whether a server has won an election."""
         what = self.event.what
         return isinstance(what, core.RoleChanged | ev.RoleGuessed) and what.role is Role.LEADER
+
+    def is_drowned_by_load(self, view: ClusterView) -> bool:
+        """Return whether the event is about single entries, which pass too quickly under load."""
+        return bool(view.load) and isinstance(self.event.what, _PER_ENTRY)
 
 
 class NewsContext(NamedTuple):

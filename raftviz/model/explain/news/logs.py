@@ -34,6 +34,8 @@ def of_append(what: core.EntriesAppended, at: NewsContext) -> Statement | None:
         return None
     if leader is not at.server and index in at.server.unsynced:
         return _being_synced(entry, index, leader, at)
+    if leader is not at.server and _was_behind(what, leader, at):
+        return _caught_up(entry, index, at)
     if leader is not at.server:
         return _replicated(entry, index, leader, at)
     if leader.commit_index >= index:
@@ -72,6 +74,22 @@ def _being_synced(
     )
 
 
+def _was_behind(what: core.EntriesAppended, leader: ServerView, at: NewsContext) -> bool:
+    """Return whether a follower has appended entries that were committed without it."""
+    return what.first_index <= min(at.news.committed_before, leader.commit_index)
+
+
+def _caught_up(entry: Entry, index: int, at: NewsContext) -> Statement:
+    """State that a follower has got entries that were committed without it."""
+    return Statement(
+        f"{at.me} catches up to index {index}",
+        "the leader sent it entries that it had missed",
+        Weight.DETAIL if at.view.load else Weight.EVENT,
+        entry.term,
+        entries=frozenset({(at.server.id, index)}),
+    ).or_briefly("it had missed entries")
+
+
 def _replicated(entry: Entry, index: int, leader: ServerView, at: NewsContext) -> Statement:
     """Name the followers that store the leader's entry at ``index``, or count all its copies."""
     copies = storing(leader, index, at.view)
@@ -96,8 +114,7 @@ def of_commit(what: core.CommitAdvanced, at: NewsContext) -> Statement | None:
         return None
     entries = frozenset({(server.id, index)})
     if at.leader is not server:
-        reason = at.if_built_in("the leader's AppendEntries carries its commitIndex")
-        return at.says(f"commits index {index}", reason, Weight.DETAIL, entries=entries)
+        return _followers_commit(index, at.leader, at)
     if at.role_before is not Role.LEADER:
         return None
     entry = server.log.known_entry(index)
@@ -107,16 +124,41 @@ def of_commit(what: core.CommitAdvanced, at: NewsContext) -> Statement | None:
     return at.says(f"commits index {index}", reason, Weight.NEWS, entries=entries)
 
 
+def _followers_commit(index: int, leader: ServerView, at: NewsContext) -> Statement:
+    """State that this follower has learned of a commit, or that all the running ones have."""
+    reason = at.if_built_in("the leader's AppendEntries carries its commitIndex")
+    followers = [
+        server
+        for server in at.view.servers.values()
+        if server is not leader and server.process.alive and server.leader == leader.id
+    ]
+    if len(followers) == 1 or any(server.commit_index != index for server in followers):
+        entries = frozenset({(at.server.id, index)})
+        return at.says(f"commits index {index}", reason, Weight.DETAIL, entries=entries)
+    return Statement(
+        f"S{leader.id}'s followers commit index {index}",
+        reason,
+        Weight.DETAIL,
+        at.server.term,
+        entries=frozenset((server.id, index) for server in followers),
+    ).or_briefly("its AppendEntries told them")
+
+
 def of_progress(what: core.ProgressChanged, at: NewsContext) -> Statement | None:
     server = at.server
     index = what.match_index
     known = server.progress.get(what.follower)
-    if known is None or known.match_index != index or index <= server.commit_index:
+    if known is None or known.match_index != index:
+        return None
+    is_committed = index <= server.commit_index
+    if is_committed and not 0 < index < server.log.last_index:  # a late reply to a write
         return None
     if at.view.settings.supports.full_state and what.follower not in storing(
         server, index, at.view
     ):
         return None
+    if is_committed:
+        return _learns_of_prefix(what, at)
     share = share_text(known_holders(server, index), server, at.view)
     learns = at.says(
         f"learns that S{what.follower} stores index {index}",
@@ -125,6 +167,16 @@ def of_progress(what: core.ProgressChanged, at: NewsContext) -> Statement | None
         entries=frozenset({(what.follower, index)}),
     )
     return uncommittable(server, at.view) or learns.or_briefly(f"that makes {share}")
+
+
+def _learns_of_prefix(what: core.ProgressChanged, at: NewsContext) -> Statement:
+    """State that a follower has acknowledged only a committed part of the leader's log."""
+    return at.says(
+        f"learns that S{what.follower} stores index {what.match_index}",
+        "the reply says nothing about later entries",
+        Weight.DETAIL,
+        entries=frozenset({(what.follower, what.match_index)}),
+    )
 
 
 def of_rejection(what: ev.MessageSent, at: NewsContext) -> Statement | None:
@@ -140,6 +192,16 @@ def of_rejection(what: ev.MessageSent, at: NewsContext) -> Statement | None:
     reason = f"it lacks the leader's entry at index {index}"
     entries = frozenset({(at.server.id, index), (leader.id, index)})
     return at.says("rejects AppendEntries", reason, Weight.NEWS, entries=entries)
+
+
+def of_delayed_request(what: ev.MessageDelivered, at: NewsContext) -> Statement | None:
+    """State that a request with only old entries has not shortened a follower's log."""
+    index = at.news.last_index_before
+    if at.server.log.last_index != index or at.leader is None or not at.server.process.alive:
+        return None
+    reason = at.by_the_rules("the request had only entries that it stores")
+    entries = frozenset({(at.server.id, index)})
+    return at.says(f"keeps its log up to index {index}", reason, Weight.DETAIL, entries=entries)
 
 
 def of_stale_reply(what: core.MessageIgnored, at: NewsContext) -> Statement | None:

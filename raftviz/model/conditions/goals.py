@@ -2,10 +2,11 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable
+from collections.abc import Callable, Iterable, Mapping
 from typing import Any
 
 from raftviz.model.conditions.condition import Condition
+from raftviz.model.conditions.error import ConditionError
 from raftviz.model.conditions.variables import as_addressed
 from raftviz.model.view import ClusterView
 
@@ -26,3 +27,22 @@ def is_met(condition: Condition, view: ClusterView, evaluate: Evaluate, **overri
     if _ABOUT_REQUESTS.isdisjoint(condition.variables) or "server" not in condition.identifiers:
         return False
     return evaluate(condition, {**as_addressed(view), **overrides})
+
+
+class LabGoal:
+    """A step's conditions as the lab evaluates them. Raises ConditionError if one is invalid."""
+
+    def __init__(self, conditions: Iterable[str], start: Mapping[str, Any]) -> None:
+        self._conditions = [Condition(text) for text in conditions]
+        self._start = start
+
+    def is_met(self, view: ClusterView) -> bool:
+        """Return whether all conditions hold. The lesson reports one that cannot be evaluated."""
+
+        def evaluate(condition: Condition, extra: dict[str, Any]) -> bool:
+            return condition.holds(view, extra={"start": self._start, **extra})
+
+        try:
+            return all(is_met(condition, view, evaluate) for condition in self._conditions)
+        except ConditionError:
+            return False

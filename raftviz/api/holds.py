@@ -1,0 +1,81 @@
+"""Requests that the lab itself hold time at a coming moment, which a late viewer would miss.
+
+They travel as the text of a command, but are none: the lab neither logs nor replays them. A run
+stores only the ``thaw`` and the ``freeze`` that they lead to, with their times.
+"""
+
+from __future__ import annotations
+
+import json
+from collections.abc import Mapping
+from typing import Any
+
+from raft.core.value import value
+
+_NEXT = "#!next"
+_GOAL = "#!goal"
+_REACHED = "#!reached"
+
+
+@value
+class NextStop:
+    """Run to the next stop, and freeze time there. A second request gets there at full speed.
+
+    The answer's text is empty, unless the stop has no news.
+    """
+
+    def __str__(self) -> str:
+        return _NEXT
+
+
+@value
+class RestAtGoal:
+    """Rest at the end of the next instant in which a lesson's goal seems to be reached.
+
+    The lab answers once it rests. It knows nothing of the student's moves, so the lesson then
+    sends ``GoalReached``, or else this request again. A rest causes no event.
+    """
+
+    conditions: tuple[str, ...]
+    """The conditions that must all hold."""
+    start: Mapping[str, Any]
+    """The value of their variable ``start``."""
+    judged: int
+    """The sequence number up to which the lesson has judged the events."""
+    needs_command: bool
+    """Whether the goal cannot count before a later command."""
+
+    def __str__(self) -> str:
+        fields = [self.conditions, self.start, self.judged, self.needs_command]
+        return f"{_GOAL}\n{json.dumps(fields)}"
+
+
+@value
+class GoalReached:
+    """Stop watching the goal, and freeze time unless it is frozen."""
+
+    def __str__(self) -> str:
+        return _REACHED
+
+
+Hold = NextStop | RestAtGoal | GoalReached
+
+
+def parse_hold(text: str) -> Hold | None:
+    """Return the request that a command's text is; None if it is no valid one."""
+    name, _, encoded = text.partition("\n")
+    if name == _GOAL:
+        return _parse_goal(encoded)
+    without_fields: dict[str, Hold] = {_NEXT: NextStop(), _REACHED: GoalReached()}
+    return without_fields.get(text)
+
+
+def _parse_goal(encoded: str) -> RestAtGoal | None:
+    try:
+        fields = json.loads(encoded)
+    except (ValueError, RecursionError):
+        return None
+    match fields:
+        case [list(conditions), dict(start), int(judged), bool(needs_command)]:
+            return RestAtGoal(tuple(map(str, conditions)), start, judged, needs_command)
+    return None

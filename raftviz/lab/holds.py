@@ -1,0 +1,173 @@
+"""Holds a cluster's time at the next stop, or at a lesson's goal (``raftviz.api.holds``).
+
+The lab acts here as a viewer that is never late. It looks at the cluster at the end of each
+instant, and gives ordinary commands, so a replay needs neither the rule for stops nor the goal.
+"""
+
+from __future__ import annotations
+
+import asyncio
+from collections.abc import Iterator
+from contextlib import ExitStack, contextmanager
+from typing import assert_never
+
+from raft.deterministic.loop import until_idle
+from raftviz.api.holds import GoalReached, Hold, NextStop, RestAtGoal
+from raftviz.api.lab import Answer
+from raftviz.commands.availability import refusal
+from raftviz.commands.language import split_lines
+from raftviz.commands.time import Freeze, Thaw
+from raftviz.lab.run import ClusterRun, answer_of
+from raftviz.model.events import Event, StepTaught
+from raftviz.model.explain.statement import Statement
+from raftviz.model.explain.stops import StopFinder, StopKind
+from raftviz.model.text.durations import duration_text
+
+DONE = Answer(True, "")
+IDLE = Answer(True, "one round of heartbeats: the cluster is at rest")
+
+
+class Holds:
+    """Executes the requests to hold the time of one cluster."""
+
+    def __init__(self, run: ClusterRun) -> None:
+        self._run = run
+        self._stream = run.stream
+        self._time = run.time
+        self._told: Statement | None = None
+        """The caption of the latest stop that had news."""
+        self._playing: asyncio.Task[Answer] | None = None
+        self._until_stop = ExitStack()
+        """The contexts that end when the cluster reaches the stop to which it is playing."""
+        self._watching: asyncio.Task[Answer] | None = None
+
+    async def execute(self, hold: Hold) -> Answer:
+        """Execute a request, and return its answer."""
+        if reason := refusal(Freeze(), self._stream.view.settings.supports):
+            return Answer(False, reason)
+        match hold:
+            case NextStop():
+                return await answer_of(self._play())
+            case RestAtGoal():
+                self._stop_watching()
+                self._stream.before_event.add(self._stop_watching_after_lesson)
+                self._watching = self._run.spawn(self._rest_at(hold))
+                return await answer_of(self._watching)
+            case GoalReached():
+                self._stop_watching()
+                return await answer_of(self._run.spawn(self._freeze_when_idle()))
+            case _:
+                assert_never(hold)
+
+    @contextmanager
+    def _noticing_events(self) -> Iterator[asyncio.Event]:
+        """Yield a flag that each event sets."""
+        has_changed = asyncio.Event()
+        self._stream.after_event.add(has_changed.set)
+        try:
+            yield has_changed
+        finally:
+            self._stream.after_event.discard(has_changed.set)
+
+    async def _give(self, command: Freeze | Thaw) -> None:
+        """Submit a command as a viewer's would be. The lab must be idle."""
+        await answer_of(self._run.submit_now(split_lines(str(command))))
+
+    # --- The next stop -----------------------------------------------------------------------
+
+    def _play(self) -> asyncio.Task[Answer]:
+        """Start playing to the next stop or, if the cluster is on its way there, hurry."""
+        if self._playing is None or self._playing.done():
+            self._playing = self._run.spawn(self._play_to_stop())
+        else:
+            self._until_stop.enter_context(self._time.full_speed())
+        return self._playing
+
+    async def _play_to_stop(self) -> Answer:
+        with self._until_stop:
+            await until_idle(last=True)
+            answer = await self._run_to_stop()
+            if not self._time.frozen:
+                await self._give(Freeze())
+        return answer
+
+    async def _run_to_stop(self) -> Answer:
+        """Let time run, and return at the end of the next stop, or when a viewer freezes time.
+
+        Without a stop, return once any election timer would have fired, and its requests arrived.
+        """
+        view = self._stream.view
+        longest_wait = view.settings.election_timeout_max + 2 * view.settings.delay
+        deadline = self._time.clock.now() + longest_wait
+        with self._finding_stops() as finder, self._noticing_events() as has_changed:
+            alarm = self._time.set_alarm(deadline, has_changed.set)
+            self._until_stop.callback(self._time.cancel_alarm, alarm)
+            if self._time.frozen:
+                await self._give(Thaw())
+            while not self._time.clock.has_reached(deadline):
+                await _end_of_instant(has_changed)
+                if self._time.frozen:
+                    return DONE
+                if stop := finder.end_instant(view):
+                    return IDLE if stop is StopKind.IDLE else DONE
+        return Answer(True, f"{duration_text(longest_wait)} have passed without news")
+
+    @contextmanager
+    def _finding_stops(self) -> Iterator[StopFinder]:
+        """Yield a finder that gets the events of this context, and knows the latest stop."""
+        finder = StopFinder(self._told)
+
+        def apply(event: Event) -> None:
+            finder.apply(event, self._stream.view)
+
+        self._stream.before_event.add(apply)
+        try:
+            yield finder
+        finally:
+            self._stream.before_event.discard(apply)
+            self._told = finder.told
+
+    # --- A lesson's goal ---------------------------------------------------------------------
+
+    async def _rest_at(self, goal: RestAtGoal) -> Answer:
+        from raftviz.model.conditions.error import ConditionError
+        from raftviz.model.conditions.goals import LabGoal  # only a lesson needs CEL
+
+        try:
+            is_met = LabGoal(goal.conditions, goal.start).is_met
+        except ConditionError as error:
+            return Answer(False, str(error))
+        with self._noticing_events() as has_changed:
+            await until_idle(last=True)
+            while not (self._has_unjudged_change(goal) and is_met(self._stream.view)):
+                await _end_of_instant(has_changed)
+        self._time.rest()
+        return DONE
+
+    def _has_unjudged_change(self, goal: RestAtGoal) -> bool:
+        """Return whether something has happened that could change the lesson's judgement."""
+        stream = self._stream
+        latest = stream.last_command if goal.needs_command else stream.sequence
+        return latest > goal.judged
+
+    def _stop_watching(self) -> None:
+        if self._watching is not None:
+            self._watching.cancel()
+        self._time.end_rest()
+
+    def _stop_watching_after_lesson(self, event: Event) -> None:
+        if isinstance(event.what, StepTaught) and not event.what.lesson:
+            self._stop_watching()
+
+    async def _freeze_when_idle(self) -> Answer:
+        await until_idle(last=True)
+        if not self._time.frozen:
+            await self._give(Freeze())
+        return DONE
+
+
+async def _end_of_instant(has_changed: asyncio.Event) -> None:
+    """Wait for a change, and then until the lab has finished all work of that instant."""
+    await has_changed.wait()
+    await until_idle(last=True)
+    has_changed.clear()

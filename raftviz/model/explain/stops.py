@@ -1,0 +1,133 @@
+"""Decides which instants are *stops*: the moments at which the key for next holds time.
+
+An instant is a stop if its news is worth a sentence, or if a round of heartbeats has found the
+cluster at rest. The lab applies this rule to the present, and the screen to the past. Nothing
+that is stored depends on it.
+"""
+
+from __future__ import annotations
+
+import enum
+from typing import NamedTuple
+
+from raft.core.events import Role, RoleChanged, TimerArmed, VoteReceived
+from raft.core.messages import ServerId
+from raftviz.model.events import Event, MessageDelivered, OperationReturned, RoleGuessed
+from raftviz.model.explain.news.dispatch import importance_of, news_of, statement_of
+from raftviz.model.explain.news.item import News
+from raftviz.model.explain.statement import Statement, can_commit, connected_to, is_cut_off
+from raftviz.model.presentation import Weight
+from raftviz.model.server_view import ServerView
+from raftviz.model.view import ClusterView
+
+
+class StopKind(enum.Enum):
+    """Why an instant is a stop."""
+
+    NEWS = enum.auto()
+    IDLE = enum.auto()
+    """Nothing but a round of heartbeats has happened."""
+
+
+class _Report(NamedTuple):
+    """An event of the instant, and what it means at the instant's end."""
+
+    news: News
+    statement: Statement
+
+
+class StopFinder:
+    """Call ``apply`` before the view applies each event, and ``end_instant`` after each instant."""
+
+    def __init__(self, told: Statement | None = None) -> None:
+        self.told = told
+        """The caption of the latest stop that had news. The same news is not a stop again."""
+        self._news: list[News] = []
+        """The news of the current instant."""
+        self._heard: set[ServerId] = set()
+        """The servers that have got a message or set a timer since the latest stop."""
+
+    def apply(self, event: Event, view: ClusterView) -> None:
+        """Record an event of the current instant."""
+        what = event.what
+        if isinstance(what, MessageDelivered) and what.message_id in view.flights:
+            self._heard.add(view.flights[what.message_id].dst)
+        elif isinstance(what, TimerArmed):  # a leader without followers gets no message
+            self._heard.add(event.source)
+        elif (news := news_of(event, view)) and not news.is_drowned_by_load(view):
+            self._news.append(news)
+
+    def end_instant(self, view: ClusterView) -> StopKind | None:
+        """Return why the instant that has just ended is a stop; None if it is not one."""
+        reports = self._take_reports(view)
+        if not (any(map(self._is_worth_a_stop, reports)) or self._has_come_to_rest(view)):
+            return None
+        self._heard.clear()
+        if not reports:
+            return StopKind.IDLE
+        best = max(reports, key=lambda report: importance_of(report.news, report.statement))
+        self.told = best.statement
+        return StopKind.NEWS
+
+    def _take_reports(self, view: ClusterView) -> list[_Report]:
+        """Return the news of the instant that is still true, and forget it."""
+        stated = [(news, statement_of(news, view)) for news in self._news]
+        self._news = []
+        return [_Report(news, statement) for news, statement in stated if statement is not None]
+
+    def _is_worth_a_stop(self, report: _Report) -> bool:
+        what = report.news.event.what
+        if _is_candidacy(report.news):  # even one that cannot succeed advances the term
+            return True
+        if isinstance(what, VoteReceived):  # the vote had its stop when it was cast
+            return False
+        is_of_the_user = report.news.is_fault or isinstance(what, OperationReturned)
+        if report.statement == self.told and not is_of_the_user:
+            return False
+        return report.statement.weight >= Weight.EVENT
+
+    def _has_come_to_rest(self, view: ClusterView) -> bool:
+        """Return whether each follower has heard a heartbeat, and the cluster is at rest."""
+        running = _running_servers(view)
+        followers = [server for server in running if server.role is not Role.LEADER]
+        awaited = {server.id for server in followers or running}
+        return bool(awaited) and awaited <= self._heard and is_at_rest(view)
+
+
+def _is_candidacy(news: News) -> bool:
+    what = news.event.what
+    candidates = Role.CANDIDATE, Role.PRE_CANDIDATE
+    return isinstance(what, RoleChanged | RoleGuessed) and what.role in candidates
+
+
+def is_at_rest(view: ClusterView) -> bool:
+    """Return whether only heartbeats are to come: each running server leads, or is up to date."""
+    if view.load or view.chaos:
+        return False
+    return all(
+        _leads_at_rest(server, view) if server.role is Role.LEADER else _is_up_to_date(server, view)
+        for server in _running_servers(view)
+    )
+
+
+def _running_servers(view: ClusterView) -> list[ServerView]:
+    return [server for server in view.servers.values() if server.process.is_running]
+
+
+def _leads_at_rest(leader: ServerView, view: ClusterView) -> bool:
+    """Return whether a leader is neither about to step down nor about to commit."""
+    if any(view.servers[peer].term != leader.term for peer in connected_to(leader, view)):
+        return False
+    log = leader.log
+    has_own_entry_to_commit = log.last_term == leader.term and leader.commit_index < log.last_index
+    return not (has_own_entry_to_commit and can_commit(leader, view))
+
+
+def _is_up_to_date(follower: ServerView, view: ClusterView) -> bool:
+    """Return whether a server hears a leader, and has that leader's log and commitIndex."""
+    leader = view.servers.get(follower.leader) if follower.leader else None
+    if leader is None or leader.role is not Role.LEADER or not leader.process.is_running:
+        return False
+    has_log = follower.log.last_index >= leader.log.last_index
+    has_commit_index = follower.commit_index >= leader.commit_index
+    return has_log and has_commit_index and not is_cut_off(follower.id, leader, view)

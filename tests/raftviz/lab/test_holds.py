@@ -1,0 +1,215 @@
+"""The lab holds time at the next stop or at a goal, and stores only the times at which it did."""
+
+import asyncio
+import math
+
+import pytest
+
+from raft.core.events import Role
+from raftviz.api.holds import GoalReached, NextStop, RestAtGoal, parse_hold
+from raftviz.api.options import LabOptions
+from raftviz.export.scenario import scenario
+from raftviz.lab import holds
+from raftviz.lab.launch.batch import run_batch
+from raftviz.model.events import CommandBegun
+from raftviz.model.explain.stops import StopFinder
+from raftviz.model.trace import change_of
+
+NEXT = str(NextStop())
+SEEDS = range(1, 51)
+USUAL_SEEDS = 3
+MAX_PRESSES = 40
+CRAWLING = 0.001
+"""A rate at which no stop comes by itself within a test."""
+
+
+async def presses_until(lab, holds):
+    """Press next until something holds of the view, and return the number of presses."""
+    for presses in range(1, MAX_PRESSES):
+        await lab.do(NEXT)
+        assert lab.view.clock.rate == 0
+        if holds(lab.view):
+            return presses
+    pytest.fail("the stops never led there")
+
+
+def candidates(view):
+    return [server for server in view.servers.values() if server.role is Role.CANDIDATE]
+
+
+async def frozen_lab(start_lab, seed, **options):
+    lab = await start_lab(seed=seed, rate=math.inf, **options)
+    await lab.do(f"begin seed {seed}\nwait settled && size(messages) == 0\nfreeze")
+    return lab
+
+
+def seed_case(seed):
+    return pytest.param(seed, marks=[] if seed <= USUAL_SEEDS else [pytest.mark.thorough])
+
+
+@pytest.mark.parametrize("seed", map(seed_case, SEEDS))
+async def test_a_write_takes_two_presses_and_an_uncontested_election_three(start_lab, seed):
+    lab = await frozen_lab(start_lab, seed)
+    committed = lab.view.commit_index
+    await lab.do("put x 1")
+    assert await presses_until(lab, lambda view: view.commit_index > committed) == 2
+    await lab.do("kill leader")
+    most_candidates = 0
+
+    def has_leader(view):
+        nonlocal most_candidates
+        most_candidates = max(most_candidates, len(candidates(view)))
+        return view.leader
+
+    presses = await presses_until(lab, has_leader)
+    assert presses == 3 if most_candidates == 1 else presses > 3
+
+
+async def test_an_idle_cluster_plays_one_round_of_heartbeats_and_says_so(start_lab):
+    lab = await frozen_lab(start_lab, seed=7)
+    await lab.do(NEXT)
+    before = lab.view.time
+    assert await lab.do(NEXT) == holds.IDLE.text
+    assert lab.view.time - before == pytest.approx(lab.view.settings.heartbeat_interval)
+
+
+async def test_endless_elections_advance_by_one_term(start_lab):
+    lab = await frozen_lab(start_lab, seed=7, servers=2)
+    await lab.do("kill leader")
+    for term in range(lab.view.term + 1, lab.view.term + 4):
+        await lab.do(NEXT)
+        assert lab.view.term == term
+
+
+@pytest.mark.parametrize("command", ["kill all", "load 50/s"])
+async def test_without_news_a_press_ends_after_an_election_timeout(start_lab, command):
+    lab = await frozen_lab(start_lab, seed=7)
+    await lab.do(command)
+    assert await lab.do(NEXT) == "320 ms have passed without news"
+    assert lab.view.clock.rate == 0
+
+
+async def test_a_second_press_gets_to_the_same_stop_at_once(start_lab):
+    times = []
+    for presses in (1, 2):
+        lab = await frozen_lab(start_lab, seed=7)
+        await lab.do("kill leader" if presses == 1 else f"kill leader\nrate {CRAWLING}\nfreeze")
+        await asyncio.gather(*(lab.do(NEXT) for _ in range(presses)))
+        times.append(lab.view.time)
+    assert times[0] == pytest.approx(times[1])
+
+
+async def test_a_freeze_ends_the_way_to_a_stop(start_lab):
+    lab = await frozen_lab(start_lab, seed=7)
+    await lab.do(f"kill leader\nrate {CRAWLING}\nfreeze")
+    playing = asyncio.create_task(lab.do(NEXT))
+    await lab.until(lambda view: view.clock.rate)
+    await lab.do("freeze")
+    await playing
+    assert not candidates(lab.view)
+
+
+def run_of(seed, commands):
+    """Return the events of a run of commands."""
+
+    async def main(lab):
+        events = []
+
+        async def collect():
+            while batch := await lab.next_events():
+                events.extend(batch)
+
+        collecting = asyncio.create_task(collect())
+        for command in commands:
+            answer = await lab.command(command)
+            assert answer.ok, answer.text
+        await asyncio.sleep(0)
+        collecting.cancel()
+        return events
+
+    return asyncio.run(run_batch(LabOptions(seed=seed, in_process=True), main))
+
+
+def trace_of(events, until=math.inf):
+    changes = filter(None, map(change_of, events))
+    return [str(change) for change in changes if change.time < until]
+
+
+@pytest.mark.parametrize("seed", map(seed_case, SEEDS))
+def test_stops_change_no_trace(seed):
+    faults = ["wait settled", "kill leader"]
+    stopped = run_of(seed, [*faults, *[NEXT] * 12])
+    end = stopped[-1].virtual_time
+    assert trace_of(stopped, end) == trace_of(run_of(seed, [*faults, "wait 3s"]), end)
+    assert sum("leader" in change for change in trace_of(stopped)) >= 2
+
+
+def test_a_saved_run_does_not_depend_on_the_rule_for_stops(monkeypatch):
+    story = [*[NEXT] * 5, "put x 1", NEXT, "kill leader", *[NEXT] * 5, "restart all", NEXT, NEXT]
+    events = run_of(7, story)
+    stored = {event.what.text for event in events if isinstance(event.what, CommandBegun)}
+    assert stored == {"thaw", "freeze", "put x 1", "kill leader", "restart all"}
+    _, *lines = scenario(events)
+    monkeypatch.setattr(StopFinder, "end_instant", lambda *arguments: pytest.fail("a stop"))
+    assert trace_of(run_of(7, ["\n".join(lines)])) == trace_of(events)
+
+
+async def test_a_fork_repeats_a_run_of_stops(start_lab):
+    lab = await frozen_lab(start_lab, seed=7)
+    await lab.do("kill leader")
+    await presses_until(lab, lambda view: view.leader)
+    before = lab.view.time, lab.view.leader, lab.view.term
+    await lab.do("fork now")
+    assert (lab.view.time, lab.view.leader, lab.view.term) == before
+
+
+# --- Goals -------------------------------------------------------------------------------------
+
+
+def goal(lab, condition, *, needs_command=False):
+    return str(RestAtGoal((condition,), {"term": lab.view.term}, lab.view.sequence, needs_command))
+
+
+async def test_the_lab_rests_at_a_goal_until_it_is_confirmed(start_lab):
+    lab = await frozen_lab(start_lab, seed=7)
+    watching = asyncio.create_task(lab.do(goal(lab, "term > start.term")))
+    await asyncio.sleep(0)
+    await lab.do("kill leader")
+    await lab.do("thaw")
+    await watching
+    reached_at = lab.view.time
+    await lab.do('teach "A lesson" "a step"')
+    await lab.do("status")
+    await lab.do(str(GoalReached()))
+    assert (lab.view.time, lab.view.clock.rate) == (pytest.approx(reached_at), 0)
+    assert len(candidates(lab.view)) == 1
+    assert len(candidates(lab.view)[0].election.granted) == 1
+
+
+async def test_a_goal_that_needs_a_command_waits_for_one(start_lab):
+    lab = await start_lab(seed=7, rate=10)
+    await lab.leader()
+    watching = asyncio.create_task(lab.do(goal(lab, "true", needs_command=True)))
+    later = lab.view.time + 0.5
+    await lab.until(lambda view: view.time > later)
+    assert not watching.done()
+    await lab.do("kill 1")
+    await watching
+
+
+@pytest.mark.parametrize("command", ["teach off", "freeze\nthaw", "begin"])
+async def test_a_rest_that_nobody_confirms_can_be_ended(start_lab, command):
+    lab = await start_lab(seed=7, rate=10)
+    await lab.do(goal(lab, "time > 0.1"))
+    await lab.do(command)
+    await lab.until(lambda view: view.time > 0.5)
+
+
+@pytest.mark.parametrize("encoded", ["", "[", "[1, 2, 3, 4]", "[" * 100_000, '{"a": 1}'])
+def test_a_malformed_request_is_no_hold(encoded):
+    assert parse_hold(f"#!goal\n{encoded}") is None
+
+
+async def test_an_invalid_condition_is_refused(running_lab):
+    answer = await running_lab.ask(goal(running_lab, "term >"))
+    assert not answer.ok
