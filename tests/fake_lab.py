@@ -18,6 +18,8 @@ from raft.clock import host_time
 from raft.core.events import ConfigurationChanged, Role, TimerKind
 from raft.core.messages import Entry, EntryKind, Index, ServerId, Term
 from raft.wire.frames import FollowerProgress, ServerState
+from raftviz.api.cue import parse_cue
+from raftviz.api.holds import GoalReached, Hold, RestAtGoal, parse_hold
 from raftviz.api.lab import NOT_FORKING, Answer, Ending, Past
 from raftviz.commands.language import parse
 from raftviz.commands.teach import Teach
@@ -156,6 +158,8 @@ class FakeLab:
     def __init__(self, *emitted: Emitted) -> None:
         self.commands: list[str] = []
         """Every command received, in order; of a script, only the lines that ran."""
+        self.holds: list[Hold] = []
+        """Every request to hold time, in order."""
         self.closed = False
         self.name = ""
         self.watching = self.recorded = False
@@ -201,12 +205,24 @@ class FakeLab:
         self._arrived.set()
 
     async def command(self, text: str) -> Answer:
+        if (hold := parse_hold(text)) is not None:
+            return self._hold(hold)
         answer = Answer(True, "")
         for line in text.splitlines():
+            if not line or parse_cue(line):
+                continue
             answer = self._execute(line)
             if not answer.ok and "\n" in text:
                 return replace(answer, text=f"`{line}` failed: {answer.text}")
         return answer
+
+    def _hold(self, hold: Hold) -> Answer:
+        """Watch no goal. At one that is reached, freeze time if the events say that it runs."""
+        self.holds.append(hold)
+        clocks = [event.what for event in self.emitted if isinstance(event.what, ClockChanged)]
+        if isinstance(hold, GoalReached) and clocks and clocks[-1].rate:
+            return self._execute("freeze")
+        return Answer(not isinstance(hold, RestAtGoal), "", self.sequence)
 
     def _execute(self, text: str) -> Answer:
         self.commands.append(text)

@@ -47,5 +47,7 @@ class Notice:
 
 OUTDATED = Notice(NoticeKind.OUTDATED, "This describes an earlier moment.", "`s` repeats the step.")
 PAST_GOAL = replace(OUTDATED, problem="This describes the moment when you reached the goal.")
-SKIPPED = Notice(NoticeKind.SKIPPED, "This describes the result of the task that you skipped.")
+SKIPPED = Notice(
+    NoticeKind.SKIPPED, "The experiment was not run, so the picture lacks this result."
+)
 REVISITED = Notice(NoticeKind.SKIPPED, "This describes your earlier result.", OUTDATED.remedy)

@@ -26,12 +26,12 @@ from raftviz.commands.clients import Get
 from raftviz.commands.syntax.reader import format_duration, format_rate
 from raftviz.lesson.lesson import Advice, Lesson, Step
 from raftviz.lesson.notices import REVISITED, SKIPPED, Notice, NoticeKind
-from raftviz.lesson.referee.goals import is_met
 from raftviz.lesson.referee.referee import Referee
 from raftviz.lesson.saved_progress import LessonProgress, Position
 from raftviz.lesson.variations import MoveRules, ReachScene, on_new_cluster
 from raftviz.model.conditions.condition import Condition
 from raftviz.model.conditions.error import ConditionError
+from raftviz.model.conditions.goals import is_met
 from raftviz.model.conditions.variables import variables
 from raftviz.model.events import CommandBegun, CommandGiven, Event, LabStarted
 from raftviz.model.text.quoting import on_one_line

@@ -62,6 +62,10 @@ class Ballot:
             del self._votes[gone]
         self._votes[guest] = choice
 
+    def vote_of(self, guest: str) -> int | None:
+        """Return a guest's choice for the current question; None if the guest has not voted."""
+        return self._votes.get(guest)
+
     @property
     def votes(self) -> tuple[int, ...]:
         """The number of votes for each choice. Empty if there is no question."""

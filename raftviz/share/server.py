@@ -206,12 +206,20 @@ class ShareServer:
         self._present[connection.guest] += 1
         try:
             with suppress(ConnectionClosed):
+                await self._remind_of_vote(connection)
                 async for message in connection:
                     if not isinstance(message, str) or not self._on_message(connection, message):
                         break
         finally:
             audience.remove(connection)
             self._present -= Counter([connection.guest])
+
+    async def _remind_of_vote(self, connection: GuestConnection) -> None:
+        """Tell a browser that opens the link again which choice it has voted for."""
+        choice = self.ballot.vote_of(connection.guest)
+        if choice is not None and not connection.wants_events:
+            vote = {"number": self.ballot.number, "chosen": choice}
+            await connection.send(json.dumps({"voted": vote}))
 
     def _on_message(self, connection: GuestConnection, message: str) -> bool:
         """Handle a vote or a ``:command``. Return False for any other message."""

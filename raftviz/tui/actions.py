@@ -50,12 +50,14 @@ from raftviz.tui.state.feed import Listing
 from raftviz.tui.state.keys import (
     KEYS_BY_NAME,
     LESSON_KEYS,
+    STORY_KEYS,
     Key,
     offered,
     request_verb,
 )
 from raftviz.tui.state.preferences.appearance import Appearance
 from raftviz.tui.state.time_travel import TimeTravel
+from raftviz.tui.story_actions import STEP_KEYS, StoryActions
 from raftviz.tui.undo import Undo
 
 if TYPE_CHECKING:
@@ -71,6 +73,7 @@ KEPT_COMMANDS = 8
 """The number of recent commands that ``take_back_since`` can reach."""
 _TYPED_ONLY = cmd.Share | cmd.ShareCommands | cmd.Save | ScreenCommand
 """The commands that open a port or write a file, which no lesson, link or guest may run."""
+_LESSON_KEY_NAMES = {key.name for key in LESSON_KEYS}
 
 
 class _LastFork(NamedTuple):
@@ -128,6 +131,9 @@ class Actions:
         self.lab: Lab | None = None
         self._fork = _LastFork()
         self._undo = Undo(app, panels, travel, self._answers)
+        self._story = StoryActions(
+            app, panels.state, travel, seek=self._past.start_seek, run=self.run, send=self._send
+        )
         self._sent: deque[Worker[Answer]] = deque(maxlen=KEPT_COMMANDS)
         self._state.prompt.task_needs = self._task_needs
         self._state.prompt.lesson_holds_time = self._lesson_holds_time
@@ -218,10 +224,16 @@ class Actions:
                 self._answers.refuse(text, reason)
                 return
             case _:
-                worker = self._app.run_worker(self._perform_then(line, then), group="commands")
-                self._sent.append(worker)
+                self._start_in_lab(line, then)
                 return
         then()
+
+    def _start_in_lab(self, line: CommandText, then: Callable[[], object]) -> None:
+        """Start to send a command to the lab. The reader thereby takes over a demonstration."""
+        if self._panels.lesson is not None:
+            self._panels.lesson.hand_over()
+        worker = self._app.run_worker(self._perform_then(line, then), group="commands")
+        self._sent.append(worker)
 
     @property
     def sent(self) -> Sequence[Worker[Answer]]:
@@ -275,6 +287,11 @@ class Actions:
             operation = line.parsed if isinstance(line.parsed, ClientCommand) else None
             self._answers.report(line.text, answer, operation)
         return answer
+
+    async def _send(self, text: str) -> Answer:
+        """Send the lab a text that the user has not typed, and so the status line does not show."""
+        await self._undo.finished()  # the lab refuses commands while it forks
+        return NO_LAB if self.lab is None else await self.lab.command(text)
 
     async def _save(self, line: Trusted[CommandText]) -> None:
         if self.lab is not None:
@@ -435,19 +452,23 @@ class Actions:
         key = KEYS_BY_NAME.get(name)
         if key is None or self.gestures.settle(name):
             return
-        # In the past, the step keys move through the recording. The lab does not advance.
-        if name == "step" and self._travel.in_past:
-            self._past.start_seek(self._travel.later())
-        elif name == "event" and self._travel.in_past:
-            self._past.start_seek(self._travel.next_mark())
+        if name in STEP_KEYS:
+            self._story.step(key)
+        elif name == "freeze" and self._state.has_just_reached_goal:
+            self._story.keep_goal()
         elif name == "kill" and self._state.invitation.proposes_kill:
             self._accept_invitation()
-        elif key in LESSON_KEYS:
+        elif name in _LESSON_KEY_NAMES and (name not in STORY_KEYS or self._follows_lesson):
             self._press_in_lesson(name)
         elif key.command is None:
             self._screen_keys()[name]()
         elif (text := key.command(self._state)) is not None:
             self.run(text)
+
+    @property
+    def _follows_lesson(self) -> bool:
+        """Whether next and back belong to a lesson. In the past, they lead through its stops."""
+        return self._panels.lesson is not None and not self._travel.in_past
 
     def _press_in_menu(self, name: str) -> None:
         """Execute the key of a menu's item. In the menu of a stall, y leads on to the why panel."""
@@ -472,6 +493,8 @@ class Actions:
         gestures = self.gestures
         sideways = panels.diagram.follow if panels.diagram.display else panels.logs.scroll
         return {
+            "next": self._story.go_on,
+            "back": self._story.go_back,
             "help": self.help,
             "glossary": self._press_glossary,
             "lessons": self._press_lessons,

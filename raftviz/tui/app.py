@@ -123,7 +123,7 @@ async def _explore(
         explorer.appearance.default_to_ascii()
     use_ascii(explorer, explorer.appearance.is_ascii)  # before the driver writes anything
     start_notice.erase()
-    with ended_by(EXIT_SIGNALS, explorer.end):
+    with ended_by(EXIT_SIGNALS, explorer.end_at_once):
         try:
             await explorer.run_async()
         finally:

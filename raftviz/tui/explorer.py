@@ -7,6 +7,7 @@ import pkgutil
 import time
 from collections.abc import Awaitable, Callable, Iterator
 from functools import partial
+from itertools import pairwise
 from pathlib import Path
 from typing import TYPE_CHECKING, ClassVar, NamedTuple
 
@@ -23,7 +24,7 @@ from raft.core.messages import ServerId
 from raftviz.api.lab import NOT_FORKING, Ending, Lab, LabError
 from raftviz.api.trust import Trusted
 from raftviz.commands.language import CommandText
-from raftviz.model.events import CommandGiven, Event
+from raftviz.model.events import ClockChanged, CommandBegun, CommandGiven, Event, StepTaught
 from raftviz.model.simulation import SIMULATION_VERSION, version_notice
 from raftviz.model.text.values import settings_text
 from raftviz.tui.actions import Actions
@@ -42,13 +43,14 @@ from raftviz.tui.screens.ending import EndingScreen
 from raftviz.tui.screens.main import MainScreen
 from raftviz.tui.screens.menu import MenuScreen
 from raftviz.tui.screens.palette import PaletteScreen
+from raftviz.tui.screens.quit import QuitScreen
 from raftviz.tui.screens.text import AnswerScreen, TextScreen
 from raftviz.tui.sharing import Sharing
 from raftviz.tui.state.animation import AnimationState
 from raftviz.tui.state.bindings import TYPING_KEYS, bindings
 from raftviz.tui.state.feed import Listing
 from raftviz.tui.state.key_filter import KeyFilter
-from raftviz.tui.state.keys import KEYS, LESSON_KEYS
+from raftviz.tui.state.keys import KEYS, LESSON_KEYS, STORY_KEYS
 from raftviz.tui.state.motion import STILL, StepAnimator
 from raftviz.tui.state.preferences.appearance import Appearance
 from raftviz.tui.state.preferences.document import NO_PREFERENCES, Preferences
@@ -71,7 +73,8 @@ BATCHES_PER_TICK = 25
 
 COPY = next(key.keys for key in KEYS if key.name == "copy")
 
-_LESSON_ACTIONS = {key.name for key in LESSON_KEYS}
+_LESSON_ACTIONS = {key.name for key in LESSON_KEYS}.difference(STORY_KEYS)
+_OF_CONTROL = CommandBegun, CommandGiven, ClockChanged, StepTaught
 
 
 class _Drawn(NamedTuple):
@@ -360,6 +363,14 @@ class Explorer(OrderedInputApp, WatchdogApp, ObservedApp):
         self._fold(unread)
 
     def end(self) -> None:
+        """Quit. While guests watch, ask first, because their link ends too."""
+        guests = self.state.sharing.guests
+        if guests and not isinstance(self.screen, QuitScreen):
+            QuitScreen(guests, self.end_at_once).open(self)
+        else:
+            self.end_at_once()
+
+    def end_at_once(self) -> None:
         """Quit. The exit status is 1 if the lab ended first."""
         self._before_exit()
         # A crash has set the status already, and quitting must not turn it into success.
@@ -404,15 +415,28 @@ class Explorer(OrderedInputApp, WatchdogApp, ObservedApp):
         self.draw()
 
     def _fold_batch(self) -> None:
-        """Fold the queued events that are due. A lesson sees the state after each command."""
-        due = self._due()
-        batch = self._unread[:due]
-        self._unread = self._unread[due:]
-        if self.panels.lesson is None:
-            self._fold(batch)
+        """Fold the queued events that are due.
+
+        A lesson sees the state after each command and each step, and may keep its goal's picture.
+        """
+        lesson = self.panels.lesson
+        if lesson is None:
+            self._fold_first(self._due())
+        elif lesson.withholds(self._unread):
+            self.state.animation.steps.move = STILL
+            self._fold([])
         else:
-            for part in _by_command(batch):
-                self._fold(part)
+            due = self._due()
+            for count in _lengths_of_parts(self._unread[:due]):
+                if lesson.withholds(self._unread):
+                    break
+                self._fold_first(count)
+
+    def _fold_first(self, count: int) -> None:
+        """Fold this many of the queued events."""
+        batch = self._unread[:count]
+        self._unread = self._unread[count:]
+        self._fold(batch)
 
     def _due(self) -> int:
         """Return how many of the queued events to apply now.
@@ -629,15 +653,17 @@ class Explorer(OrderedInputApp, WatchdogApp, ObservedApp):
                 self._line_input.paste(meant.text)
 
 
-def _by_command(events: list[Event]) -> Iterator[list[Event]]:
-    """Split events into runs, ending one after each ``CommandGiven``.
+def _lengths_of_parts(events: list[Event]) -> Iterator[int]:
+    """Divide events so that each about a command or the clock stands alone. Yield the lengths.
 
     On a busy host the events of several commands arrive together, and a lesson's goal may hold
-    only between two of them.
+    only between two of them, or between two steps of one.
     """
     start = 0
-    for end, event in enumerate(events, 1):
-        if isinstance(event.what, CommandGiven):
-            yield events[start:end]
-            start = end
-    yield events[start:]
+    for index, (previous, event) in enumerate(pairwise(events), 1):
+        is_restated = event.sequence == previous.sequence  # a cluster's state is one part
+        is_border = isinstance(previous.what, _OF_CONTROL) or isinstance(event.what, _OF_CONTROL)
+        if is_border and not is_restated:
+            yield index - start
+            start = index
+    yield len(events) - start

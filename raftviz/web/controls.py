@@ -38,9 +38,9 @@ if TYPE_CHECKING:
 MAIN_KEYS = ("kill", "partition", "put", "heal")
 """The names of the keys whose buttons are in sight. The last button opens a menu of all keys."""
 TIME_KEYS = ("step", "freeze")
-FREE_KEYS = (*MAIN_KEYS, "restart", "undo", *TIME_KEYS)
+FREE_KEYS = ("next", *MAIN_KEYS, "restart", "undo", "back", *TIME_KEYS)
 """The same without a lesson, whose text would need the room."""
-PAST_KEYS = ("leave", "before", "step", "replay", "fork", "why")
+PAST_KEYS = ("next", "back", "leave", "before", "step", "replay", "fork", "why")
 """The same while the past is shown, where the cluster cannot be changed."""
 SPLIT_CONTROLS = (
     Control("apply the partition", "press", "read", is_primary=True),
@@ -252,7 +252,7 @@ class Controls:
         if not state.invitation.is_shown:
             return None
         view = state.live.view
-        fault, _ = LATER_OFFERS if state.invitation.has_killed else OFFERS
+        fault, *_ = LATER_OFFERS if state.invitation.has_killed else OFFERS
         return {
             "sentence": sentence(len(view.servers)),
             "fault": {"name": fault.name, "label": fault.label},
@@ -306,8 +306,10 @@ class Controls:
         if state.past is not None:
             names = PAST_KEYS
         elif state.lab.watching:
-            names = ("before", "replay", "why")
+            names = ("back", "before", "replay", "why")
         keys = self._keys()
+        if "next" in keys:
+            keys["next"] = keys["next"]._replace(is_primary=True)
         if state.stall is not None:
             keys["why"] = Control("why stalled", "press", "why")
             names = [*(name for name in names if name != "why"), "why"]

@@ -48,6 +48,7 @@ class Transcript:
                 self.problems.append(f"step {number}: the solution did not reach the goal")
                 await self.read(f"{number}-STUCK", whole=-1)
                 await student.press("n")
+        await student.reveal()
         if step.has_prediction:
             await self.read(f"{number}-verdict", whole=0)
             if not step.explanation:
@@ -57,7 +58,7 @@ class Transcript:
 
     def print_caption(self, line):
         """Print the caption that the student reads on the way to the goal."""
-        if not self.student.run.explains:
+        if not self.student.is_decided:
             print(f"--- caption after `{line}`: {self.caption()}")
 
     def caption(self):

@@ -21,8 +21,7 @@ from tests.raftviz.tui.harness import promise, show
 WAIT_SECONDS = 12.0
 """The simulated seconds that the student waits for an answer or a goal."""
 STRIDE = "4ms"
-"""The simulated time between two looks at the cluster. The lesson freezes time only after a look,
-so with a whole network delay, the picture could be one message past the goal."""
+"""The simulated time between two looks at the cluster."""
 SCRIPT_ONLY = ("wait", "expect", "until")
 """The commands of a solution that stand for watching. The command line refuses them."""
 
@@ -85,18 +84,36 @@ class Student:
     async def answer(self, choice):
         await self.press(ascii_lowercase[choice])
 
+    @property
+    def is_decided(self):
+        """Whether the task is over: its goal is reached, or it was skipped."""
+        return self.run.explains or self.run.shows_result
+
     async def solve(self, after_line=lambda line: None):
         """Type the step's solution, and wait for its goal. Return whether it was reached."""
         for line in self.run.step.solution:
-            if self.run.explains:
+            if self.is_decided:
                 break
             if line.split()[0] in SCRIPT_ONLY:
                 await self._watch(line)
             else:
                 await self.type(line)
             after_line(line)
-        await self.wait(lambda: self.run.explains)
-        return self.run.explains
+        await self.wait(lambda: self.is_decided)
+        return self.is_decided
+
+    async def have_shown(self):
+        """Have the task demonstrated at once, and wait for its goal."""
+        await self.press("n")
+        if not self.run.goal_met:
+            await self.press("n")
+        await self.until(lambda: self.run.goal_met and not self.panel.guide.playback.is_playing)
+        await show(self.pilot)
+
+    async def reveal(self):
+        """Go on from the deciding picture to the verdict, if the step has one to come."""
+        while self.run.shows_result:
+            await self.press("n")
 
     async def type(self, line):
         """Enter a command on the command line, and wait for its answer."""
@@ -116,7 +133,8 @@ class Student:
         end = view.time + WAIT_SECONDS
         await self._fold()
         while not is_over() and view.clock.rate and view.time < end:
-            await self._lab.command(f"wait {STRIDE}\n")
+            waiting = asyncio.create_task(self._lab.command(f"wait {STRIDE}\n"))
+            await self.until(waiting.done)  # at a goal, the lab waits for the lesson
             await self._fold()
         await self.pilot.pause()
         await self._fold()
@@ -124,7 +142,7 @@ class Student:
 
     async def _watch(self, line):
         waiting = asyncio.create_task(self._lab.command(f"{line}\n"))
-        await self.until(lambda: waiting.done() or self.run.explains)
+        await self.until(lambda: waiting.done() or self.is_decided)
         waiting.cancel()
 
     async def until(self, is_over):
@@ -137,6 +155,6 @@ class Student:
 
     async def _fold(self):
         await asyncio.sleep(0)
-        while self.app._unread:
+        while self.app._unread and not (self.panel and self.panel.withholds(self.app._unread)):
             self.app._fold_batch()
             await asyncio.sleep(0)

@@ -11,9 +11,13 @@ from textual.keys import _character_to_key
 
 from raftviz.api.flags import resolve_options
 from raftviz.lab.launch.embedded import EmbeddedLab
+from raftviz.lab.launch.playback import RecordedLab
+from raftviz.lesson.library import with_lesson
+from raftviz.recording.chapters import open_recording
 from raftviz.tui.explorer import Explorer
 from raftviz.tui.output.frame_rate import FrameRate
 from raftviz.tui.recorder.frames import frame_recorder
+from tests.raftviz.tui.harness import promise
 
 TICK = 0.05
 """The seconds by which the clock advances at a time."""
@@ -28,6 +32,8 @@ NAMED_KEYS = {
     "Space": ("space", " "),
     "Enter": ("enter", "\r"),
     "Esc": ("escape", "\x1b"),
+    "PgDn": ("pagedown", None),
+    "PgUp": ("pageup", None),
     "Ctrl-U": ("ctrl+u", "\x15"),
 }
 
@@ -66,6 +72,19 @@ class Audience:
     def picture(self):
         return self.pictures[-1]
 
+    @property
+    def state(self):
+        return self.recorder.explorer.state
+
+    @property
+    def lesson(self):
+        """The lesson's panel."""
+        return self.recorder.explorer.panels.lesson
+
+    @property
+    def run(self):
+        return self.lesson.run
+
     def press(self, *keys):
         """Press keys by their names in the manual. One that starts with ":" is a whole command."""
         for key in keys:
@@ -86,6 +105,22 @@ class Audience:
         while not (self.pictures and all(map(self.picture.shows, patterns))):
             assert self.now < deadline, f"expected {patterns}:\n{self.picture.text}"
             self._look(FRAME)
+
+    def wait_until(self, holds):
+        """Let time pass until a condition holds, and only then look at the screen."""
+        self.recorder.wait_until(holds)
+        self._look(FRAME)
+
+    def next(self, key="n"):
+        """Press next in free play, and return the caption at which the picture holds."""
+        self.press(key)
+        workers = self.recorder.explorer.workers
+        deadline = self.now + LONGEST_WAIT
+        while any(worker.group in ("story", "travel") for worker in workers):
+            assert self.now < deadline, f"expected a stop:\n{self.picture.text}"
+            self._look(FRAME)
+        self._look(FRAME)
+        return self.picture.caption
 
     def since(self, time):
         return [picture for picture in self.pictures if picture.time > time]
@@ -112,12 +147,36 @@ class Audience:
 
 
 @contextmanager
-def audience_of(size, seed, record=None, *, is_first_start=False):
-    options = resolve_options({"seed": seed, "in_process": True}, on_screen=True)
+def audience_of(size, seed, record=None, *, is_first_start=False, **settings):
+    """Yield the audience of free play. ``settings`` are further options of the lab."""
+    options = resolve_options({"seed": seed, "in_process": True, **settings}, on_screen=True)
+    lab = EmbeddedLab()
+    starting = lab.start(replace(options, record=record))
+    with _watching(lab, starting, size, invite=is_first_start) as audience:
+        yield audience
+
+
+@contextmanager
+def audience_of_lesson(size, lesson, *, in_class=False, lab=None):
+    """Yield the audience of a lesson, once its first scene is set."""
+    options, lesson = with_lesson(resolve_options({"in_process": True}, on_screen=True), lesson)
+    lab = lab or EmbeddedLab()
+    with _watching(lab, lab.start(options), size, lesson=lesson, in_class=in_class) as audience:
+        audience.wait_until(lambda: audience.run is not None and audience.run.ready)
+        yield audience
+
+
+@contextmanager
+def audience_of_recording(size, path):
+    lab = RecordedLab(open_recording(path))
+    with _watching(lab, promise(lab), size) as audience:
+        yield audience
+
+
+@contextmanager
+def _watching(lab, starting, size, **how):
     with frame_recorder(TICK) as recorder:
-        lab = EmbeddedLab()
-        starting = lab.start(replace(options, record=record))
-        recorder.open(Explorer(starting, pace=FrameRate(), invite=is_first_start), size)
+        recorder.open(Explorer(starting, pace=FrameRate(), **how), size)
         try:
             yield Audience(recorder)
         finally:

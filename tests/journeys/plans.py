@@ -12,4 +12,13 @@ def read_plan(heading):
     (command,) = re.findall(r"^```sh\n(.*)\n```", section, flags=re.M)
     rows = re.findall(r"^\| \d+ \|(.*?)\| (`.*?`) \|", section, flags=re.M)
     assert len(rows) == section.count("\n| ") - 2
-    return command, [[re.findall("`(.*?)`", cell) for cell in row] for row in rows]
+    return command, [(_keys_in(keys), re.findall("`(.*?)`", cues)) for keys, cues in rows]
+
+
+def _keys_in(cell):
+    """Return the keys of a cell, with `PgDn×2` as two."""
+    keys = []
+    for written in re.findall("`(.*?)`", cell):
+        key, _, times = written.partition("×")
+        keys += [key] * int(times or 1)
+    return keys

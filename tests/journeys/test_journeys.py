@@ -2,14 +2,16 @@
 
 import re
 from pathlib import Path
+from string import ascii_uppercase
 
 import pytest
 
-from tests.journeys.audience import audience_of
+from raftviz.lesson import load
+from tests.journeys.audience import audience_of, audience_of_lesson
 from tests.journeys.plans import read_plan
 
 README = Path(__file__).parents[2] / "README.md"
-README_KEYS = ["k", "%", "w", "w", "h", "&", "L", "n", "?", "q"]
+README_KEYS = list("nNkn%nwwnhn&Ln?q")
 SMALL, LARGE = (80, 24), (120, 30)
 AT_ONCE, TALKING, LECTURING = 0, 10, 120
 """The seconds between two steps."""
@@ -21,6 +23,9 @@ TWO_LEADERS = r"★ (S\d) term \d+ +★ (S\d) term"
 VOTING = r"(grants?|denies) S\d"
 LOST_ON_A_WIRE = r"(?<!\d  )× (\w+ )?lost"
 """A mark in the picture. In the events, a time precedes it."""
+MAX_PRESSES = 12
+"""The most presses of next from one sentence of the README to the following one."""
+DEMO_PRESSES = 30
 NEVER = "stalled", "No answer to clients", "lost/s", r"\bnop\b", "too fast to follow"
 
 
@@ -106,15 +111,18 @@ def heal(audience, old, pause):
 
 
 def undo_a_fault(audience, pause):
+    """Return the picture of the fault."""
     audience.press("&")
     audience.wait_for("currentTerm|votedFor|pause")
     audience.pause(pause)
     audience.press("Esc", "k")
     audience.wait_for("3 of 5 up")
     audience.pause(GLANCE)
-    check_never([audience.picture], "overwritten")
+    after_fault = audience.picture
+    assert "overwritten" not in after_fault.caption
     audience.press("Ctrl-U")
     audience.wait_for("4 of 5 up")
+    return after_fault
 
 
 def start_the_tour(audience):
@@ -130,8 +138,37 @@ def test_the_journey_has_the_keys_of_the_readme():
     assert re.findall("`(.)`", section) == README_KEYS
 
 
+def go_on_until(audience, pattern, pause):
+    for _ in range(MAX_PRESSES):
+        caption = audience.next()
+        audience.pause(pause)
+        assert audience.picture.caption == caption, "the picture holds"
+        if audience.picture.shows(pattern):
+            return
+    pytest.fail(f"expected {pattern}:\n{audience.transcript}")
+
+
 @at_every_size_and_pace(usual=(SMALL, AT_ONCE))
 def test_the_first_five_minutes(size, pause):
+    with audience_of(size, seed=7, is_first_start=True) as audience:
+        audience.wait_for("n  Next event", "n next")
+        go_on_until(audience, r"▌ S\d wins term 1", pause)
+        audience.press("k")
+        go_on_until(audience, r"▌ S\d wins term 2", pause)
+        audience.press("%", "Enter")
+        go_on_until(audience, TWO_LEADERS, pause)
+        audience.press("w", "Enter", "w", "Enter")
+        go_on_until(audience, r"▌ S\d commits index", pause)
+        audience.press("h")
+        go_on_until(audience, "x=2 survives, x=1 was overwritten", pause)
+        check_never(audience.pictures, *NEVER)
+        check_captions_agree_with_header(audience.pictures)
+        undo_a_fault(audience, pause)
+        start_the_tour(audience)
+
+
+@at_every_size_and_pace(usual=(SMALL, AT_ONCE))
+def test_the_same_story_while_time_runs(size, pause):
     with audience_of(size, seed=7) as audience:
         watch_election(audience, pause)
         killed = audience.now
@@ -142,7 +179,7 @@ def test_the_first_five_minutes(size, pause):
         heal(audience, old, pause)
         check_never(audience.pictures, *NEVER)
         check_captions_agree_with_header(audience.pictures)
-        undo_a_fault(audience, pause)
+        check_never([undo_a_fault(audience, pause)], "overwritten")
         start_the_tour(audience)
 
 
@@ -163,19 +200,59 @@ def test_the_ending_is_told_again_after_the_heal_is_undone():
 @at_every_size_and_pace()
 def test_the_demo_of_fifteen_minutes(size, pause):
     command, rows = read_plan("A 15-minute demo")
-    with audience_of(size, seed=int(command.removeprefix("raftviz --seed "))) as audience:
+    assert command == "raftviz --seed 7 --rate 0"
+    assert sum(keys.count("PgDn") for keys, _ in rows) <= DEMO_PRESSES
+    with audience_of(size, seed=7, rate=0.0) as audience:
         for keys, cues in rows:
-            start = audience.now
-            patterns = [re.escape(cue) for cue in cues]
-            audience.press(*keys)
-            audience.wait_for(*patterns)
-            audience.pause(pause)
-            assert all(map(audience.picture.shows, patterns)), audience.picture.text
-            if "h" in keys:
-                check_beats(audience, start, "S3 steps down", seconds=GLANCE)
-                audience.wait_for("x=2 overwritten", "x=2 (× )?failed", "x=3 ✓ OK")
+            for key in keys:
+                press = audience.next if key == "PgDn" else audience.press
+                press(key)
+                audience.pause(min(pause, TALKING))
+            audience.pause(pause + GLANCE)
+            for cue in ("frozen", *cues):
+                assert audience.picture.shows(re.escape(cue)), f"{cue}:\n{audience.picture.text}"
         check_never(audience.pictures, *NEVER)
         check_captions_agree_with_header(audience.pictures)
+
+
+def marked_right(picture):
+    """Return the letters of the choices that the screen marks as right."""
+    return re.findall(r"✓ +([A-E])\b", picture.text)
+
+
+def carry_step(audience, cues, pause):
+    """Press only Page Down, from a step's text to the following step."""
+    audience.wait_until(lambda: audience.run is not None and audience.run.ready)
+    index = audience.run.index
+    question = audience.run.step.question
+    while not audience.picture.shows("playing"):
+        assert marked_right(audience.picture) == [], audience.picture.text
+        audience.pause(pause)
+        audience.press("PgDn")
+    audience.wait_for("✓ goal reached", "n reveal")
+    audience.pause(pause + GLANCE)
+    deciding = audience.picture
+    assert marked_right(deciding) == [], deciding.text
+    assert all(cue in deciding.caption for cue in cues), f"{cues}:\n{deciding.text}"
+    audience.press("PgDn")
+    assert marked_right(audience.picture) == [ascii_uppercase[question.answer]]
+    while audience.run.index == index:
+        assert audience.picture.caption == deciding.caption, "the verdict has the goal's picture"
+        assert audience.run.notice is None, audience.picture.text
+        audience.pause(pause)
+        audience.press("PgDn")
+
+
+@pytest.mark.thorough
+@pytest.mark.parametrize(("size", "pause"), [(SMALL, AT_ONCE), ((100, 28), TALKING), (LARGE, 1)])
+def test_the_class_of_ninety_minutes(size, pause):
+    command, rows = read_plan("A 90-minute class")
+    (name,) = re.fullmatch(r"raftviz lesson (\S+) --class", command).groups()
+    with audience_of_lesson(size, load(name), in_class=True) as audience:
+        for keys, cues in rows:
+            audience.press(*keys)
+            audience.pause(GLANCE)
+            carry_step(audience, cues, pause)
 
 
 @pytest.mark.thorough_variants

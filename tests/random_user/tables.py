@@ -13,7 +13,7 @@ from textual.dom import DOMNode
 from raftviz.commands.language import TABLE
 from raftviz.tui import screens
 from raftviz.tui.explorer import Explorer
-from raftviz.tui.state.keys import KEYS, LESSON_KEYS, PROMPTING, by_topic, key_name
+from raftviz.tui.state.keys import KEYS, LESSON_KEYS, PROGRAM_KEYS, PROMPTING, by_topic, key_name
 
 ESCAPE = "\x1b[27u"
 """Esc in kitty's keyboard protocol. A bare escape character would merge with the next key."""
@@ -65,6 +65,8 @@ def key_groups():
     groups = {topic: _of_shortcuts(keys) for topic, keys in by_topic(KEYS).items()}
     answers = [binding.key for binding in Explorer.BINDINGS if binding.action.startswith("choose")]
     groups["lesson"] = [*_of_shortcuts(LESSON_KEYS), *answers]
+    groups["programs"] = _of_shortcuts(PROGRAM_KEYS)
+    groups["servers"] += list("123456789")
     groups["dialogs"] = _dialog_keys()
     groups["all"] = _sent_for(_bound_in(Explorer))
     return groups

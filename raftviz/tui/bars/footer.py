@@ -62,6 +62,7 @@ class Suggestion(NamedTuple):
 
 
 ALL_PANELS = Suggestion("leave", "all panels")
+BACK = Suggestion("back", "back")
 AUTO_RATE = Suggestion("auto", "auto rate")
 COMMAND = Suggestion("command", "command")
 CUT_LINK = Suggestion("cut", "cut link")
@@ -81,6 +82,7 @@ LATER = Suggestion("step", "later")
 LAYOUT = Suggestion("layout", "layout")
 LEAVE = Suggestion("leave", "leave")
 MESSAGES = Suggestion("messages", "messages")
+NEXT = Suggestion("next", "next")
 NEXT_MARK = Suggestion("event", "next mark")
 PANEL = Suggestion("tab", "panel")
 PARTITION = Suggestion("partition", "partition")
@@ -237,7 +239,9 @@ class KeysLine(Panel):
             if name in keycaps and name not in taken:
                 taken.add(name)
                 special = label_with_target(name, state) or request_label(name, state.view.settings)
-                yield Button(name, keycaps[name].replace("Ctrl-", "^"), special or label)
+                keycap = keycaps[name].replace("Ctrl-", "^")
+                is_awaited = name == NEXT.name and (state.frozen or state.is_read_only)
+                yield Button(name, keycap, special or label, is_primary=is_awaited)
 
     def _offers_details(self) -> bool:
         """Return whether ``y`` shows a problem of the user's state machine."""
@@ -298,11 +302,11 @@ def _suggestions(state: ScreenState, *, is_guided: bool) -> Iterable[Suggestion]
 
 def _in_the_past(state: ScreenState) -> Iterator[Suggestion]:
     """Yield the keys for a past moment, the most useful first."""
-    yield EARLIER
-    yield LATER
+    yield from (NEXT, BACK)
     if state.can_fork:
         yield FORK_HERE
     yield LEAVE
+    yield from (EARLIER, LATER)
     yield from PRINTS
     yield WHY
     yield PREVIOUS_MARK
@@ -318,6 +322,8 @@ def _in_the_present(state: ScreenState, *, is_guided: bool) -> Iterator[Suggesti
     """
     view = state.view
     time_keys = [RUN, STEP] if state.frozen else [FREEZE]
+    if not is_guided:
+        yield from _story_keys(state)
     if state.display.enlarged is not None:
         yield ALL_PANELS
     has_left_auto_rate = view.settings.auto_rate and not view.clock.auto_rate
@@ -331,11 +337,13 @@ def _in_the_present(state: ScreenState, *, is_guided: bool) -> Iterator[Suggesti
     is_cut = any(link.blocked for link in view.links.values())
     if is_cut:
         yield from (HEAL, WRITE)
-    if state.frozen:
-        yield from (*time_keys, REWIND, *PRINTS, WHY, MESSAGES)
+    if state.frozen and is_guided:
+        yield from (REWIND, *PRINTS, WHY, MESSAGES)
     can_undo = not is_guided and state.shown.fault_count > 0
     if can_undo and is_cut:
         yield UNDO
+    if not is_guided and _has_seen_a_crash(state):
+        yield PARTITION
     if not _is_down(state.selected, state):
         yield KILL
     yield PARTITION
@@ -343,7 +351,18 @@ def _in_the_present(state: ScreenState, *, is_guided: bool) -> Iterator[Suggesti
         yield UNDO
     yield WRITE
     yield from time_keys
+    if state.frozen and not is_guided:
+        yield from (BACK, *PRINTS, WHY, MESSAGES)
     yield from LESS_USED
+
+
+def _story_keys(state: ScreenState) -> Iterator[Suggestion]:
+    """Yield next if the present has a way forward. A viewer that cannot act also gets back."""
+    can_hold_time = state.view.settings.supports.time_control and not state.lab.watching
+    if can_hold_time or state.lab.recorded:
+        yield NEXT
+    if state.is_read_only:
+        yield BACK
 
 
 def _repairs(state: ScreenState, *, is_guided: bool) -> Iterator[Suggestion]:
@@ -355,6 +374,11 @@ def _repairs(state: ScreenState, *, is_guided: bool) -> Iterator[Suggestion]:
         yield RESUME
     if not is_guided and _is_down(state.to_restart, state):
         yield RESTART
+
+
+def _has_seen_a_crash(state: ScreenState) -> bool:
+    """Return whether a server is down and the user has selected none, so another fault is due."""
+    return state.selection.chosen is None and _is_down(state.to_restart, state)
 
 
 def _is_down(server: ServerId | None, state: ScreenState) -> bool:

@@ -45,7 +45,7 @@ RIGHT = ("guests", "recorded", "lag", "time", "rate")
 CLOSE_TO_NEXT = ("name", "title", "term")
 """The items that are followed by ``GAP`` even if there is room for ``WIDE_GAP``."""
 ESSENTIAL = ("rate", "broken", "safety", "stall", "leader", "term", "lag", "up", "guests", "chaos")
-SECONDARY = ("faults", "title", "time", "load", "name", "recorded")
+SECONDARY = ("faults", "time", "title", "load", "name", "recorded")
 BY_PRIORITY = (*ESSENTIAL, *SECONDARY, "options")
 ROUNDS = (
     (ESSENTIAL, 1),

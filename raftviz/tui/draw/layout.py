@@ -113,9 +113,9 @@ MIN_ROWS = 4
 MIN_STACKED_ROWS = 6
 """The fewest rows for which a panel under the main picture is worth showing."""
 MIN_LESSON_ROWS = 2
-MIN_INVITATION_ROWS = 3
-"""The rows of the invitation's title and its two offers."""
-INVITATION_BLANK_ROWS = 2
+MIN_INVITATION_ROWS = 4
+"""The rows of the invitation's title and its three offers."""
+INVITATION_BLANK_ROWS = 1
 """The rows that the invitation can do without, and still show all its text."""
 WALKTHROUGH_PICTURE_ROWS = 6
 """The fewest rows that a walkthrough's text leaves to the picture."""

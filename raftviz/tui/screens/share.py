@@ -31,7 +31,9 @@ _HALF_BLOCKS = {(0, 0): " ", (1, 0): "▀", (0, 1): "▄", (1, 1): "█"}
 class ShareScreen(Dialog):
     """Shows the link to the shared screen and the number of guests."""
 
-    BINDINGS: ClassVar[list[BindingType]] = [Binding("escape,q,enter,space", "dismiss", "close")]
+    BINDINGS: ClassVar[list[BindingType]] = [
+        Binding("escape,q,enter,space,n,pagedown,pageup", "dismiss", "close")
+    ]
 
     def __init__(self, server: ShareServer) -> None:
         super().__init__()
@@ -57,7 +59,9 @@ class ShareScreen(Dialog):
             tls = "" if server.endpoint.tls is None else " tls"
             text.append("\n\nOnly this machine can open it. ")
             text.append(f"For other devices:\n:share {own}{tls}" if own else "It has no network.")
-        text.append("\n\nEsc closes this, :share shows it again, :share off ends it.", "dim")
+        text.append(
+            "\n\nEsc or Page Down closes this, :share shows it again, :share off ends it.", "dim"
+        )
         self._text.update(text)
 
     def on_click(self) -> None:

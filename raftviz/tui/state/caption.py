@@ -11,16 +11,17 @@ from collections.abc import Iterator
 from dataclasses import dataclass, field
 from typing import NamedTuple
 
-from raft.core.events import CommitAdvanced, EntriesAppended, ProgressChanged
+from raft.core.events import TimerArmed, TimerKind
 from raft.core.messages import ServerId
 from raftviz.model.events import CommandBegun, Event, LabStarted, ServerExited, Verdict
 from raftviz.model.explain.in_flight import replication_in_flight
-from raftviz.model.explain.news.dispatch import news_of, statement_of
+from raftviz.model.explain.news.dispatch import importance_of, news_of, statement_of
 from raftviz.model.explain.news.item import News
 from raftviz.model.explain.news.own_machine import divergence_of_replicas, failure_of_machine
 from raftviz.model.explain.outcomes import RequestOutcomes
 from raftviz.model.explain.situation import situation_of
 from raftviz.model.explain.statement import Statement
+from raftviz.model.explain.stops import is_at_rest
 from raftviz.model.faults import PowerCut
 from raftviz.model.presentation import Weight
 from raftviz.model.view import ClusterView
@@ -33,6 +34,9 @@ MIN_CAPTION_SECONDS = 1.0
 """The real seconds for which any caption stays while it is true and time runs."""
 SETBACK_SECONDS = 2.0
 """The real seconds for which a step-down or a deletion stays in slow motion, whatever follows."""
+HEADLINE_SECONDS = 1.5
+"""The real seconds for which a new caption is only a headline while time runs. That exceeds a hop,
+so the steps of an election or a write pass as headlines."""
 STALE = 2.5
 """The real seconds after which an event no longer becomes the caption while time runs."""
 RECENT = 0.3
@@ -44,7 +48,6 @@ MAX_HURRIED = 2
 
 _CHAOS = Statement("Chaos is on", "random faults hit the cluster, and the checker watches safety")
 _TOO_FAST = Statement("The cluster changes too fast to follow", "slow time down, or freeze it")
-_PER_ENTRY = EntriesAppended, CommitAdvanced, ProgressChanged
 
 
 class _Item(NamedTuple):
@@ -68,8 +71,8 @@ class _Report(NamedTuple):
         return self.item.news.event
 
     def importance(self) -> tuple[bool, Weight, int]:
-        """Return a sort key: a verdict ranks highest, then the heavier, then the newer event."""
-        return isinstance(self.event.what, Verdict), self.statement.weight, self.event.sequence
+        """Return a sort key that puts the most important event last."""
+        return importance_of(self.item.news, self.statement)
 
     def is_overshadowed_by(self, situation: Statement) -> bool:
         """Return whether ``situation``, a statement of the cluster's state, hides this event.
@@ -78,6 +81,12 @@ class _Report(NamedTuple):
         """
         is_verdict = isinstance(self.event.what, Verdict)
         return not is_verdict and situation.weight >= self.statement.weight
+
+    def can_wait_for(self, earlier: _Report) -> bool:
+        """Return whether this is no more important than an earlier event of the same command."""
+        if isinstance(self.event.what, Verdict) or self.item.command != earlier.item.command:
+            return False
+        return self.statement.weight <= earlier.statement.weight
 
     def is_simultaneous_with(self, other: _Report) -> bool:
         """Return whether both events happened at one instant, with no command between them."""
@@ -113,6 +122,12 @@ class Caption:
     """Whether a fault or a repair has happened since the last ``update``."""
     _losing_power: set[ServerId] = field(default_factory=set)
     """The servers whose power has been cut, and whose exit is still to come."""
+    _heartbeat_heard_at: float = -math.inf
+    """The simulated time at which a server last reset its election timer."""
+    _headline_since: float = -math.inf
+    """The value of ``_real`` when the headline of ``line`` appeared."""
+    _is_whole: bool = False
+    """Whether ``line`` has its reason, which it then keeps."""
     _setbacks: list[_Item] = field(default_factory=list)
     """The step-downs and deletions that have not yet been shown for long enough, oldest first."""
     _outcomes: RequestOutcomes = field(default_factory=RequestOutcomes)
@@ -126,6 +141,11 @@ class Caption:
     def event(self) -> int:
         """The sequence number of the event that the caption reports; 0 if there is none."""
         return 0 if self._item is None else self._item.news.event.sequence
+
+    @property
+    def is_headline_only(self) -> bool:
+        """Whether the reason waits, because newer news may follow before it could be read."""
+        return not self._is_whole
 
     @property
     def subject(self) -> Subject:
@@ -145,6 +165,9 @@ class Caption:
             self._start_sequence = event.sequence
         elif isinstance(event.what, CommandBegun):
             self._commands += 1
+        elif isinstance(event.what, TimerArmed):
+            if event.what.kind is TimerKind.ELECTION:
+                self._heartbeat_heard_at = event.virtual_time
         elif event.sequence != self._start_sequence:
             self._outcomes.apply(event, view)
             if isinstance(event.what, PowerCut):
@@ -200,9 +223,21 @@ class Caption:
         elif not follows or (can_dwell and self._has_unread_fault):
             self._is_settled = False
             self._update_at_reading_speed(view, rate)
+        elif not self._is_settled and can_dwell:
+            self._follow_events(view)
         elif not self._is_settled:
             self.settle(view)
         self._has_new_fault = False
+        if not (self._is_whole or self._may_be_overtaken(rate, follows=follows, is_live=is_live)):
+            self._is_whole = True
+
+    def _may_be_overtaken(self, rate: float, *, follows: bool, is_live: bool) -> bool:
+        """Return whether the caption may be replaced soon. Faults and setbacks are read first."""
+        if not (is_live and rate) or self.line is None or self.line.is_bad:
+            return False
+        if self.news is not None and (self.news.is_fault or self.news.is_setback):
+            return False
+        return follows or self._real - self._headline_since < HEADLINE_SECONDS
 
     @property
     def _has_unread_fault(self) -> bool:
@@ -308,26 +343,50 @@ class Caption:
         self._since = self._real
         self._hurried = 0
         situation = self._situation(view)
+        if (best := self._best_of_last_step(view, situation)) is None:
+            self._show(_in_detail(situation, view), None)
+        else:
+            self._show(best.statement, best.item)
+
+    def _follow_events(self, view: ClusterView) -> None:
+        """Settle in slow motion, but keep a headline that has only just appeared.
+
+        More important news replaces it at once, and so does the effect of a command. Other news,
+        such as a rival's in an election, gets no caption.
+        """
+        has_just_appeared = self._real - self._headline_since < MIN_CAPTION_SECONDS
+        if has_just_appeared and self._item is not None and (current := self._restated(view)):
+            best = self._best_of_last_step(view, self._situation(view))
+            if best is not None and best.can_wait_for(_Report(current, self._item)):
+                self._is_settled = True
+                self._show(current, self._item)
+                return
+        self.settle(view)
+
+    def _best_of_last_step(self, view: ClusterView, situation: Statement) -> _Report | None:
+        """Return the most important event of the latest instant that has a recent one."""
         reports = list(self._recent_reports(view, situation))
         if not reports:
-            self._show(_in_detail(situation, view), None)
-            return
+            return None
         newest = max(reports, key=lambda report: report.event.sequence)
         last_step = [report for report in reports if report.is_simultaneous_with(newest)]
-        best = max(last_step, key=_Report.importance)
-        self._show(best.statement, best.item)
+        return max(last_step, key=_Report.importance)
 
     def _recent_reports(self, view: ClusterView, situation: Statement) -> Iterator[_Report]:
         """Yield the caption's candidates: each recent event, with a statement that is true now.
 
         An event of the last hop (one network delay, or one instant while time is frozen) always
         counts. An older one counts for ``RECENT`` simulated seconds, unless ``situation``, the
-        statement of the cluster's present state, is at least as important.
+        statement of the cluster's present state, is at least as important. It is also over
+        once a later heartbeat has found the cluster at rest.
         """
         hop = max(view.settings.delay, INSTANT) if view.clock.rate else INSTANT
+        recent = RECENT
+        if is_at_rest(view):
+            recent = min(recent, view.time - self._heartbeat_heard_at + INSTANT)
         for item in self._items.values():
             age = view.time - item.news.event.virtual_time
-            if age > max(RECENT, hop):
+            if age > max(recent, hop):
                 continue
             statement = statement_of(item.news, view)
             if statement is None:
@@ -384,21 +443,22 @@ class Caption:
         min_weight = max(situation.weight, Weight.EVENT)
         for item in self._items.values():
             is_fresh = self._real - item.seen <= STALE
-            if is_fresh and self._is_unreported(item.news.event, view):
+            if is_fresh and self._is_unreported(item.news, view):
                 statement = statement_of(item.news, view)
                 if statement is not None and statement.weight >= min_weight:
                     yield _Report(statement, item)
 
-    def _is_unreported(self, event: Event, view: ClusterView) -> bool:
-        """Return whether an event is still news. Under load, single entries pass too quickly."""
-        if view.load and isinstance(event.what, _PER_ENTRY):
-            return False
-        return event.sequence > self._reported
+    def _is_unreported(self, news: News, view: ClusterView) -> bool:
+        """Return whether an event is still news."""
+        return news.event.sequence > self._reported and not news.is_drowned_by_load(view)
 
     def _show(self, statement: Statement, item: _Item | None) -> None:
         """Make ``statement`` the caption. ``item`` is the event that it reports, if any."""
         self._item = item
         self._reported = max(self._reported, self.event)
+        if self.line is None or statement.headline != self.line.headline:
+            self._headline_since = self._real
+            self._is_whole = False
         if statement != self.line:
             self.line = statement
 

@@ -14,6 +14,7 @@ from raft.core.events import CommitAdvanced, EntriesAppended
 from raft.core.messages import AppendEntries, InstallSnapshot, RequestPreVote, RequestVote, ServerId
 from raft.core.value import value
 from raft.wire.frames import JsonMessage, PeerMessage
+from raftviz.commands.time import Freeze, Thaw
 from raftviz.model import events as ev
 from raftviz.model.faults import ServerFault
 from raftviz.model.presentation import Sentence, Tone, Weight
@@ -230,11 +231,18 @@ class History:
         """
         if isinstance(event.what, ev.LabStarted):
             self._start_sequence = event.sequence
-        elif self._is_old(event) or (line.is_notable and self._is_repeated(line)):
+        elif self._is_old(event) or (line.is_notable and self._adds_nothing(line)):
             line = line.as_routine()
         elif view.load and line.is_notable:
             line = _under_load(line, event)
         return line.as_routine() if self._repeats_outcome(line) else line
+
+    def _adds_nothing(self, line: FeedLine) -> bool:
+        """Return whether a line is a repetition, or a freeze or a thaw, which the header shows."""
+        what = line.what
+        if isinstance(what, ev.CommandGiven) and what.ok:
+            return what.text in (str(Freeze()), str(Thaw()))
+        return self._is_repeated(line)
 
     def _add_print(self, event: ev.Event, what: ev.Printed) -> str:
         """Add a line that a server printed to the batch, and return its text."""

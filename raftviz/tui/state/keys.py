@@ -71,6 +71,8 @@ class Button:
     """Whether the reader is expected to press this button now."""
 
 
+STORY_KEYS = ("next", "back")
+"""The names of the keys that move the story on and back, with or without a lesson."""
 PROMPTING = ("lessons", "cut", "cut_one_way", "partition", "messages", "put", "get", "command")
 """The names of the shortcuts that run a lab command only after asking for further input."""
 
@@ -84,6 +86,7 @@ _VERBS = {
 }
 """The verb that a key needs, where that is not the key's name."""
 _IN_REAL_TIME = {
+    "next": "in the past: play to the next news; also Page Down",
     "step": "in the past: go to the next notable event",
     "event": "in the past: go to the next mark",
     "messages": "show the fields of messages; deliver, drop, copy or release held ones",
@@ -136,7 +139,7 @@ def offered(*, lesson: bool, watching: bool, lab: LabStarted | None = None) -> t
     keys = KEYS if lab is None else tuple(_accepted_by(lab))
     if lesson:  # "m" shows a hint in a lesson
         keys = tuple(replace(key, shown="M") if key.name == "messages" else key for key in keys)
-        keys = (*LESSON_KEYS, *keys)
+        keys = (*LESSON_KEYS, *(key for key in keys if key.name not in STORY_KEYS))
     if watching:
         keys = tuple(key for key in keys if key.command is None and key.name not in PROMPTING)
     return keys
@@ -164,8 +167,8 @@ def _accepted_by(lab: LabStarted) -> Iterator[Key]:
 
 
 _TOPICS = {
-    "general": "help glossary lessons command palette leave read copy suspend quit",
-    "lesson": "next back answer hint steps again",
+    "general": "next back help glossary lessons command palette leave read copy suspend quit",
+    "lesson": "answer hint steps again",
     "servers": "select menu leader kill restart pause timeout",
     "network": "partition cut cut_one_way isolate heal",
     "clients": "put get",
@@ -266,15 +269,21 @@ KEYS: tuple[Key, ...] = (
         "make the selected server start an election",
         _selected("timeout"),
     ),
-    Key("freeze", "Space", "freeze", "freeze time, or resume it", _freeze),
     Key(
-        "step", ".", "step", "while frozen: advance to the next message or timer", lambda _: "step"
+        "next",
+        "n",
+        "next",
+        "play to the next news and hold there; again: get there at once; also Page Down",
+        bound=("n", "pagedown"),
     ),
+    Key("back", "N", "back", "go back one stop; also Page Up", bound=("N", "pageup")),
+    Key("freeze", "Space", "freeze", "freeze time, or resume it", _freeze),
+    Key("step", ".", "step", "freeze, and advance to the next message or timer", lambda _: "step"),
     Key(
         "event",
         ">",
         "event",
-        "while frozen: advance to the next event, such as a vote; in the past: to the next mark",
+        "freeze, and advance to the next event, such as a vote; in the past: to the next mark",
         lambda _: "step event",
     ),
     Key(
@@ -379,13 +388,19 @@ PROGRAM_KEYS: tuple[Key, ...] = (
 """The keys that apply only in a lab of Maelstrom programs."""
 
 LESSON_KEYS: tuple[Key, ...] = (
-    Key("back", "N", "back", "previous step; also Page Up", bound=("N", "pageup")),
-    Key("next", "n", "next", "next page or step; also Page Down", bound=("n", "pagedown")),
+    Key("back", "N", "back", "previous page or step; also Page Up", bound=("N", "pageup")),
+    Key(
+        "next",
+        "n",
+        "next",
+        "next page, or show the experiment; also Page Down",
+        bound=("n", "pagedown"),
+    ),
     Key("hint", "m", "hint", "show the next hint; in a walkthrough, play one command"),
     Key("steps", "j", "jump", "jump to any step"),
     Key("again", "s", "reset", "reset this step; if the lab has ended, start a new one"),
     Key("answer", "a-e", "answer", "answer a question; or click on the answer", bound=()),
 )
-"""The keys that apply only while a lesson or a walkthrough is open."""
+"""The keys of a lesson or a walkthrough. They replace those of the same name in ``KEYS``."""
 
 KEYS_BY_NAME = {key.name: key for key in (*LESSON_KEYS, *KEYS, *PROGRAM_KEYS)}

@@ -38,6 +38,10 @@ class LessonPresentation:
     """Whether a scene is being set, which is not meant to be watched."""
     repeats_scene: bool = False
     """Whether a set-up only restores the scene on the screen, as it does before a quiz's proof."""
+    is_hurried: bool = False
+    """Whether the set-up is a solution that is played at once, so that its news is the reader's."""
+    holds_goal: bool = False
+    """Whether the picture is that of the step's goal, and the reader has not chosen to leave it."""
 
     @property
     def holds_picture(self) -> bool:

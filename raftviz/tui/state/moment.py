@@ -125,7 +125,7 @@ class Moment:
         """The sentence below the picture. A stall replaces the account of its single events."""
         if self.is_replayed:
             return self.caption.line
-        return self.progress.instead_of(self.caption) or self.caption.line
+        return self.progress.instead_of(self.caption, self.view) or self.caption.line
 
     @classmethod
     def after(cls, events: Sequence[Event], *, conceals: bool = False) -> Moment:

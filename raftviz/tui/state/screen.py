@@ -40,6 +40,8 @@ from raftviz.tui.state.user import (
 )
 
 SETTING_UP = "the scene is still being set"
+REACTION_SECONDS = 1.0
+"""The real seconds in which a user notices that a lesson's goal is reached."""
 
 
 @dataclass(slots=True)
@@ -65,6 +67,8 @@ class ScreenState:
     """The sequence number of the last event that set up the lesson's example."""
     _presenter: Presenter | None = field(default=None, compare=False)
     _lesson: LessonPresentation = FREE_PLAY
+    _goal_shown_at: float | None = field(default=None, compare=False)
+    """The real time at which a lesson last reached its goal."""
 
     lab: LabStatus = field(default_factory=LabStatus)
     ending: LabEnding = field(default_factory=LabEnding)
@@ -123,14 +127,23 @@ class ScreenState:
             return
         self._lesson = lesson
         has_set_scene = before.is_setting_up and not lesson.is_setting_up
-        if has_set_scene and not before.in_walkthrough:
-            self._forget_news_of_set_up()
+        if has_set_scene and not (before.in_walkthrough or before.is_hurried):
+            self.forget_news_of_set_up()
+        if lesson.holds_goal and not before.holds_goal:
+            self._goal_shown_at = self.real_now
         if ScreenPart.FAULTS not in lesson.hidden:
             self.masked = None
         elif self.masked is None:
             self.masked = Moment.after(self.live.view.as_events(), conceals=True)
 
-    def _forget_news_of_set_up(self) -> None:
+    @property
+    def has_just_reached_goal(self) -> bool:
+        """Whether a key that arrives now was probably pressed before the goal was seen."""
+        if not self.lesson.holds_goal or self.real_now is None or self._goal_shown_at is None:
+            return False
+        return self.real_now - self._goal_shown_at < REACTION_SECONDS
+
+    def forget_news_of_set_up(self) -> None:
         """Keep the captions from reporting the commands that have prepared a lesson's step."""
         for moment in filter(None, (self.live, self.masked)):
             moment.caption.forget(moment.view)
@@ -187,6 +200,14 @@ class ScreenState:
         if statement is None or not self.lesson.example.labels:
             return statement
         return statement.reworded(self.lesson.example.relabel)
+
+    @property
+    def has_passing_caption(self) -> bool:
+        """Whether time runs, and the caption may be replaced before its reason could be read."""
+        shown = self.shown
+        is_running = self.past is None and not self.frozen and self.ending.reason is None
+        has_usual_caption = shown.statement is shown.caption.line
+        return is_running and has_usual_caption and shown.caption.is_headline_only
 
     @property
     def stall(self) -> ClusterStall | None:
@@ -270,6 +291,7 @@ class ScreenState:
             id(shown),
             self.past and self.past.view.sequence,
             line and line.headline,
+            self.caption.is_headline_only,
             self.stall is None,
             self.has_long_caption,
             shown.pace.phase,

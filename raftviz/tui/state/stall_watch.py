@@ -11,6 +11,7 @@ from raftviz.diagnosis.stalls.stall import ClusterStall
 from raftviz.model.events import CommandBegun, Event, ServerExited, Verdict
 from raftviz.model.explain.news.item import News
 from raftviz.model.explain.statement import Statement
+from raftviz.model.pace import INSTANT
 from raftviz.model.presentation import Weight
 from raftviz.model.view import ClusterView
 from raftviz.tui.state.caption import Caption
@@ -51,17 +52,19 @@ class StallWatch:
             self.stall = stall
             self._statement = None if stall is None else stall_statement(stall)
 
-    def instead_of(self, caption: Caption) -> Statement | None:
+    def instead_of(self, caption: Caption, view: ClusterView) -> Statement | None:
         """Return the stall's sentence if it replaces the usual caption; otherwise None.
 
         What happens outranks what persists. A stall replaces only the description of the state,
         and the routine of failing that its cause explains, such as one more election in vain.
+        Even that has its caption while time is frozen at it.
         """
         if self.stall is None or caption.news is None:
             return self._statement
         if self.is_stepping or self._has_lost_cause or _is_turning_point(caption.news):
             return None
-        return self._statement
+        is_of_this_instant = view.time - caption.news.event.virtual_time < INSTANT
+        return None if is_of_this_instant and not view.clock.rate else self._statement
 
 
 def _is_turning_point(news: News) -> bool:

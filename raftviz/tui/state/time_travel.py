@@ -3,8 +3,7 @@
 The lab returns its recorded events one chapter at a time. To show a past moment, the screen folds
 that chapter up to the chosen event. The live cluster keeps running meanwhile.
 
-The rewind stops only at the end of an instant, where the lab was idle. Within one, a candidate may
-not have sent its requests yet. Each command begins an instant, even while time is frozen.
+The rewind stops only at the end of an instant (``raftviz.model.explain.instants``).
 """
 
 from __future__ import annotations
@@ -12,30 +11,31 @@ from __future__ import annotations
 import asyncio
 import time
 from bisect import bisect_left, bisect_right
-from collections.abc import Iterable, Sequence
+from collections.abc import Callable, Coroutine, Iterable, Iterator, Sequence
+from contextlib import contextmanager
 from dataclasses import replace
-from functools import cache, partial
 from itertools import groupby
-from typing import TYPE_CHECKING
+from operator import attrgetter
+from typing import TYPE_CHECKING, Any
 
 from raftviz.api.lab import Lab, LabError, Past
-from raftviz.commands.language import is_script_command
+from raftviz.commands.language import try_parse
+from raftviz.commands.scripts import ScriptCommand
+from raftviz.commands.time import Freeze, Thaw
 from raftviz.model.conditions.error import ConditionError
 from raftviz.model.events import (
-    ClockChanged,
     CommandBegun,
     CommandGiven,
     Event,
     LabStarted,
-    Printed,
 )
+from raftviz.model.explain.instants import begins_instant, instants
 from raftviz.model.explain.timeline import MAX_MARKS, Mark, mark_of
 from raftviz.model.pace import HOP, INSTANT
 from raftviz.model.presentation import MarkKind
-from raftviz.model.text.events import noteworthy
 from raftviz.model.text.values import clock_text
 from raftviz.model.view import ClusterView
-from raftviz.tui.state.feed import FeedFilter
+from raftviz.tui.state.chapter import RUN_UP, FetchedChapter
 from raftviz.tui.state.moment import Moment
 from raftviz.tui.state.motion import STILL, last_action, next_move
 from raftviz.tui.state.screen import ScreenState
@@ -44,108 +44,17 @@ if TYPE_CHECKING:
     from raftviz.model.conditions.condition import Condition
 
 NO_PAST = "nothing earlier is recorded"
-RUN_UP = 1000
-"""The minimum number of preceding events that are replayed to display a past state.
-
-They fill the event list on screen. Up to twice as many are replayed, so that nearby seeks can start
-from the same cached state.
-"""
+RECORDING_ENDS = "the recording ends here, and then starts again"
+PLAYED_INSTANTS = 3
+"""The most instants that are animated on the way to a past stop. Earlier ones are skipped."""
 REPLAY_FACTOR = 1.5
 """How many times longer a hop takes in a replay than at the automatic rate."""
 MAX_SEARCH = 20_000
 """The number of recent events among which a replay looks for an election or a commit."""
 _COMMANDS = CommandBegun, CommandGiven
-_BOOKKEEPING = CommandBegun, CommandGiven, ClockChanged
-"""The only events of a command that leaves the cluster as it is, such as ``thaw``."""
 _STOPS = MarkKind.FAULT, MarkKind.LEADER, MarkKind.VIOLATION
 _RESTATED = MarkKind.BEGINNING, MarkKind.VIOLATION
 """The kinds of mark that a snapshot produces again, at the event where the viewer joined."""
-
-
-class _Chapter:
-    """A self-contained segment of the recording: the cluster's full state, then later events.
-
-    The initial state (the "snapshot") is itself encoded as events, which all share one sequence
-    number. A large state takes thousands of them.
-    """
-
-    def __init__(
-        self, events: tuple[Event, ...], quiet_before: int = 0, quiet_after: int = 0
-    ) -> None:
-        self.events = events
-        # The numbers of routine events on each side, which stepping skips without fetching them.
-        self.quiet_before = quiet_before
-        self.quiet_after = quiet_after
-        self._snapshot: list[Event] = []
-        """The cluster state from which the last seek started to replay, encoded as events.
-
-        It is cached because a seek to a nearby event starts from the same state.
-        """
-        self.stops = cache(partial(_stops, events))
-        """Returns the numbers of the notable events that stepping through the past visits."""
-
-    @property
-    def first(self) -> int:
-        """The sequence number at which this segment of the recording starts."""
-        return self.events[0].sequence
-
-    @property
-    def last(self) -> int:
-        """The sequence number at which this segment of the recording ends."""
-        return self.events[-1].sequence
-
-    @property
-    def is_continuation(self) -> bool:
-        """Whether this segment of the recording continues a cluster that started before it."""
-        return _starts_with_snapshot(self.events)
-
-    def joined_to(self, earlier: _Chapter) -> _Chapter:
-        """Return the previous segment of the recording and this one as a single segment.
-
-        This one's opening snapshot of the cluster is dropped, because the earlier events lead to
-        it.
-        """
-        after_snapshot = self.events[self._index_after(self.first) :]
-        return _Chapter((*earlier.events, *after_snapshot), earlier.quiet_before, self.quiet_after)
-
-    def leading_to(self, event: int) -> Sequence[Event]:
-        """Return events that rebuild the state just after ``event``, clamped to this segment.
-
-        They are a snapshot of the cluster, followed by ``RUN_UP`` to twice as many events, which
-        fill the event list on screen. Nearby seeks share one cached snapshot.
-        """
-        event = min(event, self.last)
-        stop = max(self._index_after(event), 1)
-        whole_run_ups = (event - self.first) // RUN_UP
-        begin = self.first + (whole_run_ups - 1) * RUN_UP
-        if begin <= self.first:
-            return self.events[:stop]
-        run_up = self.events[self._index_after(begin) : stop]
-        return (*self._snapshot_after(begin), *run_up)
-
-    def end_of_instant(self, event: int) -> int:
-        """Return the number of the last event of an event's instant, clamped to this segment."""
-        following = self._index_after(max(event, self.first))
-        # The later events of a snapshot carry earlier times, such as that of a message's sending.
-        last = self.events[following - 1] if event > self.first else self.events[0]
-        for later in self.events[following:]:
-            if _begins_instant(later, last.virtual_time):
-                break
-            last = later
-        return last.sequence
-
-    def _snapshot_after(self, event: int) -> list[Event]:
-        """Return the cluster's state just after an event, encoded as events."""
-        if not self._snapshot or self._snapshot[0].sequence != event:
-            view = ClusterView()
-            for earlier in self.events[: self._index_after(event)]:
-                view.apply(earlier)
-            self._snapshot = view.as_events(with_prints=True)
-        return self._snapshot
-
-    def _index_after(self, event: int) -> int:
-        """Return the index in ``events`` of the first one with a higher sequence number."""
-        return bisect_right(self.events, event, key=lambda recorded: recorded.sequence)
 
 
 class TimeTravel:
@@ -158,7 +67,7 @@ class TimeTravel:
         self.lab: Lab | None = None
         self.marks: list[Mark] = []
         self._state = state
-        self._past: _Chapter | None = None
+        self._past: FetchedChapter | None = None
         """The chapter that was last fetched from the lab."""
         self._lab_marks: tuple[Mark, ...] = ()
         """The timeline marks (notable events) as last fetched from the lab.
@@ -167,6 +76,8 @@ class TimeTravel:
         """
         self._last_sequence = 0
         """The sequence number of the last event received."""
+        self._heading_for = 0
+        """The past stop to which the screen is playing; 0 if there is none."""
         self.has_missed = False
         """Whether the lab skipped events and sent the cluster's full state instead.
 
@@ -255,7 +166,7 @@ class TimeTravel:
         self._merge_marks(past, asked)
         is_still_current = live.view.sequence == asked
         if is_still_current and live.view.time > 0 and not self._state.lab.recorded:
-            rebuilt = Moment.after(_Chapter(past.events).leading_to(asked))
+            rebuilt = Moment.after(FetchedChapter(past.events).leading_to(asked))
             live.history = rebuilt.history
             live.load = rebuilt.load
             live.roles = rebuilt.roles
@@ -314,7 +225,7 @@ class TimeTravel:
                 break  # the recording ends here, or another cluster begins
         return event
 
-    async def _extended(self, past: _Chapter) -> _Chapter | None:
+    async def _extended(self, past: FetchedChapter) -> FetchedChapter | None:
         """Return a segment of the recording joined to the one before it, and cache the result.
 
         Return None if its cluster has no earlier segment.
@@ -325,7 +236,7 @@ class TimeTravel:
         self._past = past.joined_to(earlier)
         return self._past
 
-    async def _recall(self, event: int) -> _Chapter | None:
+    async def _recall(self, event: int) -> FetchedChapter | None:
         """Return the segment of the recording that contains an event, from the cache or the lab.
 
         On failure, set a notice and return None.
@@ -344,7 +255,7 @@ class TimeTravel:
         if not past.events:
             self._state.prompt.notice = NO_PAST
             return None
-        self._past = _Chapter(past.events, past.quiet_before, past.quiet_after)
+        self._past = FetchedChapter(past.events, past.quiet_before, past.quiet_after)
         self._merge_marks(past, asked)
         return self._past
 
@@ -378,7 +289,9 @@ class TimeTravel:
         await self.seek(events[0].sequence - 1)
         if self._state.past is None:
             return
-        await self._animate(events, self._state.past)
+        with self._replaying(self._state.past) as moment:
+            await self._animate(events, moment, slowdown=REPLAY_FACTOR)
+            await asyncio.sleep(REPLAY_FACTOR * HOP)
         if origin is None:
             self.leave()
         else:
@@ -395,22 +308,96 @@ class TimeTravel:
             past = await self._extended(past)
         return []
 
-    async def _animate(self, events: Sequence[Event], moment: Moment) -> None:
-        """Replay events on the moment shown, one animated instant at a time, and then pause."""
-        state = self._state
+    @contextmanager
+    def _replaying(self, moment: Moment) -> Iterator[Moment]:
+        """Mark a past moment as moving, within this context."""
         moment.is_replayed = True
         try:
-            while events:
-                move, count = next_move(events, moment, time.monotonic())
-                state.animation.replay_move = replace(move, seconds=move.seconds * REPLAY_FACTOR)
-                await asyncio.sleep(state.animation.replay_move.seconds)
-                moment.fold(events[:count])
-                state.animation.replay_move = STILL
-                events = events[count:]
-            await asyncio.sleep(REPLAY_FACTOR * HOP)
+            yield moment
         finally:
-            state.animation.replay_move = STILL
+            self._state.animation.replay_move = STILL
             moment.is_replayed = False
+
+    async def _animate(self, events: Sequence[Event], moment: Moment, *, slowdown: float) -> None:
+        """Replay events on the moment shown, one animated instant at a time."""
+        animation = self._state.animation
+        while events:
+            move, count = next_move(events, moment, time.monotonic())
+            animation.replay_move = replace(move, seconds=move.seconds * slowdown)
+            await asyncio.sleep(animation.replay_move.seconds)
+            moment.fold(events[:count])
+            animation.replay_move = STILL
+            events = events[count:]
+
+    # --- The story's stops -------------------------------------------------------------------
+
+    async def previous_stop(self, *, was_running: bool) -> None:
+        """Seek to the last stop before the picture. A running one has left its last event."""
+        end = self.position
+        shown = end + 1 if was_running else None
+        while (past := await self._recall(end)) is not None:
+            shown = shown or past.first_with_picture_of(end)
+            if earlier := [stop for stop in past.stops if stop < shown]:
+                await self.seek_instant(earlier[-1])
+                return
+            if past.first > end:  # there is no older chapter
+                await self._seek_start(shown)
+                return
+            end = past.first - past.quiet_before - 1
+
+    async def _seek_start(self, shown: int) -> None:
+        """Seek to the oldest recorded instant, unless that is the picture ``shown``."""
+        start = await self._end_of_instant(0)
+        if start < shown:
+            await self.seek(start)
+        else:
+            self._state.prompt.notice = NO_PAST
+
+    def next_stop(self) -> Coroutine[Any, Any, None]:
+        """Return the seek that plays to the next stop of the past, or finishes doing so at once.
+
+        After the last stop comes the present. The end of a recording leads to its start.
+        """
+        if self._heading_for:
+            return self._arrive_at(self._heading_for)
+        return self._play_to_next_stop() if self.in_past else self._seek_start(self.position)
+
+    async def _play_to_next_stop(self) -> None:
+        position = self.position
+        present = self._state.live.view.sequence
+        stop = await self._first_after(position, attrgetter("stops"))
+        self._heading_for = target = min(stop or present, present)
+        try:
+            if self._state.animation.animates_steps:
+                await self._animate_arrival(position, target)
+        finally:
+            self._heading_for = 0
+        await self._arrive_at(target)
+
+    async def _animate_arrival(self, position: int, target: int) -> None:
+        """Animate the last instants of the way from one event to a later one."""
+        past = await self._recall(target)
+        if past is None:
+            return
+        way = list(instants(past.between(position, past.first_with_picture_of(target))))
+        played = [event for instant in way[-PLAYED_INSTANTS:] for event in instant]
+        if not played or any(isinstance(event.what, LabStarted) for event in played):
+            return
+        await self.seek(played[0].sequence - 1)
+        if self._state.past is not None:
+            with self._replaying(self._state.past) as moment:
+                await self._animate(played, moment, slowdown=1.0)
+
+    async def _arrive_at(self, stop: int) -> None:
+        """Show a stop, or the present if that has the same picture or follows the last stop."""
+        present = self._state.live.view.sequence
+        past = await self._recall(present)
+        if past is not None and stop < past.first_with_picture_of(present):
+            await self.seek_instant(stop)
+            return
+        self.leave()
+        if self._state.lab.recorded:
+            self._state.prompt.notice = RECORDING_ENDS
 
     # --- Stepping ----------------------------------------------------------------------------
 
@@ -431,7 +418,7 @@ class TimeTravel:
         end = position = self.position
         only = self._state.feed_filter
         while (past := await self._recall(end)) is not None:
-            if await self._seek_before(past.stops(only), position):
+            if await self._seek_before(past.notable(only), position):
                 return
             if past.first > end:  # there is no older chapter
                 self._state.prompt.notice = (
@@ -442,19 +429,28 @@ class TimeTravel:
 
     async def later(self) -> None:
         """Seek to the next notable event; after the last one, return to the present."""
-        position = self.position
+        only = self._state.feed_filter
+        event = await self._first_after(self.position, lambda past: past.notable(only))
+        if event is None:
+            self.leave()
+        elif self.in_past:
+            await self.seek_instant(event)
+
+    async def _first_after(
+        self, position: int, candidates_in: Callable[[FetchedChapter], Sequence[int]]
+    ) -> int | None:
+        """Return the first of the chapters' candidates after an event; None if there is none."""
         previous_first: int | None = None
         past = await self._recall(position + 1)
         while past is not None and self.in_past:
-            stops = past.stops(self._state.feed_filter)
-            if after := stops[bisect_right(stops, position) :]:
-                await self.seek_instant(after[0])
-                return
+            candidates = candidates_in(past)
+            if later := candidates[bisect_right(candidates, position) :]:
+                return later[0]
             if past.first == previous_first:  # the lab has no newer chapter
-                self.leave()
-                return
+                break
             previous_first = past.first
             past = await self._recall(past.last + past.quiet_after + 1)
+        return None
 
     async def previous_mark(self) -> None:
         """Seek to the previous election, fault or violation."""
@@ -495,16 +491,6 @@ class TimeTravel:
             await asyncio.sleep(0)
 
 
-def _begins_instant(event: Event, previous_time: float) -> bool:
-    """Return whether an event begins an instant, given the simulated time of the one before it."""
-    return isinstance(event.what, CommandBegun | LabStarted) or _is_later(event, previous_time)
-
-
-def _is_later(event: Event, simulated_time: float) -> bool:
-    """Return whether an event follows a time by more than a rounding error."""
-    return event.virtual_time > simulated_time + INSTANT
-
-
 def _still_picture(events: Sequence[Event], *, conceals: bool) -> Moment:
     """Return the moment after ``events``, with the losses that slow motion would still show.
 
@@ -525,21 +511,16 @@ def _still_picture(events: Sequence[Event], *, conceals: bool) -> Moment:
     return moment
 
 
-def _starts_with_snapshot(events: Sequence[Event]) -> bool:
-    """Return whether the events begin with a cluster's state, whose events share one number."""
-    return len(events) > 1 and events[1].sequence == events[0].sequence
-
-
 def _last_command(events: Sequence[Event], end: int) -> int:
     """Return the number of the last command up to the event ``end``; 0 if there is none.
 
-    Commands that only scripts use do not count.
+    Commands that only scripts use do not count, nor do those that only stop or resume time.
     """
     for event in reversed(events):
         what = event.what
         if event.sequence > end or not isinstance(what, _COMMANDS):
             continue
-        if what.number and not is_script_command(what.text):
+        if what.number and not isinstance(try_parse(what.text), ScriptCommand | Freeze | Thaw):
             return what.number
     return 0
 
@@ -556,7 +537,7 @@ def _last_true(condition: Condition, events: tuple[Event, ...], end: int) -> int
     # A snapshot's events share one number, and the view is complete only after all of them.
     for number, group in groupby(events, lambda event: event.sequence):
         together = list(group)
-        if held and _begins_instant(together[0], view.time):
+        if held and begins_instant(together[0], view.time):
             found = view.sequence
             has_outlasted_instant = True
         if number >= end:
@@ -583,34 +564,6 @@ def _is_starting(view: ClusterView) -> bool:
     """Return whether a new cluster still waits for one of its servers."""
     processes = (server.process for server in view.servers.values())
     return view.time == 0 and not all(process.was_started for process in processes)
-
-
-def _stops(events: tuple[Event, ...], only: FeedFilter) -> list[int]:
-    """Return the last notable event of each instant at which stepping through the past stops.
-
-    The snapshot that opens a segment of the recording is not notable, nor is a command that leaves
-    the picture as it was at the previous stop. The start of a cluster is, and so is a printed line
-    that ``only`` shows.
-    """
-    view = ClusterView()
-    stops: dict[int, int] = {}  # by the first event of the instant
-    instant = 0
-    has_changed = True  # since the previous stop
-    snapshot = events[0].sequence if _starts_with_snapshot(events) else 0
-    for event in events:
-        if _begins_instant(event, view.time):
-            has_changed = has_changed and instant not in stops
-            instant = event.sequence
-        if _is_later(event, view.time) or not isinstance(event.what, _BOOKKEEPING):
-            has_changed = True
-        if isinstance(event.what, Printed):
-            matters = only.shows_prints_of(event.source)
-        else:
-            matters = only.has_events and noteworthy(event, view)
-        view.apply(event)
-        if matters and has_changed and event.sequence != snapshot:
-            stops[instant] = event.sequence
-    return list(stops.values())
 
 
 def _mark_stops(marks: Iterable[Mark]) -> list[int]:

@@ -12,9 +12,10 @@ from raft.printable import printable
 from raftviz.api.lab import Lab
 from raftviz.commands.clients import KeyCommand
 from raftviz.commands.language import Command, try_parse
-from raftviz.lesson import Lesson, LessonRun, Outline, SceneError
+from raftviz.lesson import Lesson, Outline, SceneError
 from raftviz.lesson.curriculum.listing import following
 from raftviz.lesson.referee.moves import ANY
+from raftviz.lesson.watched_run import WatchedRun
 from raftviz.model.events import Event
 from raftviz.model.screen_parts import ScreenPart
 from raftviz.script.subject import resolve_subject
@@ -68,7 +69,7 @@ class LessonPanel(SheetPanel):
     ) -> None:
         super().__init__(state, id=id)
         self.lesson = lesson
-        self.run: LessonRun | None = None
+        self.run: WatchedRun | None = None
         """The player; None until the lab has started."""
         self.error: str | None = None
         """Why the current step cannot be played, or None if it can."""
@@ -119,6 +120,8 @@ class LessonPanel(SheetPanel):
             is_touring=self.guide.is_tour and not self.is_finished,
             is_setting_up=self._is_unwatched(run),
             repeats_scene=playback is not None and playback.repeats_scene,
+            is_hurried=playback is not None and playback.is_hurried,
+            holds_goal=run.holds_goal,
         )
 
     @property
@@ -133,7 +136,7 @@ class LessonPanel(SheetPanel):
         if self.run is not None:
             return
         self._lab = lab
-        self.run = LessonRun(
+        self.run = WatchedRun(
             self.lesson,
             lab,
             self.state.live.view,
@@ -182,14 +185,35 @@ class LessonPanel(SheetPanel):
             self.show_error(error)
         self.after_change()
 
+    def withholds(self, waiting: Sequence[Event]) -> bool:
+        """Return whether the screen must keep the goal's picture, and not show these events yet."""
+        if self.run is None:
+            return False
+        had_met_goal = self.run.goal_met
+        try:
+            withholds = self.run.withholds(waiting)
+        except SceneError as error:
+            self.show_error(error)
+            return False
+        if self.run.goal_met != had_met_goal:
+            self.after_change()
+        return withholds
+
+    def hand_over(self) -> None:
+        """Take note that the reader gives the lab a command."""
+        if self.guide.playback is not None:
+            self.guide.playback.hand_over()
+
     def after_change(self) -> None:
         """Bring the screen, the saved progress and the lab up to date with the run.
 
         While time runs, the lab is told when the reader starts or stops merely waiting for the
         goal.
         """
-        self.state.update_lesson()
         run = self.run
+        if run is not None and self.guide.playback is not None:
+            self.guide.playback.follow(run)
+        self.state.update_lesson()
         if run is None:
             return
         if self._stage(run) is not self._paged_stage:
@@ -199,12 +223,12 @@ class LessonPanel(SheetPanel):
         if run.ready and not self.state.frozen and run.is_waiting != self._is_waiting:
             self.run_worker(self._announce(run), group="announcement")
 
-    def _announce(self, run: LessonRun) -> Awaitable[object]:
+    def _announce(self, run: WatchedRun) -> Awaitable[object]:
         """Tell the lab and its viewers of the step, and whether the reader waits for its goal."""
         self._is_waiting = run.is_waiting
         return self._lab.command(teach_command(run))
 
-    def _hidden(self, run: LessonRun) -> frozenset[ScreenPart]:
+    def _hidden(self, run: WatchedRun) -> frozenset[ScreenPart]:
         """Return what the screen hides now. A quiz withholds answers until it has all of them."""
         hidden = NOTHING if self.is_finished else hidden_in(self._stage(run), run)
         is_answered = self.is_finished and len(run.answers) == len(run.lesson.steps)
@@ -212,17 +236,17 @@ class LessonPanel(SheetPanel):
             return hidden | {ScreenPart.ANSWERS}
         return hidden
 
-    def _is_unwatched(self, run: LessonRun) -> bool:
+    def _is_unwatched(self, run: WatchedRun) -> bool:
         """Return whether the lab prepares the step or hurries through it, without animation."""
         playback = self.guide.playback
         if playback is not None and playback.is_hurried:
             return True
         return self._is_scene_due or not (run.ready or self.error)
 
-    def _stage(self, run: LessonRun) -> Stage:
+    def _stage(self, run: WatchedRun) -> Stage:
         return self.guide.flow.view(run).stage
 
-    def _awaits_answer(self, run: LessonRun) -> bool:
+    def _awaits_answer(self, run: WatchedRun) -> bool:
         """Return whether the step has a question whose answer is still to come."""
         has_question = run.step.question is not None and not self.is_finished
         return has_question and self._stage(run) in BEFORE_THE_ANSWER
@@ -245,9 +269,9 @@ class LessonPanel(SheetPanel):
     def next(self) -> None:
         """Do what the next button says.
 
-        That is the first that applies: turn the page, skip the open question or task, go to the
-        next step, finish the lesson, or open the following lesson. Skipping a question takes two
-        presses, because the same key turns the pages before it.
+        That is the first that applies: turn the page, skip the open question, show or skip the
+        task, go to the next step, finish the lesson, or open the following lesson. Skipping a
+        question takes two presses, because the same key turns the pages before it.
         """
         run = self.run
         if run is None:
@@ -261,15 +285,18 @@ class LessonPanel(SheetPanel):
                 self.post_message(self.Commanded(f"lesson {self.next_lesson.name}"))
         elif self._would_skip_question(run) and not may_skip:
             self._request_skip()
-        elif not self.error and self.guide.flow.advance(run):
-            self.pager.reset()
-        elif run.index + 1 < len(self.lesson.steps):
+        elif self.error or not self.guide.flow.advance(run):
+            self._leave_step(run)
+        self.after_change()
+
+    def _leave_step(self, run: WatchedRun) -> None:
+        """Open the following step or, after the last, the lesson's ending."""
+        if run.index + 1 < len(self.lesson.steps):
             self.open_step(run.index + 1)
         else:
             self._finish(run)
-        self.after_change()
 
-    def _would_skip_question(self, run: LessonRun) -> bool:
+    def _would_skip_question(self, run: WatchedRun) -> bool:
         """Return whether advancing skips a question. In a class, it reveals the answer instead."""
         view = self.guide.flow.view(run)
         is_unanswered = view.stage is Stage.CHOICES and not view.needs_confirmation
@@ -381,6 +408,8 @@ class LessonPanel(SheetPanel):
         """Clear what the screen shows of the last attempt, and start preparing a step's cluster."""
         if self.guide.playback is not None:
             self.guide.playback.interrupt()
+        if self.run is not None:
+            self.run.end_demonstration()
         self.state.prompt.last_command = None
         self.state.prompt.notice = ""
         self.state.display.layout = self.state.display.step_layout
@@ -408,7 +437,7 @@ class LessonPanel(SheetPanel):
         if self.run.index == index:  # the reader may have moved on meanwhile
             self.guide.after_scene(self.run)
 
-    def _finish(self, run: LessonRun) -> None:
+    def _finish(self, run: WatchedRun) -> None:
         """Leave the last step for the lesson's ending."""
         self.is_finished = True
         self.next_lesson = following(self.lesson.name)
@@ -479,7 +508,7 @@ class LessonPanel(SheetPanel):
             [] if self.run is None or self.state.lesson.is_setting_up else self.sheet.spoken_lines
         )
 
-    def _heading(self, run: LessonRun) -> str:
+    def _heading(self, run: WatchedRun) -> str:
         """Return the step's title, or its stage while the title could answer the question."""
         if self._is_skip_requested:
             return "Not answered yet"
@@ -488,7 +517,7 @@ class LessonPanel(SheetPanel):
             return "Setting the scene …"  # the picture does not yet show what the text says
         return heading_of(run.step, view.stage, view.answer)
 
-    def _current_parts(self, run: LessonRun) -> Parts:
+    def _current_parts(self, run: WatchedRun) -> Parts:
         """Return the text of the step's stage (question, task or explanation), or its error."""
         if self.error:
             remedy = block(Kind.REMARK, "Press `s` to reset the step.")
@@ -511,12 +540,12 @@ class LessonPanel(SheetPanel):
         standing = self.guide.rules.standing(self.run.step, is_solved=self.run.goal_met)
         return block(Kind.REMARK, standing)
 
-    def _needs(self, run: LessonRun) -> tuple[str, ...]:
+    def _needs(self, run: WatchedRun) -> tuple[str, ...]:
         """Return the task's next command and the key that advances frozen time, for web controls.
 
         The command is left out if finding it is the task.
         """
-        if self.is_finished or not run.ready or self._stage(run) is not Stage.TASK or run.notice:
+        if not (run.ready and self._is_readers_turn(run)) or run.notice:
             return ()
         needs = []
         if not run.step.conceal:
@@ -527,21 +556,23 @@ class LessonPanel(SheetPanel):
 
     # --- Buttons -----------------------------------------------------------------------------
 
-    def _buttons(self, run: LessonRun) -> tuple[Button, ...]:
+    def _buttons(self, run: WatchedRun) -> tuple[Button, ...]:
         """Return the sheet's buttons, from left to right."""
         if self.is_finished:
             onward = next_button("next lesson") if self.next_lesson else LESSONS
             return onward, BACK, STEPS
         view = self.guide.flow.view(run)
         label = self._onward_label(run) if self.error or view.is_last else view.next_label
-        onward = SKIP_ANYWAY if self._is_skip_requested else next_button(label)
+        onward = next_button(label, is_expected=view.expects_next or bool(self.error))
+        if self._is_skip_requested:
+            onward = SKIP_ANYWAY
         back = [BACK] if run.index > 0 or view.can_retreat else []
         if self.error:
             return onward, AGAIN, *back, STEPS
         feedback = self.guide.feedback(run, view.stage, self._hint)
         return onward, *feedback.buttons, *back, STEPS
 
-    def _onward_label(self, run: LessonRun) -> str:
+    def _onward_label(self, run: WatchedRun) -> str:
         """Return the label of the button that leaves the current step."""
         is_last = run.index == len(self.lesson.steps) - 1
         return self.guide.last_label if is_last else self.guide.next_label
@@ -549,9 +580,16 @@ class LessonPanel(SheetPanel):
     def _time_buttons(self) -> list[Button]:
         """Return the buttons that step, freeze or resume time, if the open task needs them."""
         run = self.run
-        if run is None or self.is_finished or self._stage(run) is not Stage.TASK:
+        if run is None or not self._is_readers_turn(run):
             return []
         return task_time_buttons(run, frozen=self.state.frozen)
+
+    def _is_readers_turn(self, run: WatchedRun) -> bool:
+        """Return whether the task is open, and is not being demonstrated."""
+        playback = self.guide.playback
+        if self.is_finished or run.goal_met or (playback is not None and playback.is_playing):
+            return False
+        return self._stage(run) is Stage.TASK
 
     def footer_keys(self) -> list[Button]:
         """Return the buttons of the footer, the most important first.

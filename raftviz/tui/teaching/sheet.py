@@ -57,9 +57,9 @@ def split_at_code(text: str) -> list[tuple[str, bool]]:
     return [(part, index % 2 == 1) for index, part in enumerate(text.split("`"))]
 
 
-def next_button(label: str | None) -> Button:
+def next_button(label: str | None, *, is_expected: bool = True) -> Button:
     """Return the button that continues. Without a label, it skips something that is unfinished."""
-    return Button("next", "n", label or "skip", is_primary=label is not None)
+    return Button("next", "n", label or "skip", is_primary=is_expected and label is not None)
 
 
 @value

@@ -128,7 +128,7 @@ def _verdict(step: Step, question: Question, reading: Reading) -> Parts:
     return Parts(
         folded=(*block(Kind.TEXT, step.narrative), *block(Kind.TASK, step.task)),
         premise=(*block(Kind.QUESTION, question.text), *verdict),
-        prompt=(*_why(question), *reading.notice),
+        prompt=(*reading.notice, *_why(question)),
     )
 
 

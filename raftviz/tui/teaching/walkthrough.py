@@ -419,6 +419,13 @@ class WalkthroughPanel(Panel):
         """The caption and its note, for screen readers."""
         return [printable(text) for text in (self._caption.text, self._caption.note) if text]
 
+    def withholds(self, waiting: Sequence[Event]) -> bool:
+        """Return False: a walkthrough has no goal whose picture the screen must keep."""
+        return False
+
+    def hand_over(self) -> None:
+        """Do nothing: a walkthrough notices the presenter's commands by their events."""
+
     def refusal(self, command: Command) -> str:
         """Return no reason to refuse a command: a walkthrough accepts all."""
         return ""

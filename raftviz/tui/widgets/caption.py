@@ -37,7 +37,7 @@ class CaptionLine(Panel):
         """Draw the caption, wrapped, in the bottom rows of the canvas.
 
         It has the longest wording that fits, and its opening words are bold. While a lesson
-        conceals faults, only the headline is drawn.
+        conceals faults, or newer news may follow at once, only the headline is drawn.
         """
         palette = self.state.palette
         line = self.state.statement
@@ -46,7 +46,8 @@ class CaptionLine(Panel):
         colour = "error" if line.is_bad else palette.colours(line.term).full
         width = canvas.width - TEXT_COLUMN
         # A reason that is derived without the concealed faults could be false.
-        said = Statement(line.headline) if self.state.shown.conceals else line
+        lacks_reason = self.state.shown.conceals or self.state.has_passing_caption
+        said = Statement(line.headline) if lacks_reason else line
         form = form_that_fits(said, width, canvas.height)
         rows = _rows(form.text, width, canvas.height)
         bold_left = len(form.lead)  # the characters of the bold lead that are still to be drawn

@@ -28,8 +28,9 @@ HIDE = "Esc hides"
 KILL = _Offer(name="kill", key="k", label="Kill the leader", remark=" and watch")
 TOUR = _Offer(name="lessons", key="L", label="Take the tour", remark=" if Raft is new to you")
 PARTITION = _Offer(name="partition", key="%", label="Partition", remark=" the network")
-OFFERS = (KILL, TOUR)
-LATER_OFFERS = (PARTITION, TOUR)
+NEXT = _Offer(name="next", key="n", label="Next event", remark=", then hold")
+OFFERS = (KILL, NEXT, TOUR)
+LATER_OFFERS = (PARTITION, NEXT, TOUR)
 """The offers once the user has killed a server."""
 WATCH = "Watch the election"
 """What stands in place of the first offer until there is a leader."""
@@ -37,8 +38,8 @@ PADDED_WIDTH = 36
 """The minimum width for a blank row at the top and at the bottom of the box."""
 WITH_MARGINS = 26
 """The minimum width for two blank columns on each side of the box."""
-GAPS = 2
-"""The blank rows before the offers and between them."""
+GAPS = 1
+"""The blank rows before the offers."""
 PADDING = 2
 """The blank rows at the top and at the bottom, together."""
 _NUMBERS = dict(enumerate(("Two", "Three", "Four", "Five", "Six", "Seven", "Eight", "Nine"), 2))
@@ -56,7 +57,7 @@ def sentence(servers: int) -> str:
 
 
 class InvitationPanel(Panel):
-    """One sentence about the cluster, and two offers that can be clicked."""
+    """One sentence about the cluster, and offers that can be clicked."""
 
     def rows_wanted(self, width: int) -> int:
         """Return the height of the "Start here" box at this width.
@@ -96,7 +97,7 @@ class InvitationPanel(Panel):
             y += 1
         for offer in LATER_OFFERS if self.state.invitation.has_killed else OFFERS:
             self._draw_offer(canvas, Region(margin, y, width, 1), offer)
-            y += 2 if spare > 0 else 1
+            y += 1
 
     def _draw_title(self, canvas: Canvas, row: Region) -> None:
         """Draw the title, and at the right end the button that hides the box."""
@@ -113,7 +114,7 @@ class InvitationPanel(Panel):
         """
         palette = self.state.palette
         dim = palette.style("rv-dim", on=_BOX)
-        if offer is not TOUR and self.state.live.view.leader is None:
+        if offer in (KILL, PARTITION) and self.state.live.view.leader is None:
             canvas.text(row.x, row.y, WATCH, dim, row.width)
             return
         key = (f" {offer.key} ", palette.style("background", on="foreground", bold=True))

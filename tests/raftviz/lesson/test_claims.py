@@ -15,7 +15,7 @@ from raftviz.exam.questions import generate
 from raftviz.lab.launch.batch import run_batch
 from raftviz.lesson import LessonRun, load
 from raftviz.lesson.curriculum import core_path
-from raftviz.lesson.quiz.proof import Proof
+from raftviz.lesson.proof import Proof
 from raftviz.lesson.quiz.questions import compose, eligible
 from raftviz.model.conditions.variables import variables
 from raftviz.model.events import MessageSent

@@ -10,8 +10,8 @@ from raftviz.api.options import LabOptions
 from raftviz.exam.questions import KINDS, generate
 from raftviz.lab.launch.batch import run_batch
 from raftviz.lesson import LessonRun, load, outlines
+from raftviz.lesson.proof import UNHURRIED_LINES, Proof
 from raftviz.lesson.quiz.generated import PRESENTATION, generated_quiz, mixed_quiz
-from raftviz.lesson.quiz.proof import UNHURRIED_LINES, Proof
 from raftviz.lesson.quiz.questions import draw, eligible
 from raftviz.lesson.quiz.score import Score
 from raftviz.model.conditions.variables import variables

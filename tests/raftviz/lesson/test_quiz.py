@@ -10,7 +10,7 @@ from raftviz.api.options import LabOptions
 from raftviz.lab.launch.batch import run_batch
 from raftviz.lesson import Lesson, LessonRun, Question, Step, load
 from raftviz.lesson.curriculum import core_path
-from raftviz.lesson.quiz.proof import Proof
+from raftviz.lesson.proof import Proof
 from raftviz.lesson.quiz.questions import compose, draw, eligible
 from raftviz.lesson.quiz.score import Score
 from raftviz.model.view import ClusterView

@@ -44,6 +44,10 @@ def visit(link: str, profile: Path) -> tuple[Any, list[str]]:
         page.until("votedOn")
         assert page.evaluate("kept({ number: 1 })") == 1
         page.until("document.querySelector('[aria-pressed=true]')?.textContent === 'Banother'")
+        page.open("about:blank")
+        page.open(link)  # a new entry of the history knows nothing of the vote
+        page.until("document.querySelector('[aria-pressed=true]')?.textContent === 'Banother'")
+        page.until("size[0]")
         colours = page.evaluate(
             """(() => {
                 const { width } = document.querySelector('canvas');

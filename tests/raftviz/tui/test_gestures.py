@@ -68,9 +68,10 @@ async def test_a_gesture_runs_a_command_and_shows_it(keys, commands):
 
 async def test_the_first_screen_offers_the_main_actions():
     async with explorer(quiet_lab(), NARROW) as pilot:
-        footer = text_of(pilot).splitlines()[-1]
-    for offer in ("k kill", "% partition", "w write", "& menu", "? help", "q quit"):
+        *picture, footer = text_of(pilot).splitlines()
+    for offer in ("n next", "k kill", "% partition", "& menu", "? help", "q quit"):
         assert offer in footer
+    assert "w writes" in "".join(picture)
 
 
 async def test_a_dead_server_joins_the_minority_so_that_the_majority_can_elect():

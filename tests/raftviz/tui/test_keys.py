@@ -57,7 +57,8 @@ async def test_each_key_gives_its_command() -> None:
         for key, command in PLAIN.items():
             lab.commands.clear()
             await press(pilot, key)
-            assert lab.commands == [command], key
+            freezes_first = key in ("full_stop", "greater_than_sign")
+            assert lab.commands == (["freeze", command] if freezes_first else [command]), key
             assert f": {command}" in text_of(pilot), "the screen does not teach the command"
 
 

@@ -64,7 +64,7 @@ async def test_the_footer_is_made_of_buttons() -> None:
         "+ faster": "rate 1/10",
     }
     lab = lab_of(replication())
-    async with explorer(lab, (230, 14)) as pilot:  # room for all of them
+    async with explorer(lab, (240, 14)) as pilot:  # room for all of them
         for text in buttons:
             await click(pilot, text, shift=2, panel="keys")
     assert lab.commands == list(buttons.values())
@@ -72,7 +72,7 @@ async def test_the_footer_is_made_of_buttons() -> None:
 
 @pytest.mark.thorough
 async def test_buttons_that_are_the_screens_own() -> None:
-    async with explorer(lab_of(replication())) as pilot:
+    async with explorer(lab_of(replication()), (170, 48)) as pilot:
         await click(pilot, "1-9 select")
         assert pilot.app.state.selection.chosen == 3
         await click(pilot, "? help")

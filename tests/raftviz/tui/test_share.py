@@ -134,3 +134,23 @@ async def test_sharing_can_restart_on_the_same_port() -> None:
             again = (await sharing.start(first.address)).endpoint
         assert again.address == first.address
         assert again.secret != first.secret
+
+
+@pytest.mark.parametrize("confirmation", ["enter", "ctrl+c"])
+async def test_while_a_guest_watches_quitting_asks_first(confirmation: str) -> None:
+    async with explorer(FakeLab(*cluster(5, leader=2, term=3))) as pilot:
+        app = pilot.app
+        await pilot.press(*":share", "enter")
+        while "http://" not in text_of(pilot):
+            await pilot.pause()
+        await pilot.press("pagedown")
+        assert "http://" not in text_of(pilot), "a remote closes the link's dialog"
+        async with guest(app.sharing.server.endpoint) as student:
+            await until(pilot, student, lambda: app.state.sharing.guests)
+            for refusal in ("q", "escape", "pagedown"):
+                await pilot.press("q")
+                assert "Quitting disconnects 1 guest" in text_of(pilot)
+                await pilot.press(refusal)
+                assert (len(app.screen_stack), app.return_code) == (1, None)
+            await pilot.press("q", confirmation)
+            assert app.return_code == 0

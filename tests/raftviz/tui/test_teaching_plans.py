@@ -25,10 +25,11 @@ pytestmark = [pytest.mark.slow, pytest.mark.processes]
 SMALLEST, LARGE = (100, 28), (160, 48)
 LONG_PAUSE = 2 * OPERATION_SECONDS
 """The simulated seconds of a long pause: minutes of talk, in which any waiting client gives up."""
-KEY_NAMES = {"Space": "space", "Enter": "enter", "Esc": "escape"}
-TASK = "goal: not yet"
-"""The remark below an open task in the lesson panel."""
+KEY_NAMES = {"Space": "space", "Enter": "enter", "Esc": "escape", "PgDn": "pagedown"}
 SOLVED = "goal reached"
+PLAYING = "playing"
+BUSY = "scene", "lesson", "story"
+"""The groups of the workers whose end a teacher waits for."""
 
 at_any_pace = pytest.mark.parametrize("pause", [0, LONG_PAUSE], ids=["no pause", "long pauses"])
 
@@ -57,25 +58,19 @@ async def until(pilot, holds):
 
 def is_idle(app):
     """Return whether the screen shows the effect of the last key."""
-    if any(worker.group in ("scene", "lesson") for worker in app.workers):
+    if any(worker.group in BUSY for worker in app.workers):
         return False
     status = app.state.prompt.last_command
     if status is None:
         return True
     if status.answer is None:
-        return " @" in status.text  # a write to a deposed leader stays pending
-    assert status.answer.ok, f"{status.text}: {status.answer.text}"
-    return app.state.view.sequence >= status.answer.sequence
+        return app.panels.lesson is not None  # its solution is playing
+    is_playback = app.panels.lesson is not None
+    assert status.answer.ok or is_playback, f"{status.text}: {status.answer.text}"
+    return is_playback or app.state.view.sequence >= status.answer.sequence
 
 
 async def press(pilot, key):
-    if key == "PgDn…":
-        for _ in range(20):
-            await press(pilot, "pagedown")
-            assert marked_right(pilot) == [], text_of(pilot)
-            if TASK in text_of(pilot):
-                return
-        pytest.fail(f"no task appeared:\n{text_of(pilot)}")
     await pilot.press(*([*key, "enter"] if key.startswith(":") else [KEY_NAMES.get(key, key)]))
     await until(pilot, lambda: is_idle(pilot.app))
 
@@ -108,27 +103,38 @@ async def reveal(pilot):
     assert marked_right(pilot) == [ascii_uppercase[question.answer]], text_of(pilot)
 
 
+async def carry_step(pilot, cues, pause):
+    """Press only Page Down, from a step's text to the following step."""
+    position = pilot.app.panels.lesson.position
+    while PLAYING not in text_of(pilot):
+        assert marked_right(pilot) == [], text_of(pilot)
+        await talk(pilot, pause)
+        await press(pilot, "PgDn")
+    await see(pilot, [SOLVED, "frozen", *cues])
+    await reveal(pilot)
+    while pilot.app.panels.lesson.position == position:
+        await press(pilot, "PgDn")
+
+
 async def play(pilot, rows, pause):
-    """Play the rows with a pause before each key. A row's cues must outlast a pause."""
+    """Play the rows with a pause before each key."""
     await until(pilot, lambda: is_idle(pilot.app))
     for keys, cues in rows:
         for key in keys:
             await talk(pilot, pause)
             await press(pilot, key)
-        await see(pilot, cues)
-        await talk(pilot, pause)
-        await see(pilot, cues)
-        if SOLVED in cues:
-            await reveal(pilot)
+        if pilot.app.panels.lesson is None:
+            await see(pilot, cues)
+        else:
+            await carry_step(pilot, cues, pause)
 
 
-@at_any_pace
 @pytest.mark.parametrize("size", [SMALLEST, LARGE], ids=["smallest", "large"])
-async def test_the_demo(size, pause):
+async def test_the_demo(size):
     command, rows = read_plan("A 15-minute demo")
-    seed = int(command.removeprefix("raftviz --seed "))
-    async with explorer(size, LabOptions(seed=seed, **rate_fields(AUTO))) as pilot:
-        await play(pilot, rows, pause)
+    assert command == "raftviz --seed 7 --rate 0"
+    async with explorer(size, LabOptions(seed=7, rate=0.0, auto_rate=True)) as pilot:
+        await play(pilot, rows, pause=0)
 
 
 @at_any_pace

@@ -2,23 +2,30 @@
 
 from __future__ import annotations
 
-from raftviz.lesson import LessonRun, Step
+from functools import partial
+
+from raftviz.lesson import Step
+from raftviz.lesson.watched_run import WatchedRun
 from raftviz.tui.state.screen import ScreenState
+from raftviz.tui.teaching.guides.demonstration import Demonstration
 from raftviz.tui.teaching.guides.guide import LessonGuide
 from raftviz.tui.teaching.guides.protocols import GuideHost, PollState, StageView
-from raftviz.tui.teaching.guides.reader import notice_of, restart
+from raftviz.tui.teaching.guides.reader import feedback_with, notice_of, restart
 from raftviz.tui.teaching.stages import BEFORE_THE_ANSWER, Stage, for_class
 
 OPEN = Stage.CHOICES, Stage.VOTES
 """The slides on which answers are accepted."""
 
 
-def class_guide(state: ScreenState) -> LessonGuide:
+def class_guide(host: GuideHost) -> LessonGuide:
     """Return the guide of a lesson in class, which saves no progress."""
-    flow = SlideFlow(state)
+    demonstration = Demonstration(host, label="run", earns_credit=True)
+    flow = SlideFlow(host.state, demonstration)
     return LessonGuide(
         "class",
         flow=flow,
+        playback=demonstration,
+        feedback=partial(feedback_with, demonstration),
         restart=flow.restart,
         after_scene=flow.skip_past_question,
         parts=for_class,
@@ -32,10 +39,12 @@ class SlideFlow:
 
     An answer is recorded as the class's guess, and checked on the verdict slide. For a prediction,
     that slide follows the task: the class votes, the servers decide, and the teacher reveals.
+    On the task's slide, next performs the task.
     """
 
-    def __init__(self, state: ScreenState) -> None:
+    def __init__(self, state: ScreenState, demonstration: Demonstration) -> None:
         self._state = state
+        self._demonstration = demonstration
         self._slide = Stage.TEXT
         self._guess: int | None = None
         """The index of the choice that the class has guessed."""
@@ -58,29 +67,39 @@ class SlideFlow:
             slides.append(Stage.EXPLANATION)
         return slides
 
-    def view(self, run: LessonRun) -> StageView:
-        following = self._following(run)
+    def view(self, run: WatchedRun) -> StageView:
+        label = self._next_label(run)
         return StageView(
             self._slide,
             self._guess,
             self._poll_state(run.step),
-            is_last=following is None,
-            next_label=None if following is None else _label_of(following),
+            is_last=label is None,
+            next_label=label,
             can_retreat=self._slide is not Stage.TEXT,
         )
 
-    def enter(self, run: LessonRun, index: int) -> None:
+    def _next_label(self, run: WatchedRun) -> str | None:
+        """Return what next does; None if it leaves the step."""
+        if self._slide is Stage.TASK and (label := self._demonstration.next_label(run)):
+            return label
+        following = self._following(run)
+        return None if following is None else _label_of(following)
+
+    def enter(self, run: WatchedRun, index: int) -> None:
         self._slide = Stage.TEXT
         self._guess = None
 
-    def choose(self, run: LessonRun, choice: int) -> None:
+    def choose(self, run: WatchedRun, choice: int) -> None:
         """Record the class's guess."""
         question = run.step.question
         if question and self._slide in OPEN and 0 <= choice < len(question.choices):
             self._guess = choice
 
-    def advance(self, run: LessonRun) -> bool:
-        """Show the next slide. Return False if the step has none."""
+    def advance(self, run: WatchedRun) -> bool:
+        """Perform the open task, or show the next slide. Return False if the step has none."""
+        leaves_task = self._slide is Stage.TASK
+        if leaves_task and self._demonstration.advance(run):
+            return True
         following = self._following(run)
         if following is None:
             run.pass_by()  # completes a step that is only text
@@ -88,24 +107,33 @@ class SlideFlow:
         self._slide = following
         if following is Stage.TASK and run.asks:
             run.pass_by()  # the run has not recorded the class's guess as an answer
+        elif leaves_task:
+            run.pass_by()  # short of the goal, the next slides say that the task was not run
         return True
 
-    def retreat(self, run: LessonRun) -> None:
+    def retreat(self, run: WatchedRun) -> None:
         slides = self.stages(run.step)
         self._slide = slides[slides.index(self._slide) - 1]
+        self._demonstration.hand_over()
 
-    def restart(self, host: GuideHost, run: LessonRun) -> None:
-        """Restart the step, but stay on the slide before a prediction's verdict or at a notice."""
+    def restart(self, host: GuideHost, run: WatchedRun) -> None:
+        """Restart the step. Before a prediction's verdict or at a notice, keep the class's guess.
+
+        A slide that describes the task's result gives way to the task.
+        """
         is_unjudged = run.step.has_prediction and Stage.VERDICT in self._slides_ahead(run.step)
-        restart(host, run, keeps_answer=is_unjudged or bool(notice_of(run)))
+        keeps_answer = is_unjudged or bool(notice_of(run))
+        if run.step.task and Stage.TASK not in self._slides_ahead(run.step):
+            self._slide = Stage.TASK
+        restart(host, run, keeps_answer=keeps_answer)
 
-    def skip_past_question(self, run: LessonRun) -> None:
+    def skip_past_question(self, run: WatchedRun) -> None:
         """From the task's slide on, close the question that a new scene has reopened."""
         is_task_ahead = Stage.TASK in self._slides_ahead(run.step)
         if run.asks and not (is_task_ahead or self._slide in BEFORE_THE_ANSWER):
             run.pass_by()
 
-    def _following(self, run: LessonRun) -> Stage | None:
+    def _following(self, run: WatchedRun) -> Stage | None:
         """Return the step's next slide, or None on its last."""
         return next(iter(self._slides_ahead(run.step)), None)
 

@@ -5,9 +5,10 @@ from __future__ import annotations
 from collections.abc import Callable
 from dataclasses import dataclass, field
 
-from raftviz.lesson import LessonRun, Outline, Step
+from raftviz.lesson import Outline, Step
 from raftviz.lesson.challenge.rules import ChallengeRules
 from raftviz.lesson.variations import ReachScene, on_new_cluster
+from raftviz.lesson.watched_run import WatchedRun
 from raftviz.tui.teaching.guides.protocols import (
     Feedback,
     GuideHost,
@@ -25,7 +26,7 @@ from raftviz.tui.teaching.guides.reader import (
 from raftviz.tui.teaching.stages import Parts, Reading, Stage, for_reader
 
 
-def _do_nothing(run: LessonRun) -> None:
+def _do_nothing(run: WatchedRun) -> None:
     """Ignore a moment of the run."""
 
 
@@ -40,9 +41,9 @@ class LessonGuide:
     flow: StepFlow = field(default_factory=ReaderFlow)
     record: WorkRecord = field(default_factory=ProgressRecord)
     playback: Playback | None = None
-    restart: Callable[[GuideHost, LessonRun], None] = restart_step
-    after_scene: Callable[[LessonRun], None] = _do_nothing
-    after_last_step: Callable[[LessonRun], None] = _do_nothing
+    restart: Callable[[GuideHost, WatchedRun], None] = restart_step
+    after_scene: Callable[[WatchedRun], None] = _do_nothing
+    after_last_step: Callable[[WatchedRun], None] = _do_nothing
 
     # The arguments of ``LessonRun``:
     reach_scene: ReachScene = on_new_cluster
@@ -51,8 +52,8 @@ class LessonGuide:
 
     # What is shown:
     parts: Callable[[Step, Stage, Reading], Parts] = for_reader
-    feedback: Callable[[LessonRun, Stage, str | None], Feedback] = task_feedback
-    ending: Callable[[LessonRun, Outline | None], tuple[str, Parts]] = summary
+    feedback: Callable[[WatchedRun, Stage, str | None], Feedback] = task_feedback
+    ending: Callable[[WatchedRun, Outline | None], tuple[str, Parts]] = summary
     next_label: str = "next step"
     """The label of the button that leaves a step."""
     last_label: str = "finish"

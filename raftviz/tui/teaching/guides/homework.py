@@ -5,11 +5,12 @@ from __future__ import annotations
 from dataclasses import replace
 
 from raftviz.exam.homework import HomeworkError
-from raftviz.lesson import LessonRun, Outline
+from raftviz.lesson import Outline
 from raftviz.lesson.challenge.rules import ChallengeRules
 from raftviz.lesson.homework import SavedAnswers
 from raftviz.lesson.quiz.questions import Quiz
 from raftviz.lesson.quiz.score import Score
+from raftviz.lesson.watched_run import WatchedRun
 from raftviz.tui.state.screen import ScreenState
 from raftviz.tui.teaching.guides.guide import LessonGuide
 from raftviz.tui.teaching.guides.protocols import GuideHost
@@ -23,7 +24,7 @@ def homework_guide(host: GuideHost, quiz: Quiz, answers: SavedAnswers) -> Lesson
     record = AnswersRecord(host.state, quiz, answers)
     guide = quiz_guide(host, quiz, hand_in=record.add)
 
-    def finish(run: LessonRun) -> None:
+    def finish(run: WatchedRun) -> None:
         guide.after_last_step(run)
         record.deliver()
 
@@ -59,7 +60,7 @@ class AnswersRecord:
         """The numbers of the questions without an answer, from 1."""
         return [index + 1 for index in range(len(self._quiz.steps)) if index not in self._answers]
 
-    def resume(self, run: LessonRun, requested: int | None) -> int:
+    def resume(self, run: WatchedRun, requested: int | None) -> int:
         """Return the index of the first unanswered question, or else of the last."""
         return min(self._unanswered, default=len(self._quiz.steps)) - 1
 
@@ -72,14 +73,14 @@ class AnswersRecord:
             return False
         return True
 
-    def save(self, run: LessonRun, *, is_finished: bool) -> None:
+    def save(self, run: WatchedRun, *, is_finished: bool) -> None:
         """Do nothing: an answer counts only once ``add`` has saved it."""
 
     def deliver(self) -> None:
         """Give the student the file to hand in."""
         self._whereabouts = deliver(self._answers)
 
-    def ending(self, run: LessonRun, next_lesson: Outline | None) -> tuple[str, Parts]:
+    def ending(self, run: WatchedRun, next_lesson: Outline | None) -> tuple[str, Parts]:
         """Return the score, the questions that are still open, and where the hand-in is."""
         prompt = block(Kind.QUESTION, Score.of(self._quiz).total)
         if self._unanswered:
@@ -98,10 +99,10 @@ class SolutionsRecord:
         self._whereabouts: Blocks = ()
         """Where the student finds the hand-in, or why it is missing; nothing before the ending."""
 
-    def resume(self, run: LessonRun, requested: int | None) -> int:
+    def resume(self, run: WatchedRun, requested: int | None) -> int:
         return 0 if requested is None else requested
 
-    def save(self, run: LessonRun, *, is_finished: bool) -> None:
+    def save(self, run: WatchedRun, *, is_finished: bool) -> None:
         """Save a new solution, and mark as done exactly what the hand-in has solved.
 
         The hand-in is the file that the student submits. The closing page says where it is.
@@ -113,7 +114,7 @@ class SolutionsRecord:
         elif not self._whereabouts:
             self._whereabouts = deliver(self._answers)
 
-    def _save_new_solution(self, run: LessonRun) -> None:
+    def _save_new_solution(self, run: WatchedRun) -> None:
         """Move the attempt's solution, if it has one, into the hand-in. A failure is a notice."""
         solution = self._rules.take_solution()
         if solution is None:
@@ -132,7 +133,7 @@ class SolutionsRecord:
             if challenge.id in solutions and solutions[challenge.id].revision == challenge.revision
         }
 
-    def ending(self, run: LessonRun, next_lesson: Outline | None) -> tuple[str, Parts]:
+    def ending(self, run: WatchedRun, next_lesson: Outline | None) -> tuple[str, Parts]:
         """Return the number of solved challenges, and where the hand-in is."""
         score = block(Kind.QUESTION, f"{len(run.done)} of {len(self._challenges)} solved")
         return run.lesson.title, Parts(prompt=(*score, *self._whereabouts))

@@ -6,7 +6,8 @@ import enum
 from collections.abc import Awaitable, Callable
 from typing import NamedTuple, Protocol
 
-from raftviz.lesson import Lesson, LessonRun, SceneError, Step
+from raftviz.lesson import Lesson, SceneError, Step
+from raftviz.lesson.watched_run import WatchedRun
 from raftviz.tui.state.keys import Button
 from raftviz.tui.state.screen import ScreenState
 from raftviz.tui.teaching.sheet import Blocks, LessonSheet
@@ -34,6 +35,8 @@ class StageView(NamedTuple):
     """Whether the step has nothing more to show."""
     next_label: str | None = None
     """The label of the next button before the last stage; None if the button skips something."""
+    expects_next: bool = True
+    """Whether a labelled next button stands out. It does not if it does the reader's work."""
     can_retreat: bool = False
     """Whether going back stays within the step."""
     needs_confirmation: bool = False
@@ -58,34 +61,38 @@ class StepFlow(Protocol):
     def stages(self, step: Step) -> list[Stage]:
         """Return the stages in which a step may be shown, in order."""
 
-    def view(self, run: LessonRun) -> StageView:
+    def view(self, run: WatchedRun) -> StageView:
         """Return where the reader is now."""
 
-    def enter(self, run: LessonRun, index: int) -> None:
+    def enter(self, run: WatchedRun, index: int) -> None:
         """Begin the step with this index, before its scene is set."""
 
-    def choose(self, run: LessonRun, choice: int) -> None:
+    def choose(self, run: WatchedRun, choice: int) -> None:
         """Take the choice with this index."""
 
-    def advance(self, run: LessonRun) -> bool:
+    def advance(self, run: WatchedRun) -> bool:
         """Go to the next stage. Return False if the step has none."""
 
-    def retreat(self, run: LessonRun) -> None:
+    def retreat(self, run: WatchedRun) -> None:
         """Go to the previous stage. The panel calls this only if the view ``can_retreat``."""
 
 
 class WorkRecord(Protocol):
     """Keeps the reader's work: as saved progress, or in a hand-in."""
 
-    def resume(self, run: LessonRun, requested: int | None) -> int:
+    def resume(self, run: WatchedRun, requested: int | None) -> int:
         """Restore earlier work. Return the index of the step to open, given a link's request."""
 
-    def save(self, run: LessonRun, *, is_finished: bool) -> None:
+    def save(self, run: WatchedRun, *, is_finished: bool) -> None:
         """Save what has changed."""
 
 
 class Playback(Protocol):
     """Plays a step's solution in the reader's place."""
+
+    @property
+    def is_playing(self) -> bool:
+        """Whether the solution is being played."""
 
     @property
     def is_hurried(self) -> bool:
@@ -98,10 +105,16 @@ class Playback(Protocol):
     def interrupt(self) -> None:
         """Stop playing, because a step is about to be opened."""
 
+    def follow(self, run: WatchedRun) -> None:
+        """Take note of a change of the run."""
+
+    def hand_over(self) -> None:
+        """Take note that the reader gives the lab a command."""
+
     def close(self) -> None:
         """Stop waiting for the lab. The panel has cancelled its workers."""
 
-    def adapt(self, sheet: LessonSheet, run: LessonRun) -> LessonSheet:
+    def adapt(self, sheet: LessonSheet, run: WatchedRun) -> LessonSheet:
         """Return a step's sheet as it looks at this point of the playback."""
 
 

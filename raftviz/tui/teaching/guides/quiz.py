@@ -6,10 +6,11 @@ from collections.abc import Callable
 from functools import partial
 from string import ascii_lowercase, ascii_uppercase
 
-from raftviz.lesson import LessonRun, Outline, Step
+from raftviz.lesson import Outline, Step
 from raftviz.lesson.quiz.questions import Quiz
 from raftviz.lesson.quiz.score import Score
 from raftviz.lesson.saved_progress import ProgressStore
+from raftviz.lesson.watched_run import WatchedRun
 from raftviz.tui.teaching.guides.guide import LessonGuide
 from raftviz.tui.teaching.guides.proofs import ProofPlayback
 from raftviz.tui.teaching.guides.protocols import GuideHost, PollState, StageView
@@ -68,7 +69,7 @@ class QuizFlow:
     def stages(self, step: Step) -> list[Stage]:
         return [Stage.CHOICES, Stage.EXPLANATION]
 
-    def view(self, run: LessonRun) -> StageView:
+    def view(self, run: WatchedRun) -> StageView:
         if run.index in run.answers:
             answer = run.answers[run.index]
             return StageView(Stage.EXPLANATION, answer, PollState.REVEALED, is_last=True)
@@ -85,10 +86,10 @@ class QuizFlow:
         label = f"confirm {ascii_uppercase[self._guess]}"
         return asking._replace(next_label=label, needs_confirmation=True)
 
-    def enter(self, run: LessonRun, index: int) -> None:
+    def enter(self, run: WatchedRun, index: int) -> None:
         self._guess = None
 
-    def choose(self, run: LessonRun, choice: int) -> None:
+    def choose(self, run: WatchedRun, choice: int) -> None:
         """Mark a choice of the open question, and make it the answer if nothing else is awaited."""
         if not self._can_choose(run, choice):
             return
@@ -102,7 +103,7 @@ class QuizFlow:
         else:
             self._ask_to_confirm(choice)
 
-    def advance(self, run: LessonRun) -> bool:
+    def advance(self, run: WatchedRun) -> bool:
         """Record the answer and start its proof. Return False to leave the question."""
         if run.index in run.answers:
             return False
@@ -113,13 +114,13 @@ class QuizFlow:
                 self._guess = None
                 return True
         run.record_answer(self._most_voted() if self._guess is None else self._guess)
-        self._proofs.start(run)
+        self._proofs.prove(run)
         return True
 
-    def retreat(self, run: LessonRun) -> None:
+    def retreat(self, run: WatchedRun) -> None:
         """Do nothing: an answer is final."""
 
-    def _can_choose(self, run: LessonRun, choice: int) -> bool:
+    def _can_choose(self, run: WatchedRun, choice: int) -> bool:
         """Return whether an open question is on the screen, and has a choice with this index."""
         question = run.step.question
         is_open = run.ready and run.index not in run.answers and not self._host.is_finished
@@ -137,7 +138,7 @@ class QuizFlow:
         return votes.index(most) if most > 0 and votes.count(most) == 1 else None
 
 
-def _score(quiz: Quiz, run: LessonRun, next_lesson: Outline | None) -> tuple[str, Parts]:
+def _score(quiz: Quiz, run: WatchedRun, next_lesson: Outline | None) -> tuple[str, Parts]:
     """Return the score by topic and in total, the lessons to revisit, and what follows."""
     score = Score.of(quiz)
     topics = block(Kind.TEXT, "\n".join(f"- {line}" for line in score.by_topic))

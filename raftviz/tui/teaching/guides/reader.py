@@ -2,10 +2,12 @@
 
 from __future__ import annotations
 
-from raftviz.lesson import LessonRun, Outline, Step
+from raftviz.lesson import Outline, Step
 from raftviz.lesson.notices import NoticeKind
 from raftviz.lesson.saved_progress import LessonProgress, ProgressStore
+from raftviz.lesson.watched_run import WatchedRun
 from raftviz.tui.teaching.buttons import AGAIN, HINT
+from raftviz.tui.teaching.guides.demonstration import Demonstration
 from raftviz.tui.teaching.guides.protocols import Feedback, GuideHost, PollState, StageView
 from raftviz.tui.teaching.sheet import Blocks, Kind
 from raftviz.tui.teaching.stages import Parts, Stage, block, closing
@@ -25,15 +27,19 @@ NOTICE_LOOKS = {
 class ReaderFlow:
     """Shows the question, the task and the explanation, as the run reaches them.
 
-    The verdict on a prediction is a stage of its own, after the task.
+    The verdict on a prediction is a stage of its own, after the task. With a ``demonstration``,
+    next performs an open task instead of skipping it.
     """
+
+    def __init__(self, demonstration: Demonstration | None = None) -> None:
+        self._demonstration = demonstration
 
     def stages(self, step: Step) -> list[Stage]:
         if step.has_prediction:
             return [Stage.CHOICES, Stage.TASK, Stage.VERDICT, Stage.EXPLANATION]
         return [Stage.CHOICES, Stage.TASK, Stage.EXPLANATION]
 
-    def view(self, run: LessonRun) -> StageView:
+    def view(self, run: WatchedRun) -> StageView:
         stage = _stage_of(run)
         precedes_explanation = stage is Stage.VERDICT and bool(run.step.explanation)
         return StageView(
@@ -41,28 +47,40 @@ class ReaderFlow:
             run.answers.get(run.index),
             _poll_state(run),
             is_last=run.explains and not precedes_explanation,
-            next_label="explanation" if precedes_explanation else None,
+            next_label="explanation" if precedes_explanation else self._label_at_task(run),
+            expects_next=stage is not Stage.TASK or run.shows_result,
             can_retreat=run.is_past_verdict,
         )
 
-    def enter(self, run: LessonRun, index: int) -> None:
+    def _label_at_task(self, run: WatchedRun) -> str | None:
+        """Return what next does at the task; None if it skips something."""
+        if run.shows_result:
+            return "verdict"
+        if self._demonstration is None or _stage_of(run) is not Stage.TASK:
+            return None
+        return self._demonstration.next_label(run)
+
+    def enter(self, run: WatchedRun, index: int) -> None:
         run.revisit_if_done(index)
 
-    def choose(self, run: LessonRun, choice: int) -> None:
+    def choose(self, run: WatchedRun, choice: int) -> None:
         run.answer(choice)
 
-    def advance(self, run: LessonRun) -> bool:
-        if _stage_of(run) is Stage.VERDICT and run.step.explanation:
+    def advance(self, run: WatchedRun) -> bool:
+        stage = _stage_of(run)
+        if stage is Stage.VERDICT and run.step.explanation:
             run.is_past_verdict = True
+            return True
+        if stage is Stage.TASK and self._demonstration and self._demonstration.advance(run):
             return True
         return run.pass_by()
 
-    def retreat(self, run: LessonRun) -> None:
+    def retreat(self, run: WatchedRun) -> None:
         """Go back to the verdict. Otherwise a reader goes back by whole steps."""
         run.is_past_verdict = False
 
 
-def _stage_of(run: LessonRun) -> Stage:
+def _stage_of(run: WatchedRun) -> Stage:
     """Return a single reader's stage. A step that is revisited opens at its explanation."""
     if run.asks:
         return Stage.CHOICES
@@ -73,7 +91,7 @@ def _stage_of(run: LessonRun) -> Stage:
     return Stage.EXPLANATION
 
 
-def _poll_state(run: LessonRun) -> PollState:
+def _poll_state(run: WatchedRun) -> PollState:
     """Return what guests see of the question while they watch a single reader."""
     if run.asks:
         return PollState.OPEN
@@ -87,12 +105,12 @@ class ProgressRecord:
         self._store = store
         self._saved: LessonProgress | None = None
 
-    def resume(self, run: LessonRun, requested: int | None) -> int:
+    def resume(self, run: WatchedRun, requested: int | None) -> int:
         saved = self._store.load(run.lesson.name) if self._store else LessonProgress()
         left_at = run.resume(saved)
         return left_at if requested is None else requested
 
-    def save(self, run: LessonRun, *, is_finished: bool) -> None:
+    def save(self, run: WatchedRun, *, is_finished: bool) -> None:
         """Save the progress if it has changed."""
         if self._store is None:
             return
@@ -102,7 +120,7 @@ class ProgressRecord:
             self._store.save(run.lesson.name, progress)
 
 
-def task_feedback(run: LessonRun, stage: Stage, hint: str | None) -> Feedback:
+def task_feedback(run: WatchedRun, stage: Stage, hint: str | None) -> Feedback:
     """Return the feedback on a task that the reader performs, with the hint that they asked for."""
     notice = notice_of(run)
     buttons = [AGAIN] if notice else []
@@ -111,7 +129,14 @@ def task_feedback(run: LessonRun, stage: Stage, hint: str | None) -> Feedback:
     return Feedback(notice, _status(run, stage, hint), buttons)
 
 
-def notice_of(run: LessonRun) -> Blocks:
+def feedback_with(
+    demonstration: Demonstration, run: WatchedRun, stage: Stage, hint: str | None
+) -> Feedback:
+    """Return the feedback on a task that the reader performs, or has demonstrated."""
+    return demonstration.amend(task_feedback(run, stage, hint), run)
+
+
+def notice_of(run: WatchedRun) -> Blocks:
     """Return how the cluster disagrees with the step's text, if it does."""
     notice = run.notice
     if notice is None:
@@ -119,7 +144,7 @@ def notice_of(run: LessonRun) -> Blocks:
     return block(NOTICE_LOOKS.get(notice.kind, Kind.HINT), notice.text)
 
 
-def _status(run: LessonRun, stage: Stage, hint: str | None) -> Blocks:
+def _status(run: WatchedRun, stage: Stage, hint: str | None) -> Blocks:
     """Return the state of the goal, or a hint while the reader works on it."""
     if run.goal_met:
         return block(Kind.GOOD, "goal reached")
@@ -132,12 +157,12 @@ def _status(run: LessonRun, stage: Stage, hint: str | None) -> Blocks:
     return NOT_YET if run.ready else SETTING_SCENE
 
 
-def restart_step(host: GuideHost, run: LessonRun) -> None:
+def restart_step(host: GuideHost, run: WatchedRun) -> None:
     """Restart the step. Forget the answer too, unless it is unjudged or a notice is shown."""
     restart(host, run, keeps_answer=run.awaits_verdict or bool(notice_of(run)))
 
 
-def restart(host: GuideHost, run: LessonRun, *, keeps_answer: bool) -> None:
+def restart(host: GuideHost, run: WatchedRun, *, keeps_answer: bool) -> None:
     """Set the step's scene again, and either stay at the stage or return to the question."""
     if keeps_answer and not host.is_finished:
         host.reset_step(run.index)
@@ -147,7 +172,7 @@ def restart(host: GuideHost, run: LessonRun, *, keeps_answer: bool) -> None:
     run.end_revisit()
 
 
-def summary(run: LessonRun, next_lesson: Outline | None) -> tuple[str, Parts]:
+def summary(run: WatchedRun, next_lesson: Outline | None) -> tuple[str, Parts]:
     """Return the title and the blocks that follow a lesson's last step."""
     title = "Summary" if run.lesson.summary else run.step.title
     return title, closing(run.lesson, run.done, next_lesson)

@@ -2,14 +2,17 @@
 
 from __future__ import annotations
 
+from functools import partial
+
 from raftviz.lesson.curriculum import core_path
 from raftviz.lesson.curriculum.former_questions import as_answered
 from raftviz.lesson.quiz.questions import Quiz
 from raftviz.lesson.saved_progress import ProgressStore
 from raftviz.tui.teaching.guides.classroom import class_guide
+from raftviz.tui.teaching.guides.demonstration import Demonstration
 from raftviz.tui.teaching.guides.guide import LessonGuide
 from raftviz.tui.teaching.guides.protocols import GuideHost
-from raftviz.tui.teaching.guides.reader import ProgressRecord
+from raftviz.tui.teaching.guides.reader import ProgressRecord, ReaderFlow, feedback_with
 from raftviz.tui.teaching.guides.tour import tour_guide
 
 
@@ -24,10 +27,17 @@ def guide_for(host: GuideHost, progress: ProgressStore | None) -> LessonGuide:
     if lesson.steps[0].plays:  # only a tour's steps play by themselves
         return tour_guide(host, progress)
     if host.state.display.in_class:
-        return class_guide(host.state)
+        return class_guide(host)
     if progress is not None:
         host.lesson = as_answered(lesson, progress.load(lesson.name).answers)
-    return LessonGuide("lesson", record=ProgressRecord(progress))
+    demonstration = Demonstration(host, label="show me", earns_credit=False)
+    return LessonGuide(
+        "lesson",
+        flow=ReaderFlow(demonstration),
+        record=ProgressRecord(progress),
+        playback=demonstration,
+        feedback=partial(feedback_with, demonstration),
+    )
 
 
 def _guide_for_quiz(host: GuideHost, quiz: Quiz, progress: ProgressStore | None) -> LessonGuide:

@@ -6,9 +6,10 @@ import asyncio
 from dataclasses import replace
 from functools import cache, partial
 
-from raftviz.lesson import Lesson, LessonRun, Outline, SceneError
+from raftviz.lesson import Lesson, Outline, SceneError
 from raftviz.lesson.saved_progress import ProgressStore
 from raftviz.lesson.tour import TourCluster
+from raftviz.lesson.watched_run import WatchedRun
 from raftviz.tui.state.keys import Button
 from raftviz.tui.teaching.buttons import BACK, REPLAY
 from raftviz.tui.teaching.guides.guide import LessonGuide
@@ -57,19 +58,19 @@ class TourPlayback:
     def __init__(self, host: GuideHost, cluster: TourCluster) -> None:
         self._host = host
         self._cluster = cluster
-        self._is_playing = True
+        self.is_playing = True
         """Whether the current step has yet to be played and drawn to its end."""
 
-    def start_if_ready(self, run: LessonRun) -> None:
+    def start_if_ready(self, run: WatchedRun) -> None:
         """Start playing the step, if its scene could be set."""
         if run.ready:
             self.start(run)
 
-    def start(self, run: LessonRun) -> None:
+    def start(self, run: WatchedRun) -> None:
         """Start playing what remains of the step."""
         self._host.start_work(WORKERS, partial(self._play, run))
 
-    async def _play(self, run: LessonRun) -> None:
+    async def _play(self, run: WatchedRun) -> None:
         """Play the step, once the reader has had time to read. After the last, let time run."""
         if self._host.state.animation.animates_steps and not self._host.is_finished:
             await asyncio.sleep(HEAD_START)
@@ -77,7 +78,7 @@ class TourPlayback:
             await self._cluster.play_step(run.step, run.play)
         except SceneError as error:
             self._host.show_error(error)
-        self._is_playing = False
+        self.is_playing = False
         if self._host.is_finished:
             await run.send("thaw")
             self._host.after_change()
@@ -87,14 +88,20 @@ class TourPlayback:
         if self._host.state.prompt.last_command or self._host.is_finished:
             self._cluster.abandon()
         self._host.cancel_work(WORKERS)
-        self._is_playing = True
+        self.is_playing = True
+
+    def follow(self, run: WatchedRun) -> None:
+        """Do nothing: a step ends with its script."""
+
+    def hand_over(self) -> None:
+        """Do nothing: the next step starts a new cluster."""
 
     def close(self) -> None:
         self._cluster.close()
 
-    def adapt(self, sheet: LessonSheet, run: LessonRun) -> LessonSheet:
+    def adapt(self, sheet: LessonSheet, run: WatchedRun) -> LessonSheet:
         """Use the tour's buttons. The one that continues stands out once the step has ended."""
-        is_playing = self._is_playing or self._host.state.animation.gliding
+        is_playing = self.is_playing or self._host.state.animation.gliding
         forward = Button("next", "n", CONTINUE, is_primary=not is_playing)
         return replace(sheet, buttons=(forward, REPLAY, BACK), is_playing=is_playing)
 
@@ -106,7 +113,7 @@ def _rows_of_longest_step(tour: Lesson, width: int) -> int:
     return max(len(typeset(text, line_width)) for text in texts) + ROWS_AROUND_TEXT
 
 
-def _invitation(run: LessonRun, next_lesson: Outline | None) -> tuple[str, Parts]:
+def _invitation(run: WatchedRun, next_lesson: Outline | None) -> tuple[str, Parts]:
     """Return the usual ending, with an invitation to experiment in place of its remarks."""
     parts = closing(run.lesson, run.done, next_lesson)
     prompt = (*block(Kind.TASK, INVITATION), *onward(run.lesson, next_lesson))

@@ -229,12 +229,16 @@ def _flow(blocks: Blocks, box: Box) -> Iterator[BoxPage]:
 
 
 def _page_break(rows: Rows, room: int) -> int:
-    """Return how many rows go on a page: whole paragraphs, if they fill at least half of it."""
-    less_than_half = (room - 1) // 2
-    for end in range(room, less_than_half, -1):
-        if not rows[end].runs:
-            return end
-    return room
+    """Return how many rows go on a page.
+
+    Whole paragraphs are best if they fill at least half of it, and then whole sentences.
+    """
+    ends = range(room, 0, -1)
+    paragraph_ends = [end for end in ends if not rows[end].runs]
+    if paragraph_ends and 2 * paragraph_ends[0] >= room:
+        return paragraph_ends[0]
+    sentence_ends = [end for end in ends if rows[end - 1].ends_sentence]
+    return max((*paragraph_ends, *sentence_ends), default=room)
 
 
 # --- Drawing ---------------------------------------------------------------------------------

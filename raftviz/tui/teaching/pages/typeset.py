@@ -80,6 +80,11 @@ class Row(NamedTuple):
     optional: bool = False
     """Whether this is a blank row that may be dropped to make the text fit."""
 
+    @property
+    def ends_sentence(self) -> bool:
+        """Whether the row ends with a sentence's punctuation, so that a page may end after it."""
+        return "".join(run.text for run in self.runs).rstrip().endswith((".", "?", "!"))
+
 
 @lru_cache(maxsize=256)
 def typeset(blocks: Blocks, width: int) -> tuple[Row, ...]:

@@ -62,13 +62,13 @@ def test_a_rate_is_put_into_words():
         (replication, (), "k kill"),
         (replication, (ServerExited(2, 82, "killed", True),), "r restart"),
         (replication, (LinkChanged(1, 2, True, 0.01),), "h heal"),
-        (replication, (clock(0),), "Space run . step"),
+        (replication, (clock(0),), "k kill S2 % partition Space run"),
     ],
 )
 def test_the_footer_starts_with_the_keys_for_the_situation(scene, events, first):
     state = state_of(scene(), *events)
     state.selection.chosen = 2
-    assert words(drawn(KeysLine, state, 80)).startswith(first)
+    assert words(drawn(KeysLine, state, 80)).startswith(f"n next {first}")
 
 
 @pytest.mark.parametrize("width", [40, 80, 160])
@@ -79,24 +79,24 @@ def test_the_footer_always_leads_to_lessons_and_help(width):
     keys = [Button("next", "n", "next")]
     texts.append(words(drawn(KeysLine, present, width, guide_keys=lambda: keys)))
     assert all("L lessons ? help" in text for text in texts)
-    assert [text.split()[1] for text in texts] == ["kill", "earlier", "rewind", "next"]
+    assert [text.split()[1] for text in texts] == ["next", "next", "back", "next"]
 
 
 @pytest.mark.parametrize(
     ("events", "chosen", "keys"),
     [
-        ((), None, "k kill S2 % partition w write Space freeze"),
-        ((), 4, "k kill S4 % partition w write Space freeze"),
-        ((CRASH,), None, "r restart S5 k kill S2 % partition Space freeze"),
-        ((CRASH,), 5, "r restart S5 % partition ^U undo Space freeze"),
-        ((CRASH, CUT), None, "r restart S5 h heal w write ^U undo Space freeze"),
-        ((CRASH, CUT), 4, "h heal w write ^U undo k kill S4 Space freeze"),
+        ((), None, "k kill S2 % partition Space freeze"),
+        ((), 4, "k kill S4 % partition Space freeze"),
+        ((CRASH,), None, "r restart S5 % partition Space freeze"),
+        ((CRASH,), 5, "r restart S5 % partition Space freeze"),
+        ((CRASH, CUT), None, "r restart S5 h heal w write Space freeze"),
+        ((CRASH, CUT), 4, "h heal w write ^U undo Space freeze"),
     ],
 )
 def test_a_narrow_footer_names_targets_and_offers_to_freeze(events, chosen, keys):
     state = state_of(replication(), *events)
     state.selection.chosen = chosen
-    assert words(drawn(KeysLine, state, 80)).startswith(keys)
+    assert words(drawn(KeysLine, state, 80)).startswith(f"n next {keys}")
     for width in range(60, 130):
         assert "Space freeze" in words(drawn(KeysLine, state, width))
 

@@ -95,7 +95,8 @@ async def test_late_keys_are_skipped_only_if_held_or_interrupted(text, steps):
     async with explorer(lab, MIDDLE) as pilot:
         burst(pilot.app, text, age=MAX_LAG)
         await pilot.pause()
-        assert lab.commands == ["step"] * steps
+        assert lab.commands.count("step") == steps
+        assert set(lab.commands) <= {"freeze", "step"}
 
 
 async def test_a_click_on_a_panel_that_was_just_removed_is_ignored():

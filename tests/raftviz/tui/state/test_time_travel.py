@@ -272,6 +272,7 @@ def test_the_way_back_leads_through_quiet_times_and_to_the_cluster_before(tmp_pa
 @pytest.mark.thorough
 def test_a_moment_deep_in_a_long_chapter_is_exact_without_words_for_all(tmp_path, monkeypatch):
     monkeypatch.setattr("raftviz.tui.state.time_travel.RUN_UP", 50)
+    monkeypatch.setattr("raftviz.tui.state.chapter.RUN_UP", 50)
     path = tmp_path / "load.raftviz"
 
     async def main():

@@ -8,7 +8,7 @@ from raftviz.tui.draw.theme import DARK, Palette
 from raftviz.tui.teaching.pages.box import MIN_COLUMN, Box, draw_page, paginate, rows_needed
 from raftviz.tui.teaching.pages.typeset import typeset
 from raftviz.tui.teaching.sheet import Block, Kind, LessonSheet
-from raftviz.tui.teaching.stages import Reading, Stage, for_class, for_reader
+from raftviz.tui.teaching.stages import Reading, Stage, closing, for_class, for_reader
 from tests.cases import slow
 
 PALETTE = Palette.of(DARK)
@@ -75,3 +75,11 @@ def test_a_command_that_fits_a_row_is_not_wrapped(kind):
     for width in range(22, 40):
         rows = typeset((Block(kind, "Write to S1 with `:put x red @1`, then wait."),), width)
         assert any(":put x red @1" in "".join(run.text for run in row.runs) for row in rows)
+
+
+@pytest.mark.parametrize("name", names())
+def test_no_page_of_a_summary_ends_within_a_sentence(name):
+    lesson = load(name)
+    sheet = LessonSheet("Summary", premise=closing(lesson, (), None).premise)
+    for page in paginate(sheet, Box(80, 7)).pages if lesson.summary else ():
+        assert page.left[-1].ends_sentence, page.left[-1]

@@ -31,6 +31,7 @@ STEP = Step(
     notes="Let them guess first.",
 )
 TAUGHT = replace(LESSON, steps=(STEP, Step("Second", "Read that.")))
+WITHOUT_SOLUTION = replace(TAUGHT, steps=(replace(STEP, solution=()), *TAUGHT.steps[1:]))
 
 
 @pytest.mark.thorough
@@ -44,10 +45,10 @@ async def test_one_key_leads_through_a_lesson_and_no_answer_comes_too_early(
         ("B  another", "✓ B"),
         ("✓ B another", "Kill S1."),
         ("► Kill S1.", "Explained."),
-        ("Explained.", QUESTION.text),
+        ("The experiment was not run", QUESTION.text),
         ("Read that.", "Kill S1."),
     )
-    async with explorer(whole_cluster(), size, TAUGHT, in_class=True) as pilot:
+    async with explorer(whole_cluster(), size, WITHOUT_SOLUTION, in_class=True) as pilot:
         await settle(pilot)
         for shown, hidden in slides:
             lesson = text_of(pilot)

@@ -7,6 +7,7 @@ import pytest
 from raftviz.lesson import load
 from raftviz.lesson.curriculum.listing import listed
 from raftviz.lesson.saved_progress import LessonProgress, ProgressStore
+from raftviz.tui.teaching.guides.solutions import WORKERS
 from tests.gallery.student import student_of
 from tests.raftviz.tui.harness import NARROW
 
@@ -28,7 +29,7 @@ async def test_the_quiz_resumes_with_its_answers_and_leads_to_the_challenges(pro
             pass
         await student.press("n")
         assert "1 of 2 correct, 6 not attempted" in student.box
-        proofs = [worker for worker in student.panel.workers if worker.group == "proof"]
+        proofs = [worker for worker in student.panel.workers if worker.group == WORKERS]
         assert all(proof.is_cancelled or proof.is_finished for proof in proofs)
         await student.press("n")
         await student.until(lambda: student.panel.position == ("core-challenges", 1))

@@ -69,7 +69,8 @@ async def test_a_step_can_hide_the_caption():
     async with student_of(lesson_of(replace(TASK, hidden={"captions"}), TASK), NARROW) as student:
         state = student.app.state
         assert state.live.caption.line.headline not in student.text()
-        await student.press("n", "n")
+        await student.have_shown()
+        await student.press("n")
         assert state.live.caption.line.headline in student.text()
 
 

@@ -95,6 +95,9 @@ async def test_a_step_opens_only_after_the_warning_is_accepted():
         await pilot.press("c")
         assert pilot.app.actions.finder.restriction, "the experiment is still to come"
         await pilot.press("n")
+        assert pilot.app.actions.finder.restriction, "the experiment is being shown"
+        while not pilot.app.panels.lesson.run.goal_met:
+            await show(pilot)
         assert not pilot.app.actions.finder.restriction
 
 

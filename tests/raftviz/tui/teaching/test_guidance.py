@@ -4,13 +4,15 @@ from dataclasses import replace
 
 import pytest
 
-from raftviz.lesson import Lesson, Question, Step, load
+from raftviz.lesson import Lesson, LessonRun, Question, Step, load
+from raftviz.lesson.proof import Proof
 from raftviz.lesson.quiz.questions import compose, eligible
-from raftviz.lesson.run import LessonRun
 from raftviz.lesson.saved_progress import LessonProgress, ProgressStore
+from raftviz.lesson.watched_run import WatchedRun
 from raftviz.model.events import Verdict
 from raftviz.tui.state.concealment import concealed
 from raftviz.tui.teaching.guides.proofs import ProofPlayback
+from raftviz.tui.teaching.guides.solutions import WORKERS
 from raftviz.web.menus import Menus
 from tests.cases import slow
 from tests.fake_lab import Stream
@@ -68,7 +70,8 @@ async def test_a_sheet_names_what_its_task_needs_unless_that_is_the_puzzle():
         assert (student.panel.sheet.needs, student.panel.sheet.variables) == ((), {"y"})
         await student.press("b")
         assert student.panel.sheet.needs == ("kill 2", "step")
-        await student.press(*"nn")
+        await student.have_shown()
+        await student.press("n")
         assert (student.panel.sheet.step, student.panel.sheet.needs) == (2, ("step",))
 
 
@@ -98,7 +101,8 @@ async def test_a_narrow_footer_offers_the_time_keys_that_the_solution_needs():
         footer = student.text().splitlines()[-1]
         assert ". step" not in footer
         assert "Space run" in footer
-        await student.press(*"nn")
+        await student.have_shown()
+        await student.press("n")
         footer = student.text().splitlines()[-1]
         assert ". step" in footer
         assert "Space run" in footer
@@ -136,7 +140,7 @@ async def test_a_concealed_fault_is_on_no_panel_until_the_goal():
 
 
 def is_proved(student):
-    return not any(worker.group == "proof" for worker in student.app.workers)
+    return not any(worker.group == WORKERS for worker in student.app.workers)
 
 
 @pytest.mark.thorough
@@ -149,7 +153,8 @@ async def test_the_verdict_does_not_wait_for_the_proof_and_n_moves_on(monkeypatc
         await student.press("0")
         for expected in ("× A No.", "✓ B Yes.", QUESTION.why, "plays the proof", "s replay"):
             assert expected in student.box
-        assert "kill 2" not in student.text()
+        assert ": kill 2  …" in student.text(), "the proof shows the command that is to come"
+        assert student.app.state.view.servers[2].process.alive
         await student.press("n")
         assert (student.run.index, student.run.done) == (1, {0})
         await student.until(lambda: is_proved(student))
@@ -186,13 +191,13 @@ async def test_a_disturbed_proof_jumps_to_its_end(monkeypatch):
     monkeypatch.setattr(ProofPlayback, "pause", 0.0)
     step = replace(STEP, scene=("rate 1/1000",), goal="leader > 1", solution=("kill 1",))
     quiz = compose(eligible([replace(LESSON, steps=(step,))]), "Quiz, seed 123456")
-    solve, is_unwatched = LessonRun.solve, []
+    play, is_unwatched = Proof.play, []
 
-    async def solve_and_note(run):
-        await solve(run)
+    async def note_and_play(proof):
         is_unwatched.append(student.app.state.lesson.is_setting_up)
+        return await play(proof)
 
-    monkeypatch.setattr(LessonRun, "solve", solve_and_note)
+    monkeypatch.setattr(Proof, "play", note_and_play)
     async with student_of(quiz, NARROW) as student:
         assert "seed 123456" in student.text().splitlines()[0]
         await student.press("b")
@@ -201,7 +206,7 @@ async def test_a_disturbed_proof_jumps_to_its_end(monkeypatch):
         await student.until(lambda: is_proved(student))
         assert student.app.state.view.leader not in (None, 1)
         assert "interrupted" not in student.box
-        assert is_unwatched == [True], "the jump to the end is not animated"
+        assert is_unwatched == [False, True], "only the jump to the end is not animated"
         assert not student.app.state.lesson.is_setting_up
 
 
@@ -232,8 +237,9 @@ async def test_the_picture_stays_while_a_proof_restores_its_scene(monkeypatch):
             screens.append(student.text())
 
     monkeypatch.setattr(ProofPlayback, "pause", 0.0)
-    async with student_of(compose(eligible([LESSON])), NARROW) as student:
-        monkeypatch.setattr(LessonRun, "play", play_and_look)
+    running = replace(LESSON, steps=(replace(STEP, scene=("put a 1",)),))
+    async with student_of(compose(eligible([running])), NARROW) as student:
+        monkeypatch.setattr(WatchedRun, "play", play_and_look)
         await student.press("b")
         await student.until(lambda: is_proved(student))
         await student.press("0")

@@ -422,7 +422,7 @@ async def test_a_lesson_that_was_left_opens_where_one_was(tmp_path: Path) -> Non
 async def test_lesson_keys_mean_nothing_without_a_lesson() -> None:
     lab = whole_cluster()
     async with explorer(lab) as pilot:
-        await press(pilot, "n", "N", "m", "j", "A", "b", "s")
+        await press(pilot, "m", "j", "A", "b", "s")
         app = pilot.app
         assert isinstance(app, Explorer)
         assert app.panels.lesson is None

@@ -2,12 +2,14 @@
 
 import json
 from dataclasses import replace
+from types import SimpleNamespace
 
 import pytest
 
-from raftviz.lesson import LessonRun, load, names
+from raftviz.lesson import load, names
 from raftviz.lesson.quiz.questions import compose, eligible
 from raftviz.lesson.saved_progress import LessonProgress, ProgressStore
+from raftviz.lesson.watched_run import WatchedRun
 from raftviz.model.screen_parts import ScreenPart
 from raftviz.tui.state.screen import ScreenState
 from raftviz.tui.teaching.audience import poll_of
@@ -32,7 +34,10 @@ STEP = replace(
 )
 LESSON = replace(test_guidance.LESSON, steps=(STEP, replace(STEP, id="again")))
 BOX_AT_80X24 = Box(80, 7)
-GUIDES = {"reader": lambda: LessonGuide("lesson"), "class": lambda: class_guide(ScreenState())}
+GUIDES = {
+    "reader": lambda: LessonGuide("lesson"),
+    "class": lambda: class_guide(SimpleNamespace(state=ScreenState())),
+}
 
 
 def revealed_in(sheet, poll):
@@ -56,8 +61,9 @@ def revealed_to(student):
 
 
 def stages_when_skipping(lesson, index, guide, guess):
-    """Guess, and then only advance. Yield each stage with its sheet and its poll."""
-    run = LessonRun(lesson, None, None)
+    """Guess, and skip the task, which has no solution. Yield each stage, its sheet and its poll."""
+    lesson = replace(lesson, steps=tuple(replace(step, solution=()) for step in lesson.steps))
+    run = WatchedRun(lesson, None, None)
     run.start_at(index)
     guide.flow.enter(run, index)
     while True:
@@ -95,13 +101,15 @@ async def test_no_prediction_is_revealed_before_its_goal_is_reached(name):
     async with student_of(load(name), NARROW) as student:
 
         def check(line):
-            assert student.run.goal_met or not revealed_to(student), (student.run.step.id, line)
+            assert not revealed_to(student), (student.run.step.id, line)
 
         for number, step in enumerate(student.run.lesson.steps, 1):
             if step.has_prediction:
                 await student.press("j", *str(number), "enter", "a")
                 assert not revealed_to(student), step.id
                 assert await student.solve(after_line=check), step.id
+                assert not revealed_to(student), step.id
+                await student.reveal()
                 assert revealed_to(student) == EVERYWHERE, step.id
 
 
@@ -115,6 +123,10 @@ async def test_the_verdict_follows_the_experiment_on_a_page_of_its_own():
         await student.type("kill 2")
         assert not revealed_to(student)
         await student.type("kill 3")
+        for expected in ("Experiment (guess: A)", "✓ goal reached", "n verdict"):
+            assert expected in student.box
+        assert not revealed_to(student)
+        await student.press("n")
         for expected in ("Verdict: A was wrong", "× A No.", "✓ B Yes.", QUESTION.why):
             assert expected in student.box
         assert STEP.explanation not in student.box
@@ -143,20 +155,22 @@ async def test_captions_wait_for_the_first_move_or_for_the_goal(withholds_captio
 @pytest.mark.thorough
 async def test_a_guess_is_kept_until_it_is_judged(tmp_path):
     progress = ProgressStore(tmp_path / "progress.json")
-    async with student_of(LESSON, NARROW, progress=progress) as student:
+    unsolved = replace(LESSON, steps=(STEP, replace(STEP, id="again", solution=())))
+    async with student_of(unsolved, NARROW, progress=progress) as student:
         await student.press("b", "s")
         assert "Experiment (guess: B)" in student.box
         await student.press("j")
         assert STEP.title not in student.text()
         await student.press("2", "enter", "b", "n")
         assert "Verdict: B was right" in student.box
-        assert "that you skipped" in student.box
+        assert "The experiment was not run" in student.box
         await student.press("n", "n")
         assert "The lesson is finished." in student.box
     assert progress.load(LESSON.name).answers == {STEP.id: 1}
     async with student_of(LESSON, NARROW, progress=progress) as student:
         assert "Experiment (guess: B)" in student.box
         await student.solve()
+        await student.reveal()
         await student.press("s")
         assert student.run.asks
 
@@ -175,7 +189,7 @@ async def test_going_back_to_a_finished_step_reveals_nothing_of_the_open_one():
     async with student_of(LESSON, NARROW) as student:
         await student.press("b")
         await student.solve()
-        await student.press("n", "n", "b")
+        await student.press("n", "n", "n", "b")
         student.panel.back()
         assert student.run.index == 1
         assert not revealed_to(student)

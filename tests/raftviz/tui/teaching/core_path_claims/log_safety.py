@@ -113,8 +113,9 @@ FIGURE_8 = {
         after={"S5 ★ term 5": 1, pending(BLUE): 4, row("[23]", "overwritten"): 2, RED: 1},
     ),
     "without-the-rule": Claims(
-        before={f"S1 ×.*{committed(RED)}": 1, RED: 3, row(5, BLUE): 1},
-        after={"× (unsafe|Leader Completeness)": 1, committed(RED): 1, row(5, committed(BLUE)): 1},
+        before={"x=red +✓ OK": 1, f"S1 ×.*{committed(RED)}": 1, RED: 3, f"S5 ◇.*{BLUE}": 1},
+        after={"× (unsafe|Leader Completeness)": 1, "│ get x": 1, "│ outdated": 1},
+        after_on_terminal={"x=red overwritten": 1, "t3 on 4 of 5: ▲ committed": 1},
     ),
     "committed-indirectly": Claims(
         before={"S1 ★ term 4": 1, pending(RED): 3, row("[23]", rf"\+{GOLD}"): 2},

@@ -1,0 +1,77 @@
+"""Lets the key for next perform a step's task: "show me" for a reader, and "run" in a class."""
+
+from __future__ import annotations
+
+from raft.printable import printable
+from raftviz.lesson.watched_run import WatchedRun
+from raftviz.tui.teaching.buttons import AGAIN
+from raftviz.tui.teaching.guides.protocols import Feedback, GuideHost
+from raftviz.tui.teaching.guides.solutions import Progress, SolutionPlayer
+from raftviz.tui.teaching.keystrokes import keystrokes_of
+from raftviz.tui.teaching.sheet import Blocks, Kind, LessonSheet
+from raftviz.tui.teaching.stages import block
+
+FINISH = "to the result"
+"""The label of next while the solution plays."""
+NO_CREDIT = block(Kind.REMARK, "shown, without credit")
+FAILED = block(Kind.HINT, "The solution has missed its goal. `s` resets the step.")
+MAX_SHOWN = 28
+"""The most characters of a typed command that the box shows. The status line has all of it."""
+
+
+class Demonstration(SolutionPlayer):
+    """Plays the solution at the first press of next, and gets to its goal at the second."""
+
+    def __init__(self, host: GuideHost, *, label: str, earns_credit: bool) -> None:
+        """``label`` is that of the button that starts the demonstration."""
+        super().__init__(host, earns_credit=earns_credit)
+        self._label = label
+
+    def next_label(self, run: WatchedRun) -> str | None:
+        """Return what next does at an open task; None if it can only skip it.
+
+        A challenge's solution stays secret.
+        """
+        step = run.step
+        if run.goal_met or not (step.goal and step.solution) or step.par:
+            return None
+        if self.progress is Progress.CUT_SHORT:
+            return None
+        return FINISH if self.is_playing else self._label
+
+    def advance(self, run: WatchedRun) -> bool:
+        """Take a press of next at an open task. Return False if there is nothing to show."""
+        if self.next_label(run) is None:
+            return False
+        if not self.is_hurried:
+            self.start(run, Progress.HURRIED if self.is_playing else Progress.WATCHED)
+        return True
+
+    def hand_over(self) -> None:
+        """Stop playing, because the reader continues by hand."""
+        if self.is_playing:
+            self.interrupt()
+
+    def adapt(self, sheet: LessonSheet, run: WatchedRun) -> LessonSheet:
+        return sheet
+
+    def amend(self, feedback: Feedback, run: WatchedRun) -> Feedback:
+        """Return the feedback on a task, as a demonstration changes it."""
+        if self.is_playing:
+            return Feedback(notice=(), status=self._playing(), buttons=[AGAIN])
+        if self.progress is Progress.CUT_SHORT and not (feedback.notice or run.goal_met):
+            return feedback._replace(notice=FAILED, buttons=[AGAIN])
+        if run.goal_met and run.is_demonstrated and not self._earns_credit:
+            return feedback._replace(status=NO_CREDIT, buttons=[AGAIN])
+        return feedback
+
+    def _playing(self) -> Blocks:
+        """Return the action that is being played, as the keys or the command that give it."""
+        action = self.action
+        if action is None or self.is_hurried:
+            return block(Kind.REMARK, "playing …")
+        keys = keystrokes_of(action.text) if self._host.state.has_keyboard else ()
+        typed = printable(action.text.replace("`", "'"), MAX_SHOWN)
+        how = " ".join(f"`{key}`" for key in keys or [f":{typed}"])
+        position = f" {action.number} of {action.total}" if action.total > 1 else ""
+        return block(Kind.TEXT, f"**playing{position}:** {how}")

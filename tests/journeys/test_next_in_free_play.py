@@ -1,0 +1,113 @@
+"""Next and back lead through the stops of the present, of the past and of a recording."""
+
+import pytest
+
+from raftviz.api.trust import Trusted
+from tests.journeys.audience import audience_of, audience_of_recording
+
+SMALL = 80, 24
+ELECTION = ["S4 starts an election", "4 servers grant S4 their votes", "S4 wins term 1"]
+NO_OP = ["5 servers store no-op", "S4 commits index 1"]
+
+
+def headlines(captions):
+    return [caption.partition(":")[0] for caption in captions]
+
+
+def presses(audience, key, count):
+    return [audience.next(key) for _ in range(count)]
+
+
+@pytest.mark.thorough_variants
+@pytest.mark.parametrize(("forward", "back"), [("n", "N"), ("PgDn", "PgUp")])
+def test_back_revisits_each_stop_and_next_leads_into_the_present(forward, back):
+    with audience_of(SMALL, seed=7, rate=0.0) as audience:
+        stops = presses(audience, forward, 5)
+        assert headlines(stops) == ELECTION + NO_OP
+        assert all(": " in caption for caption in stops), "a stop has the whole caption"
+        assert presses(audience, back, 4) == stops[3::-1]
+        assert audience.next(back).startswith("There is no leader")
+        audience.next(back)
+        assert audience.picture.shows("nothing earlier is recorded")
+        left_at = audience.now
+        assert presses(audience, forward, 5) == stops
+        assert audience.state.past is None
+        moving = {
+            picture.text for picture in audience.since(left_at) if "◄ replay" in picture.header
+        }
+        assert len(moving) > 2 * len(stops), "the messages move between two stops"
+
+
+@pytest.mark.thorough
+def test_a_second_press_in_the_past_arrives_at_once():
+    with audience_of(SMALL, seed=7, rate=0.0) as audience:
+        stops = presses(audience, "n", 3)
+        presses(audience, "N", 2)
+        audience.press("n", "n")
+        assert audience.picture.caption == stops[1]
+
+
+@pytest.mark.thorough
+def test_back_holds_a_running_cluster():
+    with audience_of(SMALL, seed=7) as audience:
+        audience.wait_for("S4 wins term 1")
+        audience.pause(0.4)
+        assert audience.next("N").startswith("S4 wins term 1: ")
+        assert audience.state.live.view.clock.rate == 0
+
+
+@pytest.mark.thorough
+def test_a_recording_plays_from_its_start_to_its_end(tmp_path):
+    path = tmp_path / "run.raftviz"
+    with audience_of(SMALL, seed=7, record=Trusted(path), rate=0.0) as audience:
+        stops = presses(audience, "n", 5)
+    with audience_of_recording(SMALL, path) as audience:
+        audience.wait_for("n next", "N back")
+        assert audience.next().startswith("There is no leader")
+        assert presses(audience, "n", 5) == stops
+        assert audience.picture.shows("the recording ends here")
+
+
+@pytest.mark.thorough
+def test_a_stalled_clusters_stops_have_their_own_captions():
+    with audience_of(SMALL, seed=7, servers=3, rate=0.0) as audience:
+        audience.press(":kill 1 2")
+        assert set(headlines(presses(audience, "n", 8))) == {"S3 starts an election"}
+        assert "stalled" in audience.picture.header
+
+
+def test_while_time_runs_a_reason_waits_until_nothing_newer_follows():
+    with audience_of(SMALL, seed=7) as audience:
+        audience.wait_for("S4 commits index 1: a majority")
+        passing = {picture.caption for picture in audience.pictures}
+        assert {f"{headline}." for headline in ELECTION + NO_OP} <= passing
+        assert not any(caption.startswith("S4 wins term 1:") for caption in passing)
+        audience.press("k")
+        assert audience.picture.caption.startswith("S4 crashed: it was the leader")
+        audience.wait_for("starts an election")
+        assert audience.state.statement.reason, "a screen reader gets the whole sentence"
+        audience.press("Space")
+        assert audience.picture.shows("starts an election: its election timeout")
+
+
+@pytest.mark.thorough
+def test_a_rival_does_not_interrupt_a_headline():
+    with audience_of(SMALL, seed=3) as audience:
+        audience.wait_for("commits index 1")
+        audience.pause(8)
+        audience.press("w", "Enter")
+        audience.wait_for("commits index 2")
+        audience.pause(8)
+        killed = audience.now
+        audience.press("k")
+        audience.wait_for("commits index 3")
+        assert any(picture.text.count("◇") > 1 for picture in audience.since(killed))
+        for beat in ("starts an election", "grant", "wins term", "store no-op"):
+            audience.reads(beat, after=killed, seconds=1.0)
+
+
+def test_the_step_key_freezes_a_running_cluster_and_steps():
+    with audience_of(SMALL, seed=7) as audience:
+        audience.pause(0.4)
+        audience.press(".")
+        audience.wait_for("frozen", "S4's election timer fired")

@@ -1,0 +1,271 @@
+"""Next performs a step's task, and the screen holds the goal's picture until it is left."""
+
+import asyncio
+import re
+from dataclasses import replace
+from string import ascii_lowercase
+
+import pytest
+
+from raftviz.commands.language import parse
+from raftviz.commands.scripts import ScriptCommand
+from raftviz.lab.launch.embedded import EmbeddedLab
+from raftviz.lesson import load, names
+from raftviz.model.text.logs import status_text
+from raftviz.tui.teaching.keystrokes import keystrokes_of
+from tests.journeys.audience import audience_of_lesson
+
+SMALL, PROJECTOR = (80, 24), (100, 28)
+CORE = "elections", "replication", "log-repair", "figure-8"
+ELECTIVES = [name for name in names() if name not in (*CORE, "tour", "challenges")]
+CORE_SECONDS = 20
+LAG_SECONDS = 1.5
+EXTRA_STEPS = 5
+
+
+class LaggingLab(EmbeddedLab):
+    """A lab whose viewer gets its events and its answers late."""
+
+    async def next_events(self):
+        events = await super().next_events()
+        await asyncio.sleep(LAG_SECONDS)
+        return events
+
+    async def command(self, text):
+        answer = await super().command(text)
+        await asyncio.sleep(LAG_SECONDS)
+        return answer
+
+
+def only(name, step_id):
+    lesson = load(name)
+    return replace(lesson, steps=tuple(step for step in lesson.steps if step.id == step_id))
+
+
+def tasks_of(lesson):
+    return [index for index, step in enumerate(lesson.steps) if step.goal and step.solution]
+
+
+def open_task(audience, index):
+    """Begin a step anew, and answer its question."""
+
+    def begin():
+        audience.run.ask_again()
+        audience.lesson.open_step(index)
+
+    audience.recorder.call(begin)
+    audience.wait_until(lambda: audience.run.ready and not audience.state.lesson.is_setting_up)
+    audience.recorder.call(lambda: audience.run.answer(0))
+    audience.pause(0.2)
+    while not audience.picture.shows("n show me"):
+        assert audience.picture.shows("n more"), audience.picture.text
+        audience.press("n")
+
+
+def wait_for_goal(audience):
+    """Return what the picture holds at the goal, and the time of its last event."""
+    audience.wait_until(lambda: audience.run.goal_met and audience.state.frozen)
+    audience.pause(2 * LAG_SECONDS)
+    assert audience.run.holds_goal
+    assert audience.run.notice is None, audience.picture.text
+    view = audience.state.view
+    messages = sorted(repr(flight.message) for flight in view.flights.values())
+    return round(view.time, 6), status_text(view), messages, audience.picture.caption
+
+
+def without_pids(result):
+    return re.sub(r"pid \d+", "", repr(result))
+
+
+def show_fresh(audience):
+    audience.press("n")
+
+
+def show_when_half_done(audience):
+    solution = audience.run.step.solution
+    typed = [line for line in solution if not isinstance(parse(line), ScriptCommand)]
+    first_half = typed[: len(typed) // 2] or ["timeout followers"]
+    for line in first_half[:3]:
+        audience.recorder.call(lambda line=line: audience.recorder.explorer.actions.run(line))
+        audience.pause(0.2)
+    if audience.run.goal_met:
+        audience.press("s")
+        audience.wait_until(lambda: audience.run.ready and not audience.run.goal_met)
+    while audience.picture.shows("n more"):
+        audience.press("n")
+    audience.press("n")
+
+
+def show_at_once(audience):
+    audience.press("n", "n")
+
+
+@pytest.mark.parametrize(
+    "name",
+    [
+        *(pytest.param(name, marks=pytest.mark.thorough) for name in CORE),
+        *(pytest.param(name, marks=pytest.mark.slow) for name in ELECTIVES),
+    ],
+)
+def test_every_task_reaches_its_goal_by_next_alone(name):
+    lesson = load(name)
+    with audience_of_lesson(SMALL, lesson) as audience:
+        for index in tasks_of(lesson):
+            results = set()
+            for show in (show_fresh, show_when_half_done, show_at_once):
+                open_task(audience, index)
+                show(audience)
+                pressed = audience.now
+                audience.wait_until(lambda: audience.run.goal_met)
+                assert name not in CORE or audience.now - pressed < CORE_SECONDS, index
+                results.add(without_pids(wait_for_goal(audience)))
+                assert index not in audience.run.done, "a demonstration earns no credit"
+            assert name not in CORE or len(results) == 1, (index, results)
+
+
+def results_of(lesson, act, lab=None):
+    results = []
+    with audience_of_lesson(SMALL, lesson, lab=lab) as audience:
+        for index in tasks_of(lesson):
+            open_task(audience, index)
+            act(audience)
+            results.append(without_pids(wait_for_goal(audience)))
+    return results
+
+
+def show_and_step_on(audience):
+    audience.press("n")
+    audience.wait_until(lambda: audience.run.goal_met)
+    audience.press(*"." * EXTRA_STEPS)
+
+
+@pytest.mark.thorough
+@pytest.mark.parametrize("name", CORE)
+def test_a_core_step_ends_on_the_same_event_whatever_the_viewer_does(name):
+    lesson = load(name)
+    usual = results_of(lesson, show_fresh)
+    real_time = replace(lesson, rate=1.0, auto_rate=False)
+    assert results_of(lesson, show_fresh, LaggingLab()) == usual
+    assert results_of(real_time, show_fresh, LaggingLab()) == usual
+    assert results_of(lesson, show_and_step_on) == usual
+
+
+BY_HAND = [
+    ("elections", "split-vote", ["2", "t", "3", "t", "Space"]),
+    ("replication", "match-index", [".", ".", "."]),
+    ("figure-8", "overwritten", ["5", "t", "Space"]),
+    ("figure-8", "on-a-majority", [".", "."]),
+]
+
+
+@pytest.mark.thorough_variants
+@pytest.mark.parametrize(("name", "step_id", "keys"), BY_HAND)
+def test_keys_in_the_queue_of_a_late_viewer_do_not_pass_the_goal(name, step_id, keys):
+    lesson = only(name, step_id)
+    usual = results_of(lesson, lambda audience: audience.press(*keys))
+    real_time = replace(lesson, rate=1.0, auto_rate=False)
+    assert results_of(real_time, lambda audience: audience.press(*keys), LaggingLab()) == usual
+    if keys[-1] == ".":
+        for extra in (["."] * EXTRA_STEPS, [">", ">"], ["Space"]):
+            typed = [*keys, *extra]
+            late = results_of(lesson, lambda audience, t=typed: audience.press(*t), LaggingLab())
+            assert late == usual, extra
+
+
+@pytest.mark.thorough
+def test_one_command_of_many_steps_shows_the_goal_and_then_the_rest():
+    with audience_of_lesson(SMALL, only("figure-8", "on-a-majority")) as audience:
+        open_task(audience, 0)
+        audience.press(":step 12")
+        reached_at, *_ = wait_for_goal(audience)
+        assert audience.picture.shows("on 3 of 5, yet not committed")
+        audience.press(".")
+        assert audience.picture.shows("time holds at the goal")
+        assert audience.state.view.time == pytest.approx(reached_at)
+        audience.press("Space")
+        audience.wait_until(lambda: audience.state.view.time > reached_at and audience.run.notice)
+
+
+def test_a_reader_sees_the_keys_then_the_picture_and_then_the_verdict():
+    with audience_of_lesson(SMALL, only("figure-8", "on-two-servers")) as audience:
+        open_task(audience, 0)
+        audience.press("n")
+        assert audience.picture.shows("playing 1 of 2: 5 t.*\n(.*\n)* : timeout 5")
+        audience.wait_for("playing 2 of 2: Space")
+        audience.wait_for("S5 wins term 3: ", "shown, without credit", "n verdict")
+        audience.pause(5)
+        assert not any(picture.shows("Verdict") for picture in audience.pictures)
+        audience.press("n")
+        audience.wait_for("Verdict", "S5 wins term 3: ")
+        audience.press("s", ascii_lowercase[0], "5", "t", "Space")
+        audience.wait_for("✓ goal reached")
+        assert audience.run.done == {0}
+
+
+@pytest.mark.thorough
+def test_a_command_takes_over_from_a_demonstration():
+    with audience_of_lesson(SMALL, only("figure-8", "on-two-servers")) as audience:
+        open_task(audience, 0)
+        audience.press("n")
+        audience.wait_for("S5 starts an election", "► auto")
+        audience.press("Space")
+        audience.pause(5)
+        assert audience.picture.shows("frozen"), audience.picture.text
+        assert audience.picture.shows("n show me")
+        audience.press("Space")
+        audience.wait_for("shown, without credit")
+
+
+@pytest.mark.thorough
+def test_the_lab_holds_the_goal_after_an_undo():
+    with audience_of_lesson(
+        SMALL, only("figure-8", "on-two-servers"), lab=LaggingLab()
+    ) as audience:
+        open_task(audience, 0)
+        audience.press("4", "t")
+        audience.wait_for("not part of this task")
+        audience.press("Ctrl-U")
+        audience.wait_for("goal: not yet")
+        audience.press("5", "t", "Space")
+        assert wait_for_goal(audience)[0] == pytest.approx(0.1)
+
+
+@pytest.mark.thorough
+def test_next_gives_nothing_of_a_challenge_away():
+    for in_class in (False, True):
+        with audience_of_lesson(PROJECTOR, load("challenges"), in_class=in_class) as audience:
+            while audience.run.index == 0:
+                audience.press("n")
+                assert not audience.run.is_demonstrated
+            assert not any(picture.shows("timeout 2|show me") for picture in audience.pictures)
+
+
+@pytest.mark.thorough
+@pytest.mark.parametrize("in_class", [False, True], ids=["alone", "in class"])
+def test_a_step_without_a_solution_says_that_its_experiment_was_not_run(in_class):
+    lesson = only("figure-8", "on-two-servers")
+    lesson = replace(lesson, steps=(replace(lesson.steps[0], solution=()),))
+    with audience_of_lesson(PROJECTOR, lesson, in_class=in_class) as audience:
+        while not audience.picture.shows("Verdict"):
+            audience.press("n")
+        assert audience.picture.shows("The experiment was not run")
+
+
+@pytest.mark.parametrize(
+    ("command", "keys"),
+    [
+        ("timeout 5", ("5", "t")),
+        ("resume 1", ("1", "p")),
+        ("thaw", ("Space",)),
+        ("step", (".",)),
+        ("heal", ("h",)),
+        ("rate auto", ("@",)),
+        ("kill 10", ()),
+        ("kill leader", ()),
+        ("timeout 2 3", ()),
+        ("step server 4", ()),
+        ("put x 1", ()),
+    ],
+)
+def test_a_command_is_shown_as_the_keys_that_give_it(command, keys):
+    assert keystrokes_of(command) == keys
