@@ -15,6 +15,7 @@ from raft.core.value import value
 _NEXT = "#!next"
 _GOAL = "#!goal"
 _REACHED = "#!reached"
+_ABANDONED = "#!abandoned"
 
 
 @value
@@ -58,7 +59,15 @@ class GoalReached:
         return _REACHED
 
 
-Hold = NextStop | RestAtGoal | GoalReached
+@value
+class GoalAbandoned:
+    """Stop watching the goal, and let time go on, because nobody is left to judge it."""
+
+    def __str__(self) -> str:
+        return _ABANDONED
+
+
+Hold = NextStop | RestAtGoal | GoalReached | GoalAbandoned
 
 
 def parse_hold(text: str) -> Hold | None:
@@ -66,7 +75,11 @@ def parse_hold(text: str) -> Hold | None:
     name, _, encoded = text.partition("\n")
     if name == _GOAL:
         return _parse_goal(encoded)
-    without_fields: dict[str, Hold] = {_NEXT: NextStop(), _REACHED: GoalReached()}
+    without_fields: dict[str, Hold] = {
+        _NEXT: NextStop(),
+        _REACHED: GoalReached(),
+        _ABANDONED: GoalAbandoned(),
+    }
     return without_fields.get(text)
 
 

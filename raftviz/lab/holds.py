@@ -12,7 +12,7 @@ from contextlib import ExitStack, contextmanager
 from typing import assert_never
 
 from raft.deterministic.loop import until_idle
-from raftviz.api.holds import GoalReached, Hold, NextStop, RestAtGoal
+from raftviz.api.holds import GoalAbandoned, GoalReached, Hold, NextStop, RestAtGoal
 from raftviz.api.lab import Answer
 from raftviz.commands.availability import refusal
 from raftviz.commands.language import split_lines
@@ -20,7 +20,7 @@ from raftviz.commands.time import Freeze, Thaw
 from raftviz.lab.run import ClusterRun, answer_of
 from raftviz.model.events import Event, StepTaught
 from raftviz.model.explain.statement import Statement
-from raftviz.model.explain.stops import StopFinder, StopKind
+from raftviz.model.explain.stops import StopFinder, StopKind, longest_wait_for_news
 from raftviz.model.text.durations import duration_text
 
 DONE = Answer(True, "")
@@ -56,6 +56,9 @@ class Holds:
             case GoalReached():
                 self._stop_watching()
                 return await answer_of(self._run.spawn(self._freeze_when_idle()))
+            case GoalAbandoned():
+                self._stop_watching()
+                return DONE
             case _:
                 assert_never(hold)
 
@@ -92,12 +95,9 @@ class Holds:
         return answer
 
     async def _run_to_stop(self) -> Answer:
-        """Let time run, and return at the end of the next stop, or when a viewer freezes time.
-
-        Without a stop, return once any election timer would have fired, and its requests arrived.
-        """
+        """Let time run, and return at the end of the next stop, or when a viewer freezes time."""
         view = self._stream.view
-        longest_wait = view.settings.election_timeout_max + 2 * view.settings.delay
+        longest_wait = longest_wait_for_news(view)
         deadline = self._time.clock.now() + longest_wait
         with self._finding_stops() as finder, self._noticing_events() as has_changed:
             alarm = self._time.set_alarm(deadline, has_changed.set)

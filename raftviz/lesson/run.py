@@ -389,8 +389,11 @@ class LessonRun:
         if self._is_refereed and not self.goal_met and self._referee.goal_counts():
             if is_complete:
                 self._reach_goal()
-            if self._view.clock.rate > 0 and (self._freezing is None or self._freezing.done()):
-                self._freezing = asyncio.create_task(self._freeze())
+            self._stop_time_at_goal()
+
+    def _stop_time_at_goal(self) -> None:
+        if self._view.clock.rate > 0 and (self._freezing is None or self._freezing.done()):
+            self._freezing = asyncio.create_task(self._freeze())
 
     async def _freeze(self) -> None:
         """Freeze time and judge the goal again. If it does not count after all, resume."""

@@ -10,11 +10,11 @@ from __future__ import annotations
 
 import asyncio
 import math
-from collections.abc import Iterable, Sequence
+from collections.abc import Callable, Iterable, Sequence
 from contextlib import suppress
 
 from raftviz.api.cue import Cue
-from raftviz.api.holds import GoalReached, RestAtGoal
+from raftviz.api.holds import GoalAbandoned, GoalReached, RestAtGoal
 from raftviz.api.lab import LabError
 from raftviz.commands.language import try_parse
 from raftviz.commands.time import Freeze
@@ -42,6 +42,8 @@ class WatchedRun(LessonRun):
     """Whether the solution is or was played for the reader in this attempt."""
     holds_goal: bool
     """Whether the goal is reached, and the reader has not deliberately left its moment."""
+    on_goal: Callable[[], None] | None = None
+    """Called when a rest of the lab reaches the goal, which no event announces."""
     _withholds_credit = False
     _holding: asyncio.Task[None] | None = None
     """The task that has the lab watch the goal or, once that is reached, freeze time."""
@@ -94,14 +96,20 @@ class WatchedRun(LessonRun):
     async def _judge_rests(self) -> None:
         """Judge each instant at which the lab rests, and let it go on unless the goal counts."""
         needs_command = False
-        with suppress(LabError, SceneError):  # the events report both
+        with suppress(LabError):  # the event stream reports a lab that is gone
             while not self.goal_met:
                 answer = await self.send(str(self._request_to_rest(needs_command=needs_command)))
                 if not answer.ok:
                     return
-                self._judge()
+                try:
+                    self._judge()
+                except SceneError:  # ``view_changed`` raises it too, for the screen to show
+                    await self.send(str(GoalAbandoned()))
+                    return
                 referee = self._referee
                 needs_command = referee is None or referee.needs_command
+            if self.on_goal is not None:
+                self.on_goal()
 
     def _request_to_rest(self, *, needs_command: bool) -> RestAtGoal:
         step = self.step
@@ -111,7 +119,7 @@ class WatchedRun(LessonRun):
         start = self._start if reads_start and self._start else {}
         return RestAtGoal(texts, start, self._view.sequence, needs_command)
 
-    async def _freeze(self) -> None:
+    def _stop_time_at_goal(self) -> None:
         """Do nothing: the lab rests by itself, and ``_confirm_goal`` freezes it."""
 
     def _reach_goal(self) -> None:

@@ -213,6 +213,7 @@ class Actions:
                 self.gestures.remove_faults(text, then)
                 return
             case cmd.UndoLast():
+                self._take_over()
                 self._undo.start(text, then)
                 return
             case _ if isinstance(command, ScriptCommand):
@@ -229,11 +230,15 @@ class Actions:
         then()
 
     def _start_in_lab(self, line: CommandText, then: Callable[[], object]) -> None:
-        """Start to send a command to the lab. The reader thereby takes over a demonstration."""
-        if self._panels.lesson is not None:
-            self._panels.lesson.hand_over()
+        """Start to send a command to the lab."""
+        self._take_over()
         worker = self._app.run_worker(self._perform_then(line, then), group="commands")
         self._sent.append(worker)
+
+    def _take_over(self) -> None:
+        """End a lesson's demonstration, because the reader changes the cluster."""
+        if self._panels.lesson is not None:
+            self._panels.lesson.hand_over()
 
     @property
     def sent(self) -> Sequence[Worker[Answer]]:
@@ -455,7 +460,7 @@ class Actions:
         if name in STEP_KEYS:
             self._story.step(key)
         elif name == "freeze" and self._state.has_just_reached_goal:
-            self._story.keep_goal()
+            self._story.keep_fresh_goal()
         elif name == "kill" and self._state.invitation.proposes_kill:
             self._accept_invitation()
         elif name in _LESSON_KEY_NAMES and (name not in STORY_KEYS or self._follows_lesson):

@@ -18,6 +18,7 @@ from raftviz.tui.state.time_travel import TimeTravel
 STEP_KEYS = ("step", "event")
 """The names of the keys that advance frozen time."""
 AT_GOAL = "time holds at the goal; Space resumes it, and :step steps on"
+AT_FRESH_GOAL = "time has just stopped at the goal; press Space again to resume it"
 AT_GOAL_WITHOUT_KEYS = "time holds at the goal until you resume it"
 
 
@@ -91,11 +92,15 @@ class StoryActions:
         """Run the key's command, unless it is one press too many at a lesson's goal."""
         state = self._state
         if state.lesson.holds_goal:
-            self.keep_goal()
+            self._explain_goal(AT_GOAL)
         elif key.command is not None and (text := key.command(state)) is not None:
             self._run(text, lambda: None)
 
-    def keep_goal(self) -> None:
+    def keep_fresh_goal(self) -> None:
+        """Refuse a press of Space that was meant to freeze time."""
+        self._explain_goal(AT_FRESH_GOAL)
+
+    def _explain_goal(self, notice: str) -> None:
         """Say why a key has not moved time."""
         state = self._state
-        state.prompt.notice = AT_GOAL if state.has_keyboard else AT_GOAL_WITHOUT_KEYS
+        state.prompt.notice = notice if state.has_keyboard else AT_GOAL_WITHOUT_KEYS

@@ -38,10 +38,10 @@ if TYPE_CHECKING:
 MAIN_KEYS = ("kill", "partition", "put", "heal")
 """The names of the keys whose buttons are in sight. The last button opens a menu of all keys."""
 TIME_KEYS = ("step", "freeze")
-FREE_KEYS = ("next", *MAIN_KEYS, "restart", "undo", "back", *TIME_KEYS)
+FREE_KEYS = ("next", "back", *MAIN_KEYS, "restart", "undo", *TIME_KEYS)
 """The same without a lesson, whose text would need the room."""
 PAST_KEYS = ("next", "back", "leave", "before", "step", "replay", "fork", "why")
-"""The same while the past is shown, where the cluster cannot be changed."""
+"""The same in the past, where the cluster cannot be changed. Next and back keep their places."""
 SPLIT_CONTROLS = (
     Control("apply the partition", "press", "read", is_primary=True),
     Control("cancel", "press", "leave"),

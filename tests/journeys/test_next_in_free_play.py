@@ -111,3 +111,34 @@ def test_the_step_key_freezes_a_running_cluster_and_steps():
         audience.pause(0.4)
         audience.press(".")
         audience.wait_for("frozen", "S4's election timer fired")
+
+
+@pytest.mark.thorough
+def test_next_returns_to_a_present_that_runs_on():
+    with audience_of(SMALL, seed=7) as audience:
+        audience.wait_for("commits index 1")
+        audience.pause(10)
+        audience.press(",")
+        presses(audience, "n", 2)
+        assert audience.state.past is None
+
+
+@pytest.mark.thorough
+def test_back_revisits_the_stops_under_load():
+    with audience_of(SMALL, seed=7, rate=0.0) as audience:
+        presses(audience, "n", 6)
+        audience.press(":load 20/s")
+        times = []
+        for key in ("n", "n", "n", "N", "N"):
+            audience.next(key)
+            times.append(audience.state.shown.view.time)
+        assert times[3:] == pytest.approx([times[1], times[0]])
+
+
+@pytest.mark.thorough
+def test_a_cluster_is_not_at_rest_while_a_client_waits():
+    with audience_of(SMALL, seed=7, rate=0.0) as audience:
+        presses(audience, "n", 6)
+        audience.press(":get x")
+        audience.next()
+        assert audience.state.view.operations[-1].outcome is not None

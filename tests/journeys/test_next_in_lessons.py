@@ -7,6 +7,7 @@ from string import ascii_lowercase
 
 import pytest
 
+from raftviz.api.holds import RestAtGoal, parse_hold
 from raftviz.commands.language import parse
 from raftviz.commands.scripts import ScriptCommand
 from raftviz.lab.launch.embedded import EmbeddedLab
@@ -26,13 +27,24 @@ EXTRA_STEPS = 5
 class LaggingLab(EmbeddedLab):
     """A lab whose viewer gets its events and its answers late."""
 
+    has_seen_goal = False
+    """Whether the lab has answered the latest request to rest at a goal."""
+
+    @property
+    def view(self):
+        """The lab's own view, which is ahead of the viewer's."""
+        return self._current.handle.stream.view
+
     async def next_events(self):
         events = await super().next_events()
         await asyncio.sleep(LAG_SECONDS)
         return events
 
     async def command(self, text):
+        is_goal = isinstance(parse_hold(text), RestAtGoal)
+        self.has_seen_goal &= not is_goal
         answer = await super().command(text)
+        self.has_seen_goal |= is_goal
         await asyncio.sleep(LAG_SECONDS)
         return answer
 
@@ -123,13 +135,13 @@ def test_every_task_reaches_its_goal_by_next_alone(name):
             assert name not in CORE or len(results) == 1, (index, results)
 
 
-def results_of(lesson, act, lab=None):
+def results_of(lesson, act, lab=None, keep=without_pids):
     results = []
     with audience_of_lesson(SMALL, lesson, lab=lab) as audience:
         for index in tasks_of(lesson):
             open_task(audience, index)
             act(audience)
-            results.append(without_pids(wait_for_goal(audience)))
+            results.append(keep(wait_for_goal(audience)))
     return results
 
 
@@ -144,10 +156,21 @@ def show_and_step_on(audience):
 def test_a_core_step_ends_on_the_same_event_whatever_the_viewer_does(name):
     lesson = load(name)
     usual = results_of(lesson, show_fresh)
-    real_time = replace(lesson, rate=1.0, auto_rate=False)
+    at_rate_1 = replace(lesson, rate=1.0, auto_rate=False)
     assert results_of(lesson, show_fresh, LaggingLab()) == usual
-    assert results_of(real_time, show_fresh, LaggingLab()) == usual
+    assert results_of(at_rate_1, show_fresh, LaggingLab()) == usual
     assert results_of(lesson, show_and_step_on) == usual
+    lab = LaggingLab()
+    goal_times = (time for time, *_ in results_of(lesson, show_fresh, keep=tuple))
+
+    def step_before_the_goal_is_seen(audience):
+        goal_time = pytest.approx(next(goal_times), abs=1e-6)
+        audience.press("n")
+        audience.wait_until(lambda: lab.view.time == goal_time and lab.has_seen_goal)
+        assert not audience.run.goal_met
+        audience.press(*"." * EXTRA_STEPS)
+
+    assert results_of(lesson, step_before_the_goal_is_seen, lab) == usual
 
 
 BY_HAND = [
@@ -163,8 +186,8 @@ BY_HAND = [
 def test_keys_in_the_queue_of_a_late_viewer_do_not_pass_the_goal(name, step_id, keys):
     lesson = only(name, step_id)
     usual = results_of(lesson, lambda audience: audience.press(*keys))
-    real_time = replace(lesson, rate=1.0, auto_rate=False)
-    assert results_of(real_time, lambda audience: audience.press(*keys), LaggingLab()) == usual
+    at_rate_1 = replace(lesson, rate=1.0, auto_rate=False)
+    assert results_of(at_rate_1, lambda audience: audience.press(*keys), LaggingLab()) == usual
     if keys[-1] == ".":
         for extra in (["."] * EXTRA_STEPS, [">", ">"], ["Space"]):
             typed = [*keys, *extra]
@@ -217,6 +240,31 @@ def test_a_command_takes_over_from_a_demonstration():
 
 
 @pytest.mark.thorough
+@pytest.mark.parametrize("key", ["Ctrl-U", "PgUp"])
+def test_going_back_ends_a_demonstration_before_its_outcome(key):
+    lesson = only("figure-8", "on-two-servers")
+    with audience_of_lesson(PROJECTOR, lesson, in_class=True) as audience:
+        while not audience.picture.shows("playing"):
+            audience.press("PgDn")
+        audience.wait_for("S5 starts an election")
+        audience.press(key)
+        audience.pause(25)
+        assert not audience.picture.shows("playing")
+        assert not any(picture.shows("wins term 3") for picture in audience.pictures)
+
+
+@pytest.mark.thorough
+def test_going_back_to_the_question_restores_its_scene():
+    with audience_of_lesson(PROJECTOR, only("figure-8", "overwritten"), in_class=True) as audience:
+        while not audience.picture.shows("Verdict"):
+            audience.press("PgDn")
+        audience.press("PgUp", "PgUp")
+        audience.wait_for("What becomes of x=red", "no leader")
+        audience.press("PgDn")
+        audience.wait_for("n run")
+
+
+@pytest.mark.thorough
 def test_the_lab_holds_the_goal_after_an_undo():
     with audience_of_lesson(
         SMALL, only("figure-8", "on-two-servers"), lab=LaggingLab()
@@ -264,6 +312,7 @@ def test_a_step_without_a_solution_says_that_its_experiment_was_not_run(in_class
         ("kill leader", ()),
         ("timeout 2 3", ()),
         ("step server 4", ()),
+        ("run until leader == 1", ()),
         ("put x 1", ()),
     ],
 )

@@ -10,9 +10,9 @@ import pytest
 from raftviz.lesson import names
 from raftviz.lesson.curriculum import core_path
 from tests.cases import slow
-from tests.truth.audit import audit_lesson
+from tests.truth.audit import audit, audit_lesson
 from tests.truth.claims import CLAIMS, claimed_clauses, verdicts
-from tests.truth.runs import FAULTS, NEXT, STAGED, STALLS, seeded, staged
+from tests.truth.runs import ELECTED, FAULTS, NEXT, STAGED, STALLS, seeded, staged
 from tests.truth.unaudited import UNAUDITED
 from tests.truth.wordings import Module, wordings, wordings_in
 from tests.workers import in_turn
@@ -217,8 +217,11 @@ def test_a_staged_run_explains_its_point(name, caption, findings_of):
     assert caption in [form.text for shown in captions for form in shown.forms]
 
 
-def test_each_stop_has_a_caption_of_its_own(findings_of):
-    name = "one stop at a time"
-    stops = findings_of(staged, name).stops[-STAGED[name].count(NEXT) :]
+@pytest.mark.parametrize("seed", [USUAL_SEED, *map(thorough, range(2, 51))])
+def test_each_stop_has_a_caption_of_its_own(seed):
+    script = STAGED["one stop at a time"]
+    findings = audit(f"{ELECTED}; {script}", servers=3, seed=seed)
+    assert findings.examples == {}
+    stops = findings.stops[-script.count(NEXT) :]
     assert [caption.text for caption, is_current in stops if not is_current] == []
     assert [later for (caption, _), (later, _) in pairwise(stops) if later == caption] == []

@@ -63,7 +63,7 @@ class ClusterTime:
         return self.clock.rate == 0
 
     @property
-    def is_held(self) -> bool:
+    def rests_after_command(self) -> bool:
         """Whether the latest command asked that a running clock rest after it."""
         return self._holds
 

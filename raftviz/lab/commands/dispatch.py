@@ -104,7 +104,7 @@ class Dispatcher:
         first, *rest = lines
         cue = parse_cue(rest[-1].text) if rest else None
         announces_step = not rest and isinstance(first.parsed, Teach) and first.parsed.lesson
-        then_hold = self._time.is_held if announces_step else cue is not None
+        then_hold = self._time.rests_after_command if announces_step else cue is not None
         with self._time.command_in_flight(then_hold=then_hold):
             if cue is not None and cue.is_step and len(rest) == 1:
                 following = CommandText(cue.following) if cue.following else None

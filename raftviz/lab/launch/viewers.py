@@ -29,6 +29,7 @@ from raftviz.api.frames import (
     encode_event,
     encode_frame,
 )
+from raftviz.api.holds import GoalAbandoned, RestAtGoal, parse_hold
 from raftviz.lab.laboratory import LabHandle
 from raftviz.model.events import Event, Warned
 
@@ -63,6 +64,8 @@ class Viewers:
         self._abandoned = abandoned
         self._attached: set[_Viewer] = set()
         self._listener: asyncio.Server | None = None
+        self.judge: _Viewer | None = None
+        """The viewer for whose lesson the lab has last been asked to rest at a goal."""
 
     def switch_to(self, handle: LabHandle, tasks: Tasks, clock: Callable[[], MachineClock]) -> None:
         """Show this lab to all viewers from now on, starting with its current state."""
@@ -105,6 +108,7 @@ class Viewers:
         """Stop listening and disconnect every viewer."""
         if self._listener is not None:
             self._listener.close()
+        self.judge = None
         for viewer in list(self._attached):
             viewer.owner = False  # its disconnection must not trigger ``abandoned``
             viewer.close()
@@ -117,6 +121,11 @@ class Viewers:
         self._attached.discard(viewer)
         if viewer.owner and not any(other.owner for other in self._attached):
             self._abandoned()
+        elif viewer is self.judge:
+            self.tasks.create_task(self._abandon_goal())
+
+    async def _abandon_goal(self) -> None:
+        await self.lab.execute(str(GoalAbandoned()))
 
 
 class Lag:
@@ -202,6 +211,8 @@ class _Viewer(asyncio.Protocol):
             text = f"{MAX_COMMANDS} commands are in flight; wait for one of them to finish"
             self.queue(encode_frame(CommandAnswer(request.id, False, text)))
             return
+        if isinstance(parse_hold(request.text), RestAtGoal):
+            self._viewers.judge = self
         task = self._viewers.tasks.create_task(self._answer(request, self._viewers.lab))
         self._commands.add(task)
         task.add_done_callback(self._commands.discard)

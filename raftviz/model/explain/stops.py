@@ -100,9 +100,20 @@ def _is_candidacy(news: News) -> bool:
     return isinstance(what, RoleChanged | RoleGuessed) and what.role in candidates
 
 
+def longest_wait_for_news(view: ClusterView) -> float:
+    """Return the simulated seconds after which a cluster that is not at rest stops without news.
+
+    By then any election timer has fired, and its requests have arrived. A user's program chooses
+    its own timeouts.
+    """
+    intervals = [server.timer.interval for server in _running_servers(view)]
+    return max([view.settings.election_timeout_max, *intervals]) + 2 * view.settings.delay
+
+
 def is_at_rest(view: ClusterView) -> bool:
     """Return whether only heartbeats are to come: each running server leads, or is up to date."""
-    if view.load or view.chaos:
+    has_waiting_client = any(operation.outcome is None for operation in view.operations)
+    if view.load or view.chaos or has_waiting_client:
         return False
     return all(
         _leads_at_rest(server, view) if server.role is Role.LEADER else _is_up_to_date(server, view)

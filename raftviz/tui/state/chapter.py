@@ -2,13 +2,14 @@
 
 from __future__ import annotations
 
+import math
 from bisect import bisect_right
 from collections.abc import Sequence
 from functools import cache, cached_property, partial
 
 from raftviz.model.events import ClockChanged, CommandBegun, CommandGiven, Event, Printed
 from raftviz.model.explain.instants import begins_instant, instants, is_later
-from raftviz.model.explain.stops import StopFinder, StopKind
+from raftviz.model.explain.stops import StopFinder, StopKind, is_at_rest, longest_wait_for_news
 from raftviz.model.text.events import noteworthy
 from raftviz.model.view import ClusterView
 from raftviz.tui.state.feed import FeedFilter
@@ -67,15 +68,21 @@ class FetchedChapter:
         finder = StopFinder()
         stops = []
         previous = StopKind.IDLE
+        previous_at = self.events[0].virtual_time
         for instant in instants(self.events):
             for event in instant:
                 if not (self.is_continuation and event.sequence == self.first):
                     finder.apply(event, view)
                 view.apply(event)
             stop = finder.end_instant(view)
-            if stop is not None and StopKind.NEWS in (stop, previous):
+            if stop is None and _has_waited_for_news(view, since=previous_at):
+                stop = StopKind.NEWS
+            if stop is None:
+                continue
+            if StopKind.NEWS in (stop, previous):
                 stops.append(view.sequence)
-            previous = stop or previous
+            previous = stop
+            previous_at = view.time
         return stops
 
     def first_with_picture_of(self, event: int) -> int:
@@ -147,6 +154,13 @@ class FetchedChapter:
     def _index_after(self, event: int) -> int:
         """Return the index in ``events`` of the first one with a higher sequence number."""
         return bisect_right(self.events, event, key=lambda recorded: recorded.sequence)
+
+
+def _has_waited_for_news(view: ClusterView, *, since: float) -> bool:
+    """Return whether the lab would stop here although nothing is news, as under load."""
+    waited = view.time - since
+    longest_wait = longest_wait_for_news(view)
+    return (waited > longest_wait or math.isclose(waited, longest_wait)) and not is_at_rest(view)
 
 
 def _starts_with_snapshot(events: Sequence[Event]) -> bool:

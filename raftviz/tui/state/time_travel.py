@@ -9,6 +9,7 @@ The rewind stops only at the end of an instant (``raftviz.model.explain.instants
 from __future__ import annotations
 
 import asyncio
+import sys
 import time
 from bisect import bisect_left, bisect_right
 from collections.abc import Callable, Coroutine, Iterable, Iterator, Sequence
@@ -45,6 +46,8 @@ if TYPE_CHECKING:
 
 NO_PAST = "nothing earlier is recorded"
 RECORDING_ENDS = "the recording ends here, and then starts again"
+_PRESENT = sys.maxsize
+"""Stands for the number of the latest event, which grows while time runs."""
 PLAYED_INSTANTS = 3
 """The most instants that are animated on the way to a past stop. Earlier ones are skipped."""
 REPLAY_FACTOR = 1.5
@@ -365,14 +368,14 @@ class TimeTravel:
     async def _play_to_next_stop(self) -> None:
         position = self.position
         present = self._state.live.view.sequence
-        stop = await self._first_after(position, attrgetter("stops"))
-        self._heading_for = target = min(stop or present, present)
+        stop = await self._first_after(position, attrgetter("stops")) or _PRESENT
+        self._heading_for = stop
         try:
             if self._state.animation.animates_steps:
-                await self._animate_arrival(position, target)
+                await self._animate_arrival(position, min(stop, present))
         finally:
             self._heading_for = 0
-        await self._arrive_at(target)
+        await self._arrive_at(stop)
 
     async def _animate_arrival(self, position: int, target: int) -> None:
         """Animate the last instants of the way from one event to a later one."""

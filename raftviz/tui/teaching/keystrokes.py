@@ -5,7 +5,7 @@ from __future__ import annotations
 from raftviz.commands.language import try_parse, verb
 from raftviz.commands.network import Isolate
 from raftviz.commands.servers import Kill, Pause, Restart, Resume, Timeout
-from raftviz.commands.time import Due, Freeze, Rate, RunUntil, StepCommand, Thaw
+from raftviz.commands.time import Due, Freeze, Rate, StepCommand, Thaw
 from raftviz.model.pace import AUTO
 from raftviz.tui.state.keys import KEYS_BY_NAME
 
@@ -29,7 +29,7 @@ def keystrokes_of(text: str) -> tuple[str, ...]:
 
 def _key_without_target(command: object) -> str | None:
     """Return the name of the key that gives a command, whichever server is selected."""
-    if isinstance(command, Freeze | Thaw | RunUntil):
+    if isinstance(command, Freeze | Thaw):
         return "freeze"
     by_command = {
         StepCommand(): "step",

@@ -75,7 +75,9 @@ export function controls(act, focusPicture, visit, leaveFilm) {
   at("share").before(handIn);
 
   const classMode = element("input", "", { type: "checkbox", id: "class-mode" });
+  let awaitedRefreshes = 0; // Such a list may arrive after a lesson was chosen, and must not reopen the dialog.
   classMode.onchange = () => {
+    awaitedRefreshes++;
     act("class", classMode.checked ? "on" : "off");
     act("list", ""); // The links change.
   };
@@ -129,6 +131,7 @@ export function controls(act, focusPicture, visit, leaveFilm) {
         rows.append(element("h3", heading), element("ol", ""));
         rows.lastChild.append(...group.map((one) => row(one, needsNewLab)));
       }
+      if (awaitedRefreshes) return void awaitedRefreshes--;
       if (list.open) return;
       list.showModal();
       const unfinished = rows.querySelectorAll("a")[Object.values(groups).flat().findIndex(({ mark }) => mark !== "✓")];

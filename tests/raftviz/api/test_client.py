@@ -25,6 +25,7 @@ from raftviz.api.frames import (
     decode_frame,
     encode_frame,
 )
+from raftviz.api.holds import RestAtGoal
 from raftviz.api.lab import Answer, LabError
 from raftviz.api.options import LabOptions, started_event
 from raftviz.api.trust import Trusted
@@ -93,6 +94,16 @@ async def test_a_viewer_that_comes_late_sees_the_same_and_may_leave_again(start_
     assert view.operations == lab.view.operations
     await second.close()
     await lab.do("resume 3")
+
+
+@pytest.mark.thorough
+async def test_a_rest_at_a_goal_ends_when_its_viewer_leaves(start_lab):
+    lab = await start_lab(seed=1, servers=3)
+    student = await LabClient.attach(lab.client.socket)
+    assert (await student.command(str(RestAtGoal(("true",), {}, 0, needs_command=False)))).ok
+    await student.close()
+    await lab.leader()
+    await lab.do("put x 1")
 
 
 @pytest.mark.thorough

@@ -89,6 +89,14 @@ async def test_without_news_a_press_ends_after_an_election_timeout(start_lab, co
     assert lab.view.clock.rate == 0
 
 
+async def test_a_press_waits_for_timers_that_are_slower_than_the_settings(start_lab):
+    lab = await frozen_lab(start_lab, seed=7)
+    await lab.do("clock all x0.1")
+    await lab.do("kill leader")
+    await lab.do(NEXT)
+    assert candidates(lab.view)
+
+
 async def test_a_second_press_gets_to_the_same_stop_at_once(start_lab):
     times = []
     for presses in (1, 2):

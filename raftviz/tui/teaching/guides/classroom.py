@@ -112,9 +112,12 @@ class SlideFlow:
         return True
 
     def retreat(self, run: WatchedRun) -> None:
+        """Show the previous slide. Those before the task describe its scene, which is reset."""
+        leaves_task = self._slide is Stage.TASK
         slides = self.stages(run.step)
         self._slide = slides[slides.index(self._slide) - 1]
-        self._demonstration.hand_over()
+        if leaves_task:
+            self._demonstration.take_back(run)
 
     def restart(self, host: GuideHost, run: WatchedRun) -> None:
         """Restart the step. Before a prediction's verdict or at a notice, keep the class's guess.
