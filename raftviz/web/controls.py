@@ -25,7 +25,7 @@ from raftviz.model.active_faults.links import network_faults
 from raftviz.model.screen_parts import ScreenPart
 from raftviz.model.text.logs import log_table
 from raftviz.tui.explorer import Explorer
-from raftviz.tui.state.keys import KEYS, LESSON_KEYS, PROMPTING, offered
+from raftviz.tui.state.keys import KEYS, KEYS_BY_NAME, LESSON_KEYS, PROMPTING, offered
 from raftviz.tui.widgets.invitation import LATER_OFFERS, OFFERS, sentence
 from raftviz.web.menus import MORE, Control, Menus, button_of, key_control, label_of
 
@@ -325,7 +325,10 @@ def buttons_for(need: str, controls: Sequence[Control], selected: int | None) ->
     verb, _, target = need.partition(" ")
     if key := _key_for(verb, target, controls):
         must_select = target.isdecimal() and int(target) != selected
-        return [_select(target), key] if must_select else [key]
+        if not must_select:
+            return [key]
+        # The key's label names the server that is selected now, which the task does not mean.
+        return [_select(target), key._replace(label=KEYS_BY_NAME[key.argument].label)]
     for control in controls:
         if control.action == "run" and fnmatchcase(control.argument, need):
             return [control]

@@ -145,8 +145,8 @@ def test_the_mouse_selects_and_scrolls_and_the_clipboard_works(
         allowed = ["clipboardReadWrite", "clipboardSanitizedWrite"]
         page.ask("Browser.grantPermissions", permissions=allowed)
         # The list of events moves when the logs get a row for each server.
-        page.until(f"{drawn('time is frozen')} && {ROWS}.some((row) => /S5 +t1 /.test(row))")
-        for words, modifier in (("time is", CTRL), ("sends heartbeats", META)):
+        page.until(f"{drawn('wins term')} && {ROWS}.some((row) => /S5 +t1 /.test(row))")
+        for words, modifier in (("wins term", CTRL), ("sends heartbeats", META)):
             page.drag(locate(page, words), locate(page, words, len(words) - 1))
             page.until(drawn("Ctrl-C copies it"))
             page.shortcut("c", modifier)
@@ -307,6 +307,7 @@ def test_a_lesson_needs_no_keyboard_on_a_tablet(address: str, tmp_path: Path) ->
         page.until(said(f"{'ABCDE'[question.answer]} is the guess"))
         for _ in range(5):  # S1 sends, and four heartbeats arrive
             page.click("#keys [name=step]")
+        page.click("#steps [name=next]", "verdict")
         page.until(said(f"{'ABCDE'[question.answer]} is right"))
         assert page.evaluate("document.activeElement.inputMode") == "none"
         back = {"key": "Tab", "windowsVirtualKeyCode": 9, "modifiers": 8}
@@ -346,8 +347,7 @@ def test_a_screenshot_is_downloaded_and_a_link_opens_the_same_moment(
 @pytest.mark.skipif(not CHROMIUM, reason="needs Chromium")
 def test_a_lesson_is_played_to_its_end(address: str, tmp_path: Path) -> None:
     steps = lesson.load("majorities").steps
-    is_explained = written("#sheet", "goal reached")
-    is_reached = f"({written('#sheet h2', 'Verdict')} || {is_explained})"
+    is_reached = written("#sheet", "goal reached")
     with browser(tmp_path) as page:
         tall = {"width": 1600, "height": 1600, "deviceScaleFactor": 1, "mobile": False}
         page.ask("Emulation.setDeviceMetricsOverride", **tall)
@@ -366,7 +366,9 @@ def test_a_lesson_is_played_to_its_end(address: str, tmp_path: Path) -> None:
             page.until(is_reached)
             if step.has_prediction:
                 page.press("n")
-            page.until(f"{written('#sheet h2', step.title)} && {is_explained}")
+                page.until(written("#sheet h2", "Verdict"))
+                page.press("n")
+            page.until(f"{written('#sheet h2', step.title)} && {is_reached}")
             page.press("n")
         page.until(f"JSON.stringify(localStorage).includes('majorities') && !{is_reached}")
         assert page.errors == []

@@ -24,6 +24,7 @@ IS_ASKING = f"""document.getElementById("loading")?.hidden
     && {HEADING} === "Question" """
 WHOLE_SHEET = "#sheet > :not([hidden])"
 IS_JUDGED = "Boolean(document.querySelector('#sheet .choice:is(.right, .wrong)'))"
+OFFERS_VERDICT = "document.querySelector('#steps [name=next]')?.innerText === 'verdict'"
 NEXT_MOVE = "document.querySelector('#keys .main')?.name"
 """The name of the first highlighted button, which the task needs now."""
 
@@ -105,18 +106,21 @@ def tap(page, selector):
 
 
 def run_experiment(page):
-    """Tap the highlighted buttons until the verdict appears, which removes them."""
+    """Tap the highlighted buttons until the goal is reached, and then the one for the verdict."""
     while True:
-        page.until(f"{IS_JUDGED} || {NEXT_MOVE}")
-        is_judged, move, point, picture = page.evaluate(
-            f"[{IS_JUDGED}, {NEXT_MOVE}, {middle('#keys .main')}, {ROWS}.join()]"
+        page.until(f"{OFFERS_VERDICT} || {NEXT_MOVE}")
+        is_reached, move, point, picture = page.evaluate(
+            f"[{OFFERS_VERDICT}, {NEXT_MOVE}, {middle('#keys .main')}, {ROWS}.join()]"
         )
-        if is_judged:
+        if is_reached:
+            assert not page.evaluate(IS_JUDGED)
+            tap(page, "#steps [name=next]")
+            page.until(IS_JUDGED)
             return
         page.tap(*point)
         # Only the button that steps stays highlighted after a tap.
         effect = f"{ROWS}.join() !== {picture!r}" if move == "step" else f"{NEXT_MOVE} !== {move!r}"
-        page.until(f"{IS_JUDGED} || {effect}")
+        page.until(f"{OFFERS_VERDICT} || {effect}")
 
 
 def test_a_lesson_is_played_by_taps_from_each_guess_to_its_explanation(page, address):
