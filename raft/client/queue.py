@@ -195,6 +195,7 @@ class RequestQueue:
         self._send_scheduled = False
         """Whether ``_send_queued`` is scheduled for the next loop iteration."""
         self._cleanup_scheduled = False
+        self._loop: asyncio.AbstractEventLoop | None = None
         self._timer: asyncio.TimerHandle | None = None
         self._served_at = -math.inf
         """The event loop's time, in seconds, when a batch last succeeded; -inf if none has.
@@ -206,6 +207,8 @@ class RequestQueue:
     async def ask(self, data: bytes, timeout: Limit) -> bytes:  # noqa: ASYNC109
         """Return the answer to one request. May raise any RaftError."""
         loop = asyncio.get_running_loop()
+        if loop is not self._loop:
+            self._adopt(loop)
         now, deadline, limit = loop.time(), math.inf, None
         if isinstance(timeout, asyncio.Timeout):
             limit = timeout
@@ -231,6 +234,13 @@ class RequestQueue:
             waiter.answer.cancel()  # prevents the request from being sent
             self._schedule_cleanup()
             raise
+
+    def _adopt(self, loop: asyncio.AbstractEventLoop) -> None:
+        """Work in this event loop. What was scheduled in an earlier one will never run."""
+        self._router.require_loop(loop)
+        self._loop = loop
+        self._timer = None
+        self._send_scheduled = self._cleanup_scheduled = False
 
     # --- Sending ---------------------------------------------------------------------------------
 

@@ -127,6 +127,8 @@ class Router:
         """The presumed leader, which is asked first; usually the server that answered last."""
         self._configuration = Index(0)
         self._learning: asyncio.Task[None] | None = None
+        self._loop: asyncio.AbstractEventLoop | None = None
+        """The event loop of the latest request, to which the open connections belong."""
         for server, address in servers.items():
             parse_address(address)
             self._add(server, address)
@@ -154,12 +156,24 @@ class Router:
         self.connection(server)
         self.leader = server
 
+    def require_loop(self, loop: asyncio.AbstractEventLoop) -> None:
+        """Raise RaftError if a request is made in another event loop than the connections'."""
+        if loop is self._loop:
+            return
+        if any(connection.ready for connection in self._connections.values()):
+            raise RaftError(
+                "this client belongs to another event loop, as after a second asyncio.run(). "
+                "Create a client in each loop, or run all requests in one"
+            )
+        self._loop = loop
+
     async def ask(self, body: Request, timeout: Limit, server: ServerId | None = None) -> Reply:  # noqa: ASYNC109 - its end decides the outcome
         """Return the answer to a request, from ``server`` (asked once) or from any that can answer.
 
         A request about the receiver's own state goes to the leader, unless ``server`` is given. The
         type of the answer matches the request (``_ANSWERS``). May raise any RaftError.
         """
+        self.require_loop(asyncio.get_running_loop())
         if server is None and isinstance(body, StatusQuery | TakeSnapshot):
             return await self._ask_leader(body, timeout)
         request = PendingRequest(body)

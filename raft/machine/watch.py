@@ -75,9 +75,14 @@ class FailedRequests:
 
 
 class Stalls:
-    """Logs the methods that hold up the event loop for longer than a heartbeat interval."""
+    """Logs what holds up the event loop: a method of the state machine, or the host program."""
 
-    def __init__(self, heartbeat_interval: float = math.inf) -> None:
+    def __init__(
+        self, heartbeat_interval: float = math.inf, election_timeout: float = math.inf
+    ) -> None:
+        self._election_timeout = election_timeout
+        self._blamed_at = -math.inf
+        """When a method of the state machine was last found to have blocked the loop."""
         self._heartbeat_interval = heartbeat_interval
         self._limit = max(heartbeat_interval, MIN_STALL)
         self._throttle = _Throttle()
@@ -91,6 +96,18 @@ class Stalls:
         # During a snapshot, the method may only have waited for the interpreter lock.
         if seconds > self._limit and self._next_look is None:
             self._warn(method, seconds)
+
+    def timer_fired(self, *, late: float) -> None:
+        """Record that the server's timer has fired so many seconds after its deadline."""
+        is_explained = self._next_look is not None or self._blamed_at >= host_time() - late
+        if late > self._election_timeout and not is_explained and simulated_host() is None:
+            self._throttle.warn(
+                "event loop",
+                f"the event loop did not run for {late * 1000:.0f} ms, longer than an election "
+                "timeout, so the other servers may have taken this one for dead. Run blocking code "
+                "in another thread (asyncio.to_thread). If the process was paused or the host is "
+                "overloaded, raise the election timeouts",
+            )
 
     def snapshot_began(self) -> None:
         """Watch the loop until ``snapshot_ended``. A simulated host has no threads to watch."""
@@ -123,6 +140,7 @@ class Stalls:
             self._warn("snapshot", stood_still)
 
     def _warn(self, method: str, seconds: float) -> None:
+        self._blamed_at = host_time()
         message = (
             f"the state machine's `{method}` blocked the event loop for {seconds * 1000:.0f} ms, "
             f"longer than a heartbeat ({self._heartbeat_interval * 1000:g} ms), which can cause an "

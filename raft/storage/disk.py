@@ -73,10 +73,10 @@ class Disk(Protocol):
 
 @runtime_checkable
 class TracksLinks(Protocol):
-    """An optional interface of a ``Disk``, with which a store notices that a file was deleted."""
+    """An optional interface of a ``Disk``, with which a store notices a deleted or moved file."""
 
     def is_linked(self, file: int, path: Path) -> bool:
-        """Return whether an open file, which was at ``path``, still exists once it is closed."""
+        """Return whether an open file is still the one at ``path``, and not a copy of it."""
 
 
 class RealDisk:
@@ -120,12 +120,14 @@ class RealDisk:
         files.sync_data(file)
 
     def is_linked(self, file: int, path: Path) -> bool:
-        """Return whether an open file still has a name."""
+        """Return whether an open file is still the one at ``path``."""
         status = os.fstat(file)
-        if status.st_nlink > 0:
-            return True
-        # Some network file systems count no links.
-        return path.exists() and os.path.samestat(status, path.stat())
+        try:
+            return os.path.samestat(status, os.stat(path))
+        except (FileNotFoundError, NotADirectoryError):
+            return False
+        except OSError:  # the path cannot be searched now, which is no sign of a loss
+            return status.st_nlink > 0
 
     def close(self, handle: int) -> None:
         """Close a file, or release a lock."""

@@ -78,6 +78,7 @@ from raft.storage.reading import (
     read_directory,
     read_small_file,
 )
+from raft.system import forks
 
 SEGMENT_BYTES = 1024 * 1024
 """The size of one log file (a segment), in bytes.
@@ -371,8 +372,9 @@ class Wal:
             try:
                 write_all(self._disk, file, record, 0 if first else end)
                 self._disk.sync(file)
+                self._require_linked(file, path)
                 is_stored = True
-            except OSError:
+            except (OSError, StorageError):
                 is_stored = False
             end += 0 if first else len(record)
 
@@ -436,17 +438,24 @@ class Wal:
                 raise self._vanished(self.path / name)
         with self._errors_are_final():
             self._require_newest_segment()
+            self._require_linked(self._vote, self.path / VOTE_NAME)
+            self._require_linked(self._known, self.path / KNOWN_NAME)
 
     def _require_newest_segment(self) -> None:
-        if self._links is not None and not self._links.is_linked(self._file, self._segment_path):
-            raise self._vanished(self._segment_path)
+        self._require_linked(self._file, self._segment_path)
+
+    def _require_linked(self, file: int, path: Path) -> None:
+        """Raise StorageError unless what is written to an open file reaches the next ``load``."""
+        if self._links is not None and not self._links.is_linked(file, path):
+            raise self._vanished(path)
 
     def _vanished(self, path: Path) -> StorageError:
         self._unusable = f"{path.name} was deleted, moved or replaced"
         return StorageError(
             f"{path} was deleted, moved or replaced while the server ran, so the server cannot "
-            "keep what it acknowledges. If it was moved, put it back. Then start the server "
-            "again; it fetches what it has lost from the other servers"
+            "keep what it acknowledges. If it was moved, put it back: a copy lacks what was "
+            "written after it was made. Then start the server again; it fetches "
+            "what it has lost from the other servers"
         )
 
     def _put_snapshot(self, snapshot: Snapshot) -> SnapshotMark:
@@ -517,6 +526,7 @@ class Wal:
         slot = self._slot.after(hard_state, self._header.sequence)
         write_all(self._disk, self._vote, encode_slot(slot), slot.offset)
         self._disk.sync(self._vote)
+        self._require_linked(self._vote, self.path / VOTE_NAME)
         self._slot = slot
 
     def _append(self, first_index: Index, body: Body) -> None:
@@ -605,3 +615,12 @@ class Wal:
             if handle != _NOT_OPEN:
                 self._disk.close(handle)
         self._file = self._vote = self._known = self._lock = _NOT_OPEN
+
+
+def withhold_lock(wal: Wal) -> forks.Withheld | None:
+    """Keep a log's lock from forked children while the result is referenced.
+
+    An open ``Wal`` alone does not do so, because a daemon may fork before it starts its server.
+    """
+    is_real = isinstance(wal.disk, RealDisk) and wal._lock != _NOT_OPEN
+    return forks.withhold(wal._lock) if is_real else None

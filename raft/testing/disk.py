@@ -214,7 +214,7 @@ class SimulatedDisk:
     def rename(self, old: Path, new: Path) -> None:
         """Rename a file, replacing ``new`` if it exists."""
         self._begin_change("rename")
-        self._name(old.parent, (new, self._named(old)), (old, None))
+        self._name(old.parent, (old, None), (new, self._named(old)))
 
     def remove(self, path: Path) -> None:
         """Unlink a file."""

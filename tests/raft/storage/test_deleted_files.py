@@ -7,7 +7,7 @@ from contextlib import closing
 import pytest
 
 from raft import Config, Member, Register, ServerConfig
-from raft.core.log import Snapshot
+from raft.core.log import HardState, Snapshot
 from raft.core.membership import Configuration
 from raft.core.messages import Entry
 from raft.deterministic.loop import simulate
@@ -37,11 +37,19 @@ def restore_backup(directory):
     backup.rename(directory)
 
 
+def swap_for_copy(directory):
+    copy = shutil.copytree(directory, directory.with_name("copy"))
+    directory.rename(directory.with_name("old"))
+    directory.symlink_to(copy)
+
+
 def delete_newest_segment(directory):
     max(directory.glob("log-*")).unlink()
 
 
-@pytest.mark.parametrize("damage", [shutil.rmtree, restore_backup, delete_newest_segment])
+@pytest.mark.parametrize(
+    "damage", [shutil.rmtree, restore_backup, swap_for_copy, delete_newest_segment]
+)
 @pytest.mark.parametrize("entry", [Entry(1), ENTRY], ids=["same segment", "next segment"])
 def test_no_save_to_a_deleted_file_succeeds(wal, damage, entry):
     damage(wal.path)
@@ -50,11 +58,25 @@ def test_no_save_to_a_deleted_file_succeeds(wal, damage, entry):
             wal.save(None, LAST_INDEX + 1, [entry])
 
 
-@pytest.mark.parametrize("name", ["", "vote", "log-2", "log-4", "snapshot-1"])
+@pytest.mark.parametrize("name", ["", "vote", "disks", "log-2", "log-4", "snapshot-1"])
 def test_verify_names_what_was_moved_away(wal, name, tmp_path):
     (wal.path / name).rename(tmp_path / "elsewhere")
     with pytest.raises(StorageError, match=f"{name or 'data'} was deleted, moved or replaced"):
         wal.verify()
+
+
+def test_no_vote_is_saved_to_a_replaced_file(wal, tmp_path):
+    shutil.copy(wal.path / "vote", tmp_path / "copy")
+    (tmp_path / "copy").replace(wal.path / "vote")
+    with pytest.raises(StorageError, match="vote was deleted, moved or replaced"):
+        wal.save(HardState(2, 1), 0, [])
+
+
+def test_a_directory_may_move_behind_a_link(wal, tmp_path):
+    wal.path.symlink_to(wal.path.rename(tmp_path / "elsewhere"))
+    wal.save(None, LAST_INDEX + 1, [ENTRY])
+    wal.verify()
+    assert (tmp_path / "elsewhere" / f"log-{LAST_INDEX + 1}").exists()
 
 
 def test_an_idle_server_stops_when_a_file_is_deleted():

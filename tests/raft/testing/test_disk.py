@@ -5,10 +5,11 @@ from __future__ import annotations
 import errno
 from itertools import product
 from pathlib import Path
+from random import Random
 
 import pytest
 
-from raft.storage.disk import Disk, NoRoomError, RealDisk, put_file, write_all
+from raft.storage.disk import Disk, NoRoomError, RealDisk, put_file, read_file, write_all
 from raft.testing.disk import SECTOR, Fate, PowerCut, SimulatedDisk
 
 HOME = Path("/home")
@@ -77,6 +78,84 @@ def test_a_disk_raises_for_missing_and_existing_paths(place: tuple[Disk, Path]) 
     disk.close(disk.create(home / "file"))
     with pytest.raises(FileExistsError):
         disk.create(home / "file")
+
+
+def _remove(disk: Disk, path: Path) -> None:
+    disk.remove(path)
+
+
+def _move_away(disk: Disk, path: Path) -> None:
+    disk.rename(path, path.with_name("elsewhere"))
+
+
+def _overwrite_with_copy(disk: Disk, path: Path) -> None:
+    disk.close(put_file(disk, path, read_file(disk, path)))
+
+
+def _swap_for_copy(disk: Disk, path: Path) -> None:
+    content = read_file(disk, path)
+    _move_away(disk, path)
+    disk.close(put_file(disk, path, content))
+
+
+def _move_away_and_back(disk: Disk, path: Path) -> None:
+    _move_away(disk, path)
+    disk.rename(path.with_name("elsewhere"), path)
+
+
+@pytest.mark.parametrize(
+    ("change", "stays_linked"),
+    [
+        (_remove, False),
+        (_move_away, False),
+        (_overwrite_with_copy, False),
+        (_swap_for_copy, False),
+        (_move_away_and_back, True),
+    ],
+)
+def test_an_open_file_is_linked_only_while_it_is_at_its_path(place, change, stays_linked) -> None:
+    disk, home = place
+    file = put_file(disk, home / "it", b"content")
+    assert disk.is_linked(file, home / "it")
+    change(disk, home / "it")
+    assert disk.is_linked(file, home / "it") == stays_linked
+    assert disk.read(file) == b"content"
+    disk.close(file)
+
+
+@pytest.mark.parametrize("seed", range(20))
+def test_both_disks_answer_random_calls_alike(seed: int, tmp_path: Path) -> None:
+    real, simulated = (random_calls(disk, tmp_path, seed) for disk in (RealDisk(), SimulatedDisk()))
+    assert real == simulated
+
+
+def random_calls(disk: Disk, home: Path, seed: int) -> list[object]:
+    """Call the methods of a disk at random, and return each result or the type of its error."""
+    rng = Random(seed)
+    disk.make_directory(home)
+    paths = [home / name for name in "abc"]
+    files = [put_file(disk, paths[0], b"first")]
+    calls = (
+        lambda: files.append(disk.create(rng.choice(paths))),
+        lambda: disk.write_at(rng.choice(files), rng.randbytes(3), rng.randrange(10)),
+        lambda: disk.sync(rng.choice(files)),
+        lambda: disk.read(rng.choice(files)),
+        lambda: read_file(disk, rng.choice(paths)),
+        lambda: disk.rename(rng.choice(paths), rng.choice(paths)),
+        lambda: disk.remove(rng.choice(paths)),
+        lambda: disk.sync_directory(home),
+        lambda: sorted(disk.names(home)),
+        lambda: disk.is_linked(rng.choice(files), rng.choice(paths)),
+    )
+    results = []
+    for _ in range(200):
+        try:
+            results.append(rng.choice(calls)())
+        except OSError as error:
+            results.append(type(error))
+    for file in files:
+        disk.close(file)
+    return results
 
 
 def test_a_lock_is_exclusive(place: tuple[Disk, Path]) -> None:
