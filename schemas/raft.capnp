@@ -158,4 +158,6 @@ struct Refused {
   # 0 version, 1 cluster, 2 wrong server, 3 unknown peer, 4 proof, 5 busy, 6 expected preamble,
   # 7 duplicate (only to a caller that sent a process).
   detail @1 :Text;
+  isCopy @2 :Bool;
+  # The duplicate runs on a copy of the kept process's disk (README.md, "Two processes with one id").
 }

@@ -96,6 +96,10 @@ class Relay:
         for end in self._open:
             end.transport.abort()
 
+    def redirect(self, destination: str) -> None:
+        """Lead new connections elsewhere."""
+        self._host, self._port = parse_address(destination)
+
     def heal(self) -> None:
         """Let connections through again."""
         self._cut = False

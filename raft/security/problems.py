@@ -29,6 +29,15 @@ class Vocabulary:
     remove: str
     status: str
 
+    @property
+    def waits_to_be_dialed(self) -> str:
+        """What a server does that has an empty log, joins a cluster, and was given no peer."""
+        return (
+            "this server knows no peer, and waits until the leader dials it. A new server must be "
+            f"added ({self.add}). A member that has lost its disk and has a new address needs the "
+            f"address of a running member in {self.peers}"
+        )
+
 
 COMMAND_LINE = Vocabulary("--join", "--peer", "raft add", "raft remove", "raft status")
 LIBRARY = Vocabulary(
@@ -87,7 +96,8 @@ class Problems:
         self._report(
             peer,
             f"server {peer} remembers another disk of this server, and is ignored: it seems to be "
-            "left over from another history of this cluster. If so, stop it",
+            "left over from another history of this cluster, or to have followed a copy. If so, "
+            "stop it, and restart it only on an empty directory",
         )
 
     def replaced_disk(self, peer: ServerId) -> None:
@@ -95,7 +105,8 @@ class Problems:
         self._report(
             peer,
             f"server {peer} runs on a disk that has been replaced, so it does not count until it "
-            "has recovered. If it was started on the wrong directory, restart it on the newer one",
+            "has recovered. If it was started on the wrong directory, restart it on the newer one. "
+            "If instead this server has followed a copy of the cluster, empty its directory",
         )
 
     def duplicate(self, peer: ServerId, kept: str, refused: str) -> None:
@@ -103,8 +114,16 @@ class Problems:
         self._report(
             peer,
             f"two processes were started as server {peer}: the one at {kept} was kept, and the one "
-            f"at {refused} is refused until it is restarted. Stop the one that is not the member; "
+            f"at {refused} is refused. Stop the one that is not the member; "
             "a new server needs an id that has never been used",
+        )
+
+    def copy(self, peer: ServerId, address: str) -> None:
+        """Report a process that belongs to a copy of the cluster."""
+        self._report(
+            peer,
+            f"the server {peer} at {address} is refused, because it belongs to a copy of this "
+            "cluster. Give a copy a secret or certificates of its own",
         )
 
     def _report(self, peer: ServerId, detail: str) -> None:

@@ -28,6 +28,23 @@ from raft.core.messages import (
 from raft.core.value import value
 from raft.wire.frames import HistoryClaim
 
+_INDEX_BITS = 48
+"""The lower bits of a generation, which hold a commitIndex. The others count relocations."""
+
+
+def generation_of(relocations: int, commit_index: int) -> int:
+    """Return the generation that a disk takes at this point of its cluster's history."""
+    return (relocations << _INDEX_BITS) + commit_index
+
+
+def relocations_in(generation: int) -> int:
+    """Return how often a majority had moved at once when a disk took this generation.
+
+    A copy begins with such a move (``raft.server.links.addresses``). So a server that knows of
+    fewer relocations than a peer cannot take that peer's generations for decisions of its cluster.
+    """
+    return generation >> _INDEX_BITS
+
 
 @value
 class Peer:
@@ -44,7 +61,9 @@ class Peer:
     reports_disk_loss: bool = False
     """Whether it remembers a disk of *this* server that is not the present one."""
     was_duplicate: bool = False
-    """Whether this server has seen the process run beside another with its id, and refused it."""
+    """Whether this server has seen the process run beside the member, on a copy of its disk."""
+    known_generation: int = 0
+    """The highest generation that it has on record for *this* server."""
 
 
 @value
@@ -63,6 +82,12 @@ class Record:
     """The process that is connected under the id, if there is one."""
     has_entries: bool = True
     """Whether this server's log has ever had an entry."""
+    is_learner: bool = False
+    """Whether this server's configuration lists the id as a learner."""
+    relocations: int = 0
+    """The most relocations in any generation that this server has on record."""
+    majority_may_be_in_place: bool = False
+    """Whether a majority of the voters runs at its addresses in this server's log, or may do so."""
 
 
 class Standing(enum.Enum):
@@ -80,10 +105,13 @@ class Standing(enum.Enum):
     ANOTHER_HISTORY = enum.auto()
     """It descends from another founding of the cluster. Its connection is refused."""
     DUPLICATE = enum.auto()
-    """Another process runs under its id. It is refused until it is restarted.
+    """Another process runs under its id, so it is refused.
 
-    Otherwise a forgotten copy would take the member's place when that one restarts.
+    If it has a copy of that one's disk, it lacks what the member has acknowledged since. It then
+    stays refused until its disk has another id, with which it recovers.
     """
+    COPY = enum.auto()
+    """It belongs to a majority that has moved, although the cluster is in place. It is refused."""
 
 
 def standing_of(peer: Peer, record: Record) -> Standing:
@@ -92,6 +120,8 @@ def standing_of(peer: Peer, record: Record) -> Standing:
         return Standing.ANOTHER_HISTORY
     if peer.was_duplicate or _is_duplicate(peer, record):
         return Standing.DUPLICATE
+    if claims_relocation(peer, record) and record.majority_may_be_in_place:
+        return Standing.COPY
     if peer.generation is not None and peer.generation < record.generation:
         return Standing.REPLACED_DISK
     if _lacks_history(peer, record):
@@ -114,7 +144,7 @@ def is_heard(standing: Standing, message: Message, current_term: Term) -> bool:
         case Standing.UNCONFIRMED_REPORT:
             # Even if the report is right: a server that lost its disk does not vote.
             return is_from_leader(message, current_term)
-        case Standing.ANOTHER_HISTORY | Standing.DUPLICATE:
+        case Standing.ANOTHER_HISTORY | Standing.DUPLICATE | Standing.COPY:
             return False
         case _:
             assert_never(standing)
@@ -147,8 +177,11 @@ def _lacks_history(peer: Peer, record: Record) -> bool:
 def knows_our_disks(peer: Peer, record: Record) -> bool:
     """Return whether the disks that a peer remembers are those of this server's history.
 
-    A leader is believed in any case, because this server is about to take its log.
+    A leader is believed in any case, because this server is about to take its log. A learner is not
+    believed about a relocation: it has no part in a majority, so it may have followed a copy.
     """
+    if record.is_learner and relocations_in(peer.known_generation) > record.relocations:
+        return False
     mine = record.history
     if not mine.history:
         return True
@@ -168,7 +201,13 @@ def supersedes_disk(peer: Peer, record: Record) -> bool:
     """
     if peer.history is None or peer.history.history != record.history.history:
         return False
-    return (peer.generation or 0) > record.generation
+    return (peer.generation or 0) > record.generation and not claims_relocation(peer, record)
+
+
+def claims_relocation(peer: Peer, record: Record) -> bool:
+    """Return whether a peer's generation stems from a relocation that this server's log lacks."""
+    is_later = relocations_in(peer.generation or 0) > record.relocations
+    return is_later and not _is_at_logged_address(peer, record)
 
 
 def outdates_first_disk(peer: Peer, record: Record) -> bool:
@@ -195,13 +234,14 @@ def _is_duplicate(peer: Peer, record: Record) -> bool:
     """Return whether another process keeps the id: the first, unless this has the better claim.
 
     The newer disk has the better claim, and then the address in the log. So all servers choose
-    alike, in whichever order the two reach them.
+    alike, in whichever order the two reach them. The generation of a copy decides nothing.
     """
     first = record.connected
     if first is None or _may_be_one_process(first, peer):
         return False
     kept, new = first.generation, peer.generation
-    if kept is not None and new is not None and kept != new:
+    may_be_copy = claims_relocation(first, record) or claims_relocation(peer, record)
+    if kept is not None and new is not None and kept != new and not may_be_copy:
         return new < kept
     return _is_at_logged_address(first, record) or not _is_at_logged_address(peer, record)
 
@@ -223,7 +263,7 @@ def dials_logged_address(given: str, logged: str, *, is_in_place: bool, has_left
     """Return whether to dial a peer at its address in the log, besides the ``given`` one.
 
     The log of a copied cluster has the addresses of the original. So the operator's address stands
-    alone, unless this server ``is_in_place``, at its own address in the log, or the log shows that
-    the peer ``has_left`` the given address.
+    alone, unless this server ``is_in_place``, at its own address in the log, or there is stored
+    evidence that the peer ``has_left`` the given address. Silence at that address is no evidence.
     """
     return given in ("", logged) or is_in_place or has_left

@@ -42,6 +42,7 @@ from raft.server import restart
 from raft.server.applier import Applier, SnapshotPolicy
 from raft.server.history.keeper import HistoryKeeper, claim_of
 from raft.server.identity.disks import OwnDisk, known_disks
+from raft.server.identity.moves import propose_moves, remember_addresses
 from raft.server.identity.roster import Roster
 from raft.server.inspector import Inspector
 from raft.server.links.keepalive import KeepAlive
@@ -55,7 +56,8 @@ from raft.server.synced import SyncTracker
 from raft.storage.base import LogStore, Recovered
 from raft.storage.faulty import RiggedDisk
 from raft.storage.formats.founders import check_founders, check_logged_founders
-from raft.storage.wal import Wal
+from raft.storage.wal import Wal, withhold_lock
+from raft.system.forks import Withheld
 from raft.transport import (
     Connection,
     Identity,
@@ -76,6 +78,7 @@ from raft.wire.frames import (
     FromClient,
     Preamble,
     Problem,
+    Refused,
     SetClock,
     SetDisk,
     SetProbe,
@@ -91,6 +94,9 @@ The other half of a frame is enough for the remaining fields, even with the larg
 
 VERIFY_SECONDS = 1.0
 """The real seconds between two checks that the files of a ``Wal`` still exist."""
+
+SILENT_SECONDS = 2.0
+"""The least time for which a follower has not replied before the leader probes its link."""
 
 MAX_PROBLEMS = 20
 """The most problems that a status lists."""
@@ -232,6 +238,7 @@ class Server:
         self._address: str = ""
         self._timer: asyncio.TimerHandle | None = None
         self._next_verification: asyncio.TimerHandle | None = None
+        self._withheld_lock: Withheld | None = None
         self._armed_for: float | None = None
         self._logged_leader: tuple[Term, ServerId | None] = (Term(0), None)
         self._published_slow_until = 0.0
@@ -263,7 +270,9 @@ class Server:
         config, core, identity = self._config, self.core, self._identity
         given = {**dict(config.core.addresses), **config.peers}
         self._listener = Listener(identity, self, len(core.configuration.members))
-        self._links = Links(config.core.server, given, core.logged_addresses)
+        self._links = Links(
+            config.core.server, given, core.logged_addresses, identity.disks.once_had
+        )
         self._round_trips = RoundTrips(config.core)
         self._keepalive = KeepAlive(config.core.heartbeat_interval, self.clock.now)
         announce = self._links.reopen_all if identity.process else None
@@ -274,11 +283,15 @@ class Server:
         if not config.held:
             self._listener.screen_peer = self._roster.refusal
             self._listener.on_claim = self._claim_received
+            self._links.on_confirmed = identity.disks.remember_address
+            self._links.on_refused = self._link_refused
 
     def _connect_machine(self, entries: EntryMachine) -> None:
         """Create the two parts that call the state machine."""
         config = self._config
-        stalls = Stalls(config.core.heartbeat_interval)
+        self._stalls = stalls = Stalls(
+            config.core.heartbeat_interval, config.core.election_timeout_max
+        )
         self._applier = Applier(
             self.core,
             entries,
@@ -350,9 +363,13 @@ class Server:
         self._own_disk.started_at(advertised)
         self._follow_configuration()
         self._links.start(dataclasses.replace(self._identity, address=advertised))
+        self._roster.start()
+        if self._links.waits_to_be_dialed and not self._config.held:
+            _log.info("%s", self._problems.words.waits_to_be_dialed)
         self._arm_timer()
         if isinstance(self._store, Wal) and not self._config.held:
             self._verify_later(self._store)
+            self._withheld_lock = withhold_lock(self._store)
         return self._address
 
     def _verify_later(self, wal: Wal) -> None:
@@ -416,6 +433,7 @@ class Server:
         self._links.close()
         self._listener.close()
         self._saver.close()
+        self._withheld_lock = None
         self._store.close()
 
     # --- The turn: process all input since the previous turn ------------------------------------
@@ -555,7 +573,10 @@ class Server:
     def _follow_configuration(self) -> None:
         core = self.core
         committed = core.configuration_index <= core.commit_index
-        self._links.follow(core.configuration, committed=committed)
+        if self._links.follow(core.configuration, committed=committed):
+            self._roster.review_all(self.clock.now())
+            if committed and not self._config.held:
+                remember_addresses(core, self._identity.disks)
 
     def _arm_timer(self) -> None:
         if self._timer is not None:
@@ -570,14 +591,25 @@ class Server:
 
     def _fire_timer(self) -> None:
         self._timer = None
+        if self._armed_for is not None and not self._config.held:
+            self._stalls.timer_fired(late=self.clock.now() - self._armed_for)
         # After a pause, a heartbeat may have been read just before this, and moved the deadline.
         if self._armed_for == self.core.deadline:
             # The loop may fire up to one clock tick early; the timer is due anyway.
             self.core.tick(max(self.clock.now(), self.core.deadline))
-        if self.core.role is Role.LEADER and (moves := self._links.moves()):
-            # If the core declines (during another change, say), the next heartbeat retries.
-            self.core.propose_change(moves, self.clock.now())
+        if self.core.role is Role.LEADER:
+            propose_moves(self.core, self._links, self._own_disk, self.clock.now())
+            self._probe_silent_followers()
         self._schedule_turn()
+
+    def _probe_silent_followers(self) -> None:
+        """Find the followers whose hosts were replaced without closing their connections."""
+        if self._config.held:
+            return
+        silence = max(SILENT_SECONDS, self._config.core.election_timeout_max)
+        for follower, progress in self.core.progress.items():
+            if self.clock.now() - progress.replied_at > silence:
+                self._links.verify(follower)
 
     # --- Peers (called by the Listener) -----------------------------------------------------------
 
@@ -592,7 +624,12 @@ class Server:
         self._roster.attached(preamble, self.clock.now())
         if self.core.has_forgotten != had_forgotten:
             self._schedule_turn()
+        self._links.runs_as(preamble.src, preamble.process)
         self._links.attached(preamble.src, preamble.address)
+
+    def _link_refused(self, peer: ServerId, refusal: Refused) -> None:
+        self._guarded(lambda: self._roster.refused_by(peer, refusal, self.clock.now()))
+        self._schedule_turn()
 
     def _claim_received(self, peer: ServerId) -> None:
         self._roster.claim_received(peer, self.clock.now())

@@ -3,12 +3,14 @@
 from __future__ import annotations
 
 import asyncio
+import socket
 from collections.abc import Callable, Iterable
 from typing import cast
 
 from raft.core.messages import ServerId
 from raft.security.certificate import Subject
 from raft.security.tls import Tls, TlsError, looks_like_tls
+from raft.system import forks, tcp
 from raft.transport.addresses import format_address
 from raft.wire.encoding import MAX_FRAME, DecodeError, FrameSplitter, decode, encode
 from raft.wire.frames import Caller, Frame, RefusalReason, Refused
@@ -85,6 +87,7 @@ class Connection(asyncio.BufferedProtocol):
         self._batch: list[bytes] = []
         self._batch_size = 0
         self._reason = ""
+        self._withheld: forks.Withheld | None = None
         self.address = ""
         self.host = ""
         """The host at the other end of the connection, without the port number."""
@@ -134,6 +137,16 @@ class Connection(asyncio.BufferedProtocol):
             if self._transport.get_write_buffer_size():
                 self._transport.abort()
 
+    def limit_retransmission(self) -> None:
+        """Have the system close the connection if sent data stays unacknowledged."""
+        if self._socket is not None:
+            tcp.limit_retransmission(self._socket)
+
+    @property
+    def _socket(self) -> socket.socket | None:
+        """The system's socket; None on a simulated network, and once the connection is lost."""
+        return self._transport.get_extra_info("socket") if self._transport else None
+
     @property
     def unsent(self) -> int:
         """The number of buffered bytes that the kernel has not accepted yet."""
@@ -155,6 +168,9 @@ class Connection(asyncio.BufferedProtocol):
         self._transport = transport = cast(asyncio.Transport, transport)
         name = transport.get_extra_info("peername")
         self.host, self.address = (name[0], format_address(*name[:2])) if name else ("?", "?")
+        if self._socket is not None:
+            tcp.keep_alive(self._socket)
+            self._withheld = forks.withhold(self._socket.fileno())
         if self._tls is not None:
             transport.write(self._tls.outgoing())
         if self._made is not None:
@@ -233,6 +249,6 @@ class Connection(asyncio.BufferedProtocol):
             self._reason = strerror or (str(error) if error else GOODBYE)
         # TLS and the buffers hold much memory that the garbage collector does not count, and the
         # callbacks keep this object in a cycle: release that memory now.
-        self._transport = self._tls = None
+        self._transport = self._tls = self._withheld = None
         self._buffer, self.splitter = bytearray(), FrameSplitter(self.splitter.limit)
         self._lost(self._reason)

@@ -10,7 +10,7 @@ from collections.abc import Callable
 from functools import partial
 from typing import Any, Protocol, get_args
 
-from raft.clock import host_time
+from raft.clock import host_time, simulated_host
 from raft.core.compat import old_arguments
 from raft.core.log import ImpossibleMessage
 from raft.core.messages import Message, ServerId
@@ -18,6 +18,7 @@ from raft.deprecated.members import old_members
 from raft.security.certificate import Certificate
 from raft.security.handshake import HandshakeError, Identity, ServerHandshake
 from raft.security.histories import ANOTHER_HISTORY, KnownHistories
+from raft.system import forks
 from raft.transport.addresses import format_address, parse_address, require_loopback
 from raft.transport.connection import GOODBYE, HANDSHAKE_SECONDS, Connection
 from raft.wire.encoding import MAX_FRAME, MAX_OBSERVATION
@@ -149,6 +150,7 @@ class Listener:
         self.on_claim: Callable[[ServerId], None] = lambda peer: None
         self._received = 0
         self._server: asyncio.Server | None = None
+        self._withheld: list[forks.Withheld | None] = []
         self._closed = False
         self._unproven: dict[Connection, asyncio.TimerHandle] = {}
         self._unproven_log = UnprovenLog()
@@ -173,6 +175,8 @@ class Listener:
         except BaseException:
             self.close()
             raise
+        if simulated_host() is None:
+            self._withheld = [forks.withhold(port.fileno()) for port in self._server.sockets]
         name = self._server.sockets[0].getsockname()
         return format_address(name[0], name[1])
 

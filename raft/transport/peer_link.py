@@ -62,6 +62,8 @@ class PeerLink:
         self.preferred = ""
         self.on_connected: Callable[[str], None] = lambda address: None
         """A callback that receives the dialed address each time the peer has authenticated."""
+        self.on_refused: Callable[[Refused], None] = lambda refusal: None
+        """A callback that receives a refusal that the peer sends after it has authenticated."""
         self._last = ""
         self._connection: Connection | None = None
         self.revision = 0
@@ -95,6 +97,11 @@ class PeerLink:
     def address(self) -> str:
         """The address of the open connection, or "" if there is none."""
         return self._last if self.connected else ""
+
+    @property
+    def process(self) -> int:
+        """The process number of the peer on the open connection; 0 if it is unknown."""
+        return 0 if self._connection is None else self._connection.process
 
     def send(self, message: Message | bytes, *, at_once: bool = False) -> bool:
         """Send a message, encoded or not. Return False if the link is down and drops it.
@@ -177,6 +184,7 @@ class PeerLink:
         probing = None
         try:
             connection.writable = self._pump
+            connection.limit_retransmission()
             self._connection, self.revision = connection, connection.revision
             self._send_claim()
             self.on_connected(self._last)
@@ -191,6 +199,8 @@ class PeerLink:
             self._connection = None
             self.refusal = connection.refusal
             connection.close("the link is closed")
+            if connection.refusal is not None:
+                self.on_refused(connection.refusal)
 
     async def _return_to_preferred(self, detour: Connection) -> None:
         """Close the connection ``detour`` once the peer answers at its preferred address.

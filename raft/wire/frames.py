@@ -151,6 +151,8 @@ class Refused:
 
     reason: RefusalReason
     detail: str
+    is_copy: bool = False
+    """Whether a duplicate has run on a copy of the disk of the process that was kept."""
 
 
 # --- Peers that are Maelstrom programs -------------------------------------------------------

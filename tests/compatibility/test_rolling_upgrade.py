@@ -18,6 +18,7 @@ from tests.raft.security.test_tls_cluster import EncryptedCluster
 
 WITHOUT_HISTORY_IDS = "3e46f83e"
 WITHOUT_GENERATIONS = "ba288a88"
+WITHOUT_RELOCATIONS = "9e85b536"
 SERVERS = (1, 2, 3)
 SERVER_PROGRAM = ROOT / "tests/raft/server/journal.py"
 CLIENT_PROGRAM = ROOT / "tests/compatibility/writer.py"
@@ -171,8 +172,12 @@ async def test_upgrade_downgrade_and_upgrade_keep_every_write_and_one_id(
             assert "founded a new cluster" not in cluster.log(server)
 
 
-async def test_disks_are_replaced_during_an_upgrade_and_a_downgrade(tmp_path, tmp_path_factory):
-    old = library_of(WITHOUT_GENERATIONS, tmp_path_factory)
+@pytest.mark.thorough_variants
+@pytest.mark.parametrize("release", [WITHOUT_RELOCATIONS, WITHOUT_GENERATIONS])
+async def test_disks_are_replaced_during_an_upgrade_and_a_downgrade(
+    release, tmp_path, tmp_path_factory
+):
+    old = library_of(release, tmp_path_factory)
     cluster = MixedCluster(tmp_path)
     cluster.libraries = dict.fromkeys(SERVERS, old)
     async with cluster:

@@ -28,6 +28,8 @@ class Violation(enum.Enum):
     LEFT_BEHIND = "a member did not catch up and count"
     EXITED = "a member exited"
     UNKEPT = "a server acknowledged a write after its log was deleted"
+    STALE_COUNTED = "a disk that lacks what its server acknowledged counted without a recovery"
+    WRONG_ADDRESS = "the configuration lists a member where it does not run"
     UNNOTICED = "a server kept running without one of its files"
 
 

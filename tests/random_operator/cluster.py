@@ -57,6 +57,7 @@ class Cluster:
         """The release under test."""
         self.ports: dict[ServerId, int] = {server: server for server in founders}
         """The current members, and where they listen."""
+        self.learners: set[ServerId] = set()
         self.releases = dict.fromkeys(founders, newest)
         self.processes: dict[ServerId, Process] = {}
         """The latest process of each member, which may have ended."""
@@ -68,12 +69,17 @@ class Cluster:
         return sorted(self.ports)
 
     @property
+    def voters(self) -> list[ServerId]:
+        return [member for member in self.members if member not in self.learners]
+
+    @property
     def spare(self) -> int:
-        """How many members can be down while the others commit."""
-        return len(self.ports) - majority(len(self.ports))
+        """How many voters can be down while the others commit."""
+        return len(self.voters) - majority(len(self.voters))
 
     def others(self, *servers: ServerId) -> list[ServerId]:
-        return [member for member in self.members if member not in servers]
+        """Return the other voters."""
+        return [voter for voter in self.voters if voter not in servers]
 
     def fail(self, violation: Violation, detail: str) -> None:
         self.site.checker.report(violation, detail)
@@ -182,11 +188,50 @@ class Cluster:
         for server in self.members:
             await self._require_caught_up(self.processes[server], expected, when)
         for process in self.processes.values():
-            # A disk that recovers under the previous release cannot show that it is the latest.
+            # A disk that recovers under an earlier release cannot show that it is the latest.
             # It may have to recover once more, after the upgrade.
             if process.command.release is self.newest:
                 process.directory.is_intact = True
         log.info("settled %s", when)
+
+    async def require_recovery(self, when: str) -> None:
+        """Require the two properties: no acknowledged write is lost, and every member counts.
+
+        The second is shown by commits that need each voter in turn, after a restart of all.
+        """
+        await self.kill(self.members)
+        for process in list(self.processes.values()):
+            await self.start(process.directory)
+        await self.settle(f"{when} and a restart")
+        for first in range(0, len(self.voters), majority(len(self.voters))):
+            needed = (self.voters * 2)[first : first + majority(len(self.voters))]
+            await self.kill(self.others(*needed))
+            await self.require_commit(f"{when}, with only {needed}")
+            await self.restart(self.others(*needed))
+            await self.settle(when)
+
+    def logged_ports(self) -> dict[ServerId, int]:
+        """Return the members' ports in the latest configuration that a running member has."""
+        cores = [process.server.core for process in self.processes.values() if process.is_running]
+        latest = max(cores, key=lambda core: core.configuration_index).configuration
+        return {server: int(at.rpartition(":")[2]) for server, at in latest.addresses}
+
+    async def require_logged(self, server: ServerId) -> None:
+        """Require that the configuration comes to list a member where it runs."""
+
+        def is_listed() -> bool:
+            return self.logged_ports().get(server) == self.ports[server]
+
+        if not await happens(is_listed, RECOVERY_SECONDS):
+            self.fail(Violation.WRONG_ADDRESS, f"server {server}: {self.logged_ports()}")
+
+    async def snapshot(self) -> None:
+        """Compact the log of every running member."""
+        async with client_of(self.ports) as client:
+            for server, process in self.processes.items():
+                if process.is_running:
+                    with suppress(RaftError):
+                        await client.snapshot(server, REQUEST_SECONDS)
 
     async def _require_caught_up(self, process: Process, expected: list[bytes], when: str) -> None:
         def is_caught_up() -> bool:

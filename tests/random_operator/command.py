@@ -20,6 +20,7 @@ class Command:
     peers: Mapping[ServerId, int]
     """The ports of other servers, among them all other founders."""
     release: Release = CURRENT
+    advertised_port: int | None = None
 
     def __str__(self) -> str:
         return (

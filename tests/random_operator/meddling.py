@@ -15,12 +15,13 @@ from tests.random_operator.episodes import (
     copies,
     deletions,
     founding,
+    moves,
     old_disks,
     twins,
     typos,
     upkeep,
 )
-from tests.random_operator.releases import CURRENT, Release, previous
+from tests.random_operator.releases import CURRENT, Release, earlier
 from tests.random_operator.site import SERVERS, Site, log
 
 Episode = Callable[[Cluster], Awaitable[None]]
@@ -34,7 +35,17 @@ FOUNDINGS: dict[Episode, int] = {
 }
 WEIGHTS: dict[Episode, int] = {
     copies.run_copy: 4,
-    twins.start_id_twice: 4,
+    copies.run_partial_copy: 3,
+    copies.lose_learner_to_copy: 1,
+    twins.start_id_twice: 3,
+    twins.overlap_restart: 3,
+    moves.move_with_outdated_peers: 2,
+    moves.move_leader_past_lost_disk: 1,
+    moves.move_majority: 2,
+    moves.bring_back_directory_left_behind: 2,
+    moves.replace_vanished_host: 3,
+    typos.share_an_address: 1,
+    upkeep.add_learner: 1,
     old_disks.bring_back_replaced_disk: 3,
     old_disks.miss_mounts: 2,
     deletions.delete_log: 2,
@@ -45,8 +56,17 @@ WEIGHTS: dict[Episode, int] = {
     upkeep.move: 1,
     upkeep.replace_disk: 1,
 }
-SILENT: set[Episode] = {founding.found, upkeep.change_releases, upkeep.change_members}
+SILENT: set[Episode] = {
+    founding.found,
+    upkeep.change_releases,
+    upkeep.change_members,
+    upkeep.add_learner,
+}
 """A run that has had only these episodes gives no server a reason to warn."""
+
+
+async def check_properties(cluster: Cluster) -> None:
+    await cluster.require_recovery("after the last episode")
 
 
 class MeddlingOperator:
@@ -59,7 +79,7 @@ class MeddlingOperator:
         [first] = self._draw(FOUNDINGS, 1)
         if first is founding.found and self._rng.random() < 0.5:
             self._mix_releases()
-        await self.play([first, *self._draw(WEIGHTS, EPISODES)])
+        await self.play([first, *self._draw(WEIGHTS, EPISODES), check_properties])
 
     async def play(self, episodes: list[Episode]) -> None:
         """Play episodes until the first violation."""
@@ -81,4 +101,4 @@ class MeddlingOperator:
     def _mix_releases(self) -> None:
         cluster = self._cluster
         for server in cluster.founders:
-            cluster.releases[server] = self._rng.choice((cluster.newest, previous(), previous()))
+            cluster.releases[server] = self._rng.choice((cluster.newest, *earlier()))

@@ -26,6 +26,8 @@ class Wire:
     def __init__(self, loop: DeterministicLoop, receiver: ConnectionEnd, hosts: set[int]) -> None:
         self.hosts = hosts
         self.is_open = True
+        self.is_dead = False
+        """Whether a host at one end has vanished, so that not even a close arrives."""
         self._loop = loop
         self._receiver = receiver
         self._latency = loop.rng.uniform(*LATENCY)
@@ -38,7 +40,7 @@ class Wire:
         self._deliver(None)
 
     def _deliver(self, data: bytes | None) -> None:
-        if self.is_open:
+        if self.is_open and not self.is_dead:
             self.is_open = data is not None
             self._receiver.arrive(data)
 
@@ -74,6 +76,12 @@ class Network(DeterministicLoop):
         for wire in self._wires:
             if server in wire.hosts:
                 wire.cut()
+
+    def vanish(self, server: int) -> None:
+        """Silence a host's connections for ever. No system here gives up on a connection."""
+        for wire in self._wires:
+            if server in wire.hosts:
+                wire.is_dead = True
 
     def _separates(self, hosts: set[int]) -> bool:
         return CLIENT not in hosts and len(hosts & self._side) == 1

@@ -24,6 +24,9 @@ class Process:
         self.journal = Journal(checker, directory.ever_applied)
         self.storage_error: Exception | None = None
         self.is_running = False
+        self.has_recovered = False
+        """Whether this process was seen to recover from the loss of its disk."""
+        self._was_forgotten = False
         self._site = site
 
     async def start(self) -> None:
@@ -38,6 +41,11 @@ class Process:
             self._site.network.disconnect(self.command.port)
             self.server.stop()
             await asyncio.wait([self._task])
+
+    async def vanish(self) -> None:
+        """End like a host that loses its power: no connection is closed."""
+        self._site.network.vanish(self.command.port)
+        await self.kill()
 
     async def _serve(self) -> None:
         command = self.command
@@ -61,6 +69,9 @@ class Process:
     def _watch(self) -> None:
         if not self.is_running:
             return
-        if self.directory.is_intact and self.server.status().forgotten:
+        is_forgotten = self.server.status().forgotten
+        self.has_recovered |= self._was_forgotten and not is_forgotten
+        self._was_forgotten = is_forgotten
+        if self.directory.is_intact and is_forgotten:
             self._site.checker.report(Violation.FALSE_LOSS, str(self.command))
         self._site.network.call_later(WATCH_SECONDS, self._watch)

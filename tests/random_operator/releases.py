@@ -1,4 +1,4 @@
-"""The releases that a server can run: this checkout's, and the real code of the previous one."""
+"""The releases that a server can run: this checkout's, and the real code of earlier ones."""
 
 from __future__ import annotations
 
@@ -15,8 +15,8 @@ from types import ModuleType
 import raft
 from tests.compatibility.releases import extract_library, is_available
 
-PREVIOUS_COMMIT = "ba288a88"
-PREVIOUS_PACKAGE = f"raft_{PREVIOUS_COMMIT}"
+WITHOUT_GENERATIONS = "ba288a88"
+WITHOUT_RELOCATIONS = "9e85b536"
 _IMPORT = re.compile(r"^(?P<indent> *)from raft\b", re.MULTILINE)
 
 Release = ModuleType
@@ -24,35 +24,41 @@ Release = ModuleType
 CURRENT: Release = raft
 
 
+def earlier() -> tuple[Release, ...]:
+    """Return the releases with which the current one shares clusters."""
+    return release(WITHOUT_GENERATIONS), release(WITHOUT_RELOCATIONS)
+
+
 @functools.cache
-def previous() -> Release:
-    """Return the previous release, or the current one if the checkout lacks the history.
+def release(commit: str) -> Release:
+    """Return an earlier release, or the current one if the checkout lacks the history.
 
     It is imported under another name. It finds the simulated clock through the running loop.
     """
-    if not is_available(PREVIOUS_COMMIT):
+    if not is_available(commit):
         return CURRENT
     folder = Path(tempfile.mkdtemp())
     atexit.register(shutil.rmtree, folder)
-    extract_library(PREVIOUS_COMMIT, folder)
-    _rename(folder / "raft")
-    return _import_from(folder)
+    extract_library(commit, folder)
+    name = f"raft_{commit}"
+    _rename(folder / "raft", name)
+    return _import_from(folder, name)
 
 
-def _rename(package: Path) -> None:
+def _rename(package: Path, name: str) -> None:
     for path in package.rglob("*.py"):
         source = path.read_text(encoding="utf-8")
-        renamed = _IMPORT.sub(rf"\g<indent>from {PREVIOUS_PACKAGE}", source)
+        renamed = _IMPORT.sub(rf"\g<indent>from {name}", source)
         path.write_text(renamed, encoding="utf-8")
-    package.rename(package.with_name(PREVIOUS_PACKAGE))
+    package.rename(package.with_name(name))
 
 
-def _import_from(folder: Path) -> Release:
+def _import_from(folder: Path, name: str) -> Release:
     """Import the package without its import hook, which would answer for the current release."""
     hooks = sys.meta_path.copy()
     sys.path.append(str(folder))
     try:
-        return importlib.import_module(PREVIOUS_PACKAGE)
+        return importlib.import_module(name)
     finally:
         sys.path.remove(str(folder))
         sys.meta_path[:] = hooks

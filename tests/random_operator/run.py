@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import logging
 from collections.abc import Awaitable, Callable, Iterator
-from contextlib import contextmanager
+from contextlib import ExitStack, contextmanager
 from typing import Any
 from unittest.mock import patch
 
@@ -13,7 +13,7 @@ from tests.random_operator.checker import Checker
 from tests.random_operator.correct import CorrectOperator
 from tests.random_operator.meddling import MeddlingOperator
 from tests.random_operator.network import RUNNING_ON, Network
-from tests.random_operator.releases import CURRENT, Release, previous
+from tests.random_operator.releases import CURRENT, Release, earlier
 from tests.random_operator.site import Site
 
 Scenario = Callable[[Site], Awaitable[None]]
@@ -69,7 +69,9 @@ def run_scenario(scenario: Scenario, seed: int) -> tuple[Checker, list[str]]:
 
     network.set_exception_handler(report)
     try:
-        with _logging_to(handler, CURRENT), _logging_to(handler, previous()):
+        with ExitStack() as stack:
+            for release in dict.fromkeys((CURRENT, *earlier())):
+                stack.enter_context(_logging_to(handler, release))
             network.run_until_complete(scenario(site))
             network.run_until_complete(site.close())
     finally:

@@ -156,6 +156,7 @@ class Site:
             peers=peers,
             snapshots=release.SnapshotPolicy(entries=self._snapshot_entries),
             held=held,
+            advertise=address(command.advertised_port) if command.advertised_port else "",
         )
 
     async def _serve(self, config: ServerConfig, directory: Directory) -> None:

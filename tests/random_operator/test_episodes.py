@@ -6,9 +6,23 @@ import pytest
 
 from tests.random_operator.checker import Violation
 from tests.random_operator.cluster import Cluster
-from tests.random_operator.episodes import copies, deletions, founding, old_disks, twins
+from tests.random_operator.episodes import (
+    copies,
+    deletions,
+    founding,
+    moves,
+    old_disks,
+    twins,
+    typos,
+)
 from tests.random_operator.meddling import FOUNDINGS, WEIGHTS, Episode, MeddlingOperator
-from tests.random_operator.releases import CURRENT, Release, previous
+from tests.random_operator.releases import (
+    CURRENT,
+    WITHOUT_GENERATIONS,
+    WITHOUT_RELOCATIONS,
+    Release,
+    release,
+)
 from tests.random_operator.run import run_scenario
 
 SEED = 1
@@ -18,9 +32,9 @@ SEARCHED_SEEDS = range(1, 41)
 pytestmark = pytest.mark.thorough
 
 
-def violations(episode: Episode, release: Release, seed: int) -> dict[Violation, str]:
+def violations(episode: Episode, newest: Release, seed: int) -> dict[Violation, str]:
     episodes = [episode] if episode in FOUNDINGS else [founding.found, episode]
-    checker, _ = run_scenario(lambda site: MeddlingOperator(site, release).play(episodes), seed)
+    checker, _ = run_scenario(lambda site: MeddlingOperator(site, newest).play(episodes), seed)
     return checker.violations
 
 
@@ -30,29 +44,36 @@ def test_episode_causes_no_violation(episode: Episode) -> None:
 
 
 @pytest.mark.parametrize(
-    ("episode", "violation"),
+    ("commit", "episode", "violation"),
     [
-        (copies.run_copy, Violation.LEAKED),
-        (copies.run_copy, Violation.CROSSED),
-        (old_disks.bring_back_replaced_disk, Violation.LOST),
-        (old_disks.miss_mounts, Violation.STOPPED),
-        (twins.start_id_twice, Violation.IDLE_GROWTH),
-        (twins.start_id_twice, Violation.FALSE_LOSS),
-        (founding.fumble_first_start, Violation.LEFT_BEHIND),
-        (deletions.delete_log, Violation.UNKEPT),
-        (deletions.delete_any_file, Violation.UNNOTICED),
+        (WITHOUT_GENERATIONS, copies.run_copy, Violation.LEAKED),
+        (WITHOUT_GENERATIONS, copies.run_copy, Violation.CROSSED),
+        (WITHOUT_GENERATIONS, old_disks.bring_back_replaced_disk, Violation.LOST),
+        (WITHOUT_GENERATIONS, old_disks.miss_mounts, Violation.STOPPED),
+        (WITHOUT_GENERATIONS, twins.start_id_twice, Violation.IDLE_GROWTH),
+        (WITHOUT_GENERATIONS, twins.start_id_twice, Violation.FALSE_LOSS),
+        (WITHOUT_GENERATIONS, founding.fumble_first_start, Violation.LEFT_BEHIND),
+        (WITHOUT_GENERATIONS, deletions.delete_log, Violation.UNKEPT),
+        (WITHOUT_GENERATIONS, deletions.delete_any_file, Violation.UNNOTICED),
+        (WITHOUT_RELOCATIONS, copies.run_partial_copy, Violation.FALSE_LOSS),
+        (WITHOUT_RELOCATIONS, copies.lose_learner_to_copy, Violation.STOPPED),
+        (WITHOUT_RELOCATIONS, twins.overlap_restart, Violation.LEFT_BEHIND),
+        (WITHOUT_RELOCATIONS, moves.move_with_outdated_peers, Violation.LEFT_BEHIND),
+        (WITHOUT_RELOCATIONS, moves.move_leader_past_lost_disk, Violation.LEFT_BEHIND),
+        (WITHOUT_RELOCATIONS, moves.replace_vanished_host, Violation.LEFT_BEHIND),
+        (WITHOUT_RELOCATIONS, typos.share_an_address, Violation.WRONG_ADDRESS),
     ],
 )
-def test_episode_finds_the_fault_of_the_previous_release(
-    episode: Episode, violation: Violation
+def test_episode_finds_the_fault_of_an_earlier_release(
+    commit: str, episode: Episode, violation: Violation
 ) -> None:
-    if previous() is CURRENT:
-        pytest.skip("this checkout lacks the previous release")
-    assert any(violation in violations(episode, previous(), seed) for seed in SEARCHED_SEEDS)
+    if release(commit) is CURRENT:
+        pytest.skip("this checkout lacks that release")
+    assert any(violation in violations(episode, release(commit), seed) for seed in SEARCHED_SEEDS)
 
 
 async def break_a_disk(cluster: Cluster) -> None:
-    cluster.processes[cluster.members[0]].directory.disk.fail("sync")
+    cluster.processes[cluster.voters[0]].directory.disk.fail("sync")
     await cluster.settle("after a disk failed")
 
 

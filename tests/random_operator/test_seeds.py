@@ -48,4 +48,4 @@ def test_checker_notices_servers_without_history_ids(
     operator: str, violation: Violation, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.setattr(HistoryKeeper, "is_busy", False)
-    assert any(violation in run(operator, seed)[0].violations for seed in range(32, 80))
+    assert any(violation in run(operator, seed)[0].violations for seed in range(20, 200))

@@ -10,7 +10,9 @@ that have recorded it form a majority::
 
 Every later quorum that includes this server then has a member that knows the generation.
 
-A server that has moved takes a generation too, in case it left a copy of its directory behind.
+A server that has moved takes a generation too, in case it left a copy of its directory behind. The
+generations of a copied cluster must not supersede the original's disks, so they count relocations
+(``raft.security.standing``).
 """
 
 from __future__ import annotations
@@ -26,6 +28,7 @@ from raft.core.log import HardState
 from raft.core.messages import AppendEntries, ServerId
 from raft.core.rules import Rules
 from raft.security.problems import Vocabulary
+from raft.security.standing import generation_of, relocations_in
 from raft.server.saver import Saver
 from raft.storage.base import KeepsDiskIds, LogStore, Recovered
 from raft.storage.formats.known_disks import KnownDisks, decode
@@ -33,6 +36,10 @@ from raft.storage.wal import Wal
 from raft.wire.frames import Preamble
 
 _log = logging.getLogger(__name__)
+
+
+def _new_disk_id() -> int:
+    return host_rng().randrange(1, 2**63)
 
 
 def known_disks(store: LogStore, recovered: Recovered, saver: Saver) -> KnownDisks:
@@ -43,7 +50,7 @@ def known_disks(store: LogStore, recovered: Recovered, saver: Saver) -> KnownDis
         return KnownDisks()
     disks = decode(store.load_disk_ids())
     if not disks.mine:
-        disks.mine = host_rng().randrange(1, 2**63)
+        disks.mine = _new_disk_id()
         disks.complete = recovered.hard_state != HardState()  # it was in use, and has lost nothing
         store.save_disk_ids(disks.encode())
 
@@ -80,6 +87,13 @@ class OwnDisk:
         """The peers that have recorded the present generation."""
         self._was_lost = False
         self._moving_to = ""
+        self._is_relocating = False
+        self._is_disowned = False
+
+    @property
+    def relocations(self) -> int:
+        """The most relocations in any generation of which this server knows."""
+        return relocations_in(max([self._superseded, *self._disks.generations.values()]))
 
     def is_lost_according_to(self, preamble: Preamble) -> bool:
         """Return whether a peer remembers a disk of this server that had what this one lacks."""
@@ -108,17 +122,37 @@ class OwnDisk:
             return request
         if self._disks.generation <= self._superseded:
             self._begin_generation(request.leader_commit)
-        is_stored = self._disks.stored_generation == self._disks.generation
         witnesses = self._witnesses | older_peers
-        if is_stored and self._rules.is_quorum(self._core.configuration, witnesses):
+        if self.is_announced and self._rules.is_quorum(self._core.configuration, witnesses):
             return request
         return replace(request, recovered=0)
 
-    def _begin_generation(self, commit_index: int) -> None:
+    def _begin_generation(self, commit_index: int, *, relocates: bool = False) -> None:
         """Take a generation. Each recovery or move commits an entry, so commitIndex orders them."""
         assert self._announce is not None
         self._witnesses.clear()
-        self._disks.begin_generation(max(commit_index, self._superseded + 1), self._announce)
+        relocations = self.relocations + 1 if relocates else self.relocations
+        generation = max(generation_of(relocations, commit_index), self._superseded + 1)
+        self._disks.begin_generation(generation, self._announce)
+
+    def announce_relocation(self) -> None:
+        """As the leader, take the first generation of a relocation. Further calls do nothing."""
+        if self._announce is not None and not self._is_relocating:
+            self._is_relocating = True
+            self._begin_generation(self._core.commit_index, relocates=True)
+            self._superseded = self._disks.generation
+
+    @property
+    def is_announced(self) -> bool:
+        """Whether this disk's generation is durable, so that every new link carries it."""
+        return self._disks.stored_generation == self._disks.generation
+
+    def disown(self, now: float) -> None:
+        """Treat this disk as a replacement, because the member has gone on beside it."""
+        if self._announce is not None and not self._is_disowned:
+            self._is_disowned = True
+            self._core.forget_promises(now)
+            self._disks.renew(_new_disk_id())
 
     def started_at(self, address: str) -> None:
         """Record the address that this server announces, which may be a new one."""

@@ -1,7 +1,6 @@
 """Finds out whether the process that is connected under a server id is still alive.
 
-An open connection does not show that: it outlives a host that has lost its power or its network. So
-when a second process claims the id, this server dials the first, and compares the process numbers.
+When a second process claims the id, this server dials the first, and compares the process numbers.
 """
 
 from __future__ import annotations
@@ -10,10 +9,11 @@ import asyncio
 from collections.abc import Callable
 
 from raft.core.messages import ServerId
-from raft.transport import HandshakeError, Identity, connect
+from raft.server.links.probes import process_at
+from raft.transport import HandshakeError, Identity
 from raft.transport.addresses import is_address
 from raft.transport.peer_link import report_bug
-from raft.wire.frames import Caller, Preamble, RefusalReason
+from raft.wire.frames import Preamble, RefusalReason
 
 
 class ProcessProbes:
@@ -51,14 +51,9 @@ class ProcessProbes:
         if not is_address(address):
             return False
         try:
-            # As a peer, this server would displace its own link.
-            connection = await connect(
-                address, self._identity, Caller.CLIENT, kept.src, lambda _: None, lambda _: None
-            )
+            return await process_at(address, kept.src, self._identity) == kept.process
         except HandshakeError as refusal:
             may_be_rival = rival.address in (address, kept.address)
             return refusal.reason is RefusalReason.BUSY and not may_be_rival
         except OSError:
             return False
-        connection.close("the probe is over")
-        return connection.process == kept.process

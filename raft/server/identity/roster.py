@@ -5,8 +5,10 @@ from __future__ import annotations
 from collections.abc import Callable
 from functools import partial
 
+from raft.clock import host_time
 from raft.core.core import Core
 from raft.core.messages import AppendEntries, Message, RequestPreVote, RequestVote, ServerId
+from raft.core.quorum import majority
 from raft.printable import printable
 from raft.security.handshake import Identity
 from raft.security.histories import ANOTHER_HISTORY, KnownHistories
@@ -14,6 +16,7 @@ from raft.security.standing import (
     Peer,
     Record,
     Standing,
+    claims_relocation,
     is_from_leader,
     is_heard,
     knows_our_disks,
@@ -25,6 +28,7 @@ from raft.server.history.guard import HistoryGuard
 from raft.server.identity.disks import OwnDisk
 from raft.server.identity.duplicates import ProcessProbes
 from raft.server.links.peers import Links
+from raft.transport.connection import HANDSHAKE_SECONDS
 from raft.wire.frames import HISTORIES, HistoryClaim, Preamble, RefusalReason, Refused
 
 _ADDRESS_WIDTH = 200
@@ -61,6 +65,13 @@ class Roster:
         """The members whose standing cannot change while they stay connected."""
         self._duplicates: dict[tuple[ServerId, int], Preamble] = {}
         """For the id and the process number of each proven duplicate, the process that was kept."""
+        self._started_at = host_time()
+        self._may_have_own_majority = False
+
+    def start(self) -> None:
+        """Note how this server was started. Call this before its configuration changes."""
+        self._started_at = host_time()
+        self._may_have_own_majority = self._links.is_given_a_relocation()
 
     def close(self) -> None:
         """Stop all background work."""
@@ -71,12 +82,15 @@ class Roster:
     def refusal(self, preamble: Preamble) -> Refused | None:
         """Return why an authenticated peer must not connect, or None if it may."""
         peer = self._peer(preamble, self._first_claim(preamble))
-        match standing_of(peer, self._record(preamble.src)):
+        record = self._record(preamble.src)
+        match standing_of(peer, record):
             case Standing.ANOTHER_HISTORY:
                 self._histories.report_stranger(preamble.src, preamble.history)
                 return Refused(RefusalReason.CLUSTER, ANOTHER_HISTORY)
             case Standing.DUPLICATE:
-                return self._refuse_duplicate(preamble)
+                return self._refuse_duplicate(preamble, claims_relocation(peer, record))
+            case Standing.COPY:
+                return self._refuse_copy(preamble)
             case _:
                 return None
 
@@ -107,30 +121,58 @@ class Roster:
         self._settled.discard(server)
         self._unbelieved.discard(server)
 
+    def refused_by(self, server: ServerId, refusal: Refused, now: float) -> None:
+        """Begin to recover if a voter has seen the member run beside this copy of its disk.
+
+        A copy of a whole cluster carries on by itself instead, and a learner may have followed one.
+        """
+        is_decisive = refusal.is_copy and self._core.configuration.is_voter(server)
+        if is_decisive and not self._may_have_own_majority:
+            self._own_disk.disown(now)
+
     def claim_received(self, server: ServerId, now: float) -> None:
         """Reconsider a peer's disks, because its history id has changed."""
         if server in self._connected:
             self._review(server, now)
 
     def review_all(self, now: float) -> None:
-        """Reconsider the peers' disks, because this server's history id has changed."""
+        """Reconsider the peers' disks, because this server's history id or configuration is new."""
+        relocations = self._own_disk.relocations
         for server in self._connected.keys() - self._settled:
             self._review(server, now)
+        if self._own_disk.relocations != relocations:  # one peer's generation vouches for others
+            self.review_all(now)
 
-    def _refuse_duplicate(self, refused: Preamble) -> Refused:
+    def _refuse_duplicate(self, refused: Preamble, has_own_majority: bool) -> Refused:
         server = refused.src
         if self._was_duplicate(refused):
-            kept = self._duplicates[server, refused.process]
-            self._problems.duplicate(server, _address_of(kept), _address_of(refused))
-            detail = f"another process, at {_address_of(kept)}, was kept as server {server}"
-            return Refused(RefusalReason.DUPLICATE, f"{detail}: stop this one, or restart it alone")
+            return self._refuse_proven_duplicate(refused, is_copy=not has_own_majority)
         kept = self._connected[server]
         dialed = self._links.dialed_address(server)
         self._probes.begin(kept, refused, dialed, partial(self._probed, kept, refused))
+        proven_beside = self._duplicates.get((server, refused.process))
+        if proven_beside is not None and proven_beside.process == kept.process:
+            return self._refuse_proven_duplicate(refused, is_copy=False)
         return Refused(RefusalReason.BUSY, f"server {server} is still connected from elsewhere")
 
+    def _refuse_proven_duplicate(self, refused: Preamble, *, is_copy: bool) -> Refused:
+        server = refused.src
+        kept = self._duplicates[server, refused.process]
+        self._problems.duplicate(server, _address_of(kept), _address_of(refused))
+        detail = f"another process, at {_address_of(kept)}, was kept as server {server}"
+        return Refused(RefusalReason.DUPLICATE, f"{detail}: stop one of the two", is_copy)
+
     def _was_duplicate(self, preamble: Preamble) -> bool:
-        return (preamble.src, preamble.process) in self._duplicates
+        """Return whether a process has run beside the member, on a copy of the member's disk."""
+        kept = self._duplicates.get((preamble.src, preamble.process))
+        return kept is not None and kept.disk == preamble.disk and preamble.history != 0
+
+    def _refuse_copy(self, refused: Preamble) -> Refused:
+        if not self._is_majority_connected_in_place():
+            return Refused(RefusalReason.BUSY, "this server has only just started")
+        self._problems.copy(refused.src, _address_of(refused))
+        detail = "this server belongs to the original of your cluster, which is still running"
+        return Refused(RefusalReason.CLUSTER, detail)
 
     def _probed(self, kept: Preamble, refused: Preamble, is_alive: bool) -> None:
         server = kept.src
@@ -159,6 +201,8 @@ class Roster:
         if server not in self._connected:
             return True  # an application has passed it to the server
         standing = self._review(server, now)
+        if standing is Standing.COPY:
+            self._disconnect(server, "it belongs to a copy of this cluster")
         if not is_heard(standing, message, self._core.term):
             self._report(standing, message)
             return False
@@ -179,7 +223,8 @@ class Roster:
         if knows_our_disks(peer, record):
             self._believe(server, now)
         standing = standing_of(peer, record)
-        if standing is Standing.MEMBER and server not in self._unbelieved and self._is_final(peer):
+        is_open = server in self._unbelieved or claims_relocation(peer, record)
+        if standing is Standing.MEMBER and not is_open and self._is_final(peer):
             self._settled.add(server)
         return standing
 
@@ -226,6 +271,7 @@ class Roster:
             address=preamble.address,
             reports_disk_loss=is_unbelieved and self._own_disk.is_lost_according_to(preamble),
             was_duplicate=self._was_duplicate(preamble),
+            known_generation=preamble.known_generation,
         )
 
     def _record(self, server: ServerId) -> Record:
@@ -239,7 +285,29 @@ class Roster:
             address=self._core.configuration.address(server),
             connected=connected,
             has_entries=self._core.log.last_index > 0,
+            is_learner=self._is_member(server) and not self._core.configuration.is_voter(server),
+            relocations=self._own_disk.relocations,
+            majority_may_be_in_place=self._majority_may_be_in_place(),
         )
+
+    def _majority_may_be_in_place(self) -> bool:
+        """Return whether a majority is connected, or has had no time to connect to this server."""
+        has_just_started = host_time() - self._started_at < HANDSHAKE_SECONDS
+        return self._is_in_place() and (has_just_started or self._is_majority_connected_in_place())
+
+    def _is_in_place(self) -> bool:
+        me = self._core.config.server
+        return self._links.address(me) == self._core.configuration.address(me) != ""
+
+    def _is_majority_connected_in_place(self) -> bool:
+        """Return whether this server and the peers at their logged addresses form a majority."""
+        configuration = self._core.configuration
+        in_place = {
+            server
+            for server, preamble in self._connected.items()
+            if preamble.address in ("", configuration.address(server))
+        }
+        return configuration.is_quorum({self._core.config.server, *in_place}, majority)
 
     def _is_member(self, server: ServerId) -> bool:
         return server in self._core.configuration.members

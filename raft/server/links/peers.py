@@ -10,8 +10,8 @@
 A server outside the configuration also has a link while it is connected to this one, because one of
 the two may not yet know that it is a member (thesis §4.1).
 
-Servers may move to other addresses. ``route`` decides where each peer is dialed, and a leader
-writes new addresses to the configuration: otherwise two servers that moved one after the other
+Servers may move to other addresses. ``route`` decides where each peer is dialed, and ``addresses``
+what a leader writes to the configuration: otherwise two servers that moved one after the other
 might never find each other. If they moved at the same time, ``discovery`` finds the leader.
 """
 
@@ -20,6 +20,7 @@ from __future__ import annotations
 import asyncio
 import logging
 from collections.abc import Callable, Container, Iterator, Mapping
+from contextlib import suppress
 from functools import partial
 
 from raft.core.membership import Configuration, Move
@@ -28,14 +29,14 @@ from raft.machine.batch import needs_batches
 from raft.printable import printable
 from raft.security.handshake import Identity
 from raft.security.problems import Vocabulary
-from raft.security.standing import dials_logged_address
+from raft.server.links.addresses import AddressBook
 from raft.server.links.discovery import find_leader
-from raft.server.links.route import Route
-from raft.transport import PeerLink
+from raft.server.links.probes import process_at
+from raft.transport import HandshakeError, PeerLink
 from raft.transport.addresses import are_aliases, is_address, may_be_aliases
 from raft.transport.peer_link import report_bug
 from raft.wire.encoding import AppendEncoder
-from raft.wire.frames import BATCHES, Problem, RefusalReason
+from raft.wire.frames import BATCHES, Problem, RefusalReason, Refused
 
 DISCOVERY_MIN = 0.25
 DISCOVERY_MAX = 2.0
@@ -43,6 +44,9 @@ DISCOVERY_MAX = 2.0
 
 The pause starts at DISCOVERY_MIN and doubles after each attempt.
 """
+
+PROBE_PAUSE = 1.0
+"""The real seconds between two probes of a link whose peer is silent."""
 
 _log = logging.getLogger(__name__)
 
@@ -57,11 +61,20 @@ def _has_batches(message: Message) -> bool:
     return False
 
 
+def _shared_address_text(address: str, servers: list[ServerId]) -> str:
+    ids = " ".join(map(str, servers))
+    return (
+        f"servers {ids} all announce the address {printable(address, 200)}, so it is not recorded "
+        "for any of them. Restart each with the address at which the others reach it"
+    )
+
+
 class Links:
     """The links from one server to its peers.
 
     ``addresses`` come from the server's settings, and take precedence over the configuration.
     ``logged_addresses`` returns every address that the log has for a server, past or present.
+    ``is_remembered`` returns whether this server's disk shows that a peer has had an address.
     """
 
     def __init__(
@@ -69,15 +82,19 @@ class Links:
         me: ServerId,
         addresses: Mapping[ServerId, str],
         logged_addresses: Callable[[ServerId], Container[str]] = lambda server: (),
+        is_remembered: Callable[[ServerId, str], bool] = lambda server, address: False,
     ) -> None:
+        def once_had(peer: ServerId, address: str) -> bool:
+            return address in logged_addresses(peer) or is_remembered(peer, address)
+
+        self.on_confirmed: Callable[[ServerId, str], None] = lambda peer, address: None
+        """Receives a given address at which a peer has answered that has not moved."""
+        self.on_refused: Callable[[ServerId, Refused], None] = lambda peer, refusal: None
+        """Receives a peer's refusal of a link that had authenticated."""
         self._me = me
-        self._logged_addresses = logged_addresses
-        self._given = {peer: address for peer, address in addresses.items() if peer != me}
-        self._routes = {peer: Route(address) for peer, address in self._given.items()}
-        self._configuration = Configuration(())
+        self._book = AddressBook(me, addresses, once_had)
         self._members: frozenset[ServerId] = frozenset()
         self._committed = False
-        self._callers: set[ServerId] = set()
         self._discovery: asyncio.Task[None] | None = None
         self._discovered: set[ServerId] = set()
         """The id of the leader that other servers last named while this one searched for it.
@@ -87,6 +104,7 @@ class Links:
         """
         self._links: dict[ServerId, PeerLink] = {}
         self._lookups: dict[ServerId, asyncio.Task[None]] = {}
+        self._probes: dict[ServerId, asyncio.Task[None]] = {}
         self._identity: Identity | None = None
         self._outdated: set[ServerId] = set()
         """The peers whose release cannot read batch entries. Each is logged only once."""
@@ -95,6 +113,7 @@ class Links:
     def start(self, identity: Identity) -> None:
         """Start dialing the peers as ``identity``."""
         self._identity = identity
+        self._book.own_address = identity.address
         self._open_and_close()
 
     def close(self) -> None:
@@ -102,8 +121,8 @@ class Links:
         self._identity = None
         if self._discovery is not None:
             self._discovery.cancel()
-        for lookup in self._lookups.values():
-            lookup.cancel()
+        for task in (*self._lookups.values(), *self._probes.values()):
+            task.cancel()
         for link in self._links.values():
             link.close()
 
@@ -147,104 +166,125 @@ class Links:
         links = [link for peer, link in self._links.items() if peer in others]
         return len(links) == len(others) and all(link.revision >= revision for link in links)
 
-    def follow(self, configuration: Configuration, *, committed: bool) -> None:
+    def follow(self, configuration: Configuration, *, committed: bool) -> bool:
         """Open links to the members of ``configuration``, and close the others.
 
         Until it is ``committed`` the previous configuration may be restored, so its links stay.
+        Return whether either argument differs from that of the last call.
         """
-        if configuration is self._configuration and committed == self._committed:
-            return
+        if configuration is self._book.configuration and committed == self._committed:
+            return False
         members = frozenset(configuration.members)
         self._members = members if committed else self._members | members
-        self._configuration, self._committed = configuration, committed
+        self._book.configuration = configuration
+        self._committed = committed
         self._open_and_close()
+        return True
 
     def attached(self, peer: ServerId, address: str) -> None:
         """Record that a peer has connected and announced ``address``.
 
         The peer is alive, so its link dials at once instead of waiting for the backoff.
         """
-        self._callers.add(peer)
+        shared_before = self._book.shared_addresses()
+        self._book.callers.add(peer)
         if address:
             link = self._links.get(peer)
-            outdated = self._route(peer).announce(address, link.address if link else "")
+            outdated = self._book.route(peer).announce(address, link.address if link else "")
             if outdated and link is not None:
                 self._close(peer)  # A connection to the old address may take minutes to fail.
         self._open(peer)
         if (link := self._links.get(peer)) is not None:
             link.wake()
-            self._check_for_alias(peer)
+            self._examine_address(peer)
+        announcers = self._book.shared_addresses().get(address)
+        if announcers is not None and address not in shared_before:
+            _log.warning("%s", _shared_address_text(address, announcers))
+
+    def runs_as(self, peer: ServerId, process: int) -> None:
+        """Dial a peer anew if its link leads to another process, whose host may have died."""
+        link = self._links.get(peer)
+        if link is not None and link.connected and link.process != process:
+            self.reopen(peer)
+
+    def verify(self, peer: ServerId) -> None:
+        """Check in the background whether a silent peer has restarted without closing the link."""
+        address = self.dialed_address(peer)
+        is_probing = peer in self._probes and not self._probes[peer].done()
+        if self._identity is not None and address and not is_probing:
+            self._probes[peer] = asyncio.create_task(self._probe(peer, address, self._identity))
+            self._probes[peer].add_done_callback(report_bug)
+
+    async def _probe(self, peer: ServerId, address: str, identity: Identity) -> None:
+        with suppress(OSError, HandshakeError):  # the peer may only be slow
+            process = await process_at(address, peer, identity)
+            if self.dialed_address(peer) == address:
+                self.runs_as(peer, process)
+        await asyncio.sleep(PROBE_PAUSE)
 
     def address(self, server: ServerId) -> str:
-        """Return a server's announced address, or else the one that this server was told."""
-        announced = self._routes[server].announced if server in self._routes else ""
-        if self._identity is not None and server == self._me:
-            announced = self._identity.address
-        if not announced and not self._dials_logged_address(server):
-            return self._routes[server].given
-        return announced or self._configuration.address(server)
+        """Return the address at which clients should dial a server."""
+        return self._book.address(server)
 
     def dialed_address(self, peer: ServerId) -> str:
         """Return the address of the open link to a peer, or "" if there is none."""
         return self._links[peer].address if peer in self._links else ""
 
     def moves(self) -> list[Move]:
-        """Return a Move for each member, this one included, whose configured address is outdated.
+        """Return the changes of address that a leader should write to the configuration."""
+        return self._book.moves(self._reached_at())
 
-        A peer's new address counts once a link has reached the peer there. A leader that has moved
-        also records the operator's addresses of the other peers. Otherwise the log of a copy
-        would lead to the original, once the leader is in place.
-        """
-        now = {self._me: self.address(self._me)}
-        has_moved = now[self._me] != self._configuration.address(self._me)
-        for peer, link in self._links.items():
-            route = self._routes[peer]
-            if link.connected and link.address == route.announced:
-                now[peer] = link.address
-            elif has_moved and self._may_be_originals_address(peer):
-                now[peer] = route.given
-        written = dict(self._configuration.addresses)
-        return [
-            Move(peer, now[peer])
-            for peer, address in written.items()
-            if now.get(peer, address) != address
-        ]
+    def is_relocation(self) -> bool:
+        """Return whether ``moves`` moves this server and a majority of the voters at once."""
+        return self._book.is_relocation(self._reached_at())
 
-    def _may_be_originals_address(self, peer: ServerId) -> bool:
-        """Return whether neither the operator nor the peer vouches for its address in the log."""
-        is_announced = self._routes[peer].announced == self._configuration.address(peer)
-        return not is_announced and not self._dials_logged_address(peer)
+    def is_given_a_relocation(self) -> bool:
+        """Return whether this server's settings are those of a relocation, as of a copy."""
+        return self._book.is_given_a_relocation()
+
+    def _reached_at(self) -> dict[ServerId, str]:
+        return {peer: link.address for peer, link in self._links.items() if link.connected}
+
+    @property
+    def waits_to_be_dialed(self) -> bool:
+        """Whether this server knows of no other."""
+        return not (self._members or self._book.given or self._book.callers)
 
     def problems(self, words: Vocabulary) -> Iterator[Problem]:
         """Yield why members cannot be reached, unless they are merely down."""
+        for address, announcers in self._book.shared_addresses().items():
+            yield Problem(announcers[-1], _shared_address_text(address, announcers))
+        if self.waits_to_be_dialed:
+            yield Problem(self._me, words.waits_to_be_dialed)
         is_alone = not any(link.connected for link in self._links.values())
         for peer, link in sorted(self._links.items()):
             if link.connected or peer not in self._members:
                 continue
-            logged = self._configuration.address(peer)
+            logged = self._book.configuration.address(peer)
             if link.refusal is not None and link.refusal.reason is not RefusalReason.BUSY:
                 detail = printable(link.refusal.detail, 300)
                 yield Problem(peer, f"the link to server {peer} is refused: {detail}")
-            elif is_alone and logged and self._may_be_originals_address(peer):
+            elif is_alone and logged and self._book.may_be_originals_address(peer):
+                given = self._book.routes[peer].given
                 yield Problem(
                     peer,
-                    f"server {peer} does not answer at {self._routes[peer].given}. Its address in "
+                    f"server {peer} does not answer at {given}. Its address in "
                     f"the log, {printable(logged, 200)}, is not dialed, because this server may be "
                     f"a copy. If that address is right, give it in {words.peers}",
                 )
 
     def lost(self, peer: ServerId) -> None:
         """Record that a peer's incoming connection has closed."""
-        self._callers.discard(peer)
+        self._book.callers.discard(peer)
         self._open_and_close()
 
     def _open_and_close(self) -> None:
         if self._identity is None:
             return
-        wanted = (self._members | self._callers | self._discovered) - {self._me}
+        wanted = (self._members | self._book.callers | self._discovered) - {self._me}
         for peer in self._links.keys() - wanted:
             self._close(peer)
-            del self._routes[peer]  # If the server returns, it may listen at another address.
+            del self._book.routes[peer]  # If the server returns, it may listen at another address.
         for peer in sorted(wanted):
             self._open(peer)
         if self._discovery is None and self._needs_discovery():
@@ -255,13 +295,14 @@ class Links:
         """Open the link to a peer, or update its addresses."""
         if self._identity is None or peer == self._me:
             return
-        route = self._route(peer)
+        route = self._book.route(peer)
         addresses = list(filter(is_address, route.addresses))
         if (link := self._links.get(peer)) is not None:
             link.addresses = addresses or link.addresses
         elif addresses:
             self._links[peer] = link = PeerLink(self._identity, peer, *addresses)
             link.on_connected = partial(self._reached, peer)
+            link.on_refused = partial(self.on_refused, peer)
             link.start()
         else:
             known = route.addresses
@@ -275,25 +316,8 @@ class Links:
         if (lookup := self._lookups.pop(peer, None)) is not None:
             lookup.cancel()
 
-    def _route(self, peer: ServerId) -> Route:
-        """Return the route to a peer, updated from the configuration."""
-        route = self._routes.setdefault(peer, Route())
-        is_dialed = self._dials_logged_address(peer)
-        route.configure(self._configuration.address(peer) if is_dialed else "")
-        return route
-
-    def _dials_logged_address(self, peer: ServerId) -> bool:
-        given = self._routes[peer].given if peer in self._routes else ""
-        own_address = self._identity.address if self._identity is not None else ""
-        return dials_logged_address(
-            given,
-            self._configuration.address(peer),
-            is_in_place=own_address != "" and own_address == self._configuration.address(self._me),
-            has_left=given in self._logged_addresses(peer),
-        )
-
     def _reached(self, peer: ServerId, address: str) -> None:
-        route = self._routes[peer]
+        route = self._book.routes[peer]
         route.reached(address)
         if route.given and route.preferred == route.given != address:
             _log.warning(
@@ -303,6 +327,14 @@ class Links:
                 printable(address, 200),
             )
         self._open(peer)
+        self._examine_address(peer)
+
+    def _examine_address(self, peer: ServerId) -> None:
+        """Relate the address of a peer's link to the one that the peer announces."""
+        route = self._book.routes[peer]
+        is_in_place = route.announced == self._book.configuration.address(peer) != ""
+        if is_in_place and self._links[peer].address == route.given != "":
+            self.on_confirmed(peer, route.given)
         self._check_for_alias(peer)
 
     def _check_for_alias(self, peer: ServerId) -> None:
@@ -310,7 +342,7 @@ class Links:
 
         If both resolve to the same socket, the link reaches the peer directly, not through a proxy.
         """
-        route = self._routes[peer]
+        route = self._book.routes[peer]
         address, announced = self._links[peer].address, route.announced
         if address != route.preferred or not may_be_aliases(address, announced):
             return
@@ -327,9 +359,9 @@ class Links:
     def _needs_discovery(self) -> bool:
         """Return whether there may be a leader that cannot find this server."""
         if not self._members:
-            return bool(self._given)  # It joins, and may have moved since it was added.
-        absent = self._members - self._callers - {self._me}
-        written = self._configuration.address(self._me)
+            return bool(self._book.given)  # It joins, and may have moved since it was added.
+        absent = self._members - self._book.callers - {self._me}
+        written = self._book.configuration.address(self._me)
         has_moved = bool(written) and written != self.address(self._me)
         return any(has_moved or peer not in self._links for peer in absent)
 
@@ -337,8 +369,8 @@ class Links:
         """Repeatedly ask other servers who leads, and dial that server, while that is needed."""
         await asyncio.sleep(pause := DISCOVERY_MIN)
         while self._needs_discovery():
-            reachable = {peer: link.address for peer, link in self._links.items() if link.connected}
-            found = await find_leader(identity, reachable if self._members else self._given)
+            asked = self._reached_at() if self._members else self._book.given
+            found = await find_leader(identity, asked)
             if found is not None:
                 self._dial_leader(*found)
             await asyncio.sleep(pause := min(2 * pause, DISCOVERY_MAX))
@@ -346,9 +378,9 @@ class Links:
         self._open_and_close()
 
     def _dial_leader(self, leader: ServerId, address: str) -> None:
-        if leader == self._me or leader in self._callers:
+        if leader == self._me or leader in self._book.callers:
             return
-        route = self._route(leader)
+        route = self._book.route(leader)
         if route.reported != address or leader not in self._discovered:
             route.reported, self._discovered = address, {leader}
             self._open_and_close()

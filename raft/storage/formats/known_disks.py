@@ -15,10 +15,16 @@ because the log next to it was in use.
 A record whose server has the highest bit set holds a generation instead of a disk ID
 (``raft.server.identity.disks``). Earlier releases keep these records as those of servers that they
 never meet. Of several records with the same server field, the last counts.
+
+A record whose server field begins with the 24 bits 0xff4841 is evidence that a peer has had an
+address. Its other 40 bits and its ID field are the first 13 bytes of the SHA-256 of the
+peer's server ID, a space and the address.
 """
 
 from __future__ import annotations
 
+import functools
+import hashlib
 import struct
 import zlib
 from collections.abc import Callable
@@ -33,6 +39,9 @@ RECORD = 24
 """The size in bytes of one record in the file ``disks``, which holds one server's disk ID."""
 
 _GENERATION_BIT = 1 << 63
+_ADDRESS_TAG = 0xFF4841
+_DIGEST_BITS = 40
+"""The bits of an address's digest that follow the tag in the server field."""
 _FIELDS = struct.Struct("<QQI")
 _CHECK = struct.Struct("<I")
 
@@ -68,6 +77,8 @@ class KnownDisks:
     """The highest generation of each peer's disk, by server ID, and under 0 that of this disk."""
     stored_generations: dict[ServerId, int] = field(default_factory=dict, kw_only=True)
     """The same, as far as they are durable. Only these may be sent to a peer."""
+    addresses: set[tuple[int, int]] = field(default_factory=set, kw_only=True)
+    """The first two fields of each record about a peer's address."""
     when_stored: Callable[[Callable[[], None]], None] = field(
         default=lambda then: then(), repr=False, kw_only=True
     )
@@ -108,6 +119,23 @@ class KnownDisks:
         """Record that this disk replaces all of this server's earlier ones, as in ``supersede``."""
         self.supersede(_ME, generation, then)
 
+    def remember_address(self, server: ServerId, address: str) -> None:
+        """Record that a peer has had an address."""
+        evidence = _evidence_of(server, address)
+        if evidence not in self.addresses:
+            self.addresses.add(evidence)
+            self.persist(_encode(*evidence), False)
+
+    def once_had(self, server: ServerId, address: str) -> bool:
+        """Return whether it is on record that a peer has had an address."""
+        return _evidence_of(server, address) in self.addresses
+
+    def renew(self, number: int) -> None:
+        """Give this disk another ID, so that peers take it for a replacement."""
+        self.mine = number
+        self.complete = False
+        self.persist(_encode(_ME, number), True)
+
     def has_lost(self, number: int) -> bool:
         """Return whether ID ``number`` is that of a lost disk whose data is not yet recovered."""
         return bool(self.mine and number) and number != self.mine and not self.complete
@@ -121,19 +149,28 @@ class KnownDisks:
         """Return the bytes of the file."""
         records = [_encode(server, number) for server, number in self.others.items()]
         records += [_encode_generation(*known) for known in self.generations.items()]
+        records += [_encode(*evidence) for evidence in sorted(self.addresses)]
         return b"".join([_encode(_ME, self.mine, complete=self.complete), *records])
 
 
 _ME = ServerId(0)
 
 
-def _encode(server: ServerId, number: int, *, complete: bool = False) -> bytes:
+def _encode(server: int, number: int, *, complete: bool = False) -> bytes:
     fields = _FIELDS.pack(server, number, complete)
     return fields + _CHECK.pack(zlib.crc32(fields))
 
 
 def _encode_generation(server: ServerId, generation: int) -> bytes:
-    return _encode(ServerId(_GENERATION_BIT | server), generation)
+    return _encode(_GENERATION_BIT | server, generation)
+
+
+@functools.lru_cache
+def _evidence_of(server: ServerId, address: str) -> tuple[int, int]:
+    """Return the server field and the ID field of the record about an address."""
+    digest = hashlib.sha256(f"{server} {address}".encode(errors="replace")).digest()
+    server_field = _ADDRESS_TAG << _DIGEST_BITS | int.from_bytes(digest[:5])
+    return server_field, int.from_bytes(digest[5:13])
 
 
 def decode(data: bytes) -> KnownDisks:
@@ -146,6 +183,8 @@ def decode(data: bytes) -> KnownDisks:
             continue
         if server == _ME:
             known.mine, known.complete = number, bool(complete)
+        elif server >> _DIGEST_BITS == _ADDRESS_TAG:
+            known.addresses.add((server, number))
         elif server & _GENERATION_BIT:
             known.generations[ServerId(server ^ _GENERATION_BIT)] = number
         else:

@@ -20,7 +20,9 @@ from raft.security.standing import (
     Peer,
     Record,
     Standing,
+    claims_relocation,
     dials_logged_address,
+    generation_of,
     is_heard,
     knows_our_disks,
     outdates_first_disk,
@@ -39,13 +41,15 @@ MEMBER = Peer(COMMITTED, process=7, generation=5, address=LOGGED)
 RECORD = Record(COMMITTED, is_member=True, generation=5, address=LOGGED)
 SECOND = replace(MEMBER, process=8, address=ELSEWHERE)
 OLDEST = Peer(OMITTED, process=0, generation=OMITTED, address=LOGGED)
+RELOCATED = generation_of(relocations=1, commit_index=4)
+COPY = replace(SECOND, generation=RELOCATED)
 
 PEERS = [
     Peer(*facts)
     for facts in product(
         (OMITTED, NO_ID, PROPOSED, COMMITTED, OTHER_PROPOSED, OTHER_COMMITTED),
         (0, 7, 8),
-        (OMITTED, 0, 5, 9),
+        (OMITTED, 0, 5, 9, RELOCATED),
         ("", LOGGED, ELSEWHERE),
         (False, True),
         (False, True),
@@ -62,6 +66,7 @@ RECORDS = [
         (False, True),
     )
 ]
+RECORDS += [replace(record, majority_may_be_in_place=True) for record in RECORDS[-48:]]
 
 
 @pytest.mark.parametrize(
@@ -97,6 +102,26 @@ RECORDS = [
         (OLDEST, replace(RECORD, connected=OLDEST), Standing.MEMBER),
         (replace(OLDEST, address=ELSEWHERE), replace(RECORD, connected=OLDEST), Standing.DUPLICATE),
         (SECOND, replace(RECORD, connected=OLDEST), Standing.DUPLICATE),
+        (COPY, replace(RECORD, connected=MEMBER), Standing.DUPLICATE),
+        (MEMBER, replace(RECORD, connected=COPY), Standing.MEMBER),
+        (COPY, replace(RECORD, majority_may_be_in_place=True), Standing.COPY),
+        (COPY, replace(RECORD, majority_may_be_in_place=True, relocations=1), Standing.MEMBER),
+        (COPY, RECORD, Standing.MEMBER),
+        (
+            replace(MEMBER, reports_disk_loss=True, known_generation=RELOCATED),
+            replace(RECORD, is_learner=True),
+            Standing.UNCONFIRMED_REPORT,
+        ),
+        (
+            replace(MEMBER, reports_disk_loss=True, known_generation=9),
+            replace(RECORD, is_learner=True),
+            Standing.MEMBER,
+        ),
+        (
+            replace(MEMBER, reports_disk_loss=True, known_generation=RELOCATED),
+            RECORD,
+            Standing.MEMBER,
+        ),
     ],
 )
 def test_standing(peer, record, standing):
@@ -120,6 +145,7 @@ def test_every_combination_keeps_the_invariants():
         is_older_disk = peer.generation == 0 and record.generation == 5
         has_rival = record.connected is not None and differ(record.connected, peer)
         has_rival |= peer.was_duplicate
+        has_rival |= claims_relocation(peer, record) and record.majority_may_be_in_place
         case = peer, record
 
         assert (standing is Standing.ANOTHER_HISTORY) == is_stranger, case
@@ -134,6 +160,8 @@ def test_every_combination_keeps_the_invariants():
             assert has_rival, case
         if not (is_stranger or lacks_id or is_older_disk or has_rival or peer.reports_disk_loss):
             assert standing is Standing.MEMBER, case
+        if peer.generation == RELOCATED and not (peer.address == record.address == LOGGED):
+            assert not supersedes_disk(peer, record), case
         if peer.generation is OMITTED:
             assert standing is not Standing.REPLACED_DISK, case
             assert not supersedes_disk(peer, record), case
@@ -170,6 +198,7 @@ HEARD = {
     Standing.UNCONFIRMED_REPORT: {"leads"},
     Standing.ANOTHER_HISTORY: set(),
     Standing.DUPLICATE: set(),
+    Standing.COPY: set(),
 }
 
 

@@ -10,6 +10,7 @@ import pytest
 from raft import Config, Member, MemoryStore, ServerConfig
 from raft.machine import watch
 from raft.server import applier, proposals, requests
+from tests.cluster import eventually
 from tests.deadline import DEADLINE
 from tests.raft.server.test_member import ONE, SECRET, TWO, Journal, alone
 
@@ -108,3 +109,16 @@ async def test_a_blocking_restore_is_named(
     (warning,) = stalls(caplog)
     assert "`restore` blocked the event loop for 400 ms" in warning
     assert "yield" in warning
+
+
+async def test_a_host_program_that_blocks_the_loop_is_named(caplog) -> None:
+    async with alone() as raft:
+        await raft.propose(b"a", DEADLINE)
+        clock = raft._server.clock
+        clock.set(clock.now() + 3, clock.host_time(), 1.0)
+
+        async def is_named() -> bool:
+            return "the event loop did not run for" in caplog.text
+
+        await eventually(is_named, "a warning")
+    assert "asyncio.to_thread" in caplog.text

@@ -232,6 +232,7 @@ SAMPLES = (
     HistoryClaim(2**63 - 1, 2, committed=True),
     Proof(bytes(range(64, 96))),
     Refused(RefusalReason.CLUSTER, "this server belongs to another cluster"),
+    Refused(RefusalReason.DUPLICATE, "another process was kept", is_copy=True),
     RequestVote(1, 2, 4, 3, 3),
     RequestVoteReply(2, 1, 4, Granted()),
     RequestVoteReply(2, 1, 5, StaleTerm()),
@@ -316,6 +317,8 @@ SAMPLES = (
 
 def golden_file(frame_type: str) -> Path:
     """Return the file with the current bytes of a frame type."""
+    if frame_type == "Refused":
+        return GOLDEN / "Refused-2.hex"
     return GOLDEN / (f"{frame_type}-3.hex" if frame_type in GROWN else f"{frame_type}.hex")
 
 

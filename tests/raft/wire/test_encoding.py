@@ -155,6 +155,7 @@ class TestGolden:
         [
             *((name, in_revision_1) for name in ("older", *GROWN)),
             *((f"{name}-2", before_generations) for name in GROWN),
+            ("Refused", lambda frame: f"# {frame!r}".replace(", is_copy=False)", ")")),
         ],
     )
     def test_frames_of_older_servers_keep_their_meaning(self, name, line_of):

@@ -1,4 +1,4 @@
-"""A copy of the cluster, which runs on other ports with a full peer list of its own."""
+"""Copies of the cluster, which run on other ports with the original's name and secret."""
 
 from __future__ import annotations
 
@@ -11,21 +11,26 @@ from raft import RaftError
 from raft.core.messages import ServerId
 from tests.random_operator.checker import Checker, Violation
 from tests.random_operator.cluster import Cluster, client_of
+from tests.random_operator.episodes.upkeep import ensure_learner
 from tests.random_operator.network import RUNNING_ON
 from tests.random_operator.process import Process
 from tests.random_operator.site import RECOVERY_SECONDS
 
-COPY_PORTS = 1000
+COPY_PORTS = 10_000
 """The port of the copy's client. A copied server's port is this plus its id."""
 COPY_WRITE = b"for-the-copy"
 PARTIAL_SECONDS = 1.2
 """How long a part of the copy runs alone: enough for several redials."""
+LEARNER_SECONDS = 5.0
+"""The time in which a learner that has just started follows a majority that has moved."""
+MAX_COPY_RUNS = 3
 
 
 async def run_copy(cluster: Cluster) -> None:
     """Start a part of the copy and write to it, and then perhaps the rest."""
     rng = cluster.rng
     ports = {server: COPY_PORTS + server for server in cluster.members}
+    cluster.site.network.dials.clear()
     copies = _copy_members(cluster, ports)
     rng.shuffle(copies)
     count = rng.randint(1, len(copies) - 1)
@@ -46,13 +51,83 @@ async def run_copy(cluster: Cluster) -> None:
     await cluster.settle("after a copy ran")
 
 
+async def run_partial_copy(cluster: Cluster) -> None:
+    """Run and restart a copy of a majority, whose peer lists omit all other members.
+
+    So it dials those, among them a learner. Meanwhile members of the original restart.
+    """
+    rng = cluster.rng
+    await ensure_learner(cluster)
+    await cluster.upgrade(cluster.members)
+    await asyncio.sleep(PARTIAL_SECONDS)
+    copied = cluster.others(*rng.sample(cluster.voters, rng.randint(0, cluster.spare)))
+    ports = {server: COPY_PORTS + server for server in copied}
+    copies = _copy_members(cluster, ports)
+    down: list[ServerId] = []
+    for _ in range(rng.randint(2, MAX_COPY_RUNS)):
+        await cluster.kill(down)
+        await _start_copy(cluster, copies, ports)
+        await cluster.restart([*down, *rng.sample(cluster.members, rng.randint(0, 1))])
+        await _write_to_copy(cluster, ports, RECOVERY_SECONDS)
+        await asyncio.sleep(PARTIAL_SECONDS)
+        await cluster.settle("beside a partial copy")
+        for process in copies:
+            await process.kill()
+        copies = _restarted(cluster, copies)
+        down = rng.sample(cluster.voters, rng.randint(0, cluster.spare))
+    await cluster.settle("after a partial copy ran")
+
+
+async def lose_learner_to_copy(cluster: Cluster) -> None:
+    """Run a copy of the voters while those are down, so that the learner follows it.
+
+    The voters must serve again beside that learner. Its own disk is then replaced.
+    """
+    learner = await ensure_learner(cluster)
+    await cluster.upgrade(cluster.members)
+    await cluster.kill(cluster.members)
+    old = cluster.processes[learner]
+    old.directory.is_intact = False
+    [misled] = _restarted(cluster, [old])
+    await misled.start()
+    ports = {server: COPY_PORTS + server for server in cluster.voters}
+    copies = _copy_members(cluster, ports)
+    await _start_copy(cluster, copies, ports)
+    await asyncio.sleep(LEARNER_SECONDS)
+    for process in copies:
+        await process.kill()
+    await cluster.restart(cluster.voters)
+    await asyncio.sleep(PARTIAL_SECONDS)
+    await cluster.require_commit("beside a learner that followed a copy")
+    await misled.kill()
+    await cluster.restart(cluster.learners - {learner})
+    await cluster.start_empty(learner)
+    await cluster.settle("after the learner's disk was replaced")
+
+
+async def _start_copy(
+    cluster: Cluster, copies: list[Process], ports: Mapping[ServerId, int]
+) -> None:
+    for process in copies:
+        await process.start()
+    if not await _write_to_copy(cluster, ports, RECOVERY_SECONDS):
+        cluster.fail(Violation.STOPPED, "the copy")
+    await asyncio.sleep(PARTIAL_SECONDS)
+
+
 def _copy_members(cluster: Cluster, ports: Mapping[ServerId, int]) -> list[Process]:
     checker = Checker()  # The copy is a fork by design.
     copies = []
-    for server, original in cluster.processes.items():
+    for server in ports:
         command = replace(cluster.full_command(server, ports), release=cluster.newest)
-        copies.append(Process(cluster.site, command, original.directory.copy(), checker))
+        directory = cluster.processes[server].directory.copy()
+        copies.append(Process(cluster.site, command, directory, checker))
     return copies
+
+
+def _restarted(cluster: Cluster, copies: list[Process]) -> list[Process]:
+    checker = Checker()
+    return [Process(cluster.site, old.command, old.directory, checker) for old in copies]
 
 
 async def _write_to_copy(cluster: Cluster, ports: Mapping[ServerId, int], seconds: float) -> bool:

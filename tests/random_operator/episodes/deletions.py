@@ -52,7 +52,7 @@ async def delete_any_file(cluster: Cluster) -> None:
 
 
 async def _choose_victim(cluster: Cluster) -> Process:
-    server = cluster.rng.choice(cluster.members)
+    server = cluster.rng.choice(cluster.voters)
     await cluster.upgrade([server])
     return cluster.processes[server]
 

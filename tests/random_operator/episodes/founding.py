@@ -61,7 +61,7 @@ async def fumble_first_start(cluster: Cluster) -> None:
 
 
 async def _survive_crashes(cluster: Cluster) -> None:
-    crashed = cluster.rng.sample(cluster.members, cluster.spare)
+    crashed = cluster.rng.sample(cluster.voters, cluster.spare)
     await cluster.kill(crashed)
     await cluster.require_commit("without a minority")
     await cluster.restart(crashed)

@@ -15,8 +15,8 @@ ELECTION_SECONDS = 1.2
 
 async def bring_back_replaced_disk(cluster: Cluster) -> None:
     """A disk returns after its replacement has recovered. The replacement may then return too."""
-    await cluster.upgrade(cluster.members)
-    server = cluster.rng.choice(cluster.members)
+    await cluster.upgrade(cluster.voters)
+    server = cluster.rng.choice(cluster.voters)
     original = cluster.processes[server].directory
     await cluster.start_empty(server)
     await cluster.settle("on a replacement disk")
@@ -47,8 +47,8 @@ async def miss_mounts(cluster: Cluster) -> None:
 
     That does not hold if the leader or one of these members runs the previous release.
     """
-    await cluster.upgrade(cluster.members)
-    servers = cluster.rng.sample(cluster.members, cluster.spare + 1)
+    await cluster.upgrade(cluster.voters)
+    servers = cluster.rng.sample(cluster.voters, cluster.spare + 1)
     originals = [cluster.processes[server].directory for server in servers]
     async with cluster.load():
         await cluster.kill(servers)

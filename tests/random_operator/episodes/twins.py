@@ -6,9 +6,10 @@ import asyncio
 from dataclasses import replace
 
 from tests.random_operator.checker import Violation
-from tests.random_operator.cluster import Cluster
+from tests.random_operator.cluster import Cluster, happens
+from tests.random_operator.command import JOIN
 from tests.random_operator.process import Process
-from tests.random_operator.releases import previous
+from tests.random_operator.releases import earlier
 
 TWIN_DISTANCE = 20
 """How far a second process's port is from that of the first."""
@@ -22,14 +23,14 @@ IDLE_ENTRIES = 2
 async def start_id_twice(cluster: Cluster) -> None:
     """Start the second process on an empty directory or a copy. Only an empty one takes over."""
     rng = cluster.rng
-    server = rng.choice(cluster.members)
-    await cluster.upgrade(cluster.others(server))
+    server = rng.choice(cluster.voters)
+    await cluster.upgrade(set(cluster.members) - {server})
     await asyncio.sleep(CONNECT_SECONDS)
     first = cluster.processes[server]
     is_copy = rng.random() < 0.5
     directory = first.directory.copy() if is_copy else cluster.empty_directory(server)
     ports = {**cluster.ports, server: first.command.port + TWIN_DISTANCE}
-    release = rng.choice((cluster.newest, cluster.newest, previous()))
+    release = rng.choice((cluster.newest, cluster.newest, *earlier()))
     command = replace(cluster.full_command(server, ports), release=release)
     second = Process(cluster.site, command, directory, cluster.site.checker)
 
@@ -42,11 +43,36 @@ async def start_id_twice(cluster: Cluster) -> None:
     if takes_over:
         await first.kill()
         restarted = Process(cluster.site, command, directory, cluster.site.checker)
-        await restarted.start()  # a duplicate stays refused until it is restarted
+        await restarted.start()
         cluster.processes[server] = restarted
         cluster.ports[server] = command.port
         cluster.releases[server] = release
     await cluster.settle("after one of two processes ended")
+
+
+async def overlap_restart(cluster: Cluster) -> None:
+    """Start a member's next process elsewhere, before the old one stops. It is not restarted.
+
+    On a copy of the directory it lacks the writes of the overlap, so it must recover.
+    """
+    rng = cluster.rng
+    await cluster.upgrade(cluster.members)
+    await asyncio.sleep(CONNECT_SECONDS)
+    server = rng.choice(cluster.members)
+    old = cluster.processes[server]
+    directory = rng.choice((old.directory.copy(), cluster.empty_directory(server)))
+    ports = {**cluster.ports, server: old.command.port + TWIN_DISTANCE}
+    command = replace(cluster.full_command(server, ports), members=JOIN)
+    new = Process(cluster.site, command, directory, cluster.site.checker)
+    await new.start()
+    async with cluster.load():
+        await asyncio.sleep(rng.uniform(CONNECT_SECONDS, IDLE_SECONDS))
+        await rng.choice((old.kill, old.vanish))()
+    cluster.processes[server] = new
+    cluster.ports[server] = command.port
+    await cluster.settle("after an overlapping restart")
+    if not await happens(lambda: new.has_recovered, CONNECT_SECONDS):
+        cluster.fail(Violation.STALE_COUNTED, str(command))
 
 
 async def _require_idle_log(cluster: Cluster) -> None:

@@ -1,4 +1,4 @@
-"""Procedures of the manual, in which any server may run the previous release."""
+"""Procedures of the manual, in which any server may run an earlier release."""
 
 from __future__ import annotations
 
@@ -7,7 +7,7 @@ from raft.core.messages import ServerId
 from tests.random_operator.checker import Violation
 from tests.random_operator.cluster import Cluster, client_of
 from tests.random_operator.network import address
-from tests.random_operator.releases import previous
+from tests.random_operator.releases import earlier
 from tests.random_operator.site import RECOVERY_SECONDS, log
 
 FEWEST_MEMBERS = 3
@@ -20,15 +20,17 @@ async def change_releases(cluster: Cluster) -> None:
     count = cluster.rng.randint(1, FEWEST_MEMBERS)
     async with cluster.load():
         for server in cluster.rng.sample(cluster.members, count):
-            is_newest = cluster.releases[server] is cluster.newest
-            cluster.releases[server] = previous() if is_newest else cluster.newest
+            if cluster.releases[server] is cluster.newest:
+                cluster.releases[server] = cluster.rng.choice(earlier())
+            else:
+                cluster.releases[server] = cluster.newest
             await cluster.restart([server])
             await cluster.settle("after a change of release")
 
 
 async def change_members(cluster: Cluster) -> None:
     """Add a member, remove one, or both."""
-    must_add = len(cluster.members) == FEWEST_MEMBERS
+    must_add = len(cluster.voters) == FEWEST_MEMBERS
     try:
         if must_add:
             await _add(cluster)
@@ -38,7 +40,18 @@ async def change_members(cluster: Cluster) -> None:
         cluster.fail(Violation.REFUSED, repr(error))
 
 
-async def _add(cluster: Cluster) -> None:
+async def ensure_learner(cluster: Cluster) -> ServerId:
+    """Return a learner, which is added if there is none."""
+    if not cluster.learners:
+        await _add(cluster, as_learner=True)
+    return min(cluster.learners)
+
+
+async def add_learner(cluster: Cluster) -> None:
+    await _add(cluster, as_learner=True)
+
+
+async def _add(cluster: Cluster, *, as_learner: bool = False) -> None:
     server = ServerId(max(cluster.used_ids) + 1)
     log.info("add %d", server)
     cluster.used_ids.add(server)
@@ -47,12 +60,15 @@ async def _add(cluster: Cluster) -> None:
         cluster.releases[server] = cluster.rng.choice(list(cluster.releases.values()))
         await cluster.start_empty(server)
         cluster.processes[server].directory.is_intact = True
-        await client.add(server, address(server), RECOVERY_SECONDS)
+        if as_learner:
+            cluster.learners.add(server)
+        add = client.add_learner if as_learner else client.add
+        await add(server, address(server), RECOVERY_SECONDS)
     await cluster.settle("after an addition")
 
 
 async def _remove(cluster: Cluster) -> None:
-    server = cluster.rng.choice(cluster.members)
+    server = cluster.rng.choice(cluster.voters)
     log.info("remove %d", server)
     async with client_of(cluster.ports) as client:
         await client.remove(server, RECOVERY_SECONDS)

@@ -123,6 +123,17 @@ def test_a_mistyped_address_is_named():
     simulate(main())
 
 
+def test_an_empty_server_without_peers_says_what_it_needs():
+    async def main():
+        async with hosts() as cluster:
+            await cluster.found()
+            await cluster.stop(2)
+            lost = await cluster.start(2, StoreWithDiskIds(), ports=ELSEWHERE, join=True)
+            assert "has a new address needs the address of a running member" in problems_of(lost)
+
+    simulate(main())
+
+
 # --- Disks ---------------------------------------------------------------------------------------
 
 
@@ -206,7 +217,7 @@ def test_a_founder_that_remembers_the_leaders_lost_disk_receives_the_log(caplog)
 
 
 @pytest.mark.parametrize("is_copy", [False, True], ids=["empty", "copy"])
-def test_a_second_process_is_refused_until_it_is_restarted(is_copy, caplog):
+def test_a_second_process_is_refused_and_takes_over_by_a_recovery(is_copy, caplog):
     async def main():
         async with hosts() as cluster:
             await cluster.found()
@@ -219,15 +230,35 @@ def test_a_second_process_is_refused_until_it_is_restarted(is_copy, caplog):
             assert caplog.text.count(both) == 2, "once by each peer"
             assert f"another process, at {address(2)}, was kept as server 2" in caplog.text
             assert cluster[1].core.log.last_index == last_index
-            assert "lost its disk" not in caplog.text
+            assert not cluster[2].core.has_forgotten
+            assert second.core.has_forgotten == is_copy
 
             await cluster.stop(2)
-            await asyncio.sleep(SEVERAL_REDIALS)
-            assert second.core.leader is None
-            await cluster.stop(2, ports=ELSEWHERE)
-            second = await cluster.start(2, store, ports=ELSEWHERE, peers=ORIGINAL)
-            await until(lambda: second.core.commit_index > last_index)
+            await until(lambda: second.core.has_forgotten)
+            await until(lambda: not second.core.has_forgotten)
+            assert second.core.commit_index > last_index
             await until(lambda: problems_of(cluster[1]) == "")
+
+    simulate(main())
+
+
+def test_a_refused_copy_of_a_directory_does_not_count_after_its_restart():
+    async def main():
+        async with hosts() as cluster:
+            await cluster.found()
+            store = deepcopy(cluster.stores[2])
+            await cluster.start(2, store, ports=ELSEWHERE, peers=ORIGINAL)
+            await asyncio.sleep(SEVERAL_REDIALS)
+            await cluster.stop(3)
+            await cluster.write(b"acknowledged")
+            await cluster.stop(1, 2)
+            await cluster.stop(2, ports=ELSEWHERE)
+            await cluster.start(2, store, ports=ELSEWHERE, peers=ORIGINAL)
+            await cluster.start(3)
+            await asyncio.sleep(SEVERAL_REDIALS)
+            assert cluster.leaders() == []
+            await cluster.start(1)
+            assert await cluster.read() == [b"first", b"acknowledged"]
 
     simulate(main())
 

@@ -1,0 +1,92 @@
+"""A server and its clients inside of programs that fork, or that run several event loops."""
+
+import asyncio
+import os
+import socket
+from concurrent.futures import ThreadPoolExecutor
+from contextlib import contextmanager
+
+import pytest
+
+from raft import Config, Member, NoLeaderError, Raft, RaftError, Register, ServerConfig, Wal
+from raft.system import tcp
+from raft.transport import Identity, PeerLink
+from tests.cluster import eventually, free_addresses
+from tests.deadline import DEADLINE
+
+SECRET = b"s" * 32
+
+
+def member_in(directory, address):
+    config = ServerConfig(Config(1, (1,), addresses=((1, address),)), "test", SECRET)
+    return Member(config, Wal(directory, "test", 1), Register())
+
+
+@contextmanager
+def forked_worker():
+    """Run a child that does nothing, from when it has started until the end of the block."""
+    ours, theirs = socket.socketpair()
+    if (child := os.fork()) == 0:
+        theirs.send(b"started")
+        theirs.recv(1)
+        os._exit(0)
+    with ours, theirs:
+        ours.recv(1)
+        try:
+            yield
+        finally:
+            ours.send(b"end")
+            os.waitpid(child, 0)
+
+
+@pytest.mark.filterwarnings("ignore:.*fork.*:DeprecationWarning")
+async def test_a_forked_worker_keeps_neither_the_lock_nor_the_port_nor_a_connection(tmp_path):
+    [address] = free_addresses(1)
+    async with Raft({1: address}, "test", SECRET) as client:
+        first = await member_in(tmp_path, address).__aenter__()
+        await client.members(DEADLINE)
+        with forked_worker():
+            await first.__aexit__()
+            async with member_in(tmp_path, address):
+                assert (await client.members(DEADLINE)).voters == (1,)
+
+
+async def test_a_client_refuses_a_second_event_loop(tmp_path):
+    [address] = free_addresses(1)
+    client = Raft({1: address}, "test", SECRET)
+    async with member_in(tmp_path, address), client:
+        await client.members(DEADLINE)
+        for request in (client.members(), client.propose(b"x"), client.read(b"")):
+            with pytest.raises(RaftError, match="belongs to another event loop"):
+                await asyncio.to_thread(asyncio.run, request)
+
+
+def test_a_client_that_never_connected_keeps_its_timeout_in_a_second_event_loop():
+    client = Raft({1: free_addresses(1)[0]}, "test", SECRET, sessions=False)
+
+    async def give_up_early():
+        request = asyncio.create_task(client.propose(b"x", 0.01))
+        await asyncio.sleep(0)
+        request.cancel()
+
+    with ThreadPoolExecutor(1) as thread:
+        thread.submit(asyncio.run, give_up_early()).result()
+        with pytest.raises(NoLeaderError):
+            thread.submit(asyncio.run, client.propose(b"x", 0.02)).result(DEADLINE)
+
+
+@pytest.mark.skipif(not hasattr(socket, "TCP_USER_TIMEOUT"), reason="needs Linux")
+async def test_the_system_gives_up_on_a_link_to_a_dead_host(tmp_path):
+    [address] = free_addresses(1)
+    async with member_in(tmp_path, address):
+        link = PeerLink(Identity("test", 2, SECRET), 1, address)
+        link.start()
+
+        async def is_connected():
+            return link.connected
+
+        await eventually(is_connected, "the link opens")
+        option = link._connection._socket.getsockopt
+        assert option(socket.SOL_SOCKET, socket.SO_KEEPALIVE)
+        assert option(socket.IPPROTO_TCP, socket.TCP_USER_TIMEOUT) == tcp.DEAD_SECONDS * 1000
+        link.close()

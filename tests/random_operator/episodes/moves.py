@@ -1,0 +1,120 @@
+"""Servers that move, and hosts that vanish."""
+
+from __future__ import annotations
+
+import asyncio
+from dataclasses import replace
+
+from raft.core.messages import ServerId
+from tests.random_operator.checker import Violation
+from tests.random_operator.cluster import Cluster, happens
+from tests.random_operator.command import JOIN, Command
+from tests.random_operator.episodes.upkeep import MOVE_DISTANCE
+from tests.random_operator.site import RECOVERY_SECONDS
+
+GENERATION_SECONDS = 0.5
+"""The time after the commit of a move in which all running members record its generation."""
+
+
+async def move_with_outdated_peers(cluster: Cluster) -> None:
+    """Move every member in turn, with the peer list of the beginning. Snapshots cover the moves."""
+    commands = await _present_commands(cluster)
+    for server in cluster.rng.sample(cluster.members, len(cluster.members)):
+        await _move(cluster, commands[server])
+        await cluster.settle("after a move with an outdated peer list")
+        await cluster.require_logged(server)
+        await cluster.settle("after a move was recorded")
+        await cluster.snapshot()
+
+
+async def move_leader_past_lost_disk(cluster: Cluster) -> None:
+    """A member moves, and loses its disk. Meanwhile another moves and leads, with an old list."""
+    commands = await _present_commands(cluster)
+    lost, leader = cluster.rng.sample(cluster.voters, 2)
+    await _move(cluster, commands[lost])
+    await cluster.require_logged(lost)
+    await cluster.settle("after a move")
+    await cluster.snapshot()
+    await cluster.kill([lost])
+    await _move(cluster, commands[leader])
+    await cluster.transfer(leader)
+    await cluster.require_logged(leader)
+    without_peers = replace(cluster.joining_command(lost), peers={})
+    await cluster.start(cluster.empty_directory(lost), without_peers)
+    await cluster.settle("after a disk was replaced beside a leader that has moved")
+
+
+async def move_majority(cluster: Cluster) -> None:
+    """Stop a majority of the voters or more, and start them elsewhere with new peer lists."""
+    rng = cluster.rng
+    moved = cluster.others(*rng.sample(cluster.voters, rng.randint(0, cluster.spare)))
+    await cluster.kill(moved)
+    for server in moved:
+        cluster.ports[server] += MOVE_DISTANCE
+    for server in moved:
+        command = cluster.full_command(server, cluster.ports)
+        await cluster.start(cluster.processes[server].directory, command)
+    await cluster.settle("after a majority moved at once")
+    for server in moved:
+        await cluster.require_logged(server)
+    await cluster.settle("after the move of a majority was recorded")
+
+
+async def bring_back_directory_left_behind(cluster: Cluster) -> None:
+    """Move one voter or all, and then start a directory that stayed behind in place of its own."""
+    await cluster.upgrade(cluster.members)
+    server = cluster.rng.choice(cluster.voters)
+    moved = cluster.rng.choice(([server], cluster.voters))
+    await cluster.kill(moved)
+    left_behind = cluster.processes[server].directory.copy()
+    old_port = cluster.ports[server]
+    for each in moved:
+        cluster.ports[each] += MOVE_DISTANCE
+    for each in moved:
+        command = cluster.full_command(each, cluster.ports)
+        await cluster.start(cluster.processes[each].directory, command)
+    for each in moved:
+        await cluster.require_logged(each)
+    await cluster.settle("after a move")
+    await asyncio.sleep(GENERATION_SECONDS)
+    cluster.ports[server] = old_port
+    await cluster.start(left_behind, cluster.full_command(server, cluster.ports))
+    if not await happens(lambda: cluster.processes[server].has_recovered, RECOVERY_SECONDS):
+        cluster.fail(Violation.STALE_COUNTED, f"the directory that server {server} left behind")
+    await cluster.settle("after a directory that stayed behind returned")
+    await cluster.require_logged(server)
+
+
+async def replace_vanished_host(cluster: Cluster) -> None:
+    """A host dies silently. Another takes its address, as under a DNS name, with any disk."""
+    await cluster.upgrade(cluster.members)
+    server = cluster.rng.choice(cluster.members)
+    vanished = cluster.processes[server]
+    async with cluster.load():
+        await vanished.vanish()
+        await asyncio.sleep(cluster.rng.uniform(0, 1))
+        if cluster.rng.random() < 0.5:
+            await cluster.start(vanished.directory)
+        else:
+            await cluster.start_empty(server)
+        await cluster.settle("after a host vanished")
+
+
+async def _present_commands(cluster: Cluster) -> dict[ServerId, Command]:
+    """Upgrade all members, and return commands whose peer lists are right for now."""
+    await cluster.upgrade(cluster.members)
+    for server in cluster.members:
+        await cluster.require_logged(server)
+    await cluster.settle("before any move")
+    return {
+        server: replace(cluster.full_command(server, cluster.ports), members=JOIN)
+        for server in cluster.members
+    }
+
+
+async def _move(cluster: Cluster, command: Command) -> None:
+    """Restart a member with a command in which only its own port is changed."""
+    server = command.server
+    cluster.ports[server] += MOVE_DISTANCE
+    moved = replace(command, port=cluster.ports[server])
+    await cluster.start(cluster.processes[server].directory, moved)
