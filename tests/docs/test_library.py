@@ -7,6 +7,7 @@ import subprocess
 import sys
 import time
 from contextlib import closing
+from http.client import HTTPConnection
 
 import pytest
 
@@ -44,20 +45,30 @@ def run_python(folder, *arguments):
     return finished.stdout
 
 
-def buy(port, request):
-    """Request a seat as soon as the server listens, and return the seat's owner."""
+def connect(port):
+    """Connect as soon as a server listens."""
     deadline = time.monotonic() + DEADLINE
     while True:
         try:
-            connection = socket.create_connection(("127.0.0.1", port), timeout=DEADLINE)
+            return socket.create_connection(("127.0.0.1", port), timeout=DEADLINE)
         except ConnectionRefusedError:
             assert time.monotonic() < deadline, f"no server listens at port {port}"
             time.sleep(0.02)
-            continue
-        with connection, connection.makefile("rw") as lines:
-            lines.write(request + "\n")
-            lines.flush()
-            return lines.readline().strip()
+
+
+def buy(port, request):
+    """Request a seat, and return the seat's owner."""
+    with connect(port) as connection, connection.makefile("rw") as lines:
+        lines.write(request + "\n")
+        lines.flush()
+        return lines.readline().strip()
+
+
+def post(port, path, body):
+    with closing(HTTPConnection("127.0.0.1", port)) as http:
+        http.sock = connect(port)
+        http.request("POST", path, body)
+        return http.getresponse().read()
 
 
 @pytest.mark.thorough
@@ -78,6 +89,14 @@ def test_each_seat_is_sold_once_although_a_server_is_killed(tmp_path):
         assert buy(ports[2], "B1 Cid") == "Cid"
         running.append(start(1))
         assert buy(ports[0], "B1 Ann") == "Cid"
+
+        (tmp_path / "blocking.py").write_text(PAGE.block("class BlockingRaft").text, "utf-8")
+        assert run_python(tmp_path, "blocking.py") == "A7 belongs to Ann\n"
+        (tmp_path / "web.py").write_text(PAGE.block("Starlette(").text, "utf-8")
+        [web_port] = free_ports(1)
+        uvicorn = [sys.executable, "-m", "uvicorn", "web:app", "--port", str(web_port)]
+        running.append(subprocess.Popen(uvicorn, cwd=tmp_path))
+        assert post(web_port, "/B1", b"Ann") == b"Cid"
     finally:
         for process in running:
             process.kill()
