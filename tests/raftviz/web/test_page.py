@@ -145,8 +145,8 @@ def test_the_mouse_selects_and_scrolls_and_the_clipboard_works(
         allowed = ["clipboardReadWrite", "clipboardSanitizedWrite"]
         page.ask("Browser.grantPermissions", permissions=allowed)
         # The list of events moves when the logs get a row for each server.
-        page.until(f"{drawn('wins term')} && {ROWS}.some((row) => /S5 +t1 /.test(row))")
-        for words, modifier in (("wins term", CTRL), ("sends heartbeats", META)):
+        page.until(f"{drawn('commits up to')} && {ROWS}.some((row) => /S5 +t1 /.test(row))")
+        for words, modifier in (("commits up", CTRL), ("sends heartbeats", META)):
             page.drag(locate(page, words), locate(page, words, len(words) - 1))
             page.until(drawn("Ctrl-C copies it"))
             page.shortcut("c", modifier)

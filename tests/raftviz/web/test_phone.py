@@ -50,7 +50,7 @@ def a_task_highlights_its_buttons_and_its_set_up_is_not_spoken():
         lambda: any("press select S5, then time out" in sentence for sentence in phone.said)
     )
     phone.page.act("run", "select 5")
-    phone.until(lambda: phone.highlighted == ["time out S5", "resume"])
+    phone.until(lambda: phone.highlighted == ["time out", "resume"])
     phone.page.act("press", "timeout")
     phone.until(lambda: phone.highlighted == ["resume"])
 
