@@ -116,6 +116,8 @@ struct Preamble {
   # The generation of the caller's disk (README.md, "A replaced disk").
   knownGeneration @14 :UInt64;
   # The highest generation that the caller ever recorded for dst.
+  relocation @15 :UInt64;
+  # The latest relocation when the caller's disk took its generation (README.md, "Relocations").
 }
 
 struct Welcome {
@@ -158,6 +160,6 @@ struct Refused {
   # 0 version, 1 cluster, 2 wrong server, 3 unknown peer, 4 proof, 5 busy, 6 expected preamble,
   # 7 duplicate (only to a caller that sent a process).
   detail @1 :Text;
-  isCopy @2 :Bool;
+  hasCopiedDisk @2 :Bool;
   # The duplicate runs on a copy of the kept process's disk (README.md, "Two processes with one id").
 }

@@ -121,6 +121,5 @@ def require_distinct_addresses(
     for server, address in addresses.items():
         other = owners.setdefault(address, server)
         if other != server:
-            usage_error(
-                options, f"{source}: servers {other} and {server} cannot both be at {address}"
-            )
+            conflict = f"servers {other} and {server} cannot both be at {address}"
+            usage_error(options, f"{source}: {conflict}; correct the one that is outdated")

@@ -112,6 +112,7 @@ class Raft:
         self._closed = False
 
     async def __aenter__(self) -> Raft:
+        self._router.require_loop(asyncio.get_running_loop())
         return self
 
     async def __aexit__(self, *_: object) -> None:
@@ -230,6 +231,7 @@ class Raft:
         NotInTimeError on timeout, AccessDeniedError if a server refuses this client,
         HistoryMismatchError if all servers are of another history, and RaftError after ``close``.
         """
+        self._router.require_loop(asyncio.get_running_loop())
         deadline = Deadline(math.inf if timeout is None else timeout)
         status, why = None, ""
         while True:

@@ -176,6 +176,7 @@ class CallerHandshake:
             process=process,
             generation=identity.disks.stored_generation if process else 0,
             known_generation=identity.disks.stored_generations.get(dst, 0) if process else 0,
+            relocation=identity.disks.relocation if process else 0,
         )
 
     def receive(self, frame: Frame, server: Subject | None = None) -> Proof | None:

@@ -96,8 +96,7 @@ class Problems:
         self._report(
             peer,
             f"server {peer} remembers another disk of this server, and is ignored: it seems to be "
-            "left over from another history of this cluster, or to have followed a copy. If so, "
-            "stop it, and restart it only on an empty directory",
+            "left over from another history of this cluster. If so, stop it",
         )
 
     def replaced_disk(self, peer: ServerId) -> None:
@@ -105,8 +104,7 @@ class Problems:
         self._report(
             peer,
             f"server {peer} runs on a disk that has been replaced, so it does not count until it "
-            "has recovered. If it was started on the wrong directory, restart it on the newer one. "
-            "If instead this server has followed a copy of the cluster, empty its directory",
+            "has recovered. If it was started on the wrong directory, restart it on the newer one",
         )
 
     def duplicate(self, peer: ServerId, kept: str, refused: str) -> None:
@@ -114,16 +112,25 @@ class Problems:
         self._report(
             peer,
             f"two processes were started as server {peer}: the one at {kept} was kept, and the one "
-            f"at {refused} is refused. Stop the one that is not the member; "
-            "a new server needs an id that has never been used",
+            f"at {refused} is refused. Stop the one that is not the member, and restart the "
+            "other if it stays refused; a new server needs an id that has never been used",
+        )
+
+    def unreachable_address(self, me: ServerId, address: str) -> None:
+        """Report that this server does not reach itself at the address that it advertises."""
+        self._report(
+            me,
+            f"server {me} advertises the address {address}, but does not reach itself there. "
+            "Clients are sent to that address, so correct it unless it works from other hosts",
         )
 
     def copy(self, peer: ServerId, address: str) -> None:
         """Report a process that belongs to a copy of the cluster."""
         self._report(
             peer,
-            f"the server {peer} at {address} is refused, because it belongs to a copy of this "
-            "cluster. Give a copy a secret or certificates of its own",
+            f"the server {peer} at {address} is refused, because its directory belongs to a copy "
+            "of this cluster. Restart a member on its own directory, and give a copy a secret or "
+            "certificates of its own",
         )
 
     def _report(self, peer: ServerId, detail: str) -> None:

@@ -28,23 +28,6 @@ from raft.core.messages import (
 from raft.core.value import value
 from raft.wire.frames import HistoryClaim
 
-_INDEX_BITS = 48
-"""The lower bits of a generation, which hold a commitIndex. The others count relocations."""
-
-
-def generation_of(relocations: int, commit_index: int) -> int:
-    """Return the generation that a disk takes at this point of its cluster's history."""
-    return (relocations << _INDEX_BITS) + commit_index
-
-
-def relocations_in(generation: int) -> int:
-    """Return how often a majority had moved at once when a disk took this generation.
-
-    A copy begins with such a move (``raft.server.links.addresses``). So a server that knows of
-    fewer relocations than a peer cannot take that peer's generations for decisions of its cluster.
-    """
-    return generation >> _INDEX_BITS
-
 
 @value
 class Peer:
@@ -62,8 +45,11 @@ class Peer:
     """Whether it remembers a disk of *this* server that is not the present one."""
     was_duplicate: bool = False
     """Whether this server has seen the process run beside the member, on a copy of its disk."""
-    known_generation: int = 0
-    """The highest generation that it has on record for *this* server."""
+    claims_relocation: bool = False
+    """Whether its generation stems from a relocation that this server's log does not have.
+
+    Either it belongs to a copy of the cluster, or this server has missed a move of the majority.
+    """
 
 
 @value
@@ -82,12 +68,8 @@ class Record:
     """The process that is connected under the id, if there is one."""
     has_entries: bool = True
     """Whether this server's log has ever had an entry."""
-    is_learner: bool = False
-    """Whether this server's configuration lists the id as a learner."""
-    relocations: int = 0
-    """The most relocations in any generation that this server has on record."""
-    majority_may_be_in_place: bool = False
-    """Whether a majority of the voters runs at its addresses in this server's log, or may do so."""
+    refutes_relocation: bool = False
+    """Whether this server has seen its cluster at work in place, or has had no time to see it."""
 
 
 class Standing(enum.Enum):
@@ -104,24 +86,24 @@ class Standing(enum.Enum):
 
     ANOTHER_HISTORY = enum.auto()
     """It descends from another founding of the cluster. Its connection is refused."""
+    COPY = enum.auto()
+    """It belongs to a majority that has moved, although the cluster is in place. It is refused."""
     DUPLICATE = enum.auto()
     """Another process runs under its id, so it is refused.
 
     If it has a copy of that one's disk, it lacks what the member has acknowledged since. It then
     stays refused until its disk has another id, with which it recovers.
     """
-    COPY = enum.auto()
-    """It belongs to a majority that has moved, although the cluster is in place. It is refused."""
 
 
 def standing_of(peer: Peer, record: Record) -> Standing:
     """Return what a peer is. The first row that applies decides."""
     if peer.history is not None and are_apart(peer.history.committed_history, record.history):
         return Standing.ANOTHER_HISTORY
+    if _is_copy(peer, record):
+        return Standing.COPY
     if peer.was_duplicate or _is_duplicate(peer, record):
         return Standing.DUPLICATE
-    if claims_relocation(peer, record) and record.majority_may_be_in_place:
-        return Standing.COPY
     if peer.generation is not None and peer.generation < record.generation:
         return Standing.REPLACED_DISK
     if _lacks_history(peer, record):
@@ -144,7 +126,7 @@ def is_heard(standing: Standing, message: Message, current_term: Term) -> bool:
         case Standing.UNCONFIRMED_REPORT:
             # Even if the report is right: a server that lost its disk does not vote.
             return is_from_leader(message, current_term)
-        case Standing.ANOTHER_HISTORY | Standing.DUPLICATE | Standing.COPY:
+        case Standing.ANOTHER_HISTORY | Standing.COPY | Standing.DUPLICATE:
             return False
         case _:
             assert_never(standing)
@@ -177,11 +159,8 @@ def _lacks_history(peer: Peer, record: Record) -> bool:
 def knows_our_disks(peer: Peer, record: Record) -> bool:
     """Return whether the disks that a peer remembers are those of this server's history.
 
-    A leader is believed in any case, because this server is about to take its log. A learner is not
-    believed about a relocation: it has no part in a majority, so it may have followed a copy.
+    A leader is believed in any case, because this server is about to take its log.
     """
-    if record.is_learner and relocations_in(peer.known_generation) > record.relocations:
-        return False
     mine = record.history
     if not mine.history:
         return True
@@ -201,13 +180,7 @@ def supersedes_disk(peer: Peer, record: Record) -> bool:
     """
     if peer.history is None or peer.history.history != record.history.history:
         return False
-    return (peer.generation or 0) > record.generation and not claims_relocation(peer, record)
-
-
-def claims_relocation(peer: Peer, record: Record) -> bool:
-    """Return whether a peer's generation stems from a relocation that this server's log lacks."""
-    is_later = relocations_in(peer.generation or 0) > record.relocations
-    return is_later and not _is_at_logged_address(peer, record)
+    return (peer.generation or 0) > record.generation and not _is_copy(peer, record)
 
 
 def outdates_first_disk(peer: Peer, record: Record) -> bool:
@@ -230,18 +203,21 @@ def _serves_recovery(message: Message, current_term: Term) -> bool:
 # --- Process -------------------------------------------------------------------------------------
 
 
+def _is_copy(peer: Peer, record: Record) -> bool:
+    return peer.claims_relocation and record.refutes_relocation
+
+
 def _is_duplicate(peer: Peer, record: Record) -> bool:
     """Return whether another process keeps the id: the first, unless this has the better claim.
 
     The newer disk has the better claim, and then the address in the log. So all servers choose
-    alike, in whichever order the two reach them. The generation of a copy decides nothing.
+    alike, in whichever order the two reach them.
     """
     first = record.connected
     if first is None or _may_be_one_process(first, peer):
         return False
     kept, new = first.generation, peer.generation
-    may_be_copy = claims_relocation(first, record) or claims_relocation(peer, record)
-    if kept is not None and new is not None and kept != new and not may_be_copy:
+    if kept is not None and new is not None and kept != new:
         return new < kept
     return _is_at_logged_address(first, record) or not _is_at_logged_address(peer, record)
 

@@ -47,6 +47,7 @@ from raft.server.identity.roster import Roster
 from raft.server.inspector import Inspector
 from raft.server.links.keepalive import KeepAlive
 from raft.server.links.peers import Links
+from raft.server.links.probes import check_own_address
 from raft.server.links.round_trips import REPLIES, REQUESTS, RoundTrips
 from raft.server.observers import Observers, Watchers, server_state
 from raft.server.reasons import reasoned
@@ -56,8 +57,8 @@ from raft.server.synced import SyncTracker
 from raft.storage.base import LogStore, Recovered
 from raft.storage.faulty import RiggedDisk
 from raft.storage.formats.founders import check_founders, check_logged_founders
-from raft.storage.wal import Wal, withhold_lock
-from raft.system.forks import Withheld
+from raft.storage.wal import Wal, claim_lock
+from raft.system.forks import PrivateLock
 from raft.transport import (
     Connection,
     Identity,
@@ -66,6 +67,7 @@ from raft.transport import (
     is_unspecified,
     parse_address,
 )
+from raft.transport.peer_link import report_bug
 from raft.wire.encoding import MAX_FRAME
 from raft.wire.frames import (
     BATCHES,
@@ -238,7 +240,8 @@ class Server:
         self._address: str = ""
         self._timer: asyncio.TimerHandle | None = None
         self._next_verification: asyncio.TimerHandle | None = None
-        self._withheld_lock: Withheld | None = None
+        self._address_check: asyncio.Task[None] | None = None
+        self._directory_lock: PrivateLock | None = None
         self._armed_for: float | None = None
         self._logged_leader: tuple[Term, ServerId | None] = (Term(0), None)
         self._published_slow_until = 0.0
@@ -281,7 +284,7 @@ class Server:
             core, identity, self._histories, self._own_disk, self._links, self._listener.disconnect
         )
         if not config.held:
-            self._listener.screen_peer = self._roster.refusal
+            self._listener.screen_peer = lambda peer: self._roster.refusal(peer, self.clock.now())
             self._listener.on_claim = self._claim_received
             self._links.on_confirmed = identity.disks.remember_address
             self._links.on_refused = self._link_refused
@@ -362,15 +365,23 @@ class Server:
             advertised = ""  # Peers cannot dial 0.0.0.0; let them keep the address they have.
         self._own_disk.started_at(advertised)
         self._follow_configuration()
-        self._links.start(dataclasses.replace(self._identity, address=advertised))
-        self._roster.start()
-        if self._links.waits_to_be_dialed and not self._config.held:
-            _log.info("%s", self._problems.words.waits_to_be_dialed)
+        self._start_links(dataclasses.replace(self._identity, address=advertised))
         self._arm_timer()
         if isinstance(self._store, Wal) and not self._config.held:
             self._verify_later(self._store)
-            self._withheld_lock = withhold_lock(self._store)
+            self._directory_lock = claim_lock(self._store)
         return self._address
+
+    def _start_links(self, identity: Identity) -> None:
+        self._links.start(identity)
+        self._roster.start(self.clock.now())
+        if self._config.held:
+            return
+        if self._links.waits_to_be_dialed:
+            _log.info("%s", self._problems.words.waits_to_be_dialed)
+        if self._config.advertise and identity.address:
+            self._address_check = asyncio.create_task(check_own_address(identity, self._problems))
+            self._address_check.add_done_callback(report_bug)
 
     def _verify_later(self, wal: Wal) -> None:
         """Keep checking that the data directory is intact, and stop the server once it is not."""
@@ -427,13 +438,16 @@ class Server:
     def _close(self) -> None:
         for timer in filter(None, (self._timer, self._next_verification)):
             timer.cancel()
+        if self._address_check is not None:
+            self._address_check.cancel()
         self._roster.close()
         self._requests.close()
         self.watchers.close()
         self._links.close()
         self._listener.close()
         self._saver.close()
-        self._withheld_lock = None
+        if self._directory_lock is not None:
+            self._directory_lock.release()
         self._store.close()
 
     # --- The turn: process all input since the previous turn ------------------------------------
@@ -573,10 +587,9 @@ class Server:
     def _follow_configuration(self) -> None:
         core = self.core
         committed = core.configuration_index <= core.commit_index
-        if self._links.follow(core.configuration, committed=committed):
-            self._roster.review_all(self.clock.now())
-            if committed and not self._config.held:
-                remember_addresses(core, self._identity.disks)
+        has_changed = self._links.follow(core.configuration, committed=committed)
+        if has_changed and committed and not self._config.held:
+            remember_addresses(core, self._identity.disks)
 
     def _arm_timer(self) -> None:
         if self._timer is not None:
@@ -598,7 +611,9 @@ class Server:
             # The loop may fire up to one clock tick early; the timer is due anyway.
             self.core.tick(max(self.clock.now(), self.core.deadline))
         if self.core.role is Role.LEADER:
-            propose_moves(self.core, self._links, self._own_disk, self.clock.now())
+            # A lab's log shows Raft as the paper has it.
+            is_marked = not self._config.held
+            propose_moves(self.core, self._links, self.clock.now(), marks_relocation=is_marked)
             self._probe_silent_followers()
         self._schedule_turn()
 

@@ -617,10 +617,10 @@ class Wal:
         self._file = self._vote = self._known = self._lock = _NOT_OPEN
 
 
-def withhold_lock(wal: Wal) -> forks.Withheld | None:
-    """Keep a log's lock from forked children while the result is referenced.
+def claim_lock(wal: Wal) -> forks.PrivateLock | None:
+    """Make a log's lock this process's alone. Return None if it is not a real lock.
 
-    An open ``Wal`` alone does not do so, because a daemon may fork before it starts its server.
+    An open ``Wal`` does not do so by itself, because a daemon may fork before it starts its server.
     """
     is_real = isinstance(wal.disk, RealDisk) and wal._lock != _NOT_OPEN
-    return forks.withhold(wal._lock) if is_real else None
+    return forks.PrivateLock(wal._lock) if is_real else None

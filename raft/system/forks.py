@@ -10,6 +10,8 @@ import os
 import weakref
 from contextlib import suppress
 
+from raft.system import locks
+
 
 class Withheld:
     """A descriptor that no forked child inherits, for as long as this object lives."""
@@ -38,6 +40,20 @@ def withhold(descriptor: int) -> Withheld | None:
     withheld = Withheld(descriptor)
     _withheld.add(withheld)
     return withheld
+
+
+class PrivateLock:
+    """A file's lock that no child keeps, whether it was forked before or after."""
+
+    def __init__(self, descriptor: int) -> None:
+        self._descriptor = descriptor
+        self._withheld = withhold(descriptor)
+
+    def release(self) -> None:
+        """End the lock, which earlier children share. Call this before the descriptor is closed."""
+        self._withheld = None
+        with suppress(OSError):
+            locks.unlock_for_children(self._descriptor)
 
 
 def _drop_all() -> None:

@@ -36,6 +36,14 @@ def lock_file(file: int) -> None:
         fcntl.flock(file, fcntl.LOCK_EX | fcntl.LOCK_NB)
 
 
+def unlock_for_children(file: int) -> None:
+    """End a lock that forked children would keep after this process has closed its descriptor."""
+    if sys.platform != "win32" and sys.platform != "emscripten":
+        import fcntl
+
+        fcntl.flock(file, fcntl.LOCK_UN)
+
+
 def lock_directory(path: Path) -> int:
     """Lock a directory without waiting, and return the descriptor that holds the lock.
 

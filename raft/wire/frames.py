@@ -106,6 +106,8 @@ class Preamble:
     """The generation of the calling peer's disk (``raft.server.identity.disks``)."""
     known_generation: int = 0
     """The highest generation that the calling peer has on record for the server it calls."""
+    relocation: int = 0
+    """The relocation from which ``generation`` stems (``raft.storage.formats.relocations``)."""
 
 
 @value
@@ -151,7 +153,7 @@ class Refused:
 
     reason: RefusalReason
     detail: str
-    is_copy: bool = False
+    has_copied_disk: bool = False
     """Whether a duplicate has run on a copy of the disk of the process that was kept."""
 
 

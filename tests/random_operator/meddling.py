@@ -36,7 +36,7 @@ FOUNDINGS: dict[Episode, int] = {
 WEIGHTS: dict[Episode, int] = {
     copies.run_copy: 4,
     copies.run_partial_copy: 3,
-    copies.lose_learner_to_copy: 1,
+    moves.bring_back_majority_left_behind: 1,
     twins.start_id_twice: 3,
     twins.overlap_restart: 3,
     moves.move_with_outdated_peers: 2,

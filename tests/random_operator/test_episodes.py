@@ -56,7 +56,6 @@ def test_episode_causes_no_violation(episode: Episode) -> None:
         (WITHOUT_GENERATIONS, deletions.delete_log, Violation.UNKEPT),
         (WITHOUT_GENERATIONS, deletions.delete_any_file, Violation.UNNOTICED),
         (WITHOUT_RELOCATIONS, copies.run_partial_copy, Violation.FALSE_LOSS),
-        (WITHOUT_RELOCATIONS, copies.lose_learner_to_copy, Violation.STOPPED),
         (WITHOUT_RELOCATIONS, twins.overlap_restart, Violation.LEFT_BEHIND),
         (WITHOUT_RELOCATIONS, moves.move_with_outdated_peers, Violation.LEFT_BEHIND),
         (WITHOUT_RELOCATIONS, moves.move_leader_past_lost_disk, Violation.LEFT_BEHIND),

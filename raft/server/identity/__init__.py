@@ -6,6 +6,7 @@ and acts on it:
 * ``roster`` keeps what each connected peer has said, refuses connections and drops messages.
 * ``disks`` tracks this server's own disk: whether it was lost, and when it may count again.
 * ``duplicates`` finds out whether a process that holds a server id is still alive.
+* ``copies`` tells a copy of the cluster from a majority that has moved.
 * ``moves`` records the members' present and past addresses.
 
 A server in lockstep announces no process and no generation, so a lab's runs stay reproducible.

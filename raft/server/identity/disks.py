@@ -11,8 +11,8 @@ that have recorded it form a majority::
 Every later quorum that includes this server then has a member that knows the generation.
 
 A server that has moved takes a generation too, in case it left a copy of its directory behind. The
-generations of a copied cluster must not supersede the original's disks, so they count relocations
-(``raft.security.standing``).
+generations of a copied cluster must not supersede the original's disks, so each names the
+relocation from which it stems (``raft.server.identity.copies``).
 """
 
 from __future__ import annotations
@@ -28,10 +28,10 @@ from raft.core.log import HardState
 from raft.core.messages import AppendEntries, ServerId
 from raft.core.rules import Rules
 from raft.security.problems import Vocabulary
-from raft.security.standing import generation_of, relocations_in
 from raft.server.saver import Saver
 from raft.storage.base import KeepsDiskIds, LogStore, Recovered
 from raft.storage.formats.known_disks import KnownDisks, decode
+from raft.storage.formats.relocations import latest_relocation
 from raft.storage.wal import Wal
 from raft.wire.frames import Preamble
 
@@ -87,13 +87,7 @@ class OwnDisk:
         """The peers that have recorded the present generation."""
         self._was_lost = False
         self._moving_to = ""
-        self._is_relocating = False
         self._is_disowned = False
-
-    @property
-    def relocations(self) -> int:
-        """The most relocations in any generation of which this server knows."""
-        return relocations_in(max([self._superseded, *self._disks.generations.values()]))
 
     def is_lost_according_to(self, preamble: Preamble) -> bool:
         """Return whether a peer remembers a disk of this server that had what this one lacks."""
@@ -122,34 +116,29 @@ class OwnDisk:
             return request
         if self._disks.generation <= self._superseded:
             self._begin_generation(request.leader_commit)
+        is_stored = self._disks.stored_generation == self._disks.generation
         witnesses = self._witnesses | older_peers
-        if self.is_announced and self._rules.is_quorum(self._core.configuration, witnesses):
+        if is_stored and self._rules.is_quorum(self._core.configuration, witnesses):
             return request
         return replace(request, recovered=0)
 
-    def _begin_generation(self, commit_index: int, *, relocates: bool = False) -> None:
+    def _begin_generation(self, commit_index: int) -> None:
         """Take a generation. Each recovery or move commits an entry, so commitIndex orders them."""
         assert self._announce is not None
         self._witnesses.clear()
-        relocations = self.relocations + 1 if relocates else self.relocations
-        generation = max(generation_of(relocations, commit_index), self._superseded + 1)
-        self._disks.begin_generation(generation, self._announce)
-
-    def announce_relocation(self) -> None:
-        """As the leader, take the first generation of a relocation. Further calls do nothing."""
-        if self._announce is not None and not self._is_relocating:
-            self._is_relocating = True
-            self._begin_generation(self._core.commit_index, relocates=True)
-            self._superseded = self._disks.generation
-
-    @property
-    def is_announced(self) -> bool:
-        """Whether this disk's generation is durable, so that every new link carries it."""
-        return self._disks.stored_generation == self._disks.generation
+        if self._core.configuration_index <= commit_index:
+            self._disks.follow_relocation(latest_relocation(self._core.configuration))
+        self._disks.begin_generation(max(commit_index, self._superseded + 1), self._announce)
 
     def disown(self, now: float) -> None:
-        """Treat this disk as a replacement, because the member has gone on beside it."""
-        if self._announce is not None and not self._is_disowned:
+        """Treat this disk as a replacement, because the member has gone on beside it.
+
+        If the other voters are no majority, no recovery could end, so this is left to the operator.
+        """
+        configuration = self._core.configuration
+        others = set(configuration.members) - {self._core.config.server}
+        can_recover = self._announce is not None and self._rules.is_quorum(configuration, others)
+        if can_recover and not self._is_disowned:
             self._is_disowned = True
             self._core.forget_promises(now)
             self._disks.renew(_new_disk_id())

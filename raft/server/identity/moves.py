@@ -3,9 +3,10 @@
 from __future__ import annotations
 
 from raft.core.core import Core
-from raft.server.identity.disks import OwnDisk
+from raft.core.membership import Move, Reserve
 from raft.server.links.peers import Links
 from raft.storage.formats.known_disks import KnownDisks
+from raft.storage.formats.relocations import new_relocation
 
 
 def remember_addresses(core: Core, disks: KnownDisks) -> None:
@@ -16,16 +17,14 @@ def remember_addresses(core: Core, disks: KnownDisks) -> None:
                 disks.remember_address(peer, address)
 
 
-def propose_moves(core: Core, links: Links, own_disk: OwnDisk, now: float) -> None:
-    """As the leader, propose the members' new addresses. If that must wait, call this again.
-
-    A relocation is announced first, so that every server which commits it knows what it is.
-    """
+def propose_moves(core: Core, links: Links, now: float, *, marks_relocation: bool) -> None:
+    """As the leader, propose the members' new addresses. If that is declined, call this again."""
     moves = links.moves()
     if not moves:
         return
-    if links.is_relocation():
-        own_disk.announce_relocation()
-        if not own_disk.is_announced:
+    if marks_relocation and links.is_relocation():
+        marked: list[Move | Reserve] = [*moves, Reserve(new_relocation(core.configuration))]
+        if core.configuration.after(marked).too_long() is None:
+            core.propose_change(marked, now)
             return
     core.propose_change(moves, now)

@@ -5,10 +5,8 @@ from __future__ import annotations
 from collections.abc import Callable
 from functools import partial
 
-from raft.clock import host_time
 from raft.core.core import Core
 from raft.core.messages import AppendEntries, Message, RequestPreVote, RequestVote, ServerId
-from raft.core.quorum import majority
 from raft.printable import printable
 from raft.security.handshake import Identity
 from raft.security.histories import ANOTHER_HISTORY, KnownHistories
@@ -16,7 +14,6 @@ from raft.security.standing import (
     Peer,
     Record,
     Standing,
-    claims_relocation,
     is_from_leader,
     is_heard,
     knows_our_disks,
@@ -25,10 +22,10 @@ from raft.security.standing import (
     supersedes_disk,
 )
 from raft.server.history.guard import HistoryGuard
+from raft.server.identity.copies import CopyWatch
 from raft.server.identity.disks import OwnDisk
 from raft.server.identity.duplicates import ProcessProbes
 from raft.server.links.peers import Links
-from raft.transport.connection import HANDSHAKE_SECONDS
 from raft.wire.frames import HISTORIES, HistoryClaim, Preamble, RefusalReason, Refused
 
 _ADDRESS_WIDTH = 200
@@ -59,19 +56,17 @@ class Roster:
         self._guard = HistoryGuard(core, histories)
         self._probes = ProcessProbes(identity)
         self._connected: dict[ServerId, Preamble] = {}
+        self._copies = CopyWatch(core, links, self._connected)
         self._unbelieved: set[ServerId] = set()
         """The peers whose record of this server's disk has not been accepted yet."""
         self._settled: set[ServerId] = set()
         """The members whose standing cannot change while they stay connected."""
         self._duplicates: dict[tuple[ServerId, int], Preamble] = {}
         """For the id and the process number of each proven duplicate, the process that was kept."""
-        self._started_at = host_time()
-        self._may_have_own_majority = False
 
-    def start(self) -> None:
-        """Note how this server was started. Call this before its configuration changes."""
-        self._started_at = host_time()
-        self._may_have_own_majority = self._links.is_given_a_relocation()
+    def start(self, now: float) -> None:
+        """Note how and when this server was started. Call this before any peer connects."""
+        self._copies.start(now)
 
     def close(self) -> None:
         """Stop all background work."""
@@ -79,37 +74,39 @@ class Roster:
 
     # --- Connections -----------------------------------------------------------------------------
 
-    def refusal(self, preamble: Preamble) -> Refused | None:
+    def refusal(self, preamble: Preamble, now: float) -> Refused | None:
         """Return why an authenticated peer must not connect, or None if it may."""
         peer = self._peer(preamble, self._first_claim(preamble))
-        record = self._record(preamble.src)
-        match standing_of(peer, record):
+        match standing_of(peer, self._record(preamble, now)):
             case Standing.ANOTHER_HISTORY:
                 self._histories.report_stranger(preamble.src, preamble.history)
                 return Refused(RefusalReason.CLUSTER, ANOTHER_HISTORY)
-            case Standing.DUPLICATE:
-                return self._refuse_duplicate(preamble, claims_relocation(peer, record))
             case Standing.COPY:
-                return self._refuse_copy(preamble)
+                return self._refuse_copy(preamble, now)
+            case Standing.DUPLICATE:
+                return self._refuse_duplicate(preamble)
             case _:
                 return None
 
     def attached(self, preamble: Preamble, now: float) -> None:
         """Record a peer's new connection. That may reveal that this server lost its disk."""
         server = preamble.src
-        self._meet_disk(preamble)
+        displaced = self._connected.get(server)
+        if displaced is not None and displaced.process != preamble.process:
+            self.lost(server)  # the listener reports no end of a connection that was displaced
+        self._meet_disk(preamble, now)
         self._connected[server] = preamble
         self._settled.discard(server)
         self._unbelieved.add(server)
         self._review(server, now)
 
-    def _meet_disk(self, preamble: Preamble) -> None:
+    def _meet_disk(self, preamble: Preamble, now: float) -> None:
         server, disks = preamble.src, self._identity.disks
         disks.meet(server, preamble.disk)
         if preamble.disk in (0, disks.others.get(server)):
             return
         peer = self._peer(preamble, self._first_claim(preamble))
-        if outdates_first_disk(peer, self._record(server)):
+        if outdates_first_disk(peer, self._record(preamble, now)):
             disks.meet_again(server, preamble.disk)
             self._links.reopen(server)  # the new Preamble withdraws the report of a loss
 
@@ -122,12 +119,8 @@ class Roster:
         self._unbelieved.discard(server)
 
     def refused_by(self, server: ServerId, refusal: Refused, now: float) -> None:
-        """Begin to recover if a voter has seen the member run beside this copy of its disk.
-
-        A copy of a whole cluster carries on by itself instead, and a learner may have followed one.
-        """
-        is_decisive = refusal.is_copy and self._core.configuration.is_voter(server)
-        if is_decisive and not self._may_have_own_majority:
+        """Begin to recover if the member has run beside this copy of its disk."""
+        if refusal.has_copied_disk and self._copies.is_left_alone_by(server):
             self._own_disk.disown(now)
 
     def claim_received(self, server: ServerId, now: float) -> None:
@@ -136,43 +129,40 @@ class Roster:
             self._review(server, now)
 
     def review_all(self, now: float) -> None:
-        """Reconsider the peers' disks, because this server's history id or configuration is new."""
-        relocations = self._own_disk.relocations
+        """Reconsider the peers' disks, because this server's history id has changed."""
         for server in self._connected.keys() - self._settled:
             self._review(server, now)
-        if self._own_disk.relocations != relocations:  # one peer's generation vouches for others
-            self.review_all(now)
 
-    def _refuse_duplicate(self, refused: Preamble, has_own_majority: bool) -> Refused:
+    def _refuse_copy(self, refused: Preamble, now: float) -> Refused:
+        if not self._copies.convicts(refused, now):
+            return Refused(RefusalReason.BUSY, "this server has only just started")
+        self._problems.copy(refused.src, _address_of(refused))
+        detail = "this server belongs to the original of your cluster"
+        return Refused(RefusalReason.CLUSTER, detail)
+
+    def _refuse_duplicate(self, refused: Preamble) -> Refused:
         server = refused.src
         if self._was_duplicate(refused):
-            return self._refuse_proven_duplicate(refused, is_copy=not has_own_majority)
+            return self._refuse_proven_duplicate(refused, has_copied_disk=True)
         kept = self._connected[server]
         dialed = self._links.dialed_address(server)
         self._probes.begin(kept, refused, dialed, partial(self._probed, kept, refused))
         proven_beside = self._duplicates.get((server, refused.process))
         if proven_beside is not None and proven_beside.process == kept.process:
-            return self._refuse_proven_duplicate(refused, is_copy=False)
+            return self._refuse_proven_duplicate(refused, has_copied_disk=False)
         return Refused(RefusalReason.BUSY, f"server {server} is still connected from elsewhere")
 
-    def _refuse_proven_duplicate(self, refused: Preamble, *, is_copy: bool) -> Refused:
+    def _refuse_proven_duplicate(self, refused: Preamble, *, has_copied_disk: bool) -> Refused:
         server = refused.src
         kept = self._duplicates[server, refused.process]
         self._problems.duplicate(server, _address_of(kept), _address_of(refused))
         detail = f"another process, at {_address_of(kept)}, was kept as server {server}"
-        return Refused(RefusalReason.DUPLICATE, f"{detail}: stop one of the two", is_copy)
+        return Refused(RefusalReason.DUPLICATE, f"{detail}: stop one of the two", has_copied_disk)
 
     def _was_duplicate(self, preamble: Preamble) -> bool:
-        """Return whether a process has run beside the member, on a copy of the member's disk."""
+        """Return whether a process has run beside the member, on a disk with the same id."""
         kept = self._duplicates.get((preamble.src, preamble.process))
-        return kept is not None and kept.disk == preamble.disk and preamble.history != 0
-
-    def _refuse_copy(self, refused: Preamble) -> Refused:
-        if not self._is_majority_connected_in_place():
-            return Refused(RefusalReason.BUSY, "this server has only just started")
-        self._problems.copy(refused.src, _address_of(refused))
-        detail = "this server belongs to the original of your cluster, which is still running"
-        return Refused(RefusalReason.CLUSTER, detail)
+        return kept is not None and kept.disk == preamble.disk
 
     def _probed(self, kept: Preamble, refused: Preamble, is_alive: bool) -> None:
         server = kept.src
@@ -190,6 +180,8 @@ class Roster:
     def admit(self, message: Message, now: float) -> Message | None:
         """Return a peer's message as the core may handle it, or None if it must be dropped."""
         if message.src not in self._settled and not self._hears(message, now):
+            return None
+        if not self._copies.admits(message, now):
             return None
         if isinstance(message, AppendEntries) and self._core.is_readmitted_by(message):
             older = {server for server, known in self._connected.items() if not known.process}
@@ -216,15 +208,15 @@ class Roster:
         """Act on what a connected peer has said about the two disks, and return its standing."""
         preamble = self._connected[server]
         peer = self._peer(preamble, self._histories.peers.get(server))
-        record = self._record(server)
+        record = self._record(preamble, now)
         if supersedes_disk(peer, record):
             confirm = partial(self._links.reopen, server)  # by a new Preamble
             self._identity.disks.supersede(server, preamble.generation, then=confirm)
         if knows_our_disks(peer, record):
             self._believe(server, now)
         standing = standing_of(peer, record)
-        is_open = server in self._unbelieved or claims_relocation(peer, record)
-        if standing is Standing.MEMBER and not is_open and self._is_final(peer):
+        is_undecided = server in self._unbelieved or peer.claims_relocation
+        if standing is Standing.MEMBER and not is_undecided and self._is_final(peer):
             self._settled.add(server)
         return standing
 
@@ -271,10 +263,11 @@ class Roster:
             address=preamble.address,
             reports_disk_loss=is_unbelieved and self._own_disk.is_lost_according_to(preamble),
             was_duplicate=self._was_duplicate(preamble),
-            known_generation=preamble.known_generation,
+            claims_relocation=self._copies.claims_relocation(preamble),
         )
 
-    def _record(self, server: ServerId) -> Record:
+    def _record(self, preamble: Preamble, now: float) -> Record:
+        server = preamble.src
         connected = None
         if server in self._connected:
             connected = self._peer(self._connected[server], self._histories.peers.get(server))
@@ -285,29 +278,8 @@ class Roster:
             address=self._core.configuration.address(server),
             connected=connected,
             has_entries=self._core.log.last_index > 0,
-            is_learner=self._is_member(server) and not self._core.configuration.is_voter(server),
-            relocations=self._own_disk.relocations,
-            majority_may_be_in_place=self._majority_may_be_in_place(),
+            refutes_relocation=self._copies.refutes(preamble, now),
         )
-
-    def _majority_may_be_in_place(self) -> bool:
-        """Return whether a majority is connected, or has had no time to connect to this server."""
-        has_just_started = host_time() - self._started_at < HANDSHAKE_SECONDS
-        return self._is_in_place() and (has_just_started or self._is_majority_connected_in_place())
-
-    def _is_in_place(self) -> bool:
-        me = self._core.config.server
-        return self._links.address(me) == self._core.configuration.address(me) != ""
-
-    def _is_majority_connected_in_place(self) -> bool:
-        """Return whether this server and the peers at their logged addresses form a majority."""
-        configuration = self._core.configuration
-        in_place = {
-            server
-            for server, preamble in self._connected.items()
-            if preamble.address in ("", configuration.address(server))
-        }
-        return configuration.is_quorum({self._core.config.server, *in_place}, majority)
 
     def _is_member(self, server: ServerId) -> bool:
         return server in self._core.configuration.members

@@ -1,8 +1,7 @@
 """Compares the addresses in the configuration with those that were given and announced. No IO.
 
-The log of a copied cluster has the addresses of the original, and so does the log of a server that
-has moved. A *relocation* is a move of a majority of the voters at once. It needs no server that has
-stayed in place, so it is what a copy does when it first starts.
+The log of a copied cluster has the addresses of the original. So a copy begins with a *relocation*:
+a move of a majority of the voters at once.
 """
 
 from __future__ import annotations
@@ -118,11 +117,10 @@ class AddressBook:
         }
         return self._me in moved and self.configuration.is_quorum(moved, majority)
 
-    def is_given_a_relocation(self) -> bool:
-        """Return whether the settings put a majority of the voters at addresses that are new."""
-        moved = {
+    def given_at_new_addresses(self) -> set[ServerId]:
+        """Return the peers that the settings put at addresses which they have never had."""
+        return {
             peer
             for peer, address in self.given.items()
             if address != self.configuration.address(peer) and not self._once_had(peer, address)
         }
-        return self.configuration.is_quorum({self._me, *moved}, majority)

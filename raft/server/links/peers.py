@@ -97,10 +97,9 @@ class Links:
         self._committed = False
         self._discovery: asyncio.Task[None] | None = None
         self._discovered: set[ServerId] = set()
-        """The id of the leader that other servers last named while this one searched for it.
+        """The leader that other servers last named while this one searched for it, as a rule.
 
-        The set has at most one element. A link to that leader stays open during the search, even if
-        this server's configuration does not list it.
+        A link to it stays open during the search, even if this server's configuration lacks it.
         """
         self._links: dict[ServerId, PeerLink] = {}
         self._lookups: dict[ServerId, asyncio.Task[None]] = {}
@@ -238,9 +237,9 @@ class Links:
         """Return whether ``moves`` moves this server and a majority of the voters at once."""
         return self._book.is_relocation(self._reached_at())
 
-    def is_given_a_relocation(self) -> bool:
-        """Return whether this server's settings are those of a relocation, as of a copy."""
-        return self._book.is_given_a_relocation()
+    def given_at_new_addresses(self) -> set[ServerId]:
+        """Return the peers that the settings put at addresses which they have never had."""
+        return self._book.given_at_new_addresses()
 
     def _reached_at(self) -> dict[ServerId, str]:
         return {peer: link.address for peer, link in self._links.items() if link.connected}
@@ -378,6 +377,10 @@ class Links:
         self._open_and_close()
 
     def _dial_leader(self, leader: ServerId, address: str) -> None:
+        if leader == self._me and not self._members:
+            # Another process leads under this id. Its peers report that once they are dialed.
+            self._discovered = set(self._book.given)
+            self._open_and_close()
         if leader == self._me or leader in self._book.callers:
             return
         route = self._book.route(leader)

@@ -19,6 +19,7 @@ from raft.clock import host_rng
 from raft.core.membership import Configuration
 from raft.core.messages import Index, ServerId
 from raft.core.value import value
+from raft.storage.formats.relocations import is_relocation_id
 
 _TAG = 0x7F4849
 _WORD_BITS = 32
@@ -71,8 +72,12 @@ def is_confirmed(configuration: Configuration) -> bool:
 
 
 def removed_servers(configuration: Configuration) -> tuple[ServerId, ...]:
-    """Return the ids of the servers that were removed, without those of the record."""
-    return tuple(server for server in configuration.removed if not _is_reserved(server))
+    """Return the ids of the servers that were removed, without those that encode records."""
+    return tuple(
+        server
+        for server in configuration.removed
+        if not (_is_reserved(server) or is_relocation_id(server))
+    )
 
 
 def _is_reserved(server: ServerId) -> bool:

@@ -16,6 +16,9 @@ A record whose server has the highest bit set holds a generation instead of a di
 (``raft.server.identity.disks``). Earlier releases keep these records as those of servers that they
 never meet. Of several records with the same server field, the last counts.
 
+The record with the server field 0xff48520000000000 holds the id of the latest relocation before
+this disk's generation (``raft.storage.formats.relocations``).
+
 A record whose server field begins with the 24 bits 0xff4841 is evidence that a peer has had an
 address. Its other 40 bits and its ID field are the first 13 bytes of the SHA-256 of the
 peer's server ID, a space and the address.
@@ -39,6 +42,7 @@ RECORD = 24
 """The size in bytes of one record in the file ``disks``, which holds one server's disk ID."""
 
 _GENERATION_BIT = 1 << 63
+_RELOCATION_FIELD = 0xFF48_5200_0000_0000
 _ADDRESS_TAG = 0xFF4841
 _DIGEST_BITS = 40
 """The bits of an address's digest that follow the tag in the server field."""
@@ -77,6 +81,8 @@ class KnownDisks:
     """The highest generation of each peer's disk, by server ID, and under 0 that of this disk."""
     stored_generations: dict[ServerId, int] = field(default_factory=dict, kw_only=True)
     """The same, as far as they are durable. Only these may be sent to a peer."""
+    relocation: int = field(default=0, kw_only=True)
+    """The id of the latest relocation when this disk took its generation; 0 if there was none."""
     addresses: set[tuple[int, int]] = field(default_factory=set, kw_only=True)
     """The first two fields of each record about a peer's address."""
     when_stored: Callable[[Callable[[], None]], None] = field(
@@ -119,6 +125,12 @@ class KnownDisks:
         """Record that this disk replaces all of this server's earlier ones, as in ``supersede``."""
         self.supersede(_ME, generation, then)
 
+    def follow_relocation(self, relocation: int) -> None:
+        """Record the relocation from which this disk's next generation stems."""
+        if relocation != self.relocation:
+            self.relocation = relocation
+            self.persist(_encode(_RELOCATION_FIELD, relocation), False)
+
     def remember_address(self, server: ServerId, address: str) -> None:
         """Record that a peer has had an address."""
         evidence = _evidence_of(server, address)
@@ -150,6 +162,8 @@ class KnownDisks:
         records = [_encode(server, number) for server, number in self.others.items()]
         records += [_encode_generation(*known) for known in self.generations.items()]
         records += [_encode(*evidence) for evidence in sorted(self.addresses)]
+        if self.relocation:
+            records.append(_encode(_RELOCATION_FIELD, self.relocation))
         return b"".join([_encode(_ME, self.mine, complete=self.complete), *records])
 
 
@@ -183,6 +197,8 @@ def decode(data: bytes) -> KnownDisks:
             continue
         if server == _ME:
             known.mine, known.complete = number, bool(complete)
+        elif server == _RELOCATION_FIELD:
+            known.relocation = number
         elif server >> _DIGEST_BITS == _ADDRESS_TAG:
             known.addresses.add((server, number))
         elif server & _GENERATION_BIT:

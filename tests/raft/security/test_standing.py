@@ -20,9 +20,7 @@ from raft.security.standing import (
     Peer,
     Record,
     Standing,
-    claims_relocation,
     dials_logged_address,
-    generation_of,
     is_heard,
     knows_our_disks,
     outdates_first_disk,
@@ -41,20 +39,19 @@ MEMBER = Peer(COMMITTED, process=7, generation=5, address=LOGGED)
 RECORD = Record(COMMITTED, is_member=True, generation=5, address=LOGGED)
 SECOND = replace(MEMBER, process=8, address=ELSEWHERE)
 OLDEST = Peer(OMITTED, process=0, generation=OMITTED, address=LOGGED)
-RELOCATED = generation_of(relocations=1, commit_index=4)
-COPY = replace(SECOND, generation=RELOCATED)
+RELOCATED = replace(SECOND, generation=9, claims_relocation=True)
 
 PEERS = [
     Peer(*facts)
     for facts in product(
         (OMITTED, NO_ID, PROPOSED, COMMITTED, OTHER_PROPOSED, OTHER_COMMITTED),
         (0, 7, 8),
-        (OMITTED, 0, 5, 9, RELOCATED),
+        (OMITTED, 0, 5, 9),
         ("", LOGGED, ELSEWHERE),
         (False, True),
         (False, True),
     )
-]
+] + [RELOCATED]
 RECORDS = [
     Record(*facts)
     for facts in product(
@@ -64,9 +61,9 @@ RECORDS = [
         ("", LOGGED),
         (None, MEMBER, SECOND, OLDEST),
         (False, True),
+        (False, True),
     )
 ]
-RECORDS += [replace(record, majority_may_be_in_place=True) for record in RECORDS[-48:]]
 
 
 @pytest.mark.parametrize(
@@ -102,26 +99,9 @@ RECORDS += [replace(record, majority_may_be_in_place=True) for record in RECORDS
         (OLDEST, replace(RECORD, connected=OLDEST), Standing.MEMBER),
         (replace(OLDEST, address=ELSEWHERE), replace(RECORD, connected=OLDEST), Standing.DUPLICATE),
         (SECOND, replace(RECORD, connected=OLDEST), Standing.DUPLICATE),
-        (COPY, replace(RECORD, connected=MEMBER), Standing.DUPLICATE),
-        (MEMBER, replace(RECORD, connected=COPY), Standing.MEMBER),
-        (COPY, replace(RECORD, majority_may_be_in_place=True), Standing.COPY),
-        (COPY, replace(RECORD, majority_may_be_in_place=True, relocations=1), Standing.MEMBER),
-        (COPY, RECORD, Standing.MEMBER),
-        (
-            replace(MEMBER, reports_disk_loss=True, known_generation=RELOCATED),
-            replace(RECORD, is_learner=True),
-            Standing.UNCONFIRMED_REPORT,
-        ),
-        (
-            replace(MEMBER, reports_disk_loss=True, known_generation=9),
-            replace(RECORD, is_learner=True),
-            Standing.MEMBER,
-        ),
-        (
-            replace(MEMBER, reports_disk_loss=True, known_generation=RELOCATED),
-            RECORD,
-            Standing.MEMBER,
-        ),
+        (RELOCATED, replace(RECORD, connected=MEMBER), Standing.MEMBER),
+        (RELOCATED, replace(RECORD, refutes_relocation=True), Standing.COPY),
+        (SECOND, replace(RECORD, refutes_relocation=True), Standing.MEMBER),
     ],
 )
 def test_standing(peer, record, standing):
@@ -145,7 +125,7 @@ def test_every_combination_keeps_the_invariants():
         is_older_disk = peer.generation == 0 and record.generation == 5
         has_rival = record.connected is not None and differ(record.connected, peer)
         has_rival |= peer.was_duplicate
-        has_rival |= claims_relocation(peer, record) and record.majority_may_be_in_place
+        is_copy = peer.claims_relocation and record.refutes_relocation
         case = peer, record
 
         assert (standing is Standing.ANOTHER_HISTORY) == is_stranger, case
@@ -158,10 +138,12 @@ def test_every_combination_keeps_the_invariants():
             assert not outdates_first_disk(peer, record), case
         if standing is Standing.DUPLICATE:
             assert has_rival, case
-        if not (is_stranger or lacks_id or is_older_disk or has_rival or peer.reports_disk_loss):
-            assert standing is Standing.MEMBER, case
-        if peer.generation == RELOCATED and not (peer.address == record.address == LOGGED):
+        if is_copy:
+            assert standing is Standing.COPY, case
             assert not supersedes_disk(peer, record), case
+        is_suspect = is_stranger or lacks_id or is_older_disk or has_rival or is_copy
+        if not (is_suspect or peer.reports_disk_loss):
+            assert standing is Standing.MEMBER, case
         if peer.generation is OMITTED:
             assert standing is not Standing.REPLACED_DISK, case
             assert not supersedes_disk(peer, record), case
@@ -197,8 +179,8 @@ HEARD = {
     Standing.WITHOUT_HISTORY: {"was deposed", "votes", "acknowledges", "recovers", "deposes"},
     Standing.UNCONFIRMED_REPORT: {"leads"},
     Standing.ANOTHER_HISTORY: set(),
-    Standing.DUPLICATE: set(),
     Standing.COPY: set(),
+    Standing.DUPLICATE: set(),
 }
 
 

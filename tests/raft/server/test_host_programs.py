@@ -4,7 +4,7 @@ import asyncio
 import os
 import socket
 from concurrent.futures import ThreadPoolExecutor
-from contextlib import contextmanager
+from contextlib import contextmanager, suppress
 
 import pytest
 
@@ -42,13 +42,20 @@ def forked_worker():
 @pytest.mark.filterwarnings("ignore:.*fork.*:DeprecationWarning")
 async def test_a_forked_worker_keeps_neither_the_lock_nor_the_port_nor_a_connection(tmp_path):
     [address] = free_addresses(1)
-    async with Raft({1: address}, "test", SECRET) as client:
-        first = await member_in(tmp_path, address).__aenter__()
-        await client.members(DEADLINE)
-        with forked_worker():
-            await first.__aexit__()
-            async with member_in(tmp_path, address):
-                assert (await client.members(DEADLINE)).voters == (1,)
+    first = member_in(tmp_path, address)
+    with forked_worker():
+        await first.__aenter__()
+        async with Raft({1: address}, "test", SECRET) as client:
+            events = client.events(1)
+            await anext(events)
+            with forked_worker():
+                await first.__aexit__()
+                with suppress(RaftError):
+                    async with asyncio.timeout(DEADLINE):
+                        async for _ in events:  # they end when the connection closes
+                            pass
+                async with member_in(tmp_path, address) as second:
+                    assert (await second.members(DEADLINE)).voters == (1,)
 
 
 async def test_a_client_refuses_a_second_event_loop(tmp_path):
@@ -56,7 +63,8 @@ async def test_a_client_refuses_a_second_event_loop(tmp_path):
     client = Raft({1: address}, "test", SECRET)
     async with member_in(tmp_path, address), client:
         await client.members(DEADLINE)
-        for request in (client.members(), client.propose(b"x"), client.read(b"")):
+        requests = client.members(), client.propose(b"x"), client.wait(bool), client.__aenter__()
+        for request in requests:
             with pytest.raises(RaftError, match="belongs to another event loop"):
                 await asyncio.to_thread(asyncio.run, request)
 

@@ -138,6 +138,7 @@ from raft.wire.frames import (
 GOLDEN = Path(__file__).parent / "golden"
 GROWN = ("ClientReply", "Preamble", "Welcome")
 """The frame types that have grown twice. The files with their earlier bytes remain."""
+LATEST_SUFFIX = {"ClientReply": "-3", "Preamble": "-4", "Welcome": "-3", "Refused": "-2"}
 
 ENTRIES = (
     Entry(term=1, kind=EntryKind.NOOP),
@@ -228,11 +229,12 @@ SAMPLES = (
     Welcome(b"", b"", 2, history=2**63 - 1),
     Preamble(1, "würfel", Caller.PEER, 1, 2, b"", process=2**63, generation=9, known_generation=4),
     Welcome(b"", b"", 2, process=2**63),
+    Preamble(1, "würfel", Caller.PEER, 1, 2, b"", process=1, generation=9, relocation=2**62),
     HistoryClaim(),
     HistoryClaim(2**63 - 1, 2, committed=True),
     Proof(bytes(range(64, 96))),
     Refused(RefusalReason.CLUSTER, "this server belongs to another cluster"),
-    Refused(RefusalReason.DUPLICATE, "another process was kept", is_copy=True),
+    Refused(RefusalReason.DUPLICATE, "another process was kept", has_copied_disk=True),
     RequestVote(1, 2, 4, 3, 3),
     RequestVoteReply(2, 1, 4, Granted()),
     RequestVoteReply(2, 1, 5, StaleTerm()),
@@ -317,9 +319,8 @@ SAMPLES = (
 
 def golden_file(frame_type: str) -> Path:
     """Return the file with the current bytes of a frame type."""
-    if frame_type == "Refused":
-        return GOLDEN / "Refused-2.hex"
-    return GOLDEN / (f"{frame_type}-3.hex" if frame_type in GROWN else f"{frame_type}.hex")
+    suffix = LATEST_SUFFIX.get(frame_type, "")
+    return GOLDEN / f"{frame_type}{suffix}.hex"
 
 
 def golden_lines() -> dict[str, list[str]]:

@@ -132,9 +132,14 @@ def any_server_state():
     return next(s.event for s in SAMPLES if isinstance(s, Observation))
 
 
-def before_generations(frame):
+def before_relocations(frame):
     """Return a frame's line in a golden file, without the newest fields if they are empty."""
-    line = f"# {frame!r}"
+    return f"# {frame!r}".replace(", relocation=0)", ")").replace(", has_copied_disk=False)", ")")
+
+
+def before_generations(frame):
+    """The same, also without the fields about processes and generations."""
+    line = before_relocations(frame)
     for later in (", process=0, generation=0, known_generation=0", ", process=0", ", problems=()"):
         line = line.replace(f"{later})", ")")
     return line
@@ -155,7 +160,7 @@ class TestGolden:
         [
             *((name, in_revision_1) for name in ("older", *GROWN)),
             *((f"{name}-2", before_generations) for name in GROWN),
-            ("Refused", lambda frame: f"# {frame!r}".replace(", is_copy=False)", ")")),
+            *((name, before_relocations) for name in ("Preamble-3", "Refused")),
         ],
     )
     def test_frames_of_older_servers_keep_their_meaning(self, name, line_of):

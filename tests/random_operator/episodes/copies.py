@@ -21,8 +21,6 @@ COPY_PORTS = 10_000
 COPY_WRITE = b"for-the-copy"
 PARTIAL_SECONDS = 1.2
 """How long a part of the copy runs alone: enough for several redials."""
-LEARNER_SECONDS = 5.0
-"""The time in which a learner that has just started follows a majority that has moved."""
 MAX_COPY_RUNS = 3
 
 
@@ -54,7 +52,8 @@ async def run_copy(cluster: Cluster) -> None:
 async def run_partial_copy(cluster: Cluster) -> None:
     """Run and restart a copy of a majority, whose peer lists omit all other members.
 
-    So it dials those, among them a learner. Meanwhile members of the original restart.
+    So it dials those, among them a learner. Meanwhile members of the original restart. All of them
+    run at the copy's first start, because the manual lists the other case as undetectable.
     """
     rng = cluster.rng
     await ensure_learner(cluster)
@@ -76,33 +75,6 @@ async def run_partial_copy(cluster: Cluster) -> None:
         copies = _restarted(cluster, copies)
         down = rng.sample(cluster.voters, rng.randint(0, cluster.spare))
     await cluster.settle("after a partial copy ran")
-
-
-async def lose_learner_to_copy(cluster: Cluster) -> None:
-    """Run a copy of the voters while those are down, so that the learner follows it.
-
-    The voters must serve again beside that learner. Its own disk is then replaced.
-    """
-    learner = await ensure_learner(cluster)
-    await cluster.upgrade(cluster.members)
-    await cluster.kill(cluster.members)
-    old = cluster.processes[learner]
-    old.directory.is_intact = False
-    [misled] = _restarted(cluster, [old])
-    await misled.start()
-    ports = {server: COPY_PORTS + server for server in cluster.voters}
-    copies = _copy_members(cluster, ports)
-    await _start_copy(cluster, copies, ports)
-    await asyncio.sleep(LEARNER_SECONDS)
-    for process in copies:
-        await process.kill()
-    await cluster.restart(cluster.voters)
-    await asyncio.sleep(PARTIAL_SECONDS)
-    await cluster.require_commit("beside a learner that followed a copy")
-    await misled.kill()
-    await cluster.restart(cluster.learners - {learner})
-    await cluster.start_empty(learner)
-    await cluster.settle("after the learner's disk was replaced")
 
 
 async def _start_copy(

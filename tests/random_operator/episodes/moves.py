@@ -6,10 +6,11 @@ import asyncio
 from dataclasses import replace
 
 from raft.core.messages import ServerId
-from tests.random_operator.checker import Violation
+from tests.random_operator.checker import Checker, Violation
 from tests.random_operator.cluster import Cluster, happens
 from tests.random_operator.command import JOIN, Command
-from tests.random_operator.episodes.upkeep import MOVE_DISTANCE
+from tests.random_operator.episodes.upkeep import MOVE_DISTANCE, ensure_learner
+from tests.random_operator.process import Process
 from tests.random_operator.site import RECOVERY_SECONDS
 
 GENERATION_SECONDS = 0.5
@@ -48,16 +49,8 @@ async def move_majority(cluster: Cluster) -> None:
     """Stop a majority of the voters or more, and start them elsewhere with new peer lists."""
     rng = cluster.rng
     moved = cluster.others(*rng.sample(cluster.voters, rng.randint(0, cluster.spare)))
-    await cluster.kill(moved)
-    for server in moved:
-        cluster.ports[server] += MOVE_DISTANCE
-    for server in moved:
-        command = cluster.full_command(server, cluster.ports)
-        await cluster.start(cluster.processes[server].directory, command)
+    await _relocate(cluster, moved)
     await cluster.settle("after a majority moved at once")
-    for server in moved:
-        await cluster.require_logged(server)
-    await cluster.settle("after the move of a majority was recorded")
 
 
 async def bring_back_directory_left_behind(cluster: Cluster) -> None:
@@ -68,13 +61,7 @@ async def bring_back_directory_left_behind(cluster: Cluster) -> None:
     await cluster.kill(moved)
     left_behind = cluster.processes[server].directory.copy()
     old_port = cluster.ports[server]
-    for each in moved:
-        cluster.ports[each] += MOVE_DISTANCE
-    for each in moved:
-        command = cluster.full_command(each, cluster.ports)
-        await cluster.start(cluster.processes[each].directory, command)
-    for each in moved:
-        await cluster.require_logged(each)
+    await _relocate(cluster, moved)
     await cluster.settle("after a move")
     await asyncio.sleep(GENERATION_SECONDS)
     cluster.ports[server] = old_port
@@ -83,6 +70,30 @@ async def bring_back_directory_left_behind(cluster: Cluster) -> None:
         cluster.fail(Violation.STALE_COUNTED, f"the directory that server {server} left behind")
     await cluster.settle("after a directory that stayed behind returned")
     await cluster.require_logged(server)
+
+
+async def bring_back_majority_left_behind(cluster: Cluster) -> None:
+    """Move all voters, and then run their old directories instead. Only a learner knows better."""
+    await ensure_learner(cluster)
+    await cluster.upgrade(cluster.members)
+    await cluster.kill(cluster.voters)
+    left_behind = [
+        Process(cluster.site, old.command, old.directory.copy(), Checker())
+        for old in map(cluster.processes.__getitem__, cluster.voters)
+    ]
+    await _relocate(cluster, cluster.voters)
+    await cluster.settle("after all voters moved")
+    await asyncio.sleep(GENERATION_SECONDS)
+    await cluster.kill(cluster.voters)
+    for process in left_behind:
+        await process.start()
+    await asyncio.sleep(GENERATION_SECONDS)
+    if not all(process.server.status().forgotten for process in left_behind):
+        cluster.fail(Violation.STALE_COUNTED, "the directories that all voters left behind")
+    for process in left_behind:
+        await process.kill()
+    await cluster.restart(cluster.voters)
+    await cluster.settle("after the directories left behind had stopped")
 
 
 async def replace_vanished_host(cluster: Cluster) -> None:
@@ -110,6 +121,18 @@ async def _present_commands(cluster: Cluster) -> dict[ServerId, Command]:
         server: replace(cluster.full_command(server, cluster.ports), members=JOIN)
         for server in cluster.members
     }
+
+
+async def _relocate(cluster: Cluster, servers: list[ServerId]) -> None:
+    """Move members at once, with new peer lists, and wait until the log has their addresses."""
+    await cluster.kill(servers)
+    for server in servers:
+        cluster.ports[server] += MOVE_DISTANCE
+    for server in servers:
+        command = cluster.full_command(server, cluster.ports)
+        await cluster.start(cluster.processes[server].directory, command)
+    for server in servers:
+        await cluster.require_logged(server)
 
 
 async def _move(cluster: Cluster, command: Command) -> None:

@@ -69,7 +69,7 @@ def guard_of(core, mine, theirs):
 def roster_of(core, mine, theirs):
     """Return the roster of server 1, to which server 2 is connected. No disk was lost."""
     identity = Identity("test", 1, secret=b"a secret that is long enough")
-    own_disk = Mock(is_lost_according_to=lambda preamble: False, relocations=0)
+    own_disk = Mock(is_lost_according_to=lambda preamble: False)
     histories = histories_of(mine, theirs)
     roster = Roster(core, identity, histories, own_disk, links=Mock(), disconnect=Mock())
     roster.attached(Preamble(1, "test", Caller.PEER, src=2, dst=1, nonce=b""), now=0.0)

@@ -46,7 +46,9 @@ class Hosts:
         """Return the running server at its original port."""
         return self._running[address(server)][0]
 
-    async def start(self, me, store=None, *, ports=ORIGINAL, peers=None, via=(), join=False):
+    async def start(
+        self, me, store=None, *, ports=ORIGINAL, peers=None, via=(), join=False, advertise=""
+    ):
         """Start a server that is given the ``peers`` ports, by default those beside its own.
 
         ``via`` has other addresses for some of its peers.
@@ -57,7 +59,9 @@ class Hosts:
         given |= dict(via) | {me: listen}
         addresses = () if join else tuple(given.items())
         core = Config(me, members, addresses=addresses, pre_vote=True, check_quorum=True)
-        config = ServerConfig(core, "test", SECRET, listen)
+        config = ServerConfig(
+            core, "test", SECRET, listen, dict(via) if join else {}, advertise=advertise
+        )
         server = Server(config, store or self.stores[me], Journal())
         await server.start()
         self._running[listen] = server, asyncio.create_task(server.run())

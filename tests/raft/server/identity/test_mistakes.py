@@ -5,7 +5,7 @@ from copy import deepcopy
 
 import pytest
 
-from raft import NoLeaderError
+from raft import MemoryStore, NoLeaderError
 from raft.deterministic.loop import simulate
 from tests.cluster import Relay
 from tests.raft.server.identity.hosts import (
@@ -94,6 +94,51 @@ def test_the_directory_that_a_move_left_behind_does_not_count():
     simulate(main())
 
 
+@pytest.mark.parametrize("delay", [0.5, 2.0, 2.9])
+def test_a_member_that_missed_a_relocation_elects_no_directory_left_behind(delay):
+    async def main():
+        async with hosts() as cluster:
+            await cluster.found()
+            await cluster.stop(*THREE)
+            left_behind = deepcopy(cluster.stores[1])
+            for server in (1, 2):
+                await cluster.start(server, ports=ELSEWHERE, via={3: address(3)})
+            await cluster.write(b"moved", ELSEWHERE)
+            await asyncio.sleep(SEVERAL_REDIALS)
+            missed = await cluster.start(3)
+            await asyncio.sleep(delay)
+            await cluster.start(1, left_behind)
+            await asyncio.sleep(2 * SEVERAL_REDIALS)
+            assert missed.core.configuration.address(1) == address(1, ELSEWHERE)
+            assert len(cluster.leaders()) == 1
+
+    simulate(main())
+
+
+def test_a_member_that_missed_new_members_follows_their_relocation():
+    async def main():
+        async with hosts() as cluster:
+            await cluster.found()
+            await cluster.stop(3)
+            for server in (4, 5):
+                cluster.stores[server] = StoreWithDiskIds()
+                await cluster.start(server, join=True)
+                async with cluster.client() as client:
+                    await client.add(server, address(server))
+            await cluster.stop(1, 2, 4, 5)
+            moved = {server: address(server, ELSEWHERE) for server in (1, 4, 5)}
+            in_place = {server: address(server) for server in (2, 3)}
+            for server in moved:
+                await cluster.start(server, ports=ELSEWHERE, join=True, via=moved | in_place)
+            await asyncio.sleep(SEVERAL_REDIALS)
+            await cluster.start(2)
+            await asyncio.sleep(2 * SEVERAL_REDIALS)
+            missed = await cluster.start(3)
+            await until(lambda: missed.core.configuration.address(1) == moved[1])
+
+    simulate(main())
+
+
 def test_a_copy_behind_relays_replaces_the_originals_addresses():
     async def main():
         async with hosts() as cluster:
@@ -119,6 +164,72 @@ def test_a_mistyped_address_is_named():
             await cluster.start(3)
             confused = await cluster.start(1, peers=ORIGINAL + 1)  # takes server 3 for server 2
             await until(lambda: "this is server 3, the caller wants 2" in problems_of(confused))
+
+    simulate(main())
+
+
+def test_an_advertised_address_that_leads_nowhere_is_named():
+    async def main():
+        async with hosts() as cluster:
+            right = await cluster.start(1, advertise=address(1))
+            wrong = await cluster.start(2, advertise=address(2, ELSEWHERE))
+            await until(lambda: "does not reach itself there" in problems_of(wrong))
+            assert problems_of(right) == ""
+
+    simulate(main())
+
+
+def test_a_directory_left_behind_costs_the_member_nothing_when_it_is_displaced():
+    async def main():
+        async with hosts() as cluster:
+            await cluster.found()
+            left_behind = deepcopy(cluster.stores[2])
+            await move(cluster, 2)
+            await asyncio.sleep(SEVERAL_REDIALS)
+            async with cluster.client() as client:
+                await client.transfer_leadership(3)
+            await cluster.stop(1)
+            await cluster.stop(2, ports=ELSEWHERE)
+            await cluster.start(2, left_behind)
+            await asyncio.sleep(SEVERAL_REDIALS)
+            await cluster.start(2, ports=ELSEWHERE, peers=ORIGINAL)
+            await asyncio.sleep(SEVERAL_REDIALS)
+            await cluster.stop(2)
+            assert await cluster.read() == [b"first"]
+
+    simulate(main())
+
+
+def test_a_member_on_a_directory_of_a_copy_does_not_disturb_the_others():
+    async def main():
+        async with hosts() as cluster:
+            await cluster.found()
+            copies = deepcopy(cluster.stores)
+            for server in THREE:
+                await cluster.start(server, copies[server], ports=ELSEWHERE)
+            await asyncio.sleep(SEVERAL_REDIALS)
+            await cluster.stop(*THREE, ports=ELSEWHERE)
+            await cluster.stop(3)
+            await cluster.start(3, copies[3])
+            await until(lambda: "belongs to a copy" in problems_of(cluster[1]))
+            await asyncio.sleep(SEVERAL_REDIALS)
+            await cluster.stop(3)
+            await cluster.start(3)
+            await cluster.stop(1)
+            assert await cluster.read() == [b"first"]
+
+    simulate(main())
+
+
+def test_an_empty_second_process_of_the_leader_is_named():
+    async def main():
+        async with hosts() as cluster:
+            await cluster.found()
+            async with cluster.client() as client:
+                await client.transfer_leadership(2)
+            peers = {1: address(1), 3: address(3)}
+            await cluster.start(2, StoreWithDiskIds(), ports=ELSEWHERE, via=peers, join=True)
+            await until(lambda: "two processes" in problems_of(cluster[1]))
 
     simulate(main())
 
@@ -238,6 +349,35 @@ def test_a_second_process_is_refused_and_takes_over_by_a_recovery(is_copy, caplo
             await until(lambda: not second.core.has_forgotten)
             assert second.core.commit_index > last_index
             await until(lambda: problems_of(cluster[1]) == "")
+
+    simulate(main())
+
+
+def test_a_second_process_of_two_voters_counts_after_its_restart():
+    async def main():
+        async with hosts(founders=(1, 2)) as cluster:
+            await cluster.found()
+            store = deepcopy(cluster.stores[2])
+            await cluster.start(2, store, ports=ELSEWHERE, peers=ORIGINAL)
+            await asyncio.sleep(SEVERAL_REDIALS)
+            await cluster.stop(2)
+            await cluster.stop(2, ports=ELSEWHERE)
+            await cluster.start(2, store, ports=ELSEWHERE, peers=ORIGINAL)
+            assert await cluster.read() == [b"first"]
+
+    simulate(main())
+
+
+def test_a_second_process_without_disk_ids_stays_refused():
+    async def main():
+        async with hosts() as cluster:
+            cluster.stores = {server: MemoryStore() for server in THREE}
+            await cluster.found()
+            second = await cluster.start(2, MemoryStore(), ports=ELSEWHERE, peers=ORIGINAL)
+            await asyncio.sleep(SEVERAL_REDIALS)
+            await cluster.stop(2)
+            await asyncio.sleep(SEVERAL_REDIALS)
+            assert second.core.leader is None
 
     simulate(main())
 
