@@ -63,6 +63,15 @@ class Director:
             return [timeout]
         return [*[timeout] * skipped_terms, f"drop RequestVote {server} -> all", timeout]
 
+    def catch_up_terms(self) -> list[str]:
+        """Bring each follower that has missed terms into the latest one, as a failed candidate."""
+        latest = max(self.terms.values())
+        commands = []
+        for server, term in self.terms.items():
+            if term < latest:
+                commands += [*self.campaign(server, latest), f"drop RequestVote {server} -> all"]
+        return commands
+
     def request_votes(self, server: int, term: int, voters: tuple[int, ...]) -> list[str]:
         """Make a server campaign, and the voters receive its request. Replies stay in flight."""
         commands = self.campaign(server, term)

@@ -21,6 +21,14 @@ def play_and_restart(director: Director, terms: Sequence[LeaderTerm]) -> list[st
     return ["freeze", *director.play(terms), "kill all", "restart all"]
 
 
+def play_and_restart_in_one_term(director: Director, terms: Sequence[LeaderTerm]) -> list[str]:
+    """Like ``play_and_restart``, but all servers then have the same currentTerm.
+
+    So the logs alone decide the next election. A server in a lower term would lose its first one.
+    """
+    return ["freeze", *director.play(terms), *director.catch_up_terms(), "kill all", "restart all"]
+
+
 def play_and_keep_leader(director: Director, terms: Sequence[LeaderTerm]) -> list[str]:
     """Play terms, but do not restart the leader of the last one."""
     *earlier, last = terms

@@ -10,7 +10,7 @@ from typing import NamedTuple, TypeVar
 
 from raftviz.exam.logs import Log, Logs, electable, last_term, majority, recency, voters_for
 from raftviz.exam.questions.dice import Dice
-from raftviz.exam.questions.proofs import hold_election, play_and_restart
+from raftviz.exam.questions.proofs import hold_election, play_and_restart_in_one_term
 from raftviz.exam.questions.question import RESTARTED, ExamQuestion, OfferedChoices, offer
 from raftviz.exam.questions.runs import diverge, random_run
 from raftviz.exam.script import Director
@@ -44,7 +44,7 @@ def ask(dice: Dice, position: int, variant: int) -> ExamQuestion | None:
     if choices is None:
         return None
     director = Director(SERVERS)
-    scene = play_and_restart(director, run.terms)
+    scene = play_and_restart_in_one_term(director, run.terms)
     solution, goal = _elections_in_turn(director, candidates, first_term=run.current_term + 1)
     return ExamQuestion(
         kind="winners",

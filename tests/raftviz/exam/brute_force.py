@@ -140,3 +140,23 @@ def random_history(random, servers, terms, room):
             if random.random() < delivery:
                 logs[n] = random.choice(sorted(outcomes(logs[n], logs[leader])))
         yield tuple(logs)
+
+
+def can_produce(logs):
+    """Return whether a run ends with these logs, in which no log is ever longer than the longest.
+
+    The search drops a state once it lacks an entry of a term that is over.
+    """
+    goal, room = tuple(sorted(logs)), max(map(len, logs))
+    top = _top(goal)
+    entries = {log[:length] for log in logs for length in range(1, len(log) + 1)}
+    states = {((),) * len(logs)}
+    for term in range(1, top + 1):
+        due = [entry for entry in entries if entry[-1] <= term]
+        states = {end for state in states for end in successors(state, term, room)}
+        states = {
+            state
+            for state in states
+            if all(any(log[: len(entry)] == entry for log in state) for entry in due)
+        }
+    return goal in futures(states, top, room)
