@@ -58,7 +58,8 @@ def read_index(function: Function, self: Any, context: int, now: float) -> Any:
 
 def peer_attached(function: Function, self: Any, peer: Any, address: str) -> Any:
     """Adapt the old call ``peer_attached(peer, address)`` to a Preamble that names no disks."""
-    absent = ("disk", "known", "revision", "history", "process", "generation", "known_generation")
+    of_disks = "disk", "known", "revision", "history", "process"
+    absent = (*of_disks, "generation", "known_generation", "relocation")
     return function(self, SimpleNamespace(src=peer, address=address, **dict.fromkeys(absent, 0)))
 
 
