@@ -42,7 +42,7 @@ OFFERED = (
     ("need", "labels"),
     [
         ("kill 1", ["kill"]),
-        ("timeout 3", ["select S3", "timeout"]),
+        ("timeout 3", ["select S3", "time out"]),
         ("resume 2", ["select S2", "pause"]),
         ("heal all", ["heal"]),
         ("kill all", [":kill all"]),
