@@ -306,7 +306,8 @@ struct MachineReport {
 
   index @0 :UInt64;
   step @1 :UInt16;
-  # What the state machine did last: 0 start, 1 apply, 2 restore, 3 query.
+  # What the state machine did last: 0 start, 1 apply, 2 restore, 3 query,
+  # 4 restore its own snapshot as a test.
   query @2 :Text;
   # The query of step 3.
   facts @3 :List(MachineFact);
@@ -322,7 +323,8 @@ struct MachineFact {
 
   kind @0 :UInt16;
   # 0 the answer to the entry, 1 the answer to a query, 2 an attribute of a new instance that has
-  # restored a snapshot of this state, 3 an attribute of the running instance.
+  # restored a snapshot of this state, 3 an attribute of the running instance, 4 an attribute that
+  # restore does not give back, 5 a file that other servers may use too.
   name @1 :Text;
   # The query or the attribute.
   text @2 :Text;

@@ -34,6 +34,9 @@ _RESERVED_NAME = re.compile(
 
 _log = logging.getLogger(__name__)
 
+CAN_LINK = sys.platform != "win32"
+"""Whether every user may create symbolic links."""
+
 
 def open_existing(path: Path | str, *, writable: bool = False) -> int:
     """Open a file in binary mode. It can be renamed and removed while it is open.

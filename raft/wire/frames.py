@@ -556,6 +556,8 @@ class MachineStep(enum.IntEnum):
     APPLY = 1
     RESTORE = 2
     QUERY = 3
+    REHEARSAL = 4
+    """It restored its own snapshot after an entry, to test that, and an attribute changed."""
 
 
 class FactKind(enum.IntEnum):
@@ -569,6 +571,10 @@ class FactKind(enum.IntEnum):
     """An attribute of a new instance, after it has restored a snapshot of this state."""
     LIVE = 3
     """An attribute of the running instance. It may be a cache, so it may rightly differ."""
+    LOST = 4
+    """An attribute that ``snapshot`` has written, but that ``restore`` does not give back."""
+    FILE = 5
+    """A file that the machine writes and reads, and that is not its server's own."""
 
 
 AS_CREATED = 0

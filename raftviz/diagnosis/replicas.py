@@ -32,6 +32,7 @@ _REASONS = {
     Doubt.DIFFERED_AT_START: "it differed at the start",
     Doubt.CHANGED_BY_QUERY: "a query changed it",
     Doubt.NOT_RESTORED: "restore does not set it",
+    Doubt.NOT_GIVEN_BACK: "restore does not give back what snapshot wrote of it",
 }
 
 
@@ -42,6 +43,12 @@ def replica_verdicts(checker: ReplicaChecker, event: Event, view: ClusterView) -
     difference = checker.add(Reported(event.source, report, event.sequence))
     if difference is not None:
         return [_verdict(difference, view)]
+    if checker.shared_file:
+        remedy = "a relative path gives each server its own"
+        text = f"nothing is compared, because the servers share the file {checker.shared_file}"
+        return [
+            replace(verdict_on(MachineProperty.DETERMINISM, f"{text}; {remedy}"), violated=False)
+        ]
     if report.not_compared:
         return [_undecided(report.not_compared)]
     if checker.excused is not None:
@@ -144,6 +151,8 @@ def _step_text(step: Reported, view: ClusterView) -> str:
             return _entry_text(report.index, view)
         case MachineStep.RESTORE:
             return f"S{step.server} restored the snapshot of entry {report.index}"
+        case MachineStep.REHEARSAL:
+            return f"S{step.server} restored its snapshot of entry {report.index} as a test"
         case MachineStep.QUERY:
             return f'S{step.server} answered the query "{printable(report.query, MAX_QUOTED)}"'
         case _:

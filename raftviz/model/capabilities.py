@@ -51,13 +51,13 @@ class Capabilities:
     """The servers report all their variables. Otherwise logs, votes, the followers' progress and
     the kind of the next timer may be unknown."""
     prints: bool = False
-    """The lines that the servers write to their standard error are events."""
+    """The lines that the servers print are events."""
     strict_exits: bool = False
     """Every exit that no command caused is a crash of the program, and fails a script."""
 
 
 BUILT_IN = Capabilities()
-OWN_MACHINE = Capabilities("a server of --machine", key_value=False)
+OWN_MACHINE = Capabilities("a server of --machine", key_value=False, prints=True)
 MAELSTROM = Capabilities(
     "a Maelstrom program",
     disk_faults=False,

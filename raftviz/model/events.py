@@ -315,7 +315,7 @@ class ServerExited:
 
 @value
 class Printed:
-    """The event's source, a Maelstrom program, wrote this line to its standard error."""
+    """The event's source, a Maelstrom program or a state machine, printed this line."""
 
     text: str
 

@@ -15,7 +15,7 @@ from typing import NamedTuple
 
 from raft.core import events as core
 from raft.core.messages import Entry
-from raft.wire.frames import AS_CREATED, FactKind, MachineReport, ServerState
+from raft.wire.frames import AS_CREATED, FactKind, MachineReport, MachineStep, ServerState
 from raftviz.model.events import Event, Payload
 
 RESOLUTION = 1e-6
@@ -80,7 +80,7 @@ def _format(what: Payload) -> str:
             return f"install snapshot {index} term {term}"
         case ServerState(term=term, first_index=first, entries=entries) if term:
             return f"restart term {term} log to {first + len(entries) - 1}"
-        case MachineReport(index=index):
+        case MachineReport(index=index) if what.step is not MachineStep.REHEARSAL:
             return f"state machine at {index} crc {_machine_checksum(what):08x}"
     return ""
 

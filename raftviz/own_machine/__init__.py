@@ -2,8 +2,12 @@
 
 ``loading`` creates the machine, ``guard`` runs it and names the line at which it fails, and
 ``inspector`` reports its answers and its state, which ``contents`` turns into text. The lab
-compares these reports (``raftviz.model.checkers.replicas``).
+compares these reports (``raftviz.model.checkers.replicas``). A ``host`` gives the machine clocks
+and files of its own, and two servers take part in a ``rehearsal`` of restores.
 """
+
+PRINTS_FILE = "prints"
+"""The file in a server's folder to which its machine prints, and which the lab reads."""
 
 WATCHED_QUERIES = 5
 """How many of the user's latest queries every server answers in each of its reports."""

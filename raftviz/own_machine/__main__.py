@@ -1,6 +1,7 @@
-"""``python -m raftviz.own_machine FILE:CLASS OPTION…``, with the options of ``raft serve --held``.
+"""``python -m raftviz.own_machine FILE:CLASS FOLDER OPTION…``: a server of ``--machine``.
 
-Without options, it only checks that the class can run.
+The options are those of ``raft serve --held``, and FOLDER is the server's own. Without options,
+it only checks that the class can run.
 """
 
 from __future__ import annotations
@@ -10,11 +11,13 @@ import os
 import random
 import sys
 from collections.abc import Sequence
+from pathlib import Path
 from typing import NoReturn
 
 from raft.cli import serve_options
-from raft.system.children import reserve_standard_streams, set_process_name
+from raft.system.children import set_process_name
 from raftviz.own_machine.guard import Guard, MachineError, exit_with_finding
+from raftviz.own_machine.host import MachineHost
 from raftviz.own_machine.inspector import MachineInspector
 from raftviz.own_machine.loading import load_class
 
@@ -23,23 +26,24 @@ def _refuse_debugger(*_: object, **__: object) -> NoReturn:
     raise RuntimeError("a server has no terminal for a debugger")
 
 
-def _inspector_of(machine: str, guard: Guard) -> MachineInspector:
+def _inspector_of(machine: str, guard: Guard, host: MachineHost) -> MachineInspector:
     """Create the state machine, or end the process."""
-    reserve_standard_streams()
+    host.prepare()
     sys.breakpointhook = _refuse_debugger
     guard.enforce_limits()
     try:
-        return MachineInspector(load_class(machine, guard), guard)
+        return MachineInspector(load_class(machine, guard), guard, host)
     except MachineError as error:
         exit_with_finding(str(error))
 
 
-def _check(machine: str) -> int:
-    _inspector_of(machine, Guard())
+def _check(machine: str, folder: Path) -> int:
+    guard = Guard()
+    _inspector_of(machine, guard, MachineHost(server=1, folder=folder, guard=guard))
     return 0
 
 
-def _serve(machine: str, arguments: Sequence[str]) -> int:
+def _serve(machine: str, folder: Path, arguments: Sequence[str]) -> int:
     """Run a server, and return its exit status."""
     parser = argparse.ArgumentParser()
     serve_options.add_arguments(parser)
@@ -47,14 +51,18 @@ def _serve(machine: str, arguments: Sequence[str]) -> int:
     set_process_name(f"raft serve {options.id}")
     random.seed(options.seed)
     guard = Guard()
-    status = serve_options.main(options, _inspector_of(machine, guard))
+    host = MachineHost(options.id, folder, guard)
+    if not any(Path(options.data).glob("*")):  # a wipe takes the machine's files too
+        host.remove_files()
+    status = serve_options.main(options, _inspector_of(machine, guard, host))
     if guard.failure is not None:
         exit_with_finding(guard.failure)
     return status
 
 
 if __name__ == "__main__":
-    _, machine, *arguments = sys.argv
-    status = _serve(machine, arguments) if arguments else _check(machine)
+    _, machine, folder_name, *arguments = sys.argv
+    folder = Path(folder_name).resolve()
+    status = _serve(machine, folder, arguments) if arguments else _check(machine, folder)
     sys.stderr.flush()
     os._exit(status)  # the user's code may have started a thread that never ends

@@ -2,15 +2,18 @@
 
 from __future__ import annotations
 
+import faulthandler
 import os
+import re
 import sys
 import sysconfig
 import threading
 import time
 import traceback
 from collections.abc import Callable, Iterator
-from contextlib import contextmanager
-from dataclasses import dataclass
+from concurrent.futures import ThreadPoolExecutor
+from contextlib import contextmanager, redirect_stderr, suppress
+from dataclasses import dataclass, field
 from pathlib import Path
 from typing import NoReturn
 
@@ -26,10 +29,13 @@ CALL_SECONDS = 3
 IMPORT_SECONDS = 20
 """The same for the import of its file, which may load large libraries."""
 TICKS_PER_SECOND = 10
+NATIVE_GRACE_SECONDS = 2
+"""How much longer a call may take if native code keeps the guard's thread from running."""
 MAX_QUOTED = 60
 """The most characters of a command or a query that a failure quotes."""
 MAX_ERROR = 200
 """The most characters of an exception that a failure quotes."""
+IN_ANOTHER_THREAD = "; it failed only in another thread, where a Member takes its snapshots"
 
 _NOT_THE_USERS = (
     "<",  # as in <frozen importlib._bootstrap>
@@ -37,6 +43,8 @@ _NOT_THE_USERS = (
     *(folder + os.sep for folder in (*raft.__path__, *raftviz.__path__)),
 )
 """How the names of the files begin that the user has not written."""
+_STACK_DUMP = re.compile(r"^Timeout \(\d+:\d+:(?P<seconds>\d+)\)!$(?P<stacks>.*)", re.M | re.S)
+_DUMPED_FRAME = re.compile(r'^  File "(?P<file>.*)", line (?P<line>\d+) in ', re.M)
 
 
 class MachineError(Exception):
@@ -45,8 +53,21 @@ class MachineError(Exception):
 
 def exit_with_finding(finding: str) -> NoReturn:
     """End the process. The lab shows the last line of standard error as the reason."""
-    print(f"\n{printable(finding)}", file=sys.stderr, flush=True)
+    with suppress(OSError, RuntimeError):  # the user's code may be in the middle of a print
+        sys.stdout.flush()
+    print(f"\n{printable(finding)}", file=sys.__stderr__, flush=True)
     os._exit(FINDING_STATUS)
+
+
+def finding_in_stack_dump(errors: str) -> str | None:
+    """Return the finding of a process that ``faulthandler`` has ended, given its standard error."""
+    dump = _STACK_DUMP.search(errors)
+    if dump is None:
+        return None
+    frames = _DUMPED_FRAME.finditer(dump["stacks"])
+    users = (frame for frame in frames if _is_users(frame["file"]))
+    place = next((_at(frame["file"], int(frame["line"])) for frame in users), "")
+    return f"is stuck in native code: it has not returned in {int(dump['seconds'])} s{place}"
 
 
 @dataclass(slots=True)
@@ -57,6 +78,7 @@ class _Call:
     context: str
     """What a failure says after the line, such as the command."""
     limit_seconds: int
+    thread: int = field(default_factory=threading.get_ident)
     ticks: int = 0
 
 
@@ -69,28 +91,43 @@ class Guard:
         self.is_outdated: Callable[[], bool] = lambda: False
         """Returns whether the user's file has been edited since this process imported it."""
         self._call: _Call | None = None
-        self._caller = threading.get_ident()
+        self._is_enforced = False
+
+    @property
+    def is_in_call(self) -> bool:
+        """Whether the user's code is running."""
+        return self._call is not None
 
     def enforce_limits(self) -> None:
         """Start the thread that ends the process."""
+        self._is_enforced = True
         threading.Thread(target=self._watch, name="guard", daemon=True).start()
 
     @contextmanager
     def timing(self, name: str, context: str = "", seconds: int = CALL_SECONDS) -> Iterator[None]:
         """Limit the time of a call. Its exceptions pass unchanged."""
         outer, self._call = self._call, _Call(name, context, seconds)
+        is_outermost = outer is None and self._is_enforced
+        if is_outermost:  # a long call into C, as of a regular expression, stops all threads
+            faulthandler.dump_traceback_later(seconds + NATIVE_GRACE_SECONDS, exit=True, file=2)
         try:
-            yield
+            with redirect_stderr(sys.stdout):
+                yield
         finally:
             self._call = outer
+            if is_outermost:
+                faulthandler.cancel_dump_traceback_later()
 
     @contextmanager
-    def importing(self, file: str, advice: str) -> Iterator[None]:
+    def importing(self, file: str, advice: str, missing_advice: str) -> Iterator[None]:
         """Guard the import of a file. Raises MachineError."""
         name = f"the import of {file}"
         try:
             with self.timing(name, f"; {advice}", IMPORT_SECONDS):
                 yield
+        except ModuleNotFoundError as error:
+            text = f"{describe_error(error)}; {missing_advice}"
+            raise MachineError(f"failed in {name}: {text}") from None
         except (ImportError, NameError, SyntaxError) as error:  # no running program causes these
             raise MachineError(f"failed in {name}: {describe_error(error)}") from None
         except BaseException as error:
@@ -112,7 +149,7 @@ class Guard:
                 continue
             call.ticks += 1
             if call.ticks > call.limit_seconds * TICKS_PER_SECOND:
-                place = _place_in(traceback.extract_stack(sys._current_frames()[self._caller]))
+                place = _place_in(traceback.extract_stack(sys._current_frames()[call.thread]))
                 details = f"it has not returned in {call.limit_seconds} s{place}{call.context}"
                 exit_with_finding(f"is stuck in {call.name}: {details}")
 
@@ -153,8 +190,23 @@ class GuardedMachine:
         with self._vital("snapshot", self._role):
             return self._checked.snapshot()
 
-    def restore(self, snapshot: bytes) -> None:
-        with self._vital("restore", self._role):
+    def snapshot_in_another_thread(self) -> bytes:
+        """Take a snapshot as a ``Member`` does. Call this only after ``snapshot`` has worked."""
+
+        def take() -> bytes:
+            with self._vital("snapshot", IN_ANOTHER_THREAD):
+                return self._checked.snapshot()
+
+        with ThreadPoolExecutor(1) as thread:
+            return thread.submit(take).result()
+
+    def adopt(self, other: GuardedMachine) -> None:
+        """Exchange the instances of the two machines."""
+        self.instance, other.instance = other.instance, self.instance
+        self._checked, other._checked = other._checked, self._checked
+
+    def restore(self, snapshot: bytes, role: str = "") -> None:
+        with self._vital("restore", f", in {role}" if role else self._role):
             self._checked.restore(snapshot)
 
     @contextmanager
@@ -209,9 +261,13 @@ def _place_of(error: BaseException) -> str:
 def _place_in(stack: traceback.StackSummary) -> str:
     """Return the innermost of the user's lines in a stack; empty if it has none."""
     for frame in reversed(stack):
-        if frame.lineno and not frame.filename.startswith(_NOT_THE_USERS):
+        if frame.lineno and _is_users(frame.filename):
             return _at(frame.filename, frame.lineno)
     return ""
+
+
+def _is_users(file: str) -> bool:
+    return not file.startswith(_NOT_THE_USERS) and "site-packages" not in Path(file).parts
 
 
 def _at(file: str, line: int) -> str:

@@ -2,18 +2,20 @@
 
 The *stored* state is what a new instance has after ``restore(snapshot())``. Unlike the bytes of the
 snapshot, it does not depend on the order in which a set was written. Unlike the running instance,
-it has no caches. The inspector never applies a command a second time.
+it has no caches. The inspector never applies a command a second time, and discards what the machine
+prints during its own calls.
 """
 
 from __future__ import annotations
 
 import copy
 import inspect
+import io
 import random
 import sys
 import zlib
 from collections.abc import Iterator, Sequence
-from contextlib import contextmanager
+from contextlib import contextmanager, redirect_stdout
 from dataclasses import dataclass, field
 from typing import NamedTuple
 
@@ -37,6 +39,8 @@ from raftviz.own_machine.contents import (
     checksum_of,
 )
 from raftviz.own_machine.guard import Guard, GuardedMachine, MachineError, describe_error
+from raftviz.own_machine.host import MachineHost
+from raftviz.own_machine.rehearsal import Rehearsal, rehearsal_of
 
 MAX_SNAPSHOT = 64 * 1024
 """The largest snapshot, in bytes, whose state is compared. Answers are compared at any size."""
@@ -44,6 +48,7 @@ MAX_FACT_TEXT = 1000
 MAX_PAIRS = 50
 MAX_PAIR_TEXT = 100
 EXTRA_INSTANCE = "an extra instance that raftviz created to compare the state"
+REHEARSED = "a restore that raftviz rehearsed"
 
 
 @dataclass(slots=True)
@@ -61,6 +66,7 @@ class _State:
 class _Restored(NamedTuple):
     """A new instance, with its attributes before and after it has restored a snapshot."""
 
+    machine: GuardedMachine
     own_snapshot: bytes
     """The snapshot that it gave before."""
     before: dict[str, Content]
@@ -78,6 +84,14 @@ class _InspectedMachine(GuardedMachine):
     """The running instance. A query may wrongly change it, so each is followed by a report."""
 
     inspector: MachineInspector
+    host: MachineHost
+    has_new_command = False
+    """Whether it has applied a command since the inspector last reset this."""
+
+    def apply(self, index: int, command: bytes) -> bytes:
+        self.has_new_command = True
+        with self.host.clocks.skewed():
+            return super().apply(index, command)
 
     def query(self, query: bytes) -> bytes:
         answer = super().query(query)
@@ -88,12 +102,23 @@ class _InspectedMachine(GuardedMachine):
 class MachineInspector:
     """The ``Inspector`` of the user's state machine. Raises MachineError."""
 
-    def __init__(self, kind: type[StateMachine], guard: Guard) -> None:
+    def __init__(self, kind: type[StateMachine], guard: Guard, host: MachineHost) -> None:
         self.machine = _InspectedMachine(kind, guard)
         self.machine.inspector = self
+        self.machine.host = host
         self._kind = kind
         self._guard = guard
-        self._first_size = len(self.machine.snapshot())
+        self._host = host
+        self._rehearsal = rehearsal_of(host.server)
+        self._understudy: GuardedMachine | None = None
+        """The instance that ran before the latest rehearsal."""
+        with _unnoticed():
+            self._first_size = len(self.machine.snapshot())
+            self.machine.snapshot_in_another_thread()
+        self._is_readable = False
+        """Whether the latest inspection could read the whole state."""
+        self._files_ahead_until = host.index_of_files()
+        """The last entry whose effect was already in the machine's own files at its start."""
         self._index = Index(0)
         self._queries: list[bytes] = []
         self._reports: list[MachineReport] = []
@@ -104,12 +129,18 @@ class MachineInspector:
 
     def restored(self, index: Index) -> None:
         self._index = index
+        if index:
+            self._files_ahead_until = Index(0)
         self._report(MachineStep.RESTORE if index else MachineStep.START)
 
     def applied(self, index: Index, answers: bytes | Sequence[bytes]) -> None:
         self._index = index
         answer = answers if isinstance(answers, bytes) else b", ".join(answers)
         self._report(MachineStep.APPLY, [_answer_fact(FactKind.ANSWER, b"", answer)])
+        self._host.note_applied(index)
+        if self.machine.has_new_command and index > self._files_ahead_until:
+            self._rehearse()
+        self.machine.has_new_command = False
 
     def watch(self, query: bytes) -> None:
         self._queries = latest_queries(self._queries, query)
@@ -122,15 +153,50 @@ class MachineInspector:
     def _report(
         self, step: MachineStep, answers: Sequence[MachineFact] = (), query: str = ""
     ) -> None:
-        with _unchanged_randomness():
+        with _unnoticed():
             snapshot = self.machine.snapshot()
             state = self._inspect(step, snapshot)
-            facts = (*answers, *self._query_facts(state), *state.facts)
+            facts = (*answers, *self._query_facts(state), *state.facts, *self._file_facts())
+        self._is_readable = state.live is not None
+        if self._files_ahead_until and self._index <= self._files_ahead_until:
+            facts = ()  # the files hold later entries, which the machine may rightly skip
         pairs = _pairs_of(state.shown)
         checksum = zlib.crc32(snapshot)
         self._reports.append(
             MachineReport(self._index, step, query, facts, checksum, pairs, state.not_compared)
         )
+
+    def _file_facts(self) -> list[MachineFact]:
+        names = sorted(printable(str(path), MAX_FACT_TEXT) for path in self._host.outside_files)
+        return [_note(FactKind.FILE, name) for name in names]
+
+    # --- Rehearsals --------------------------------------------------------------------------
+
+    def _rehearse(self) -> None:
+        """Restore the latest snapshot if this server does so, and report what that has changed."""
+        if self._rehearsal is None:
+            return
+        with _unnoticed():
+            snapshot = self.machine.snapshot()
+            if len(snapshot) > MAX_SNAPSHOT:
+                return
+            successor = self._successor()
+            successor.restore(snapshot, REHEARSED)
+        if successor is not self.machine:
+            self.machine.adopt(successor)
+            self._understudy = successor
+        before = self._reports[-1]
+        self._report(MachineStep.REHEARSAL)
+        if _lasting_facts(self._reports[-1]) == _lasting_facts(before):
+            self._reports.pop()
+
+    def _successor(self) -> GuardedMachine:
+        """Return the instance that restores the snapshot. One with a database has no second."""
+        if not self._is_readable:
+            return self.machine
+        if self._rehearsal is Rehearsal.CATCH_UP and self._understudy is not None:
+            return self._understudy
+        return GuardedMachine(self._kind, self._guard, EXTRA_INSTANCE)
 
     # --- The state ---------------------------------------------------------------------------
 
@@ -183,11 +249,26 @@ class MachineInspector:
                 if self._is_worth_showing(name, first):
                     state.shown[name] = self._live[name]
 
+        state.facts += (_note(FactKind.LOST, name) for name in self._lost(first, snapshot))
         has_grown = len(snapshot) > self._first_size
         has_state = snapshot == second_snapshot and (has_grown or snapshot != first.own_snapshot)
         if has_state and not state.not_compared and not any(map(first.has_changed, state.shown)):
             state.not_compared = _not_compared("restore puts it into no attribute")
         return state
+
+    def _lost(self, restored: _Restored, snapshot: bytes) -> list[str]:
+        """Return the attributes that differ after a restore, if its snapshot has other content.
+
+        The order of a snapshot may rightly differ, so only its bytes are counted.
+        """
+        changed = [
+            name
+            for name in sorted(self._commanded & restored.after.keys() & self._live.keys())
+            if restored.after[name].unordered_checksum() != self._live[name].unordered_checksum()
+        ]
+        if not changed or sorted(restored.machine.snapshot()) == sorted(snapshot):
+            return []
+        return changed if sorted(self.machine.snapshot()) == sorted(snapshot) else []
 
     def _is_worth_showing(self, name: str, restored: _Restored) -> bool:
         """Return whether an attribute is in the snapshot, or is public and not a query's cache."""
@@ -204,7 +285,7 @@ class MachineInspector:
         before = self._attributes(machine).contents
         machine.restore(snapshot)
         after = self._attributes(machine).contents
-        return _Restored(own_snapshot, before, after)
+        return _Restored(machine, own_snapshot, before, after)
 
     def _attributes(self, machine: GuardedMachine) -> Attributes:
         with self._guard.timing(f"the attributes of {self._kind.__name__}"):
@@ -248,13 +329,24 @@ def _constants_of(kind: type) -> Iterator[object]:
 
 
 @contextmanager
-def _unchanged_randomness() -> Iterator[None]:
-    """Keep an inspection from using up the random numbers of the running instance."""
+def _unnoticed() -> Iterator[None]:
+    """Keep an inspection from printing, and from using up the running instance's random numbers."""
     state = random.getstate()
     try:
-        yield
+        with redirect_stdout(io.TextIOWrapper(io.BytesIO(), "utf-8", errors="replace")):
+            yield
     finally:
         random.setstate(state)
+
+
+def _lasting_facts(report: MachineReport) -> list[MachineFact]:
+    """Return what a report says about the state, and not about the entry that led to it."""
+    return [fact for fact in report.facts if fact.kind is not FactKind.ANSWER]
+
+
+def _note(kind: FactKind, name: str) -> MachineFact:
+    """Return a fact that has no value to compare."""
+    return MachineFact(kind, printable(name), "", 0, follows_log=False)
 
 
 def _answer_fact(kind: FactKind, query: bytes, answer: bytes) -> MachineFact:

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import ast
 import importlib.util
 import inspect
 import sys
@@ -10,6 +11,7 @@ from pathlib import Path
 from types import ModuleType
 
 from raft.machine.base import StateMachine
+from raftviz.own_machine.environment import extend_import_path, import_advice, package_root
 from raftviz.own_machine.guard import Guard, MachineError
 
 REQUIRED_METHODS = ("apply", "query", "snapshot", "restore")
@@ -33,23 +35,56 @@ def load_class(machine: str, guard: Guard) -> type[StateMachine]:
 
 
 def _imported(path: Path, guard: Guard) -> ModuleType:
-    """Import a file as Python would if it were beside the program. Raises MachineError."""
+    """Import a file as its project would. Raises MachineError."""
+    imported = _source_of(path)
+    guard.is_outdated = lambda: _source_of(path) != imported
     # The name is the same on every server, because ``pickle`` stores it in snapshots.
     name = path.stem.replace(".", "_")
     if name in sys.modules or importlib.util.find_spec(name) is not None:
         name += "_machine"
+    extend_import_path(path)
+    sys.argv = [str(path)]
+    sys.dont_write_bytecode = True  # a cache would miss an edit within the same second
+    with guard.importing(path.name, advice=MAIN_GUARD, missing_advice=import_advice()):
+        if levels := _relative_levels(imported or b""):
+            return importlib.import_module(_name_in_package(path, levels))
+        return _imported_alone(path, name)
+
+
+def _imported_alone(path: Path, name: str) -> ModuleType:
+    """Import a file without its package, which may start a whole application."""
     loader = SourceFileLoader(name, str(path))
     spec = importlib.util.spec_from_loader(name, loader)
     assert spec is not None
     sys.modules[name] = module = importlib.util.module_from_spec(spec)
-    sys.path.append(str(path.parent))  # last, so that no neighbour replaces one of our modules
-    sys.argv = [str(path)]
-    sys.dont_write_bytecode = True  # a cache would miss an edit within the same second
-    imported = _source_of(path)
-    guard.is_outdated = lambda: _source_of(path) != imported
-    with guard.importing(path.name, advice=MAIN_GUARD):
-        loader.exec_module(module)
+    loader.exec_module(module)
     return module
+
+
+def _relative_levels(source: bytes) -> int:
+    """Return how many packages up a file's relative imports reach; 0 if it has none."""
+    try:
+        nodes = ast.walk(ast.parse(source))
+    except (SyntaxError, ValueError):  # the import reports it, with the file's name
+        return 0
+    return max((node.level for node in nodes if isinstance(node, ast.ImportFrom)), default=0)
+
+
+def _name_in_package(path: Path, levels: int) -> str:
+    """Make a file's outermost package importable, and return the file's dotted name.
+
+    The package may lack ``__init__.py``, or have the name of one of our modules.
+    """
+    depth = max(levels, len(path.parent.relative_to(package_root(path)).parts))
+    outermost = path.parents[depth - 1]
+    name = outermost.name.replace(".", "_")
+    spec = importlib.util.find_spec(name)
+    locations = spec.submodule_search_locations if spec else None
+    if str(outermost) not in (locations or ()):
+        name += "_machine"
+        sys.modules[name] = package = ModuleType(name)
+        package.__path__ = [str(outermost)]
+    return ".".join([name, *path.with_suffix("").relative_to(outermost).parts])
 
 
 def _source_of(path: Path) -> bytes | None:

@@ -57,11 +57,11 @@ from raftviz.recording.limits import MAX_CHAPTER_EVENTS, check_logs, checked_eve
 from raftviz.recording.log_parts import LogPacker, deduplicated, resolved
 
 NAME = RECORDING_START
-VERSION = 10
+VERSION = 11
 """The format that is written. Format 2 added checksums, 3 the events of Maelstrom programs, 4
 ``ServerExited.hung``, 5 the operation cas, 6 programs' guessed logs, violations and advice, 7
-``ServerSpawned.port``, 8 ``DiskSynced``, 9 the topics of verdicts, warnings and advice, and
-10 the user's own state machine."""
+``ServerSpawned.port``, 8 ``DiskSynced``, 9 the topics of verdicts, warnings and advice,
+10 the user's own state machine, and 11 its rehearsed restores, lost attributes and shared files."""
 MAGIC, WITHOUT_CHECKSUMS = NAME + b"%d\n" % VERSION, NAME + b"1\n"
 _READABLE = [NAME + b"%d\n" % version for version in range(1, VERSION + 1)]
 HEAD = struct.Struct("<BIQd")

@@ -13,6 +13,7 @@ from raft.cli.serve import FAILED as SERVER_FAILED
 from raft.cli.serve import STORAGE_UNUSABLE
 from raft.core.events import RoleChanged
 from raft.printable import printable
+from raft.wire.frames import MachineReport
 from raftviz.api.lab import Lab
 from raftviz.commands.clients import ClientCommand
 from raftviz.commands.scripts import Expect, Until, Wait
@@ -50,6 +51,7 @@ from raftviz.model.text.faults import broken_text
 from raftviz.model.text.json import event_json
 from raftviz.model.text.values import clock_text, proof_lines
 from raftviz.model.view import ClusterView
+from raftviz.script.comparisons import Comparisons
 from raftviz.script.crashes import read_crash
 from raftviz.script.evidence import (
     Evidence,
@@ -69,6 +71,8 @@ _ALWAYS_REPORTED = (Warned, RuleBroken, RuleMended, DiskDamaged)
 _NOTABLE = frozenset((*_ALWAYS_REPORTED, Printed, RoleChanged, ServerExited, Verdict))
 QUOTED_AT_VIOLATION = 4
 """The number of the programs' latest printed lines that a violation quotes."""
+ROUNDS_TO_APPLY = 3
+"""The rounds of heartbeats for which a finished script waits to compare its last command."""
 SERVER_EXITED = "a server that exits"
 """``Failure.what`` if a server crashed, or if the lab killed it for violating the protocol."""
 SERVER_MISBEHAVED = "a server that misbehaves"
@@ -162,6 +166,7 @@ class ScriptRunner:
         self._evidence = Evidence(self.view)
         self._activity = Activity(self.view)
         self._stalls = None if searching else StallDetector()
+        self._comparisons = Comparisons()
         self._outcomes: Counter[Outcome] = Counter()
         self._placeholders: set[int] = set()
         """The pending operations that only fill the entries of a ``logs`` command."""
@@ -233,17 +238,21 @@ class ScriptRunner:
         if is_undecided:
             text += " ? linearizability"
         if not self.view.settings.supports.key_value:
-            text += f" · {self._determinism_mark()} determinism"
+            text += f" · {self._determinism()}"
         if self.view.has_guessed_logs:
             text += " · the logs are guesses, and not checked"
         return text
 
-    def _determinism_mark(self) -> str:
-        """Return the mark of the user's own state machine. Another violation ends its check."""
-        if not self.view.verdicts:
-            return "✓"
+    def _determinism(self) -> str:
+        """Return the result for the user's own state machine: its mark, and any reason for a ?."""
         _, verdict = self.view.verdicts.get(MachineProperty.DETERMINISM.value, (0.0, None))
-        return "✗" if verdict is not None and verdict.violated else "?"
+        if verdict is not None:
+            return "✗ determinism" if verdict.violated else f"? determinism: {verdict.text}"
+        if self.view.verdicts:
+            return "? determinism: the logs may differ"
+        if gap := self._comparisons.gap():
+            return f"? determinism: {gap}"
+        return "✓ determinism"
 
     def _mark(self, safety: SafetyProperty) -> str:
         """Return ✗ for a violated property, ? for one that needs unknown logs, and otherwise ✓."""
@@ -323,6 +332,8 @@ class ScriptRunner:
         self.view.apply(event)
         if has_programs:
             self._activity.settle(self.view)
+        if isinstance(event.what, MachineReport | LabStarted):
+            self._comparisons.apply(event, self.view)
         self._transcript.write_event(event, self.view)
         for callback in self._after_event:
             callback()
@@ -387,7 +398,16 @@ class ScriptRunner:
                 return False
             for note in line.notes:
                 self._print(f"line {line.number}  {printable(note)}")
+        await self._let_followers_apply()
         return True
+
+    async def _let_followers_apply(self) -> None:
+        """Wait until a follower has applied the user's last command too, as far as time runs."""
+        settings = self.view.settings
+        round_trip = settings.heartbeat_interval + 2 * settings.delay
+        for _ in range(ROUNDS_TO_APPLY):
+            if self._comparisons.is_awaited(self.view):
+                await self._waiter.wait(Wait(round_trip))
 
     async def _execute(self, line: Line) -> bool:
         """Execute a line and print its result. Return False if it fails."""

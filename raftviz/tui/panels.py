@@ -411,7 +411,7 @@ class Panels:
             is_partitioned=len(groups_of(state.view)) > 1,
             has_long_caption=state.has_long_caption,
             is_inviting=state.invitation.is_shown,
-            has_prints=state.view.settings.supports.prints,
+            has_prints=not state.view.settings.supports.raft_messages,
             has_logs=not state.is_guessed,
             picture_only=self.picture_only,
             slide=self.slide,

@@ -5,6 +5,7 @@ from importlib import import_module
 BYTES = "bytes"
 
 _LINES = "raftviz.lab.maelstrom.lines"
+_PRINTS = "raftviz.lab.backends.prints"
 _STATE = "raftviz.lab.maelstrom.state"
 _HOMEWORK = "raftviz.exam.homework"
 _ARCHIVE = "raftviz.lesson.grading.archive"
@@ -42,12 +43,12 @@ LIMITS = {
         ("Real time from `stop` to the exit", "raftviz.lab.maelstrom.process.STOP_SECONDS", "s"),
         (
             "Line of standard error; the rest is cut",
-            f"{_LINES}.MAX_PRINTED_CHARACTERS",
+            f"{_PRINTS}.MAX_PRINTED_CHARACTERS",
             "characters",
         ),
         (
             "Lines of standard error; the rest is dropped",
-            f"{_LINES}.MAX_PRINTED_PER_SECOND",
+            f"{_PRINTS}.MAX_PRINTED_PER_SECOND",
             "a simulated second",
         ),
     ],

@@ -77,31 +77,38 @@ class _StandardStreams:
     """The ``ParentConnection`` on Windows."""
 
     def recv(self, size: int) -> bytes:
-        return os.read(0, size)
+        return os.read(_parent_descriptors[0], size)
 
     def sendall(self, data: bytes) -> None:
         while data:
-            data = data[os.write(1, data) :]
+            data = data[os.write(_parent_descriptors[1], data) :]
+
+
+_parent_descriptors = [0, 1]
+"""The descriptors from and to the parent."""
 
 
 def parent_connection() -> ParentConnection:
     """Return this process's connection to its parent. Raises OSError if there is none."""
     if sys.platform == "win32":
-        if os.isatty(0):
+        if os.isatty(_parent_descriptors[0]):
             raise OSError("standard input is not a pipe")
         return _StandardStreams()
-    return socket.socket(fileno=os.dup(0))
+    return socket.socket(fileno=os.dup(_parent_descriptors[0]))
 
 
-def reserve_standard_streams() -> None:
-    """Keep other code in this process from reading or writing the connection to the parent.
+def reserve_standard_streams(output: os.PathLike[str]) -> None:
+    """Keep other code, and its children, from the connection to the parent. Raises OSError.
 
-    On Windows, the connection needs the descriptors, so only Python's own streams are replaced.
+    Standard input is empty from now on, and standard output is appended to the file ``output``.
     """
-    null = open(os.devnull, "r+", encoding="utf-8", newline="\n")  # noqa: SIM115 - stays open
-    sys.stdin = sys.stdout = null
-    if sys.platform != "win32":
-        os.dup2(sys.stdout.fileno(), 1)
+    _parent_descriptors[:] = os.dup(0), os.dup(1)
+    sys.stdin = open(os.devnull, encoding="utf-8")  # noqa: SIM115 - stays open
+    sys.stdout = open(  # noqa: SIM115 - stays open
+        output, "a", buffering=1, encoding="utf-8", errors="backslashreplace", newline="\n"
+    )
+    os.dup2(sys.stdin.fileno(), 0)
+    os.dup2(sys.stdout.fileno(), 1)
 
 
 def set_process_name(name: str) -> None:

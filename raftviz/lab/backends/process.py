@@ -132,6 +132,10 @@ class ServerProcess(LockstepServer, asyncio.Protocol):
     def _on_stderr(self, data: bytes) -> None:
         """Do nothing: only the last line is shown, as the reason for an exit."""
 
+    def _usual_exit(self, status: int, text: str) -> ProcessExit:
+        """Return the exit of a process that had started, and that has not misbehaved."""
+        return ProcessExit(status, text)
+
     async def _reap(self, process: LaunchedProcess, stderr_tail: StderrTail) -> None:
         text = _relative(await stderr_tail.ended(), self._home)
         status = await process.wait()
@@ -145,7 +149,7 @@ class ServerProcess(LockstepServer, asyncio.Protocol):
             finding = await stderr_tail.reason() or f"exited unexpectedly: {text}"
             self._exit = ProcessExit(status, finding)
         else:
-            self._exit = ProcessExit(status, text)
+            self._exit = self._usual_exit(status, text)
         if self._alarm is not None:
             self._alarm.cancel()
         if self._stop_monitor is not None:

@@ -161,12 +161,12 @@ class Cluster:
     ) -> None:
         """Start servers concurrently, and wait until the running members are connected.
 
-        Raises ServerStartError after all attempts have ended. In a lab with programs, a failure is
-        also an event. For a server in ``may_fail`` it is only that, unless no server runs at all.
+        Raises ServerStartError after all attempts have ended. At a server's first start, and in a
+        lab with programs, a failure is also an event. For a server in ``may_fail`` it is only that,
+        unless no server runs at all.
         """
         failures: list[ServerStartError] = []
-        has_programs = bool(self._stream.view.settings.programs)
-        await _all(self._try(s, failures) if has_programs else self._start(s) for s in servers)
+        await _all(self._try(server, failures) for server in servers)
         if fatal := [
             failure for failure in failures if failure.server not in may_fail or not self._running
         ]:
@@ -181,7 +181,10 @@ class Cluster:
             failures.append(error)
             if server not in self._fabric.ports:  # it has been removed
                 return
-            self._stream.emit(ServerExited(server, 0, error.how, False, error.status, error.hung))
+            view = self._stream.view
+            if view.settings.programs or not view.servers[server].process.was_started:
+                exited = ServerExited(server, 0, error.how, False, error.status, error.hung)
+                self._stream.emit(exited)
 
     def _members_awake(self) -> list[ServerId]:
         """Return the unpaused live servers of the configuration, or all if none is known yet."""

@@ -8,6 +8,7 @@ from collections.abc import Iterator, Mapping
 from typing import Any, NamedTuple
 
 from raft.printable import printable
+from raftviz.lab.backends.prints import LineMeter
 from raftviz.lab.backends.process import MisbehavedError
 from raftviz.model.maelstrom import MAX_DEPTH, is_shallow
 
@@ -19,14 +20,11 @@ MAX_MESSAGE_BYTES = 1_000_000
 """The longest line to another server, which must fit in a frame."""
 MAX_LINES_PER_SECOND, MAX_BYTES_PER_SECOND = 20_000, 50_000_000
 """The limits on standard output per simulated second. They also end a livelock."""
-MAX_PRINTED_CHARACTERS, MAX_PRINTED_PER_SECOND = 1000, 2000
-"""The limits on standard error: the length of a line, and the lines per simulated second."""
 MAX_NUMBER = 2**48
 """The largest term, index or time that a program may state."""
 MAX_QUOTED = 120
 
 _COMPACT = json.JSONEncoder(separators=(",", ":"))
-_COLOUR = re.compile(r"\x1b\[[0-9;]*m")
 _FIRST_OF_SEVERAL = re.compile(rb'\{(\s*".*[{\[,])?')
 """The first line of a JSON object that is spread over several."""
 
@@ -101,26 +99,12 @@ def _why_unreadable(raw: bytes, error: Exception) -> str:
     return f"it wrote invalid JSON ({error.msg}, column {error.colno}): {near}"
 
 
-class _Meter:
-    """Counts lines and bytes in consecutive periods of one second."""
-
-    def __init__(self) -> None:
-        self.lines = self.bytes = 0
-        self._until = 0.0
-
-    def add(self, line: bytes, now: float) -> None:
-        if now >= self._until:
-            self.lines, self.bytes, self._until = 0, 0, now + 1
-        self.lines += 1
-        self.bytes += len(line)
-
-
 class OutputLines:
     """Splits a program's standard output into lines, and enforces its limits."""
 
     def __init__(self) -> None:
         self._rest = bytearray()
-        self._meter = _Meter()
+        self._meter = LineMeter()
 
     @property
     def unfinished(self) -> bytes:
@@ -154,33 +138,3 @@ class OutputLines:
         else:
             return
         raise MisbehavedError(f"it wrote over {amount} in a second, the last: {quote(line)}")
-
-
-class ErrorLines:
-    """Splits a program's standard error into printable lines. It drops what exceeds the limits."""
-
-    def __init__(self) -> None:
-        self.lines: list[str] = []
-        """The lines that the caller has not taken yet."""
-        self.dropped: bytes | None = None
-        """The first line that exceeded the rate limit, if any."""
-        self._rest = b""
-        self._meter = _Meter()
-
-    def take(self) -> list[str]:
-        """Return the new lines, and forget them."""
-        lines, self.lines = self.lines, []
-        return lines
-
-    def feed(self, data: bytes, now: float) -> None:
-        """Add the lines that ``data`` completes, at time ``now``."""
-        most_bytes = 4 * MAX_PRINTED_CHARACTERS + 1
-        *lines, rest = (self._rest + data).split(b"\n")
-        self._rest = rest[:most_bytes]
-        for line in filter(bytes.strip, lines):
-            self._meter.add(line, now)
-            if self._meter.lines > MAX_PRINTED_PER_SECOND:
-                self.dropped = self.dropped or line
-                return
-            text = _COLOUR.sub("", line[:most_bytes].decode(errors="backslashreplace"))
-            self.lines.append(printable(text.rstrip().expandtabs(4), MAX_PRINTED_CHARACTERS))

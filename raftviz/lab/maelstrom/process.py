@@ -14,11 +14,12 @@ from raft.system.children.streams import PipePair
 from raft.wire.frames import Turn
 from raftviz.lab.backends.base import Warn
 from raftviz.lab.backends.launcher import LaunchedProcess, Launcher
+from raftviz.lab.backends.prints import MAX_PRINTED_PER_SECOND, ErrorLines
 from raftviz.lab.backends.process import MisbehavedError, ServerProcess
 from raftviz.lab.clock.scheduler import Scheduler
 from raftviz.lab.maelstrom.adapter import Adapter
 from raftviz.lab.maelstrom.conversation import Conversation
-from raftviz.lab.maelstrom.lines import MAX_PRINTED_PER_SECOND, ErrorLines, quote
+from raftviz.lab.maelstrom.lines import quote
 from raftviz.model.events import Payload, Printed, Topic
 
 ENVIRONMENT = {"PYTHONHASHSEED": "0"}

@@ -8,6 +8,8 @@ too, unless there is a doubt:
 - It differed at the start, so it may hold such a name beside the replicated values.
 - A query has changed it, as it would change a cache or compress the paths of a tree.
 
+Nothing counts between two servers that use the same file, because each changes the other's state.
+
 An attribute of the running instance never counts. It only shows when two servers began to differ.
 """
 
@@ -23,6 +25,7 @@ KEPT_INDEXES = 500
 """For how many of the latest indexes the reports are kept."""
 KEPT_QUERIES = 20
 """How many reports of queries are kept for each server and index."""
+_WITHIN_AN_INDEX = MachineStep.QUERY, MachineStep.REHEARSAL
 
 
 class Reported(NamedTuple):
@@ -63,7 +66,7 @@ class ReplicaDifference(NamedTuple):
     onsets: tuple[Onset, ...]
     """The attributes that had differed before, oldest first."""
     has_restored: bool
-    """Whether one of the two servers has restored a snapshot since it started."""
+    """Whether one of the two servers has restored a snapshot, or was changed by a rehearsal."""
 
 
 class Doubt(Enum):
@@ -72,6 +75,7 @@ class Doubt(Enum):
     DIFFERED_AT_START = auto()
     CHANGED_BY_QUERY = auto()
     NOT_RESTORED = auto()
+    NOT_GIVEN_BACK = auto()
 
 
 class ReplicaChecker:
@@ -79,28 +83,44 @@ class ReplicaChecker:
 
     def __init__(self) -> None:
         self._reports: dict[Index, dict[ServerId, list[Reported]]] = {}
-        """For each index and server, the step that led there, and then the queries."""
+        """For each index and server, the step that led there, and then the later steps."""
         self._doubts: dict[str, Doubt] = {}
         """The stored attributes that may rightly differ."""
         self.excused: tuple[str, Doubt] | None = None
         """The latest attribute in which two servers have differed, but perhaps rightly."""
+        self.shared_file = ""
+        """A file that two servers both write and read; empty if there is none."""
+        self._users_of_files: dict[str, set[ServerId]] = {}
         self._restored: set[ServerId] = set()
 
     def add(self, new: Reported) -> ReplicaDifference | None:
         """Record a report, and return a difference from another server's."""
         self._keep(new)
+        self._note_facts(new)
+        if self.shared_file:
+            return None
         for server, reports in self._reports[new.report.index].items():
             if server != new.server and (difference := self._compare(reports, new)):
                 return difference
         return None
 
+    def _note_facts(self, new: Reported) -> None:
+        """Note the facts that need no second server's value."""
+        for fact in new.report.facts:
+            if fact.kind is FactKind.LOST:
+                self.excused = fact.name, Doubt.NOT_GIVEN_BACK
+            elif fact.kind is FactKind.FILE:
+                users = self._users_of_files.setdefault(fact.name, set())
+                users.add(new.server)
+                if len(users) > 1:
+                    self.shared_file = fact.name
+
     def _keep(self, new: Reported) -> None:
         report = new.report
         at_index = self._reports.setdefault(report.index, {})
-        if report.step is MachineStep.QUERY and new.server in at_index:
+        if report.step in _WITHIN_AN_INDEX and new.server in at_index:
             own = at_index[new.server]
-            for name in _differing(own[-1], new, FactKind.STORED):
-                self._doubts[name] = Doubt.CHANGED_BY_QUERY
+            self._note_changes(own[-1], new)
             own.append(new)
             del own[1:-KEPT_QUERIES]
             return
@@ -111,6 +131,17 @@ class ReplicaChecker:
             self._restored.discard(new.server)
         if len(self._reports) > KEPT_INDEXES:
             del self._reports[min(self._reports.keys() - {report.index})]
+
+    def _note_changes(self, before: Reported, after: Reported) -> None:
+        """Note what a query or a rehearsal has changed on one server."""
+        if after.report.step is MachineStep.REHEARSAL:
+            for name in _forgotten(before, after):
+                self.excused = name, Doubt.NOT_RESTORED
+            return
+        for name in _differing(before, after, FactKind.STORED):
+            self._doubts[name] = Doubt.CHANGED_BY_QUERY
+            if after.follows_log(name):
+                self.excused = name, Doubt.CHANGED_BY_QUERY
 
     def _compare(self, others: list[Reported], new: Reported) -> ReplicaDifference | None:
         """Compare a report with another server's reports of the same index."""
@@ -142,7 +173,8 @@ class ReplicaChecker:
         if kind is not FactKind.QUERY and later.report.step is MachineStep.APPLY:
             index = Index(index - 1)  # the state that the command found
         onsets = self._onsets(servers, index)
-        has_restored = not self._restored.isdisjoint(servers)
+        has_rehearsed = any(onset.step.report.step is MachineStep.REHEARSAL for onset in onsets)
+        has_restored = has_rehearsed or not self._restored.isdisjoint(servers)
         return ReplicaDifference(kind, name, earlier, later, onsets, has_restored)
 
     def _onsets(self, servers: tuple[ServerId, ServerId], index: Index) -> tuple[Onset, ...]:

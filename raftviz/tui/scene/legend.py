@@ -34,7 +34,7 @@ class Symbol(NamedTuple):
 def symbols(palette: Palette, supports: Capabilities = BUILT_IN) -> dict[str, list[Symbol]]:
     """Return the symbols of the picture under their headings, in rows of at most 36 cells."""
     table = {}
-    if supports.prints:
+    if not supports.raft_messages:
         table["Your program"] = _program_symbols(palette)
     table["Servers (colour = term)"] = _server_symbols(palette)
     table["Messages"] = _message_symbols(palette)

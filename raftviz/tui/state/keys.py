@@ -148,7 +148,7 @@ def offered(*, lesson: bool, watching: bool, lab: LabStarted | None = None) -> t
 def _accepted_by(lab: LabStarted) -> Iterator[Key]:
     """Yield the keys that work in a lab, with the help that applies there.
 
-    A lab that supports ``prints`` runs the user's own Maelstrom programs, and has extra keys.
+    A lab that supports ``prints`` runs the user's own code, and has extra keys.
     """
     refused = refused_verbs(lab.supports)
     keys = (*KEYS, *PROGRAM_KEYS) if lab.supports.prints else KEYS
@@ -158,7 +158,7 @@ def _accepted_by(lab: LabStarted) -> Iterator[Key]:
         elif key.name in _WITH_OWN_MACHINE and not lab.supports.key_value:
             verb, help_text = _WITH_OWN_MACHINE[key.name]
             yield replace(key, label=verb, help=help_text)
-        elif key.name == "why" and lab.supports.prints:
+        elif key.name == "why" and not lab.supports.raft_messages:
             yield replace(key, help="go from a violation to the delivery at which its state arose")
         elif key.name == "why" and not lab.supports.key_value:
             yield replace(key, help="explain a stall, a problem of your machine, or a decision")

@@ -361,7 +361,7 @@ class ScreenState:
         The failure is the first violation, or else the servers' crashes, in their order, or else
         a lack of progress.
         """
-        if not self.view.settings.supports.prints:
+        if self.view.settings.supports.raft_messages:
             return ()
         verdicts = (*self.view.verdicts.values(), *self.live.view.verdicts.values())
         violations = (verdict.origins for _, verdict in verdicts if verdict.violated)

@@ -5,12 +5,14 @@ import json
 import os
 import pickle
 import random
+import re
 import sqlite3
 import sys
 import threading
 import time
 import uuid
 from dataclasses import dataclass
+from datetime import date
 from decimal import Decimal
 
 from raft import StateMachine
@@ -253,6 +255,35 @@ class NumbersAsKeys(Words):
         self.counts = json.loads(snapshot)
 
 
+class KeepsOldIndex(Words):
+    """``restore`` adds to an index, which only a new instance has empty."""
+
+    def __init__(self):
+        super().__init__()
+        self._known = set()
+
+    def apply(self, index, command):
+        self.words, self._known = [command.decode()], {command.decode()}
+        return b""
+
+    def query(self, query):
+        return b"yes" if query.decode() in self._known else b"no"
+
+    def restore(self, snapshot):
+        super().restore(snapshot)
+        self._known.update(self.words)
+
+
+class LosesTable(Pickled):
+    def apply(self, index, command):
+        self.last = index
+        return super().apply(index, command)
+
+    def restore(self, snapshot):
+        super().restore(snapshot)
+        self.words = []
+
+
 class LockedAndRaising(NumbersAsKeys):
     def __init__(self):
         self.counts, self.lock = {}, threading.Lock()
@@ -328,6 +359,18 @@ class Clock(Words):
         return super().apply(index, b"%d" % time.time_ns())
 
 
+class Seconds(Words):
+    def apply(self, index, command):
+        super().apply(index, b"%d" % time.time())
+        return b"OK"
+
+
+class Today(Words):
+    def apply(self, index, command):
+        super().apply(index, str(date.today()).encode())
+        return b"OK"
+
+
 # --- Failing ---
 
 
@@ -344,6 +387,11 @@ class Endless(Words):
         print("working")
         os.write(1, b"still working")
         while True: pass  # apply is endless  # fmt: skip  # noqa: E701
+
+
+class Backtracks(Words):
+    def apply(self, index, command):
+        return re.match(rb"(a+)+$", command * 99 + b"!")  # apply stays in C
 
 
 class Exits(Words):
@@ -380,6 +428,11 @@ class BadSnapshot(Words):
 class BadRestore(Words):
     def restore(self, snapshot):
         self.words = json.loads(snapshot)["words"]  # restore raises
+
+
+class BoundToThread(Database):
+    def snapshot(self):
+        return self.db.execute("select x'00'").fetchone()[0]  # snapshot needs its thread
 
 
 class NeedsArguments(Words):

@@ -6,6 +6,7 @@ from raftviz.diagnosis.checker import Checker
 from raftviz.model.events import TEXT_PREFIX, Event
 from raftviz.model.view import ClusterView
 from raftviz.own_machine.guard import Guard
+from raftviz.own_machine.host import MachineHost
 from raftviz.own_machine.inspector import MachineInspector
 from tests.raftviz.own_machine import machines
 
@@ -19,17 +20,26 @@ def line_of(comment):
     return f"machines.py:{number}"
 
 
-class Replicas:
-    """S1 is the leader. ``verdicts`` are the checker's so far."""
+def inspector_of(kind, server=1):
+    """Return an inspector on a host that is not prepared, so it changes nothing in this process."""
+    guard = Guard()
+    return MachineInspector(kind, guard, MachineHost(server, Path("no folder"), guard))
 
-    def __init__(self, kind):
+
+class Replicas:
+    """S1 is the leader. ``verdicts`` are the checker's so far.
+
+    The second server takes the part of server ``rehearses_as``, which by default rehearses nothing.
+    """
+
+    def __init__(self, kind, rehearses_as=1):
         self.verdicts = []
         self.latest = {}
         self._kind = kind
         self._checker = Checker()
         self._index = 0
         self._queries = []
-        self._inspectors = {server: MachineInspector(kind, Guard()) for server in (1, 2)}
+        self._inspectors = {1: inspector_of(kind), 2: inspector_of(kind, rehearses_as)}
         for inspector in self._inspectors.values():
             inspector.restored(0)
         self._check()
@@ -56,7 +66,7 @@ class Replicas:
         self._inspectors[1].machine.query(text)
 
     def _restart(self, _):
-        self._inspectors[2] = restarted = MachineInspector(self._kind, Guard())
+        self._inspectors[2] = restarted = inspector_of(self._kind)
         restarted.machine.restore(self._inspectors[1].machine.snapshot())
         restarted.restored(self._index)
         for query in self._queries:

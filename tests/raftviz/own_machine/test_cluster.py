@@ -13,6 +13,7 @@ from raftviz.api.trust import Trusted
 from raftviz.lab.backends.own_machine import obstacle_to
 from raftviz.lab.launch.playback import RecordedLab
 from raftviz.model.events import CommandBegun
+from raftviz.model.explain.situation import situation_of
 from raftviz.model.key_value import command_text
 from raftviz.model.view import ClusterView
 from tests.deadline import DEADLINE
@@ -26,7 +27,7 @@ SEATS = f"{ROOT / 'examples' / 'seats.py'}:Seats"
 ANY_SEAT = ROOT / "examples" / "any_seat.py"
 
 
-def run(machine, script, *flags, servers=3):
+def run(machine, script, *flags, servers=3, cwd=None):
     command = [sys.executable, "-m", "raftviz", "run", "-", "--machine", machine, "--seed", "1"]
     return subprocess.run(
         [*command, "--servers", str(servers), *flags],
@@ -35,6 +36,7 @@ def run(machine, script, *flags, servers=3):
         text=True,
         timeout=DEADLINE,
         check=False,
+        cwd=cwd,
     )
 
 
@@ -83,6 +85,23 @@ def test_the_order_of_a_set_fails_a_script_in_the_same_way_each_time():
     assert "Determinism is violated: the answer to entry 2 (Ann) is " in first.stdout
     assert first.stdout.endswith("· ✗ determinism\n")
     assert first.stdout == second.stdout
+
+
+@pytest.mark.parametrize(
+    ("name", "script", "servers", "mark"),
+    [
+        ("Dice", "propose a", 3, "✗ determinism"),
+        ("Seconds", "propose a", 2, "✗ determinism"),
+        ("Today", "propose a", 2, "✗ determinism"),
+        ("Words", "propose a", 2, "✓ determinism"),
+        ("Dice", "propose a", 1, "? determinism: only S1 applied entry 2"),
+        ("Dice", "wait 100ms", 2, "? determinism: no command was applied"),
+    ],
+)
+def test_the_mark_covers_the_last_command(name, script, servers, mark):
+    result = run(f"{MACHINES}:{name}", script, servers=servers)
+    assert result.stdout.endswith(f"· {mark}\n")
+    assert result.returncode == mark.startswith("✗")
 
 
 def test_every_server_answers_a_query_that_only_the_leader_got():
@@ -150,6 +169,7 @@ async def test_undo_says_that_a_machine_that_reads_the_clock_does_not_repeat(sta
     ("name", "expected"),
     [
         ("Endless", f'not returned in 3 s at {line_of("apply is endless")}, on "a"'),
+        ("Backtracks", f"native code: it has not returned in 5 s at {line_of('apply stays')}"),
         ("Raises", f'(char 0) at {line_of("apply raises")}, on "a"'),
         ("Debugs", f"a server has no terminal for a debugger at {line_of('apply debugs')}"),
         ("EndsProcess", "S1 exited unexpectedly"),
@@ -160,6 +180,16 @@ def test_a_failure_of_the_machine_fails_a_script_with_its_line(name, expected):
     assert result.returncode == 1
     assert expected in result.stdout + result.stderr
     assert "Traceback" not in result.stdout + result.stderr
+
+
+async def test_servers_that_cannot_import_an_edit_are_not_left_starting(start_lab, tmp_path):
+    file = tmp_path / "edited.py"
+    file.write_text(MACHINES.read_text())
+    lab = await start_lab(seed=1, servers=2, machine=Trusted(f"{file}:Words"))
+    file.write_text("x = (")
+    assert "SyntaxError" in (await lab.ask("begin")).text
+    await lab.until(lambda view: all(server.process.exit for server in view.servers.values()))
+    assert situation_of(lab.view).text.startswith("Every server is down")
 
 
 def test_the_check_of_a_machine_does_not_wait_for_a_process_that_it_starts(tmp_path):

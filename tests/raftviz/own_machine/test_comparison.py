@@ -5,6 +5,7 @@ import pytest
 from raftviz.model.events import Event
 from raftviz.model.trace import change_of
 from raftviz.own_machine.inspector import MAX_PAIRS
+from raftviz.own_machine.rehearsal import Rehearsal
 from tests.raftviz.own_machine import machines
 from tests.raftviz.own_machine.replicas import Replicas
 
@@ -18,9 +19,10 @@ CORRECT = (
 )
 
 
+@pytest.mark.parametrize("second_server", [1, *(rehearsal.value for rehearsal in Rehearsal)])
 @pytest.mark.parametrize("name", CORRECT)
-def test_a_correct_machine_gets_no_verdict(name):
-    replicas = Replicas(getattr(machines, name)).play(WORKLOAD)
+def test_a_correct_machine_gets_no_verdict(name, second_server):
+    replicas = Replicas(getattr(machines, name), rehearses_as=second_server).play(WORKLOAD)
     assert replicas.latest[2].index == 4
     assert replicas.verdicts == []
 
@@ -71,6 +73,35 @@ def test_a_verdict_names_the_step_the_servers_and_what_differs(name, steps, phra
     assert set(verdict.about.servers) == {1, 2}
     for phrase in (*phrases, "The logs are equal.", USUAL):
         assert phrase in verdict.text
+
+
+@pytest.mark.parametrize(
+    ("name", "rehearsal", "steps", "difference"),
+    [
+        ("ForgottenCounter", Rehearsal.RESTART, "propose a; propose b", "answer to entry 2"),
+        ("NumbersAsKeys", Rehearsal.RESTART, "propose 7; query 7", 'the query "7"'),
+        ("LosesTable", Rehearsal.RESTART, "propose a; query a", 'the query "a"'),
+        ("KeepsOldIndex", Rehearsal.CATCH_UP, "propose a; propose b; query a", 'the query "a"'),
+    ],
+)
+def test_a_rehearsal_shows_a_bug_in_restore_without_a_fault(name, rehearsal, steps, difference):
+    verdicts = Replicas(getattr(machines, name), rehearsal.value).play(steps).verdicts
+    (verdict,) = (verdict for verdict in verdicts if verdict.violated)
+    assert difference in verdict.text
+    assert "since S2 restored its snapshot of entry" in verdict.text
+
+
+@pytest.mark.parametrize(
+    ("name", "steps", "reason"),
+    [
+        ("LosesTable", "propose a", "restore does not give back what snapshot wrote"),
+        ("CountsQueries", "propose a; query a", "a query changed it"),
+    ],
+)
+def test_a_change_in_the_last_step_is_undecided(name, steps, reason):
+    (verdict,) = Replicas(getattr(machines, name)).play(steps).verdicts
+    assert not verdict.violated
+    assert reason in verdict.text
 
 
 def trace_of(kind):

@@ -19,6 +19,7 @@ from tests.raftviz.own_machine.replicas import MACHINES, Replicas, line_of
         ("Exits", "failed in Exits.apply: SystemExit: 3", "apply exits"),
         ("ReturnsText", "failed in ReturnsText.apply: TypeError: apply must", "apply returns"),
         ("BadSnapshot", "failed in BadSnapshot.snapshot: TypeError: ", "snapshot raises"),
+        ("BoundToThread", "failed in BoundToThread.snapshot: ProgrammingError", "snapshot needs"),
         ("BadRestore", "failed in BadRestore.restore: TypeError: ", "restore raises"),
     ],
 )
@@ -67,7 +68,7 @@ def load(tmp_path, monkeypatch):
         (MACHINES.read_text(), "Incomplete", "it lacks query, snapshot, restore$"),
         ("class A: apply = query = snapshot = restore = len", "A", "derive it from raft.State"),
         ("x = 1\nclass A(:", "A", "import of mine.py: SyntaxError: .* at mine.py:2$"),
-        ("import absent", "A", "No module named 'absent' at mine.py:1$"),
+        ("import absent", "A", "No module named 'absent' at mine.py:1; .* packages in .venv"),
         ("import sys\nint(sys.argv[1])", "A", 'IndexError: .* at mine.py:2; .* == "__main__"$'),
     ],
     ids=range(8),

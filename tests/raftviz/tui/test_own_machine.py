@@ -72,6 +72,16 @@ async def test_each_differing_state_and_the_finding_are_visible(size):
         assert FINDING in text
 
 
+async def test_long_states_are_shown_from_where_they_differ():
+    lab = own_machine(b"Ann")
+    for server in range(1, 6):
+        lab.feed((server, report(sales="a long beginning " * 5 + f"seat{server} and so on")))
+    lab.feed(VERDICT)
+    async with explorer(lab, NARROW) as pilot:
+        for server in range(1, 6):
+            assert f"sales=…at{server} and" in text_of(pilot)
+
+
 async def test_the_verdict_outlasts_its_event():
     lab = diverged()
     async with explorer(lab, NARROW) as pilot:

@@ -11,6 +11,7 @@ from raftviz.model.key_value import commands_of
 from raftviz.model.screen_parts import ScreenPart
 from raftviz.model.server.log import LogChange
 from raftviz.model.server_view import ServerView
+from raftviz.model.text.prefixes import common_prefix
 from raftviz.tui.draw.canvas import Piece, clip, width_of
 from raftviz.tui.scene.logs.labels import ranges
 from raftviz.tui.scene.logs.rows import Group
@@ -21,6 +22,10 @@ _RECENT = 8
 """The most applied entries that are searched for the keys that were written last."""
 _SHORT_PAIR = 20
 """The widest reported pair that comes before the longer ones."""
+_MIN_DIFFERENCE = 4
+"""The cells that a shortened value needs after the part that the other servers' values share."""
+_SHARED_LEAD = 2
+"""How many shared characters precede the difference in such a value."""
 
 
 def is_fresh(change: LogChange | None, server: ServerView, state: ScreenState) -> bool:
@@ -105,7 +110,7 @@ def state_pieces(
     if room < len("x=1…"):
         return []
     keys = _keys_in_order(server, [other[0] for other in groups], room)
-    return [*_pair_pieces(state, group, keys, room), (owners, palette.dim)]
+    return [*_pair_pieces(state, group, groups, keys, room), (owners, palette.dim)]
 
 
 def _word_for(server: ServerView) -> str:
@@ -117,7 +122,9 @@ def _word_for(server: ServerView) -> str:
     return "" if server.machine.kv else "empty"
 
 
-def _pair_pieces(state: ScreenState, group: Group, keys: list[bytes], room: int) -> list[Piece]:
+def _pair_pieces(
+    state: ScreenState, group: Group, groups: Sequence[Group], keys: list[bytes], room: int
+) -> list[Piece]:
     """Return as many key-value pairs as fit, and an ellipsis for the rest.
 
     The first pair is shortened if necessary. Those that a server has just written are highlighted.
@@ -136,10 +143,22 @@ def _pair_pieces(state: ScreenState, group: Group, keys: list[bytes], room: int)
             room -= len(" ")
         style = palette.fill_ask if key in highlighted else palette.text
         if width_of(text) + ellipsis_width > room:
-            return [(clip(text + " …", room), style)]
+            rivals = [other[0].machine.kv.get(key, b"") for other in groups]
+            return [(clip(_from_difference(server, key, rivals, room) + " …", room), style)]
         pieces.append((text, style))
         room -= width_of(text)
     return pieces
+
+
+def _from_difference(server: ServerView, key: bytes, rivals: list[bytes], room: int) -> str:
+    """Return a pair that is too wide, without the beginning that all of its values share."""
+    values = [value.decode(errors="replace") for value in set(rivals)]
+    shared = len(common_prefix(values)) if len(values) > 1 else 0
+    name = printable(key, room // 2)
+    if len(f"{name}=") + shared + _MIN_DIFFERENCE <= room:
+        return _pair_text(server, key, room)
+    rest = server.machine.kv[key].decode(errors="replace")[max(shared - _SHARED_LEAD, 0) :]
+    return f"{name}={'…' if shared > _SHARED_LEAD else ''}{printable(rest, room)}"
 
 
 def _pair_text(server: ServerView, key: bytes, limit: int) -> str:

@@ -9,6 +9,7 @@ import pytest
 
 from raftviz.api.lab import LabError
 from raftviz.cli.programs import with_protocol
+from raftviz.lab.backends import prints
 from raftviz.lab.backends import process as lockstep_process
 from raftviz.lab.maelstrom import lines, process
 from raftviz.model import events as ev
@@ -78,7 +79,7 @@ async def test_a_report_may_be_longer_than_a_message():
 
 
 async def test_all_of_standard_error_belongs_to_its_turn_up_to_the_limit():
-    most = lines.MAX_PRINTED_PER_SECOND
+    most = prints.MAX_PRINTED_PER_SECOND
     run = await play(puppet(), "put chatter 20000 @1", "wait 1s", "put chatter 1 @1")
     assert run.printed() == [*(f"line {number}" for number in range(most)), "line 0"]
     times = [event.virtual_time for event in run.events if isinstance(event.what, ev.Printed)]

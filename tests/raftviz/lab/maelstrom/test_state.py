@@ -9,9 +9,10 @@ from hypothesis import strategies as st
 from raft.core import events as core
 from raft.core.events import Role
 from raft.wire.frames import JsonMessage
+from raftviz.lab.backends.prints import ErrorLines
 from raftviz.lab.backends.process import MisbehavedError
 from raftviz.lab.maelstrom.guess import next_guess, term_of
-from raftviz.lab.maelstrom.lines import ErrorLines, OutputLine
+from raftviz.lab.maelstrom.lines import OutputLine
 from raftviz.lab.maelstrom.state import ReportedState, changes, has_events
 from raftviz.model.events import RoleGuessed
 from raftviz.model.server.process import ProcessView

@@ -1,0 +1,90 @@
+"""Sets each server's clocks to a different time while it applies a command.
+
+Real replicas apply an entry at different times, and again after each restart. In a lab they all do
+so within a millisecond, so a state that holds the second or the day would differ only by luck.
+"""
+
+from __future__ import annotations
+
+import ctypes
+import datetime
+import gc
+import time
+from collections.abc import Callable, Iterator
+from contextlib import contextmanager
+from typing import Any
+
+SKEW_PER_SERVER = datetime.timedelta(days=400, hours=5, minutes=7, seconds=11.3)
+"""How far a server's clocks are ahead of the previous server's. Every field of a date differs."""
+
+_IN_SECONDS = "time", "monotonic", "perf_counter"
+_WITH_OPTIONAL_SECONDS = "localtime", "gmtime", "ctime"
+_NANOSECONDS = 10**9
+
+
+class SkewedClocks:
+    """The clocks of ``time`` and ``datetime``. Call ``install`` before the user's file is read."""
+
+    def __init__(self, server: int) -> None:
+        self._skew = (server - 1) * SKEW_PER_SERVER
+        self._offset = datetime.timedelta()
+
+    @contextmanager
+    def skewed(self) -> Iterator[None]:
+        """Let the clocks be ahead within this context."""
+        self._offset = self._skew
+        try:
+            yield
+        finally:
+            self._offset = datetime.timedelta()
+
+    def install(self) -> None:
+        """Replace the functions that read a clock, in this whole process."""
+        for name in _IN_SECONDS:
+            setattr(time, name, self._in_seconds(getattr(time, name)))
+            setattr(time, f"{name}_ns", self._in_nanoseconds(getattr(time, f"{name}_ns")))
+        for name in _WITH_OPTIONAL_SECONDS:
+            setattr(time, name, _defaulting_to_now(getattr(time, name)))
+        vars(time)["strftime"] = _formatting_now(time.strftime)
+        for name in ("now", "utcnow"):
+            self._skew_class_method(datetime.datetime, name)
+        _set_class_method(datetime.date, "today", lambda cls: cls.fromtimestamp(time.time()))
+
+    def _in_seconds(self, read: Callable[[], float]) -> Callable[[], float]:
+        return _Function(lambda: read() + self._offset.total_seconds())
+
+    def _in_nanoseconds(self, read: Callable[[], int]) -> Callable[[], int]:
+        return _Function(lambda: read() + round(self._offset.total_seconds() * _NANOSECONDS))
+
+    def _skew_class_method(self, kind: type, name: str) -> None:
+        real = vars(kind)[name]
+
+        def skewed(cls: type, *arguments: Any, **keywords: Any) -> Any:
+            return real(cls, *arguments, **keywords) + self._offset
+
+        _set_class_method(kind, name, skewed)
+
+
+class _Function:
+    """A function that, like a built-in one, gets no ``self`` if a class holds it."""
+
+    def __init__(self, function: Callable[..., Any]) -> None:
+        self._function = function
+
+    def __call__(self, *arguments: Any) -> Any:
+        return self._function(*arguments)
+
+
+def _defaulting_to_now(convert: Callable[[float], Any]) -> Callable[..., Any]:
+    return _Function(lambda seconds=None: convert(time.time() if seconds is None else seconds))
+
+
+def _formatting_now(strftime: Callable[..., str]) -> Callable[..., str]:
+    return _Function(lambda pattern, when=None: strftime(pattern, when or time.localtime()))
+
+
+def _set_class_method(kind: type, name: str, function: Callable[..., Any]) -> None:
+    """Replace a method of a built-in class. A subclass would break ``pickle``."""
+    (attributes,) = gc.get_referents(vars(kind))
+    attributes[name] = classmethod(function)
+    ctypes.pythonapi.PyType_Modified(ctypes.py_object(kind))

@@ -1,0 +1,58 @@
+"""Finds the commands of the user's own state machine that no two servers have both applied."""
+
+from __future__ import annotations
+
+from raft.core.messages import EntryKind, Index, ServerId
+from raft.wire.frames import FactKind, MachineReport, MachineStep
+from raftviz.model.events import Event
+from raftviz.model.view import ClusterView
+
+
+class Comparisons:
+    """The evidence for the mark on determinism, from each ``MachineReport`` and ``LabStarted``."""
+
+    def __init__(self) -> None:
+        self._only_applier: dict[Index, ServerId] = {}
+        """The present cluster's commands that one server has applied, and no other."""
+        self._compared: set[Index] = set()
+        self._has_compared = False
+        self._earlier_gap = ""
+
+    def apply(self, event: Event, view: ClusterView) -> None:
+        """Record an event, which ``view`` has already."""
+        report = event.what
+        if not isinstance(report, MachineReport):
+            self._earlier_gap = self._earlier_gap or self._uncompared()
+            self._only_applier.clear()
+            self._compared.clear()
+        elif _answers_a_command(report, event.source, view) and report.index not in self._compared:
+            first = self._only_applier.setdefault(report.index, event.source)
+            if first != event.source:
+                del self._only_applier[report.index]
+                self._compared.add(report.index)
+                self._has_compared = True
+
+    def is_awaited(self, view: ClusterView) -> bool:
+        """Return whether a command lacks a second server that may still apply it."""
+        running = [server for server in view.servers.values() if server.process.is_running]
+        return bool(self._only_applier) and len(running) > 1 and view.clock.rate > 0
+
+    def gap(self) -> str:
+        """Return why the run does not show determinism; empty if every command was compared."""
+        if gap := self._earlier_gap or self._uncompared():
+            return gap
+        return "" if self._has_compared else "no command was applied"
+
+    def _uncompared(self) -> str:
+        if not self._only_applier:
+            return ""
+        index = min(self._only_applier)
+        return f"only S{self._only_applier[index]} applied entry {index}"
+
+
+def _answers_a_command(report: MachineReport, server: ServerId, view: ClusterView) -> bool:
+    if report.step is not MachineStep.APPLY:
+        return False
+    entry = view.servers[server].log.known_entry(report.index)
+    is_command = entry is None or entry.kind in (EntryKind.COMMAND, EntryKind.BATCH)
+    return is_command and any(fact.kind is FactKind.ANSWER for fact in report.facts)

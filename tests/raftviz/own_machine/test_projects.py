@@ -1,0 +1,110 @@
+"""``--machine`` with a class from an ordinary project: its imports, its files and its prints."""
+
+import sys
+
+import pytest
+
+from raftviz.api.trust import Trusted
+from raftviz.model.events import Printed
+from tests.raftviz.own_machine.test_cluster import run
+
+pytestmark = pytest.mark.processes
+
+SITE_PACKAGES = f".venv/lib/python3.{sys.version_info.minor}/site-packages"
+
+JOURNAL = """
+import pathlib
+from raft import StateMachine
+
+class Journal(StateMachine):
+    path = pathlib.Path({path!r})
+
+    def apply(self, index, command):
+        with self.path.open("ab") as file:
+            file.write(command)
+        return self.snapshot()
+
+    def query(self, query):
+        return pathlib.Path("data/greeting.txt").read_bytes()
+
+    def snapshot(self):
+        return self.path.read_bytes() if self.path.exists() else b""
+
+    def restore(self, snapshot):
+        self.path.write_bytes(snapshot)
+"""
+
+SHOUTS = """
+from raft import StateMachine
+from loud import shout
+from .marks import MARK
+
+class Shouts(StateMachine):
+    def apply(self, index, command):
+        print("applying", command.decode())
+        return shout(command) + MARK
+
+    def query(self, query):
+        return b""
+
+    def snapshot(self):
+        print("taking a snapshot")
+        return b""
+
+    def restore(self, snapshot):
+        pass
+"""
+
+
+def create(folder, files):
+    for name, text in files.items():
+        (folder / name).parent.mkdir(parents=True, exist_ok=True)
+        (folder / name).write_text(text)
+
+
+def contents_of(folder):
+    return {path: path.read_bytes() for path in folder.rglob("*") if path.is_file()}
+
+
+async def test_a_machine_in_a_package_has_its_dependency_and_prints(
+    start_lab, tmp_path, monkeypatch
+):
+    project = tmp_path / "project"
+    files = {
+        "src/shop/__init__.py": "",
+        "src/shop/marks.py": "MARK = b'!'",
+        "src/shop/machine.py": SHOUTS,
+        ".venv/pyvenv.cfg": "",
+        f"{SITE_PACKAGES}/loud.py": "shout = bytes.upper",
+    }
+    create(project, files)
+    monkeypatch.chdir(project)
+    lab = await start_lab(seed=1, servers=2, machine=Trusted("src/shop/machine.py:Shouts"))
+    await lab.leader()
+    assert await lab.do("propose tea") == "the answer is TEA!"
+
+    def prints():
+        events = (event for event in lab.events if isinstance(event.what, Printed))
+        return sorted((event.source, event.what.text) for event in events)
+
+    await lab.until(lambda _: len(prints()) >= 2)
+    assert prints() == [(1, "applying tea"), (2, "applying tea")]
+
+
+def test_each_server_writes_its_own_file_and_reads_the_users(tmp_path):
+    machine = JOURNAL.format(path="data/journal")
+    create(tmp_path, {"journal.py": machine, "data/journal": "0", "data/greeting.txt": "hello"})
+    before = contents_of(tmp_path)
+    script = "propose a; kill 2; restart 2; wait leader != 0; propose b; query any"
+    result = run("journal.py:Journal", script, cwd=tmp_path)
+    assert result.returncode == 0, result.stdout
+    assert "propose b  →  the answer is 0ab\n" in result.stdout
+    assert "query any  →  the answer is hello\n" in result.stdout
+    assert contents_of(tmp_path) == before
+
+
+def test_servers_that_share_a_file_are_not_accused(tmp_path):
+    create(tmp_path, {"journal.py": JOURNAL.format(path=str(tmp_path / "journal"))})
+    result = run("journal.py:Journal", "propose a; propose b", cwd=tmp_path)
+    assert result.returncode == 0, result.stdout
+    assert "? determinism: nothing is compared, because the servers share the file" in result.stdout
