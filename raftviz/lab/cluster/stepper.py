@@ -3,6 +3,10 @@
 A step moves the frozen clock to the next moment at which something is due, triggers that one
 thing, and waits until the servers are idle. All resulting events are in the stream when the step
 returns, and nothing else happens in between.
+
+A known defect: if a step both moves the clock and delivers a message, the receiver reads the
+message before the clock's new setting, and arms its timer from the earlier time. A correction would
+change the runs of stored solutions, so it needs a new simulation version.
 """
 
 from __future__ import annotations
