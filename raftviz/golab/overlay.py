@@ -92,8 +92,15 @@ PATCHES = {
 """The changes that make a program repeatable and observable. A slow test shows that each is
 necessary."""
 
-_CALL = re.compile(r"^func \((\w+) \*ClientEnd\) Call\((\w+) string, (\w+) .*, (\w+) .*\{", re.M)
-"""The first line of ``ClientEnd.Call``. The groups are its receiver and its three parameters."""
+_ANY = r"(?:any\b|interface ?\{\})"
+_ADDED = rf"(?:, \w+ (?!{_ANY})[^,()]+)*"
+"""The parameters that a student has added to a method, unless their type is ``any``."""
+_CALL = re.compile(
+    r"^func \((\w+) \*ClientEnd\) Call"
+    rf"\((\w+) string{_ADDED}, (\w+) {_ANY}{_ADDED}, (\w+) {_ANY}{_ADDED}\).*\{{",
+    re.M,
+)
+"""The first line of ``ClientEnd.Call``. The groups are its receiver and the course's parameters."""
 _SAVE = re.compile(
     r"^func \(\w+ \*Persister\) Save\w*\([^)]*?(?:,\s*(\w+) \[\]byte)?,?\s*\)[^{\n]*\{", re.M
 )

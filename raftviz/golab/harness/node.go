@@ -41,6 +41,10 @@ func (d disk) copyTo(persister raftPersister) {
 		p.SaveStateAndSnapshot(d.State, d.Snapshot)
 	case interface{ SaveRaftState([]byte) }: // COS 418, where the service takes no snapshots
 		p.SaveRaftState(d.State)
+	default:
+		if !d.equals(disk{}) {
+			exitByOurFault("cannot restore a Persister whose Save has another signature than the course's")
+		}
 	}
 }
 

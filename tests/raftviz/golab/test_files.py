@@ -179,3 +179,38 @@ def test_a_start_method_that_panics_does_not_hide_elections(real_go, tmp_path):
     result = raftviz("seeds", "1", "--jobs=1", f"--go-lab={raft}")
     assert result.exit_code == 0, result.stderr
     assert "(part B), so the seeds check only elections" in result.stderr
+
+
+@pytest.mark.parametrize(
+    "parameters",
+    [
+        "args interface{}, reply interface{}, tag string",
+        "args any, tag string, reply any",
+        "tag []int, args interface{}, reply interface{}",
+    ],
+)
+def test_a_parameter_that_was_added_to_call_is_not_taken_for_the_courses(parameters, tmp_path):
+    raft = write_tree(tmp_path / "tree")
+    labrpc = raft.parent / "labrpc" / "labrpc.go"
+    edit(labrpc, "args interface{}, reply interface{}", parameters)
+    hooked = overlay.lab_overlay(Skeleton.find(raft))[labrpc]
+    assert "RaftvizCall(end, method, args, reply)" in hooked
+
+
+def test_a_call_is_refused_if_two_parameters_may_be_its_reply(tmp_path):
+    raft = write_tree(tmp_path / "tree")
+    edit(raft.parent / "labrpc" / "labrpc.go", "reply interface{}", "reply any, tag any")
+    with pytest.raises(GoLabError, match=r"expected the course's method ClientEnd\.Call"):
+        overlay.lab_overlay(Skeleton.find(raft))
+
+
+@pytest.mark.thorough
+def test_a_persister_that_cannot_be_restored_is_not_blamed_on_the_raft(real_go, tmp_path):
+    raft = write_tree(tmp_path / "tree")
+    edit(
+        raft.parent / "tester1" / "persister.go", "snapshot []byte) {", "snapshot []byte, _ int) {"
+    )
+    edit(raft / "course.go", "Save(state, snapshot)", "Save(state, snapshot, 0)")
+    result = run(f"--go-lab={raft}", "timeout 1\nwait 50ms\nkill 2\nrestart 2\nwait 5ms")
+    assert "not of your Raft: cannot restore a Persister" in result.transcript
+    assert "Stable Storage" not in result.transcript
