@@ -132,8 +132,8 @@ func findVariables(rf any, layout logLayout, peers int) (found variables) {
 	}
 	addNamed := func(name *regexp.Regexp) *variable {
 		paths := pathsOf(fields, func(f field) bool { return isNumber(f) && name.MatchString(f.path) })
-		if len(paths) == 0 {
-			return nil
+		if len(paths) == 0 || valueAt(root, paths[0]).Kind() == reflect.Pointer {
+			return nil // no number stands for a pointer that is nil
 		}
 		return add("rf."+paths[0], paths[0], plainNumber, func() int { return intOrZero(peek(root, paths[0])) })
 	}

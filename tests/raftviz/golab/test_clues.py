@@ -10,7 +10,7 @@ from raftviz.diagnosis.source_lines import ActAtIndex, LogAct, SourceLines
 from tests.raftviz.cli.test_main import raftviz
 from tests.raftviz.golab.runs import findings, passes, run
 from tests.raftviz.golab.test_verdicts import THREE_PUTS, violation
-from tests.raftviz.golab.trees import place
+from tests.raftviz.golab.trees import edit, place, write_tree
 
 pytestmark = pytest.mark.thorough
 
@@ -248,3 +248,18 @@ def test_seeds_make_a_candidate_time_out_while_it_counts_a_vote(lab, monkeypatch
     monkeypatch.setattr("raftviz.seeds.shrink.MAX_RUNS", 0)
     result = raftviz("seeds", "1..9", "--jobs=1", "--safety-only", lab("tallies-late"))
     assert "Majority of Votes is violated" in result.stderr
+
+
+def test_a_nil_pointer_is_not_quoted_as_a_number(real_go, tmp_path, monkeypatch):
+    raft = write_tree(tmp_path / "tree")
+    edit(raft / "elector.go", "type elector struct {", "type elector struct {\nvotedFor *int")
+    edit(
+        raft / "elector.go",
+        "if e.vote = vote;",
+        "e.votedFor = &vote.Server\nif e.vote = vote;",
+    )
+    monkeypatch.setenv("VARIANT", "forgets-vote")
+    script = "cut 1 3\ntimeout 3\nwait 25ms\nkill 2\nrestart 2\ntimeout 1\nwait 50ms"
+    text = violation(run(f"--go-lab={raft}", script))
+    assert "a restart followed the first vote" in text
+    assert "rf.votedFor" not in text
