@@ -23,6 +23,8 @@ To correct the log or commitIndex, add a file such as raftviz.go beside raft.go,
     func (rf *Raft) RaftvizCommitIndex() int { return rf.commitIndex }"""
 
 _DOUBTED = "not checked: a server seemed to vote twice, or pre-votes look like votes"
+_UNSEEN = "not checked: no reply was recognised as a vote"
+_UNKNOWN = "not known"
 
 _NO_LEADER = "No leader was elected among three connected servers in 10 s (part A)"
 """The time is ``maxElectionTime`` in ``harness/study.go``."""
@@ -73,7 +75,7 @@ class StudyFindings:
             return {}
         low, high = _timeout_range(timeouts)
         intervals = self._found.get("Heartbeats") or [low]
-        heartbeat = max(round(statistics.median(intervals), 3), _MIN_HEARTBEAT)
+        heartbeat = _typical_interval(intervals)
         longest_allowed = round(low * _MAX_HEARTBEAT_SHARE, 3)
         return {"election_timeout": (low, high), "heartbeat": min(heartbeat, longest_allowed)}
 
@@ -103,14 +105,13 @@ class StudyFindings:
             rows.append(("THE RUN ENDED EARLY", self.ending))
         if not (self.elects or self.settings):  # the study measures all else on a leader
             return [*rows, *self._part_rows()]
-        votes = _DOUBTED if self._found.get("DoubtsVotes") else "from the replies to RequestVote"
         commit = self._found.get("Commit")
         return [
             *rows,
             *self._part_rows(),
             ("timeouts", self._describe_timeouts()),
             ("term, role", "from GetState()"),
-            ("votes", votes),
+            ("votes", self._describe_votes()),
             *self._log_rows(),
             ("commitIndex", f"rf.{commit}, confirmed" if commit else "from applyCh"),
         ]
@@ -121,6 +122,11 @@ class StudyFindings:
         log = "commands arrived on applyCh" if self.applies else "nothing arrived on applyCh"
         persistence = "the Persister has a state" if self.persists else "nothing was saved"
         snapshots = "the Persister has a snapshot" if self.compacts else "none was saved"
+        if self.is_cut_short and not self._found.get("Ending"):
+            # The study has died without a last line, so a part may have worked since its latest.
+            log = log if self.applies else _UNKNOWN
+            persistence = persistence if self.persists else _UNKNOWN
+            snapshots = snapshots if self.compacts else _UNKNOWN
         return [
             ("part A, elections", elections),
             ("part B, log", log),
@@ -128,13 +134,21 @@ class StudyFindings:
             ("part D, snapshots", snapshots),
         ]
 
+    def _describe_votes(self) -> str:
+        if self._found.get("DoubtsVotes"):
+            return _DOUBTED
+        return "from the replies to RequestVote" if self._found.get("SeesVotes") else _UNSEEN
+
     def _describe_timeouts(self) -> str:
         settings = self.settings
         if not settings:
             return "not measured; state them with --election-timeout and --heartbeat"
         low, high = settings["election_timeout"]
         elections = f"elections after {1000 * low:g} to {1000 * high:g} ms"
-        return f"{elections}, heartbeats every {1000 * settings['heartbeat']:g} ms"
+        intervals = self._found.get("Heartbeats")
+        if not intervals:
+            return elections
+        return f"{elections}, heartbeats every {1000 * _typical_interval(intervals):g} ms"
 
     def _log_rows(self) -> list[tuple[str, str]]:
         """Return the rows that say where the log is, and how far that is confirmed."""
@@ -144,14 +158,21 @@ class StudyFindings:
             return [("log", "not found, so only applyCh and the clients' answers show it")]
         status = "confirmed by Start() and applyCh"
         if not self.is_confirmed:
-            status = f"A GUESS, on which no verdict rests: {refutation or 'the study ended early'}"
+            status = "A GUESS, on which no verdict rests"
         elif refutation:
-            status += f", but A GUESS after a snapshot: {refutation}"
+            status += ", but A GUESS after a snapshot"
+        if refutation:
+            status += f": {refutation}"
         rows = [("log", f"rf.{layout['Log']}, {status}")]
         if layout["Term"]:  # a log from RaftvizLog() has no fields to name
             rows.append(("  an entry", f".{layout['Term']} and .{layout['Command']}"))
             rows.append(("  first index", _first_index(layout["Base"], layout["Offset"])))
         return rows
+
+
+def _typical_interval(samples: list[float]) -> float:
+    """Return the median of the intervals between heartbeats, rounded to a millisecond."""
+    return max(round(statistics.median(samples), 3), _MIN_HEARTBEAT)
 
 
 def _timeout_range(samples: list[float]) -> tuple[float, float]:

@@ -106,7 +106,7 @@ func (r *reporter) reportMissedStepDown() {
 func (r *reporter) electionState() body {
 	w := &r.node.observed
 	votes := []string{}
-	if w.role() != "follower" {
+	if w.role() != "follower" && w.askedTerm == w.term && r.studyFindings.readsVotes() {
 		votes = append(votes, r.nodeIDs[r.node.me])
 		for _, voter := range w.votesReceived {
 			votes = append(votes, r.nodeIDs[voter.Server])
@@ -125,15 +125,15 @@ func (r *reporter) electionState() body {
 // reportVotes reports each vote that the server has granted separately, so that none hides another
 // of the same term. It drops the votes of earlier terms, and keeps those of a term that GetState
 // has yet to return. It reports none if the study, a trial run at build time, found that the
-// harness may mistake other replies for votes. It waits until the term has been reported, because
-// raftviz would count the vote in the previous one.
+// harness cannot read them. It waits until the term has been reported, because raftviz would count
+// the vote in the previous one.
 func (r *reporter) reportVotes() {
 	w := &r.node.observed
 	if r.reportedJSON["term"] != fmt.Sprint(w.term) {
 		return
 	}
 	for _, vote := range w.votesGranted {
-		if vote.Term == w.term && !r.studyFindings.DoubtsVotes {
+		if vote.Term == w.term && r.studyFindings.readsVotes() {
 			r.lastVote = vote
 			r.queueChanges(body{"voted_for": r.idIfCurrentTerm(vote)})
 		}

@@ -53,6 +53,7 @@ type findings struct {
 	IsConfirmed    bool      // whether a layout survived the rounds without snapshots
 	Refutation     string    // why the layout failed, in any round
 	Commit         string    // the path of commitIndex, or "" if it was not found
+	SeesVotes      bool      // whether any reply looked like a vote
 	DoubtsVotes    bool      // whether a reply that looks like a vote may be none
 	Ending         string    // the panic or other error that ended the study
 	IsHarnessFault bool      // whether that error was not the student's
@@ -60,6 +61,9 @@ type findings struct {
 	IsComplete     bool      // whether the study ran to its end
 	Checksum       uint32    // of all packets and their times, to compare two runs
 }
+
+// readsVotes reports whether votes may be reported. Without a leader, there need not have been any.
+func (f *findings) readsVotes() bool { return !f.DoubtsVotes && (f.SeesVotes || !f.Elects) }
 
 // A study is a cluster, the network between its nodes, and the hypotheses about them.
 type study struct {
@@ -91,9 +95,7 @@ func runStudy() {
 	beforeExit = func(reason string, isHarnessFault bool) {
 		s.Ending = reason
 		s.IsHarnessFault = isHarnessFault
-		hasSaved := func(n *node) bool { return len(n.disk().State) > 0 }
-		s.Persists = s.Persists || slices.ContainsFunc(s.nodes, hasSaved)
-		s.printFindings()
+		s.printLastFindings()
 	}
 	s.printFindings() // shows that the harness runs, whatever the student's code does next
 	for me := range studyServers {
@@ -108,7 +110,7 @@ func runStudy() {
 		s.runRound(round)
 	}
 	s.IsComplete = true
-	s.printFindings()
+	s.printLastFindings()
 	if s.drawsTimeoutOnce() {
 		beforeExit = func(string, bool) {} // a program need not survive so many servers in one process
 		s.measureFirstTimeouts()
@@ -130,11 +132,11 @@ func (s *study) runRound(round int) {
 			n.service.snapshotEvery = studySnapshotEvery
 		}
 		s.AsksSnapshots = s.leader().service.takesSnapshots()
-		s.printFindings() // a busy loop ends the study without a last line
 		// In every other round a follower misses the commands, and so needs InstallSnapshot.
 		follower := (s.leader().me + 1) % studyServers
 		s.isIsolated[follower] = round%2 == 1
 	}
+	s.printFindings() // a busy loop ends the study without a last line
 	s.replicate()
 	if round == lastPlainRound {
 		// The layout is confirmed if commands have been applied, and some hypothesis still fits.
@@ -149,6 +151,14 @@ func (s *study) runRound(round int) {
 func (s *study) printFindings() {
 	json.NewEncoder(stdout).Encode(s.findings)
 	stdout.Flush()
+}
+
+// printLastFindings is printFindings, but adds the parts that have worked since the last examination.
+func (s *study) printLastFindings() {
+	for _, n := range s.nodes {
+		s.examineParts(n)
+	}
+	s.printFindings()
 }
 
 // replicate submits commands, reconnects all servers, and lets them catch up. It then samples the
@@ -175,16 +185,22 @@ func (s *study) replicate() {
 // state, compacts its log), and which fields hold the log and commitIndex. started is a command
 // that the server has accepted and cannot commit, which its log must have, or the zero Op.
 func (s *study) examine(n *node, started Op) {
-	saved := n.disk()
-	snapshot, hasSnapshot := decodeSnapshot(saved.Snapshot)
-	s.Applies = s.Applies || n.service.lastAppliedOp.ID > 0
-	s.Persists = s.Persists || len(saved.State) > 0
-	s.Compacts = s.Compacts || hasSnapshot
+	snapshot, _ := decodeSnapshot(n.disk().Snapshot)
+	s.examineParts(n)
 	s.examineVotes(n)
 	s.examineLayouts(n, snapshot, started)
 	if n.observed.isLeader && s.Applies {
 		s.examineCommits(n)
 	}
+}
+
+// examineParts records whether a server has applied a command, saved its state and saved a snapshot.
+func (s *study) examineParts(n *node) {
+	saved := n.disk()
+	_, hasSnapshot := decodeSnapshot(saved.Snapshot)
+	s.Applies = s.Applies || n.service.lastAppliedOp.ID > 0
+	s.Persists = s.Persists || len(saved.State) > 0
+	s.Compacts = s.Compacts || hasSnapshot
 }
 
 // examineLayouts drops the layouts that a server refutes, and chooses one that remains. A
@@ -450,6 +466,7 @@ func (s *study) transmitOutbox(n *node) {
 // timeout.
 func (s *study) transmit(from int, p *packet) {
 	s.Calls = true
+	s.SeesVotes = s.SeesVotes || p.IsGranted
 	timeAndPayload := append([]byte(now.String()), p.payloadJSON...)
 	s.Checksum = crc32.Update(s.Checksum, crc32.IEEETable, timeAndPayload)
 	if !p.IsReply && s.firstRequestSentAt[from] == 0 {

@@ -2,7 +2,8 @@
 
 // A server's term, role and votes, deduced from GetState and its RPCs alone. No field of the
 // student's struct is read, so a vote counts only once the server has granted it in a reply. Its
-// vote for itself counts only once it leads: a candidate that has given up may harmlessly vote again.
+// vote for itself counts only once it leads a term in which it has asked for votes: a candidate that
+// has given up may harmlessly vote again.
 
 package main
 
@@ -15,21 +16,25 @@ type serverInTerm struct{ Term, Server int }
 type witness struct {
 	term           int            // as GetState last returned it
 	isLeader       bool           // likewise
-	campaignTerm   int            // of its requests for votes; 0 if it has granted a vote since
+	askedTerm      int            // the latest term in which it has asked for votes
+	campaignTerm   int            // likewise, but 0 if it has granted a vote since
 	lastLeader     serverInTerm   // the latest sender of entries
 	snapshotTerm   int            // the latest term of an InstallSnapshot that it has received
-	latestVoteTerm int            // the term of the latest vote that it has granted
+	latestVoteTerm int            // the latest term in which it has granted a vote or led
 	votesGranted   []serverInTerm // the votes that it has granted, until the caller takes them
 	votesReceived  []serverInTerm // the votes that it has received
 }
 
 // update records what GetState has returned on server me, and forgets the votes received in other
-// terms. A new leader has voted for itself.
+// terms. A new leader has voted for itself, unless it has asked for no vote in its term.
 func (w *witness) update(me, term int, isLeader bool) {
 	wasLeaderOfTerm := w.isLeader && term == w.term
 	if isLeader && !wasLeaderOfTerm {
 		w.lastLeader = serverInTerm{term, me}
-		w.recordVote(w.lastLeader)
+		w.latestVoteTerm = term
+		if w.askedTerm == term {
+			w.recordVote(w.lastLeader)
+		}
 	}
 	w.term, w.isLeader = term, isLeader
 	isOfOtherTerm := func(vote serverInTerm) bool { return vote.Term != term }
@@ -48,6 +53,7 @@ func (w *witness) recordSent(p *packet) {
 		w.recordVote(serverInTerm{p.Term, p.to})
 		w.campaignTerm = 0
 	} else if p.isVoteRequest() {
+		w.askedTerm = max(w.askedTerm, p.Term)
 		w.campaignTerm = max(w.campaignTerm, p.Term)
 	}
 }

@@ -150,16 +150,26 @@ def test_a_study_that_hangs_is_ended(raft, fake_go, monkeypatch):
 
 @pytest.mark.thorough_variants
 @pytest.mark.parametrize(
-    ("timeouts", "heartbeats", "expected"),
+    ("timeouts", "heartbeats", "expected", "setting"),
     [
-        ([0.31, 0.42, 0.49], [0.1, 0.1, 0.3], "300 to 500 ms, heartbeats every 100 ms"),
-        ([0.2], [0.5], "200 to 200 ms, heartbeats every 180 ms"),
-        ([0.0], None, "10 to 10 ms, heartbeats every 9 ms"),
+        ([0.31, 0.42, 0.49], [0.1, 0.1, 0.3], "300 to 500 ms, heartbeats every 100 ms", 0.1),
+        ([0.2], [0.5], "200 to 200 ms, heartbeats every 500 ms", 0.18),
+        ([0.0], None, "10 to 10 ms", 0.009),
     ],
 )
-def test_measured_timeouts_become_valid_settings(timeouts, heartbeats, expected, raft, fake_go):
+def test_heartbeats_are_shown_as_measured_and_become_a_valid_setting(
+    timeouts, heartbeats, expected, setting, raft, fake_go
+):
     fake_go(program(f"echo '{json.dumps({'Timeouts': timeouts, 'Heartbeats': heartbeats})}'"))
     assert findings(str(raft))["timeouts"] == f"elections after {expected}"
+    assert build.build_lab(raft, print).findings.settings["heartbeat"] == setting
+
+
+def test_a_guessed_log_is_given_no_reason_that_the_study_has_not_found(raft, fake_go):
+    layout = {"Log": "log", "Term": ""}
+    study = {"Elects": True, "IsComplete": True, "Layout": layout}
+    fake_go(program(f"echo '{json.dumps(study)}'"))
+    assert findings(str(raft))["log"] == "rf.log, A GUESS, on which no verdict rests"
 
 
 def test_the_cache_keeps_only_the_latest_binaries(raft, fake_go, monkeypatch):

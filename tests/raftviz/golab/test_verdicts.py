@@ -9,7 +9,7 @@ import pytest
 from raft.system import shell
 from tests.raftviz.cli.test_main import raftviz
 from tests.raftviz.golab.runs import findings, passes, run
-from tests.raftviz.golab.trees import place
+from tests.raftviz.golab.trees import edit, place, write_tree
 
 TWO_CANDIDATES = """
     cut 1 3
@@ -175,3 +175,38 @@ def test_seeds_find_a_race_by_a_stall_and_print_commands_that_work(lab):
 @pytest.mark.thorough
 def test_the_whole_range_is_measured_of_a_timeout_that_each_server_draws_once(lab):
     assert re.match("elections after 300 to 5[05]0 ms", findings(lab("draws-once"))["timeouts"])
+
+
+def test_a_leader_that_keeps_its_role_in_a_new_term_has_not_voted_for_itself(lab):
+    result = run(lab("stays-leader"), TWO_ELECTIONS)
+    assert "S1 had asked for no vote in term 2" in violation(result)
+    assert votes(result, 1) == [(1, 1), (2, 2)]
+
+
+@pytest.mark.thorough
+def test_no_vote_is_listed_if_those_in_the_replies_are_not_recognised(
+    real_go, tmp_path, monkeypatch
+):
+    raft = write_tree(tmp_path / "tree")
+    edit(raft / "elector.go", "VoteGranted", "Aye")
+    edit(raft / "elector.go", "Ok", "HasRun")
+    monkeypatch.setenv("VARIANT", "forgets-vote")
+    option = f"--go-lab={raft}"
+    assert findings(option)["votes"] == "not checked: no reply was recognised as a vote"
+    result = run(option, TWO_CANDIDATES)
+    assert violation(result) == "Election Safety is violated: S1 and S3 both lead term 1 (§5.2)"
+    assert result.of_type("VoteCast") == result.of_type("VoteReceived") == []
+
+
+@pytest.mark.thorough
+def test_a_saved_state_is_noticed_although_no_leader_is_elected(lab):
+    found = findings(lab("never-grants"))
+    assert found["part A, elections"] == "no leader was elected"
+    assert found["part C, persistence"] == "the Persister has a state"
+
+
+@pytest.mark.thorough
+def test_a_study_that_dies_denies_no_part_that_it_has_not_examined(lab):
+    found = findings(lab("exits-at-start"))
+    assert found["part A, elections"] == "a leader was elected"
+    assert found["part C, persistence"] == "not known"

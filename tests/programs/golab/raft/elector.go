@@ -5,6 +5,7 @@ package raft
 import (
 	"fmt"
 	"math/rand"
+	"os"
 	"runtime"
 	"sync"
 	"time"
@@ -76,7 +77,7 @@ func (e *elector) setVote(vote Ballot) {
 
 func (e *elector) notice(term int) {
 	if term > e.vote.Term {
-		e.isLeader = false
+		e.isLeader = e.isLeader && has("stays-leader")
 		e.setVote(Ballot{term, nobody})
 	}
 }
@@ -88,6 +89,9 @@ func (e *elector) GetState() (int, bool) {
 }
 
 func (e *elector) Start(command interface{}) (int, int, bool) {
+	if has("exits-at-start") {
+		os.Exit(1)
+	}
 	if has("beats-at-start") {
 		e.mu.Lock()
 		defer e.mu.Unlock()
@@ -281,6 +285,9 @@ func (e *elector) RequestVote(request *Ballot, answer *Answer) {
 	}
 	answer.Ok = has("says-ok")
 	answer.VoteGranted = e.vote == *request || e.vote == Ballot{request.Term, nobody}
+	if has("never-grants") {
+		answer.VoteGranted = false
+	}
 	if answer.VoteGranted {
 		e.setVote(*request)
 		e.resetTimer()
