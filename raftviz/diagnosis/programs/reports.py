@@ -248,13 +248,13 @@ class ReportChecker:
         ]
 
     def list_votes(self, term: int) -> str:
-        """Return text like "; the votes in that term: S1 S2 for S1", if any was reported."""
+        """Return text like "; the known votes in that term: S1 S2 for S1", if there are any."""
         voters: dict[str, list[str]] = defaultdict(list)
         for server, known in sorted(self._records.items()):
             if known.vote and known.vote.term == term:
                 voters[f"for S{known.vote.candidate}"].append(f"S{server}")
         votes = ", ".join(f"{' '.join(names)} {vote}" for vote, names in voters.items())
-        return f"; the votes in that term: {votes}" if votes else ""
+        return f"; the known votes in that term: {votes}" if votes else ""
 
     def _reported(self, server: ServerView, event: ev.Event) -> ProtocolViolation | None:
         """Check and record one report of a server. A violation makes the server unreliable.
@@ -479,6 +479,8 @@ class ReportChecker:
         tally = self._short_of_majority(Rule.ELECTED, {server.id, *voters}, moved_on)
         if tally is None:
             return None
+        if server.id not in voters:  # the tally includes a vote that it has not reported
+            tally = f"at most {tally}"
         text = f"S{server.id} leads term {term} with the votes of {tally}"
         return ProtocolViolation(Rule.ELECTED, text, self._proof(voters, core.VoteCast))
 

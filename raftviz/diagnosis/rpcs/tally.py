@@ -17,7 +17,6 @@ STEP_DOWN = "a higher term in any request or reply must make a server a follower
 SAME_TERM = "a vote counts only if its receiver is still a candidate in the term of the request"
 COUNT_ONCE = "each voter counts once"
 COUNT_GRANTED = "only a reply that grants the vote counts"
-COUNT_AFRESH = "each election counts from one, and needs more than half of all servers"
 VOTE_ONCE = "a server must record its vote, and may clear it only when its term rises"
 NEEDS_DISK = "Raft is safe only if stable storage keeps each vote"
 SAVE_VOTE = "a server must save its vote before it replies, and read it after a restart"
@@ -121,7 +120,7 @@ def _never_stood(history: RpcHistory, tally: _Tally) -> ElectionFault:
 
 
 def _short_of_votes(tally: _Tally, size: int) -> ElectionFault:
-    """Describe a leader without a majority, and the reply that it has taken for a vote."""
+    """Describe a leader without a majority, and any reply that it has taken for a vote."""
     text = f"S{tally.leader} had the votes of only {len(tally.voters)} of {size} servers"
     steps = filter(None, (tally.request, *tally.replies))
     proof = (tally.win, *(step.event for step in steps))
@@ -136,11 +135,13 @@ def _short_of_votes(tally: _Tally, size: int) -> ElectionFault:
         return ElectionFault(
             f"{text}, and one of {voter} from term {last.call_term}", SAME_TERM, proof
         )
-    if others and others[-1] is tally.replies[-1] and not others[-1].is_success:
-        return ElectionFault(
-            f"{text}, and won at a refusal by S{others[-1].message.src}", COUNT_GRANTED, proof
-        )
-    return ElectionFault(text, COUNT_AFRESH, proof)
+    is_majority_of_replies = 2 * (len(tally.voters) + len(others)) > size
+    if is_majority_of_replies:
+        last = tally.replies[-1]
+        if not last.is_success and last.leads_to(tally.win):
+            text += f", and won at a refusal by S{last.message.src}"
+            return ElectionFault(text, COUNT_GRANTED, proof)
+    return ElectionFault(text, "", proof)
 
 
 def _double_vote(history: RpcHistory, tallies: list[_Tally]) -> ElectionFault | None:

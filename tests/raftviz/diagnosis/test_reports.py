@@ -245,8 +245,16 @@ def test_two_leaders_of_a_term_are_reported_with_the_votes():
     programs.campaign(3, 1)
     programs.elect(1, 1, 2)
     programs.win(3)
-    votes = "the votes in that term: S1 S2 for S1, S3 for S3"
+    votes = "the known votes in that term: S1 S2 for S1, S3 for S3"
     assert ("Election Safety", f"S1 and S3 both lead term 1; {votes}") in programs.found()
+
+
+def test_a_leader_is_not_said_to_have_its_own_vote_unless_it_has_reported_that():
+    programs = working()
+    role = core.RoleChanged(Role.LEADER, 2, core.RoleReason.REPORTED)
+    programs.report(1, core.TermChanged(2), role)
+    text = "S1 leads term 2 with the votes of at most 1 of 3 servers"
+    assert programs.found() == [("Majority of Votes", text)]
 
 
 def test_a_program_may_store_the_winner_as_its_vote():

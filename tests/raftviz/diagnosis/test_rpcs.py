@@ -41,15 +41,15 @@ def text_of(programs, name):
 
 @pytest.mark.parametrize("wins_first", [False, True])
 @pytest.mark.parametrize(
-    ("replies", "reason", "advice"),
+    ("replies", "reason"),
     [
-        ([], "", tally.COUNT_AFRESH),
-        ([(4, 1, True)], ", and one of S4 from term 1", tally.SAME_TERM),
-        ([(2, 2, True)], ", and received that of S2 twice", tally.COUNT_ONCE),
-        ([(4, 2, False)], ", and won at a refusal by S4", tally.COUNT_GRANTED),
+        ([], ""),
+        ([(4, 1, True)], f", and one of S4 from term 1: {tally.SAME_TERM}"),
+        ([(2, 2, True)], f", and received that of S2 twice: {tally.COUNT_ONCE}"),
+        ([(4, 2, False)], f", and won at a refusal by S4: {tally.COUNT_GRANTED}"),
     ],
 )
-def test_the_leader_without_a_majority_is_named_with_its_tally(replies, reason, advice, wins_first):
+def test_the_leader_without_a_majority_is_named_with_its_tally(replies, reason, wins_first):
     programs = Programs(5)
     if not wins_first:
         elect(programs, 3, 2, 4, 5)
@@ -60,7 +60,7 @@ def test_the_leader_without_a_majority_is_named_with_its_tally(replies, reason, 
     programs.win(1)
     if wins_first:
         elect(programs, 3, 2, 4, 5)
-    fault = f"; S1 had the votes of only 2 of 5 servers{reason}: {advice}"
+    fault = f"; S1 had the votes of only 2 of 5 servers{reason}"
     assert text_of(programs, "Election Safety").endswith(fault)
     arrivals = [step for step in steps(programs) if step.startswith("arrived")]
     assert len(arrivals) == 1 + len(replies)
@@ -198,7 +198,23 @@ def test_a_stale_vote_that_completes_no_majority_is_not_the_cause(replies, size)
     for voter, term in replies:
         answer(programs, voter, 1, term)
     programs.win(1)
-    assert text_of(programs, "Election Safety").endswith(f"servers: {tally.COUNT_AFRESH}")
+    assert text_of(programs, "Election Safety").endswith(f"of {size} servers")
+
+
+@pytest.mark.parametrize(
+    ("voters", "pause"), [([2], 0.5), ([], 0.0)], ids=["long before", "completes no majority"]
+)
+def test_a_refusal_that_does_not_explain_a_win_is_not_the_cause(voters, pause):
+    programs = Programs(5)
+    elect(programs, 3, 2, 4, 5)
+    stand(programs, 1, 2)
+    ask(programs, 1, 2)
+    for voter in voters:
+        answer(programs, voter, 1, 2)
+    answer(programs, 4, 1, 2, granted=False)
+    programs.stream.time += pause
+    programs.win(1)
+    assert text_of(programs, "Election Safety").endswith("of 5 servers")
 
 
 def test_a_deletion_at_a_stale_request_says_so():
