@@ -335,6 +335,51 @@ class ReportsNoEntry(Raft):
     on_append_entries = StoresNothing.on_append_entries
 
 
+class AsksOnlyOneServer(Raft):
+    """Sends its requests for votes to a single server."""
+
+    def send(self, dest, kind, /, **fields):
+        if kind != "request_vote" or dest == "n3":
+            super().send(dest, kind, **fields)
+
+
+class RefusesByAnotherName(Raft):
+    """Refuses every vote, in a reply whose type the lab does not recognise."""
+
+    def on_request_vote(self, msg):
+        self.observe_term(msg["term"])
+        self.reply(msg, "nay", term=self.term)
+
+    def on_nay(self, msg):
+        self.observe_term(msg["term"])
+
+
+class CampaignsAfterVoting(Raft):
+    """Starts an election before the first heartbeat of the leader that it has voted for."""
+
+    def on_request_vote(self, msg):
+        super().on_request_vote(msg)
+        self.set_timer("election", 0.015, self.start_election)
+
+
+class CountsFromZeroAndNeverBacksUp(Raft):
+    """Numbers the entries in its requests from 0, and ignores a rejection."""
+
+    def send(self, dest, kind, /, **fields):
+        if kind == "append_entries":
+            fields["prev_log_index"] -= 1
+        super().send(dest, kind, **fields)
+
+    def on_append_entries(self, msg):
+        msg["prev_log_index"] += 1
+        super().on_append_entries(msg)
+
+    def on_append_entries_ok(self, msg):
+        self.observe_term(msg["term"])
+        if msg["success"]:
+            super().on_append_entries_ok(msg)
+
+
 if __name__ == "__main__":
     programs = *Raft.__subclasses__(), RejectsEndOfSnapshot
     {program.__name__: program for program in programs}[sys.argv[1]]().run()

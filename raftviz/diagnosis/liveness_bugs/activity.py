@@ -11,6 +11,7 @@ from typing import NamedTuple
 
 from raft.core.events import EntriesAppended, Role, TimerArmed
 from raft.core.messages import Index, ServerId, Term
+from raft.wire.frames import JsonMessage, PeerMessage
 from raftviz.commands.clients import ClientCommand
 from raftviz.commands.language import try_parse
 from raftviz.commands.load import LoadCommand
@@ -21,6 +22,8 @@ from raftviz.diagnosis.origin import Origin
 from raftviz.diagnosis.progress import FAULT_EVENTS, followed_leader, is_answer
 from raftviz.model import events as ev
 from raftviz.model.faults import DiskDamaged
+from raftviz.model.maelstrom import previous_index, rpc_of
+from raftviz.model.rpc import Rpc
 from raftviz.model.server_view import ServerView
 from raftviz.model.view import ClusterView
 
@@ -134,6 +137,9 @@ class Activity:
         """Whether any server has ever reported a timer. A program that polls has none."""
         self.appenders: set[ServerId] = set()
         """The servers that have ever reported a new entry. Others may not report their logs."""
+        self.may_count_from_zero = False
+        """Whether a prevLogIndex has been negative. Messages and reports may then number an entry
+        differently."""
         self.last_success = -math.inf
         """The time at which a client's operation last succeeded."""
         self.deposed_at: dict[ServerId, float] = {}
@@ -168,8 +174,7 @@ class Activity:
         elif type(what) is ev.CommandBegun:
             self._note_stalls(what, event.virtual_time)
         if type(what) is ev.MessageSent:
-            self.last_sent = Origin(event.virtual_time, what.message.src)
-            self.first_sent = self.first_sent or self.last_sent
+            self._note_sending(what.message, event.virtual_time)
         elif type(what) is ev.MessageDelivered:
             self._note_delivery(event)
         elif type(what) is ev.OperationReturned and is_answer(what):
@@ -191,6 +196,13 @@ class Activity:
         self._calm_from = event.sequence
         self.transitions.clear()
         self._states = {server.id: RaftState.of(server) for server in self.view.servers.values()}
+
+    def _note_sending(self, message: PeerMessage, now: float) -> None:
+        self.last_sent = Origin(now, message.src)
+        self.first_sent = self.first_sent or self.last_sent
+        if isinstance(message, JsonMessage) and rpc_of(message) is Rpc.APPEND_ENTRIES:
+            index = previous_index(message)
+            self.may_count_from_zero |= index is not None and index < 0
 
     def _note_delivery(self, event: ev.Event) -> None:
         for latest in self.view.journal.ended[-1:]:

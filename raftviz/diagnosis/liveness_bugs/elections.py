@@ -109,7 +109,9 @@ def _describe_interruption(activity: Activity, interruption: _Interruption) -> s
     heard = [delivery.time for delivery in heartbeats if delivery.time < campaign.time]
     silence = campaign.time - max(heard, default=led_since)
     shortest_timeout = activity.view.settings.election_timeout_min
-    if heard and silence < shortest_timeout:
+    if silence < shortest_timeout and not heard:  # no heartbeat was overdue
+        return f"{start}, although S{leader} is the leader"
+    if silence < shortest_timeout:
         return (
             f"{start}, only {duration_text(silence)} after a message from the leader S{leader}, "
             "as if that had not reset its election timer"
@@ -146,6 +148,7 @@ def failed_elections(activity: Activity) -> LivenessBug | None:
         )
     text = f"{len(candidates)} elections in a row have produced no leader"
     origins = [lone[0].origin]
+    arrived = {delivery.rpc for delivery in activity.deliveries}  # None may be any message
     if groundless := _groundless_refusals(activity, replies):
         text += f": {_describe_groundless(activity, groundless)}"
         origins.insert(0, groundless[0].sending)
@@ -156,7 +159,7 @@ def failed_elections(activity: Activity) -> LivenessBug | None:
         origins.insert(0, refusals[0].sending)
     elif not activity.deliveries:
         text += ": the candidates send no message"
-    elif not replies and any(delivery.rpc is Rpc.REQUEST_VOTE for delivery in activity.deliveries):
+    elif not replies and Rpc.REQUEST_VOTE in arrived and None not in arrived:
         text += ": the requests for votes arrive, but no reply to them"
     return LivenessBug(
         LivenessBugKind.LOST_ELECTIONS,
@@ -235,9 +238,12 @@ def idle_servers(activity: Activity, absence: LivenessBug) -> list[LivenessBug]:
     """Name the candidates and followers that start no election during an absence of elections."""
     if activity.leader is not None:
         return []
+    later = (change for change in activity.transitions if change.time > absence.since)
+    campaigners = {change.server for change in later if change.enters(Role.CANDIDATE)}
+    passive = [server for server in activity.running if server.id not in campaigners]
     found = []
     for role, question in _TIMER_QUESTIONS.items():
-        idle = [server.id for server in activity.running if server.role is role]
+        idle = [server.id for server in passive if server.role is role]
         if not idle:
             continue
         changes = (

@@ -92,7 +92,7 @@ class Replication:
         leader = self._leader
         index = previous_index(request)
         hint = hint_text(rejection)
-        if index is None or not self._knows_logs:
+        if index is None or not self._knows_logs or self._activity.may_count_from_zero:
             return f", with {hint}; is that hint wrong, or the leader's use of it?" if hint else ""
         if index > leader.log.last_index:
             return (

@@ -35,9 +35,9 @@ def restarted_timer(arrivals: Sequence[MessageStep], voter: ServerId) -> str | N
     if len(refusals) < NOTABLE_STEPS:
         return None
     return (
-        f"refused votes kept restarting the election timer of S{voter}, the only server that could "
-        f"win, while the seed made S{refusals[0].message.dst} time out early (a higher term alone "
-        "should not restart a follower's timer, Figure 2)"
+        f"S{voter}, the only server that could win, kept refusing its vote without starting an "
+        f"election, while the seed made S{refusals[0].message.dst} time out early (a higher term "
+        "alone should not restart a follower's timer, Figure 2)"
     )
 
 

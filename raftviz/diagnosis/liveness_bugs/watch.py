@@ -103,9 +103,11 @@ def _silence(activity: Activity) -> LivenessBug | None:
     if len(activity.view.servers) == 1:
         return None
     last = activity.last_sent
-    text = "no server has sent any message"
+    is_any_down = len(activity.running) < len(activity.view.servers)
+    receiver = " to a running server" if is_any_down else ""  # the lab sees no other message
+    text = f"no server has sent any message{receiver}"
     if last is not None:
-        text = f"no server has sent a message since {clock_text(last.time)}"
+        text = f"no server has sent a message{receiver} since {clock_text(last.time)}"
     if activity.leader is not None:
         text += f", not even the leader S{activity.leader.id}"
     text += _stopped_timers(activity)

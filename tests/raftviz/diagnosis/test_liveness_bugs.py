@@ -114,6 +114,23 @@ def test_an_absence_is_named_only_when_the_time_is_up(name, script, reason):
     assert 0 < failure.origins[0].time < failure.time - 4
 
 
+@pytest.mark.thorough_variants
+@pytest.mark.parametrize(
+    ("name", "script", "observed", "guess"),
+    [
+        ("AsksOnlyOneServer", f"kill 3\n{ELECTS}", "to a running server", "without a new"),
+        ("RefusesByAnotherName", ELECTS, "have produced no leader", "no reply"),
+        ("CampaignsAfterVoting", f"kill 3\n{LASTS}", "is the leader", "without a heartbeat"),
+        ("CountsFromZeroAndNeverBacksUp", behind(1), "rejects it each time", "must lead to"),
+    ],
+    ids=lambda value: value if value.isalpha() else "",
+)
+def test_a_cause_that_was_not_observed_is_left_out(name, script, observed, guess):
+    failure = failure_of(name, script.replace("within 30s", "within 6s"))
+    assert observed in failure.proof[0], failure.proof
+    assert guess not in failure.proof[0]
+
+
 @pytest.mark.thorough
 def test_a_silence_names_the_servers_without_a_timer():
     failure = failure_of("OneTimeout", "wait 1s\nkill leader\nexpect leader != 0 within 2s")

@@ -29,7 +29,7 @@ BACKS_UP_BY_ONE = """
         else:
             super().on_append_entries_ok(msg)
 """
-TIMER, BACKUP = "kept restarting the election timer", "nextIndex fell by one"
+TIMER, BACKUP = "refusing its vote without starting an election", "nextIndex fell by one"
 
 
 @pytest.fixture(autouse=True)
