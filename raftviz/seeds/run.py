@@ -182,16 +182,20 @@ def slowness(options: LabOptions) -> int:
 
 
 def serves(options: LabOptions, operation: str) -> bool:
-    """Return whether a program implements one of ``EXTRAS``, rightly or not. Raises LabError."""
-    script = f"put 1 1\nput 1 1\n{operation}\nget 1"  # the first put waits for a leader
-    runner = play(options, read_script(script.encode(), options.servers))
-    match runner.view.operations[2:]:  # those after the two puts
-        case [_, read, *_] if read.answer == b"0":  # it decodes every value as an integer
-            return False
-        case [tried, *_]:
-            return tried.outcome is Outcome.OK
-        case _:
-            return False
+    """Return whether a program may implement one of ``EXTRAS``, rightly or not. Raises LabError.
+
+    It does not if the operation fails just after an ordinary put has succeeded.
+    """
+    commands = "put 1 1", operation, "get 1"
+    at_leader = "wait leader != 0 within 30s", *(f"{command} @leader" for command in commands)
+    for lines in commands, at_leader:  # a follower may neither forward nor redirect a client
+        script = "\n".join(["put 1 1", *lines])  # the first put waits for a leader
+        runner = play(options, read_script(script.encode(), options.servers))
+        match runner.view.operations[1:]:
+            case [ordinary, tried, *reads] if ordinary.outcome is Outcome.OK:
+                decodes_as_integer = any(read.answer == b"0" for read in reads)
+                return tried.outcome is Outcome.OK and not decodes_as_integer
+    return True
 
 
 def appends(options: LabOptions) -> bool:

@@ -30,8 +30,8 @@ from raftviz.script.runner import SERVER_EXITED, Failure
 from raftviz.seeds import shrink as shrinking
 from raftviz.seeds.blocks.layout import SCREEN_ROWS, height
 from raftviz.seeds.program_plan import TimedStep
-from raftviz.seeds.run import NO_RECOVERY, SeedJob, SeedResult, run
-from raftviz.seeds.workload import EXTRAS
+from raftviz.seeds.run import NO_RECOVERY, SeedJob, SeedResult, run, serves
+from raftviz.seeds.workload import CAS, EXTRAS
 from tests import sample
 from tests.cases import slow
 from tests.deadline import DEADLINE
@@ -178,6 +178,35 @@ def test_operations_that_a_program_does_not_implement_are_left_out():
     assert result.exit_code == 0, result.output
     assert all(f"`{operation}` did not work" in result.stderr for operation in EXTRAS)
     assert json.loads(result.stdout)["left_out"] == list(EXTRAS)
+
+
+REDIRECTS_NO_CLIENT = """
+    def submit(self, request):
+        if self.role == "leader":
+            super().submit(request)
+        else:
+            self.reply(request, "error")
+"""
+IGNORES_CAS = """
+    def on_cas(self, msg):
+        self.reply(msg, "error", code=10)
+"""
+REFUSES_WRITES = """
+    def on_write(self, msg):
+        self.reply(msg, "error", code=14)
+"""
+
+
+@pytest.mark.processes
+@pytest.mark.thorough_variants
+@pytest.mark.parametrize(
+    ("body", "lacking"),
+    [(REDIRECTS_NO_CLIENT, []), (REDIRECTS_NO_CLIENT + IGNORES_CAS, [CAS]), (REFUSES_WRITES, [])],
+    ids=["no redirection", "no redirection and no cas", "no put succeeds"],
+)
+def test_an_operation_is_left_out_only_if_it_fails_where_a_put_succeeds(body, lacking):
+    options = job(variant(body)).plan(1).options
+    assert [extra for extra in EXTRAS if not serves(options, extra)] == lacking
 
 
 @pytest.mark.thorough
