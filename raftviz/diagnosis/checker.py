@@ -98,7 +98,7 @@ class Checker:
         elif isinstance(what, ViolationReported):
             found.append(self._reported_verdict(what, event))
         elif isinstance(what, MachineReport) and not self._violated:  # or else the logs may differ
-            found += replica_verdicts(self._replicas, event, view)
+            found += self._compare_replicas(event, view)
         broken_rule = self._kind.check_rules(event, view)
         if broken_rule and broken_rule.property.value not in self._violated:
             found.append(self._kind.rule_verdict(broken_rule, event, view))
@@ -112,6 +112,14 @@ class Checker:
         is_first_violation = found[0].violated and not self._violated
         causes = self._kind.causes_of(found[0], event, view) if is_first_violation else []
         return self._keep_new([*causes, *found])
+
+    def _compare_replicas(self, event: Event, view: ClusterView) -> list[Verdict]:
+        """Return the verdicts on a machine's report. A shared file replaces an earlier doubt."""
+        known_file = self._replicas.shared_file
+        verdicts = replica_verdicts(self._replicas, event, view)
+        if self._replicas.shared_file and not known_file:
+            self._undecided -= {verdict.promise for verdict in verdicts}
+        return verdicts
 
     def _keep_new(self, verdicts: list[Verdict]) -> list[Verdict]:
         """Return the verdicts whose finding has not been reported yet, and record them."""

@@ -32,7 +32,7 @@ _REASONS = {
     Doubt.DIFFERED_AT_START: "it differed at the start",
     Doubt.CHANGED_BY_QUERY: "a query changed it",
     Doubt.NOT_RESTORED: "restore does not set it",
-    Doubt.NOT_GIVEN_BACK: "restore does not give back what snapshot wrote of it",
+    Doubt.NOT_GIVEN_BACK: "a restore changes both it and the next snapshot",
 }
 
 
@@ -58,7 +58,7 @@ def replica_verdicts(checker: ReplicaChecker, event: Event, view: ClusterView) -
 
 
 def _undecided(limit: str) -> Verdict:
-    verdict = verdict_on(MachineProperty.DETERMINISM, f"{limit}; the answers still are")
+    verdict = verdict_on(MachineProperty.DETERMINISM, f"{limit}; the answers are still compared")
     return replace(verdict, violated=False)
 
 

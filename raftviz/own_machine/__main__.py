@@ -7,6 +7,7 @@ it only checks that the class can run.
 from __future__ import annotations
 
 import argparse
+import logging
 import os
 import random
 import sys
@@ -54,7 +55,10 @@ def _serve(machine: str, folder: Path, arguments: Sequence[str]) -> int:
     host = MachineHost(options.id, folder, guard)
     if not any(Path(options.data).glob("*")):  # a wipe takes the machine's files too
         host.remove_files()
-    status = serve_options.main(options, _inspector_of(machine, guard, host))
+    inspector = _inspector_of(machine, guard, host)
+    if logging.root.handlers:  # the user's, whose lines the lab shows as the machine's
+        logging.getLogger("raft").propagate = False
+    status = serve_options.main(options, inspector)
     if guard.failure is not None:
         exit_with_finding(guard.failure)
     return status

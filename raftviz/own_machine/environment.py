@@ -31,7 +31,8 @@ def project_folders(path: Path) -> list[Path]:
 def extend_import_path(path: Path) -> None:
     """Add the project's folders and packages after ours, so that they replace none of ours."""
     folders = project_folders(path)
-    sys.path.extend(map(str, folders))
+    # The root comes first, or shop/shop.py would hide the package shop.
+    sys.path.extend(dict.fromkeys(map(str, [package_root(path), *folders])))
     if environment := environment_of(folders):
         for pattern in _SITE_PACKAGES:
             for packages in sorted(environment.glob(pattern)):

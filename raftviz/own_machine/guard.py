@@ -35,7 +35,6 @@ MAX_QUOTED = 60
 """The most characters of a command or a query that a failure quotes."""
 MAX_ERROR = 200
 """The most characters of an exception that a failure quotes."""
-IN_ANOTHER_THREAD = "; it failed only in another thread, where a Member takes its snapshots"
 
 _NOT_THE_USERS = (
     "<",  # as in <frozen importlib._bootstrap>
@@ -190,12 +189,16 @@ class GuardedMachine:
         with self._vital("snapshot", self._role):
             return self._checked.snapshot()
 
-    def snapshot_in_another_thread(self) -> bytes:
-        """Take a snapshot as a ``Member`` does. Call this only after ``snapshot`` has worked."""
+    def snapshot_error_in_another_thread(self) -> str:
+        """Take a snapshot as a ``Member`` does. Return its error, or "" if there is none."""
 
-        def take() -> bytes:
-            with self._vital("snapshot", IN_ANOTHER_THREAD):
-                return self._checked.snapshot()
+        def take() -> str:
+            try:
+                with self._guard.timing(f"{self._kind.__name__}.snapshot"):
+                    self._checked.snapshot()
+            except BaseException as error:
+                return describe_error(_cause_of(error))
+            return ""
 
         with ThreadPoolExecutor(1) as thread:
             return thread.submit(take).result()

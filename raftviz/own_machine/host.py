@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import shutil
+from contextlib import AbstractContextManager
 from pathlib import Path
 
 from raft.core.messages import Index
@@ -29,6 +30,10 @@ class MachineHost:
         reserve_standard_streams(self._folder / PRINTS_FILE)
         self.clocks.install()
         self._files.watch()
+
+    def scratch_files(self) -> AbstractContextManager[None]:
+        """Keep an extra instance from reading and changing the running one's files."""
+        return self._files.scratch(self._folder / "scratch")
 
     def remove_files(self) -> None:
         """Remove what the machine has written at earlier starts."""

@@ -11,6 +11,7 @@ from __future__ import annotations
 import copy
 import inspect
 import io
+import logging
 import random
 import sys
 import zlib
@@ -49,6 +50,7 @@ MAX_PAIRS = 50
 MAX_PAIR_TEXT = 100
 EXTRA_INSTANCE = "an extra instance that raftviz created to compare the state"
 REHEARSED = "a restore that raftviz rehearsed"
+NEEDS_THREADS = "a Member would stop, because it calls snapshot in another thread, and that fails"
 
 
 @dataclass(slots=True)
@@ -66,11 +68,12 @@ class _State:
 class _Restored(NamedTuple):
     """A new instance, with its attributes before and after it has restored a snapshot."""
 
-    machine: GuardedMachine
     own_snapshot: bytes
     """The snapshot that it gave before."""
     before: dict[str, Content]
     after: dict[str, Content]
+    given_back: bytes
+    """The snapshot that it gave afterwards."""
 
     def has_changed(self, name: str) -> bool:
         return self.after[name] != self.before.get(name)
@@ -114,7 +117,9 @@ class MachineInspector:
         """The instance that ran before the latest rehearsal."""
         with _unnoticed():
             self._first_size = len(self.machine.snapshot())
-            self.machine.snapshot_in_another_thread()
+            error_in_thread = self.machine.snapshot_error_in_another_thread()
+        if error_in_thread and host.server == 1:
+            print(f"raftviz: {NEEDS_THREADS}: {error_in_thread}")
         self._is_readable = False
         """Whether the latest inspection could read the whole state."""
         self._files_ahead_until = host.index_of_files()
@@ -191,7 +196,10 @@ class MachineInspector:
             self._reports.pop()
 
     def _successor(self) -> GuardedMachine:
-        """Return the instance that restores the snapshot. One with a database has no second."""
+        """Return the instance that restores the snapshot.
+
+        If the machine holds something like a database connection, no second instance is created.
+        """
         if not self._is_readable:
             return self.machine
         if self._rehearsal is Rehearsal.CATCH_UP and self._understudy is not None:
@@ -266,7 +274,7 @@ class MachineInspector:
             for name in sorted(self._commanded & restored.after.keys() & self._live.keys())
             if restored.after[name].unordered_checksum() != self._live[name].unordered_checksum()
         ]
-        if not changed or sorted(restored.machine.snapshot()) == sorted(snapshot):
+        if not changed or sorted(restored.given_back) == sorted(snapshot):
             return []
         return changed if sorted(self.machine.snapshot()) == sorted(snapshot) else []
 
@@ -280,12 +288,13 @@ class MachineInspector:
         return not name.startswith("_") and (is_untouched or name in self._commanded)
 
     def _restore_anew(self, snapshot: bytes) -> _Restored:
-        machine = GuardedMachine(self._kind, self._guard, EXTRA_INSTANCE)
-        own_snapshot = machine.snapshot()
-        before = self._attributes(machine).contents
-        machine.restore(snapshot)
-        after = self._attributes(machine).contents
-        return _Restored(machine, own_snapshot, before, after)
+        with self._host.scratch_files():
+            machine = GuardedMachine(self._kind, self._guard, EXTRA_INSTANCE)
+            own_snapshot = machine.snapshot()
+            before = self._attributes(machine).contents
+            machine.restore(snapshot)
+            after = self._attributes(machine).contents
+            return _Restored(own_snapshot, before, after, given_back=machine.snapshot())
 
     def _attributes(self, machine: GuardedMachine) -> Attributes:
         with self._guard.timing(f"the attributes of {self._kind.__name__}"):
@@ -332,10 +341,13 @@ def _constants_of(kind: type) -> Iterator[object]:
 def _unnoticed() -> Iterator[None]:
     """Keep an inspection from printing, and from using up the running instance's random numbers."""
     state = random.getstate()
+    disabled_level = logging.root.manager.disable
+    logging.disable()
     try:
         with redirect_stdout(io.TextIOWrapper(io.BytesIO(), "utf-8", errors="replace")):
             yield
     finally:
+        logging.disable(disabled_level)
         random.setstate(state)
 
 

@@ -40,7 +40,8 @@ def _imported(path: Path, guard: Guard) -> ModuleType:
     guard.is_outdated = lambda: _source_of(path) != imported
     # The name is the same on every server, because ``pickle`` stores it in snapshots.
     name = path.stem.replace(".", "_")
-    if name in sys.modules or importlib.util.find_spec(name) is not None:
+    is_name_of_package = (package_root(path) / name / "__init__.py").is_file()
+    if is_name_of_package or name in sys.modules or importlib.util.find_spec(name) is not None:
         name += "_machine"
     extend_import_path(path)
     sys.argv = [str(path)]
@@ -57,6 +58,7 @@ def _imported_alone(path: Path, name: str) -> ModuleType:
     spec = importlib.util.spec_from_loader(name, loader)
     assert spec is not None
     sys.modules[name] = module = importlib.util.module_from_spec(spec)
+    module.__package__ = ".".join(path.parent.relative_to(package_root(path)).parts)
     loader.exec_module(module)
     return module
 

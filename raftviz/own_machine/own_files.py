@@ -5,7 +5,7 @@ write, a server moves to a mirror of that directory. The mirror consists of link
 files, each of which is replaced by a copy before it is written. So the user's files do not change.
 
 Python's audit events announce these operations before they happen. They miss what native code does
-by itself, other than SQLite.
+by itself, other than SQLite when it connects. A path that is already absolute is left alone.
 """
 
 from __future__ import annotations
@@ -13,8 +13,8 @@ from __future__ import annotations
 import os
 import shutil
 import sys
-from collections.abc import Callable
-from contextlib import suppress
+from collections.abc import Callable, Iterator
+from contextlib import contextmanager, suppress
 from pathlib import Path
 from typing import Any, NamedTuple
 
@@ -38,6 +38,13 @@ class _Access(NamedTuple):
     writes: bool
 
 
+class _Version(NamedTuple):
+    """What shows that a file has changed. An empty file counts as a missing one."""
+
+    size: int = 0
+    modified_ns: int = 0
+
+
 class OwnFiles:
     """Watches the user's code while ``is_users_code`` returns true. The mirror is in ``root``."""
 
@@ -45,22 +52,37 @@ class OwnFiles:
         self.has_moved = False
         """Whether this server works in its mirror."""
         self._root = root
-        self._origin = Path.cwd()
         self._is_users_code = is_users_code
         self._is_busy = False
         self._read: set[Path] = set()
-        self._written: set[Path] = set()
+        self._before_writing: dict[Path, _Version] = {}
 
     @property
     def outside_files(self) -> set[Path]:
-        """The files outside the mirror that the machine both writes and reads."""
-        return self._read & self._written
+        """The files outside the mirror that the machine reads, and has changed."""
+        written = self._before_writing.items()
+        return {path for path, old in written if path in self._read and _version_of(path) != old}
 
     def watch(self) -> None:
         """Begin to watch. A server that has a mirror from an earlier start moves there at once."""
-        if self._mirrored(self._origin).is_dir():
+        if self._mirrored(Path.cwd()).is_dir():
             self._move()
         sys.addaudithook(self._audit)
+
+    @contextmanager
+    def scratch(self, root: Path) -> Iterator[None]:
+        """Show the user's files in place of the server's, and then discard what was written."""
+        own_root, had_moved, directory = self._root, self.has_moved, Path.cwd()
+        if directory.is_relative_to(own_root):
+            os.chdir(self._original(directory))
+        self._root, self.has_moved = root, False
+        try:
+            yield
+        finally:
+            os.chdir(directory)
+            if self.has_moved:
+                shutil.rmtree(root, ignore_errors=True)
+            self._root, self.has_moved = own_root, had_moved
 
     def _audit(self, event: str, arguments: tuple[Any, ...]) -> None:
         accesses = _accesses_of(event, arguments)
@@ -70,27 +92,42 @@ class OwnFiles:
         try:
             for access in accesses:
                 self._prepare(access)
+            if event == "os.rename":
+                self._own_contents(Path(os.path.abspath(accesses[0].path)))
         finally:
             self._is_busy = False
 
     def _prepare(self, access: _Access) -> None:
         path = access.path
-        if not path.is_absolute() and access.writes and not self.has_moved:
+        needs_mirror = not path.is_absolute() and (access.writes or self.has_moved)
+        if needs_mirror and not Path.cwd().is_relative_to(self._root):
             self._move()
         target = Path(os.path.abspath(path))
         if target.is_relative_to(self._root):
             self._own(self._original(target), access)
-        elif path.is_absolute() and not path.is_char_device():
+        elif path.is_absolute() and not (path.is_char_device() or path.is_dir()):
             if access.reads:
                 self._read.add(path)
             if access.writes:
-                self._written.add(path)
+                self._before_writing.setdefault(path, _version_of(path))
 
     def _move(self) -> None:
-        self._own_directory(self._origin)
-        os.chdir(self._mirrored(self._origin))
+        """Go from the working directory to its mirror."""
+        directory = Path.cwd()
+        self._own_directory(directory)
+        os.chdir(self._mirrored(directory))
+        if not self.has_moved:
+            print(f"raftviz: this server writes its files below {self._root}")
         self.has_moved = True
-        print(f"raftviz: this server writes its files below {self._root}")
+
+    def _own_contents(self, directory: Path) -> None:
+        """Replace all links in a directory of the mirror. A rename would hide their originals."""
+        if not directory.is_relative_to(self._root) or not directory.is_dir():
+            return
+        for entry in list(directory.iterdir()):
+            self._own(self._original(entry), _Access(entry, reads=False, writes=True))
+            if not entry.is_symlink():
+                self._own_contents(entry)
 
     def _own(self, original: Path, access: _Access) -> None:
         """Make a file of the mirror writable, or readable on a system that allows no links."""
@@ -124,7 +161,7 @@ class OwnFiles:
         return self._root / original.relative_to(original.anchor)
 
     def _original(self, mirrored: Path) -> Path:
-        return self._origin.anchor / mirrored.relative_to(self._root)
+        return mirrored.anchor / mirrored.relative_to(self._root)
 
 
 def _accesses_of(event: str, arguments: tuple[Any, ...]) -> list[_Access]:
@@ -134,7 +171,7 @@ def _accesses_of(event: str, arguments: tuple[Any, ...]) -> list[_Access]:
         reads = not flags & os.O_WRONLY
         return [_Access(path, reads, bool(flags & _WRITING_FLAGS)) for path in _paths([file])]
     if event == "sqlite3.connect":
-        return [_Access(path, reads=True, writes=True) for path in _database_files(arguments[0])]
+        return _database_accesses(arguments[0])
     changed = arguments[: _CHANGED_ARGUMENTS.get(event, 0)]
     return [_Access(path, reads=False, writes=True) for path in _paths(changed)]
 
@@ -146,8 +183,20 @@ def _paths(files: Any) -> list[Path]:
     ]
 
 
-def _database_files(database: Any) -> list[Path]:
-    """Return the file that SQLite opens under a name or a URI, unless it stays in memory."""
+def _database_accesses(database: Any) -> list[_Access]:
+    """Return the files that SQLite uses for a name or a URI, unless it stays in memory."""
     name, _, options = os.fsdecode(database).removeprefix("file:").partition("?")
-    is_file = name not in ("", ":memory:") and "mode=memory" not in options
-    return [Path(name)] if is_file else []
+    if name in ("", ":memory:") or "mode=memory" in options:
+        return []
+    data = [_Access(Path(name + suffix), reads=True, writes=True) for suffix in ("", "-wal")]
+    # A mere reader changes the index of the write-ahead log, so it shows no shared state.
+    others = [_Access(Path(name + end), reads=False, writes=True) for end in ("-shm", "-journal")]
+    return data + others
+
+
+def _version_of(path: Path) -> _Version:
+    try:
+        status = path.stat()
+    except OSError:
+        return _Version()
+    return _Version(status.st_size, status.st_mtime_ns) if status.st_size else _Version()

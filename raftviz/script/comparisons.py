@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from raft.core.messages import EntryKind, Index, ServerId
 from raft.wire.frames import FactKind, MachineReport, MachineStep
-from raftviz.model.events import Event
+from raftviz.model.events import Event, LabStarted
 from raftviz.model.view import ClusterView
 
 
@@ -21,11 +21,13 @@ class Comparisons:
     def apply(self, event: Event, view: ClusterView) -> None:
         """Record an event, which ``view`` has already."""
         report = event.what
-        if not isinstance(report, MachineReport):
+        if isinstance(report, LabStarted):
             self._earlier_gap = self._earlier_gap or self._uncompared()
             self._only_applier.clear()
             self._compared.clear()
-        elif _answers_a_command(report, event.source, view) and report.index not in self._compared:
+        elif isinstance(report, MachineReport) and _answers_a_command(report, event.source, view):
+            if report.index in self._compared:
+                return
             first = self._only_applier.setdefault(report.index, event.source)
             if first != event.source:
                 del self._only_applier[report.index]

@@ -83,7 +83,9 @@ class Feed(Panel):
         if search and not self.state.prompt.typing:
             return f"{printable(search)} · Esc shows all"
         if not only.has_events:
-            return f"Standard error of S{only.server} · 1-9 select · Esc"
+            is_program = self.state.view.settings.supports.key_value
+            stream = "Standard error" if is_program else "Output"
+            return f"{stream} of S{only.server} · 1-9 select · Esc"
         if only.server:
             return f"{self.BORDER_TITLE} · only {self.state.lesson.example.name(only.server)}"
         if not only.has_prints:

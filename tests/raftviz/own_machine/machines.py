@@ -432,7 +432,7 @@ class BadRestore(Words):
 
 class BoundToThread(Database):
     def snapshot(self):
-        return self.db.execute("select x'00'").fetchone()[0]  # snapshot needs its thread
+        return self.db.execute("select x'00'").fetchone()[0]
 
 
 class NeedsArguments(Words):

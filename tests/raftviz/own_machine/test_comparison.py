@@ -94,7 +94,7 @@ def test_a_rehearsal_shows_a_bug_in_restore_without_a_fault(name, rehearsal, ste
 @pytest.mark.parametrize(
     ("name", "steps", "reason"),
     [
-        ("LosesTable", "propose a", "restore does not give back what snapshot wrote"),
+        ("LosesTable", "propose a", "a restore changes both it and the next snapshot"),
         ("CountsQueries", "propose a; query a", "a query changed it"),
     ],
 )

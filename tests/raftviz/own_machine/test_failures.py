@@ -9,7 +9,7 @@ from raft.machine.checked import CheckedMachine
 from raftviz.own_machine.guard import Guard, GuardedMachine, MachineError
 from raftviz.own_machine.loading import load_class
 from tests.raftviz.own_machine import machines
-from tests.raftviz.own_machine.replicas import MACHINES, Replicas, line_of
+from tests.raftviz.own_machine.replicas import MACHINES, Replicas, inspector_of, line_of
 
 
 @pytest.mark.parametrize(
@@ -19,7 +19,6 @@ from tests.raftviz.own_machine.replicas import MACHINES, Replicas, line_of
         ("Exits", "failed in Exits.apply: SystemExit: 3", "apply exits"),
         ("ReturnsText", "failed in ReturnsText.apply: TypeError: apply must", "apply returns"),
         ("BadSnapshot", "failed in BadSnapshot.snapshot: TypeError: ", "snapshot raises"),
-        ("BoundToThread", "failed in BoundToThread.snapshot: ProgrammingError", "snapshot needs"),
         ("BadRestore", "failed in BadRestore.restore: TypeError: ", "restore raises"),
     ],
 )
@@ -91,3 +90,10 @@ def test_a_failure_says_that_the_file_has_been_edited_since(load, tmp_path):
     (tmp_path / "mine.py").write_text("# corrected")
     with pytest.raises(MachineError, match="not been restarted since the file was edited"):
         machine.apply(1, b"a")
+
+
+def test_a_snapshot_that_needs_its_thread_gets_a_warning(capsys):
+    inspector_of(machines.BoundToThread)
+    printed = capsys.readouterr().out
+    assert "a Member would stop" in printed
+    assert "ProgrammingError" in printed

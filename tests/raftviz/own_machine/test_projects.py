@@ -55,6 +55,85 @@ class Shouts(StateMachine):
         pass
 """
 
+TAGS = """
+import json, logging, os, pathlib, pickle, sqlite3, tempfile, time
+from raft import StateMachine
+
+class Tags(StateMachine):
+    def __init__(self):
+        self.tags = set()
+
+    def apply(self, index, command):
+        self.tags.update(command.decode().split())
+        return b"ok"
+
+    def query(self, query):
+        return b""
+
+    def snapshot(self):
+        return json.dumps(list(self.tags)).encode()
+
+    def restore(self, snapshot):
+        self.tags = set(json.loads(snapshot))
+
+class Checkpoints(Tags):
+    def __init__(self):
+        self.tags, self._unsaved, self._file = set(), 0, pathlib.Path("tags.json")
+        if self._file.exists():
+            self.restore(self._file.read_bytes())
+
+    def apply(self, index, command):
+        answer = super().apply(index, command)
+        self._unsaved += 1
+        if self._unsaved % 2 == 0:
+            self._file.write_bytes(self.snapshot())
+        return answer
+
+class PicklesClock(Tags):
+    def __init__(self):
+        self.tags, self._timer = set(), time.perf_counter
+
+    def snapshot(self):
+        return pickle.dumps(vars(self))
+
+    def restore(self, snapshot):
+        vars(self).update(pickle.loads(snapshot))
+
+class ChangesDirectory(Tags):
+    def apply(self, index, command):
+        os.chdir(pathlib.Path(__file__).with_name("data"))
+        pathlib.Path("sub/kept.txt").write_text("overwritten")
+        return super().apply(index, command)
+
+class Rotates(Tags):
+    def apply(self, index, command):
+        if os.path.exists("data"):
+            os.rename("data", "old")
+        pathlib.Path("old/sub/kept.txt").write_text("overwritten")
+        return super().apply(index, command)
+
+class Logs(Tags):
+    logging.basicConfig(level=logging.INFO)
+
+    def snapshot(self):
+        logging.info("an extra call")
+        return super().snapshot()
+
+class Dated(Tags):
+    def apply(self, index, command):
+        return super().apply(index, time.asctime()[:10].encode())
+
+class DatedWithTemporaryFile(Dated):
+    def snapshot(self):
+        with tempfile.NamedTemporaryFile():
+            return super().snapshot()
+
+class DatedWithLookUp(Dated):
+    def apply(self, index, command):
+        sqlite3.connect(pathlib.Path(__file__).with_name("empty.db")).close()
+        return super().apply(index, command)
+"""
+
 
 def create(folder, files):
     for name, text in files.items():
@@ -108,3 +187,30 @@ def test_servers_that_share_a_file_are_not_accused(tmp_path):
     result = run("journal.py:Journal", "propose a; propose b", cwd=tmp_path)
     assert result.returncode == 0, result.stdout
     assert "? determinism: nothing is compared, because the servers share the file" in result.stdout
+
+
+@pytest.mark.thorough_variants
+@pytest.mark.parametrize(
+    ("name", "mark"),
+    [
+        ("Checkpoints", "✓"),
+        ("PicklesClock", "✓"),
+        ("ChangesDirectory", "✓"),
+        ("Rotates", "✓"),
+        ("Logs", "✓"),
+        ("DatedWithTemporaryFile", "✗"),
+        ("DatedWithLookUp", "✗"),
+    ],
+)
+def test_a_projects_habits_change_neither_the_verdict_nor_its_files(name, mark, tmp_path):
+    """The module has the name of its package, which it imports."""
+    files = {"tags/__init__.py": "", "tags/empty.db": "", "tags/other.py": ""}
+    files |= {"tags/tags.py": f"import tags.other\n{TAGS}"}
+    files |= {"data/sub/kept.txt": "kept", "tags/data/sub/kept.txt": "kept"}
+    create(tmp_path, files)
+    before = contents_of(tmp_path)
+    script = "propose a 1; propose b 2; propose c 3"
+    result = run(f"tags/tags.py:{name}", script, cwd=tmp_path)
+    assert f"{mark} determinism" in result.stdout, result.stdout + result.stderr
+    assert "INFO" not in result.stdout
+    assert contents_of(tmp_path) == before
