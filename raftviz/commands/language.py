@@ -35,7 +35,7 @@ from raftviz.commands import (
 )
 from raftviz.commands.syntax.reader import MAX_LENGTH, ROLES, CommandError, Reader, ReadingError
 from raftviz.commands.syntax.spec import CommandSpec, Scope, Takes
-from raftviz.commands.syntax.tables import table_in, takes_table
+from raftviz.commands.syntax.tables import error_cell, table_in, takes_table
 from raftviz.model.link_rules import MESSAGE_KINDS
 from raftviz.model.text.typography import normalize
 
@@ -144,7 +144,7 @@ def _table_end(lines: Sequence[str], start: int) -> int:
         spec, _ = _spec_and_reader(lines[position].lstrip().removeprefix(":"))
         if spec is not None:
             break
-        if not is_blank(lines[position]):
+        if not is_blank(lines[position]) or error_cell(lines[position]):
             end = position + 1
     return end
 

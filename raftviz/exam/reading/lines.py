@@ -6,6 +6,7 @@ import re
 from typing import NamedTuple
 
 from raft.printable import printable
+from raftviz.commands.syntax.tables import error_cell
 from raftviz.exam.logs import LogsError
 from raftviz.model.text.typography import normalize
 
@@ -22,7 +23,8 @@ _PLAIN = str.maketrans(
     }
 )
 _MARKUP = re.compile(r"</?(?:font|span|b|i|em|strong|code)\b[^<>]*+>|\*\*")
-_COMMENT = re.compile(r"#.*|(?<!\S)//\s*+[^\W\d].*")
+_SLASH_COMMENT = re.compile(r"(?<!\S)//\s*+[^\W\d].*")
+_COMMENT = re.compile(rf"#.*|{_SLASH_COMMENT.pattern}")
 _COMMENT_MARK = re.compile(r"^\s*+(?:#++|//)")
 _FENCE = re.compile(r"\s*+(?:```\w*+|sep=.|[\[{]|[\]}],?)\s*")
 """A line that opens or closes a block of code or a list, or names a CSV file's delimiter."""
@@ -55,9 +57,11 @@ def blanked(match: re.Match[str]) -> str:
 def content_lines(text: str) -> list[SourceLine]:
     """Return the lines without comments, markup, bullets and the borders of a table."""
     lines = [_MARKUP.sub("", normalize(line)) for line in text.splitlines()]
+    refuse_error_cells(lines)
     if all(_COMMENT_MARK.match(line) for line in lines if line.strip()):
         # The logs were copied from a comment in a program.
         lines = [_COMMENT_MARK.sub(blanked, line) for line in lines]
+        refuse_error_cells(lines)
     found = []
     for number, line in enumerate(lines, 1):
         content = _COMMENT.sub("", line).translate(_PLAIN)
@@ -66,6 +70,17 @@ def content_lines(text: str) -> list[SourceLine]:
         if is_empty_row or (content.strip() and not is_border):
             found.append(SourceLine(f"line {number}", content))
     return _without_bullets(found)
+
+
+def refuse_error_cells(lines: list[str]) -> None:
+    """Raise LogsError for a cell such as ``#REF!``, which would turn its row into a comment."""
+    for number, line in enumerate(lines, 1):
+        before_slashes = _SLASH_COMMENT.sub("", line)
+        if cell := error_cell(before_slashes):
+            raise SourceLine(f"line {number}", line).error(
+                f"expected a term, but found the spreadsheet error {quoted(cell)}",
+                "correct that cell, or start a comment with '# '",
+            )
 
 
 def _without_bullets(lines: list[SourceLine]) -> list[SourceLine]:

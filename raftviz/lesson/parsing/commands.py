@@ -17,6 +17,7 @@ from raftviz.commands.time import Rate, RunUntil, Thaw
 from raftviz.commands.viewer import OpenLogs
 from raftviz.exam.analysis import analyse_possible
 from raftviz.exam.logs import LogsError
+from raftviz.exam.reading.lines import refuse_error_cells
 from raftviz.exam.script import scene_commands, settings_of
 from raftviz.lesson.table import Table
 from raftviz.model.conditions.condition import Condition
@@ -149,6 +150,7 @@ def _earlier_setup(logs: str) -> LogsSetup:
 
     A text that has no such reading, such as one with clauses, means what it does in format 5.
     """
+    refuse_error_cells(logs.splitlines())
     try:
         analysis = analyse_possible(" ".join(logs.partition("#")[0].split()))
     except LogsError:

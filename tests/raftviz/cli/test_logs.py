@@ -253,3 +253,10 @@ async def test_the_command_line_opens_logs_in_a_running_explorer():
             assert "has left the script" in text_of(pilot)
     finally:
         await lab.close()
+
+
+@pytest.mark.parametrize("script", ["logs 1 1 #REF! 2 | 1\n", "logs\n1 1\n#REF! 2\nwait 1ms\n"])
+def test_a_script_refuses_an_error_cell_in_its_logs(script):
+    result = CliRunner().invoke(main, ["run", "-", "--in-process"], input=script)
+    assert result.exit_code == 2
+    assert "found the spreadsheet error '#REF!'" in result.stderr

@@ -372,3 +372,33 @@ def test_commands_without_terms_are_refused_with_a_text_that_works():
         read_logs("S1: put(k1,1) | put(k1,2)\nS2: put(k1,1) | put(k2,3)")
     corrected = str(refusal.value).split("'")[-2]
     assert read_problem(corrected).logs == ((1, 1), (1, 2))
+
+
+@pytest.mark.parametrize(
+    ("text", "line", "cell"),
+    [
+        ("S1\t1\t#REF!\t2\nS2\t1", 1, "#REF!"),
+        ("S1,1,1\nS2,1,#N/A", 2, "#N/A"),
+        ('S1,1,"#DIV/0!",2\nS2,1', 1, "#DIV/0!"),
+        ("1 1\n#NAME? 1 2\n1", 2, "#NAME?"),
+        ("1 1 #VALUE! | 1 2", 1, "#VALUE!"),
+        ("#N/A 1 2", 1, "#N/A"),
+        ("# n1: 1 #BEZUG!\n# n2: 1", 1, "#BEZUG!"),
+        ("1;#¡REF!\n1;1", 1, "#¡REF!"),
+        ("1\t#ODKAZ!\t2\n1", 1, "#ODKAZ!"),
+        ("1\t###\t2\n1", 1, "###"),
+        ("1\t1\n1\t####", 2, "####"),
+    ],
+)
+def test_an_error_cell_of_a_spreadsheet_is_refused(text, line, cell):
+    with pytest.raises(LogsError) as refusal:
+        read_problem(text)
+    cause = f"line {line}: expected a term, but found the spreadsheet error '{cell}'; "
+    assert str(refusal.value).startswith(cause)
+
+
+@pytest.mark.parametrize(
+    "comment", ["#leader", "#TODO!", "#NAMES", "# #REF! was here", "// was #REF!", "### 2 entries"]
+)
+def test_a_comment_that_resembles_an_error_cell_is_ignored(comment):
+    assert read_logs(f"####\n1 1 2 {comment}\n1 1\n-").logs == LOGS
