@@ -184,20 +184,30 @@ def _create(name: str) -> None:
 
 def check_lesson(name: str, seeds: int | None = None, *, names_file: bool = False) -> int:
     """Play every step of a lesson, print the result of each, and return the exit status."""
-    from raftviz.lesson import LessonError, load
+    from raftviz.lesson import LessonError
+    from raftviz.lesson.library import find
+    from raftviz.lesson.lint import lost_steps, unusable_commands
     from raftviz.lesson.mistakes.student import make_mistakes
-    from raftviz.lesson.rehearsal import rehearse, unsupported_markup
+    from raftviz.lesson.parsing.parser import parse
+    from raftviz.lesson.rehearsal import rehearse, unsupported_markup, why_unchecked
 
     file = f"{printable(name)}, " if names_file else ""
 
     def report(step: Step, problem: str | None) -> None:
         where = f"{file}line {step.line}: {printable(step.title)}"
-        click.echo(f"✗ {where}: {printable(problem)}" if problem else f"✓ {where}")
-        for warning in unsupported_markup(step):
+        if problem:
+            click.echo(f"✗ {where}: {printable(problem)}")
+        elif reason := why_unchecked(step):
+            click.echo(f"? {where}: {reason}")
+        else:
+            click.echo(f"✓ {where}")
+        for warning in (*lost[step.line], *unusable_commands(step), *unsupported_markup(step)):
             click.echo(f"warning: {where}: {printable(warning)}")
 
     try:
-        loaded = load(name)
+        found = find(name)
+        loaded = parse(found.name, found.text, found.file)
+        lost = lost_steps(found.text, found.file)
         if notice := version_notice(loaded.simulation, "this lesson"):
             print_error(notice)
         works = rehearse(loaded, report)

@@ -8,6 +8,7 @@ from dataclasses import replace
 from importlib.resources import files
 from importlib.resources.abc import Traversable
 from pathlib import Path
+from typing import NamedTuple
 
 from raftviz.api.options import LabOptions
 from raftviz.environment.text_file import KIB, TextError, text_of
@@ -24,6 +25,15 @@ CHALLENGES = "challenges"
 """The name of the built-in lesson of challenges."""
 COURSE = "course.txt"
 """The file in the lessons' folder that lists those that a teacher added to a web page."""
+
+
+class LessonFile(NamedTuple):
+    """The text of a lesson, before it is parsed."""
+
+    name: str
+    text: str
+    file: str
+    """The name that errors use."""
 
 
 def names() -> list[str]:
@@ -67,6 +77,11 @@ def load(name: str, other_names: Collection[str] = ()) -> Lesson:
     Raises LessonError, also when there is no such lesson. That error suggests the built-in lessons
     and ``other_names``.
     """
+    return parse(*find(name, other_names))
+
+
+def find(name: str, other_names: Collection[str] = ()) -> LessonFile:
+    """Like ``load``, but do not parse the text. Raises LessonError."""
     if name.lower().endswith(SUFFIX):
         file = Path(name)
         return _open(str(file.absolute()), file, name)
@@ -103,19 +118,22 @@ def folder() -> Traversable:
     return Path(str(package)).parent / "lessons"
 
 
-def _open(name: str, path: Traversable, file: str) -> Lesson:
+def _open(name: str, path: Traversable, file: str) -> LessonFile:
     try:
         with path.open("rb") as stream:
             raw = stream.read(MAX_BYTES + 1)
     except OSError as error:
         raise LessonError(file, 1, f"cannot be read: {error.strerror}", "name a file") from error
-    return read(name, raw, file)
+    return LessonFile(name, _decoded(raw, file), file)
 
 
 def read(name: str, raw: bytes, file: str) -> Lesson:
     """Decode and parse a lesson. ``file`` is the name used in errors. Raises LessonError."""
+    return parse(name, _decoded(raw, file), file)
+
+
+def _decoded(raw: bytes, file: str) -> str:
     try:
-        text = text_of(raw, MAX_BYTES)
+        return text_of(raw, MAX_BYTES)
     except TextError as error:
         raise LessonError(file, error.line, error.reason, error.remedy) from None
-    return parse(name, text, file)

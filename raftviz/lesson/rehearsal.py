@@ -32,10 +32,7 @@ if TYPE_CHECKING:
     from markdown_it.token import Token
 
 BROKEN_RULE_TIMEOUT = 2.0
-"""The time limit, in simulated seconds, for a step that is played with its rule broken.
-
-With the rule intact, a step needs less.
-"""
+"""The least time limit, in simulated seconds, for a step that is played with its rule broken."""
 EXTENSIONS = {
     "mathematics": re.compile(r"\$\$.+?\$\$|^\$\$|\$[^\s$](?:[^$]*[^\s$])?\$(?!\d)"),
     "footnote": re.compile(r"\[\^[^\]\s]+\](?!:)"),
@@ -156,9 +153,14 @@ def _diagnose(error: SceneError, run: LessonRun, view: ClusterView) -> str:
     return error.problem
 
 
-async def _problem_with_broken_rule(on: LessonLab, index: int) -> str | None:
-    """Play a step with its rule broken. Return a problem unless it fails or violates safety."""
+async def _problem_with_broken_rule(on: LessonLab, index: int, usual_seconds: float) -> str | None:
+    """Play a step with its rule broken. Return a problem unless it fails or violates safety.
+
+    ``usual_seconds`` is how long the step takes with the rule intact. With a shorter time limit, it
+    would fail whatever the rule.
+    """
     rule = on.lesson.steps[index].rule
+    timeout = min(max(2 * usual_seconds, BROKEN_RULE_TIMEOUT), SETTLE_WITHIN)
     is_broken = False
 
     def note_break(event: Event) -> None:
@@ -166,9 +168,7 @@ async def _problem_with_broken_rule(on: LessonLab, index: int) -> str | None:
         if isinstance(event.what, CommandGiven) and event.what.ok:
             is_broken |= isinstance(try_parse(event.what.text), Break)
 
-    without_rule = headless(
-        on, observe=note_break, settle_timeout=BROKEN_RULE_TIMEOUT, without=rule
-    )
+    without_rule = headless(on, observe=note_break, settle_timeout=timeout, without=rule)
     async with without_rule as (run, _):
         try:
             await run.go(index)
@@ -179,6 +179,15 @@ async def _problem_with_broken_rule(on: LessonLab, index: int) -> str | None:
     if any(safety.value in on.view.verdicts for safety in SafetyProperty):
         return None
     return f"it ends the same without the rule that it shows, `break {rule}`"
+
+
+def why_unchecked(step: Step) -> str | None:
+    """Return why playing a step says nothing about its task, or None if it does, or has none."""
+    if step.task is None or step.goal is not None:
+        return None
+    if step.solution:
+        return "its task has no goal, so the result of its solution was not checked"
+    return "its task has no goal and no solution, so it was not tried"
 
 
 def unsupported_markup(step: Step) -> Iterator[str]:
@@ -238,7 +247,7 @@ def rehearse(
         for index, step in enumerate(lesson.steps):
             problem = await _problem_with_solution(on, index)
             if problem is None and step.rule:
-                problem = await _problem_with_broken_rule(on, index)
+                problem = await _problem_with_broken_rule(on, index, on.view.time)
             if problem is not None:
                 is_sound = False
             report(step, problem)

@@ -19,7 +19,7 @@ The limit exists because the screen creates a widget for each.
 FRONT = "+++"
 HEADING = re.compile(r"##\s")
 FENCE = "```"
-_FENCE_LINE = re.compile(r"```|\s+```[^`]*$")
+FENCE_LINE = re.compile(r"```|\s+```[^`]*$")
 _CONTAINERS = re.compile(r"(?:\s*+(?:>|[-+*]\s|[0-9]++[.)]\s))*+")
 RULE = "---"
 _RULES = (RULE, "\u2014", "\u2014-", "\u2013-")
@@ -63,7 +63,7 @@ def split_sections(source: Source, front_end: int) -> list[StepSection]:
     sections: list[StepSection] = []
     fenced = False
     for number, line in enumerate(map(visible, source.lines[front_end:]), front_end + 1):
-        if _FENCE_LINE.match(line):
+        if FENCE_LINE.match(line):
             fenced = not fenced
         if not fenced and (heading := HEADING.match(line)):
             sections.append(StepSection(line[heading.end() :].strip(), number))
@@ -76,17 +76,31 @@ def split_sections(source: Source, front_end: int) -> list[StepSection]:
 
 def split_block(source: Source, section: StepSection) -> tuple[Table, str]:
     """Split a step into the TOML block below its heading (empty if absent) and its text."""
+    start = text_start(source, section)
+    text = "\n".join(section.lines[start:]).strip()
+    if start == 0:
+        return Table(source, {}, section.line, section.line), text
+    opening = section.line + 1 + _first_content(section.lines)
+    closing = section.line + start
+    return source.toml(opening + 1, closing - 1), text
+
+
+def text_start(source: Source, section: StepSection) -> int:
+    """Return the position in a step's lines after its TOML block, or 0 if it has none."""
     lines = section.lines
-    start = next((n for n, line in enumerate(lines) if line.strip()), 0)
+    start = _first_content(lines)
     if not lines or _marker(lines[start]) != FENCE + "toml":
-        return Table(source, {}, section.line, section.line), "\n".join(lines).strip()
-    opening = section.line + 1 + start
+        return 0
     indented = lines[start].partition("`")[0] + FENCE
     for end in range(start + 1, len(lines)):
         if lines[end].rstrip() in (FENCE, indented):
-            rest = "\n".join(lines[end + 1 :]).strip()
-            return source.toml(opening + 1, section.line + end), rest
+            return end + 1
+    opening = section.line + 1 + start
     raise source.error(opening, "the block has no end", f"close it with a line {FENCE}")
+
+
+def _first_content(lines: list[str]) -> int:
+    return next((n for n, line in enumerate(lines) if line.strip()), 0)
 
 
 def refuse_long_text(source: Source, section: StepSection, text: str) -> None:

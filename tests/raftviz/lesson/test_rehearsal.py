@@ -55,3 +55,10 @@ def test_the_problem_of_a_step_is_reported(right: str, wrong: str, problem: str)
     assert not rehearse(lesson, lambda step, said: heard.append(said))
     assert heard[0] is None
     assert str(heard[1]).startswith(problem)
+
+
+def test_a_slow_step_does_not_pass_for_one_that_needs_its_rule() -> None:
+    slow = WRITE.replace('"s1.last_index == 2"', '"time > 4.0"\nrule = "vote-twice"')
+    heard: list[str | None] = []
+    rehearse(parse("slow", slow, "slow.md"), lambda step, said: heard.append(said))
+    assert heard == ["it ends the same without the rule that it shows, `break vote-twice`"]
