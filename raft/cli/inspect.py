@@ -21,9 +21,16 @@ from raft.machine.sessions import Sessions
 from raft.printable import printable
 from raft.storage.base import StorageError
 from raft.storage.disk import RealDisk
-from raft.storage.formats import founders
+from raft.storage.formats import founders, known_disks
 from raft.storage.formats.founding import founding_of, history_text, is_confirmed
-from raft.storage.reading import SET_ASIDE, SNAPSHOT_NAME, Damage, Reading, read_directory
+from raft.storage.reading import (
+    SET_ASIDE,
+    SNAPSHOT_NAME,
+    Damage,
+    Reading,
+    read_directory,
+    read_small_file,
+)
 from raft.wire.encoding import DecodeError
 
 FINE, DAMAGED, NO_DATA = 0, 1, 2
@@ -104,6 +111,7 @@ def lines(reading: Reading, first: int | None = None, last: int | None = None) -
     yield from _entry_lines(reading, first, last)
     if aside := sorted(name for name in reading.names if name.startswith(SET_ASIDE)):
         yield f"set aside after damage: {printable(', '.join(aside))}"
+    yield from _disk_id_lines(reading)
     for damage in damages(reading):
         yield printable(f"DAMAGED {damage}")
 
@@ -129,6 +137,22 @@ def _identity(reading: Reading) -> Iterator[str]:
         yield (
             "the server lost entries, and does not vote until it has a committed entry of "
             f"term {state.recovering} or later"
+        )
+
+
+def _disk_id_lines(reading: Reading) -> Iterator[str]:
+    """Yield a doubt about the disk IDs. A crash can tear a record, so that is not damage."""
+    if known_disks.NAME not in reading.names:
+        return
+    path = reading.directory / known_disks.NAME
+    try:
+        offset = known_disks.first_damaged_record(read_small_file(RealDisk(), path))
+    except (OSError, StorageError) as error:
+        yield printable(f"? the disk IDs were not checked: {error}")
+        return
+    if offset is not None:
+        yield printable(
+            f"? {path}: the record at byte {offset} is torn or damaged; the server ignores it"
         )
 
 

@@ -207,3 +207,13 @@ def decode(data: bytes) -> KnownDisks:
             known.others[ServerId(server)] = number
     known.stored_generations = dict(known.generations)
     return known
+
+
+def first_damaged_record(data: bytes) -> int | None:
+    """Return the offset of the first record that ``decode`` skips, or None if all are intact."""
+    for at in range(0, len(data) - RECORD + 1, RECORD):
+        record = data[at : at + RECORD]
+        server, number, complete = _FIELDS.unpack_from(record)
+        if record != _encode(server, number, complete=complete):
+            return at
+    return None

@@ -18,6 +18,7 @@ from raft.machine.kv import KeyValue, Put, encode_command
 from raft.machine.sessions import Sessions
 from raft.storage import StorageError, Wal
 from raft.storage.formats.founders import check_founders
+from raft.storage.formats.known_disks import KnownDisks
 from raft.storage.formats.log_file import used_bytes
 from raft.storage.reading import Damage, Reading
 
@@ -316,3 +317,14 @@ def test_inspect_reads_again_when_files_change_under_it(
     damaged = Reading(tmp_path, [], damage=Damage(tmp_path / "log-4", 7, "bad"))
     seen += [damaged, damaged]
     assert inspect.read_steadily(tmp_path) is damaged
+
+
+def test_a_damaged_record_of_disk_ids_is_named_but_changes_no_status(
+    wal: Wal, capsys: pytest.CaptureFixture[str]
+) -> None:
+    (wal.path / "disks").write_bytes(KnownDisks(7, {ServerId(2): 8}).encode())
+    assert "?" not in Report(capsys, wal.path).out
+    damage(wal.path / "disks", 30)
+    report = Report(capsys, wal.path)
+    assert report.status == 0
+    assert "disks: the record at byte 24 is torn or damaged" in report.line("?")
