@@ -137,6 +137,8 @@ class ClusterView:
     """The lesson step that is being taught."""
     verdicts: dict[str, tuple[float, ev.Verdict]] = field(default_factory=dict)
     """The checker's verdicts with their simulated times, by property name, oldest first."""
+    lost_events: dict[ServerId, int] = field(default_factory=dict)
+    """The number of each server's events that never reached the lab, and so were not checked."""
     sequence: int = 0
     time: float = 0.0
     """The simulated time of the latest event."""
@@ -286,6 +288,8 @@ class ClusterView:
         yield from self._operation_payloads()
         for at, verdict in self.verdicts.values():
             yield _Timed(verdict, at)
+        for server_id, count in self.lost_events.items():
+            yield _Timed(ObservationsLost(count), source=server_id)
         yield from map(_Timed, self._activity_payloads())
 
     def _link_payloads(self) -> Iterator[ev.LinkChanged]:
@@ -426,6 +430,10 @@ class ClusterView:
 
     def _verdict_reached(self, event: ev.Event, what: ev.Verdict) -> None:
         self.verdicts[what.promise] = event.virtual_time, what
+
+    def _observations_lost(self, event: ev.Event, what: ObservationsLost) -> None:
+        if event.source in self.servers:
+            self.lost_events[event.source] = self.lost_events.get(event.source, 0) + what.count
 
     def _step_taught(self, event: ev.Event, what: ev.StepTaught) -> None:
         self.lesson_step = what if what.lesson else None
@@ -568,7 +576,7 @@ def _only(rules: LinkRules) -> LinkView:
 
 
 _STATELESS = (
-    *(ev.CommandBegun, ev.CommandGiven, ev.Warned, ObservationsLost),
+    *(ev.CommandBegun, ev.CommandGiven, ev.Warned),
     *(core.PreVoteCast, core.SnapshotSent, core.RuleApplied),
     *(ev.ViolationReported, ev.AdviceOffered),
 )
@@ -589,6 +597,7 @@ _HANDLERS: dict[type, Callable[[ClusterView, ev.Event, Any], None]] = {
     LoadMeasured: ClusterView._load_measured,
     ChaosChanged: ClusterView._chaos_changed,
     ev.Verdict: ClusterView._verdict_reached,
+    ObservationsLost: ClusterView._observations_lost,
     ev.StepTaught: ClusterView._step_taught,
     ev.MessageDuplicated: ClusterView._message_duplicated,
     ev.MessageHeld: ClusterView._message_held,

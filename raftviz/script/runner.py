@@ -26,7 +26,8 @@ from raftviz.diagnosis.stalls.detector import StallDetector
 from raftviz.diagnosis.stalls.stall import StallFactor
 from raftviz.diagnosis.verdicts import linearizability_verdict
 from raftviz.environment.exit_status import FAILED, PASSED
-from raftviz.model.checkers.linearizability import LINEARIZABILITY, Histories
+from raftviz.model.checkers.coverage import Gap, Missing, gaps_in
+from raftviz.model.checkers.linearizability import LINEARIZABILITY, NO_ANSWER, Histories
 from raftviz.model.checkers.properties import MachineProperty, SafetyProperty
 from raftviz.model.events import (
     NO_TOPIC,
@@ -41,7 +42,6 @@ from raftviz.model.events import (
     Verdict,
     Warned,
 )
-from raftviz.model.explain.statement import has_guesses
 from raftviz.model.faults import DiskDamaged, RuleBroken, RuleMended
 from raftviz.model.journal import RECENT, Journal
 from raftviz.model.key_value import PLACEHOLDER_KEY
@@ -181,6 +181,15 @@ class ScriptRunner:
         self._runner = LineRunner(self._waiter.wait)
         self._script_warnings: list[str] = []
         """The warnings about the script's conditions."""
+        self._violated: set[str] = set()
+        """The names of the violated properties, also in clusters that ``begin`` has replaced."""
+        self._earlier_gaps: list[Gap] = []
+        """The losses of events in those clusters."""
+
+    @property
+    def gaps(self) -> list[Gap]:
+        """The reasons why the run has left safety properties unchecked."""
+        return list(dict.fromkeys((*gaps_in(self.view), *self._earlier_gaps)))
 
     @property
     def warnings(self) -> tuple[RunWarning, ...]:
@@ -227,21 +236,27 @@ class ScriptRunner:
 
     def _checked_properties(self) -> str:
         """Return the properties that were checked, each with a mark for its result."""
-        is_undecided = bool(self.histories.undecided)
-        if has_guesses(self.view):
-            is_violated = self.histories.violation() is not None
-            mark = "✗" if is_violated else "?" if is_undecided else "✓"
-            return f"{mark} linearizability · safety not checked: the program reports no state"
+        gaps = self.gaps
+        if gaps and gaps[0].missing is Missing.STATE:
+            return f"{self._linearizability()} · safety not checked: {gaps[0].reason}"
         text = "safety " + " ".join(
-            f"{self._mark(property_)} {property_.word}" for property_ in SafetyProperty
+            f"{self._mark(property_, gaps)} {property_.word}" for property_ in SafetyProperty
         )
-        if is_undecided:
-            text += " ? linearizability"
+        if self.histories.why_incomplete:
+            text += f" {self._linearizability()}"
         if not self.view.settings.supports.key_value:
             text += f" · {self._determinism()}"
-        if self.view.has_guessed_logs:
-            text += " · the logs are guesses, and not checked"
-        return text
+        return " · ".join((text, *(gap.reason for gap in gaps)))
+
+    def _linearizability(self) -> str:
+        """Return the mark of the clients' history, with the reason for a question mark."""
+        if LINEARIZABILITY in self._violated:
+            return "✗ linearizability"
+        if reason := self.histories.why_incomplete:
+            return f"? linearizability ({reason})"
+        if not self.histories.answered:
+            return f"? linearizability ({NO_ANSWER})"
+        return "✓ linearizability"
 
     def _determinism(self) -> str:
         """Return the result for the user's own state machine: its mark, and any reason for a ?."""
@@ -254,17 +269,18 @@ class ScriptRunner:
             return f"? determinism: {gap}"
         return "✓ determinism"
 
-    def _mark(self, safety: SafetyProperty) -> str:
-        """Return ✗ for a violated property, ? for one that needs unknown logs, and otherwise ✓."""
-        if safety.value in self.view.verdicts:
+    def _mark(self, safety: SafetyProperty, gaps: list[Gap]) -> str:
+        """Return ✗ for a violated property, ? for one that was not checked, and otherwise ✓."""
+        if safety.value in self._violated:
             return "✗"
-        if self.view.has_guessed_logs and safety is not SafetyProperty.ELECTION_SAFETY:
+        if any(safety in gap.properties for gap in gaps):
             return "?"
         return "✓"
 
     def _report(self, verdict: Verdict) -> None:
         text = verdict_text(verdict, self.view)
         if verdict.violated:
+            self._violated.add(verdict.promise)
             prints = self._evidence.prints()[-QUOTED_AT_VIOLATION:]
             proof = chronological([*quoted(prints), *verdict_lines(verdict, self._now())])
             self._record(self._failure(verdict.promise, text, proof, verdict.about))
@@ -323,6 +339,8 @@ class ScriptRunner:
             self._note(event)
         elif isinstance(event.what, OperationInvoked | OperationReturned):
             self._count(event.what)
+        elif isinstance(event.what, LabStarted):
+            self._end_cluster()
         self.histories.apply(event)
         if self._stalls is not None:
             self._stalls.apply(event, self.view)
@@ -337,6 +355,11 @@ class ScriptRunner:
         self._transcript.write_event(event, self.view)
         for callback in self._after_event:
             callback()
+
+    def _end_cluster(self) -> None:
+        """Finish the checks of the cluster that a new one is about to replace."""
+        self._check_linearizability()
+        self._earlier_gaps = [gap for gap in self.gaps if gap.missing is Missing.EVENTS]
 
     def _count(self, operation: OperationInvoked | OperationReturned) -> None:
         """Count the outcomes of the script's own operations."""

@@ -517,6 +517,29 @@ class ReportsOnlyRole(Raft):
         return {"role": self.role}
 
 
+class ReportsNoCommit(Raft):
+    """Reports its log, but no index. Its Raft is unchanged."""
+
+    def _state_changes(self):
+        changes = super()._state_changes().items()
+        return {name: value for name, value in changes if name not in ("commit", "applied")}
+
+
+class ReportsNoRole(Raft):
+    """Reports everything but its role. Its Raft is unchanged."""
+
+    def _state_changes(self):
+        return {name: value for name, value in super()._state_changes().items() if name != "role"}
+
+
+class ReportsFirstEntry(ReportsNoLog):
+    """Its first report has an entry, as that of a server with old data. Its Raft is unchanged."""
+
+    def _state_changes(self):
+        log = {} if self._reported else {"log": [{"term": 1, "op": None}]}
+        return super()._state_changes() | log
+
+
 class IgnoresTimeout(Raft):
     """Like a server whose election timer has another name. The timer still expires by itself."""
 

@@ -50,6 +50,10 @@ The checker then defers the key's responses until the reads that overlap them ha
 """
 MAX_BACKLOG = 5000
 """The most invocations and responses whose check can be deferred for one contended key."""
+NO_ANSWER = "no operation was answered"
+OVER_LIMIT = "a history was too long or too concurrent to check"
+UNKNOWN_WRITES = "a server's first report already had log entries, whose writes are unknown"
+"""The reasons why the clients' history was not checked, or only in part."""
 _MAX_KEY_TEXT = 80
 """The most characters of a key that the text of a violation quotes."""
 
@@ -176,6 +180,8 @@ class Histories:
         """The number of operations that succeeded, or that failed the comparison of a cas."""
         self.undecided = 0
         """The number of times that checking gave up because it reached a search or memory limit."""
+        self.has_unknown_writes = False
+        """Whether checking stopped because a cluster had data before any append was seen."""
         self.proof: list[str] = []
         """The operations that prove the latest violation, as the lines of a timeline."""
         self.culprit: ClientOperation | None = None
@@ -227,8 +233,18 @@ class Histories:
                 has_data = first > 1 or any(entry.term for entry in entries)
                 if has_data and not self._has_appended:
                     self._has_stopped = True
+                    self.has_unknown_writes = True
             case LabStarted():
                 self._reset()
+
+    @property
+    def why_incomplete(self) -> str | None:
+        """Why some answers were not checked; None if all were."""
+        if self.has_unknown_writes and self.answered:
+            return UNKNOWN_WRITES
+        if self.undecided:
+            return OVER_LIMIT
+        return None
 
     def violation(self) -> str | None:
         """Check all deferred responses; return the cluster's first violation as text, or None."""

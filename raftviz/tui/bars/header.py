@@ -11,12 +11,15 @@ from textual.geometry import Offset
 
 from raft.core.events import Role
 from raftviz.diagnosis.stalls.stall import StallKind
+from raftviz.model.checkers.coverage import Missing, gaps_in
 from raftviz.model.checkers.linearizability import LINEARIZABILITY
+from raftviz.model.events import Mismatch, Outcome
 from raftviz.model.pace import PacePhase
 from raftviz.model.screen_parts import ScreenPart
 from raftviz.model.server_view import ServerView
 from raftviz.model.text.faults import broken_text
 from raftviz.model.text.values import enabled_options
+from raftviz.model.view import OperationView
 from raftviz.tui.draw.canvas import Canvas, Piece, Pieces, clip, width_of, width_of_pieces
 from raftviz.tui.scene.cards.face import doubt_of
 from raftviz.tui.scene.sides import is_stale
@@ -260,7 +263,7 @@ class Header(Panel):
     def _safety(self) -> Item:
         """Return the violated properties, or else how much has been checked and found safe.
 
-        Less can be checked if an external program does not report its roles (``_doubt``) or logs.
+        Less can be checked if an external program does not report its roles, terms or logs.
         """
         view = self.state.view
         violated = self._violated_properties()
@@ -268,19 +271,35 @@ class Header(Panel):
             return self._violation(violated)
         if LINEARIZABILITY in view.verdicts:
             return self._texts("undecided", "linearizability undecided", ink="warning")
+        if gaps := gaps_in(view):
+            return self._partly_checked(gaps[0].missing)
         if any(server.machine.not_compared for server in view.servers.values()):
             return self._texts("not compared", "✓ safe, state not compared", ink="warning")
-        if self._mark_if_guessed:
-            return self._texts("✓ linearizable", "✓ linearizable, Raft unchecked", ink="success")
-        if view.has_guessed_logs:
-            return self._texts("✓ election, logs?", "✓ election, logs unchecked", ink="success")
-        servers = view.servers.values()
-        knows_logs = view.settings.supports.full_state or any(
-            server.log.entries for server in servers
-        )
-        if not knows_logs:
-            return self._texts("✓ safe, no logs", "✓ safe, no logs to check", ink="success")
         return self._texts("✓ safe", ink="success")
+
+    def _partly_checked(self, missing: Missing) -> Item:
+        """Return what has been checked although some reports are missing."""
+        match missing:
+            case Missing.STATE if any(map(_is_answered, self.state.view.operations)):
+                texts = "✓ linearizable", "✓ linearizable, Raft unchecked"
+                return self._texts(*texts, ink="success")
+            case Missing.STATE:
+                return self._texts("? unchecked", "? no state or answer to check")
+            case Missing.ELECTIONS if self.state.view.has_guessed_logs:
+                return self._texts("? unchecked", "? no election, logs unchecked")
+            case Missing.ELECTIONS:
+                return self._texts("? unchecked", "? no election to check")
+            case Missing.TERMS:
+                return self._texts("? no terms", "? no terms to check")
+            case Missing.CERTAIN_LOGS:
+                return self._texts("✓ election, logs?", "✓ election, logs unchecked", ink="success")
+            case Missing.LOGS:
+                texts = "✓ election, logs?", "✓ election, no logs to check"
+                return self._texts(*texts, ink="success")
+            case Missing.COMMITS:
+                return self._texts("✓ logs, commit?", "✓ logs, no commit to check", ink="success")
+            case Missing.EVENTS:
+                return self._texts("? events lost", "? lost events are unchecked", ink="warning")
 
     def _stall(self) -> Item:
         """Return the warning that the cluster makes no progress."""
@@ -406,6 +425,11 @@ class Header(Panel):
         if state.lab.reached is None:
             return self._texts(text, ink="foreground")
         return self._texts(text, f"{text} (reached: ×{state.lab.reached:g})", ink="foreground")
+
+
+def _is_answered(operation: OperationView) -> bool:
+    """Return whether an operation's result says anything about its key."""
+    return operation.outcome is Outcome.OK or operation.mismatch is not Mismatch.NONE
 
 
 def pace_text(rate: float) -> str:

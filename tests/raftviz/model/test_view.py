@@ -675,13 +675,19 @@ def test_informational_events_change_nothing() -> None:
         CommandGiven("kill 9", False, "there is no S9"),
         Warned("the disk is full"),
         (1, MessageIgnored(S2, "RequestVote", "it is old")),
-        (1, ObservationsLost(3)),
         (9, CommitAdvanced(Index(9))),
     ):
         view.apply(event)
-    assert view.sequence == len(emitted) + 5
+    assert view.sequence == len(emitted) + 4
     view.sequence, view.monotonic = before.sequence, before.monotonic
     assert view == before
+
+
+def test_lost_events_are_counted_for_each_server() -> None:
+    losses = (1, ObservationsLost(3)), (2, ObservationsLost(1)), (1, ObservationsLost(4))
+    view = fold(Stream().events(*cluster(3, leader=2, term=1), *losses))
+    assert view.lost_events == {1: 7, 2: 1}
+    assert fold(view.as_events()).lost_events == view.lost_events
 
 
 def test_time_is_that_of_the_newest_event_and_never_runs_back() -> None:

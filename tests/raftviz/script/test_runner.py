@@ -13,6 +13,7 @@ from raft.clock import host_time
 from raft.core.events import EntriesAppended, Role, RoleChanged, RoleReason
 from raft.core.messages import Index, ServerId, Term
 from raft.deterministic.loop import simulate
+from raft.wire.frames import ObservationsLost
 from raftviz.environment.exit_status import FAILED, PASSED
 from raftviz.model.events import (
     ClockChanged,
@@ -84,7 +85,8 @@ async def test_safety_is_not_claimed_for_a_program_whose_roles_are_guesses() -> 
     play = Play("put x 1", *FIVE, (2, RoleGuessed(Role.LEADER, Term(3))))
     assert await play.run() == PASSED
     assert play.rows[-1] == (
-        "passed · ✓ linearizability · safety not checked: the program reports no state"
+        "passed · ? linearizability (no operation was answered)"
+        " · safety not checked: the program of S2 reports no state"
     )
 
 
@@ -337,3 +339,22 @@ async def test_an_impossible_value_passes_with_a_warning(
     for row in (play.rows[0], play.rows[-1]):
         warning = row.partition("warning: line 1: ")[2]
         assert possible in warning if possible else not warning
+
+
+async def test_lost_events_leave_safety_unchecked_also_after_a_new_cluster_has_begun() -> None:
+    play = Play("put x 1\nbegin")
+    play.lab.react("put x 1", (2, ObservationsLost(7)))
+    play.lab.react("begin", *FIVE)
+    assert await play.run() == PASSED
+    assert play.rows[-1] == (
+        "passed · safety ? election ? append-only ? matching ? completeness ? machine"
+        " · the lab has lost events of S2"
+    )
+
+
+async def test_a_violation_keeps_its_mark_after_a_new_cluster_has_begun() -> None:
+    play = Play("put x 1\nbegin")
+    play.lab.react("put x 1", Verdict("Election Safety", "§5.2", "two leaders"))
+    play.lab.react("begin", *FIVE)
+    assert await play.run() == FAILED
+    assert play.rows[-1].startswith("FAILED · safety ✗ election ✓ append-only ")

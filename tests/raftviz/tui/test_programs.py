@@ -8,6 +8,7 @@ import pytest
 from textual.geometry import Region
 
 from raft.core.events import (
+    CommitAdvanced,
     EntriesAppended,
     Role,
     RoleChanged,
@@ -273,6 +274,7 @@ async def test_reported_state_is_shown_without_doubt_and_w_proposes_integers():
     lab.feed(
         (1, RoleChanged(Role.LEADER, 1, RoleReason.REPORTED)), (1, EntriesAppended(1, (entry,)))
     )
+    lab.feed((1, CommitAdvanced(1)))
     async with explorer(lab, WIDE) as pilot:
         text = text_of(pilot)
         await pilot.press("w", "enter", "g", "enter")

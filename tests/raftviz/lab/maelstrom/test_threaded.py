@@ -308,4 +308,7 @@ async def test_other_members_of_a_line_are_delivered_but_not_shown():
 def test_a_run_claims_nothing_for_the_properties_of_guessed_logs():
     output = io.StringIO()
     seeds.play(options_for(threaded()), read_script(b"wait 1ms", 2), Transcript(output))
-    assert "✓ election ? append-only ? matching ? completeness ? machine" in output.getvalue()
+    assert output.getvalue().endswith(
+        "? election ? append-only ? matching ? completeness ? machine"
+        " · the program has reported no election · the logs are guesses, and not checked\n"
+    )
