@@ -168,7 +168,9 @@ def _failures(run: ComparedRun, other: ComparedRun) -> Iterator[str]:
 def _verdict(first: ComparedRun, second: ComparedRun, divergence: _Divergence) -> Iterator[str]:
     """Yield the lines that say how far the runs match, and what each does next."""
     count, here, there = divergence
-    if here is None and there is None:
+    if not count and (here is None or there is None):
+        yield "? nothing was compared: a run has no event in the part that both cover"
+    elif here is None and there is None:
         yield f"both runs match: {count:,} events"
     elif here is None or there is None:
         yield f"both runs match for {count:,} events; then only one continues:"

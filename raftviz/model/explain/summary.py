@@ -6,6 +6,9 @@ from dataclasses import dataclass, field
 
 from raft.core.events import Role, RoleChanged
 from raft.core.messages import Entry, EntryKind, ServerId, Term
+from raftviz.model.checkers.coverage import gaps_in
+from raftviz.model.checkers.linearizability import LINEARIZABILITY
+from raftviz.model.checkers.properties import SafetyProperty
 from raftviz.model.events import (
     CommandGiven,
     Event,
@@ -79,7 +82,10 @@ class RunSummary:
         violated = [name for name, (_, verdict) in self.view.verdicts.items() if verdict.violated]
         others = f" and {len(violated) - 1} more" if len(violated) > 1 else ""
         guessed = " (guessed)" if has_guesses(self.view) else ""
-        knows_logs = not (guessed or self.view.has_guessed_logs)
+        unchecked = {property_ for gap in gaps_in(self.view) for property_ in gap.properties}
+        knows_logs = SafetyProperty.STATE_MACHINE_SAFETY not in unchecked
+        is_undecided = LINEARIZABILITY in self.view.verdicts
+        none = "? not all checked" if unchecked or is_undecided else "none"
         return {
             "leaders (their terms)": (", ".join(led[:MAX_LEADERS] + more) or "none") + guessed,
             "terms": f"{self.view.term}{guessed}",
@@ -88,7 +94,7 @@ class RunSummary:
             "writes without effect": str(self.writes[Outcome.FAILED]),
             "writes of unknown outcome": str(self.writes[Outcome.UNKNOWN]),
             "committed writes lost": str(len(self.lost)) if knows_logs else "unknown",
-            "invariants violated": violated[0] + others if violated else "none",
+            "invariants violated": violated[0] + others if violated else none,
             "commands that failed": str(len(self.refused)),
             "ends at": clock_text(self.view.time),
         }

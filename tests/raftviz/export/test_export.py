@@ -357,3 +357,12 @@ def test_a_run_that_starts_with_two_broken_rules_is_no_lesson(tmp_path):
 def test_a_failed_write_names_the_output_file(recording):
     error = raftviz("export", str(recording), "--to", "shiviz", "--output", "/dev/full").exception
     assert (error.filename, error.strerror) == ("/dev/full", "No space left on device")
+
+
+def test_runs_without_a_common_event_are_not_said_to_match(recording, tmp_path):
+    start = tmp_path / "start.json"
+    start.write_text(export(recording, "json").splitlines(keepends=True)[0])
+    status, said = compare(start, recording)
+    assert status == 0
+    assert "? nothing was compared: " in said
+    assert "match" not in said
