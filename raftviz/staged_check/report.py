@@ -27,12 +27,14 @@ def stage_line(result: StageResult) -> str:
         return f"{start}  FAILED   {failure_kind(run.failure)}, in {run.scenario}"
     if run.status is StageStatus.NOT_APPLICABLE:
         return f"{start}  not applicable: {run.skip_reason}"
+    doubts = dict.fromkeys(doubt for other in result.runs for doubt in other.doubts)
+    marks = "".join(f"  ? {doubt}" for doubt in doubts)
     if run.status is StageStatus.PASSED:
-        return f"{start}  passed"
+        return f"{start}  passed{marks}"
     passed_runs = [other for other in result.runs if other.status is StageStatus.PASSED]
     passed = dict.fromkeys(other.scenario for other in passed_runs)
     part = f"in part (only {' and '.join(passed)} ran, and passed): " if passed else ""
-    return f"{start}  skipped  {part}{run.skip_reason}"
+    return f"{start}  skipped  {part}{run.skip_reason}{marks}"
 
 
 def unchecked_line(results: Sequence[StageResult], named: Sequence[str]) -> str:
@@ -124,6 +126,8 @@ def _run_fields(run: StageRun) -> dict[str, object]:
         return {**fields, "reason": failure.what, "text": failure.text, **details}
     if run.skip_reason is not None:
         return {**fields, "reason": run.skip_reason}
+    if run.doubts:
+        return {**fields, "unchecked": list(run.doubts)}
     return fields
 
 

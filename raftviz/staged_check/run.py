@@ -17,11 +17,12 @@ from raftviz.commands.scripts import Expect
 from raftviz.diagnosis.source_lines import topic_in
 from raftviz.lab.backends.base import ServerStartError
 from raftviz.lab.maelstrom.probe import can_run_in_lockstep
+from raftviz.model.checkers.coverage import Missing
 from raftviz.model.events import HARNESS_FAULT_STATUS
 from raftviz.script.evidence import ProofLine, RunWarning
 from raftviz.script.loader import Script, load_script
 from raftviz.script.parser import Line, read_script
-from raftviz.script.runner import SERVER_EXITED, Failure
+from raftviz.script.runner import SERVER_EXITED, Failure, ScriptRunner
 from raftviz.script.walkthrough import parse_walkthrough
 from raftviz.seeds.run import (
     OUR_FAULT,
@@ -71,6 +72,8 @@ class StageRun:
     """The warnings during the run, if it tested a program in lockstep."""
     is_whole: bool = False
     """Whether the scenario was played to its end, without a failure or a missed situation."""
+    doubts: tuple[str, ...] = ()
+    """What a run that passed has left unchecked, each with the reason."""
 
     @property
     def status(self) -> StageStatus:
@@ -277,7 +280,9 @@ def _play(scenario: StageScenario, script: Script) -> StageRun | _MissedSetUp:
         return replace(run, skip_reason=failure.text)
     if failure is None and Need.LOGS in scenario.needs and not runner.view.confirmed().commit_index:
         return replace(run, skip_reason=_why_skipped(Need.LOGS, script.options))
-    if failure is None or line is None or not _is_failure_of(line, failure):
+    if failure is None:
+        return replace(run, doubts=tuple(_doubts(runner)))
+    if line is None or not _is_failure_of(line, failure):
         return replace(run, failure=failure)
     scenes = parse_walkthrough(script.text, script.lines).scenes
     caption = next(scene.caption for scene in scenes if line in scene.lines)
@@ -285,6 +290,15 @@ def _play(scenario: StageScenario, script: Script) -> StageRun | _MissedSetUp:
         unseen = f"line {line.number} of {scenario.name} waited in vain to see this: {caption}"
         return _MissedSetUp(replace(run, skip_reason=unseen), event_count=runner.view.sequence)
     return replace(run, failure=_unmet(failure, line, caption))
+
+
+def _doubts(runner: ScriptRunner) -> Iterator[str]:
+    """Yield the checks that a run has cut short. A scenario's ``needs`` cover missing reports."""
+    if reason := runner.histories.why_incomplete:
+        yield f"linearizability ({reason})"
+    for gap in runner.gaps:
+        if gap.missing is Missing.EVENTS:
+            yield f"safety ({gap.reason})"
 
 
 def _unmet(failure: Failure, line: Line, caption: str) -> Failure:

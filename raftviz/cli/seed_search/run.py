@@ -8,6 +8,7 @@ from raftviz.cli.seed_search.job import ENDED_EARLY, adapted_job
 from raftviz.cli.seed_search.output import report_writer
 from raftviz.cli.seed_search.report import SearchReport
 from raftviz.cli.seed_search.request import SearchFindings, SearchRequest
+from raftviz.cli.seed_search.unchecked import unchecked_properties
 from raftviz.environment.exit_status import FAILED, INCOMPLETE, PASSED
 from raftviz.golab.findings import StudyFindings
 from raftviz.seeds.blocks.layout import ReportWriter
@@ -16,6 +17,7 @@ from raftviz.seeds.report import counted
 from raftviz.seeds.run import SeedJob, SeedTotals, SeedWarning
 
 NO_LEADER = 'warning: no server reported the role "leader", so only the answers were checked'
+NOTHING_CHECKED = "? no operation was answered either, so nothing was checked"
 
 
 def run_search(search: SearchRequest, study: StudyFindings | None, findings: SearchFindings) -> int:
@@ -94,8 +96,11 @@ def _run_seeds(
         return INCOMPLETE
     if not totals.leaders:
         writer.write(NO_LEADER)
-        return PASSED if totals.answered else INCOMPLETE
+        if not totals.answered:
+            writer.write(NOTHING_CHECKED)
+            return INCOMPLETE
     if "programs" in job.settings:
+        findings.unchecked += unchecked_properties(job, search.seeds[0], totals)
         writer.write(report.success_line())
     return PASSED
 
