@@ -142,6 +142,11 @@ class ReplicaChecker:
             self._doubts[name] = Doubt.CHANGED_BY_QUERY
             if after.follows_log(name):
                 self.excused = name, Doubt.CHANGED_BY_QUERY
+        # The stored checksum misses a new empty container, such as a defaultdict inserts.
+        for name in _differing(before, after, FactKind.LIVE):
+            stored = after.fact(FactKind.STORED, name)
+            if stored is not None and stored.follows_log and stored.checksum != AS_CREATED:
+                self.excused = name, Doubt.CHANGED_BY_QUERY
 
     def _compare(self, others: list[Reported], new: Reported) -> ReplicaDifference | None:
         """Compare a report with another server's reports of the same index."""

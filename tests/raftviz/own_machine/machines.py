@@ -11,6 +11,7 @@ import sys
 import threading
 import time
 import uuid
+from collections import defaultdict
 from dataclasses import dataclass
 from datetime import date
 from decimal import Decimal
@@ -443,3 +444,23 @@ class NeedsArguments(Words):
 class Incomplete(StateMachine):
     def apply(self, index, command):
         return b""
+
+
+class InsertsOnQuery(StateMachine):
+    """Its query adds an empty list to the state."""
+
+    def __init__(self):
+        self.indexes = defaultdict(list)
+
+    def apply(self, index, command):
+        self.indexes[command].append(index)
+        return b"ok"
+
+    def query(self, query):
+        return b"%d" % len(self.indexes[query])
+
+    def snapshot(self):
+        return pickle.dumps(self.indexes)
+
+    def restore(self, snapshot):
+        self.indexes = pickle.loads(snapshot)

@@ -96,6 +96,7 @@ def test_a_rehearsal_shows_a_bug_in_restore_without_a_fault(name, rehearsal, ste
     [
         ("LosesTable", "propose a", "a restore changes both it and the next snapshot"),
         ("CountsQueries", "propose a; query a", "a query changed it"),
+        ("InsertsOnQuery", "propose a; query b", "a query changed it"),
     ],
 )
 def test_a_change_in_the_last_step_is_undecided(name, steps, reason):
