@@ -254,7 +254,7 @@ func (l raftLog) firstDifference(other raftLog) int {
 // returned.
 func (l raftLog) contradiction(snapshot kvState) string {
 	if !l.follows(snapshot) {
-		return fmt.Sprintf("it starts at index %d, but the Persister's snapshot ends at %d", l.first, snapshot.Index)
+		return fmt.Sprintf("as read, it starts at index %d, but the Persister's snapshot ends at %d", l.first, snapshot.Index)
 	}
 	for index := snapshot.Index + 1; index <= l.last(); index++ {
 		e := l.get(index)

@@ -7,6 +7,7 @@ package main
 import (
 	"encoding/json"
 	"fmt"
+	"reflect"
 	"runtime"
 	"slices"
 	"strings"
@@ -15,28 +16,34 @@ import (
 // A voteHandler is a running handler of RequestVote.
 type voteHandler struct {
 	goroutine goroutine
-	stack     []uintptr // at its latest Unlock or Save
+	granted   reflect.Value // the field of its reply that grants the vote
+	stack     []uintptr     // at its latest Unlock or Save with that field set
 }
 
 var voteHandlers []*voteHandler
 
-// runLocatedHandler is runHandler, but also returns where a handler of RequestVote last unlocked or
-// saved. By then it has decided.
+// runLocatedHandler runs a request's handler. It also returns where a handler of RequestVote last
+// unlocked or saved, if it had granted its vote by then.
 func (n *node) runLocatedHandler(request *packet) (reply any, stack []uintptr) {
+	reply, run := n.prepareHandler(request)
 	if !request.isVoteRequest() {
-		return n.runHandler(request), nil
+		run()
+		return reply, nil
 	}
-	handler := &voteHandler{goroutine: runtime.RaftvizCurrent()}
+	handler := &voteHandler{
+		goroutine: runtime.RaftvizCurrent(),
+		granted:   fieldLike(reply, grantedField, successField),
+	}
 	voteHandlers = append(voteHandlers, handler)
-	reply = n.runHandler(request)
+	run()
 	voteHandlers = slices.DeleteFunc(voteHandlers, func(h *voteHandler) bool { return h == handler })
 	return reply, handler.stack
 }
 
-// locateVoteHandler records the stack of the calling goroutine, if that handles a RequestVote.
+// locateVoteHandler records the stack of the calling goroutine, if that has granted a vote.
 func locateVoteHandler() {
 	for _, handler := range voteHandlers {
-		if handler.goroutine == runtime.RaftvizCurrent() {
+		if handler.goroutine == runtime.RaftvizCurrent() && isTrue(handler.granted) {
 			handler.stack = currentStack()
 		}
 	}

@@ -184,9 +184,9 @@ func (r *reporter) addLog(state body) {
 func (r *reporter) crossCheckLog(log raftLog, snapshot kvState, applied int) {
 	if !r.studyFindings.IsConfirmed {
 		r.markLogAsGuess("it was never confirmed")
-	} else if snapshot.Index > 0 {
+	} else if snapshot.Index > 0 && r.studyFindings.Refutation != "" {
 		// If the study confirmed its reading and then refuted it, snapshots were the cause.
-		r.markLogAsGuess(r.studyFindings.Refutation)
+		r.markLogAsGuess("in the trial run, " + r.studyFindings.Refutation)
 	}
 	r.markLogAsGuess(log.contradiction(snapshot))
 	// The lab would take the snapshot for committed in the server's own term, and accuse a later leader.

@@ -164,8 +164,9 @@ func (n *node) dispatch(from int, request *packet) {
 	n.observed.recordSent(&reply)
 }
 
-// runHandler calls rf.Method(args, &reply) for a request, and returns the pointer to the reply.
-func (n *node) runHandler(request *packet) any {
+// prepareHandler returns the pointer to a request's reply, and a function that calls
+// rf.Method(args, &reply).
+func (n *node) prepareHandler(request *packet) (emptyReply any, run func()) {
 	<-n.makeReturned
 	handler := reflect.ValueOf(n.rf).MethodByName(request.Method)
 	if !handler.IsValid() || handler.Type().NumIn() != 2 || handler.Type().In(1).Kind() != reflect.Pointer {
@@ -176,8 +177,7 @@ func (n *node) runHandler(request *packet) any {
 	if err := newDecoder(bytes.NewReader(request.Gob)).Decode(args.Interface()); err != nil {
 		exit("cannot decode the arguments of %s: %v", request.Method, err)
 	}
-	handler.Call([]reflect.Value{args.Elem(), reply})
-	return reply.Interface()
+	return reply.Interface(), func() { handler.Call([]reflect.Value{args.Elem(), reply}) }
 }
 
 // kindOf guesses the paper's name for a request from the name of the student's handler, or from a

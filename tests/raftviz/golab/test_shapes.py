@@ -60,7 +60,7 @@ def test_a_log_is_found_and_followed_through_snapshots_and_restarts(shape, lab):
         ("no-terms", "A GUESS, on which no verdict rests: it has put"),
         ("miscorrected", "A GUESS, on which no verdict rests: it has put"),
         ("stale-tail", "A GUESS, on which no verdict rests: it has entries that a later leader"),
-        ("no-base", f"{CONFIRMED}, but A GUESS after a snapshot: it starts at index 1"),
+        ("no-base", f"{CONFIRMED}, but A GUESS after a snapshot: as read, it starts at index 1"),
         ("shifted-by-restart", CONFIRMED),
     ],
 )

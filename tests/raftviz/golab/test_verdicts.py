@@ -74,6 +74,13 @@ def test_a_candidate_that_gives_up_may_vote_again_in_its_term(lab):
     assert (votes(result, 1), votes(result, 3)) == ([(1, 3)], [(1, 1)])
 
 
+@pytest.mark.thorough
+def test_a_vote_after_the_last_unlock_gets_no_line(lab):
+    text = violation(run(lab("unlocks-early"), "timeout 1,3\nwait 50ms"))
+    assert "voted for both" in text
+    assert "at or before" not in text
+
+
 def test_a_vote_that_is_not_persisted(lab):
     text = violation(run(lab("forgets-vote"), TWO_CANDIDATES))
     assert text.startswith("One Vote a Term is violated: S2 votes for S1 and S3 in term 1")

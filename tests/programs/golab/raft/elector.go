@@ -272,6 +272,11 @@ func (e *elector) broadcast(method string, handle func(Answer)) {
 
 func (e *elector) RequestVote(request *Ballot, answer *Answer) {
 	e.mu.Lock() // place: vote
+	if has("unlocks-early") {
+		e.mu.Unlock()
+		answer.VoteGranted = true
+		return
+	}
 	defer e.mu.Unlock()
 	if has("panics") {
 		answer.Term = []int{}[request.Server] // place: panic
