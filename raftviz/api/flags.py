@@ -15,7 +15,7 @@ from raft.printable import printable
 from raft.system import shell
 from raftviz.api.options import MACHINE_SNAPSHOT_ENTRIES, LabOptions
 from raftviz.api.trust import Trusted
-from raftviz.commands.settings import SETTINGS, Setting, ValueSyntax
+from raftviz.commands.settings import SETTINGS, OptionGroup, Setting, ValueSyntax
 from raftviz.commands.syntax.reader import read_count
 from raftviz.environment.exit_status import UNUSABLE
 from raftviz.model.events import Program
@@ -46,12 +46,23 @@ class ValueType(click.ParamType):  # type: ignore[type-arg]  # not generic in cl
 
 
 class LabFlag(click.Option):
-    """A flag that configures the lab. ``--help`` lists these flags in a section of their own."""
+    """A flag that configures the lab. ``--help`` lists it under the heading of its group."""
+
+    def __init__(
+        self, *arguments: Any, group: OptionGroup = OptionGroup.COMMON, **settings: Any
+    ) -> None:
+        super().__init__(*arguments, **settings)
+        self.group = group
+
+
+_OWN_CODE: dict[str, Any] = {"cls": LabFlag, "group": OptionGroup.OWN_CODE}
 
 
 def _setting_option(setting: Setting) -> Callable[[Any], Any]:
     """Create the option for a setting. It has no default, so callers can see what was typed."""
-    option = partial(click.option, f"--{setting.flag}", setting.name, cls=LabFlag)
+    option = partial(
+        click.option, f"--{setting.flag}", setting.name, cls=LabFlag, group=setting.group
+    )
     if setting.syntax is None:
         return option(is_flag=True, default=None, help=setting.help)
     default = getattr(LabOptions(), setting.name)
@@ -156,20 +167,20 @@ _EFFECTS = {
         help="Record the run in FILE, for `raftviz replay`.",
     ),
     "--machine": machine_option(
-        cls=LabFlag,
+        **_OWN_CODE,
         help="Replicate your own state machine, a class in a Python file, instead of the "
         "key-value store. See `raftviz manual own-machine`.",
     ),
     "--program": program_option(
-        cls=LabFlag,
+        **_OWN_CODE,
         help="Run your own Raft implementation as SERVER (a number, or all). Without "
         "--maelstrom, the protocol is that of `raftviz manual protocol`.",
     ),
-    "--maelstrom": maelstrom_option(cls=LabFlag),
-    "--go-lab": go_lab_option(cls=LabFlag),
+    "--maelstrom": maelstrom_option(**_OWN_CODE),
+    "--go-lab": go_lab_option(**_OWN_CODE),
     "--real-time": click.option(
         "--real-time",
-        cls=LabFlag,
+        **_OWN_CODE,
         is_flag=True,
         default=None,
         help="Use the wall clock, for a --program that cannot run in lockstep. Such a run is not "

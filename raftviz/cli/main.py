@@ -72,7 +72,7 @@ def main(context: click.Context, /, **given: Any) -> None:
     """See Raft and break it.
 
     Without a command, raftviz opens the explorer on a new lab: a cluster of real Raft servers whose
-    network and clock you control. Press k there to kill the leader, and ? for help.
+    network and clock you control. Press n there to move on, k to kill the leader, and ? for help.
     """
     if context.invoked_subcommand is None:
         context.exit(explore(resolve_options(on_command_line(context, given), on_screen=True)))

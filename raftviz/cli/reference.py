@@ -41,6 +41,10 @@ def commands(topic: tuple[str, ...], as_markdown: bool) -> None:
     click.echo(help_text(name))
 
 
+_ENABLE_ZSH_COMPLETION = "(( $+functions[compdef] )) || { autoload -Uz compinit && compinit -i }"
+"""click's script calls ``compdef``, which zsh lacks until a start-up file runs ``compinit``."""
+
+
 @subcommand(
     "Print a tab completion script for your shell.",
     ('eval "$(raftviz completion bash)"', "in ~/.bashrc"),
@@ -56,4 +60,8 @@ def completion(context: click.Context, shell: str) -> None:
     """
     completer = get_completion_class(shell)
     assert completer is not None
-    click.echo(completer(context.find_root().command, {}, "raftviz", "_RAFTVIZ_COMPLETE").source())
+    script = completer(context.find_root().command, {}, "raftviz", "_RAFTVIZ_COMPLETE").source()
+    if shell == "zsh":
+        header, _, body = script.partition("\n")  # zsh looks for #compdef in the first line
+        script = "\n".join((header, _ENABLE_ZSH_COMPLETION, body))
+    click.echo(script)

@@ -15,7 +15,7 @@ import click
 
 from raft.printable import printable
 from raftviz.api.flags import LabFlag, ValueType
-from raftviz.commands.settings import whole_number
+from raftviz.commands.settings import OptionGroup, whole_number
 from raftviz.commands.syntax.reader import MAX_ECHO
 
 POSITIVE = ValueType(replace(whole_number(1, sys.maxsize), expected="a positive whole number"))
@@ -79,8 +79,10 @@ class Subcommand(click.Command):
         params = [param for param in self.get_params(ctx) if isinstance(param, click.Option)]
         own = [param for param in params if not isinstance(param, LabFlag)]
         lab = [param for param in params if isinstance(param, LabFlag)]
-        for title, section in (("Options", own), ("Lab options (in simulated time)", lab)):
-            _write_section(formatter, title, (param.get_help_record(ctx) for param in section))
+        _write_section(formatter, "Options", (param.get_help_record(ctx) for param in own))
+        for group in OptionGroup:
+            rows = (flag.get_help_record(ctx) for flag in lab if flag.group is group)
+            _write_section(formatter, group.value, rows)
 
     def format_epilog(self, ctx: click.Context, formatter: click.HelpFormatter) -> None:
         """Write nothing: the examples precede the long list of options."""
@@ -118,6 +120,14 @@ class SectionedGroup(Subcommand, click.Group):
             _write_section(formatter, title, rows)
         super().format_options(ctx, formatter)
 
+    def resolve_command(
+        self, ctx: click.Context, args: list[str]
+    ) -> tuple[str | None, click.Command | None, list[str]]:
+        name = args[0]
+        if name not in self.commands and not ctx.resilient_parsing and _is_lesson(name):
+            ctx.fail(f"No such command '{name}'. Did you mean 'raftviz lesson {name}'?")
+        return super().resolve_command(ctx, args)
+
     def make_context(self, *arguments: Any, **options: Any) -> click.Context:
         with _shortened_errors():
             return super().make_context(*arguments, **options)
@@ -125,6 +135,12 @@ class SectionedGroup(Subcommand, click.Group):
     def invoke(self, ctx: click.Context) -> Any:
         with _shortened_errors():
             return super().invoke(ctx)
+
+
+def _is_lesson(name: str) -> bool:
+    from raftviz.lesson.library import names
+
+    return name in names()
 
 
 def _write_section(

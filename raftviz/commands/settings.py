@@ -10,6 +10,7 @@ file must not be listed here (see ``raftviz.api.trust``).
 
 from __future__ import annotations
 
+import enum
 from collections.abc import Callable
 from typing import Any
 
@@ -35,6 +36,14 @@ EXACT_HELP = (
     "With --maelstrom: give the program exactly what Maelstrom gives. Nodes are numbered from n0, "
     "every line has an id, init has only four fields, and a body needs no type."
 )
+
+
+class OptionGroup(enum.Enum):
+    """The headings under which ``--help`` lists the lab's options, in their order."""
+
+    COMMON = "Lab options (in simulated time)"
+    OWN_CODE = "Lab options for your own Raft or state machine"
+    EXPERT = "Lab options for experts"
 
 
 @value
@@ -68,6 +77,7 @@ class Setting:
     """The text that ``--help`` shows as the default. If empty, ``LabOptions`` supplies it."""
     repeatable: bool = False
     """Whether the flag can be repeated. The value of such a setting is a tuple."""
+    group: OptionGroup = OptionGroup.COMMON
 
     def read(self, reader: Reader) -> object:
         """Read the value that follows ``keyword`` in a command."""
@@ -139,6 +149,7 @@ SETTINGS = (
     Setting(
         name="simulation",
         flag="simulation",
+        group=OptionGroup.EXPERT,
         syntax=whole_number(1, MAX_SIMULATION_VERSION, "VERSION"),
         help="Simulation version that the seed was chosen for. Warns if this release has another.",
     ),
@@ -174,6 +185,7 @@ SETTINGS = (
     Setting(
         name="snapshot_entries",
         flag="snapshot-entries",
+        group=OptionGroup.EXPERT,
         keyword="snapshots",
         syntax=whole_number(0, MAX_ENTRIES),
         help="Log entries between snapshots; 0 disables snapshots.",
@@ -194,6 +206,7 @@ SETTINGS = (
     Setting(
         name="one_entry",
         flag="one-entry",
+        group=OptionGroup.EXPERT,
         keyword="one-entry",
         help="Send at most one entry per AppendEntries, as in the paper's figures.",
     ),
@@ -207,6 +220,7 @@ SETTINGS = (
     Setting(
         name="in_process",
         flag="in-process",
+        group=OptionGroup.EXPERT,
         help="Run all servers in one process, which is faster and allows up to "
         f"{MAX_SERVERS} servers.",
     ),
@@ -222,6 +236,7 @@ SETTINGS = (
     Setting(
         name="exact",
         flag="exact",
+        group=OptionGroup.EXPERT,
         help=EXACT_HELP,
     ),
 )

@@ -1,6 +1,8 @@
 from __future__ import annotations
 
+import os
 import re
+import shutil
 import subprocess
 import sys
 from pathlib import Path
@@ -201,6 +203,8 @@ def test_lessons_are_listed_in_their_order(command: str, monkeypatch: pytest.Mon
         (["--delay", "\x1b[2J"], r"\\x1b[2J"),
         (["--nonsense"], "No such option"),
         (["nonsense"], "No such command"),
+        (["tour"], "Did you mean 'raftviz lesson tour'?"),
+        (["figure-8", "--class"], "Did you mean 'raftviz lesson figure-8'?"),
     ],
 )
 def test_a_wrong_option_is_named(screen: Screen, option: list[str], complaint: str) -> None:
@@ -448,6 +452,22 @@ def test_a_shell_can_complete_raftviz(shell: str) -> None:
     script = raftviz("completion", shell)
     assert script.exit_code == 0
     assert f"_RAFTVIZ_COMPLETE={shell}_complete" in script.output
+
+
+@pytest.mark.skipif(shutil.which("zsh") is None, reason="zsh is not installed")
+def test_zsh_without_a_start_up_file_accepts_the_completion_script(tmp_path: Path) -> None:
+    script = raftviz("completion", "zsh").output + "print $_comps[raftviz]"
+    environment = os.environ | {"ZDOTDIR": str(tmp_path)}
+    zsh = subprocess.run(["zsh", "-fc", script], env=environment, capture_output=True, text=True)
+    assert (zsh.stdout, zsh.stderr) == ("_raftviz_completion\n", "")
+
+
+def test_the_help_lists_the_options_of_a_class_before_those_of_authors_and_experts() -> None:
+    text = raftviz("--help").output
+    in_order = ["  --rate", "  --break", "options for your own Raft", "  --machine", "  --go-lab"]
+    in_order += ["for experts", "  --simulation", "  --in-process"]
+    positions = [text.index(words) for words in in_order]
+    assert positions == sorted(positions)
 
 
 @pytest.mark.parametrize(
