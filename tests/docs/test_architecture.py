@@ -64,7 +64,7 @@ def test_every_identifier_is_defined():
 
 
 @pytest.mark.thorough_variants
-@pytest.mark.parametrize("subject", ["a command", "an event", "a fork"])
+@pytest.mark.parametrize("subject", ["a command", "an event", "a fork", "a lesson's step"])
 def test_each_step_names_the_modules_that_define_its_identifiers(subject):
     steps = re.findall(r"^\| \d+ \|(.*?)\|(.*)\|$", section(f"The path of {subject}"), re.M)
     assert steps
