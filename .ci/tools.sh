@@ -92,6 +92,7 @@ has_deno() { .venv/bin/python -c 'import deno' 2>/dev/null; }
 install_system_tools() {
     local missing=()
     has tmux || missing+=(tmux)
+    has zsh || missing+=(zsh)
     has capnp || missing+=(capnproto)
     has_browser || missing+=(chromium fonts-dejavu-core)
     ((${#missing[@]} == 0)) || install_packages "${missing[@]}" ||

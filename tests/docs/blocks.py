@@ -37,11 +37,13 @@ MISSPELLED = ("shell", "console", "zsh", "py", "python3", "pycon")
 _PORT = re.compile(r"(?<![\w.])70\d\d\b")
 
 
-def run_page(page: Page, folder: Path, *, slow: bool = False) -> dict[Block, str]:
-    """Run the blocks in ``folder``, and return the output of each. Raises PageError."""
+def run_page(
+    page: Page, folder: Path, *, slow: bool = False, program: str = "bash"
+) -> dict[Block, str]:
+    """Run the blocks in ``folder`` with a shell, and return their outputs. Raises PageError."""
     relocate = with_free_ports(page.text)
     outputs: dict[Block, str] = {}
-    with Shell(folder) as shell:
+    with Shell(folder, program) as shell:
         for previous, block in pairwise([None, *page.blocks]):
             if block.has("slow") and not slow:
                 continue

@@ -27,9 +27,10 @@ _last=$?; trap - ERR; [ $_last = 0 ] || _status=$_last
 
 
 class Shell:
-    """A bash with this environment's programs on its path. Leaving it ends its background jobs."""
+    """A shell with this environment's programs on its path. Leaving it ends its background jobs."""
 
-    def __init__(self, folder: Path) -> None:
+    def __init__(self, folder: Path, program: str = "bash") -> None:
+        self._program = program
         # The labs' sockets go here too: a page sees only its own labs, and the path stays short.
         self._scratch = tempfile.TemporaryDirectory(ignore_cleanup_errors=True)
         self._count = 0
@@ -39,8 +40,8 @@ class Shell:
         environment["PATH"] = f"{Path(sys.executable).parent}:{os.environ['PATH']}"
         environment["TMPDIR"] = environment["XDG_DATA_HOME"] = self._scratch.name
         environment["XDG_CONFIG_HOME"] = self._scratch.name
-        self._bash = subprocess.Popen(
-            ["bash"],
+        self._process = subprocess.Popen(
+            [program],
             cwd=folder,
             env=environment,
             stdin=subprocess.PIPE,
@@ -53,13 +54,13 @@ class Shell:
         return self
 
     def __exit__(self, *_: object) -> None:
-        jobs = psutil.Process(self._bash.pid).children(recursive=True)
+        jobs = psutil.Process(self._process.pid).children(recursive=True)
         with suppress(ProcessLookupError):
-            os.killpg(self._bash.pid, signal.SIGKILL)
+            os.killpg(self._process.pid, signal.SIGKILL)
         for job in jobs:  # some have left the process group
             with suppress(psutil.NoSuchProcess):
                 job.kill()
-        self._bash.communicate()
+        self._process.communicate()
         self._scratch.cleanup()
 
     def run(self, text: str, expected: int = 0) -> tuple[int, str]:
@@ -69,13 +70,13 @@ class Shell:
         """
         script = self._write(_BLOCK.format(expected=expected, text=text))
         output = self._write("")
-        self._bash.stdin.write(
+        self._process.stdin.write(
             f"source {script} >>{output} 2>&1 </dev/null; "
             "echo $(($? && !_status ? 2 : _status))\n"  # 2: a syntax error
         )
-        self._bash.stdin.flush()
-        answered = select.select([self._bash.stdout], [], [], DEADLINE)[0]
-        status = self._bash.stdout.readline() if answered else ""
+        self._process.stdin.flush()
+        answered = select.select([self._process.stdout], [], [], DEADLINE)[0]
+        status = self._process.stdout.readline() if answered else ""
         printed = output.read_text(errors="replace")
         if not status:
             reason = "the shell exited" if answered else f"still running after {DEADLINE} s"
@@ -89,7 +90,7 @@ class Shell:
         """
         _, state = self.run('export -p; printf "cd %q\\n" "$PWD"')
         restore = f"source {self._write(state)}; export TERM=xterm-256color"
-        program = Program("bash", "-c", f"{restore}; eval exec env {shlex.quote(command)}")
+        program = Program(self._program, "-c", f"{restore}; eval exec env {shlex.quote(command)}")
         try:
             program.until(lambda: program.shows(text), within=DEADLINE)
             return program.shown

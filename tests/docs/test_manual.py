@@ -1,12 +1,13 @@
 """Every page of the manual is current, its links lead somewhere, and its examples work."""
 
+import re
 import shutil
 from pathlib import Path
 
 import pytest
 
 from tests.docs import development
-from tests.docs.blocks import run_page
+from tests.docs.blocks import SHELLS, run_page
 from tests.docs.generate import regenerated
 from tests.docs.inline import wrong_commands
 from tests.docs.links import broken_links
@@ -17,6 +18,8 @@ each_page = pytest.mark.parametrize("page", manual(), ids=str)
 
 RELEASED_ANCHORS = Path(__file__).with_name("released_anchors.txt")
 """Sections to which a reader may have kept a link, as ``PAGE#ANCHOR``."""
+
+HERE_DOCUMENT = re.compile(r"<<'END'.*?^END$", re.DOTALL | re.MULTILINE)
 
 FILES_OF_THE_READER = {
     "docs/graders.md": {
@@ -50,12 +53,23 @@ def test_mentioned_subcommands_and_flags_exist(page):
     assert list(wrong_commands(page)) == []
 
 
-@pytest.mark.thorough
 @each_page
-def test_examples_work(page, tmp_path):
+def test_no_command_to_paste_has_a_comment(page):
+    """An interactive zsh takes ``#`` for an ordinary word."""
+    pasted = [block for block in page.blocks if block.language in SHELLS and not block.has("file")]
+    commands = [HERE_DOCUMENT.sub("", block.text) for block in pasted]
+    assert [text for text in commands if re.search(r"(^|\s)#", text)] == []
+
+
+@pytest.mark.thorough
+@pytest.mark.parametrize("program", ["bash", pytest.param("zsh", marks=pytest.mark.slow)])
+@each_page
+def test_examples_work(page, program, tmp_path):
+    if shutil.which(program) is None:
+        pytest.skip(f"{program} is not installed")
     for name, source in FILES_OF_THE_READER.get(str(page), {}).items():
         shutil.copy(ROOT / source, tmp_path / name)
-    run_page(page, tmp_path)
+    run_page(page, tmp_path, program=program)
 
 
 @pytest.mark.slow
