@@ -182,8 +182,8 @@ def main() -> None:
     most = {system: max(by_window.values()) for system, by_window in best.items()}
     print(f"best of any window: {most['raft'] / most['PySyncObj']:.2f} × PySyncObj")
     if options.etcdctl and shutil.which("etcd"):
-        rate = check_perf(options.etcdctl, options.directory)
-        print(f"best of any window: {most['raft'] / rate:.2f} × etcd")
+        check_perf(options.etcdctl, options.directory)
+        print("etcd ran its own workload, so its rate is not comparable")
 
 
 if __name__ == "__main__":
