@@ -86,7 +86,7 @@ _VERBS = {
 }
 """The verb that a key needs, where that is not the key's name."""
 _IN_REAL_TIME = {
-    "next": "in the past: play to the next news; also Page Down",
+    "next": "in the past: play to the next stop; also Page Down",
     "step": "in the past: go to the next notable event",
     "event": "in the past: go to the next mark",
     "messages": "show the fields of messages; deliver, drop, copy or release held ones",
@@ -273,7 +273,7 @@ KEYS: tuple[Key, ...] = (
         "next",
         "n",
         "next",
-        "play to the next news and hold there; again: get there at once; also Page Down",
+        "play to the next important event and stop; again: at once; also Page Down",
         bound=("n", "pagedown"),
     ),
     Key("back", "N", "back", "go back one stop; also Page Up", bound=("N", "pageup")),
