@@ -263,7 +263,7 @@ class Controls:
         keys = [key for key in (*KEYS, *LESSON_KEYS) if key.name != "read"]
         labels = {key.name: label_of(key, self._state) for key in keys}
         labels |= {button.name: button.label for button in sheet.buttons if button.name != "freeze"}
-        return name_buttons(sheet, labels)
+        return name_buttons(sheet, labels, is_frozen=self._state.view.clock.rate == 0)
 
     def _keys(self) -> dict[str, Control]:
         """Return the button of each key that has an effect now, by the key's name."""
@@ -357,12 +357,14 @@ def _select(server: str) -> Control:
 
 
 def name_buttons(
-    sheet: LessonSheet, labels: Mapping[str, str]
+    sheet: LessonSheet, labels: Mapping[str, str], *, is_frozen: bool = True
 ) -> tuple[LessonSheet, list[Control]]:
     """Replace the keys in a sheet's instructions with the labels of their buttons.
 
     Return the sheet, and the buttons of the keys and commands that it names. ``labels`` has the
     label of each key that can have a button, by the key's name.
+
+    An instruction to resume time is still shown once time runs, so it then gets both labels.
     """
     keys = {key.shown: key.name for key in (*KEYS, *LESSON_KEYS) if key.name in labels}
     found = []
@@ -373,6 +375,8 @@ def name_buttons(
             return span[0]
         if code in keys:
             found.append(key_control(keys[code], labels[keys[code]]))
+            if keys[code] == "freeze" and not is_frozen:
+                return f"`resume/{found[-1].label}`"
         elif code.startswith(":"):
             found.append(Control(code, "run", code[1:]))
         elif re.fullmatch("[1-9]", code):

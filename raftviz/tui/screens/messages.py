@@ -100,6 +100,8 @@ class MessagesScreen(Dialog):
 
     def _list_messages(self) -> None:
         """Refresh the list. The highlight keeps its row, and so moves on to the next message."""
+        if not self._listed() and self._state.view.flights:
+            self._kept = _to_keep(self._state, None)  # the title would say that none is in flight
         flights = self._listed()
         lines = [self._line(flight) for flight in flights]
         if lines == [option.prompt for option in self._choices.options]:

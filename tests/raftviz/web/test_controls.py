@@ -31,6 +31,12 @@ def test_a_task_names_the_buttons_of_its_keys_and_commands(task, shown, buttons)
     assert "|".join(control.argument for control in found) == buttons
 
 
+def test_an_instruction_to_resume_stays_true_once_time_runs():
+    sheet = LessonSheet("", prompt=(Block(Kind.TASK, "Resume time with `Space`."),))
+    sheet, (button,) = name_buttons(sheet, {"freeze": "freeze"}, is_frozen=False)
+    assert (sheet.prompt[0].text, button.label) == ("Resume time with `resume/freeze`.", "freeze")
+
+
 OFFERED = (
     Control(":put y red @1", "run", "put y red @1"),
     Control("write …", "open", "put"),

@@ -132,3 +132,17 @@ async def test_in_a_lesson_the_small_letter_is_for_hints() -> None:
         await pilot.press("M")
         await pilot.pause()
         assert isinstance(pilot.app.screen, MessagesScreen)
+
+
+@pytest.mark.thorough
+async def test_an_empty_list_gets_the_next_message_while_time_runs() -> None:
+    lab = lab_of(scenes.frozen())
+    async with explorer(lab, NARROW) as pilot:
+        await pilot.press("m")
+        delivered = map(MessageDelivered, list(pilot.app.state.view.flights))
+        lab.feed(*delivered, ClockChanged(scenes.AT, 0.0, 1.0))
+        await show(pilot)
+        assert "no message is in flight" in text_of(pilot)
+        lab.feed(MessageSent(9, AppendEntries(5, 1, 2, 4, 2, (), leader_commit=3), 99))
+        await show(pilot)
+        assert "#9 " in text_of(pilot)
