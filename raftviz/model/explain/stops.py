@@ -91,7 +91,14 @@ class StopFinder:
         running = _running_servers(view)
         followers = [server for server in running if server.role is not Role.LEADER]
         awaited = {server.id for server in followers or running}
-        return bool(awaited) and awaited <= self._heard and is_at_rest(view)
+        if not awaited or not awaited <= self._heard:
+            return False
+        return is_at_rest(view) and not _may_be_promoting(view)
+
+
+def _may_be_promoting(view: ClusterView) -> bool:
+    """Return whether there is a learner, which may become a voter without a further command."""
+    return bool(view.configuration.learners)
 
 
 def _is_candidacy(news: News) -> bool:

@@ -21,6 +21,7 @@ from raftviz.commands.clients import (
     TextCommand,
 )
 from raftviz.commands.language import try_parse
+from raftviz.commands.members import MemberCommand
 from raftviz.model.events import OperationKind, Outcome
 from raftviz.model.explain.requests import missed_write
 from raftviz.model.journal import Flight
@@ -267,7 +268,7 @@ def _describes_clock(text: str, answer: Answer) -> bool:
     """Return whether the answer to the command with this text may say whether time runs."""
     command = try_parse(text)
     if answer.ok:
-        return isinstance(command, _SETS_CLOCK)
+        return isinstance(command, _SETS_CLOCK | MemberCommand)  # a change may be pending
     return isinstance(command, cmd.TimeCommand)  # such as a step while time runs
 
 

@@ -65,6 +65,14 @@ async def test_a_write_takes_two_presses_and_an_uncontested_election_three(start
     assert presses == 3 if most_candidates == 1 else presses > 3
 
 
+async def test_a_cluster_with_a_learner_is_not_said_to_be_at_rest(start_lab):
+    lab = await start_lab(seed=7, rate=math.inf)
+    await lab.do("wait settled\nadd 6 as learner\nwait settled\nfreeze")
+    answers = [await lab.do(NEXT) for _ in range(4)]
+    assert holds.IDLE.text not in answers
+    assert answers[-1].endswith("without news")
+
+
 async def test_an_idle_cluster_plays_one_round_of_heartbeats_and_says_so(start_lab):
     lab = await frozen_lab(start_lab, seed=7)
     await lab.do(NEXT)
