@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from raft.core.messages import EntryKind
+from raft.core.messages import Entry, EntryKind
 from raftviz.model.key_value import is_placeholder
 from raftviz.model.screen_parts import ScreenPart
 from raftviz.model.server_view import ServerView
@@ -33,7 +33,8 @@ def overwrite_marks(state: ScreenState, server: ServerView, *, is_busy: bool) ->
     if names_values and is_news and not names:
         names = _lost_no_op(state, server)
     if names and (is_news or not is_busy):
-        first = min(state.shown.overwrites.deleted[server.id])
+        deleted = state.shown.overwrites.deleted[server.id]
+        first = min(_with_values(deleted) or deleted)
     elif truncated is not None and is_news:
         first = truncated.indexes.start
     else:
@@ -42,14 +43,19 @@ def overwrite_marks(state: ScreenState, server: ServerView, *, is_busy: bool) ->
     return [RowMark((*named, *_UNNAMED), state.palette.fill_bad, first)]
 
 
+def _with_values(entries: dict[int, Entry]) -> dict[int, Entry]:
+    """Return the entries that hold a value, by their indexes."""
+    return {
+        index: entry
+        for index, entry in entries.items()
+        if entry.kind is not EntryKind.NOOP and not is_placeholder(entry)
+    }
+
+
 def _lost_values(state: ScreenState, server: ServerView) -> list[str]:
     """Return ways to name the values that a server deleted, longest first; none without a value."""
     deleted = state.shown.overwrites.deleted.get(server.id, {})
-    values = [
-        entry
-        for entry in deleted.values()
-        if entry.kind is not EntryKind.NOOP and not is_placeholder(entry)
-    ]
+    values = list(_with_values(deleted).values())
     names = []
     if 0 < len(values) <= _MAX_NAMED:
         labels = labels_of(values, _VALUE_LIMIT)

@@ -54,6 +54,7 @@ async def test_the_note_stays_until_the_next_action(action, stays):
         ([put(1, "x", "1")] * 9, 1, "9 entries lost"),
         ([put(1, "x", "long" * 9)], 1, "x=longlongl… lost"),
         ([put(1, "x", "1")], 20, "x=1 overwritten at 1"),
+        ([noop(1), put(1, "x", "1")], 20, "x=1 overwritten at 2"),
     ],
 )
 def test_a_narrow_panel_names_the_lost_values(lost, replacements, note):
