@@ -669,7 +669,7 @@ class _Arranger:
         logs_with_one_footer_line = self._logs_rows() - 1
         spare = side.height - logs_with_one_footer_line
         if spare >= MIN_INVITATION_ROWS:
-            return min(wanted, max(spare, wanted - INVITATION_BLANK_ROWS))
+            wanted = min(wanted, max(spare, wanted - INVITATION_BLANK_ROWS))
         return min(wanted, side.height - MIN_ROWS)
 
     def _rows_under_logs(self, side: Region) -> int:

@@ -103,7 +103,7 @@ def check_row_heads(app):
     for server in app.state.view.servers.values():
         status = status_of(server)
         role = "|".join(map(re.escape, (status.label, status.word, status.sign)))
-        head = re.compile(rf"^.{{0,4}}S{server.id}[■!]* +({role}|■) *(term |t){server.term}(?!\d)")
+        head = re.compile(rf"^.{{0,4}}S{server.id}[■! ]+({role}|■) *(term |t){server.term}(?!\d)")
         assert any(map(head.search, lines)), f"S{server.id}"
 
 

@@ -109,6 +109,11 @@ def test_panels_tile_the_screen_and_the_essential_ones_are_never_dropped(cases):
             raise
 
 
+def test_the_invitation_leaves_rows_to_the_logs_on_the_lowest_screen():
+    situation = Situation(layout="projector", servers=1, is_inviting=True)
+    check((249, MIN_HEIGHT), situation, needs(logs=5, invitation=8))
+
+
 def test_an_election_never_moves_the_picture():
     rng = random.Random(1)
     for _ in range(500):

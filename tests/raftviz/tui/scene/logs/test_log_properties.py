@@ -26,6 +26,7 @@ from raftviz.model.journal import Flight
 from raftviz.model.server.log import LogChange
 from raftviz.script.subject import Subject
 from raftviz.tui.draw.canvas import Canvas, cells_of, width_of
+from raftviz.tui.draw.layout import MIN_WIDTH_BESIDE_LOGS, SIDE_BY_SIDE_WIDTH
 from raftviz.tui.draw.theme import THEMES, Palette
 from raftviz.tui.scene.logs.drawing import draw_grid
 from raftviz.tui.scene.logs.labels import entry_text, shortened
@@ -261,7 +262,12 @@ def check_counts(state, table, canvas):
             assert (int(copies), verdict) in possible
 
 
+NARROWEST_MAIN_PICTURE = SIDE_BY_SIDE_WIDTH - MIN_WIDTH_BESIDE_LOGS
+"""No layout gives the logs fewer columns if they are the main picture."""
+
+
 def check(random, values, width, height, is_main):
+    is_main = is_main and width >= NARROWEST_MAIN_PICTURE
     state = state_from(random, values)
     with patch.object(ScreenState, "rate", 0):  # slow enough for the marks of messages
         table, canvas = drawn(state, width, height, is_main=is_main, is_airy=random.random() < 0.5)
