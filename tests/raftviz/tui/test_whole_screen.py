@@ -15,7 +15,7 @@ from raft.core.events import Role
 from raftviz.tui.draw.layout import CLUSTER, LAYOUTS, LOGS
 from raftviz.tui.draw.theme import THEMES
 from raftviz.tui.output.screenshot import rows_of
-from raftviz.tui.scene.cards.face import status_of
+from raftviz.tui.scene.cards.face import face_of, status_of
 from raftviz.tui.scene.cards.full import block_digits
 from tests.cases import only
 from tests.gallery.scenes import Run
@@ -93,7 +93,10 @@ def check_cards(app):
         is_in_blocks = len(card) > 3 and all(row in line for row, line in digits)
         assert is_in_blocks or re.search(rf"S{server.id}(?!\d)", text), text
         status = status_of(server)
-        assert status.word in text or (status.sign and status.sign in text), text
+        # On a card of two rows, a fault replaces the word. A follower is the role without a sign.
+        has_only_sign = len(card) == 2 and face_of(server, app.state.view).faults
+        may_show_sign = status.sign or has_only_sign
+        assert status.word in text or (may_show_sign and status.sign in text), text
         assert re.search(rf"(term | t){server.term}(?!\d)", text), text
 
 
