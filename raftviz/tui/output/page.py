@@ -42,9 +42,12 @@ class PageTerminal:
             self.driver.feed(text)
 
     def resize(self, columns: int, rows: int) -> None:
+        has_changed = self.size != (columns, rows)
         self.size = columns, rows
         if self.driver is not None:
             self.driver.resize(columns, rows)
+            if has_changed:
+                self.driver.repaint()
 
 
 class PageDriver(Driver):
@@ -76,6 +79,13 @@ class PageDriver(Driver):
         self._size = columns, rows
         size = Size(columns, rows)
         self.process_message(events.Resize(size, size))
+
+    def repaint(self) -> None:
+        """Draw every cell again, because a terminal scrolls when it shrinks.
+
+        Textual would draw nothing if a second resize has already undone the first.
+        """
+        self._app.call_later(self._app.refresh)
 
     @property
     def is_web(self) -> bool:
