@@ -77,6 +77,8 @@ class ClusterProspects:
         """Return whether a server is a voter, or its removal is uncommitted (thesis §4.2.2)."""
         view = self.view
         own = view.servers[server]
+        if not own.configuration.voters and view.configuration.voters:
+            return server in view.configuration.voters  # a new server waits until it is added
         if server in voters_of(own, view) or own.role in (Role.CANDIDATE, Role.PRE_CANDIDATE):
             return True
         was_voter = any(server in voters_of(other, view) for other in view.servers.values())

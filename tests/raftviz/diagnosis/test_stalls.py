@@ -244,3 +244,10 @@ def test_joint_configuration_counts_both_majorities():
     faults = "kill 3 4 5; promote 4 5 by force; wait 1s"
     viewer = watch(f"{LED_BY_S1}; {learners}; {faults}", servers=3)
     assert "2 of 3 old and 2 of 5 new" in viewer.stall.sentence
+
+
+@pytest.mark.thorough
+def test_a_server_that_has_not_joined_is_not_taken_for_a_candidate():
+    faults = "kill 3 4; isolate 1; add 5 as learner; kill 1; heal; restart 1; wait 3s"
+    stall = watch(f"{LED_BY_S1}; {faults}", servers=4).stall
+    assert stall.cause.text.endswith("at most 2 of 4 servers can vote, not a majority")
