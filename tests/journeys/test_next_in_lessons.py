@@ -202,6 +202,7 @@ def test_one_command_of_many_steps_shows_the_goal_and_then_the_rest():
         audience.press(":step 12")
         reached_at, *_ = wait_for_goal(audience)
         assert audience.picture.shows("on 3 of 5, yet not committed")
+        assert audience.picture.shows("step 12  … the picture stays at the goal")
         audience.press(".")
         assert audience.picture.shows("time holds at the goal")
         assert audience.state.view.time == pytest.approx(reached_at)

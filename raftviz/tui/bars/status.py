@@ -173,6 +173,8 @@ class Status(Panel):
         command: Piece = (f": {last.text}  ", palette.key)
         if last.answer is None:
             return [command, (f"… {self._wait_reason()}", palette.dim)]
+        if self.state.lesson.holds_goal and last.answer.sequence > self.state.view.sequence:
+            return [command, ("… the picture stays at the goal", palette.dim)]
         answer = self.state.lesson.example.relabel(last.answer.text)
         if self._is_overtaken(last, last.answer):
             answer = ""
