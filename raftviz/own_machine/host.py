@@ -43,7 +43,7 @@ class MachineHost:
     @property
     def outside_files(self) -> set[Path]:
         """The files that the machine both writes and reads, but that are not this host's."""
-        return self._files.outside_files
+        return self._files.outside_files()
 
     def note_applied(self, index: Index) -> None:
         """Record how far the machine's own files may have got."""

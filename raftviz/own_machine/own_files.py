@@ -36,6 +36,8 @@ class _Access(NamedTuple):
     path: Path
     reads: bool
     writes: bool
+    is_database: bool = False
+    """Whether it is opened for writing even by a mere reader, as by SQLite."""
 
 
 class _Version(NamedTuple):
@@ -55,13 +57,16 @@ class OwnFiles:
         self._is_users_code = is_users_code
         self._is_busy = False
         self._read: set[Path] = set()
-        self._before_writing: dict[Path, _Version] = {}
+        self._written: set[Path] = set()
+        self._databases: dict[Path, _Version] = {}
+        """The databases outside the mirror, each as this server first found it."""
 
-    @property
     def outside_files(self) -> set[Path]:
-        """The files outside the mirror that the machine reads, and has changed."""
-        written = self._before_writing.items()
-        return {path for path, old in written if path in self._read and _version_of(path) != old}
+        """Return the files outside the mirror that the machine both writes and reads."""
+        for path, first_version in self._databases.items():
+            if _version_of(path) != first_version:
+                self._written.add(path)
+        return self._read & self._written
 
     def watch(self) -> None:
         """Begin to watch. A server that has a mirror from an earlier start moves there at once."""
@@ -108,8 +113,10 @@ class OwnFiles:
         elif path.is_absolute() and not (path.is_char_device() or path.is_dir()):
             if access.reads:
                 self._read.add(path)
-            if access.writes:
-                self._before_writing.setdefault(path, _version_of(path))
+            if access.is_database:
+                self._databases.setdefault(path, _version_of(path))
+            elif access.writes:
+                self._written.add(path)
 
     def _move(self) -> None:
         """Go from the working directory to its mirror."""
@@ -188,7 +195,8 @@ def _database_accesses(database: Any) -> list[_Access]:
     name, _, options = os.fsdecode(database).removeprefix("file:").partition("?")
     if name in ("", ":memory:") or "mode=memory" in options:
         return []
-    data = [_Access(Path(name + suffix), reads=True, writes=True) for suffix in ("", "-wal")]
+    files = Path(name), Path(f"{name}-wal")
+    data = [_Access(path, reads=True, writes=True, is_database=True) for path in files]
     # A mere reader changes the index of the write-ahead log, so it shows no shared state.
     others = [_Access(Path(name + end), reads=False, writes=True) for end in ("-shm", "-journal")]
     return data + others
