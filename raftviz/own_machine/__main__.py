@@ -33,7 +33,9 @@ def _inspector_of(machine: str, guard: Guard, host: MachineHost) -> MachineInspe
     sys.breakpointhook = _refuse_debugger
     guard.enforce_limits()
     try:
-        return MachineInspector(load_class(machine, guard), guard, host)
+        kind = load_class(machine, guard)
+        host.keep_first_versions()
+        return MachineInspector(kind, guard, host)
     except MachineError as error:
         exit_with_finding(str(error))
 

@@ -3,12 +3,13 @@
 from __future__ import annotations
 
 import shutil
-from contextlib import AbstractContextManager
+from contextlib import AbstractContextManager, nullcontext
 from pathlib import Path
 
 from raft.core.messages import Index
 from raft.system.children import reserve_standard_streams
 from raftviz.own_machine import PRINTS_FILE
+from raftviz.own_machine.first_versions import FirstVersions
 from raftviz.own_machine.guard import Guard
 from raftviz.own_machine.own_files import OwnFiles
 from raftviz.own_machine.wall_clock import SkewedClocks
@@ -22,6 +23,8 @@ class MachineHost:
         self.clocks = SkewedClocks(server)
         self._folder = folder
         self._mirror = folder / "files"
+        self._store = folder / "first-versions"
+        self._first_versions: FirstVersions | None = None
         self._index_file = folder / "applied"
         self._files = OwnFiles(self._mirror, lambda: guard.is_in_call)
 
@@ -31,13 +34,19 @@ class MachineHost:
         self.clocks.install()
         self._files.watch()
 
+    def keep_first_versions(self) -> None:
+        """Keep the files as they are now, for extra instances. Call this after the import."""
+        self._first_versions = FirstVersions(self._mirror, self._store)
+        self._files.before_write = self._first_versions.keep
+
     def scratch_files(self) -> AbstractContextManager[None]:
-        """Keep an extra instance from reading and changing the running one's files."""
-        return self._files.scratch(self._folder / "scratch")
+        """Keep an extra instance from reading and changing what the running one has written."""
+        return self._first_versions.in_place() if self._first_versions else nullcontext()
 
     def remove_files(self) -> None:
         """Remove what the machine has written at earlier starts."""
         shutil.rmtree(self._mirror, ignore_errors=True)
+        shutil.rmtree(self._store, ignore_errors=True)
         self._index_file.unlink(missing_ok=True)
 
     @property

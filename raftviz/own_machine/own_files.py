@@ -13,8 +13,8 @@ from __future__ import annotations
 import os
 import shutil
 import sys
-from collections.abc import Callable, Iterator
-from contextlib import contextmanager, suppress
+from collections.abc import Callable
+from contextlib import suppress
 from pathlib import Path
 from typing import Any, NamedTuple
 
@@ -53,6 +53,8 @@ class OwnFiles:
     def __init__(self, root: Path, is_users_code: Callable[[], bool]) -> None:
         self.has_moved = False
         """Whether this server works in its mirror."""
+        self.before_write: Callable[[Path], None] = lambda file: None
+        """A callback that gets each path of the mirror that is about to be changed."""
         self._root = root
         self._is_users_code = is_users_code
         self._is_busy = False
@@ -73,21 +75,6 @@ class OwnFiles:
         if self._mirrored(Path.cwd()).is_dir():
             self._move()
         sys.addaudithook(self._audit)
-
-    @contextmanager
-    def scratch(self, root: Path) -> Iterator[None]:
-        """Show the user's files in place of the server's, and then discard what was written."""
-        own_root, had_moved, directory = self._root, self.has_moved, Path.cwd()
-        if directory.is_relative_to(own_root):
-            os.chdir(self._original(directory))
-        self._root, self.has_moved = root, False
-        try:
-            yield
-        finally:
-            os.chdir(directory)
-            if self.has_moved:
-                shutil.rmtree(root, ignore_errors=True)
-            self._root, self.has_moved = own_root, had_moved
 
     def _audit(self, event: str, arguments: tuple[Any, ...]) -> None:
         accesses = _accesses_of(event, arguments)
@@ -110,6 +97,9 @@ class OwnFiles:
         target = Path(os.path.abspath(path))
         if target.is_relative_to(self._root):
             self._own(self._original(target), access)
+            if access.writes:
+                with suppress(OSError):  # the user's own call then fails with the right error
+                    self.before_write(target)
         elif path.is_absolute() and not (path.is_char_device() or path.is_dir()):
             if access.reads:
                 self._read.add(path)

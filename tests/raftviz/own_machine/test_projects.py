@@ -89,6 +89,14 @@ class Checkpoints(Tags):
             self._file.write_bytes(self.snapshot())
         return answer
 
+os.makedirs("made-at-import", exist_ok=True)
+
+class SavesInRestore(Tags):
+    def restore(self, snapshot):
+        pathlib.Path("made-at-import/state").write_bytes(snapshot)
+        pathlib.Path(os.path.abspath("data/sub/kept.txt")).write_bytes(snapshot)
+        super().restore(snapshot)
+
 class PicklesClock(Tags):
     def __init__(self):
         self.tags, self._timer = set(), time.perf_counter
@@ -194,6 +202,7 @@ def test_servers_that_share_a_file_are_not_accused(tmp_path):
     ("name", "mark"),
     [
         ("Checkpoints", "✓"),
+        ("SavesInRestore", "✓"),
         ("PicklesClock", "✓"),
         ("ChangesDirectory", "✓"),
         ("Rotates", "✓"),
@@ -209,8 +218,8 @@ def test_a_projects_habits_change_neither_the_verdict_nor_its_files(name, mark, 
     files |= {"data/sub/kept.txt": "kept", "tags/data/sub/kept.txt": "kept"}
     create(tmp_path, files)
     before = contents_of(tmp_path)
-    script = "propose a 1; propose b 2; propose c 3"
-    result = run(f"tags/tags.py:{name}", script, cwd=tmp_path)
+    script = "propose a 1; propose b 2; kill 2; restart 2; wait settled; propose a; propose c 3"
+    result = run(f"tags/tags.py:{name}", script, "--snapshot-entries", "0", cwd=tmp_path)
     assert f"{mark} determinism" in result.stdout, result.stdout + result.stderr
     assert "INFO" not in result.stdout
     assert contents_of(tmp_path) == before
