@@ -110,7 +110,7 @@ class Holds:
                     return DONE
                 if stop := finder.end_instant(view):
                     return IDLE if stop is StopKind.IDLE else DONE
-        return Answer(True, f"{duration_text(longest_wait)} have passed without news")
+        return Answer(True, f"{duration_text(longest_wait)} have passed without an important event")
 
     @contextmanager
     def _finding_stops(self) -> Iterator[StopFinder]:

@@ -216,4 +216,5 @@ def first_damaged_record(data: bytes) -> int | None:
         server, number, complete = _FIELDS.unpack_from(record)
         if record != _encode(server, number, complete=complete):
             return at
-    return None
+    torn_bytes = len(data) % RECORD
+    return len(data) - torn_bytes if torn_bytes else None

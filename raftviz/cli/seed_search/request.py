@@ -77,6 +77,7 @@ class SearchFindings:
             "plan_version": self.plan_version,
             "seeds": self.seeds,
             "left_out": self.left_out,
+            "unchecked": self.unchecked,
             "failure": self.failures[0] if self.failures else None,
             "failures": self.failures,
             "too_slow": self.too_slow.fields() if self.too_slow else None,

@@ -93,12 +93,12 @@ class StopFinder:
         awaited = {server.id for server in followers or running}
         if not awaited or not awaited <= self._heard:
             return False
-        return is_at_rest(view) and not _may_be_promoting(view)
+        return stays_at_rest(view)
 
 
-def _may_be_promoting(view: ClusterView) -> bool:
-    """Return whether there is a learner, which may become a voter without a further command."""
-    return bool(view.configuration.learners)
+def stays_at_rest(view: ClusterView) -> bool:
+    """Return whether a cluster is at rest, and has no learner that may yet become a voter."""
+    return is_at_rest(view) and not view.configuration.learners
 
 
 def _is_candidacy(news: News) -> bool:

@@ -9,7 +9,7 @@ from functools import cache, cached_property, partial
 
 from raftviz.model.events import ClockChanged, CommandBegun, CommandGiven, Event, Printed
 from raftviz.model.explain.instants import begins_instant, instants, is_later
-from raftviz.model.explain.stops import StopFinder, StopKind, is_at_rest, longest_wait_for_news
+from raftviz.model.explain.stops import StopFinder, StopKind, longest_wait_for_news, stays_at_rest
 from raftviz.model.text.events import noteworthy
 from raftviz.model.view import ClusterView
 from raftviz.tui.state.feed import FeedFilter
@@ -160,7 +160,7 @@ def _has_waited_for_news(view: ClusterView, *, since: float) -> bool:
     """Return whether the lab would stop here although nothing is news, as under load."""
     waited = view.time - since
     longest_wait = longest_wait_for_news(view)
-    return (waited > longest_wait or math.isclose(waited, longest_wait)) and not is_at_rest(view)
+    return (waited > longest_wait or math.isclose(waited, longest_wait)) and not stays_at_rest(view)
 
 
 def _starts_with_snapshot(events: Sequence[Event]) -> bool:

@@ -83,8 +83,8 @@ class Feed(Panel):
         if search and not self.state.prompt.typing:
             return f"{printable(search)} · Esc shows all"
         if not only.has_events:
-            is_program = self.state.view.settings.supports.key_value
-            stream = "Standard error" if is_program else "Output"
+            has_own_machine = not self.state.view.settings.supports.key_value
+            stream = "Output" if has_own_machine else "Standard error"
             return f"{stream} of S{only.server} · 1-9 select · Esc"
         if only.server:
             return f"{self.BORDER_TITLE} · only {self.state.lesson.example.name(only.server)}"

@@ -324,6 +324,10 @@ def test_a_damaged_record_of_disk_ids_is_named_but_changes_no_status(
 ) -> None:
     (wal.path / "disks").write_bytes(KnownDisks(7, {ServerId(2): 8}).encode())
     assert "?" not in Report(capsys, wal.path).out
+    intact = (wal.path / "disks").read_bytes()
+    (wal.path / "disks").write_bytes(intact[:30])
+    assert "the record at byte 24 is torn" in Report(capsys, wal.path).line("?")
+    (wal.path / "disks").write_bytes(intact)
     damage(wal.path / "disks", 30)
     report = Report(capsys, wal.path)
     assert report.status == 0

@@ -115,10 +115,11 @@ def test_a_stage_says_that_a_limit_has_ended_the_check_of_answers():
     ids=["no log", "first entry", "no answer"],
 )
 def test_seeds_list_what_they_have_not_checked(program, flags, unchecked):
-    result = raftviz(program, "seeds", "1", "--jobs=1", *flags)
+    result = raftviz(program, "seeds", "1", "--jobs=1", "--json", *flags)
     assert result.exit_code == 0
     assert result.stderr.splitlines()[-1].startswith("all seeds passed; not checked: ")
     assert result.stderr.endswith(f"{unchecked}\n")
+    assert json.loads(result.stdout)["unchecked"][-1] == unchecked
 
 
 @pytest.mark.thorough

@@ -70,7 +70,7 @@ async def test_a_cluster_with_a_learner_is_not_said_to_be_at_rest(start_lab):
     await lab.do("wait settled\nadd 6 as learner\nwait settled\nfreeze")
     answers = [await lab.do(NEXT) for _ in range(4)]
     assert holds.IDLE.text not in answers
-    assert answers[-1].endswith("without news")
+    assert answers[-1].endswith("without an important event")
 
 
 async def test_an_idle_cluster_plays_one_round_of_heartbeats_and_says_so(start_lab):
@@ -93,7 +93,7 @@ async def test_endless_elections_advance_by_one_term(start_lab):
 async def test_without_news_a_press_ends_after_an_election_timeout(start_lab, command):
     lab = await frozen_lab(start_lab, seed=7)
     await lab.do(command)
-    assert await lab.do(NEXT) == "320 ms have passed without news"
+    assert await lab.do(NEXT) == "320 ms have passed without an important event"
     assert lab.view.clock.rate == 0
 
 
