@@ -133,9 +133,9 @@ async def run_safe(question, scene):
     (owner,) = numbers(question.prompt)
     assert all(brute_force.grants(log, scene.logs[owner - 1]) for log in scene.logs)
     room = max(map(len, scene.logs))
-    safe = 0
-    while safe < len(scene.logs[owner - 1]) and brute_force.is_safe(scene.logs, safe + 1, room):
-        safe += 1
+    safe = len(scene.logs[owner - 1])
+    while safe and not brute_force.is_safe(scene.logs, safe, room):  # only a yes takes long
+        safe -= 1
     return scene.choice(lambda text: sum(numbers(text)) == safe)
 
 
