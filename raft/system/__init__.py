@@ -17,6 +17,7 @@ No module outside this package tests the platform or uses a call that a platform
 ``clipboard``  copies text with the desktop's own program
 ``daemon``     a background process that ends with its parent
 ``children``   starts, kills and suspends children that end with their parent
+``cpython``    replaces a method of a built-in class
 ``win32``      the calls of the Windows API that the standard library lacks
 =============  =================================================================
 """

@@ -6,13 +6,13 @@ so within a millisecond, so a state that holds the second or the day would diffe
 
 from __future__ import annotations
 
-import ctypes
 import datetime
-import gc
 import time
 from collections.abc import Callable, Iterator
 from contextlib import contextmanager
 from typing import Any
+
+from raft.system.cpython import set_class_method
 
 SKEW_PER_SERVER = datetime.timedelta(days=400, hours=5, minutes=7, seconds=11.3)
 """How far a server's clocks are ahead of the previous server's. Every field of a date differs."""
@@ -49,7 +49,7 @@ class SkewedClocks:
         _replace("asctime", lambda real: lambda when=None: real(when or time.localtime()))
         for name in ("now", "utcnow"):
             self._skew_class_method(datetime.datetime, name)
-        _set_class_method(datetime.date, "today", lambda cls: cls.fromtimestamp(time.time()))
+        set_class_method(datetime.date, "today", lambda cls: cls.fromtimestamp(time.time()))
 
     def _in_seconds(self, read: Callable[..., float]) -> Callable[..., float]:
         return lambda *clock: read(*clock) + self._offset.total_seconds()
@@ -63,7 +63,7 @@ class SkewedClocks:
         def skewed(cls: type, *arguments: Any, **keywords: Any) -> Any:
             return real(cls, *arguments, **keywords) + self._offset
 
-        _set_class_method(kind, name, skewed)
+        set_class_method(kind, name, skewed)
 
 
 class _TimeFunction:
@@ -96,10 +96,3 @@ def _defaulting_to_now(convert: Callable[[float], Any]) -> Callable[..., Any]:
 
 def _formatting_now(strftime: Callable[..., str]) -> Callable[..., str]:
     return lambda pattern, when=None: strftime(pattern, when or time.localtime())
-
-
-def _set_class_method(kind: type, name: str, function: Callable[..., Any]) -> None:
-    """Replace a method of a built-in class. A subclass would break ``pickle``."""
-    (attributes,) = gc.get_referents(vars(kind))
-    attributes[name] = classmethod(function)
-    ctypes.pythonapi.PyType_Modified(ctypes.py_object(kind))
