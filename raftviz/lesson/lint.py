@@ -190,9 +190,7 @@ def _problem_with(text: str, servers: set[ServerId] | None) -> str | None:
             return None
         return f"{command.reason}; perhaps `:{command.nearest}`"
     if isinstance(command, ScriptCommand):
-        return (
-            "only a scene or a solution can use it; a task can use `:run until settled`"
-        )
+        return "only a scene or a solution can use it; a task can use `:run until settled`"
     if servers is not None and (unknown := {*servers_named(command)} - {CLIENT, *servers}):
         return f"there is no server {min(unknown)}; this step has {listed(sorted(servers))}"
     return None

@@ -14,7 +14,7 @@ from tests.paths import ROOT
 from tests.test_borders import nodes
 
 TABLES_OF_INPUT = {"printable.py", "typography.py", "shortcuts.py"}
-ONLY_IN_INPUT = set("′\ufffd\ufeff\xa0\uf0e0≠⩽⩾µμ’∅➔➜⟶🡪⋯✔✘\ufe0f")
+ONLY_IN_INPUT = set("¡¿Ú′\ufffd\ufeff\xa0\uf0e0≠⩽⩾µμ’∅➔➜⟶🡪⋯✔✘\ufe0f")
 """Characters that the readers of commands and files recognize, and that nothing draws."""
 ONLY_IN_IMAGES = set("⌊⌋")
 """Characters of users' texts for which the font of exported images has an outline."""
