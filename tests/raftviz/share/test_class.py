@@ -124,6 +124,9 @@ async def test_a_class_votes_on_a_cluster_of_five_processes(tmp_path: Path) -> N
         await until(lambda: all("votes" in student.ask for student in guests))
         assert "answer" not in guests[0].ask, "the experiment comes first"
         explorer.press(NEXT)
+        await until(lambda: "goal reached" in explorer.shown)
+        assert "answer" not in guests[0].ask, "the deciding picture comes first"
+        explorer.press(NEXT)
         await until(lambda: all("answer" in student.ask for student in guests))
         assert guests[0].ask["answer"] == QUESTION.answer
         votes = {wrong: GUESTS // 2, QUESTION.answer: GUESTS // 2 + 2}

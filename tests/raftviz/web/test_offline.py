@@ -116,8 +116,9 @@ def test_a_search_result_warns_and_opens_at_its_place(user, page):
     search(user, "figure 8")
     assert not user.has_touch or page.evaluate(SMALL_BUTTONS) == []
     assert REPLACES_CLUSTER in open_result(page, "walkthrough")
-    # A phone's header has no room for the title once the servers run, so look for a scene.
-    page.until(f"{drawn('(a) S1 writes')} && {drawn('leader S1')}")
+    # A phone's header has no room for the title once the servers run, nor its list of scenes
+    # for their names. So look for a scene's letter.
+    page.until(f"{drawn(' (a) ')} && {drawn('leader S1')}")
     user.click("#share")
     page.until("location.search.startsWith('?play=figure-8')")
 
