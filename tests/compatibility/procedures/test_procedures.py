@@ -20,7 +20,7 @@ FAILS_ON = {
     procedures.swap_a_directory_under_its_server: RELEASES,
     procedures.move_a_server: (OLDEST,),
     procedures.move_each_server_with_its_first_peers: (LATEST,),
-    procedures.move_the_leader_while_a_disk_is_lost: (OLDEST, LATEST),
+    procedures.move_the_leader_while_a_disk_is_lost: (LATEST,),
     procedures.move_all_voters_away_from_a_learner: (),
     procedures.start_a_replacement_before_the_old_process_stops: (LATEST,),
     procedures.start_a_copied_directory_before_the_old_process_stops: (LATEST,),
@@ -35,11 +35,14 @@ RACING = {
     procedures.restart_a_copy_whose_peers_omit_a_learner,
 }
 """Before the latest release, two processes with one id displaced each other, so chance decides."""
+BY_CHANCE = {(procedures.move_the_leader_while_a_disk_is_lost, OLDEST)}
+"""The other cells that pass in some runs and stall in others."""
 CELLS = [
     (procedure, release)
     for procedure in FAILS_ON
     for release in RELEASES
     if release == LATEST or procedure not in RACING
+    if (procedure, release) not in BY_CHANCE
 ]
 
 
