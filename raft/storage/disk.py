@@ -123,11 +123,14 @@ class RealDisk:
         """Return whether an open file is still the one at ``path``."""
         status = os.fstat(file)
         try:
-            return os.path.samestat(status, os.stat(path))
+            at_path = os.stat(path)
         except (FileNotFoundError, NotADirectoryError):
             return False
         except OSError:  # the path cannot be searched now, which is no sign of a loss
             return status.st_nlink > 0
+        # Wine reports no device for a file that was renamed while it was open.
+        is_on_same_device = status.st_dev in (0, at_path.st_dev)
+        return is_on_same_device and status.st_ino == at_path.st_ino
 
     def close(self, handle: int) -> None:
         """Close a file, or release a lock."""
