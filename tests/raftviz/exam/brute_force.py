@@ -2,7 +2,7 @@
 
 It tries everything that can happen in a term, one term after another. ``literal_model`` checks that
 this order loses nothing. Leaders may append entries that later vanish. The only bound is ``room``,
-the greatest length of a log at any time: ``_renumbered`` makes any number of terms a finite search.
+the greatest index of a new entry: ``_renumbered`` makes any number of terms a finite search.
 
 A state is a sorted tuple of logs, since servers differ in nothing else.
 """
@@ -46,7 +46,8 @@ def outcomes(log, leader):
 def led_by(state, leader, term, room):
     """Return the states in which a term can end if the server at this position leads it."""
     found, others = set(), state[:leader] + state[leader + 1 :]
-    for count in range(room - len(state[leader]) + 1):
+    free = max(0, room - len(state[leader]))
+    for count in range(free + 1):
         log = state[leader] + (term,) * count
         followers = [outcomes(own, log) for own in others]
         found.update(map(tuple, map(sorted, product([log], *followers))))

@@ -19,6 +19,8 @@ from tests import sample
 from tests.raftviz.exam import brute_force
 
 MAX_DELIVERIES = 40
+MAX_NEW_INDEXES = 3
+"""How far beyond a safe entry future leaders append. Each index multiplies the search by 100."""
 
 
 def numbers(text):
@@ -126,15 +128,19 @@ async def run_commit(question, scene):
     return scene.choice(lambda text: numbers(text) == [scene.view.servers[leader].commit_index])
 
 
+def is_safe(logs, index):
+    longest = max(map(len, logs))
+    return brute_force.is_safe(logs, index, room=min(longest, index + MAX_NEW_INDEXES))
+
+
 async def run_safe(question, scene):
     """Try every future. No server shows a commitIndex, a role or a message that would limit it."""
     assert not scene.view.flights
     assert {(s.role, s.commit_index) for s in scene.view.servers.values()} == {(Role.FOLLOWER, 0)}
     (owner,) = numbers(question.prompt)
     assert all(brute_force.grants(log, scene.logs[owner - 1]) for log in scene.logs)
-    room = max(map(len, scene.logs))
     safe = len(scene.logs[owner - 1])
-    while safe and not brute_force.is_safe(scene.logs, safe, room):  # only a yes takes long
+    while safe and not is_safe(scene.logs, safe):  # only a yes takes long
         safe -= 1
     return scene.choice(lambda text: sum(numbers(text)) == safe)
 
