@@ -386,6 +386,7 @@ class Actions:
 
         if name == cmd.OFF:
             self._open_lesson(None)
+            self._state.prompt.last_command = None
         elif reason := self._lack_of_store():
             self._answers.refuse(text, reason)
         elif self._state.lab.watching:

@@ -63,7 +63,7 @@ def expected_indexes(state: ScreenState, logs: Logs) -> range:
 
 
 def expected_command(state: ScreenState) -> int:
-    """Return the width of the longest command that the step will write."""
+    """Return the width of the step's longest write, up to ``USUAL_COMMAND``; 0 without one."""
     return max((text_width(text, USUAL_COMMAND) for text in forecast(state).writes), default=0)
 
 

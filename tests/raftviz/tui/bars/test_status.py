@@ -39,6 +39,14 @@ def test_the_mark_is_the_outcome_of_the_matching_operation(text, kind, outcome, 
     assert words(drawn(Status, state, 80)) == f": {text} {mark} answer"
 
 
+@pytest.mark.parametrize("text", ["add 6", "remove 3", "transfer 2"])
+def test_a_change_with_an_unknown_outcome_is_not_marked_as_a_success(text):
+    state = state_of(replication())
+    answer = Answer(ok=True, text="the outcome is unknown")
+    state.prompt.last_command = CommandStatus(CommandText(text), answer)
+    assert words(drawn(Status, state, 80)) == f": {text} → the outcome is unknown"
+
+
 @pytest.mark.parametrize(
     ("field", "value"),
     [

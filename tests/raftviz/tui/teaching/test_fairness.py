@@ -188,6 +188,8 @@ async def test_a_step_ignores_the_saved_layout_and_saves_none():
         assert state.display.layout != "auto"
         await student.press("s")
         assert (state.display.layout, store.load()[0].layout) == ("auto", "logs")
+        await student.type("lesson nope")
         await student.type("lesson off")
         await student.until(lambda: student.panel is None)
         assert state.display.layout == "logs"
+        assert state.prompt.last_command is None  # the error went with the lesson

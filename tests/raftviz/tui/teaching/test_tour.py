@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import asyncio
 import re
 from contextlib import asynccontextmanager
 from dataclasses import replace
@@ -13,6 +14,7 @@ from raftviz.lab.launch.embedded import EmbeddedLab
 from raftviz.lesson import LessonError, load, outlines
 from raftviz.lesson.parsing.parser import parse
 from raftviz.lesson.saved_progress import ProgressStore
+from raftviz.lesson.tour import TourCluster
 from raftviz.model.conditions.variables import variables
 from raftviz.model.events import LabStarted
 from raftviz.tui.explorer import Explorer
@@ -140,6 +142,17 @@ async def test_the_tour_ends_with_equal_logs_and_hands_over_the_running_cluster(
         state = pilot.app.state
         assert (state.frozen, state.lesson.hidden, begun) == (False, frozenset(), [])
         assert "The cluster is yours" in text_of(pilot)
+
+
+async def test_the_ending_does_not_say_frozen_while_the_last_step_still_plays(monkeypatch):
+    async with touring("servers", replace(TOUR, steps=TOUR.steps[:1])) as (pilot, _):
+        never = asyncio.Event()
+        monkeypatch.setattr(TourCluster, "play_step", lambda *_: never.wait())
+        await pilot.press("s", "n")
+        await show(pilot)
+        assert "The cluster is yours" in text_of(pilot)
+        assert pilot.app.state.frozen
+        assert "frozen" not in text_of(pilot)
 
 
 RELEASED_SCENES = """
