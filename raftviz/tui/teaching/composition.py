@@ -1,0 +1,181 @@
+"""Composes a lesson's sheet, and the keys that go with it, from the reader's situation."""
+
+from __future__ import annotations
+
+from functools import lru_cache
+
+from raft.printable import printable
+from raftviz.commands.clients import KeyCommand
+from raftviz.commands.language import try_parse
+from raftviz.lesson.referee.moves import ANY
+from raftviz.model.screen_parts import ScreenPart
+from raftviz.tui.state.keys import Button
+from raftviz.tui.teaching.buttons import (
+    AGAIN,
+    BACK,
+    EARLIER,
+    GLOSSARY,
+    LESSONS,
+    SKIP_ANYWAY,
+    STEPS,
+    WHY,
+    answer_buttons,
+    page_buttons,
+    task_time_buttons,
+)
+from raftviz.tui.teaching.pages.pager import CurrentPage
+from raftviz.tui.teaching.sheet import Blocks, Kind, LessonSheet, next_button
+from raftviz.tui.teaching.situation import Situation
+from raftviz.tui.teaching.stages import Parts, Reading, Stage, block, heading_of
+
+SKIPPING_LEAVES_OPEN = "Skipping leaves this step open"
+
+
+def sheet_of(situation: Situation, *, can_go_back: bool) -> LessonSheet:
+    """Return the sheet of the present stage, or of the lesson's ending."""
+    run = situation.run
+    if situation.is_finished:
+        heading, parts = situation.guide.ending(run, situation.next_lesson)
+    else:
+        heading = _heading(situation)
+        parts = _current_parts(situation)
+    sheet = LessonSheet(
+        printable(heading),
+        step=run.index + 1,
+        steps=len(run.lesson.steps),
+        done=frozenset(index + 1 for index in run.done),
+        premise=parts.premise,
+        prompt=parts.prompt,
+        buttons=_buttons(situation, can_go_back=can_go_back),
+        folded=parts.folded,
+        outcome=parts.outcome,
+        pinned=parts.pinned,
+        is_narrative_past=run.ready and run.has_begun_task,
+        lesson=printable(run.lesson.title),
+        needs=_needs(situation),
+        variables=_keys_of_store((*run.step.scene, *run.step.solution)),
+    )
+    if situation.guide.playback is None or situation.is_finished or situation.error:
+        return sheet
+    return situation.guide.playback.adapt(sheet, run)
+
+
+def _heading(situation: Situation) -> str:
+    """Return the step's title, or its stage while the title could answer the question."""
+    if situation.is_skip_requested:
+        return "Not answered yet" if situation.state.lesson.is_quiz else SKIPPING_LEAVES_OPEN
+    view = situation.view
+    if situation.awaits_answer and not (situation.run.ready or situation.error):
+        return "Setting the scene …"  # the picture does not yet show what the text says
+    return heading_of(situation.run.step, view.stage, view.answer)
+
+
+def _current_parts(situation: Situation) -> Parts:
+    """Return the text of the step's stage (question, task or explanation), or its error."""
+    if situation.error:
+        remedy = block(Kind.REMARK, "Press `s` to reset the step.")
+        return Parts(prompt=(*block(Kind.BAD, situation.error), *remedy))
+    view = situation.view
+    feedback = situation.feedback
+    reading = Reading(
+        answer=view.answer,
+        votes=situation.state.sharing.votes,
+        turnout=_turnout(situation),
+        status=(*feedback.status, *standing_of(situation)),
+        notice=feedback.notice,
+    )
+    return situation.guide.parts(situation.run.step, view.stage, reading)
+
+
+def _turnout(situation: Situation) -> Blocks:
+    """Return a remark on how many guests have voted, without revealing for what."""
+    if not situation.state.sharing.guests:
+        return ()
+    votes = sum(situation.state.sharing.votes)
+    return block(
+        Kind.REMARK, f"{votes} of {max(situation.state.sharing.guests, votes)} have voted."
+    )
+
+
+def standing_of(situation: Situation) -> Blocks:
+    """Return a challenge's rules and its count of commands; nothing in any other step."""
+    standing = situation.guide.rules.standing(situation.run.step, is_solved=situation.run.goal_met)
+    return block(Kind.REMARK, standing)
+
+
+def _needs(situation: Situation) -> tuple[str, ...]:
+    """Return the task's next command and the key that advances frozen time, for web controls.
+
+    The command is left out if finding it is the task.
+    """
+    run = situation.run
+    if not (run.ready and situation.is_readers_turn) or run.notice:
+        return ()
+    needs = []
+    if not run.step.conceal:
+        needs += [move for move in run.pending_moves[:1] if move != ANY]
+    if situation.state.frozen:
+        needs += [button.name for button in _time_buttons(situation)[:1]]
+    return tuple(needs)
+
+
+def _buttons(situation: Situation, *, can_go_back: bool) -> tuple[Button, ...]:
+    """Return the sheet's buttons, from left to right."""
+    if situation.is_finished:
+        onward = next_button("next lesson") if situation.next_lesson else LESSONS
+        return onward, BACK, STEPS
+    view = situation.view
+    label = _onward_label(situation) if situation.error or view.is_last else view.next_label
+    onward = next_button(label, is_expected=view.expects_next or bool(situation.error))
+    if situation.is_skip_requested:
+        onward = SKIP_ANYWAY
+    back = [BACK] if can_go_back else []
+    if situation.error:
+        return onward, AGAIN, *back, STEPS
+    return onward, *situation.feedback.buttons, *back, STEPS
+
+
+def _onward_label(situation: Situation) -> str:
+    """Return the label of the button that leaves the current step."""
+    is_last = situation.run.index == len(situation.run.lesson.steps) - 1
+    return situation.guide.last_label if is_last else situation.guide.next_label
+
+
+def _time_buttons(situation: Situation) -> list[Button]:
+    """Return the buttons that step, freeze or resume time, if the open task needs them."""
+    if not situation.is_readers_turn:
+        return []
+    return task_time_buttons(situation.run, frozen=situation.state.frozen)
+
+
+@lru_cache(maxsize=1)
+def _keys_of_store(commands: tuple[str, ...]) -> frozenset[str]:
+    """Return the keys of the key-value store that the commands read or write."""
+    parsed = map(try_parse, commands)
+    return frozenset(
+        printable(command.key) for command in parsed if isinstance(command, KeyCommand)
+    )
+
+
+def stage_keys(situation: Situation, sheet: LessonSheet, page: CurrentPage) -> list[Button]:
+    """Return the keys that the footer offers after the buttons of the open page."""
+    buttons = []
+    if situation.awaits_answer and not page.precedes_prompt:
+        buttons += answer_buttons(sheet)
+    buttons += _time_buttons(situation)
+    if _shows_deciding_picture(situation):
+        buttons.append(WHY)
+    if page.number > 0 and not situation.state.display.in_class:
+        buttons.append(EARLIER)
+    if situation.is_finished and not situation.guide.is_tour:
+        onward, *_ = page_buttons(sheet, page)
+        buttons += [button for button in (STEPS, LESSONS) if button is not onward]
+    elif not situation.is_finished and situation.stage is Stage.EXPLANATION:
+        buttons += [GLOSSARY, STEPS]
+    return buttons
+
+
+def _shows_deciding_picture(situation: Situation) -> bool:
+    """Return whether the goal is reached, and the reader may ask for the servers' reasons."""
+    withholds_reasons = ScreenPart.REASONS in situation.state.lesson.hidden
+    return situation.run.goal_met and not (withholds_reasons or situation.is_finished)

@@ -1,0 +1,78 @@
+"""Derives what a lesson asks of the rest of the screen: its subject, and what to hide."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+
+from raft.core.messages import ServerId
+from raftviz.lesson.referee.moves import ANY
+from raftviz.model.screen_parts import ScreenPart
+from raftviz.script.subject import resolve_subject
+from raftviz.tui.state.lesson import LessonPresentation
+from raftviz.tui.teaching.hiding import HIDDEN_IN_TOUR, NOTHING, hidden_in
+from raftviz.tui.teaching.situation import Situation
+from raftviz.tui.teaching.stages import Stage
+
+
+def presentation_of(situation: Situation) -> LessonPresentation:
+    """Return how the rest of the screen presents the step."""
+    run = situation.run
+    subject = run.step.subject if run.ready and not situation.is_finished else ""
+    playback = situation.guide.playback
+    return LessonPresentation(
+        hidden=_hidden(situation),
+        main_picture=run.step.layout,
+        step=run.index,
+        commands=run.step.solution,
+        subject=resolve_subject(subject, situation.state.live.view.leader),
+        example=run.step.example,
+        is_guided=True,
+        verbs=_verbs(situation),
+        targets=frozenset() if run.step.conceal else _ids_in(run.pending_moves[:1]),
+        is_challenge=bool(run.step.par),
+        is_quiz=situation.guide.quiz_answers is not None,
+        is_touring=situation.guide.is_tour and not situation.is_finished,
+        is_setting_up=situation.is_unwatched,
+        repeats_scene=playback is not None and playback.repeats_scene,
+        is_hurried=situation.is_hurried,
+        is_voting=situation.state.display.in_class and situation.awaits_answer,
+        shows_task=situation.stage is Stage.TASK,
+        holds_goal=run.holds_goal,
+    )
+
+
+def _hidden(situation: Situation) -> frozenset[ScreenPart]:
+    """Return what the screen hides now. A quiz withholds answers until it has all of them."""
+    run = situation.run
+    if not situation.is_finished:
+        hidden = hidden_in(situation.stage, run)
+    elif situation.guide.is_tour and situation.is_playing:
+        hidden = HIDDEN_IN_TOUR  # the last step plays to its end
+    else:
+        hidden = NOTHING
+    is_answered = situation.is_finished and len(run.answers) == len(run.lesson.steps)
+    if situation.guide.quiz_answers is not None and not is_answered:
+        return hidden | {ScreenPart.ANSWERS}
+    return hidden
+
+
+def _verbs(situation: Situation) -> frozenset[str] | None:
+    """Return the verb of the task's next move, or those that a challenge allows.
+
+    Return None after the tour, and if finding the right command is the task.
+    """
+    run = situation.run
+    if situation.is_finished and situation.guide.is_tour:
+        return None
+    if not situation.is_readers_turn:
+        return frozenset()
+    patterns = run.step.allow if run.step.par else run.pending_moves[:1]
+    if run.step.conceal or ANY in patterns:
+        return None
+    return frozenset(pattern.split()[0] for pattern in patterns)
+
+
+def _ids_in(moves: Sequence[str]) -> frozenset[ServerId]:
+    """Return the ids in the patterns of moves, such as ``kill 1 2``."""
+    words = (word for move in moves for word in move.split())
+    return frozenset(ServerId(int(word)) for word in words if word.isdecimal())
