@@ -25,13 +25,13 @@ from raftviz.tui.teaching.buttons import (
 )
 from raftviz.tui.teaching.pages.pager import CurrentPage
 from raftviz.tui.teaching.sheet import Blocks, Kind, LessonSheet, next_button
-from raftviz.tui.teaching.situation import Situation
+from raftviz.tui.teaching.situation import ReaderSituation
 from raftviz.tui.teaching.stages import Parts, Reading, Stage, block, heading_of
 
 SKIPPING_LEAVES_OPEN = "Skipping leaves this step open"
 
 
-def sheet_of(situation: Situation, *, can_go_back: bool) -> LessonSheet:
+def sheet_of(situation: ReaderSituation, *, can_go_back: bool) -> LessonSheet:
     """Return the sheet of the present stage, or of the lesson's ending."""
     run = situation.run
     if situation.is_finished:
@@ -60,7 +60,7 @@ def sheet_of(situation: Situation, *, can_go_back: bool) -> LessonSheet:
     return situation.guide.playback.adapt(sheet, run)
 
 
-def _heading(situation: Situation) -> str:
+def _heading(situation: ReaderSituation) -> str:
     """Return the step's title, or its stage while the title could answer the question."""
     if situation.is_skip_requested:
         return "Not answered yet" if situation.state.lesson.is_quiz else SKIPPING_LEAVES_OPEN
@@ -70,7 +70,7 @@ def _heading(situation: Situation) -> str:
     return heading_of(situation.run.step, view.stage, view.answer)
 
 
-def _current_parts(situation: Situation) -> Parts:
+def _current_parts(situation: ReaderSituation) -> Parts:
     """Return the text of the step's stage (question, task or explanation), or its error."""
     if situation.error:
         remedy = block(Kind.REMARK, "Press `s` to reset the step.")
@@ -87,7 +87,7 @@ def _current_parts(situation: Situation) -> Parts:
     return situation.guide.parts(situation.run.step, view.stage, reading)
 
 
-def _turnout(situation: Situation) -> Blocks:
+def _turnout(situation: ReaderSituation) -> Blocks:
     """Return a remark on how many guests have voted, without revealing for what."""
     if not situation.state.sharing.guests:
         return ()
@@ -97,13 +97,13 @@ def _turnout(situation: Situation) -> Blocks:
     )
 
 
-def standing_of(situation: Situation) -> Blocks:
+def standing_of(situation: ReaderSituation) -> Blocks:
     """Return a challenge's rules and its count of commands; nothing in any other step."""
     standing = situation.guide.rules.standing(situation.run.step, is_solved=situation.run.goal_met)
     return block(Kind.REMARK, standing)
 
 
-def _needs(situation: Situation) -> tuple[str, ...]:
+def _needs(situation: ReaderSituation) -> tuple[str, ...]:
     """Return the task's next command and the key that advances frozen time, for web controls.
 
     The command is left out if finding it is the task.
@@ -119,7 +119,7 @@ def _needs(situation: Situation) -> tuple[str, ...]:
     return tuple(needs)
 
 
-def _buttons(situation: Situation, *, can_go_back: bool) -> tuple[Button, ...]:
+def _buttons(situation: ReaderSituation, *, can_go_back: bool) -> tuple[Button, ...]:
     """Return the sheet's buttons, from left to right."""
     if situation.is_finished:
         onward = next_button("next lesson") if situation.next_lesson else LESSONS
@@ -135,13 +135,13 @@ def _buttons(situation: Situation, *, can_go_back: bool) -> tuple[Button, ...]:
     return onward, *situation.feedback.buttons, *back, STEPS
 
 
-def _onward_label(situation: Situation) -> str:
+def _onward_label(situation: ReaderSituation) -> str:
     """Return the label of the button that leaves the current step."""
     is_last = situation.run.index == len(situation.run.lesson.steps) - 1
     return situation.guide.last_label if is_last else situation.guide.next_label
 
 
-def _time_buttons(situation: Situation) -> list[Button]:
+def _time_buttons(situation: ReaderSituation) -> list[Button]:
     """Return the buttons that step, freeze or resume time, if the open task needs them."""
     if not situation.is_readers_turn:
         return []
@@ -157,7 +157,7 @@ def _keys_of_store(commands: tuple[str, ...]) -> frozenset[str]:
     )
 
 
-def stage_keys(situation: Situation, sheet: LessonSheet, page: CurrentPage) -> list[Button]:
+def stage_keys(situation: ReaderSituation, sheet: LessonSheet, page: CurrentPage) -> list[Button]:
     """Return the keys that the footer offers after the buttons of the open page."""
     buttons = []
     if situation.awaits_answer and not page.precedes_prompt:
@@ -175,7 +175,7 @@ def stage_keys(situation: Situation, sheet: LessonSheet, page: CurrentPage) -> l
     return buttons
 
 
-def _shows_deciding_picture(situation: Situation) -> bool:
+def _shows_deciding_picture(situation: ReaderSituation) -> bool:
     """Return whether the goal is reached, and the reader may ask for the servers' reasons."""
     withholds_reasons = ScreenPart.REASONS in situation.state.lesson.hidden
     return situation.run.goal_met and not (withholds_reasons or situation.is_finished)

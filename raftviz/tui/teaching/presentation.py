@@ -10,11 +10,11 @@ from raftviz.model.screen_parts import ScreenPart
 from raftviz.script.subject import resolve_subject
 from raftviz.tui.state.lesson import LessonPresentation
 from raftviz.tui.teaching.hiding import HIDDEN_IN_TOUR, NOTHING, hidden_in
-from raftviz.tui.teaching.situation import Situation
+from raftviz.tui.teaching.situation import ReaderSituation
 from raftviz.tui.teaching.stages import Stage
 
 
-def presentation_of(situation: Situation) -> LessonPresentation:
+def presentation_of(situation: ReaderSituation) -> LessonPresentation:
     """Return how the rest of the screen presents the step."""
     run = situation.run
     subject = run.step.subject if run.ready and not situation.is_finished else ""
@@ -41,7 +41,7 @@ def presentation_of(situation: Situation) -> LessonPresentation:
     )
 
 
-def _hidden(situation: Situation) -> frozenset[ScreenPart]:
+def _hidden(situation: ReaderSituation) -> frozenset[ScreenPart]:
     """Return what the screen hides now. A quiz withholds answers until it has all of them."""
     run = situation.run
     if not situation.is_finished:
@@ -56,7 +56,7 @@ def _hidden(situation: Situation) -> frozenset[ScreenPart]:
     return hidden
 
 
-def _verbs(situation: Situation) -> frozenset[str] | None:
+def _verbs(situation: ReaderSituation) -> frozenset[str] | None:
     """Return the verb of the task's next move, or those that a challenge allows.
 
     Return None after the tour, and if finding the right command is the task.

@@ -12,7 +12,7 @@ from raftviz.tui.teaching.guides.protocols import Feedback, StageView
 from raftviz.tui.teaching.stages import BEFORE_THE_ANSWER, Stage
 
 
-class Situation(NamedTuple):
+class ReaderSituation(NamedTuple):
     """The state of a ``LessonPanel`` whose lab has started. The panel documents these fields."""
 
     run: WatchedRun
