@@ -11,11 +11,20 @@ from pathlib import Path
 from typing import Any, NamedTuple
 from urllib.parse import unquote
 
+from raftviz.own_machine.inventory import version_of
+
+MAX_READ_ONLY_DATABASE = 1024**3
+"""The most bytes that are copied for ``mode=ro``. More would outlast a call's time limit."""
+
 
 class Use(Enum):
     """What a path is used as."""
 
     FILE = auto()
+    FILE_WITHOUT_LINK = auto()
+    """A file that is opened with ``O_NOFOLLOW``, which refuses a link."""
+    READ_ONLY_DATABASE = auto()
+    """A file of a reader that must share its locks and its write-ahead log with a later writer."""
     DATABASE = auto()
     """A file that even a mere reader opens for writing."""
     DATABASE_LOG = auto()
@@ -40,6 +49,7 @@ class FileAccess(NamedTuple):
 
 
 _WRITING_FLAGS = os.O_WRONLY | os.O_RDWR
+_NO_FOLLOW_FLAG = getattr(os, "O_NOFOLLOW", 0)
 _NO_DESCRIPTOR = -1
 
 
@@ -49,7 +59,8 @@ def accesses_of(event: str, arguments: tuple[Any, ...]) -> list[FileAccess]:
         case "open":
             file, _, flags = arguments
             reads = not flags & os.O_WRONLY
-            return _accesses(Use.FILE, file, reads=reads, writes=bool(flags & _WRITING_FLAGS))
+            use = Use.FILE_WITHOUT_LINK if flags & _NO_FOLLOW_FLAG else Use.FILE
+            return _accesses(use, file, reads=reads, writes=bool(flags & _WRITING_FLAGS))
         case "sqlite3.connect":
             return _database_accesses(os.fsdecode(arguments[0]))
         case "os.chmod" | "os.mkdir" | "os.truncate" | "os.utime":
@@ -96,10 +107,16 @@ def _database_accesses(name: str) -> list[FileAccess]:
         name = unquote(quoted_name)
     if name in ("", ":memory:") or "mode=memory" in options:
         return []
-    if "mode=ro" in options or "immutable=1" in options:
-        return _accesses(Use.FILE, name, f"{name}-wal", reads=True)
+    log = f"{name}-wal"
+    scratch_files = f"{name}-shm", f"{name}-journal"
+    if "immutable=1" in options:
+        return _accesses(Use.FILE, name, log, reads=True)
+    if "mode=ro" in options:
+        is_too_large = version_of(Path(name)).size > MAX_READ_ONLY_DATABASE
+        use = Use.FILE if is_too_large else Use.READ_ONLY_DATABASE
+        return _accesses(use, name, log, *scratch_files, reads=True)
     return [
         *_accesses(Use.DATABASE, name, reads=True, writes=True),
-        *_accesses(Use.DATABASE_LOG, f"{name}-wal", reads=True, writes=True),
-        *_accesses(Use.DATABASE_SCRATCH, f"{name}-shm", f"{name}-journal", writes=True),
+        *_accesses(Use.DATABASE_LOG, log, reads=True, writes=True),
+        *_accesses(Use.DATABASE_SCRATCH, *scratch_files, writes=True),
     ]

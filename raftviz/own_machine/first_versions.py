@@ -11,6 +11,8 @@ from collections.abc import Iterator
 from contextlib import contextmanager, suppress
 from pathlib import Path
 
+from raftviz.own_machine.readers import keeping_readers
+
 
 class FirstVersions:
     """Keeps each file below ``mirror`` as it was before its first write. ``store`` outlasts us."""
@@ -50,7 +52,8 @@ class FirstVersions:
             for name in written_before:
                 self._remove(name)
             for name in self._names - written_before:
-                self._revert(name)
+                with keeping_readers(self._mirror / name):
+                    self._revert(name)
             for name in present:
                 (self._set_aside / name).replace(_with_parents(self._mirror / name))
             for folder in removed_folders:

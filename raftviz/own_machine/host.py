@@ -20,6 +20,7 @@ from raftviz.own_machine.wall_clock import SkewedClocks
 
 _MACHINE_FOLDER = "machine"
 """The part of a server's folder that holds the machine's files, and our records of them."""
+_MIRROR_ROOT = "files"
 
 
 def remove_machine_files(folder: Path) -> None:
@@ -28,7 +29,7 @@ def remove_machine_files(folder: Path) -> None:
 
 
 def _mirror_in(folder: Path) -> FileMirror:
-    root = folder / "files"
+    root = folder / _MIRROR_ROOT
     return LinkedMirror(root, folder / "inventory") if CAN_LINK else MirrorWithoutLinks(root)
 
 
@@ -44,7 +45,9 @@ class MachineHost:
         self._first_versions: FirstVersions | None = None
         self._index_file = folder / _MACHINE_FOLDER / "applied"
         self._outside = OutsideFiles(folder / WRITTEN_FILE)
-        self._files = OwnFiles(self.mirror, self._outside, lambda: guard.is_in_call)
+        self._files = OwnFiles(
+            self.mirror, self._other_mirror_with, self._outside, lambda: guard.is_in_call
+        )
 
     def prepare(self) -> None:
         """Change this process for good. Call this before the user's file is imported."""
@@ -77,3 +80,12 @@ class MachineHost:
             return Index(int(self._index_file.read_text(encoding="ascii")))
         except (OSError, ValueError):
             return Index(0)
+
+    def _other_mirror_with(self, path: Path) -> FileMirror | None:
+        """Return another server's mirror if it holds a path, as one from its snapshot."""
+        all_servers = self._folder.parent
+        if all_servers not in path.parents or path.is_relative_to(self._folder):
+            return None
+        server_name = path.relative_to(all_servers).parts[0]
+        folder = all_servers / server_name / _MACHINE_FOLDER
+        return _mirror_in(folder) if path.is_relative_to(folder / _MIRROR_ROOT) else None

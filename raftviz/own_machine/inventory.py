@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import json
+import os
 from pathlib import Path
 from typing import NamedTuple
 
@@ -22,6 +23,11 @@ def version_of(path: Path) -> FileVersion:
     return FileVersion(status.st_size, status.st_mtime_ns) if status.st_size else FileVersion()
 
 
+def unfinished_beside(path: Path) -> Path:
+    """Return a name for a file that is being written. Two servers may work in one mirror."""
+    return path.with_suffix(f".{os.getpid()}.new")
+
+
 class Inventory:
     """The folders and copies in a mirror, by their paths there. ``file`` outlasts the process."""
 
@@ -39,6 +45,6 @@ class Inventory:
         return is_copy and self.copies.get(str(file)) == version_of(file)
 
     def save(self) -> None:
-        unfinished = self._file.with_suffix(".new")
+        unfinished = unfinished_beside(self._file)
         unfinished.write_bytes(json.dumps([self.folders, self.copies]).encode())
         unfinished.replace(self._file)

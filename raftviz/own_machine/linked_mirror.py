@@ -13,13 +13,15 @@ from contextlib import suppress
 from pathlib import Path
 
 from raftviz.own_machine.accesses import FileAccess, Use
-from raftviz.own_machine.inventory import Inventory, version_of
+from raftviz.own_machine.inventory import Inventory, unfinished_beside, version_of
 from raftviz.own_machine.mirror import FileMirror
+from raftviz.own_machine.readers import keeping_readers
 
 MAX_COPIES = 200
 """The most files and folders that a server copies at its start."""
 MAX_COPIED_BYTES = 256 * 1024
 """The size of the largest file among them."""
+_USES_THAT_NEED_A_COPY = Use.FILE_WITHOUT_LINK, Use.READ_ONLY_DATABASE, Use.WORKING_DIRECTORY
 _TOOL_FOLDERS = ".git", ".mypy_cache", ".ruff_cache", ".tox", "__pycache__", "node_modules"
 
 
@@ -51,7 +53,7 @@ class LinkedMirror(FileMirror):
         if not path.is_relative_to(self.root):
             return
         self._has_new_copies = False
-        if access.writes or access.use is Use.WORKING_DIRECTORY:
+        if access.writes or access.use in _USES_THAT_NEED_A_COPY:
             self._own(path)
         elif access.use is Use.LISTING:
             self._own_subfolders(_real(path))
@@ -143,9 +145,10 @@ class LinkedMirror(FileMirror):
     def _copy(self, original: Path, path: Path) -> None:
         """Put a copy of a file or a folder in place of its link. A device keeps its link."""
         if original.is_file():
-            unfinished = self.root.with_suffix(".new")
+            unfinished = unfinished_beside(self.root)
             shutil.copy2(original, unfinished)
-            unfinished.replace(path)
+            with keeping_readers(path):
+                unfinished.replace(path)
             self._inventory.copies[str(path)] = version_of(path)
         elif original.is_dir():
             path.unlink(missing_ok=True)

@@ -35,6 +35,13 @@ class FileMirror(ABC):
     def original(self, mirrored: Path) -> Path:
         return mirrored.anchor / mirrored.relative_to(self.root)
 
+    def is_link_to_original(self, path: Path) -> bool:
+        """Return whether a path is one of the mirror's links, and not the user's or a machine's."""
+        if not os.path.islink(path):
+            return False
+        link = path.parent.resolve() / path.name
+        return link.is_relative_to(self.root) and link.readlink() == self.original(link)
+
     def without_root(self, value: object) -> object:
         """Return a path or a text without the mirror's root, in which all servers differ."""
         if isinstance(value, str) and str(self.root) in value:
@@ -57,7 +64,8 @@ class MirrorWithoutLinks(FileMirror):
     def prepare(self, access: FileAccess) -> None:
         if access.use in (Use.LISTING, Use.TEMPORARY):
             return
-        needs_mirror = not access.path.is_absolute() and (access.writes or self.root.exists())
+        needs_copy = access.writes or access.use is Use.READ_ONLY_DATABASE
+        needs_mirror = not access.path.is_absolute() and (needs_copy or self.root.exists())
         if needs_mirror and not Path.cwd().is_relative_to(self.root):
             self._enter()
         path = Path(os.path.abspath(access.path))

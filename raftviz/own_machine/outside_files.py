@@ -1,4 +1,4 @@
-"""Notes the files that a machine uses outside its server's mirror: those are the user's own."""
+"""Notes the files that a machine uses outside its server's mirror, which servers may share."""
 
 from __future__ import annotations
 
@@ -12,7 +12,7 @@ _DEVICES = Path("/dev")
 
 
 class OutsideFiles:
-    """Adds a line to ``list_file`` before the first write to each file, for the lab to show."""
+    """Adds a line to ``list_file`` before the first write to each of the user's files."""
 
     def __init__(self, list_file: Path) -> None:
         self._list_file = list_file
@@ -29,12 +29,12 @@ class OutsideFiles:
         changed = {path for path, first_version in databases if version_of(path) != first_version}
         return self._read & (self._written | changed)
 
-    def note(self, access: FileAccess) -> None:
-        """Note an access by an absolute path."""
+    def note(self, access: FileAccess, *, is_users_file: bool) -> None:
+        """Note an access by an absolute path, to a file of the user's or of another server's."""
         path = access.path
         if access.use is Use.TEMPORARY:
             self._temporary.add(path)
-        if not self._concerns_user(access):
+        if not self._may_hold_state(access):
             return
         if access.reads:
             self._read.add(path)
@@ -42,10 +42,10 @@ class OutsideFiles:
             self._databases.setdefault(path, version_of(path))
         elif access.writes:
             self._written.add(path)
-        if access.writes and access.use is not Use.DATABASE_LOG:
+        if is_users_file and access.writes and access.use is not Use.DATABASE_LOG:
             self._list(path)
 
-    def _concerns_user(self, access: FileAccess) -> bool:
+    def _may_hold_state(self, access: FileAccess) -> bool:
         path = access.path
         is_temporary = not self._temporary.isdisjoint([path, *path.parents])
         is_device = path.parent == _DEVICES or path.is_char_device()

@@ -5,7 +5,7 @@ from pathlib import Path
 
 import pytest
 
-from raftviz.own_machine.accesses import accesses_of
+from raftviz.own_machine.accesses import MAX_READ_ONLY_DATABASE, accesses_of
 from raftviz.own_machine.linked_mirror import MAX_COPIED_BYTES, MAX_COPIES, LinkedMirror
 from raftviz.own_machine.mirror import MirrorWithoutLinks
 from tests.raftviz.own_machine.test_projects import contents_of, create
@@ -55,12 +55,29 @@ def test_a_restart_shows_the_users_edits_unless_the_server_changed_the_file(proj
 
 @pytest.mark.parametrize(
     ("name", "stays_link"),
-    [("file:data/large?mode=ro", True), ("data/large", False), ("/{cwd}/data/large", False)],
+    [
+        ("file:data/large?immutable=1", True),
+        ("file:data/large?mode=ro", False),
+        ("data/large", False),
+        ("/{cwd}/data/large", False),
+    ],
 )
-def test_a_large_database_is_copied_only_for_a_writer(project, name, stays_link):
+def test_a_large_database_is_copied_unless_it_is_immutable(project, name, stays_link):
     mirror = start(project)
     announce(mirror, "sqlite3.connect", name.format(cwd=Path.cwd()))
     assert Path("data/large").is_symlink() == stays_link
+
+
+def test_a_database_beyond_the_limit_is_not_copied_for_a_reader(project):
+    os.truncate("data/large", MAX_READ_ONLY_DATABASE + 1)
+    announce(start(project), "sqlite3.connect", "file:data/large?mode=ro")
+    assert Path("data/large").is_symlink()
+
+
+def test_without_links_a_reader_of_a_database_opens_the_servers_copy(project):
+    mirror = MirrorWithoutLinks(project.with_name("files"))
+    announce(mirror, "sqlite3.connect", "file:data/large?mode=ro")
+    assert Path("data/large").samefile(mirror.mirrored(project / "data/large"))
 
 
 def test_a_write_through_the_users_link_reaches_the_copy_of_its_target(project):

@@ -1,0 +1,119 @@
+"""A machine uses a file that is too large to be copied at the start like any other."""
+
+import sqlite3
+from contextlib import closing
+
+import pytest
+
+from raftviz.own_machine.linked_mirror import MAX_COPIED_BYTES, MAX_COPIES
+from tests.raftviz.own_machine.test_cluster import run
+from tests.raftviz.own_machine.test_mirror import LARGE
+from tests.raftviz.own_machine.test_projects import contents_of, create
+
+pytestmark = pytest.mark.processes
+
+MACHINES = """
+import contextlib, io, os, pathlib, sqlite3, tarfile
+from raft import StateMachine
+
+DATA = pathlib.Path(__file__).resolve().with_name("data")
+
+class Stateless(StateMachine):
+    def apply(self, index, command):
+        self.use_files(command)
+        return b"ok"
+
+    def query(self, query):
+        return b""
+
+    def snapshot(self):
+        return b""
+
+    def restore(self, snapshot):
+        pass
+
+class ChecksPaths(Stateless):
+    def use_files(self, command):
+        for name in "large", "many/0", "alias":
+            assert (DATA / name).resolve(strict=True).is_relative_to(DATA)
+        assert not (DATA / "escape").resolve().is_relative_to(DATA)
+        assert (DATA / "alias").is_symlink()
+        assert not (DATA / "large").is_symlink()
+        assert tarfile.open(fileobj=io.BytesIO(), mode="w").gettarinfo("data/large").isfile()
+        os.close(os.open("data/large", os.O_RDONLY | os.O_NOFOLLOW))
+
+class WritesResolvedPath(Stateless):
+    def use_files(self, command):
+        (DATA / "large").resolve().write_bytes(command)
+
+class ReadsDatabase(Stateless):
+    journal_mode = "delete"
+
+    def __init__(self):
+        self._reader = sqlite3.connect("file:large.db?mode=ro", uri=True)
+
+    def use_files(self, command):
+        with contextlib.closing(sqlite3.connect("large.db", isolation_level=None)) as writer:
+            writer.execute(f"pragma journal_mode = {self.journal_mode}")
+            writer.execute("update latest set command = ?", [command])
+            assert self._reader.execute("select * from latest").fetchall() == [(command,)]
+
+class RestoresDatabaseWithLog(ReadsDatabase):
+    journal_mode = "wal"
+
+    def restore(self, snapshot):
+        self.use_files(b"restored")
+
+class FollowsFile(Stateless):
+    def __init__(self):
+        self._reader = open(DATA / "large", "rb")
+        self._reader.seek(0, os.SEEK_END)
+
+    def use_files(self, command):
+        with open(DATA / "large", "ab") as writer:
+            writer.write(command)
+        added = self._reader.read()
+        assert command in added and b"x" not in added
+
+class RestoresFollowedFile(FollowsFile):
+    def restore(self, snapshot):
+        self.use_files(b"restored")
+
+class WritesToFirstServer(Stateless):
+    def use_files(self, command):
+        if "/s2/" in str(DATA):  # as if S1's snapshot had held the path
+            pathlib.Path(str(DATA).replace("/s2/", "/s1/"), "large").write_bytes(command)
+"""
+
+
+def create_project(folder):
+    create(folder, {"machines.py": MACHINES, "data/large": LARGE})
+    create(folder, {f"data/many/{number}": "" for number in range(MAX_COPIES)})
+    (folder / "data/alias").symlink_to("large")
+    (folder / "data/escape").symlink_to("../large.db")
+    with closing(sqlite3.connect(folder / "large.db")) as database:
+        database.execute(f"create table padding as select zeroblob({MAX_COPIED_BYTES})")
+        database.execute("create table latest as select '' as command")
+
+
+@pytest.mark.thorough_variants
+@pytest.mark.parametrize(
+    "name",
+    [
+        "ChecksPaths",
+        "WritesResolvedPath",
+        "ReadsDatabase",
+        "RestoresDatabaseWithLog",
+        "FollowsFile",
+        "RestoresFollowedFile",
+        "WritesToFirstServer",
+    ],
+)
+def test_a_machine_with_large_files_passes_and_changes_none_of_the_users(name, tmp_path):
+    create_project(tmp_path)
+    before = contents_of(tmp_path)
+    script = "propose a; kill 2; restart 2; wait settled; propose b"
+    result = run(f"machines.py:{name}", script, cwd=tmp_path)
+    assert result.returncode == 0, result.stdout + result.stderr
+    assert "your own file" not in result.stdout + result.stderr
+    assert contents_of(tmp_path) == before
