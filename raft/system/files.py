@@ -39,6 +39,8 @@ _log = logging.getLogger(__name__)
 
 CAN_LINK = sys.platform != "win32"
 """Whether every user may create symbolic links."""
+NO_FOLLOW_FLAG: int = getattr(os, "O_NOFOLLOW", 0)
+"""The flag with which ``os.open`` refuses a symbolic link; 0 on Windows."""
 
 
 def open_existing(path: Path | str, *, writable: bool = False) -> int:

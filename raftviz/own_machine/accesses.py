@@ -11,8 +11,11 @@ from pathlib import Path
 from typing import Any, NamedTuple
 from urllib.parse import unquote
 
+from raft.system.files import CAN_LINK, NO_FOLLOW_FLAG
 from raftviz.own_machine.inventory import version_of
 
+MAX_COPIED_BYTES = 256 * 1024
+"""The size of the largest file that a server copies in case it is written."""
 MAX_READ_ONLY_DATABASE = 1024**3
 """The most bytes that are copied for ``mode=ro``. More would outlast a call's time limit."""
 
@@ -49,8 +52,10 @@ class FileAccess(NamedTuple):
 
 
 _WRITING_FLAGS = os.O_WRONLY | os.O_RDWR
-_NO_FOLLOW_FLAG = getattr(os, "O_NOFOLLOW", 0)
 _NO_DESCRIPTOR = -1
+_WRITE_VERSION_OFFSET = 18
+"""The position of the byte in SQLite's header that gives the kind of journal."""
+_WAL_VERSION = b"\x02"
 
 
 def accesses_of(event: str, arguments: tuple[Any, ...]) -> list[FileAccess]:
@@ -59,7 +64,7 @@ def accesses_of(event: str, arguments: tuple[Any, ...]) -> list[FileAccess]:
         case "open":
             file, _, flags = arguments
             reads = not flags & os.O_WRONLY
-            use = Use.FILE_WITHOUT_LINK if flags & _NO_FOLLOW_FLAG else Use.FILE
+            use = Use.FILE_WITHOUT_LINK if flags & NO_FOLLOW_FLAG else Use.FILE
             return _accesses(use, file, reads=reads, writes=bool(flags & _WRITING_FLAGS))
         case "sqlite3.connect":
             return _database_accesses(os.fsdecode(arguments[0]))
@@ -112,11 +117,30 @@ def _database_accesses(name: str) -> list[FileAccess]:
     if "immutable=1" in options:
         return _accesses(Use.FILE, name, log, reads=True)
     if "mode=ro" in options:
-        is_too_large = version_of(Path(name)).size > MAX_READ_ONLY_DATABASE
-        use = Use.FILE if is_too_large else Use.READ_ONLY_DATABASE
+        use = Use.READ_ONLY_DATABASE if _is_copied_for_reader(Path(name)) else Use.FILE
         return _accesses(use, name, log, *scratch_files, reads=True)
     return [
         *_accesses(Use.DATABASE, name, reads=True, writes=True),
         *_accesses(Use.DATABASE_LOG, log, reads=True, writes=True),
         *_accesses(Use.DATABASE_SCRATCH, *scratch_files, writes=True),
     ]
+
+
+def _is_copied_for_reader(database: Path) -> bool:
+    """Return whether a ``mode=ro`` connection opens a copy, instead of moving to a later one.
+
+    A reader in WAL mode cannot move, because it looks for the log beside the file that it opened.
+    """
+    size = version_of(database).size
+    if size > MAX_READ_ONLY_DATABASE:
+        return False
+    return size <= MAX_COPIED_BYTES or not CAN_LINK or _is_in_wal_mode(database)
+
+
+def _is_in_wal_mode(database: Path) -> bool:
+    try:
+        with database.open("rb") as file:
+            file.seek(_WRITE_VERSION_OFFSET)
+            return file.read(1) == _WAL_VERSION
+    except OSError:  # SQLite reports it
+        return False

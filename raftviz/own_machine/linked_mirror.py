@@ -12,15 +12,13 @@ from collections import deque
 from contextlib import suppress
 from pathlib import Path
 
-from raftviz.own_machine.accesses import FileAccess, Use
+from raftviz.own_machine.accesses import MAX_COPIED_BYTES, FileAccess, Use
 from raftviz.own_machine.inventory import Inventory, unfinished_beside, version_of
 from raftviz.own_machine.mirror import FileMirror
 from raftviz.own_machine.readers import keeping_readers
 
 MAX_COPIES = 200
 """The most files and folders that a server copies at its start."""
-MAX_COPIED_BYTES = 256 * 1024
-"""The size of the largest file among them."""
 _USES_THAT_NEED_A_COPY = Use.FILE_WITHOUT_LINK, Use.READ_ONLY_DATABASE, Use.WORKING_DIRECTORY
 _TOOL_FOLDERS = ".git", ".mypy_cache", ".ruff_cache", ".tox", "__pycache__", "node_modules"
 

@@ -5,7 +5,8 @@ from contextlib import closing
 
 import pytest
 
-from raftviz.own_machine.linked_mirror import MAX_COPIED_BYTES, MAX_COPIES
+from raftviz.own_machine.accesses import MAX_COPIED_BYTES
+from raftviz.own_machine.linked_mirror import MAX_COPIES
 from tests.raftviz.own_machine.test_cluster import run
 from tests.raftviz.own_machine.test_mirror import LARGE
 from tests.raftviz.own_machine.test_projects import contents_of, create
@@ -47,22 +48,22 @@ class WritesResolvedPath(Stateless):
         (DATA / "large").resolve().write_bytes(command)
 
 class ReadsDatabase(Stateless):
-    journal_mode = "delete"
+    file = "large.db"
 
     def __init__(self):
-        self._reader = sqlite3.connect("file:large.db?mode=ro", uri=True)
+        self._reader = sqlite3.connect(f"file:{self.file}?mode=ro", uri=True)
 
     def use_files(self, command):
-        with contextlib.closing(sqlite3.connect("large.db", isolation_level=None)) as writer:
-            writer.execute(f"pragma journal_mode = {self.journal_mode}")
+        with contextlib.closing(sqlite3.connect(self.file, isolation_level=None)) as writer:
             writer.execute("update latest set command = ?", [command])
             assert self._reader.execute("select * from latest").fetchall() == [(command,)]
 
-class RestoresDatabaseWithLog(ReadsDatabase):
-    journal_mode = "wal"
-
+class RestoresDatabase(ReadsDatabase):
     def restore(self, snapshot):
         self.use_files(b"restored")
+
+class RestoresDatabaseWithLog(RestoresDatabase):
+    file = "wal.db"
 
 class FollowsFile(Stateless):
     def __init__(self):
@@ -91,7 +92,13 @@ def create_project(folder):
     create(folder, {f"data/many/{number}": "" for number in range(MAX_COPIES)})
     (folder / "data/alias").symlink_to("large")
     (folder / "data/escape").symlink_to("../large.db")
-    with closing(sqlite3.connect(folder / "large.db")) as database:
+    create_database(folder / "large.db", journal_mode="delete")
+    create_database(folder / "wal.db", journal_mode="wal")
+
+
+def create_database(file, journal_mode):
+    with closing(sqlite3.connect(file)) as database:
+        database.execute(f"pragma journal_mode = {journal_mode}")
         database.execute(f"create table padding as select zeroblob({MAX_COPIED_BYTES})")
         database.execute("create table latest as select '' as command")
 
@@ -103,6 +110,7 @@ def create_project(folder):
         "ChecksPaths",
         "WritesResolvedPath",
         "ReadsDatabase",
+        "RestoresDatabase",
         "RestoresDatabaseWithLog",
         "FollowsFile",
         "RestoresFollowedFile",

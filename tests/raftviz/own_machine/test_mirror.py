@@ -1,12 +1,14 @@
 """What a server's mirror copies, at its start and before a write."""
 
 import os
+import sqlite3
+from contextlib import closing
 from pathlib import Path
 
 import pytest
 
-from raftviz.own_machine.accesses import MAX_READ_ONLY_DATABASE, accesses_of
-from raftviz.own_machine.linked_mirror import MAX_COPIED_BYTES, MAX_COPIES, LinkedMirror
+from raftviz.own_machine.accesses import MAX_COPIED_BYTES, MAX_READ_ONLY_DATABASE, accesses_of
+from raftviz.own_machine.linked_mirror import MAX_COPIES, LinkedMirror
 from raftviz.own_machine.mirror import MirrorWithoutLinks
 from tests.raftviz.own_machine.test_projects import contents_of, create
 
@@ -57,24 +59,30 @@ def test_a_restart_shows_the_users_edits_unless_the_server_changed_the_file(proj
     ("name", "stays_link"),
     [
         ("file:data/large?immutable=1", True),
-        ("file:data/large?mode=ro", False),
+        ("file:data/large?mode=ro", True),
         ("data/large", False),
         ("/{cwd}/data/large", False),
     ],
 )
-def test_a_large_database_is_copied_unless_it_is_immutable(project, name, stays_link):
+def test_a_large_database_is_copied_only_for_a_writer(project, name, stays_link):
     mirror = start(project)
     announce(mirror, "sqlite3.connect", name.format(cwd=Path.cwd()))
     assert Path("data/large").is_symlink() == stays_link
 
 
-def test_a_database_beyond_the_limit_is_not_copied_for_a_reader(project):
-    os.truncate("data/large", MAX_READ_ONLY_DATABASE + 1)
-    announce(start(project), "sqlite3.connect", "file:data/large?mode=ro")
-    assert Path("data/large").is_symlink()
+@pytest.mark.parametrize(
+    ("size", "stays_link"), [(MAX_COPIED_BYTES + 1, False), (MAX_READ_ONLY_DATABASE + 1, True)]
+)
+def test_a_database_in_wal_mode_is_copied_for_a_reader_up_to_a_limit(project, size, stays_link):
+    with closing(sqlite3.connect("wal.db")) as database:
+        database.execute("pragma journal_mode = wal")
+    os.truncate("wal.db", size)
+    announce(start(project), "sqlite3.connect", "file:wal.db?mode=ro")
+    assert Path("wal.db").is_symlink() == stays_link
 
 
-def test_without_links_a_reader_of_a_database_opens_the_servers_copy(project):
+def test_without_links_a_reader_of_a_database_opens_the_servers_copy(project, monkeypatch):
+    monkeypatch.setattr("raftviz.own_machine.accesses.CAN_LINK", False)
     mirror = MirrorWithoutLinks(project.with_name("files"))
     announce(mirror, "sqlite3.connect", "file:data/large?mode=ro")
     assert Path("data/large").samefile(mirror.mirrored(project / "data/large"))
