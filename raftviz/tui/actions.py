@@ -2,15 +2,17 @@
 
 from __future__ import annotations
 
+import asyncio
 import os
 from collections import deque
 from collections.abc import Callable, Sequence
+from contextlib import suppress
 from functools import cached_property
 from typing import TYPE_CHECKING, NamedTuple
 
 from textual.actions import SkipAction
 from textual.app import App
-from textual.worker import Worker
+from textual.worker import Worker, WorkerCancelled
 
 from raft.system import terminal
 from raft.system.limits import CAN_LISTEN
@@ -19,7 +21,7 @@ from raftviz.api.lab import NOT_FORKING, Answer, Lab, LabError
 from raftviz.api.trust import Trusted
 from raftviz.commands import viewer as cmd
 from raftviz.commands.availability import refusal
-from raftviz.commands.begin import Fork
+from raftviz.commands.begin import Begin, Fork
 from raftviz.commands.language import CommandText, help_text
 from raftviz.commands.network import Partition
 from raftviz.commands.screen import ScreenCommand
@@ -133,6 +135,8 @@ class Actions:
         )
         self.lab: Lab | None = None
         self._fork = _LastFork()
+        self._replacing_cluster = asyncio.Lock()
+        """Held from a ``fork`` or ``begin`` command until the screen shows the new cluster."""
         self._undo = Undo(app, panels, travel, self._answers)
         self._story = StoryActions(
             app, panels.state, travel, seek=self._past.start_seek, run=self.run, send=self._send
@@ -214,7 +218,7 @@ class Actions:
             case _ if self._state.past is not None:
                 self._state.prompt.notice = self._notice_of_past
             case cmd.RemoveFaults():
-                self.gestures.remove_faults(text, then)
+                self._app.run_worker(self._remove_faults(text, then), group="commands")
                 return
             case cmd.UndoLast():
                 self._take_over()
@@ -242,6 +246,19 @@ class Actions:
         self._take_over()
         worker = self._app.run_worker(self._perform_then(line, then), group="commands")
         self._sent.append(worker)
+        if isinstance(line.parsed, Fork | Begin):
+            self._app.run_worker(self._await_new_cluster(worker), group="replacement")
+
+    async def _await_new_cluster(self, command: Worker[Answer]) -> None:
+        async with self._replacing_cluster:
+            with suppress(WorkerCancelled):  # the user has quit
+                await self._travel.wait_for_events(await command.wait())
+
+    async def _remove_faults(self, text: str, then: Callable[[], object]) -> None:
+        """Execute ``faults off`` once the screen shows the cluster that its remedies will reach."""
+        await self._undo.finished()
+        async with self._replacing_cluster:
+            self.gestures.remove_faults(text, then)
 
     def _take_over(self) -> None:
         """End a lesson's demonstration, because the reader changes the cluster."""

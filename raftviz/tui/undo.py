@@ -23,7 +23,6 @@ from raftviz.tui.state.time_travel import TimeTravel
 NOTHING_TO_UNDO = "there is no fault or write to undo"
 MAX_PENDING = 2
 """The most undos in progress or waiting, so that a held key stops soon after its release."""
-POLL_SECONDS = 0.01
 
 
 class _Change(NamedTuple):
@@ -126,15 +125,9 @@ class Undo:
         answer = await lab.command("\n".join(script))
         if not answer.ok:
             return answer
-        while self._is_behind(lab, answer):  # noqa: ASYNC110 - a view announces no changes
-            await asyncio.sleep(POLL_SECONDS)
+        await self._travel.wait_for_events(answer)
         moment = clock_text(change.begun.virtual_time)
         return Answer(True, f"undid {change.text}, given at {moment}", answer.sequence)
-
-    def _is_behind(self, lab: Lab, answer: Answer) -> bool:
-        """Return whether the screen has yet to receive the events that precede an answer."""
-        is_connected = self._travel.lab is lab and self._state.ending.reason is None
-        return is_connected and self._state.live.view.sequence < answer.sequence
 
 
 async def _last_change(lab: Lab, end: int) -> _Change | None:

@@ -19,7 +19,7 @@ from itertools import groupby
 from operator import attrgetter
 from typing import TYPE_CHECKING, Any
 
-from raftviz.api.lab import Lab, LabError, Past
+from raftviz.api.lab import Answer, Lab, LabError, Past
 from raftviz.commands.language import try_parse
 from raftviz.commands.scripts import ScriptCommand
 from raftviz.commands.time import Freeze, Thaw
@@ -56,6 +56,7 @@ REPLAY_FACTOR = 1.5
 """How many times longer a hop takes in a replay than at the automatic rate."""
 MAX_SEARCH = 20_000
 """The number of recent events among which a replay looks for an election or a commit."""
+POLL_SECONDS = 0.01
 _COMMANDS = CommandBegun, CommandGiven
 _STOPS = MarkKind.FAULT, MarkKind.LEADER, MarkKind.VIOLATION
 _RESTATED = MarkKind.BEGINNING, MarkKind.VIOLATION
@@ -185,7 +186,19 @@ class TimeTravel:
         live.roles = rebuilt.roles
         live.causes = rebuilt.causes
         live.decisions = rebuilt.decisions
+        rebuilt.progress.is_stepping = live.progress.is_stepping
+        live.progress = rebuilt.progress
         live.view.journal = chapter.view_after(present).journal
+
+    async def wait_for_events(self, answer: Answer) -> None:
+        """Wait until the screen has the events that precede an answer, or has lost its lab."""
+        lab = self.lab
+        while self.lab is lab and self._is_behind(answer):  # noqa: ASYNC110 - a view announces no changes
+            await asyncio.sleep(POLL_SECONDS)
+
+    def _is_behind(self, answer: Answer) -> bool:
+        state = self._state
+        return state.ending.reason is None and state.live.view.sequence < answer.sequence
 
     def switch_to(self, lab: Lab) -> None:
         """Follow a new lab, which does not have the past of any earlier one."""

@@ -93,3 +93,35 @@ async def test_later_commands_wait_for_undo_and_for_the_removal_of_all_faults():
         actions.run("faults off", then=lambda: actions.run("kill 5"))
         await until(pilot, lambda: dead(pilot) == [5])
         assert pilot.app.state.view.servers[3].host.clock == 1
+
+
+@pytest.mark.thorough
+@pytest.mark.parametrize("way_back", ["undo", "fork 1050ms"])
+async def test_faults_off_removes_the_faults_that_a_replay_restores(way_back):
+    async with explorer_with_new_labs() as (pilot, _):
+        for text in ("advance 1s", "disk 2 slow 50ms", "advance 100ms", "disk 2 ok"):
+            await command(pilot, text)
+        state = pilot.app.state
+        answers = []
+        pilot.app.actions.run(way_back)
+        pilot.app.actions.run(
+            "faults off", lambda: answers.append(state.prompt.last_command.answer)
+        )
+        await until(pilot, lambda: answers)
+        assert answers[0].text.startswith("removed by disk")
+        await until(pilot, lambda: state.live.fault_count == 0)
+
+
+@pytest.mark.thorough
+@pytest.mark.parametrize("faults", ["kill 2 3 4\nput x 1", "kill 1 2 3"])
+async def test_undoing_a_repair_restores_the_stall(faults):
+    async with explorer_with_new_labs() as (pilot, _):
+        await command(pilot, f"timeout 1\nadvance 500ms\n{faults}\nadvance 4s")
+        state = pilot.app.state
+        stall = state.stall
+        assert stall.remedies
+        await command(pilot, "restart 2")
+        await undo(pilot)
+        await until(pilot, lambda: state.stall)
+        assert (state.stall.since, state.stall.remedies) == (stall.since, stall.remedies)
+        assert state.statement.reason == stall.cause.text

@@ -83,16 +83,22 @@ async def test_dead_and_paused_servers_count_for_no_majority() -> None:
         assert "minority 1 of 5" in text_of(pilot)
 
 
-@pytest.mark.thorough_variants
-@pytest.mark.parametrize(
-    ("scene", "reason"), [(split_vote, "no leader: the client"), (frozen, "time is frozen: Space")]
-)
-async def test_a_pending_command_shows_why_it_waits(scene, reason) -> None:
-    async with explorer(lab := lab_of(scene())) as pilot:
+async def test_a_pending_command_shows_why_it_waits() -> None:
+    async with explorer(lab := lab_of(split_vote())) as pilot:
         lab.feed(OperationInvoked(1, OperationKind.PUT, b"x", b"1", ServerId(0)))
         pilot.app.state.prompt.last_command = CommandStatus(CommandText("put x 1"), None)
         await show(pilot)
-        assert f"put x 1  … {reason}" in text_of(pilot)
+        assert "put x 1  … no leader: the client" in text_of(pilot)
+
+
+@pytest.mark.thorough
+@pytest.mark.parametrize("text", ["advance 2s", "put y 2"])
+async def test_a_command_during_an_advance_does_not_blame_frozen_time(text) -> None:
+    async with explorer(lab := lab_of(frozen())) as pilot:
+        lab.feed(OperationInvoked(1, OperationKind.PUT, b"x", b"1", ServerId(0)))
+        pilot.app.state.prompt.last_command = CommandStatus(CommandText(text), None)
+        await show(pilot)
+        assert f"{text}  …  " in text_of(pilot)
 
 
 @pytest.mark.thorough
