@@ -490,7 +490,7 @@ class PendingRequest:
         if self.may_go_elsewhere:
             return UnreachableError(server, reason)
         what = "the command" if isinstance(self.body, Propose) else "the request"
-        return OutcomeUnknownError(f"server {server} took {what} and did not answer: {reason}")
+        return OutcomeUnknownError(f"server {server} may have received {what}: {reason}")
 
     def out_of_time(self, when: str, only: ServerId | None) -> RaftError:
         """Return the error for a request that has timed out.

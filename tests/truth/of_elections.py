@@ -222,13 +222,14 @@ def wins(real, server, term):
 
 @claim("{share} voted for it")
 def voted_for_winner(real, server, share):
-    """A server may have votedFor without a granted reply: its reply waits, or it lost its disk."""
+    """A vote without a granted reply counts only if it is on disk."""
     received = real.votes_received(server, server.term)
     voted = real.ids(lambda machine: _has_vote(machine.memory, server))
     replies = messages(real.sent, rpc.RequestVoteReply, dst=server.id, term=server.term)
     replied = {reply.src for reply in replies if reply.outcome == rpc.Granted()}
     least = server.share(received | (voted & replied))
-    most = server.share(received | voted)
+    stored = real.ids(lambda machine: _has_vote(machine.durable, server))
+    most = server.share(received | replied | stored)
     return all(low <= stated <= high for low, stated, high in zip(least, share, most, strict=True))
 
 

@@ -1,5 +1,8 @@
 """The claims of the captions about processes, disks and links."""
 
+import errno
+import os
+
 from raft.core.events import Role
 from raft.core.messages import Granted, RequestVoteReply
 from tests.truth.claims import claim, misses, numbers_in
@@ -37,6 +40,12 @@ def stopped(real, server):
 @claim("{server} exited unexpectedly")
 def exited(real, server):
     return not server.alive and not server.process.killed
+
+
+@claim("{server} exited with a failing disk")
+def disk_error(real, server):
+    errors = os.strerror(errno.EIO), os.strerror(errno.ENOSPC)
+    return exited(real, server) and any(error in server.process._exit.text for error in errors)
 
 
 @claim(r"(?P<text>exit status \d.*?)…?")
@@ -104,6 +113,11 @@ def was_leader(real, server):
 @claim("{server} restarted as a follower", "it kept only what was on its disk")
 def restarted(real, server):
     return server.starts > 1 and server.role is Role.FOLLOWER
+
+
+@claim("its disk was damaged while it was down")
+def restarted_after_damage(real, server):
+    return any(command.startswith(f"disk {server.id} flip") for command in real.commands)
 
 
 @claim("{server} is paused", "it handles no messages, and its timers are suspended")
@@ -242,6 +256,16 @@ def disk_faults(real, server, text):
         )
     stated = sum(numbers_in(text)) / 1000, "full" in text, "power" in text, "fails" in text
     return stated == (delay, is_full, tears, server.host.disk.fails_sync)
+
+
+@claim("On {names}, the disk (?P<text>(?:is full|takes .* longer|fails|loses).*)")
+def shared_disk_faults(real, names, text):
+    return names.are(real.ids(lambda machine: disk_faults(real, machine, text)))
+
+
+@claim("Every disk is healthy")
+def healthy_disks(real):
+    return all(disk_faults(real, machine, "is healthy") for machine in real)
 
 
 @claim("{server} lost stored data", "it neither votes nor counts until it has recovered")

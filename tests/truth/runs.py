@@ -97,6 +97,10 @@ STAGED = {
     ),
     "power cut after a commit": "disk 2 slow 1s; put y 2; power 2; power 3; power 1",
     "slow votes": "disk all slow 50ms; kill 1; timeout 2; wait 120ms; power 3",
+    "failed vote": "disk 3 failsync; timeout 2; wait 50ms",
+    "vote on a full disk": "disk 3 full; timeout 2; wait 50ms; disk all ok",
+    "torn vote": "disk 3 tear; timeout 2; wait 50ms",
+    "damaged log": "kill 3; disk 3 flip log; restart 3; wait 50ms",
     "slow leader": "disk 1 slow 1s; put y 2 &; wait 140ms",
     "losing write": (
         "get x; put z 1 @2?; isolate 1; put y 2 @1 &; wait 600ms; get x @1 &; wait 20ms; "
@@ -182,7 +186,8 @@ STAGED = {
         "put y 2 &; wait 30ms; timeout 2; wait 100ms"
     ),
     "half is a quorum": (
-        "remove 3; break half-is-a-quorum; partition 1 | 2; wait leaders == 2; put y 2 @1"
+        "remove 3; break half-is-a-quorum; partition 1 | 2; wait leaders == 2; put y 2 @1; "
+        "heal all; wait 200ms"
     ),
     "delayed request": (
         "wait settled; reorder AppendEntries 1 -> 2 50%; duplicate AppendEntries 1 -> 2 50%; "

@@ -40,10 +40,7 @@ class ClientHandler:
         return answer()
 
     def _blame_link_to(self, server: ServerId | None) -> str | None:
-        """Explain an unknown outcome by the client's link to ``server``, if that is blocked.
-
-        The client's own error says that the server took the command, which it may never have seen.
-        """
+        """Explain an unknown outcome by the client's link to ``server``, if that is blocked."""
         link = self._context.view.client_links.get((CLIENT, server)) if server else None
         if link is None or not link.blocked:
             return None

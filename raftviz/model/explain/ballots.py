@@ -206,11 +206,29 @@ def is_connected(view: ClusterView, server: ServerId, other: ServerId) -> bool:
 
 
 def supporters_of(winner: ServerView, view: ClusterView) -> set[ServerId]:
-    """Return the voters that have voted for a server in its term, even if the vote is in flight."""
-    voted = {
+    """Return the voters that have voted for a server in its term, even if the vote is in flight.
+
+    A vote counts once it is on disk. A server that exited by itself may have failed to store it,
+    so only its reply counts.
+    """
+    stored = {
         server.id
         for server in view.servers.values()
         if (server.term, server.voted_for) == (winner.term, winner.id)
+        and server.is_vote_synced
+        and not server.process.exited_unexpectedly
     }
-    supporters = {*winner.election.granted, *winner.election.late_votes, *voted}
+    in_flight = [flight.message for flight in view.flights.values()]
+    replied = voters_in(in_flight, winner, winner.term)
+    supporters = {*winner.election.granted, *winner.election.late_votes, *stored, *replied}
     return supporters.intersection(voters_of(winner, view))
+
+
+def voters_in(messages: list[PeerMessage], candidate: ServerView, term: int) -> set[ServerId]:
+    """Return the servers that grant a candidate their votes for a term in these messages."""
+    replies = (message for message in messages if isinstance(message, RequestVoteReply))
+    return {
+        reply.src
+        for reply in replies
+        if (reply.dst, reply.term) == (candidate.id, term) and isinstance(reply.outcome, Granted)
+    }

@@ -448,7 +448,7 @@ async def test_a_caller_may_end_the_wait_for_the_leader_that_was_found() -> None
 
 async def test_a_transfer_without_an_answer_is_unknown() -> None:
     async with cluster(Scripted(ONE, hangs_up)) as raft:
-        with pytest.raises(OutcomeUnknownError, match="server 1 took the request"):
+        with pytest.raises(OutcomeUnknownError, match="server 1 may have received the request"):
             await raft.transfer_leadership()
 
 

@@ -60,7 +60,11 @@ def news_of(event: ev.Event, view: ClusterView) -> News | None:
     if isinstance(what, core.CommitAdvanced) and server and what.index < server.commit_index:
         return None
     if isinstance(what, ev.ServerExited) and server and server.host.disk_faults:
-        return News(event, about, server.role, may_be_torn=server.host.disk_faults.tears)
+        disk = server.host.disk_faults
+        is_failing = disk.full or disk.fails_sync
+        return News(event, about, server.role, may_be_torn=disk.tears, had_failing_disk=is_failing)
+    if isinstance(what, ev.ServerSpawned) and server and server.disk.damage:
+        return News(event, about, server.role, had_damaged_disk=True)
     if isinstance(what, core.EntriesTruncated) and server:
         return News(event, about, server.role, deleted=_first_command(server, what.from_index))
     if isinstance(what, core.EntriesAppended) and server:

@@ -12,14 +12,12 @@ from raft.core.messages import (
     Granted,
     LogBehind,
     RequestVote,
-    RequestVoteReply,
     ServerId,
     StaleTerm,
 )
 from raft.core.words import vote_refusal
-from raft.wire.frames import PeerMessage
 from raftviz.model import events as ev
-from raftviz.model.explain.ballots import election_term, supporters_of
+from raftviz.model.explain.ballots import election_term, supporters_of, voters_in
 from raftviz.model.explain.disks import has_waiting_replies
 from raftviz.model.explain.news.item import NewsContext
 from raftviz.model.explain.situation import split_vote
@@ -91,20 +89,10 @@ def has_winning_votes_in_flight(
     sent = in_flight + [ended.message for ended in view.journal.recent]
     requests = (message for message in sent if isinstance(message, RequestVote))
     term = max((request.term for request in requests if request.src == candidate.id), default=0)
-    counted = {candidate.id} | _voters_in(delivered, candidate, term)
+    counted = {candidate.id} | voters_in(delivered, candidate, term)
     if not 0 < term < before_term or is_quorum(counted, candidate, view):
         return False  # these requests belong to another election
-    return is_quorum(counted | _voters_in(in_flight, candidate, term), candidate, view)
-
-
-def _voters_in(messages: list[PeerMessage], candidate: ServerView, term: int) -> set[ServerId]:
-    """Return the servers that grant a candidate their votes for a term in these messages."""
-    replies = (message for message in messages if isinstance(message, RequestVoteReply))
-    return {
-        reply.src
-        for reply in replies
-        if (reply.dst, reply.term) == (candidate.id, term) and isinstance(reply.outcome, Granted)
-    }
+    return is_quorum(counted | voters_in(in_flight, candidate, term), candidate, view)
 
 
 def _became_leader(what: core.RoleChanged, at: NewsContext) -> Statement:

@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+from dataclasses import replace
+
 from raft.core import events as core
 from raft.core.events import Role
 from raft.core.messages import ServerId
@@ -31,7 +33,9 @@ def of_exit(what: ev.ServerExited, at: NewsContext) -> Statement | None:
         return None
     if not what.expected:
         details = wipe_preface(what, at.view) + printable(what.details, LONG)
-        return at.says(what.unexpected_verb, details, Weight.TURN, is_bad=True)
+        has_given_up = at.news.had_failing_disk and what.status > 0
+        verb = "exited with a failing disk" if has_given_up else what.unexpected_verb
+        return at.says(verb, details, Weight.TURN, is_bad=True)
     running = {server.id for server in at.view.servers.values() if server.process.is_running}
     observer = _authority_on_voters(at)
     if not is_quorum(running, observer, at.view):
@@ -105,6 +109,8 @@ def of_restart(what: ev.ServerSpawned, at: NewsContext) -> Statement | None:
     ):
         return None
     action = "restarted" if at.server.is_guessed else "restarted as a follower"
+    if at.news.had_damaged_disk:
+        return at.says(action, "its disk was damaged while it was down", Weight.NEWS)
     return at.says(action, "it kept only what was on its disk", Weight.NEWS)
 
 
@@ -124,9 +130,19 @@ def of_pause(what: ev.ServerPaused | ev.ServerResumed, at: NewsContext) -> State
 def of_disk_change(what: DiskChanged, at: NewsContext) -> Statement | None:
     if at.server.host.disk_faults != (None if what.is_healthy else what):
         return None
-    return Statement(
-        f"{at.me}'s disk {disk_text(what)}", "", Weight.NEWS, is_bad=not what.is_healthy
-    )
+    return Statement(_disk_headline(what, at), "", Weight.NEWS, is_bad=not what.is_healthy)
+
+
+def _disk_headline(what: DiskChanged, at: NewsContext) -> str:
+    """Describe a disk along with those like it, because one command may have changed several."""
+    servers = at.view.servers.values()
+    faulty = [server.host.disk_faults for server in servers if server.host.disk_faults]
+    if not faulty and not any(server.disk.damage for server in servers):
+        return "Every disk is healthy"
+    alike = [disk.server for disk in faulty if replace(disk, server=what.server) == what]
+    if len(alike) > 1:
+        return f"On {names_of(alike)}, the disk {disk_text(what)}"
+    return f"{at.me}'s disk {disk_text(what)}"
 
 
 def of_disk_damage(what: DiskDamaged, at: NewsContext) -> Statement | None:

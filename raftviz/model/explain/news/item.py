@@ -34,6 +34,10 @@ class News(NamedTuple):
     """Whether the event is an exit that a power cut caused."""
     may_be_torn: bool = False
     """Whether the disk was set to tear a write, which the server then never reports."""
+    had_failing_disk: bool = False
+    """For an exit, whether the disk was full or set to fail an fsync."""
+    had_damaged_disk: bool = False
+    """For a restart, whether the server's files were damaged while it was down."""
     stale_term: int = 0
     """The term of the reply that the server ignored; 0 for any other event."""
     committed_before: int = 0
