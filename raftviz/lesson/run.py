@@ -167,10 +167,10 @@ class LessonRun:
     def reading(self) -> LessonProgress:
         """The reader's progress, as it is saved.
 
-        After a solved step, a lesson resumes at the next. A question that a quiz skipped is not
-        done, and is asked on resuming.
+        After a solved step and its verdict, a lesson resumes at the next. A question that a quiz
+        skipped is not done, and is asked on resuming.
         """
-        is_solved = self.goal_met and not self.asks and not self._is_quiz
+        is_solved = self.goal_met and not (self.asks or self.awaits_verdict or self._is_quiz)
         is_last = self.index == len(self.lesson.steps) - 1
         at = self.index + 1 if is_solved and not is_last else self.index
         given = {index: choice for index, choice in self.answers.items() if choice is not None}
