@@ -168,7 +168,7 @@ def _places(canvas: Canvas, table: LogTable, mark: RowMark) -> Iterator[tuple[in
     """Yield each x and text with which a mark can be drawn below its row, the best first.
 
     A mark stays under its column. If that is out of view or taken, the mark names its index.
-    So does a mark that covers several boxes.
+    So does a mark that covers several boxes, and a loss that covers several bare terms.
     """
     column = _column_of(table, mark)
     if column is not None and mark.fills_column:
@@ -177,11 +177,12 @@ def _places(canvas: Canvas, table: LogTable, mark: RowMark) -> Iterator[tuple[in
             spare = column.width - width_of(text)
             yield column.x + spare // 2, text
         return
+    is_ambiguous = table.form.is_boxed or (mark.is_loss and not table.shows_commands)
     for text in mark.wordings:
         named = text if mark.log_index is None else f"{text} at {mark.log_index}"
         if column is not None:
-            covers_neighbours = table.form.is_boxed and width_of(text) > 2 * column.width
-            label = named if covers_neighbours else text
+            covers_neighbours = width_of(text) > 2 * column.width
+            label = named if covers_neighbours and is_ambiguous else text
             spare = column.width - width_of(label)
             for x in (column.x + spare // 2, column.x + spare, column.x):
                 yield max(min(x, canvas.width - width_of(label)), table.head.right), label

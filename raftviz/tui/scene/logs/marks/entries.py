@@ -41,7 +41,7 @@ def overwrite_marks(state: ScreenState, server: ServerView, *, is_busy: bool) ->
     else:
         return []
     named = [f"{name} {verb}" for name in names for verb in ("overwritten", "lost")]
-    return [RowMark((*named, *_UNNAMED), state.palette.fill_bad, first)]
+    return [RowMark((*named, *_UNNAMED), state.palette.fill_bad, first, is_loss=True)]
 
 
 def _with_values(entries: dict[int, Entry]) -> dict[int, Entry]:

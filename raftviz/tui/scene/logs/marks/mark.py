@@ -32,3 +32,5 @@ class RowMark(NamedTuple):
     legend: Legend | None = None
     in_flight: Entry | None = None
     """An entry on its way to the empty slot at the index. The text labels its dashed box."""
+    is_loss: bool = False
+    """Whether the text says that entries were deleted."""

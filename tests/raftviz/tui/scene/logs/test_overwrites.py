@@ -77,3 +77,13 @@ def test_a_fresh_mark_names_the_no_op_that_a_restored_entry_has_replaced():
     appended = EntriesAppended(1, (put(1, "x", "1"),))
     state.fold(Stream().events((1, EntriesTruncated(1)), (1, appended)), 0.0)
     assert "t2 no-op overwritten" in "".join(lines_of(state, 80, 12))
+
+
+def test_a_mark_below_several_bare_terms_names_its_index():
+    state = state_of([[put(1, "x", "1")] * 12])
+    state.view.settings = replace(state.view.settings, heartbeat_interval=0.05)
+    state.view.servers[1].timer.kind = TimerKind.ELECTION
+    state.view.load = "load 9/s"  # entries that do not fit then show only their terms
+    appended = EntriesAppended(9, (put(2, "z", "0"),) * 4)
+    state.fold(Stream().events((1, EntriesTruncated(9)), (1, appended)), 0.0)
+    assert "overwritten at 9" in "".join(lines_of(state, 90, 12))
