@@ -139,6 +139,8 @@ def pytest_configure(config: pytest.Config) -> None:
     """Keep the standard error that is not captured, for a thread that watches the tests."""
     environment.standardize()
     _configure_hypothesis(config)
+    if hasattr(config, "workerinput"):
+        config.option.no_summary = True  # nobody sees a worker's, and syrupy's takes seconds
     error = os.dup(2)
     threading.Thread(target=_watch, args=[error], name="watch", daemon=True).start()
 

@@ -26,6 +26,8 @@ from raft.wire.frames import (
 )
 from raftviz.model import faults
 from raftviz.model.capabilities import Capabilities, capabilities
+from raftviz.model.harness import FINDING_STATUS as FINDING_STATUS
+from raftviz.model.harness import TEXT_PREFIX as TEXT_PREFIX
 from raftviz.model.link_rules import Distribution, LinkRules
 from raftviz.model.link_rules import DropReason as DropReason
 
@@ -33,11 +35,8 @@ FULL_SPEED = 10.0
 """The simulated seconds per real second that viewers assume while the lab runs at ``rate max``."""
 _KILLED = -9
 """The exit status after SIGKILL, which a lab reports on every platform."""
-FINDING_STATUS = 113
-"""The exit status of a harness that has found a mistake in its program. The reason is then a
-sentence without its subject, such as "has a deadlock: ..."."""
 HARNESS_FAULT_STATUS = 114
-"""The exit status of a harness that has itself failed. Its reason has the same form."""
+"""The exit status of a harness that has itself failed. Its reason is worded like a finding's."""
 HARNESS_STATUSES = FINDING_STATUS, HARNESS_FAULT_STATUS
 
 # --- The lab and its clock -------------------------------------------------------------------
@@ -513,11 +512,6 @@ def link_changed(src: ServerId, dst: ServerId, rules: LinkRules, kind: str = "")
 
 
 # --- Clients of the lab ----------------------------------------------------------------------
-
-
-TEXT_PREFIX = b"text\n"
-"""The start of a command for the user's own state machine, which gets only the rest. It tells such
-a command from those of sessions, of the key-value store and of Maelstrom programs."""
 
 
 class OperationKind(enum.IntEnum):

@@ -22,7 +22,7 @@ import raftviz
 from raft.machine.base import StateMachine, StateMachineError
 from raft.machine.checked import CheckedMachine
 from raft.printable import printable
-from raftviz.model.events import FINDING_STATUS, TEXT_PREFIX
+from raftviz.model.harness import FINDING_STATUS, TEXT_PREFIX
 
 CALL_SECONDS = 3
 """The real seconds that one call of the state machine may take."""

@@ -2,6 +2,8 @@
 
     python -m tests.bench.suite CHECKOUT
 
+Only the tests that both checkouts have are run.
+
 Each suite runs with its checkout's ``.venv`` in a new clone, so compiling counts as it does for a
 new user. The time includes every process that the tests start, also those that they orphan. Both
 run at the same time, because the speed of a shared host drifts by a quarter within minutes.
@@ -38,13 +40,23 @@ def ended_children() -> Iterator[tuple[int, int]]:
             yield os.wait()
 
 
-def suite_cpu_seconds(checkout: Path) -> float:
+def pytest_of(checkout: Path) -> Path:
+    return checkout.resolve() / ".venv/bin/pytest"
+
+
+def usual_tests(checkout: Path) -> set[str]:
+    command = [pytest_of(checkout), "-q", "--collect-only"]
+    lines = subprocess.check_output(command, cwd=checkout, text=True).splitlines()
+    return {line for line in lines if "::" in line}
+
+
+def suite_cpu_seconds(checkout: Path, left_out: set[str]) -> float:
     """Run the usual suite of a checkout's last commit."""
-    pytest = checkout.resolve() / ".venv/bin/pytest"
+    command = [pytest_of(checkout), "-q", "-n", "4", *(f"--deselect={test}" for test in left_out)]
     with tempfile.TemporaryDirectory(prefix="bench-") as clone:
         subprocess.run(["git", "clone", "--quiet", checkout, clone], check=True)
         before = children_cpu_seconds()
-        with subprocess.Popen([pytest, "-q", "-n", "4"], cwd=clone) as suite:
+        with subprocess.Popen(command, cwd=clone) as suite:
             statuses = dict(ended_children())
     if statuses[suite.pid]:
         sys.exit(f"the tests of {checkout} failed")
@@ -58,8 +70,10 @@ def main() -> None:
     if not (checkout / ".venv").is_dir():
         parser.error(f"{checkout} has no .venv with the extra dev")
     print(describe(), flush=True)
+    our_tests, their_tests = usual_tests(ROOT), usual_tests(checkout)
+    unshared = [our_tests - their_tests, their_tests - our_tests]
     with ProcessPoolExecutor(max_workers=2, initializer=adopt_orphans) as pool:
-        ours, theirs = pool.map(suite_cpu_seconds, [ROOT, checkout])
+        ours, theirs = pool.map(suite_cpu_seconds, [ROOT, checkout], unshared)
     print(f"{ours:.0f} s against {theirs:.0f} s, {ours / theirs:.2f} times")
 
 

@@ -34,6 +34,7 @@ from raftviz.lesson import Advice, Step
 from tests.deadline import DEADLINE
 
 SETTINGS = (Config(1, (1,)), "cluster", b"s" * 32, "127.0.0.1:0")
+MOVED_MODULES = [row.old for row in DEPRECATED if isinstance(row, Module)]
 
 
 def rows(kind):
@@ -54,8 +55,8 @@ def _forget_moved_modules():
     """A module warns only when it is first imported."""
 
     def forget():
-        for name, module in list(sys.modules.items()):
-            if isinstance(getattr(module, "__dict__", {}).get("__loader__"), modules._Forwarder):
+        for name in MOVED_MODULES:
+            if name in sys.modules and isinstance(sys.modules[name].__loader__, modules._Forwarder):
                 del sys.modules[name]
                 parent, _, child = name.rpartition(".")
                 if parent in sys.modules:

@@ -513,7 +513,10 @@ class Reader:
 
 def used_bytes(data: bytes, offset: int) -> int:
     """Return the number of bytes from ``offset`` on, without the zeros at the end."""
-    return len(data[offset:].rstrip(b"\0"))
+    rest = data[offset:]
+    if rest == bytes(len(rest)):  # the usual case, for which stripping is far slower
+        return 0
+    return len(rest.rstrip(b"\0"))
 
 
 def decode_entries(data: bytes, batch: Batch, skip: int, take: int) -> list[Entry]:

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from copy import copy
 from typing import ClassVar
 
 from markdown_it import MarkdownIt
@@ -10,6 +11,8 @@ from rich.console import Console, ConsoleOptions, RenderResult
 from rich.markdown import CodeBlock, Heading, Markdown, MarkdownElement
 from rich.padding import Padding
 from rich.text import Text
+
+_PARSER = MarkdownIt("commonmark", {"html": False}).enable(["strikethrough", "table"])
 
 
 class _Code(CodeBlock):
@@ -33,15 +36,20 @@ class LessonMarkdown(Markdown):
         "heading_open": _Heading,
     }
 
-    def __init__(self, text: str) -> None:
-        super().__init__("", hyperlinks=False)
-        self.parsed = parse(text)
+
+_BLANK = LessonMarkdown("", hyperlinks=False)
+"""Rich builds a parser for each new instance, which takes longer than rendering a paragraph."""
+
+
+def markdown_of(text: str) -> LessonMarkdown:
+    markdown = copy(_BLANK)
+    markdown.parsed = parse(text)
+    return markdown
 
 
 def parse(text: str) -> list[Token]:
     """Parse a lesson's Markdown. HTML becomes text, and an image its alternative text."""
-    parser = MarkdownIt("commonmark", {"html": False}).enable(["strikethrough", "table"])
-    blocks = parser.parse(text)
+    blocks = _PARSER.parse(text)
     for token in (child for block in blocks for child in block.children or ()):
         if token.type == "image":
             token.type = "text"

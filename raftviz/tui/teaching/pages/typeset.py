@@ -151,9 +151,9 @@ def _run(text: str, style: Style, ink: str) -> Run:
 @lru_cache(maxsize=128)
 def _markdown(text: str, width: int) -> tuple[Row, ...]:
     """Return the rows of a Markdown text. No row ends inside short inline code."""
-    from raftviz.tui.teaching.pages.markdown import LessonMarkdown  # slow to import
+    from raftviz.tui.teaching.pages.markdown import markdown_of  # slow to import
 
-    markdown = LessonMarkdown(text)
+    markdown = markdown_of(text)
     for token in (child for parent in markdown.parsed for child in parent.children or ()):
         if token.type == "code_inline":
             token.content = _unbroken(token.content, width)
