@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import asyncio
+import os
 import shutil
 import sys
 from collections.abc import Callable, Iterable, Iterator
@@ -123,7 +124,15 @@ class _FileOrScenario(click.Path):
     def convert(self, value: Any, param: click.Parameter | None, ctx: click.Context | None) -> Any:
         from raftviz.scenarios import all_names
 
-        return Path(value) if value in all_names() else super().convert(value, param, ctx)
+        if value in all_names():
+            return Path(value)
+        if not os.path.exists(value):
+            from raftviz.lesson.library import names
+
+            problem = "is a lesson" if value in names() else "does not exist"
+            expected = "a recording, a script or a built-in scenario"
+            self.fail(f"{value!r} {problem}; expected {expected}.", param, ctx)
+        return super().convert(value, param, ctx)
 
 
 @subcommand(

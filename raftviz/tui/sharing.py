@@ -236,7 +236,7 @@ class Sharing:
             self._app.refresh(layout=True)  # a full repaint fills the new mirror
         else:
             has_dialog = len(self._app.screen_stack) > 1
-            parts = () if has_dialog else self._parts(mirror)
+            parts = () if has_dialog else tuple(self._parts(mirror))
             server.send_screen(mirror.whole, mirror.next(parts))
 
     def _parts(self, mirror: Mirror) -> Iterator[Part]:

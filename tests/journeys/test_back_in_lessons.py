@@ -145,8 +145,32 @@ def test_a_reset_in_a_revisit_reopens_the_step_on_the_screen():
 
 
 @pytest.mark.thorough
-@pytest.mark.parametrize(("in_class", "keys"), [(False, "nnNs"), (True, "nnanNsnn")])
+@pytest.mark.parametrize(("in_class", "keys"), [(False, "nnNs"), (True, "nnannNNsnn")])
 def test_a_reset_reopens_a_question_that_one_press_too_many_has_closed(in_class, keys):
     with audience_of_lesson(CLASSROOM, load("elections"), in_class=in_class) as audience:
         press(audience, *keys)
         assert audience.lesson.poll.takes_votes
+
+
+@pytest.mark.thorough
+def test_back_reopens_a_vote_only_before_its_experiment():
+    closed = "The vote is closed. s reopens it."
+    with audience_of_lesson(CLASSROOM, load("figure-8"), in_class=True) as audience:
+        sharing = audience.state.sharing
+        sharing.guests = 2
+        press(audience, *"nnnN")
+        assert audience.lesson.poll.takes_votes
+        audience.wait_for("0 of 2 have voted", "n task")
+        sharing.votes = 1, 0, 0
+        audience.wait_for("1 of 2 have voted")
+        assert audience.picture.shows("n votes")
+        press(audience, *"nnNN")
+        sharing.votes = 1, 1, 0
+        audience.wait_for("2 of 2 have voted", "n votes")
+        press(audience, *"nnnNN")
+        assert audience.picture.shows(closed)
+        assert not audience.lesson.poll.takes_votes
+        press(audience, "Esc", "n", "j", "1", "Enter", "n", "n")
+        assert audience.picture.shows(closed)
+        press(audience, "s")
+        assert audience.picture.shows("2 of 2 have voted")

@@ -245,7 +245,7 @@ def test_next_keeps_the_work_that_can_reach_the_goal(keys, starts_over):
         audience.press(*keys)
         wait_for_goal(audience)
         assert (audience.run.attempt is not attempt) == starts_over
-        assert bool(audience.picture.shows("Started over")) == starts_over
+        assert bool(audience.picture.shows("Started over after a failed")) == starts_over
         assert audience.run.done == {0}
 
 
@@ -298,7 +298,7 @@ def test_going_back_to_the_question_restores_its_scene():
         audience.press("PgUp", "PgUp", "PgUp")
         audience.wait_for("What becomes of x=red", "no leader")
         audience.press("PgDn")
-        audience.wait_for("n run")
+        audience.wait_for("n demonstrate")
 
 
 @pytest.mark.thorough

@@ -21,6 +21,7 @@ class SheetView {
 
   // Show a sheet, and scroll to what the reader should read next.
   // With "keepsPinned", the step's narrative and question stay at the top, and nothing is folded above them.
+  // Beside a poll, it means that the vote is open, and so the poll shows the question.
   show(whole, keepsPinned = false) {
     const sheet = keepsPinned ? SheetView.#pinnedFirst(whole) : whole;
     const json = JSON.stringify(sheet);
@@ -29,9 +30,8 @@ class SheetView {
     const { title, step, steps, folded, premise, prompt } = sheet;
     const isOpen = ({ kind, mark }) => kind === "choice" && (mark === "open" || mark === "guessed");
     const isAsking = prompt.some(isOpen);
-    const asked = [...premise.filter(({ kind }) => kind === "question"), ...prompt];
-    const inPoll = this.#choose ? [] : [...(isAsking ? asked : []), ...premise.filter(isOpen)];
-    const blocks = [...premise, ...prompt].filter((block) => !inPoll.includes(block));
+    const isInPoll = (block) => block.kind === "question" ? keepsPinned : isOpen(block) || (isAsking && prompt.includes(block));
+    const blocks = [...premise, ...prompt].filter((block) => this.#choose || !isInPoll(block));
     const elements = blocks.map((block) => this.#block(block, isAsking && isOpen(block)));
     const startsWithNarrative = keepsPinned && sheet.pinned[0]?.kind === "text";
     if (startsWithNarrative && sheet.isNarrativePast) elements[0].classList.add("past");

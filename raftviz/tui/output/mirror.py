@@ -7,7 +7,7 @@ frames, which the page in ``raftviz.share`` paints.
 from __future__ import annotations
 
 import json
-from collections.abc import Iterable
+from collections.abc import Iterable, Sequence
 from functools import lru_cache
 from typing import Any, NamedTuple, cast
 
@@ -120,7 +120,7 @@ class Mirror:
             flags |= UNDERLINE
         return _CellLook(foreground, background, flags)
 
-    def next(self, parts: Iterable[Part]) -> str | None:
+    def next(self, parts: Sequence[Part]) -> str | None:
         """Return the cells changed since the last call as JSON for the guests' browsers, or "".
 
         Return None if ``parts``, the panels' regions, moved: every guest then needs a whole frame.

@@ -23,12 +23,14 @@ from raftviz.tui.teaching.buttons import (
     page_buttons,
     task_time_buttons,
 )
+from raftviz.tui.teaching.guides.protocols import PollState
 from raftviz.tui.teaching.pages.pager import CurrentPage
 from raftviz.tui.teaching.sheet import Blocks, Kind, LessonSheet, next_button
 from raftviz.tui.teaching.situation import ReaderSituation
 from raftviz.tui.teaching.stages import Parts, Reading, Stage, block, heading_of
 
 SKIPPING_LEAVES_OPEN = "Skipping leaves this step open"
+VOTE_CLOSED = "The vote is closed."
 
 
 def sheet_of(situation: ReaderSituation, *, can_go_back: bool) -> LessonSheet:
@@ -88,7 +90,15 @@ def _current_parts(situation: ReaderSituation) -> Parts:
 
 
 def _turnout(situation: ReaderSituation) -> Blocks:
-    """Return a remark on how many guests have voted, without revealing for what."""
+    """Return a remark on how many guests have voted, without revealing for what.
+
+    Of a closed vote, it says only that it is closed.
+    """
+    if situation.state.sharing.guests is None:
+        return ()
+    if situation.is_for_revisit or situation.view.poll is PollState.CLOSED:
+        is_final = situation.guide.quiz_answers is not None
+        return block(Kind.REMARK, VOTE_CLOSED if is_final else f"{VOTE_CLOSED} `s` reopens it.")
     if not situation.state.sharing.guests:
         return ()
     votes = sum(situation.state.sharing.votes)

@@ -24,6 +24,8 @@ class ReaderSituation(NamedTuple):
     is_finished: bool
     is_scene_due: bool
     is_skip_requested: bool
+    is_for_revisit: bool = False
+    """Whether the sheet is kept for a revisit, by which time its vote has closed."""
 
     @property
     def view(self) -> StageView:

@@ -17,6 +17,9 @@ from raftviz.tui.teaching.sheet_json import encode_sheet
 from tests.raftviz.web.browser import CHROMIUM, browser
 
 POLL = Poll("Who leads then?", ("nobody", "another", "the same"))
+OPEN_VOTE = {"number": 1, "text": POLL.question, "choices": POLL.choices}
+ASKED = Block(Kind.QUESTION, POLL.question)
+CHOICE = Block(Kind.CHOICE, "nobody", letter="A")
 HOSTILE = "<img src=x onerror=alert(1)>"
 TEXT = f"{HOSTILE} [notes](https://a.example/)"
 SHEET = encode_sheet(LessonSheet("A step", premise=(Block(Kind.TEXT, TEXT),)))
@@ -84,6 +87,13 @@ def attend(link: str, profile: Path, end_class: Callable[[], object]) -> list[st
         page.evaluate("getSelection().selectAllChildren($('lesson'))")
         page.evaluate(f"onStatus({json.dumps({'commands': True, 'ask': None, 'sheet': SHEET})})")
         assert HOSTILE in page.evaluate("String(getSelection())")
+        for ask in (OPEN_VOTE, OPEN_VOTE | {"votes": [0, 0, 0]}):
+            for prompt in ((ASKED,), (ASKED, CHOICE)):
+                sheet = encode_sheet(LessonSheet("Question", prompt=prompt, pinned=(ASKED,)))
+                status = json.dumps({"commands": True, "ask": ask, "sheet": sheet})
+                text = page.evaluate(f"onStatus({status}), document.body.innerText")
+                assert text.count(POLL.question) == 1
+        assert page.evaluate("getComputedStyle($('news')).webkitLineClamp") == "2"
         end_class()
         page.until("document.body.innerText.includes('The class has ended')")
         assert not page.evaluate("$('command').checkVisibility()")

@@ -74,7 +74,8 @@ async def test_a_phone_gets_narrow_pictures_of_a_wide_screen() -> None:
     async with explorer(lab, size=WIDE) as pilot:
         server = await pilot.app.sharing.start("127.0.0.1:0")
         async with guest(server.endpoint) as student:
-            await until(pilot, student, lambda: "LEADER" in "".join(student.part("cluster")))
+            await until(pilot, student, lambda: "cluster" in student.parts)
+            assert "LEADER" in "".join(student.part("cluster")), "in the same frame as the screen"
             for name in ("cluster", "logs"):
                 assert {len(row) for row in student.part(name)} == {55}
                 assert all(f"S{n}" in "".join(student.part(name)) for n in range(1, 6))

@@ -19,7 +19,7 @@ OPEN = Stage.CHOICES, Stage.VOTES
 
 def class_guide(host: GuideHost) -> LessonGuide:
     """Return the guide of a lesson in class, which saves no progress."""
-    demonstration = Demonstration(host, label="run")
+    demonstration = Demonstration(host, label="demonstrate")
     flow = SlideFlow(host.state, demonstration)
     return LessonGuide(
         "class",
@@ -27,6 +27,7 @@ def class_guide(host: GuideHost) -> LessonGuide:
         playback=demonstration,
         feedback=partial(feedback_with, demonstration),
         restart=flow.restart,
+        return_to_vote=flow.return_to_vote,
         after_scene=flow.skip_past_question,
         parts=for_class,
         marks_guesses=True,
@@ -112,6 +113,15 @@ class SlideFlow:
             run.pass_by()  # the run has not recorded the class's guess as an answer
         elif leaves_task:
             run.pass_by()  # short of the goal, the next slides say that the task was not run
+        return True
+
+    def return_to_vote(self, run: WatchedRun) -> bool:
+        """Show the previous slide, if it takes votes. Return whether it does."""
+        slides = self.stages(run.step)
+        earlier = slides[: slides.index(self._slide)]
+        if not earlier or earlier[-1] not in OPEN or run.index in self._revealed:
+            return False
+        self._slide = earlier[-1]
         return True
 
     def restart(self, host: GuideHost, run: WatchedRun) -> None:

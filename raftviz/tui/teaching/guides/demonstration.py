@@ -1,4 +1,4 @@
-"""Lets the key for next perform a step's task: "show me" for a reader, and "run" in a class."""
+"""Lets the key for next perform a step's task: "show me", or "demonstrate" in a class."""
 
 from __future__ import annotations
 
@@ -14,7 +14,7 @@ from raftviz.tui.teaching.stages import block
 
 FINISH = "to the result"
 """The label of next while the solution plays."""
-STARTED_OVER = block(Kind.REMARK, "Started over: the attempt could not reach the goal.")
+STARTED_OVER = block(Kind.REMARK, "Started over after a failed attempt.")
 FAILED = block(Kind.HINT, "The solution has missed its goal. `s` resets the step.")
 CONTINUE = "continue"
 """The label of next once the reader has begun the task."""

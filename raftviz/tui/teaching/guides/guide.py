@@ -30,6 +30,10 @@ def _do_nothing(run: WatchedRun) -> None:
     """Ignore a moment of the run."""
 
 
+def _stay(run: WatchedRun) -> bool:
+    return False
+
+
 @dataclass(frozen=True, slots=True)
 class LessonGuide:
     """What ``LessonPanel`` shows. The defaults make a lesson for a single reader."""
@@ -42,6 +46,8 @@ class LessonGuide:
     record: WorkRecord = field(default_factory=ProgressRecord)
     playback: Playback | None = None
     restart: Callable[[GuideHost, WatchedRun], None] = restart_step
+    return_to_vote: Callable[[WatchedRun], bool] = _stay
+    """Takes a press of back before the experiment. Returns False to leave it to a revisit."""
     after_scene: Callable[[WatchedRun], None] = _do_nothing
     after_last_step: Callable[[WatchedRun], None] = _do_nothing
 
