@@ -57,6 +57,7 @@ REPLAY_FACTOR = 1.5
 MAX_SEARCH = 20_000
 """The number of recent events among which a replay looks for an election or a commit."""
 POLL_SECONDS = 0.01
+"""How often ``wait_for_events`` looks at the view, in real seconds."""
 _COMMANDS = CommandBegun, CommandGiven
 _STOPS = MarkKind.FAULT, MarkKind.LEADER, MarkKind.VIOLATION
 _RESTATED = MarkKind.BEGINNING, MarkKind.VIOLATION
