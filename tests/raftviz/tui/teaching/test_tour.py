@@ -18,6 +18,7 @@ from raftviz.lesson.tour import TourCluster
 from raftviz.model.conditions.variables import variables
 from raftviz.model.events import LabStarted
 from raftviz.tui.explorer import Explorer
+from raftviz.tui.teaching.lesson import LessonPanel
 from raftviz.web.address import parse_link
 from tests.compatibility.test_stored_progress import LATEST
 from tests.gallery.stage import settle
@@ -153,6 +154,20 @@ async def test_the_ending_does_not_say_frozen_while_the_last_step_still_plays(mo
         assert "The cluster is yours" in text_of(pilot)
         assert pilot.app.state.frozen
         assert "frozen" not in text_of(pilot)
+
+
+@pytest.mark.parametrize("key", [LessonPanel.next, LessonPanel.back])
+async def test_a_key_before_the_first_picture_skips_no_step(key, monkeypatch):
+    start = LessonPanel.start
+
+    def start_and_press(panel, lab):
+        if panel.run is None:
+            start(panel, lab)
+            key(panel)
+
+    monkeypatch.setattr(LessonPanel, "start", start_and_press)
+    async with touring("copies") as (pilot, _):
+        assert pilot.app.panels.lesson.run.step.id == "copies"
 
 
 RELEASED_SCENES = """
