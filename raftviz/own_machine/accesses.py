@@ -11,11 +11,9 @@ from pathlib import Path
 from typing import Any, NamedTuple
 from urllib.parse import unquote
 
-from raft.system.files import CAN_LINK, NO_FOLLOW_FLAG
+from raft.system.files import NO_FOLLOW_FLAG
 from raftviz.own_machine.inventory import version_of
 
-MAX_COPIED_BYTES = 256 * 1024
-"""The size of the largest file that a server copies in case it is written."""
 MAX_READ_ONLY_DATABASE = 1024**3
 """The most bytes that are copied for ``mode=ro``. More would outlast a call's time limit."""
 
@@ -49,13 +47,12 @@ class FileAccess(NamedTuple):
     use: Use
     reads: bool = False
     writes: bool = False
+    database: Path | None = None
+    """The main file of the ``mode=ro`` database to which the path belongs."""
 
 
 _WRITING_FLAGS = os.O_WRONLY | os.O_RDWR
 _NO_DESCRIPTOR = -1
-_WRITE_VERSION_OFFSET = 18
-"""The position of the byte in SQLite's header that gives the kind of journal."""
-_WAL_VERSION = b"\x02"
 
 
 def accesses_of(event: str, arguments: tuple[Any, ...]) -> list[FileAccess]:
@@ -117,30 +114,13 @@ def _database_accesses(name: str) -> list[FileAccess]:
     if "immutable=1" in options:
         return _accesses(Use.FILE, name, log, reads=True)
     if "mode=ro" in options:
-        use = Use.READ_ONLY_DATABASE if _is_copied_for_reader(Path(name)) else Use.FILE
-        return _accesses(use, name, log, *scratch_files, reads=True)
+        database = _path_of(name)
+        is_too_large = version_of(database).size > MAX_READ_ONLY_DATABASE
+        use = Use.FILE if is_too_large else Use.READ_ONLY_DATABASE
+        accesses = _accesses(use, name, log, *scratch_files, reads=True)
+        return [access._replace(database=database) for access in accesses]
     return [
         *_accesses(Use.DATABASE, name, reads=True, writes=True),
         *_accesses(Use.DATABASE_LOG, log, reads=True, writes=True),
         *_accesses(Use.DATABASE_SCRATCH, *scratch_files, writes=True),
     ]
-
-
-def _is_copied_for_reader(database: Path) -> bool:
-    """Return whether a ``mode=ro`` connection opens a copy, instead of moving to a later one.
-
-    A reader in WAL mode cannot move, because it looks for the log beside the file that it opened.
-    """
-    size = version_of(database).size
-    if size > MAX_READ_ONLY_DATABASE:
-        return False
-    return size <= MAX_COPIED_BYTES or not CAN_LINK or _is_in_wal_mode(database)
-
-
-def _is_in_wal_mode(database: Path) -> bool:
-    try:
-        with database.open("rb") as file:
-            file.seek(_WRITE_VERSION_OFFSET)
-            return file.read(1) == _WAL_VERSION
-    except OSError:  # SQLite reports it
-        return False

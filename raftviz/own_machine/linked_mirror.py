@@ -12,14 +12,19 @@ from collections import deque
 from contextlib import suppress
 from pathlib import Path
 
-from raftviz.own_machine.accesses import MAX_COPIED_BYTES, FileAccess, Use
+from raftviz.own_machine.accesses import FileAccess, Use
 from raftviz.own_machine.inventory import Inventory, unfinished_beside, version_of
 from raftviz.own_machine.mirror import FileMirror
 from raftviz.own_machine.readers import keeping_readers
 
 MAX_COPIES = 200
 """The most files and folders that a server copies at its start."""
-_USES_THAT_NEED_A_COPY = Use.FILE_WITHOUT_LINK, Use.READ_ONLY_DATABASE, Use.WORKING_DIRECTORY
+MAX_COPIED_BYTES = 256 * 1024
+"""The size of the largest file among them."""
+_WRITE_VERSION_OFFSET = 18
+"""The position of the byte in SQLite's header that gives the kind of journal."""
+_WAL_VERSION = b"\x02"
+_USES_THAT_NEED_A_COPY = Use.FILE_WITHOUT_LINK, Use.WORKING_DIRECTORY
 _TOOL_FOLDERS = ".git", ".mypy_cache", ".ruff_cache", ".tox", "__pycache__", "node_modules"
 
 
@@ -51,7 +56,7 @@ class LinkedMirror(FileMirror):
         if not path.is_relative_to(self.root):
             return
         self._has_new_copies = False
-        if access.writes or access.use in _USES_THAT_NEED_A_COPY:
+        if self._needs_copy(access):
             self._own(path)
         elif access.use is Use.LISTING:
             self._own_subfolders(_real(path))
@@ -140,6 +145,19 @@ class LinkedMirror(FileMirror):
                 if entry.is_symlink() and self._is_project_folder(entry):
                     self._own_entry(entry)
 
+    def _needs_copy(self, access: FileAccess) -> bool:
+        """Return whether an access cannot go through a link.
+
+        A database's reader can move to a later copy, unless it looks for a write-ahead log beside
+        the file that it opened.
+        """
+        if access.use is not Use.READ_ONLY_DATABASE or access.database is None:
+            return access.writes or access.use in _USES_THAT_NEED_A_COPY
+        database = _real(access.database)
+        if database.is_relative_to(self.root):
+            return True  # without a look inside: closing the file would release SQLite's locks
+        return version_of(database).size <= MAX_COPIED_BYTES or _is_in_wal_mode(database)
+
     def _copy(self, original: Path, path: Path) -> None:
         """Put a copy of a file or a folder in place of its link. A device keeps its link."""
         if original.is_file():
@@ -186,3 +204,12 @@ def _steps_to(path: Path) -> list[Path]:
 def _real(path: Path) -> Path:
     """Resolve a path. Unlike ``Path.resolve``, this accepts a cycle of links."""
     return Path(os.path.realpath(path))
+
+
+def _is_in_wal_mode(database: Path) -> bool:
+    try:
+        with database.open("rb") as file:
+            file.seek(_WRITE_VERSION_OFFSET)
+            return file.read(1) == _WAL_VERSION
+    except OSError:  # SQLite reports it
+        return False

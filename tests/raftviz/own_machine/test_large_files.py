@@ -5,8 +5,7 @@ from contextlib import closing
 
 import pytest
 
-from raftviz.own_machine.accesses import MAX_COPIED_BYTES
-from raftviz.own_machine.linked_mirror import MAX_COPIES
+from raftviz.own_machine.linked_mirror import MAX_COPIED_BYTES, MAX_COPIES
 from tests.raftviz.own_machine.test_cluster import run
 from tests.raftviz.own_machine.test_mirror import LARGE
 from tests.raftviz.own_machine.test_projects import contents_of, create

@@ -2,13 +2,15 @@
 
 import os
 import sqlite3
+import subprocess
+import sys
 from contextlib import closing
 from pathlib import Path
 
 import pytest
 
-from raftviz.own_machine.accesses import MAX_COPIED_BYTES, MAX_READ_ONLY_DATABASE, accesses_of
-from raftviz.own_machine.linked_mirror import MAX_COPIES, LinkedMirror
+from raftviz.own_machine.accesses import MAX_READ_ONLY_DATABASE, accesses_of
+from raftviz.own_machine.linked_mirror import MAX_COPIED_BYTES, MAX_COPIES, LinkedMirror
 from raftviz.own_machine.mirror import MirrorWithoutLinks
 from tests.raftviz.own_machine.test_projects import contents_of, create
 
@@ -81,8 +83,20 @@ def test_a_database_in_wal_mode_is_copied_for_a_reader_up_to_a_limit(project, si
     assert Path("wal.db").is_symlink() == stays_link
 
 
-def test_without_links_a_reader_of_a_database_opens_the_servers_copy(project, monkeypatch):
-    monkeypatch.setattr("raftviz.own_machine.accesses.CAN_LINK", False)
+@pytest.mark.parametrize("name", ["locked.db", "{project}/locked.db"])
+def test_a_new_reader_leaves_a_writer_its_lock(project, name):
+    mirror = start(project)
+    file = name.format(project=project)
+    rival = f"import sqlite3; sqlite3.connect({file!r}, timeout=0).execute('begin immediate')"
+    with closing(sqlite3.connect(file)) as writer:
+        writer.execute(f"create table padding as select zeroblob({MAX_COPIED_BYTES})")
+        writer.execute("begin immediate")
+        announce(mirror, "sqlite3.connect", f"file:{file}?mode=ro")
+        result = subprocess.run([sys.executable, "-c", rival], capture_output=True, check=False)
+    assert b"database is locked" in result.stderr
+
+
+def test_without_links_a_reader_of_a_database_opens_the_servers_copy(project):
     mirror = MirrorWithoutLinks(project.with_name("files"))
     announce(mirror, "sqlite3.connect", "file:data/large?mode=ro")
     assert Path("data/large").samefile(mirror.mirrored(project / "data/large"))
