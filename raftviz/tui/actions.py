@@ -22,7 +22,7 @@ from raftviz.api.trust import Trusted
 from raftviz.commands import viewer as cmd
 from raftviz.commands.availability import refusal
 from raftviz.commands.begin import Begin, Fork
-from raftviz.commands.language import CommandText, help_text
+from raftviz.commands.language import CommandText, help_text, parse
 from raftviz.commands.network import Partition
 from raftviz.commands.screen import ScreenCommand
 from raftviz.commands.scripts import ScriptCommand
@@ -31,6 +31,7 @@ from raftviz.commands.status import ShowStatus
 from raftviz.commands.syntax.reader import CommandError
 from raftviz.commands.targets import select, servers_named
 from raftviz.commands.time import Freeze, Thaw
+from raftviz.model.active_faults import remedies_for_all
 from raftviz.model.conditions.error import ConditionError
 from raftviz.model.explain.news.own_machine import problem_of_machine
 from raftviz.model.screen_parts import ScreenPart
@@ -135,8 +136,10 @@ class Actions:
         )
         self.lab: Lab | None = None
         self._fork = _LastFork()
-        self._replacing_cluster = asyncio.Lock()
-        """Held from a ``fork`` or ``begin`` command until the screen shows the new cluster."""
+        self._replacement: Worker[None] | None = None
+        """The worker that ends when the screen shows the latest ``fork`` or ``begin``."""
+        self._removal_of_faults = asyncio.Lock()
+        """Held until ``faults off`` has sent its remedies, which later commands must follow."""
         self._undo = Undo(app, panels, travel, self._answers)
         self._story = StoryActions(
             app, panels.state, travel, seek=self._past.start_seek, run=self.run, send=self._send
@@ -218,7 +221,8 @@ class Actions:
             case _ if self._state.past is not None:
                 self._state.prompt.notice = self._notice_of_past
             case cmd.RemoveFaults():
-                self._app.run_worker(self._remove_faults(text, then), group="commands")
+                removal = self._remove_faults(text, then, after=self._replacement)
+                self._app.run_worker(removal, group="commands")
                 return
             case cmd.UndoLast():
                 self._take_over()
@@ -247,18 +251,40 @@ class Actions:
         worker = self._app.run_worker(self._perform_then(line, then), group="commands")
         self._sent.append(worker)
         if isinstance(line.parsed, Fork | Begin):
-            self._app.run_worker(self._await_new_cluster(worker), group="replacement")
+            self._replacement = self._app.run_worker(self._until_shown(worker), group="replacement")
 
-    async def _await_new_cluster(self, command: Worker[Answer]) -> None:
-        async with self._replacing_cluster:
-            with suppress(WorkerCancelled):  # the user has quit
-                await self._travel.wait_for_events(await command.wait())
+    async def _until_shown(self, command: Worker[Answer]) -> None:
+        with suppress(WorkerCancelled):  # the user has quit
+            await self._travel.wait_for_events(await command.wait())
 
-    async def _remove_faults(self, text: str, then: Callable[[], object]) -> None:
-        """Execute ``faults off`` once the screen shows the cluster that its remedies will reach."""
+    async def _remove_faults(
+        self, text: str, then: Callable[[], object], *, after: Worker[None] | None
+    ) -> None:
+        """Execute ``faults off``, once the screen shows the cluster that a replay leads to."""
         await self._undo.finished()
-        async with self._replacing_cluster:
-            self.gestures.remove_faults(text, then)
+        async with self._removal_of_faults:
+            if after is not None:
+                with suppress(WorkerCancelled):  # the user has quit
+                    await after.wait()
+            if self._state.shown.conceals:
+                self._answers.refuse(text, "this step hides the faults")
+                return
+            remedies = remedies_for_all(self._state.view)
+            for remedy in remedies:
+                if not await self._apply_remedy(CommandText(remedy)):
+                    return
+        outcome = f"removed by {', '.join(remedies)}" if remedies else "no fault is active"
+        self._answers.report(text, Answer(True, outcome))
+        then()
+
+    async def _apply_remedy(self, line: CommandText) -> bool:
+        """Send a remedy to the lab, unless the lesson refuses it. Return whether it succeeds."""
+        guide = self._panels.lesson
+        if guide is not None and (reason := guide.refusal(parse(line.text))):
+            self._answers.refuse(line.text, reason)
+            return False
+        self._take_over()
+        return (await self.perform(line)).ok
 
     def _take_over(self) -> None:
         """End a lesson's demonstration, because the reader changes the cluster."""
@@ -294,9 +320,15 @@ class Actions:
         except ConditionError as error:
             self._answers.refuse(text, error.reason)
 
+    async def _await_turn(self) -> None:
+        """Wait for the earlier commands that the screen executes in several steps."""
+        await self._undo.finished()  # the lab refuses commands while it forks
+        async with self._removal_of_faults:
+            return
+
     async def _perform_then(self, line: CommandText, then: Callable[[], object]) -> Answer:
         """Send a command to the lab, and call ``then`` if it succeeds."""
-        await self._undo.finished()  # the lab refuses commands while it forks
+        await self._await_turn()
         answer = await self.perform(line)
         if not answer.ok:
             return answer
@@ -322,7 +354,7 @@ class Actions:
 
     async def _send(self, text: str) -> Answer:
         """Send the lab a text that the user has not typed, and so the status line does not show."""
-        await self._undo.finished()  # the lab refuses commands while it forks
+        await self._await_turn()
         return NO_LAB if self.lab is None else await self.lab.command(text)
 
     async def _save(self, line: Trusted[CommandText]) -> None:

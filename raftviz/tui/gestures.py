@@ -7,7 +7,6 @@ from functools import partial
 
 from raft.core.messages import ServerId
 from raftviz.api.lab import Answer
-from raftviz.model.active_faults import remedies_for_all
 from raftviz.model.screen_parts import ScreenPart
 from raftviz.tui.answers import Answers
 from raftviz.tui.scene.offers.menus import Item, OfCluster, OfLink, OfServer, Topic
@@ -155,17 +154,3 @@ class Gestures:
             self.run_all(item.commands)
         elif item.key is not None:
             self._press(item.key)
-
-    def remove_faults(self, text: str, then: Callable[[], object]) -> None:
-        """Execute ``faults off``, which the user gave as ``text``. Call ``then`` on success."""
-        if self._state.shown.conceals:
-            self._answers.refuse(text, "this step hides the faults")
-            return
-        remedies = remedies_for_all(self._state.view)
-
-        def confirm() -> None:
-            outcome = f"removed by {', '.join(remedies)}" if remedies else "no fault is active"
-            self._answers.report(text, Answer(True, outcome))
-            then()
-
-        self.run_all(remedies, confirm)

@@ -1,5 +1,7 @@
 """The screen shows the active faults, and ``undo`` takes back commands."""
 
+from functools import partial
+
 import pytest
 
 from raftviz.lesson import load, outlines
@@ -110,6 +112,19 @@ async def test_faults_off_removes_the_faults_that_a_replay_restores(way_back):
         await until(pilot, lambda: answers)
         assert answers[0].text.startswith("removed by disk")
         await until(pilot, lambda: state.live.fault_count == 0)
+
+
+@pytest.mark.thorough
+async def test_a_fault_that_follows_undo_and_faults_off_stays():
+    async with explorer_with_new_labs() as (pilot, _):
+        for text in ("advance 1s", "kill 1", "cut 1 2", "kill 2"):
+            await command(pilot, text)
+        finished = []
+        for text in ("undo", "faults off", "kill 3"):
+            pilot.app.actions.run(text, partial(finished.append, text))
+        await until(pilot, lambda: len(finished) == 3)
+        assert finished == ["undo", "faults off", "kill 3"]
+        await until(pilot, lambda: dead(pilot) == [3])
 
 
 @pytest.mark.thorough
