@@ -167,15 +167,19 @@ class LessonRun:
     def reading(self) -> LessonProgress:
         """The reader's progress, as it is saved.
 
-        After a solved step and its verdict, a lesson resumes at the next. A question that a quiz
-        skipped is not done, and is asked on resuming.
+        After a solved step, a lesson resumes at the next. A question that a quiz skipped is not
+        done, and is asked on resuming. Neither is a step whose verdict the reader has yet to see.
         """
-        is_solved = self.goal_met and not (self.asks or self.awaits_verdict or self._is_quiz)
+        is_verdict_unseen = self.goal_met and self.awaits_verdict and not self._is_quiz
+        is_solved = self.goal_met and not (self.asks or is_verdict_unseen or self._is_quiz)
         is_last = self.index == len(self.lesson.steps) - 1
         at = self.index + 1 if is_solved and not is_last else self.index
         given = {index: choice for index, choice in self.answers.items() if choice is not None}
         skipped = self.answers.keys() - given.keys()
-        return LessonProgress.of(self.lesson, Position(at, self.done - skipped, given))
+        done = self.done - skipped
+        if is_verdict_unseen:
+            done.discard(self.index)
+        return LessonProgress.of(self.lesson, Position(at, done, given))
 
     @property
     def final_reading(self) -> LessonProgress:
@@ -383,7 +387,7 @@ class LessonRun:
 
     @property
     def awaits_verdict(self) -> bool:
-        """Whether a prediction is closed, and its goal is neither reached nor skipped."""
+        """Whether a prediction is closed, and the step does not explain its answer yet."""
         return self.step.has_prediction and not (self.asks or self.explains)
 
     @property

@@ -98,7 +98,9 @@ def _turnout(situation: ReaderSituation) -> Blocks:
         return ()
     if situation.is_for_revisit or situation.view.poll is PollState.CLOSED:
         is_final = situation.guide.quiz_answers is not None
-        return block(Kind.REMARK, VOTE_CLOSED if is_final else f"{VOTE_CLOSED} `s` reopens it.")
+        return block(
+            Kind.REMARK, VOTE_CLOSED if is_final else f"{VOTE_CLOSED} `s` resets the step."
+        )
     if not situation.state.sharing.guests:
         return ()
     votes = sum(situation.state.sharing.votes)

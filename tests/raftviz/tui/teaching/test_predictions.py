@@ -126,9 +126,11 @@ async def test_the_verdict_follows_the_experiment_on_a_page_of_its_own():
         for expected in ("Experiment (guess: A)", "✓ goal reached", "n verdict"):
             assert expected in student.box
         assert not revealed_to(student)
-        assert student.run.reading.at == STEP.id, "a reader who quits now resumes here"
+        saved = student.run.reading
+        assert (saved.at, saved.done, list(saved.answers)) == (STEP.id, set(), [STEP.id])
         await student.press("n")
-        assert student.run.reading.at == "again"
+        saved = student.run.reading
+        assert (saved.at, saved.done) == ("again", {STEP.id})
         for expected in ("Verdict: A was wrong", "× A No.", "✓ B Yes.", QUESTION.why):
             assert expected in student.box
         assert STEP.explanation not in student.box
