@@ -558,6 +558,8 @@ class Referee:
         overdue_after = max(wait.seconds, OVERDUE_TIMEOUTS * view.settings.election_timeout_max)
         if self._seconds_since_action <= overdue_after:
             return None
+        if self._has_unconfirmed_action or self.goal_counts():  # the instant has yet to be judged
+            return None
         if stopped:
             problem = f"The goal is overdue, and S{stopped[0]} is still down."
             return Notice(NoticeKind.OVERDUE, problem, f"Try `:restart {stopped[0]}`, or {RESET}")

@@ -44,6 +44,14 @@ def test_a_result_is_not_overdue_before_the_solution_stops_waiting(waited, kind)
     assert (run.notice and run.notice.kind) == kind
 
 
+def test_a_result_is_not_overdue_in_the_instant_that_brings_it():
+    notices = []
+    solution = ("kill 2 3", "put x 1")
+    run, _ = play(*solution, goal='last.outcome == "unknown"', solution=solution, notices=notices)
+    assert run.goal_met
+    assert NoticeKind.OVERDUE not in [notice.kind for notice in notices if notice]
+
+
 def test_a_violation_after_the_goal_outdates_the_explanation():
     run, view = play("kill 1", "wait 1s", "get x", **CRASH)
     assert run.goal_met
