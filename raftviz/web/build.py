@@ -59,8 +59,8 @@ GZIPPED = {name: f"{name}.gz" for name in (ARCHIVE, "pyodide.asm.wasm")}
 
 Many hosts compress neither, so the build does, and ``page/download.js`` decompresses them.
 """
-GZIP_LEVEL = 6
-"""Level 9 takes five times as long in every rebuild, and saves 2 % of the archive."""
+GZIP_LEVEL = 9
+"""Compared with level 6, this costs a build 3 s, and saves each visitor 100 kB."""
 
 RECORDING = "run.raftviz"
 """The file name of the recording that an exported page opens."""

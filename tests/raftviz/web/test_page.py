@@ -61,10 +61,11 @@ def said(words: str) -> str:
 
 def locate(page: ChromiumPage, words: str, offset: int = 0) -> Point:
     """Return the centre of the cell that is ``offset`` columns after the start of these words."""
-    page.until(drawn(words))
+    # The frame that has the words is kept, because the next may lack them.
+    page.until(f"(globalThis.locatedRows = {ROWS}).some((row) => row.includes({words!r}))")
     x, y = page.evaluate(
         f"""(() => {{
-            const rows = {ROWS}, columns = Math.max(...rows.map((row) => row.length));
+            const rows = locatedRows, columns = Math.max(...rows.map((row) => row.length));
             const at = rows.findIndex((row) => row.includes({words!r}));
             const box = document.querySelector("#screen canvas").getBoundingClientRect();
             const x = (rows[at].indexOf({words!r}) + {offset} + 0.5) / columns;
@@ -362,7 +363,9 @@ def test_a_lesson_is_played_to_its_end(address: str, tmp_path: Path) -> None:
                 page.press("Enter")
                 # A write takes seconds of real time, and the next command must not overtake it.
                 is_stuck = f"{drawn(f': {command}  … ')} && {drawn(' frozen ')}"
-                page.until(f"{drawn(f': {command}  ✓')} || {is_stuck} || {is_reached}")
+                # In a lesson, only the header reports a freeze.
+                is_done = drawn(" frozen " if command == "freeze" else f": {command}  ✓")
+                page.until(f"{is_done} || {is_stuck} || {is_reached}")
             page.until(is_reached)
             if step.has_prediction:
                 page.press("n")
