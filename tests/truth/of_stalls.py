@@ -259,7 +259,12 @@ def log_ends(real, index, term, other, last, count):
 
 @claim("its configuration differs from {other}'s")
 def configurations_differ(real, other):
-    candidates = (real.machines[server] for server in _electable(real))
+    """The server reaches a majority, although a damaged log may also keep it from campaigning."""
+    candidates = (
+        machine
+        for machine in real
+        if machine.runs and machine.is_majority({machine.id, *real.responders(machine, VOTING)})
+    )
     return any(
         candidate.log_end < other.log_end and candidate.electorates != other.electorates
         for candidate in candidates

@@ -32,8 +32,15 @@ USUAL_RUNS = {
 }
 """The staged runs in the usual suite. With ``USUAL_SEED``, they take about six seconds."""
 USUAL_SEED = 1
-THOROUGH_SEEDS = range(2, 7)
-SLOW_SEEDS = range(7, 201)
+RARE_SEEDS = {
+    39: "the leader fails with a readmission in flight",
+    55: "a leader readmits a follower after it has lost its majority",
+    75: "a follower gets its commitIndex from a snapshot",
+    81: "a learner has recovered from a damaged log",
+    100: "a fault that is not blamed cuts off the server with the stale log",
+}
+THOROUGH_SEEDS = [*range(2, 7), *RARE_SEEDS]
+SLOW_SEEDS = [seed for seed in range(7, 201) if seed not in RARE_SEEDS]
 USUAL_LESSON = "majorities"
 LESSONS = sorted({*names(), *core_path.PARTS})
 

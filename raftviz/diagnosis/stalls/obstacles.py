@@ -14,7 +14,7 @@ from raftviz.model import events as ev
 from raftviz.model.active_faults.bundles import bundles_of, partition_of
 from raftviz.model.active_faults.links import LinkRule, rules_of
 from raftviz.model.active_faults.servers import CLOCK, DOWN, PAUSED
-from raftviz.model.explain.ballots import electorates
+from raftviz.model.explain.ballots import electorates, voters_of
 from raftviz.model.link_rules import (
     CLIENT,
     DELAY,
@@ -162,6 +162,8 @@ def _of_servers(record: LivenessRecord, view: ClusterView) -> Iterator[Obstacle]
 def _awaits_recovery(server: ServerView, record: LivenessRecord, view: ClusterView) -> bool:
     """Return whether a server with damaged files has let an election timeout pass unused."""
     if server.id not in record.damaged or not server.process.is_running or record.reign is not None:
+        return False
+    if server.id not in voters_of(server, view):  # it would start no election anyway
         return False
     waited = view.time - max(record.faults_changed_at, record.leaderless_since)
     return waited > record.timeouts(view).longest / server.host.clock

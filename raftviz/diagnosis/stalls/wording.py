@@ -37,6 +37,7 @@ MAX_TEXT = 122
 """The length of a cause that fits two lines of 80 columns after its headline."""
 MAX_BRIEF = 60
 MAX_SIDES = 3
+_NO_MAJORITY = "no candidate gets votes from a majority"
 _SLOWING = StallFactor.DELAY, StallFactor.BANDWIDTH, StallFactor.SLOW_DISK
 
 
@@ -190,7 +191,7 @@ def election_cause(blamed: ClusterProspects) -> StallCause:
         return _cause(blamed, f"at most {count} servers can vote, not a {majority}")
     if _is_by_chance(blamed):
         return _cause(blamed, "candidates rarely hear from a majority")
-    return _cause(blamed, "no candidate gets votes from a majority")
+    return _cause(blamed, _NO_MAJORITY)
 
 
 def _slow_vote(blamed: ClusterProspects, candidate: ServerId) -> StallCause:
@@ -226,7 +227,8 @@ def _despite_majority(blamed: ClusterProspects, connected: list[ServerId]) -> St
     view = blamed.view
     current = [s for s in connected if blamed.collects_votes(s, blamed.supporters(s))]
     if not current:
-        return _stale_log(blamed, connected)
+        stale = [server for server in connected if _really_reaches_majority(blamed, server)]
+        return _stale_log(blamed, stale) if stale else _cause(blamed, _NO_MAJORITY)
     if sluggish := [server for server in current if blamed.is_sluggish(server)]:
         timeouts = min(map(blamed.timeouts_of, sluggish))
         return _cause(blamed, f"an election timeout takes {range_text(timeouts)}")
@@ -237,6 +239,12 @@ def _despite_majority(blamed: ClusterProspects, connected: list[ServerId]) -> St
             f"S{view.leader} has no majority, yet still leads {names_of(followers, IN_FAULT)}",
         )
     return _cause(blamed, f"S{view.leader} has no majority, and no other server can win one")
+
+
+def _really_reaches_majority(blamed: ClusterProspects, server: ServerId) -> bool:
+    """Return whether a server could ask a majority despite the faults that are not blamed."""
+    actual = replace(blamed, obstacles=blamed.obstacles + blamed.omitted)
+    return server in actual.eligible and actual.vote_seconds(server) < math.inf
 
 
 def _asks_in_vain(blamed: ClusterProspects, candidate: ServerId) -> bool:

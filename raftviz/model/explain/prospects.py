@@ -9,7 +9,14 @@ from __future__ import annotations
 from collections.abc import Iterator
 
 from raft.core.events import Role
-from raft.core.messages import Appended, AppendEntries, AppendEntriesReply, Granted, ServerId
+from raft.core.messages import (
+    Appended,
+    AppendEntries,
+    AppendEntriesReply,
+    EntryKind,
+    Granted,
+    ServerId,
+)
 from raftviz.model.explain.ballots import ballots_of
 from raftviz.model.explain.statement import (
     can_commit,
@@ -77,6 +84,26 @@ def _can_reply(follower: ServerView, leader: ServerView, view: ClusterView) -> b
     """Return whether a follower's acknowledgement would arrive, and count."""
     link = rules_for(Rpc.APPEND_ENTRIES_REPLY, follower.id, leader.id, view)
     return follower.process.is_running and not follower.forgotten and not is_broken(link)
+
+
+def is_readmission_in_flight(view: ClusterView) -> bool:
+    """Return whether a message is about to let a server that lost its disk count again."""
+    messages = (flight.message for flight in view.flights.values())
+    return any(isinstance(message, AppendEntries) and message.recovered for message in messages)
+
+
+def may_readmit(leader: ServerView, view: ClusterView) -> bool:
+    """Return whether a leader needs no new majority to readmit a follower that lost its disk.
+
+    It appends a no-op for each such follower, which must be committed (``raft.core.disk_loss``).
+    """
+    rejoining = [progress for progress in leader.progress.values() if progress.forgotten]
+    if not rejoining:
+        return False
+    last_committed = last_committable(leader, view) or leader.commit_index
+    stuck = map(leader.log.entry, range(last_committed + 1, leader.log.last_index + 1))
+    no_ops = [entry for entry in stuck if entry is not None and entry.kind is EntryKind.NOOP]
+    return len(no_ops) < len(rejoining)
 
 
 def is_only_committer(leader: ServerView, view: ClusterView) -> bool:

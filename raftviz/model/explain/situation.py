@@ -14,7 +14,13 @@ from raftviz.model.explain.disks import (
     lost_data_reason,
     storing,
 )
-from raftviz.model.explain.prospects import is_only_committer, last_committable, may_win
+from raftviz.model.explain.prospects import (
+    is_only_committer,
+    is_readmission_in_flight,
+    last_committable,
+    may_readmit,
+    may_win,
+)
 from raftviz.model.explain.requests import unanswered_request
 from raftviz.model.explain.statement import (
     GUESSED,
@@ -219,14 +225,16 @@ def _of_leader(leader: ServerView, view: ClusterView) -> Statement:
 def _of_leader_without_majority(leader: ServerView, view: ClusterView) -> Statement:
     """State what the leader cannot commit, and blame lost disks or else its reach."""
     last = last_committable(leader, view)
-    if leader.host.broken:  # it may commit without a majority
+    connected = connected_to(leader, view)
+    lost = lost_data_reason(connected, leader, view)
+    may_regain_majority = lost is not None and may_readmit(leader, view)
+    if leader.host.broken or may_regain_majority:  # a broken leader may commit without one
         headline = f"S{leader.id} leads term {leader.term}"
     elif last is None:
         headline = f"S{leader.id} cannot commit"
     else:
         headline = f"S{leader.id} cannot commit past index {last}"
-    connected = connected_to(leader, view)
-    if lost := lost_data_reason(connected, leader, view):
+    if lost is not None:
         return _stuck(headline, lost.text).or_briefly(lost.brief)
     share = share_text(connected, leader, view)
     stuck = _stuck(headline, _reaches_too_few(connected, leader, view))
@@ -358,7 +366,8 @@ def _why_nobody_can_win(view: ClusterView) -> str:
 def _without_leader(view: ClusterView) -> Statement:
     if not any(may_win(server, view) for server in view.servers.values()):
         # A server that breaks a rule may win without a majority.
-        headline = "There is no leader" if view.broken else "No leader can be elected"
+        is_uncertain = bool(view.broken) or is_readmission_in_flight(view)
+        headline = "There is no leader" if is_uncertain else "No leader can be elected"
         return _stuck(headline, _why_nobody_can_win(view))
     if (split := split_vote(view)) is not None:
         return split

@@ -125,6 +125,12 @@ def of_commit(what: core.CommitAdvanced, at: NewsContext) -> Statement | None:
     return at.says(f"commits index {index}", reason, Weight.NEWS, entries=entries)
 
 
+def _was_told_commit(follower: ServerView, index: int) -> bool:
+    """Return whether a follower has this commitIndex, and cannot have it from InstallSnapshot."""
+    snapshot_index, _ = follower.log.snapshot or (0, 0)
+    return follower.commit_index == index and snapshot_index != index
+
+
 def _followers_commit(index: int, leader: ServerView, at: NewsContext) -> Statement:
     """State that this follower has learned of a commit, or that all the running ones have."""
     reason = at.if_built_in("the leader's AppendEntries carries its commitIndex")
@@ -133,7 +139,7 @@ def _followers_commit(index: int, leader: ServerView, at: NewsContext) -> Statem
         for server in at.view.servers.values()
         if server is not leader and server.process.alive and server.leader == leader.id
     ]
-    if len(followers) == 1 or any(server.commit_index != index for server in followers):
+    if len(followers) == 1 or not all(_was_told_commit(server, index) for server in followers):
         entries = frozenset({(at.server.id, index)})
         return at.says(f"commits index {index}", reason, Weight.DETAIL, entries=entries)
     return Statement(
