@@ -221,8 +221,7 @@ class Actions:
             case _ if self._state.past is not None:
                 self._state.prompt.notice = self._notice_of_past
             case cmd.RemoveFaults():
-                removal = self._remove_faults(text, then, after=self._replacement)
-                self._app.run_worker(removal, group="commands")
+                self._start_removal_of_faults(text, then)
                 return
             case cmd.UndoLast():
                 self._take_over()
@@ -256,6 +255,10 @@ class Actions:
     async def _until_shown(self, command: Worker[Answer]) -> None:
         with suppress(WorkerCancelled):  # the user has quit
             await self._travel.wait_for_events(await command.wait())
+
+    def _start_removal_of_faults(self, text: str, then: Callable[[], object]) -> None:
+        removal = self._remove_faults(text, then, after=self._replacement)
+        self._app.run_worker(removal, group="commands")
 
     async def _remove_faults(
         self, text: str, then: Callable[[], object], *, after: Worker[None] | None
