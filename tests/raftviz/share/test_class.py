@@ -144,7 +144,7 @@ async def test_a_class_votes_on_a_cluster_of_five_processes(tmp_path: Path) -> N
 
 @pytest.mark.slow
 async def test_the_cluster_keeps_running_under_a_flood_of_garbage() -> None:
-    async with teacher("share", "--rate", "1") as explorer:
+    async with teacher("share", "--rate", "1", "--seed", "1") as explorer:
         await until(lambda: "http://" in explorer.shown)
         link = re.search(r"http://(\S+)/(\w+)", explorer.shown)
         assert link
