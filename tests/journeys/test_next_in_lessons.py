@@ -298,7 +298,7 @@ def test_going_back_to_the_question_restores_its_scene():
         audience.press("PgUp", "PgUp", "PgUp")
         audience.wait_for("What becomes of x=red", "no leader")
         audience.press("PgDn")
-        audience.wait_for("n demonstrate")
+        audience.wait_for("n run")
 
 
 @pytest.mark.thorough

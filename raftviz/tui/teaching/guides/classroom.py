@@ -19,7 +19,7 @@ OPEN = Stage.CHOICES, Stage.VOTES
 
 def class_guide(host: GuideHost) -> LessonGuide:
     """Return the guide of a lesson in class, which saves no progress."""
-    demonstration = Demonstration(host, label="demonstrate")
+    demonstration = Demonstration(host, label="run")
     flow = SlideFlow(host.state, demonstration)
     return LessonGuide(
         "class",

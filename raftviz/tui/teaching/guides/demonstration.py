@@ -1,4 +1,4 @@
-"""Lets the key for next perform a step's task: "show me", or "demonstrate" in a class."""
+"""Lets the key for next perform a step's task: "show me", or "run" in a class."""
 
 from __future__ import annotations
 
