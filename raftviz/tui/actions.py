@@ -5,9 +5,9 @@ from __future__ import annotations
 import asyncio
 import os
 from collections import deque
-from collections.abc import Callable, Sequence
+from collections.abc import Awaitable, Callable, Sequence
 from contextlib import suppress
-from functools import cached_property
+from functools import cached_property, partial
 from typing import TYPE_CHECKING, NamedTuple
 
 from textual.actions import SkipAction
@@ -257,7 +257,10 @@ class Actions:
             await self._travel.wait_for_events(await command.wait())
 
     def _start_removal_of_faults(self, text: str, then: Callable[[], object]) -> None:
-        removal = self._remove_faults(text, then, after=self._replacement)
+        # A coroutine would never be awaited if the worker is cancelled before it starts.
+        removal: Callable[[], Awaitable[None]] = partial(
+            self._remove_faults, text, then, after=self._replacement
+        )
         self._app.run_worker(removal, group="commands")
 
     async def _remove_faults(
