@@ -83,7 +83,12 @@ def test_a_stalled_clusters_stops_name_the_cause():
 @pytest.mark.thorough
 @pytest.mark.parametrize(
     ("command", "outcome"),
-    [("transfer 1", "×"), ("transfer 2", "→ S2 leads"), ("remove 2", "→"), ("stop 4", "✓")],
+    [
+        ("transfer 1", "×"),
+        ("transfer 2", "→ S2 leads"),
+        ("remove 2", "→ S2 has left"),
+        ("stop 4", "✓"),
+    ],
 )
 def test_a_change_is_pending_until_a_stop_shows_its_outcome(command, outcome):
     most_presses = 8
