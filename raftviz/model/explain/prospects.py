@@ -100,8 +100,8 @@ def may_readmit(leader: ServerView, view: ClusterView) -> bool:
     rejoining = [progress for progress in leader.progress.values() if progress.forgotten]
     if not rejoining:
         return False
-    last_committed = last_committable(leader, view) or leader.commit_index
-    stuck = map(leader.log.entry, range(last_committed + 1, leader.log.last_index + 1))
+    final_commit_index = last_committable(leader, view) or leader.commit_index
+    stuck = map(leader.log.entry, range(final_commit_index + 1, leader.log.last_index + 1))
     no_ops = [entry for entry in stuck if entry is not None and entry.kind is EntryKind.NOOP]
     return len(no_ops) < len(rejoining)
 
