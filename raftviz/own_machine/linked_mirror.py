@@ -15,7 +15,7 @@ from pathlib import Path
 from raftviz.own_machine.accesses import FileAccess, Use
 from raftviz.own_machine.inventory import Inventory, unfinished_beside, version_of
 from raftviz.own_machine.mirror import FileMirror
-from raftviz.own_machine.readers import keeping_readers
+from raftviz.own_machine.readers import keeping_readers, readers_of
 
 MAX_COPIES = 200
 """The most files and folders that a server copies at its start."""
@@ -35,6 +35,8 @@ class LinkedMirror(FileMirror):
         super().__init__(root)
         self._inventory = Inventory(inventory_file)
         self._has_new_copies = False
+        self._read_directly: set[Path] = set()
+        """The user's files whose open readers named them, and not their links."""
 
     def start(self, machine_file: Path) -> None:
         self._link_unchanged_copies()
@@ -53,13 +55,14 @@ class LinkedMirror(FileMirror):
 
     def prepare(self, access: FileAccess) -> None:
         path = access.path.absolute()
-        if not path.is_relative_to(self.root):
-            return
         self._has_new_copies = False
-        if self._needs_copy(access):
-            self._own(path)
-        elif access.use is Use.LISTING:
-            self._own_subfolders(_real(path))
+        if path.is_relative_to(self.root):
+            if self._needs_copy(access):
+                self._own(path)
+            elif access.use is Use.LISTING:
+                self._own_subfolders(_real(path))
+        if access.reads:
+            self._separate_readers(path)
         if self._has_new_copies:
             self._inventory.save()
 
@@ -145,6 +148,23 @@ class LinkedMirror(FileMirror):
                 if entry.is_symlink() and self._is_project_folder(entry):
                     self._own_entry(entry)
 
+    def _separate_readers(self, path: Path) -> None:
+        """Copy a user's file before it is open both directly and through its link.
+
+        Only a link's readers move to a later copy, and a descriptor does not show which it is.
+        """
+        file = _real(path)
+        if file.is_relative_to(self.root) or not os.path.isfile(file):
+            return
+        is_direct = not path.is_relative_to(self.root)
+        was_direct = file in self._read_directly
+        if is_direct != was_direct and readers_of(file):
+            self._own(self.mirrored(file))
+        if is_direct:
+            self._read_directly.add(file)
+        else:
+            self._read_directly.discard(file)
+
     def _needs_copy(self, access: FileAccess) -> bool:
         """Return whether an access cannot go through a link.
 
@@ -163,8 +183,11 @@ class LinkedMirror(FileMirror):
         if original.is_file():
             unfinished = unfinished_beside(self.root)
             shutil.copy2(original, unfinished)
-            with keeping_readers(path):
+            if original in self._read_directly:
                 unfinished.replace(path)
+            else:
+                with keeping_readers(path):
+                    unfinished.replace(path)
             self._inventory.copies[str(path)] = version_of(path)
         elif original.is_dir():
             path.unlink(missing_ok=True)

@@ -27,7 +27,7 @@ class FileMirror(ABC):
 
     @abstractmethod
     def prepare(self, access: FileAccess) -> None:
-        """Copy what an access needs, unless its path is outside the mirror."""
+        """Copy into the mirror what an access needs."""
 
     def mirrored(self, original: Path) -> Path:
         return self.root / original.relative_to(original.anchor)

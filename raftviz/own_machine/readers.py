@@ -14,11 +14,16 @@ _DESCRIPTORS = Path("/dev/fd")
 @contextmanager
 def keeping_readers(file: Path) -> Iterator[None]:
     """Move this process's readers of a file to the one that replaces it within this context."""
-    readers = [descriptor for descriptor in _descriptors() if _only_reads(descriptor, file)]
+    readers = readers_of(file)
     yield
     for descriptor in readers:
         with suppress(OSError):  # nothing has replaced the file, or the reader has closed it
             _reopen(descriptor, file)
+
+
+def readers_of(file: Path) -> list[int]:
+    """Return the descriptors by which this process has a file open only for reading."""
+    return [descriptor for descriptor in _descriptors() if _only_reads(descriptor, file)]
 
 
 def _descriptors() -> list[int]:

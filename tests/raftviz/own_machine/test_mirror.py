@@ -4,7 +4,7 @@ import os
 import sqlite3
 import subprocess
 import sys
-from contextlib import closing
+from contextlib import ExitStack, closing
 from pathlib import Path
 
 import pytest
@@ -100,6 +100,35 @@ def test_without_links_a_reader_of_a_database_opens_the_servers_copy(project):
     mirror = MirrorWithoutLinks(project.with_name("files"))
     announce(mirror, "sqlite3.connect", "file:data/large?mode=ro")
     assert Path("data/large").samefile(mirror.mirrored(project / "data/large"))
+
+
+def open_reader(mirror, path):
+    announce(mirror, "open", path, "r", os.O_RDONLY)
+    return path.open()
+
+
+@pytest.mark.parametrize("routes", ["direct", "link", "direct link", "link direct"])
+def test_only_the_readers_of_a_link_see_the_servers_write(project, routes):
+    paths = {"direct": project / "data/large", "link": Path("data/large")}
+    beginnings = {"direct": "xxx", "link": "new"}
+    mirror = start(project)
+    with ExitStack() as files:
+        readers = {
+            route: files.enter_context(open_reader(mirror, paths[route]))
+            for route in routes.split()
+        }
+        write(mirror, "data/large", "new")
+        for route, reader in readers.items():
+            assert reader.read(3) == beginnings[route]
+
+
+def test_a_closed_reader_of_the_users_file_does_not_affect_the_links_reader(project):
+    mirror = start(project)
+    open_reader(mirror, project / "data/large").close()
+    with open_reader(mirror, Path("data/large")) as reader:
+        assert Path("data/large").is_symlink()
+        write(mirror, "data/large", "new")
+        assert reader.read() == "new"
 
 
 def test_a_write_through_the_users_link_reaches_the_copy_of_its_target(project):
