@@ -77,7 +77,7 @@ class _Browser:
     followed: int | None = None
     """The step that ``Page.follow`` last received."""
     reported: int | None = None
-    """The step that the explorer has since reported as ready."""
+    """The step that the explorer has reported as ready since then, and since the last resize."""
     first_frame: asyncio.Event = field(default_factory=asyncio.Event)
     """Set once the explorer has drawn its first frame."""
 
@@ -149,6 +149,7 @@ class Page:
     def resized(self, columns: int, rows: int, is_picture_only: bool = False) -> None:
         """Handle a new size. With ``is_picture_only``, the lesson and the keys are HTML."""
         self._is_picture_only = is_picture_only
+        self._browser.reported = None
         if self.explorer is not None:
             self.explorer.panels.picture_only = is_picture_only
         self.loop.call_soon_threadsafe(self.screen.resize, columns, rows)
@@ -476,9 +477,8 @@ class _Explorer(Explorer):
 
     def _follow(self) -> None:
         """Play the tour to the opening's step without animation, and report each step reached."""
-        browser = self.browser
         tour = self._tour
-        wanted = browser.followed if tour is not None else None
+        wanted = self.browser.followed if tour is not None else None
         self.state.animation.animates_steps = self.state.animation.enabled and not wanted
         if not (self.is_ready or self.state.ending.reason):
             return
@@ -489,10 +489,15 @@ class _Explorer(Explorer):
             if here != wanted:
                 _approach(tour, wanted)
                 return
-        if here != browser.reported:
-            browser.reported = here
+        self._report_ready(here)
+
+    def _report_ready(self, step: int) -> None:
+        """Tell the page which step is drawn and at what size, unless it knows."""
+        if step != self.browser.reported:
+            self.browser.reported = step
+            report = json.dumps({"drawnSize": self.screen.outer_size, "ready": step})
             # Textual inspects its callback, which fails for a function of JavaScript.
-            self.call_after_refresh(lambda: browser.show(json.dumps({"ready": here})))
+            self.call_after_refresh(lambda: self.browser.show(report))
 
     def draw(self) -> None:
         """Draw, and speak each new caption, lesson text, error and notice."""

@@ -21,6 +21,7 @@ const busy = new BusySign(at("busy"));
 let held = []; // the explorer's output while the opening covers it; null afterwards
 const unsaid = []; // its sentences for the log in that time
 let colours; // its theme
+let drawnSize; // the columns and rows for which it has drawn
 let isReading = false; // whether it has a lesson open for one reader, and not for a projector
 const unstored = {}; // the files that the browser has refused to store; they last as long as the tab
 let isRunning = false; // whether the explorer has started, and has not ended
@@ -108,6 +109,9 @@ const screenClass = () => (STACKED.matches ? "phone" : "desktop");
 
 // Replace the opening with the explorer, once that has been painted.
 function takeOver() {
+  fit(); // The explorer's buttons may just have taken rows from the terminal.
+  const [columns, rows] = drawnSize;
+  if (columns !== terminal.cols || rows !== terminal.rows) return; // It reports again after each fit.
   const output = held.join("");
   held = null;
   worker.postMessage({ follow: undefined });
@@ -187,6 +191,7 @@ const parts = {
     isReading = is;
     fit();
   },
+  drawnSize: (size) => (drawnSize = size),
   // The explorer has reached this step of the tour; 0 if it shows something else.
   ready(step) {
     isRunning = true;

@@ -39,6 +39,19 @@ SLOW_WORKER = """{
     } });
 }"""
 """Lets a test hold back the worker's messages, as if Python were in a long call."""
+LATE_RESIZE = """{
+    const { postMessage } = Worker.prototype;
+    Worker.prototype.postMessage = function (message) {
+        const hasButtons = document.querySelector("#keys button");
+        if (!message.resized || !hasButtons) return postMessage.call(this, message);
+        window.deliverResize = () => {
+            Worker.prototype.postMessage = postMessage;
+            this.postMessage(message);
+        };
+    };
+}"""
+"""Lets a test choose when Python learns that the buttons have taken rows from the terminal."""
+PAINTED = "new Promise((done) => terminal.write(' ', () => requestAnimationFrame(done)))"
 
 
 class User:
@@ -119,6 +132,19 @@ def test_a_slow_answer_is_announced_until_it_comes(user):
     page.until(written("#search #busy", "Searching"))
     page.evaluate("releaseMessages()")
     page.until(f"{written('#search dt', 'glossary')} && document.querySelector('#busy:empty')")
+
+
+@pytest.mark.parametrize("user", ["phone"], indirect=True)
+def test_the_opening_covers_a_picture_that_was_drawn_for_another_size(user):
+    page = user.page
+    page.ask("Page.addScriptToEvaluateOnNewDocument", source=LATE_RESIZE)
+    page.open(f"{user.site}?seed=7&do=freeze")
+    page.until("window.deliverResize && !document.getElementById('lessons').disabled")
+    page.evaluate(PAINTED)
+    assert not page.evaluate(LIVE)
+    page.evaluate("deliverResize()")
+    page.until(LIVE)
+    assert "frozen" in page.evaluate(ROWS)[0]
 
 
 def places_of_back_and_next(page, row):
