@@ -2,17 +2,15 @@
 
 from __future__ import annotations
 
-import asyncio
 import os
 from collections import deque
-from collections.abc import Awaitable, Callable, Sequence
-from contextlib import suppress
-from functools import cached_property, partial
+from collections.abc import Callable, Sequence
+from functools import cached_property
 from typing import TYPE_CHECKING, NamedTuple
 
 from textual.actions import SkipAction
 from textual.app import App
-from textual.worker import Worker, WorkerCancelled
+from textual.worker import Worker
 
 from raft.system import terminal
 from raft.system.limits import CAN_LISTEN
@@ -21,8 +19,8 @@ from raftviz.api.lab import NOT_FORKING, Answer, Lab, LabError
 from raftviz.api.trust import Trusted
 from raftviz.commands import viewer as cmd
 from raftviz.commands.availability import refusal
-from raftviz.commands.begin import Begin, Fork
-from raftviz.commands.language import CommandText, help_text, parse
+from raftviz.commands.begin import Fork
+from raftviz.commands.language import CommandText, help_text
 from raftviz.commands.network import Partition
 from raftviz.commands.screen import ScreenCommand
 from raftviz.commands.scripts import ScriptCommand
@@ -31,12 +29,13 @@ from raftviz.commands.status import ShowStatus
 from raftviz.commands.syntax.reader import CommandError
 from raftviz.commands.targets import select, servers_named
 from raftviz.commands.time import Freeze, Thaw
-from raftviz.model.active_faults import remedies_for_all
 from raftviz.model.conditions.error import ConditionError
 from raftviz.model.explain.news.own_machine import problem_of_machine
 from raftviz.model.screen_parts import ScreenPart
 from raftviz.model.text.logs import STATUS_PARTS
 from raftviz.tui.answers import Answers
+from raftviz.tui.command_order import CommandOrder
+from raftviz.tui.fault_removal import FaultRemoval
 from raftviz.tui.file_actions import FileActions
 from raftviz.tui.gestures import Gestures
 from raftviz.tui.look_actions import LookActions
@@ -136,11 +135,9 @@ class Actions:
         )
         self.lab: Lab | None = None
         self._fork = _LastFork()
-        self._replacement: Worker[None] | None = None
-        """The worker that ends when the screen shows the latest ``fork`` or ``begin``."""
-        self._removal_of_faults = asyncio.Lock()
-        """Held until ``faults off`` has sent its remedies, which later commands must follow."""
-        self._undo = Undo(app, panels, travel, self._answers)
+        self._order = CommandOrder(travel, self.perform)
+        self._undo = Undo(app, panels, travel, self._order, self._answers)
+        self._fault_removal = FaultRemoval(app, panels, self._order, self._answers)
         self._story = StoryActions(
             app, panels.state, travel, seek=self._past.start_seek, run=self.run, send=self._send
         )
@@ -221,7 +218,7 @@ class Actions:
             case _ if self._state.past is not None:
                 self._state.prompt.notice = self._notice_of_past
             case cmd.RemoveFaults():
-                self._start_removal_of_faults(text, then)
+                self._fault_removal.start(text, then)
                 return
             case cmd.UndoLast():
                 self._take_over()
@@ -249,48 +246,6 @@ class Actions:
         self._take_over()
         worker = self._app.run_worker(self._perform_then(line, then), group="commands")
         self._sent.append(worker)
-        if isinstance(line.parsed, Fork | Begin):
-            self._replacement = self._app.run_worker(self._until_shown(worker), group="replacement")
-
-    async def _until_shown(self, command: Worker[Answer]) -> None:
-        with suppress(WorkerCancelled):  # the user has quit
-            await self._travel.wait_for_events(await command.wait())
-
-    def _start_removal_of_faults(self, text: str, then: Callable[[], object]) -> None:
-        # A coroutine would never be awaited if the worker is cancelled before it starts.
-        removal: Callable[[], Awaitable[None]] = partial(
-            self._remove_faults, text, then, after=self._replacement
-        )
-        self._app.run_worker(removal, group="commands")
-
-    async def _remove_faults(
-        self, text: str, then: Callable[[], object], *, after: Worker[None] | None
-    ) -> None:
-        """Execute ``faults off``, once the screen shows the cluster that a replay leads to."""
-        await self._undo.finished()
-        async with self._removal_of_faults:
-            if after is not None:
-                with suppress(WorkerCancelled):  # the user has quit
-                    await after.wait()
-            if self._state.shown.conceals:
-                self._answers.refuse(text, "this step hides the faults")
-                return
-            remedies = remedies_for_all(self._state.view)
-            for remedy in remedies:
-                if not await self._apply_remedy(CommandText(remedy)):
-                    return
-        outcome = f"removed by {', '.join(remedies)}" if remedies else "no fault is active"
-        self._answers.report(text, Answer(True, outcome))
-        then()
-
-    async def _apply_remedy(self, line: CommandText) -> bool:
-        """Send a remedy to the lab, unless the lesson refuses it. Return whether it succeeds."""
-        guide = self._panels.lesson
-        if guide is not None and (reason := guide.refusal(parse(line.text))):
-            self._answers.refuse(line.text, reason)
-            return False
-        self._take_over()
-        return (await self.perform(line)).ok
 
     def _take_over(self) -> None:
         """End a lesson's demonstration, because the reader changes the cluster."""
@@ -326,16 +281,10 @@ class Actions:
         except ConditionError as error:
             self._answers.refuse(text, error.reason)
 
-    async def _await_turn(self) -> None:
-        """Wait for the earlier commands that the screen executes in several steps."""
-        await self._undo.finished()  # the lab refuses commands while it forks
-        async with self._removal_of_faults:
-            return
-
     async def _perform_then(self, line: CommandText, then: Callable[[], object]) -> Answer:
         """Send a command to the lab, and call ``then`` if it succeeds."""
-        await self._await_turn()
-        answer = await self.perform(line)
+        await self._order.wait_for_turn()
+        answer = await self._order.send(line)
         if not answer.ok:
             return answer
         if isinstance(command := line.parsed, Fork):
@@ -360,7 +309,7 @@ class Actions:
 
     async def _send(self, text: str) -> Answer:
         """Send the lab a text that the user has not typed, and so the status line does not show."""
-        await self._await_turn()
+        await self._order.wait_for_turn()
         return NO_LAB if self.lab is None else await self.lab.command(text)
 
     async def _save(self, line: Trusted[CommandText]) -> None:

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import asyncio
 from collections.abc import Callable, Sequence
 from typing import NamedTuple
 
@@ -17,6 +16,7 @@ from raftviz.model.presentation import MarkKind
 from raftviz.model.text.values import clock_text
 from raftviz.recording.changes import is_undoable
 from raftviz.tui.answers import Answers
+from raftviz.tui.command_order import CommandOrder
 from raftviz.tui.panels import Panels
 from raftviz.tui.state.time_travel import TimeTravel
 
@@ -39,14 +39,20 @@ class Undo:
     """Undoes one command at a time. A fork lacks that command, so the next undo goes further."""
 
     def __init__(
-        self, app: App[None], panels: Panels, travel: TimeTravel, answers: Answers
+        self,
+        app: App[None],
+        panels: Panels,
+        travel: TimeTravel,
+        order: CommandOrder,
+        answers: Answers,
     ) -> None:
         self._app = app
         self._panels = panels
         self._state = panels.state
         self._travel = travel
         self._answers = answers
-        self._turn = asyncio.Lock()
+        self._turn = order.turn
+        """Later commands wait for it, because the lab refuses them while it forks."""
         self._pending = 0
 
     def start(self, text: str, then: Callable[[], object]) -> None:
@@ -76,11 +82,6 @@ class Undo:
                 answer = Answer(False, str(error))
         if not answer.ok and not self._state.prompt.notice:
             self._state.prompt.notice = f"the first letters acted as keys: {answer.text}"
-
-    async def finished(self) -> None:
-        """Wait for the undos in progress."""
-        async with self._turn:
-            return
 
     async def _perform(self, text: str, then: Callable[[], object]) -> None:
         try:

@@ -5,6 +5,7 @@ from functools import partial
 import pytest
 
 from raftviz.lesson import load, outlines
+from raftviz.model.active_faults.links import network_remedies
 from raftviz.tui.undo import NOTHING_TO_UNDO
 from tests.raftviz.tui.harness import text_of
 from tests.raftviz.tui.test_gestures import command
@@ -115,16 +116,27 @@ async def test_faults_off_removes_the_faults_that_a_replay_restores(way_back):
 
 
 @pytest.mark.thorough
-async def test_a_fault_that_follows_undo_and_faults_off_stays():
+@pytest.mark.parametrize(
+    ("burst", "left_dead"),
+    [
+        (["undo", "faults off", "kill 3"], [3]),
+        (["undo", "kill 3", "faults off"], []),
+        (["undo", "restart 1", "faults off"], []),
+        (["faults off", "faults off"], []),
+        (["faults off", "undo"], [1, 2]),
+    ],
+)
+async def test_quick_commands_around_faults_off_take_effect_in_order(burst, left_dead):
     async with explorer_with_new_labs() as (pilot, _):
         for text in ("advance 1s", "kill 1", "cut 1 2", "kill 2"):
             await command(pilot, text)
         finished = []
-        for text in ("undo", "faults off", "kill 3"):
+        for text in burst:
             pilot.app.actions.run(text, partial(finished.append, text))
-        await until(pilot, lambda: len(finished) == 3)
-        assert finished == ["undo", "faults off", "kill 3"]
-        await until(pilot, lambda: dead(pilot) == [3])
+        await until(pilot, lambda: len(finished) == len(burst))
+        assert finished == burst
+        await until(pilot, lambda: dead(pilot) == left_dead)
+        assert list(network_remedies(pilot.app.state.view)) == []
 
 
 @pytest.mark.thorough
