@@ -164,6 +164,10 @@ STAGED = {
         "kill 2 3; disk 2 3 wipe; restart 2 3; wait 400ms; get x @1 &; wait 20ms; kill 1; "
         "restart 1; wait 400ms"
     ),
+    "two wipes during a readmission": (
+        "delay 1 3 100ms; kill 3; disk 3 wipe; restart 3; wait 400ms; "
+        "kill 2; disk 2 wipe; restart 2; wait 130ms; kill 2; disk 2 wipe; restart 2; wait 2s"
+    ),
     "crash beside a wiped disk": (
         "kill 3; disk 3 wipe; hold 2 -> 1; restart 3; wait 100ms; kill 2; wait 20ms"
     ),

@@ -95,7 +95,8 @@ def is_readmission_in_flight(view: ClusterView) -> bool:
 def may_readmit(leader: ServerView, view: ClusterView) -> bool:
     """Return whether a leader needs no new majority to readmit a follower that lost its disk.
 
-    It appends a no-op for each such follower, which must be committed (``raft.core.disk_loss``).
+    It appends a no-op for each loss, and a follower's latest must be committed
+    (``raft.core.disk_loss``). The view does not show which no-op belongs to which follower.
     """
     rejoining = [progress for progress in leader.progress.values() if progress.forgotten]
     if not rejoining:
@@ -103,7 +104,23 @@ def may_readmit(leader: ServerView, view: ClusterView) -> bool:
     final_commit_index = last_committable(leader, view) or leader.commit_index
     stuck = map(leader.log.entry, range(final_commit_index + 1, leader.log.last_index + 1))
     no_ops = [entry for entry in stuck if entry is not None and entry.kind is EntryKind.NOOP]
-    return len(no_ops) < len(rejoining)
+    if len(no_ops) < len(rejoining):
+        return True
+    # All of these no-ops may belong to one follower that has lost its disk repeatedly.
+    return len(rejoining) > 1 and _may_have_no_op_for_loss(leader, final_commit_index)
+
+
+def _may_have_no_op_for_loss(leader: ServerView, last_index: int) -> bool:
+    """Return whether a leader's term may have a no-op after its first entry, up to an index."""
+    for index in range(last_index, 1, -1):
+        entry, previous = leader.log.entry(index), leader.log.entry(index - 1)
+        if entry is None or previous is None:  # compacted
+            return True
+        if previous.term != leader.term:
+            return False
+        if entry.kind is EntryKind.NOOP:
+            return True
+    return False
 
 
 def is_only_committer(leader: ServerView, view: ClusterView) -> bool:
