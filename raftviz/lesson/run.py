@@ -168,7 +168,7 @@ class LessonRun:
         """The reader's progress, as it is saved.
 
         After a solved step, a lesson resumes at the next. A question that a quiz skipped is not
-        done, and is asked on resuming. A prediction is not done until its verdict is shown.
+        done, and is asked on resuming. The current step is not done while its verdict is unseen.
         """
         is_verdict_unseen = self.goal_met and self.awaits_verdict and not self._is_quiz
         is_solved = self.goal_met and not (self.asks or is_verdict_unseen or self._is_quiz)

@@ -98,7 +98,7 @@ def test_a_change_is_pending_until_a_stop_shows_its_outcome(command, outcome):
         assert audience.picture.shows(f"{command}  … pending")
         for _ in range(most_presses):
             audience.next()
-            if audience.picture.shows(f"{command}  [✓×]"):
+            if audience.picture.shows(f"{command}  [✓×→]"):
                 break
         assert audience.picture.shows(f"{command}  {outcome}")
         ended_at = audience.state.view.time
