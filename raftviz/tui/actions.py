@@ -19,7 +19,7 @@ from raftviz.api.lab import NOT_FORKING, Answer, Lab, LabError
 from raftviz.api.trust import Trusted
 from raftviz.commands import viewer as cmd
 from raftviz.commands.availability import refusal
-from raftviz.commands.begin import Fork
+from raftviz.commands.begin import Fork, ForkOff
 from raftviz.commands.language import CommandText, help_text
 from raftviz.commands.network import Partition
 from raftviz.commands.screen import ScreenCommand
@@ -283,7 +283,8 @@ class Actions:
 
     async def _perform_then(self, line: CommandText, then: Callable[[], object]) -> Answer:
         """Send a command to the lab, and call ``then`` if it succeeds."""
-        await self._order.wait_for_turn()
+        if not isinstance(line.parsed, ForkOff):  # it ends the fork for which the others wait
+            await self._order.wait_for_turn()
         answer = await self._order.send(line)
         if not answer.ok:
             return answer

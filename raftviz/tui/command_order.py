@@ -13,12 +13,12 @@ from raftviz.commands.language import CommandText
 from raftviz.commands.messages import Duplication, Hold, HoldSent, Release
 from raftviz.commands.network import NetworkCommand
 from raftviz.commands.rules import RuleCommand
-from raftviz.commands.servers import Kill, Pause, Restart, Resume
+from raftviz.commands.servers import Kill, Pause, Restart, Resume, Stop
 from raftviz.tui.state.time_travel import TimeTravel
 
 _CHANGE_OF_FAULTS = (
     (Begin | Fork)
-    | (Kill | Pause | Restart | Resume)
+    | (Kill | Stop | Pause | Restart | Resume)
     | (Duplication | Hold | HoldSent | Release)
     | (ChaosCommand | HostCommand | NetworkCommand | RuleCommand)
 )
@@ -40,7 +40,7 @@ class CommandOrder:
         self._latest_change: tuple[Lab | None, Answer] | None = None
 
     async def wait_for_turn(self) -> None:
-        """Wait for the earlier commands that have several steps."""
+        """Wait for earlier commands with several steps. A lab that forks would refuse this one."""
         async with self.turn:
             return
 

@@ -424,6 +424,7 @@ class Explorer(OrderedInputApp, WatchdogApp, ObservedApp):
         if lesson is None:
             self._fold_first(self._due())
         elif lesson.withholds(self._unread):
+            self.travel.last_withheld = self._unread[-1].sequence
             self.state.animation.steps.move = STILL
             self._fold([])
         else:

@@ -39,7 +39,7 @@ class FaultRemoval:
             if self._state.shown.conceals:
                 self._answers.refuse(text, "this step hides the faults")
                 return
-            remedies = remedies_for_all(self._state.view)
+            remedies = remedies_for_all(self._state.live.view)
             for remedy in remedies:
                 if not await self._apply(remedy):
                     return

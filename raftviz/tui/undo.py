@@ -51,8 +51,7 @@ class Undo:
         self._state = panels.state
         self._travel = travel
         self._answers = answers
-        self._turn = order.turn
-        """Later commands wait for it, because the lab refuses them while it forks."""
+        self._order = order
         self._pending = 0
 
     def start(self, text: str, then: Callable[[], object]) -> None:
@@ -69,7 +68,7 @@ class Undo:
         self._app.run_worker(self._take_back(commands), group="commands")
 
     async def _take_back(self, commands: Sequence[Worker[Answer]]) -> None:
-        async with self._turn:
+        async with self._order.turn:
             answers = [await command.wait() for command in commands]
             lab = self._travel.lab
             try:
@@ -85,8 +84,9 @@ class Undo:
 
     async def _perform(self, text: str, then: Callable[[], object]) -> None:
         try:
-            async with self._turn:
+            async with self._order.turn:
                 self._answers.report(text, None)
+                await self._order.wait_for_faults()
                 answer = await self._undo()
         except LabError as error:
             answer = Answer(False, str(error))

@@ -81,6 +81,8 @@ class TimeTravel:
 
         Unlike ``marks``, they also cover clusters in which nothing happened.
         """
+        self.last_withheld = 0
+        """The sequence number of the last event that a lesson has withheld at its goal."""
         self._last_sequence = 0
         """The sequence number of the last event received."""
         self._heading_for = 0
@@ -192,20 +194,22 @@ class TimeTravel:
         live.view.journal = chapter.view_after(present).journal
 
     async def wait_for_events(self, answer: Answer) -> None:
-        """Wait until the screen has the events that precede an answer, or has lost its lab."""
+        """Wait until the screen shows or withholds the events before an answer, or has no lab."""
         lab = self.lab
         while self.lab is lab and self._is_behind(answer):  # noqa: ASYNC110 - a view announces no changes
             await asyncio.sleep(POLL_SECONDS)
 
     def _is_behind(self, answer: Answer) -> bool:
         state = self._state
-        return state.ending.reason is None and state.live.view.sequence < answer.sequence
+        received = max(state.live.view.sequence, self.last_withheld)
+        return state.ending.reason is None and received < answer.sequence
 
     def switch_to(self, lab: Lab) -> None:
         """Follow a new lab, which does not have the past of any earlier one."""
         self.lab = lab
         self.marks = []
         self._lab_marks = ()
+        self.last_withheld = 0
         self._last_sequence = 0
         self.leave()
 

@@ -124,6 +124,8 @@ async def test_faults_off_removes_the_faults_that_a_replay_restores(way_back):
         (["undo", "restart 1", "faults off"], []),
         (["faults off", "faults off"], []),
         (["faults off", "undo"], [1, 2]),
+        (["faults off", "kill 3", "undo"], []),
+        (["undo", "stop 3", "faults off"], []),
     ],
 )
 async def test_quick_commands_around_faults_off_take_effect_in_order(burst, left_dead):

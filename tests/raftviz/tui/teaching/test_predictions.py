@@ -1,15 +1,18 @@
 """A prediction: the guess, the experiment, the verdict and the explanation, in that order."""
 
+import asyncio
 import json
 from dataclasses import replace
 from types import SimpleNamespace
 
 import pytest
 
+from raftviz.api.lab import Answer
 from raftviz.lesson import load, names
 from raftviz.lesson.quiz.questions import compose, eligible
 from raftviz.lesson.saved_progress import LessonProgress, ProgressStore
 from raftviz.lesson.watched_run import WatchedRun
+from raftviz.model.events import Event, Warned
 from raftviz.model.screen_parts import ScreenPart
 from raftviz.tui.state.screen import ScreenState
 from raftviz.tui.teaching.audience import poll_of
@@ -139,6 +142,19 @@ async def test_the_verdict_follows_the_experiment_on_a_page_of_its_own():
         assert STEP.explanation in student.box
         await student.press("N")
         assert "Verdict: A was wrong" in student.box
+
+
+async def test_no_command_waits_for_the_events_that_the_goal_withholds():
+    async with student_of(LESSON, NARROW) as student:
+        await student.press("a")
+        await student.solve()
+        app = student.app
+        view = app.state.view
+        late = Event(view.sequence + 1, view.time + 1, 0.0, 0, Warned("after the goal"))
+        app._unread.append(late)
+        app.frame()
+        assert view.sequence < late.sequence
+        await asyncio.wait_for(app.travel.wait_for_events(Answer(True, "", late.sequence)), 10)
 
 
 @pytest.mark.thorough
