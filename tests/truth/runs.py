@@ -89,6 +89,10 @@ def seeded(seed):
 
 NEXT = str(NextStop())
 ELECTED = "timeout 1; wait settled; put x 1"
+REPEATED_WIPES = (
+    "delay 1 3 100ms; kill 3; disk 3 wipe; restart 3; wait 400ms; "
+    "kill 2; disk 2 wipe; restart 2; wait 130ms; kill 2; disk 2 wipe; restart 2; wait 2s"
+)
 STAGED = {
     **of_stops.RUNS,
     "load on stuck disks": "load 5/s; wait 500ms; disk followers slow 600s; wait 3s",
@@ -164,10 +168,8 @@ STAGED = {
         "kill 2 3; disk 2 3 wipe; restart 2 3; wait 400ms; get x @1 &; wait 20ms; kill 1; "
         "restart 1; wait 400ms"
     ),
-    "two wipes during a readmission": (
-        "delay 1 3 100ms; kill 3; disk 3 wipe; restart 3; wait 400ms; "
-        "kill 2; disk 2 wipe; restart 2; wait 130ms; kill 2; disk 2 wipe; restart 2; wait 2s"
-    ),
+    "two wipes during a readmission": REPEATED_WIPES,
+    "wipes in an empty term": f"timeout 2; wait 100ms; timeout 1; wait 100ms; {REPEATED_WIPES}",
     "crash beside a wiped disk": (
         "kill 3; disk 3 wipe; hold 2 -> 1; restart 3; wait 100ms; kill 2; wait 20ms"
     ),
@@ -248,6 +250,7 @@ SETTINGS = {
     "delayed request": {"delay": 0.001},
     "slow leader": {"textbook": True},
     "idle successor": {"textbook": True},
+    "wipes in an empty term": {"textbook": True},
     "old term": {"textbook": True},
     "counted replicas": {"textbook": True},
     "equal timeouts": {"election_timeout": (0.15, 0.15)},

@@ -107,20 +107,22 @@ def may_readmit(leader: ServerView, view: ClusterView) -> bool:
     if len(no_ops) < len(rejoining):
         return True
     # All of these no-ops may belong to one follower that has lost its disk repeatedly.
-    return len(rejoining) > 1 and _may_have_no_op_for_loss(leader, final_commit_index)
+    return len(rejoining) > 1 and _may_have_no_op_for_loss(leader, final_commit_index, view)
 
 
-def _may_have_no_op_for_loss(leader: ServerView, last_index: int) -> bool:
-    """Return whether a leader's term may have a no-op after its first entry, up to an index."""
-    for index in range(last_index, 1, -1):
-        entry, previous = leader.log.entry(index), leader.log.entry(index - 1)
-        if entry is None or previous is None:  # compacted
+def _may_have_no_op_for_loss(leader: ServerView, last_index: int, view: ClusterView) -> bool:
+    """Return whether a leader's term may have a no-op besides its election's, up to an index."""
+    of_election = 0 if view.settings.textbook else 1
+    no_ops = 0
+    for index in range(last_index, 0, -1):
+        entry = leader.log.entry(index)
+        if entry is None:  # compacted
             return True
-        if previous.term != leader.term:
-            return False
+        if entry.term != leader.term:
+            break
         if entry.kind is EntryKind.NOOP:
-            return True
-    return False
+            no_ops += 1
+    return no_ops > of_election
 
 
 def is_only_committer(leader: ServerView, view: ClusterView) -> bool:
