@@ -111,7 +111,7 @@ const screenClass = () => (STACKED.matches ? "phone" : "desktop");
 function takeOver() {
   fit(); // The explorer's buttons may just have taken rows from the terminal.
   const [columns, rows] = drawnSize;
-  if (columns !== terminal.cols || rows !== terminal.rows) return; // It reports again after each fit.
+  if (columns !== terminal.cols || rows !== terminal.rows) return; // Python reports again after each fit.
   const output = held.join("");
   held = null;
   worker.postMessage({ follow: undefined });

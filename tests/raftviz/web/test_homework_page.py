@@ -11,7 +11,7 @@ from raftviz.exam.homework import Assignment, HandIn
 from tests.raftviz.web import test_sheet
 from tests.raftviz.web.browser import ROWS, ChromiumPage, browser, drawn
 from tests.raftviz.web.host import Link, served
-from tests.raftviz.web.test_sheet import IS_ASKING, PHONE, WHOLE_SHEET, in_sight
+from tests.raftviz.web.test_sheet import IS_ASKING, PHONE, WHOLE_SHEET, is_in_next_frame
 
 pytestmark = test_sheet.pytestmark
 
@@ -80,8 +80,8 @@ def test_each_kind_of_question_is_in_sight_and_a_double_tap_only_chooses(page, a
                 entries = "".join(f".*?t{term}" for term in log)
                 row = json.dumps(rf"^\W*S{server}\D+\d+{entries}")
                 page.until(f"{ROWS}.some((row) => RegExp({row}).test(row))")
-            assert page.evaluate(in_sight("#screen canvas"))
-        assert page.evaluate(in_sight(f"{WHOLE_SHEET}, #steps button"))
+            assert is_in_next_frame(page, "#screen canvas")
+        assert is_in_next_frame(page, f"{WHOLE_SHEET}, #steps button")
         box = page.evaluate(
             "document.querySelector('.choice:last-of-type').getBoundingClientRect().toJSON()"
         )
@@ -105,7 +105,7 @@ def test_the_form_comes_before_python_and_takes_a_new_id_and_a_file(
     link.has_python.clear()
     page.open(f"{address}?homework={WEEK}")
     page.until(HAS_FORM)
-    assert page.evaluate(in_sight("#sign-in :is(input, button:not([hidden]))"))
+    assert is_in_next_frame(page, "#sign-in :is(input, button:not([hidden]))")
     submit(page, " ")
     link.has_python.set()
     page.until(refusal("not a student's ID"))

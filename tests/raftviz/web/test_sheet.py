@@ -38,6 +38,14 @@ def in_sight(selector):
     }}))([...document.querySelectorAll({selector!r})])"""
 
 
+def is_in_next_frame(page, selector):
+    """Return whether the browser paints these elements in sight. The page fits its canvas first."""
+    return page.evaluate(f"""new Promise((done) => new ResizeObserver((_, observer) => {{
+        observer.disconnect();
+        done({in_sight(selector)});
+    }}).observe(document.body))""")
+
+
 def shows(words):
     """Return the condition that the sheet has these words outside its folded part."""
     return f"document.getElementById('sheet').innerText.includes({words!r})"
@@ -68,9 +76,9 @@ def test_the_whole_question_is_in_sight_and_then_the_task(page, address, name, i
     step = lesson.load(name).steps[index]
     page.open(f"{address}?lesson={name}&step={step.id}")
     page.until(IS_ASKING)
-    assert page.evaluate(in_sight(f"{WHOLE_SHEET}, #screen canvas"))
+    assert is_in_next_frame(page, f"{WHOLE_SHEET}, #screen canvas")
     answer_wrongly(page, step.question)
-    assert page.evaluate(in_sight("#sheet > :is(.choice, .task), #steps button"))
+    assert is_in_next_frame(page, "#sheet > :is(.choice, .task), #steps button")
 
 
 def test_a_quiz_shows_each_question_from_its_top_and_then_the_verdict(page, address):
@@ -80,8 +88,8 @@ def test_a_quiz_shows_each_question_from_its_top_and_then_the_verdict(page, addr
     page.open(f"{address}?lesson=core-quiz&step={steps[0].id}")
     for step, has_own_logs in zip(steps, on_paper, strict=True):
         page.until(IS_ASKING)
-        assert page.evaluate(in_sight(WHOLE_SHEET))
-        assert page.evaluate(in_sight("#screen canvas")) != has_own_logs
+        assert is_in_next_frame(page, WHOLE_SHEET)
+        assert is_in_next_frame(page, "#screen canvas") != has_own_logs
         if has_own_logs:
             page.click("#steps [name=steps]")
             page.until(f"{drawn('Enter goes there')} && {in_sight('#screen canvas')}")
@@ -90,7 +98,7 @@ def test_a_quiz_shows_each_question_from_its_top_and_then_the_verdict(page, addr
         answer_wrongly(page, step.question)
         if not has_own_logs:  # that proof plays several terms, which takes long
             page.until("document.querySelector('#sheet .remark code')")  # the proof has ended
-        assert page.evaluate(in_sight("#sheet > :is(.choice, .text), #screen canvas"))
+        assert is_in_next_frame(page, "#sheet > :is(.choice, .text), #screen canvas")
         page.click("#steps [name=next]")
 
 
@@ -130,14 +138,14 @@ def test_a_lesson_is_played_by_taps_from_each_guess_to_its_explanation(page, add
         wrong = 2 if step.question.answer == 0 else 1  # its verdict is the longer one
         tap(page, f"#sheet button.choice:nth-of-type({wrong})")
         page.until(f"{shows('goal: not yet')} && {NEXT_MOVE}")
-        assert page.evaluate(in_sight("#sheet > :is(.guessed, .task), #screen canvas")), step.id
+        assert is_in_next_frame(page, "#sheet > :is(.guessed, .task), #screen canvas"), step.id
         assert not page.evaluate(IS_JUDGED), step.id
         run_experiment(page)
-        assert page.evaluate(in_sight("#sheet > :is(.right, .wrong, .text)")), step.id
+        assert is_in_next_frame(page, "#sheet > :is(.right, .wrong, .text)"), step.id
         assert page.evaluate(shows(step.question.why.replace("`", "")))
         tap(page, "#steps [name=next]")
         page.until(f"{HEADING} === {step.title!r}")
-        assert page.evaluate(in_sight("#sheet > .text > :first-child")), step.id
+        assert is_in_next_frame(page, "#sheet > .text > :first-child"), step.id
         tap(page, "#steps [name=next]")
     page.until(shows("The lesson is finished."))
     assert not page.evaluate(shows("Steps not done yet"))
