@@ -36,7 +36,7 @@ class LinkedMirror(FileMirror):
         self._inventory = Inventory(inventory_file)
         self._has_new_copies = False
         self._read_directly: set[Path] = set()
-        """The user's files whose open readers named them, and not their links."""
+        """The user's files whose latest reader named them, and not their links."""
 
     def start(self, machine_file: Path) -> None:
         self._link_unchanged_copies()
