@@ -23,6 +23,7 @@ from raftviz.tui.teaching.sheet import LessonSheet
 from raftviz.tui.teaching.sheet_json import encode_sheet
 from raftviz.tui.teaching.stages import Reading, Stage, heading_of
 from tests.cases import slow
+from tests.deadline import DEADLINE
 from tests.gallery.student import student_of
 from tests.raftviz.tui.harness import NARROW
 from tests.raftviz.tui.teaching import test_guidance
@@ -154,7 +155,8 @@ async def test_no_command_waits_for_the_events_that_the_goal_withholds():
         app._unread.append(late)
         app.frame()
         assert view.sequence < late.sequence
-        await asyncio.wait_for(app.travel.wait_for_events(Answer(True, "", late.sequence)), 10)
+        answer = Answer(True, "", late.sequence)
+        await asyncio.wait_for(app.travel.wait_for_events(answer), DEADLINE)
 
 
 @pytest.mark.thorough
