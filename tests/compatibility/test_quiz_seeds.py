@@ -2,7 +2,8 @@
 
 Explanations and proofs may change. To pin the quizzes of a release, run
 ``python -m tests.compatibility.test_quiz_seeds NAME``. Release 3e46f83e writes the same file as
-348488fd. The file of ba288a88 has only the request for all questions of the lessons.
+348488fd. The file of ba288a88 has only the request for all questions of the lessons. Release
+960b5793 writes the quizzes of these two files.
 """
 
 import json
