@@ -11,9 +11,8 @@ from typing import TypeGuard
 
 from raftviz.commands.members import SPECS
 from raftviz.model.events import CommandGiven, Payload
+from raftviz.model.text.answers import PENDING
 
-PENDING = "pending: time is frozen"
-"""The answer that stands for a later outcome. Recordings store this mark, so it must not change."""
 _VERBS_OF_CHANGES = frozenset({"stop", *(spec.name for spec in SPECS)})
 
 

@@ -33,6 +33,7 @@ from websockets.http11 import Request, Response
 from raft.printable import printable
 from raft.system.limits import raise_open_file_limit
 from raft.transport.addresses import format_address
+from raftviz.model.text.answers import answer_text
 from raftviz.share.commands import MAX_COMMAND, GuestCommands
 from raftviz.share.endpoint import ShareEndpoint
 from raftviz.share.files import PageFiles
@@ -235,7 +236,7 @@ class ShareServer:
     async def _execute(self, connection: GuestConnection, command: str) -> None:
         try:
             answer = await self.commands.execute(command)
-            text = printable(answer.text.replace("\n", "; "), MAX_ANSWER)
+            text = printable(answer_text(answer.text).replace("\n", "; "), MAX_ANSWER)
             with suppress(ConnectionClosed):
                 await connection.send(json.dumps({"ok": answer.ok, "answer": text}))
         finally:

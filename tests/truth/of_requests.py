@@ -23,7 +23,10 @@ def failed(real, operation):
     return _calls(real, operation, Outcome.FAILED)
 
 
-@claim(r"(?P<text>server \d+:? .*|no leader answered .*|it says that .*|it knows of no leader)")
+@claim(
+    r"(?P<text>S\d+ (?:did not answer|does not lead and .*|declined .*))",
+    "(?P<text>no leader answered in time)",
+)
 def quotes_the_reply(real, operation, text):
     return any(text in call.reply.detail for call in failed(real, operation))
 

@@ -17,13 +17,19 @@ from raft.client.handle import Raft
 from raft.core.events import Role
 from raft.core.messages import ServerId
 from raft.core.value import value
-from raft.errors import NotLeaderError, OutcomeUnknownError, RaftError, UnreachableError
+from raft.errors import (
+    DeclinedError,
+    NoLeaderError,
+    NotLeaderError,
+    OutcomeUnknownError,
+    RaftError,
+    UnreachableError,
+)
 from raft.machine import kv
 from raft.printable import printable
 from raft.wire.encoding import DecodeError
 from raft.wire.frames import Consistency
 from raftviz.commands.clients import OPERATION_SECONDS
-from raftviz.commands.pending import PENDING
 from raftviz.commands.targets import CommandRefused
 from raftviz.lab.clock.actors import become_actor
 from raftviz.lab.clock.alarm import Alarm
@@ -38,9 +44,11 @@ from raftviz.model.events import (
     Outcome,
 )
 from raftviz.model.server_view import LAB
+from raftviz.model.text.answers import PENDING
 from raftviz.model.text.values import value_text
 
 _LAB_ADDRESS = re.compile(r"127\.0\.0\.1:\d+: ")
+"""An address of the lab's network, which no process has."""
 MAX_SHOWN = 80
 """The most characters of a key or a value that the description of an outcome shows."""
 MAX_ANSWER = 1000
@@ -214,13 +222,15 @@ class Operations:
         return task.result() if await self._time.wait_while_running(task) else PENDING
 
     def _explain(self, error: RaftError, operation: Operation, led_term: int) -> str:
-        """Return what the lab knows about an error, if that is more than the error says.
+        """Return one short sentence on why an operation did not succeed.
 
         ``led_term`` is the term that the operation's server led when the operation began, or 0.
         """
         view = self._stream.view
         server = operation.server
-        if server and server not in view.servers and not isinstance(error, OutcomeUnknownError):
+        if isinstance(error, OutcomeUnknownError):
+            return self._explain_unknown_outcome(error, operation)
+        if server and server not in view.servers:
             return f"S{server} has left the cluster"
         if isinstance(error, NotLeaderError):
             if not view.settings.supports.raft_messages:
@@ -237,6 +247,16 @@ class Operations:
             return f"S{server} is dead"
         return error_text(error)
 
+    def _explain_unknown_outcome(self, error: OutcomeUnknownError, operation: Operation) -> str:
+        """Say what the client lacks. An error that may quote the user's own code keeps its text."""
+        is_program = not self._stream.view.settings.supports.raft_messages
+        if is_program or operation.kind.is_text:
+            return error_text(error)
+        request = "write" if operation.is_write else "read"
+        if operation.server:
+            return f"S{operation.server} did not confirm the {request}"
+        return f"no server confirmed the {request}"
+
     async def _request(self, raft: Raft, operation: Operation, request: bytes) -> bytes:
         if operation.server is None and (leader := self._stream.view.leader) is not None:
             # The lab sees all servers; the client on its own might still ask a deposed leader.
@@ -251,8 +271,20 @@ class Operations:
 
 
 def error_text(error: Exception) -> str:
-    """Return a client's error without the addresses of the lab's network, which no process has."""
-    return printable(_LAB_ADDRESS.sub("", str(error)))
+    """Word a client's error by its type. The library's text lists every attempt, for operators."""
+    match error:
+        case NoLeaderError():
+            return "no leader answered in time"
+        case NotLeaderError(server=server, leader=None):
+            return f"S{server} does not lead and knows of no leader"
+        case NotLeaderError(server=server, leader=leader):
+            return f"S{server} does not lead and redirects to S{leader}"
+        case UnreachableError(server=server):
+            return f"S{server} did not answer"
+        case DeclinedError(server=server, detail=detail):
+            return f"S{server} declined ({printable(detail)})"
+        case _:
+            return printable(_LAB_ADDRESS.sub("", str(error)))
 
 
 def _encode(operation: Operation) -> bytes:

@@ -245,4 +245,4 @@ def _describe_refusal(error: RaftError) -> str:
     """Describe why a change was refused, and how to force it if that is possible."""
     if isinstance(error, SilentError):
         return f'{error.detail}; "by force" after the command makes the change anyway'
-    return str(error)
+    return error_text(error)

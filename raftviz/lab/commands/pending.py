@@ -7,11 +7,11 @@ from collections.abc import Awaitable, Callable
 
 from raftviz.api.lab import Answer
 from raftviz.commands.language import Command
-from raftviz.commands.pending import PENDING
 from raftviz.commands.targets import CommandRefused
 from raftviz.lab.clock.actors import become_actor
 from raftviz.lab.cluster.context import Context
 from raftviz.model.events import CommandGiven
+from raftviz.model.text.answers import PENDING
 
 
 async def outcome_or_pending(

@@ -28,6 +28,7 @@ from raftviz.model.key_value import command_text, is_placeholder
 from raftviz.model.presentation import Sentence
 from raftviz.model.server_view import ServerView
 from raftviz.model.storage.text import kill_remark, power_cut_text, synced_phrase, wipe_preface
+from raftviz.model.text.answers import answer_text
 from raftviz.model.text.durations import duration_text
 from raftviz.model.text.faults import activity_sentence, disk_text
 from raftviz.model.text.links import describe_link
@@ -107,7 +108,7 @@ def of_lab(
         case ev.CommandBegun(text=text):
             return Sentence((), f"» {printable(text, LONG)}")
         case ev.CommandGiven(text, ok, answer):
-            reply = printable(answer.replace("\n", "; "), LONG)
+            reply = printable(answer_text(answer).replace("\n", "; "), LONG)
             return Sentence((), f"» {printable(text, LONG)}", reply if ok else f"refused: {reply}")
         case ev.Warned(text):
             return Sentence((), "warning", printable(text, LONG))

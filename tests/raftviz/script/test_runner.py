@@ -15,7 +15,6 @@ from raft.core.messages import Index, ServerId, Term
 from raft.deterministic.loop import simulate
 from raft.wire.frames import ObservationsLost
 from raftviz.api.options import LabOptions
-from raftviz.commands.pending import PENDING
 from raftviz.environment.exit_status import FAILED, PASSED
 from raftviz.lab.launch.batch import run_batch
 from raftviz.model.events import (
@@ -30,6 +29,7 @@ from raftviz.model.events import (
     Warned,
 )
 from raftviz.model.faults import RuleBroken, RuleMended
+from raftviz.model.text.answers import PENDING
 from raftviz.script.parser import read_script
 from raftviz.script.runner import ScriptRunner, Transcript
 from tests.fake_lab import Emitted, FakeLab, cluster, entries, server_state

@@ -274,10 +274,10 @@ async def test_without_a_majority_a_write_may_happen_later_and_a_read_has_not(la
     began = lab.view.time
     write, read = await asyncio.gather(lab.do(f"put x 1 @{leader}"), lab.do(f"get x @{leader}"))
     assert lab.view.time >= began + 5.0
-    assert write.startswith("the outcome is unknown")
-    assert read.startswith("nothing was done")
+    assert write == f"the outcome is unknown: S{leader} did not confirm the write"
+    assert read == f"nothing was done: S{leader} did not answer"
     await lab.do("kill all")
-    assert (await lab.do("put x 2")).startswith("nothing was done"), "it was never sent"
+    assert await lab.do("put x 2") == "nothing was done: no leader answered in time"
 
 
 async def test_a_write_goes_to_the_leader_that_has_replaced_one_that_was_cut_off(lab):
@@ -390,7 +390,7 @@ async def test_of_a_write_that_was_only_removed_the_outcome_is_unknown(unborn):
 
 async def test_a_server_that_does_not_lead_takes_no_write(lab):
     follower = next(server for server in lab.view.servers if server != lab.view.leader)
-    assert f"server {follower} does not lead" in await lab.do(f"put x 1 @{follower}")
+    assert f"S{follower} does not lead" in await lab.do(f"put x 1 @{follower}")
 
 
 async def test_rates_have_bounds(still):

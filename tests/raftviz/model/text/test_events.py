@@ -220,6 +220,7 @@ NOTABLE: list[tuple[Emitted, str]] = [
     (started(5, seed=9), "a cluster of 5 servers starts (seed 9)"),
     (CommandGiven("kill 2", True, "S2 killed"), "» kill 2: S2 killed"),
     (CommandGiven("kill 9", False, "there is no S9"), "» kill 9: refused: there is no S9"),
+    (CommandGiven("put x 1", True, "pending: time is frozen"), "» put x 1: pending"),
     (Warned("it is late"), "warning: it is late"),
     (spawned(2), "S2 starts as process 82"),
     (ServerSpawned(2, 82, "127.0.0.1:7010", 41373), "S2 starts as process 82 on port 41373"),

@@ -11,6 +11,7 @@ from raftviz.model.events import (
     OperationReturned,
     Outcome,
 )
+from raftviz.model.text.answers import PENDING
 from raftviz.tui.bars.status import Status
 from raftviz.tui.state.screen import ScreenState
 from raftviz.tui.state.user import CommandStatus
@@ -37,6 +38,13 @@ def test_the_mark_is_the_outcome_of_the_matching_operation(text, kind, outcome, 
     state = state_of(replication(), invoked, returned)
     state.prompt.last_command = CommandStatus(CommandText(text), Answer(ok=True, text="answer"))
     assert words(drawn(Status, state, 80)) == f": {text} {mark} answer"
+
+
+@pytest.mark.parametrize("text", ["put k 1", "add 6"])
+def test_a_pending_command_names_no_cause(text):
+    state = state_of(replication())
+    state.prompt.last_command = CommandStatus(CommandText(text), Answer(ok=True, text=PENDING))
+    assert words(drawn(Status, state, 80)) == f": {text} … pending"
 
 
 @pytest.mark.parametrize("text", ["add 6", "remove 3", "transfer 2"])
