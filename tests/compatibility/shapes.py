@@ -247,6 +247,7 @@ def lesson_shape():
             for key, values in values_by_key.items():
                 yield from each(f"{TABLE_BY_KEY[telling_key]} {key}", values or ["optional"])
     yield from each("part", lesson.PARTS)
+    yield from each("mark", lesson.ALL_MARKS)
 
 
 def progress_shape():

@@ -26,11 +26,13 @@ class CaptionLine(Panel):
     def clicked(self, at: Offset) -> None:
         """Ask for the causes of the stall or of the event that the caption reports."""
         statement = self.state.statement
-        if statement and self.state.shown.statement is not self.state.caption.line:
+        if statement is None:
+            return
+        if self.state.shown.statement is not self.state.caption.line:
             self.post_message(self.Pressed("why"))
         elif event := self.state.caption.event:
             self.post_message(self.ExplainRequested(event))
-        elif statement and statement == problem_of_machine(self.state.view):
+        elif statement == problem_of_machine(self.state.view):
             self.post_message(self.Pressed("why"))
 
     def draw(self, canvas: Canvas) -> None:

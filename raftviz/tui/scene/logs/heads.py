@@ -4,6 +4,8 @@ from __future__ import annotations
 
 from dataclasses import replace
 
+from raft.core.events import Role
+from raftviz.model.screen_parts import LogMark
 from raftviz.tui.draw.canvas import (
     Canvas,
     Pieces,
@@ -31,6 +33,8 @@ def draw_head(canvas: Canvas, state: ScreenState, table: LogTable, row: LogRow) 
     for labelled_server, label in sorted(state.lesson.subject.labels):
         if labelled_server == server.id:
             canvas.text(table.left + GUTTER, y, label, palette.strong)
+    if server.role is Role.FOLLOWER and not state.shows_mark(LogMark.VOTED_FOR):
+        server = replace(server, voted_for=None)
     face = face_of(server, state.view, is_subject=server.id in state.lesson.subject.servers)
     face = in_example(without(face, state.lesson.hidden), state.lesson.example)
     if len(row.servers) > 1:

@@ -116,7 +116,14 @@ class StepMemory:
     def begin_frame(self, state: ScreenState, panel: object) -> None:
         """Forget all that was chosen for another step or ``panel``, or for an unfinished scene."""
         lesson = state.lesson
-        occasion = lesson.step, lesson.commands, lesson.example, lesson.subject.labels, panel
+        occasion = (
+            lesson.step,
+            lesson.commands,
+            lesson.example,
+            lesson.subject.labels,
+            state.requested_marks,
+            panel,
+        )
         if occasion == self._occasion and is_in_step(state):
             return
         self.forget()

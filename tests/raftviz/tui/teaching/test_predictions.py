@@ -175,6 +175,24 @@ async def test_captions_wait_for_the_first_move_or_for_the_goal(withholds_captio
 
 
 @pytest.mark.thorough
+async def test_a_goal_without_a_caption_has_none_until_the_cluster_moves_on():
+    step = replace(STEP, goal_caption=False, marks=frozenset())
+    async with student_of(replace(LESSON, steps=(step,)), NARROW) as student:
+        state = student.app.state
+        await student.press("a")
+        await student.type("kill 2")
+        assert state.statement is not None
+        await student.type("kill 3")
+        assert state.statement is None
+        for key in ("n", "n", "N", "N", "n", "n"):
+            await student.press(key)
+            assert state.statement is None
+            assert state.requested_marks == frozenset()
+        await student.type("restart 2")
+        assert state.statement is not None
+
+
+@pytest.mark.thorough
 async def test_a_guess_is_kept_until_it_is_judged(tmp_path):
     progress = ProgressStore(tmp_path / "progress.json")
     unsolved = replace(LESSON, steps=(STEP, replace(STEP, id="again", solution=())))

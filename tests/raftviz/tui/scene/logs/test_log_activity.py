@@ -7,6 +7,7 @@ import pytest
 
 from raft.core.messages import AppendEntries
 from raftviz.model.journal import Flight
+from raftviz.model.screen_parts import ALL_MARKS
 from raftviz.model.server.log import LogChange
 from raftviz.script.subject import parse_subject
 from raftviz.tui.draw.arrangement import BOX, LOGS, RULE, Situation
@@ -102,7 +103,7 @@ def test_commands_are_in_their_entries_if_there_is_no_line_above_the_rows(count)
 
 @pytest.mark.parametrize("size", [(80, 24), (100, 30), (120, 30)])
 @pytest.mark.parametrize("count", [3, 4, 40])
-def test_commit_index_stays_in_view_as_the_logs_grow(size, count):
+def test_a_listed_commit_index_stays_in_view_as_the_logs_grow(size, count):
     table, canvas = on_screen(written(count), size)
     numbers = [canvas.read(row.y + 1, 0, table.head.right).strip() for row in table.rows.shown]
     assert numbers == [f"✓{count}"] * 5
@@ -172,6 +173,7 @@ async def scene(name):
 
 def below(state, server, index, height=20):
     """Return the text below a server's cell in the logs layout."""
+    present(state, marks=ALL_MARKS)
     table, canvas = drawn(state, 120, height, is_main=True)
     column = table.column(index)
     y = next(row.y for row in table.rows.shown if row.server.id == server)
@@ -293,7 +295,7 @@ def test_a_deleted_entry_is_marked_beside_the_command_of_a_conflict():
     state.view.servers[1].log.truncated = LogChange(state.virtual, 2, range(1, 2))
     state.view.settings = replace(state.view.settings, heartbeat_interval=0.05)
     _, commands, marks = lines_of(state, 26, 9, is_airy=True)[1:4]
-    assert commands.split() == ["✓0", "x=1", "x=1", "y=2"]
+    assert commands.split() == ["x=1", "x=1", "y=2"]
     assert marks.split() == ["overwritten"]
 
 

@@ -30,7 +30,7 @@ from raftviz.tui.draw.cutter import MIN_WIDTH_BESIDE_LOGS, SIDE_BY_SIDE_WIDTH
 from raftviz.tui.draw.theme import THEMES, Palette
 from raftviz.tui.scene.logs.drawing import draw_grid
 from raftviz.tui.scene.logs.labels import entry_text, shortened
-from raftviz.tui.scene.logs.table import name_of
+from raftviz.tui.scene.logs.table import has_commit_below_name, name_of
 from raftviz.tui.state.screen import ScreenState
 from tests import sample
 from tests.raftviz.tui.colour import contrast
@@ -179,9 +179,10 @@ def check_cells(state, table, grid):
             is_filled = ground in (colours.committed, colours.faded)
             assert is_filled == (column.log_index <= committed)
             assert is_filled or text[0] + text[-1] == "[]"
-        if table.has_commit_below_name:
+        if table.is_stacked and not table.is_main:
             shown = grid.read(row.y + 1, 0, table.head.right).strip()
-            assert shown == (f"✓{server.commit_index}" if server.process.alive else "")
+            has_number = server.process.alive and has_commit_below_name(state, table, server)
+            assert shown == (f"✓{server.commit_index}" if has_number else "")
         if table.numbers:
             shown = grid.read(row.y, table.right, grid.width).split()[0]
             assert {str(s.commit_index) if s.process.alive else "–" for s in row.servers} == {shown}

@@ -1,0 +1,57 @@
+"""The keys that lesson format 7 adds, and the errors that they can cause."""
+
+from dataclasses import replace
+
+import pytest
+
+from raftviz.lesson import LessonError, load
+from raftviz.lesson.curriculum.former_questions import as_released
+from raftviz.lesson.parsing.parser import parse
+from raftviz.model.screen_parts import ALL_MARKS
+from tests.raftviz.lesson.test_format_2 import TASK, text_with
+
+
+def step_with(keys, version=7):
+    (step,) = parse("t", text_with(f'id = "a"\n{keys}', f"format = {version}"), "t.md").steps
+    return step
+
+
+@pytest.mark.parametrize(
+    ("keys", "marks"),
+    [("", None), ("marks = []", set()), ('marks = ["state", "checks"]', {"checks", "state"})],
+)
+def test_marks_are_read(keys, marks):
+    assert step_with(keys).marks == marks
+
+
+def test_a_goal_has_a_caption_by_default():
+    assert step_with(TASK).goal_caption
+    assert not step_with(f"{TASK}\ngoal_caption = false").goal_caption
+
+
+@pytest.mark.parametrize(
+    ("keys", "version", "error"),
+    [
+        ("marks = []", 6, "marks: needs lesson format 7; add format = 7"),
+        ("goal_caption = false", 6, "goal_caption: needs lesson format 7"),
+        ('marks = ["commit"]', 7, "`commit` is not a mark on the logs; choose from commit-index, "),
+        ('marks = [""]', 7, "marks: `` is not a mark"),
+        ("marks = false", 7, "is of the wrong kind"),
+        ('marks = ["pointers"]', 7, "`pointers` has no index to point at; add match-index or"),
+        ('goal_caption = "no"', 7, "is of the wrong kind; write true or false"),
+        ("goal_caption = false", 7, "goal_caption: has no effect without a goal"),
+    ],
+)
+def test_an_invalid_key_is_reported_on_its_line(keys, version, error):
+    with pytest.raises(LessonError, match=f"line 8: .*{error}"):
+        step_with(keys, version)
+
+
+def test_only_a_former_question_gets_all_marks_and_its_caption():
+    kinds = set()
+    for step in load("figure-8").steps:
+        released = as_released("figure-8", replace(step, marks=frozenset(), goal_caption=False))
+        is_former = released.question is not step.question
+        assert (released.marks == ALL_MARKS) == released.goal_caption == is_former
+        kinds.add(is_former)
+    assert kinds == {False, True}
