@@ -18,6 +18,7 @@ from raftviz.cli import quiz as quiz_command
 from raftviz.lesson.curriculum import core_path
 from raftviz.lesson.saved_progress import LessonProgress
 from raftviz.web.address import parse_link
+from tests.compatibility.renamed_values import with_current_values
 
 GOLDEN = Path(__file__).parent / "golden" / "quizzes"
 REQUESTS = (
@@ -61,7 +62,8 @@ def questions_of(quiz):
 
 def pinned():
     for file in sorted(GOLDEN.glob("*.json")):
-        for request, questions in json.loads(file.read_text(encoding="utf-8")).items():
+        quizzes = json.loads(with_current_values(file.read_text(encoding="utf-8")))
+        for request, questions in quizzes.items():
             yield pytest.param(request, questions, id=f"{file.stem} {request}")
 
 

@@ -38,12 +38,14 @@ from raftviz.lesson.curriculum.former_questions import as_answered
 from raftviz.lesson.ids import former_steps
 from raftviz.lesson.saved_progress import LessonProgress, ProgressStore
 from raftviz.web.address import parse_link
+from tests.compatibility.renamed_values import with_current_values
 
 GOLDEN = Path(__file__).parent / "golden"
 RELEASED = json.loads((GOLDEN / "progress/3349094/lessons.json").read_text())
 BY_ID = GOLDEN / "progress/dc82badc/progress.json"
 LATEST = GOLDEN / "progress/348488fd/progress.json"
-QUESTIONS = json.loads((GOLDEN / "progress/fa43432b/choices.json").read_text(encoding="utf-8"))
+CHOICES = GOLDEN / "progress/fa43432b/choices.json"
+QUESTIONS = json.loads(with_current_values(CHOICES.read_text(encoding="utf-8")))
 
 REPLACED_QUESTIONS = {
     "debugging": ["rare-failure"],

@@ -41,11 +41,11 @@ DIVERGED = (
 )
 """S3 is about to lead, and to repair the log of the stale leader S1."""
 DUPLICATE = (
-    "timeout 1; wait settled; put x green once; wait settled; put x red once &;"
-    "wait servers.all(s, s.last_index == 4); kill 1; timeout 2; wait leader == 2; put x blue @2;"
+    "timeout 1; wait settled; put x goose once; wait settled; put x ant once &;"
+    "wait servers.all(s, s.last_index == 4); kill 1; timeout 2; wait leader == 2; put x bear @2;"
     "wait s3.applied == 7"
 )
-"""A client retries x=red in its session, after another client has written x=blue."""
+"""A client retries x=ant in its session, after another client has written x=bear."""
 RIVAL_WRITES = (
     "timeout 5; wait settled; kill 5; timeout 1; wait 100ms; restart 5; wait settled;"
     "partition 1 2 | 3 4 5; timeout 4; wait 100ms; put x 1 @1 &; put x 2 @4; wait 100ms"

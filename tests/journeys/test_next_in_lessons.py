@@ -296,7 +296,7 @@ def test_going_back_to_the_question_restores_its_scene():
         while not audience.picture.shows("Verdict"):
             audience.press("PgDn")
         audience.press("PgUp", "PgUp", "PgUp")
-        audience.wait_for("What becomes of x=red", "no leader")
+        audience.wait_for("What becomes of x=ant", "no leader")
         audience.press("PgDn")
         audience.wait_for("n run")
 

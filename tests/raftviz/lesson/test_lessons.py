@@ -3,15 +3,18 @@
 Each rule that a step shows is needed for that.
 """
 
+import re
 from dataclasses import replace
 from typing import Any
 
 import pytest
+from PIL.ImageColor import colormap
 
 from raftviz import lesson
 from raftviz.lesson.ids import former_steps
 from raftviz.lesson.rehearsal import rehearse
 from tests import sample
+from tests.paths import ROOT
 
 
 def wrong_with(
@@ -46,6 +49,16 @@ def test_plain_text_has_no_markdown_emphasis(name):
     for step in lesson.load(name).steps:
         plain = repr((step.title, step.task, step.question, step.hints, step.lost))
         assert "**" not in plain, f"{name}.md, line {step.line}"
+
+
+def test_no_value_is_the_name_of_a_colour():
+    """An entry has the colour of its term, which such a value would contradict."""
+    written_value = re.compile(r"(?:\w=|(?:put|append) \w+ |cas \w+ \w+ )(\w+)")
+    for folder in ("lessons", "raftviz/lesson/curriculum", "raftviz/scenarios"):
+        files = [file for file in (ROOT / folder).iterdir() if file.is_file()]
+        for file in files:
+            values = written_value.findall(file.read_text(encoding="utf-8").lower())
+            assert colormap.keys() & values == set(), file.name
 
 
 def test_a_lesson_plays_to_its_end() -> None:

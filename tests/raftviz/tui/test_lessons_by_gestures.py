@@ -33,7 +33,7 @@ TYPED = {
     ],
     "handing-over/timeout-now": ["transfer 3"],
     "lost-disk/replacement": ["replace 3 4"],
-    "majorities/half": ["put x red @1", "put x blue @2"],
+    "majorities/half": ["put x ant @1", "put x bear @2"],
     "members/crashed-members": ["remove 4", "remove 5"],
     "members/joint-consensus": ["put x new @3", "put x old @1"],
     "members/leader-removed": ["remove 1 by force"],
@@ -48,14 +48,14 @@ TYPED = {
     "reads/lease": ["get x lease"],
     "reads/stale-follower": ["get x stale @3"],
     "reads/stale-leader": ["get x stale @1"],
-    "replication/two-leaders": ["put y red @1", "put y blue @leader"],
+    "replication/two-leaders": ["put y ant @1", "put y bear @leader"],
     "snapshots/restart-all": ["get x"],
     "timeouts/fast-clock": ["clock 5 x6"],
     "timeouts/too-short": ["delay 300ms"],
     "timing/choose": ["begin timeouts 200ms..600ms seed 3"],
     "timing/shortest": ["delay 1 30ms"],
     "unknown-outcome/read-back": ["get x @2", "get x @2"],
-    "unknown-outcome/retry": ["put x red"],
+    "unknown-outcome/retry": ["put x ant"],
 }
 """The commands of each task that no gesture gives. The task's other commands are gestures."""
 MAX_STEPS = 60

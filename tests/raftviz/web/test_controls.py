@@ -38,7 +38,7 @@ def test_an_instruction_to_resume_stays_true_once_time_runs():
 
 
 OFFERED = (
-    Control(":put y red @1", "run", "put y red @1"),
+    Control(":put y ant @1", "run", "put y ant @1"),
     Control("write …", "open", "put"),
     *(Control(name, "press", name) for name in ("kill", "timeout", "heal", "cut", "pause")),
 )
@@ -54,7 +54,7 @@ OFFERED = (
         ("kill all", [":kill all"]),
         ("timeout 2 3", [":timeout 2 3"]),
         ("cut 1 2", [":cut 1 2"]),
-        ("put * * @1", [":put y red @1"]),
+        ("put * * @1", [":put y ant @1"]),
         ("put * * @2", ["write …"]),
         ("delay * *", ["delay …"]),
     ],

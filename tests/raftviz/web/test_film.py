@@ -69,7 +69,7 @@ def test_a_lesson_opens_with_its_question_and_without_the_messages_of_its_set_up
     assert frame["size"][0] == columns
     runs = zip(frame["runs"][1::4], frame["runs"][3::4], strict=True)
     picture = "".join("".join(text) for row, text in runs if row < frame["size"][1])
-    assert "x=red" in picture
+    assert "x=ant" in picture
     assert "lost" not in picture
     assert "Question" not in picture, "the text is HTML"
     choices = lesson.load("figure-8").steps[0].question.choices

@@ -86,7 +86,7 @@ def test_the_picture_takes_the_free_space_and_the_logs_are_a_table(address, tmp_
         page.resize(390, 1100, touch=True)
         page.open(address + LINK)
         page.click("#sheet button.choice")
-        page.until(f"{written('#keys .main', 'select S5')} && {drawn('x=red')}")
+        page.until(f"{written('#keys .main', 'select S5')} && {drawn('x=ant')}")
         assert not page.evaluate("document.querySelector('#steps .main')")
         assert page.evaluate("document.getElementById('screen').offsetHeight") > 450
         tree = page.ask("Accessibility.getFullAXTree")["nodes"]
@@ -95,7 +95,7 @@ def test_the_picture_takes_the_free_space_and_the_logs_are_a_table(address, tmp_
             ("table", "Logs and state machines"),
             ("columnheader", "state machine"),
             ("rowheader", "S5"),
-            ("cell", "term 2, x=red"),
+            ("cell", "term 2, x=ant"),
         }
         assert not page.evaluate("document.getElementById('logs').closest('[aria-live]')")
         assert page.errors == []

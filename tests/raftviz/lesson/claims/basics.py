@@ -25,7 +25,7 @@ REPLICATION = {
     "follower-down": f"!s5.alive && {WRITTEN} && {ONE_ROUND_TRIP}",
     "catch-up": "'append_refused 5>2' in sent && 'append 2>5' in sent",
     "two-leaders": "operations.map(o, o.outcome) == ['pending', 'ok'] && last.server == leader",
-    "overwritten": "[s1, s2].all(s, s.log.map(e, e.command) == ['y=blue'])",
+    "overwritten": "[s1, s2].all(s, s.log.map(e, e.command) == ['y=bear'])",
     "backtracking": "probed[1] == [4, 3, 2, 1] && s1.log == s3.log",
     "fast-backtracking": (
         "size(sent.filter(m, m == 'append_refused 1>3')) == 1 && probed[1] == [4, 1]"

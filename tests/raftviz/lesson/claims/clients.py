@@ -9,10 +9,10 @@ UNKNOWN_OUTCOME = {
     "definite-failure": "last.outcome == 'failed' && servers.all(s, !has(s.kv.x))",
     "read-back": "operations.filter(o, o.kind == 'get').map(o, o.found) == [false, true]",
     "retry": (
-        "[s2, s3, s4, s5].all(s, s.kv.x == 'red' && s.last_index == start.s2.last_index + 1)"
+        "[s2, s3, s4, s5].all(s, s.kv.x == 'ant' && s.last_index == start.s2.last_index + 1)"
     ),
     "sessions": (
-        "[s2, s3, s4, s5].all(s, s.log[s.applied - 1].command == 'x=red' && s.kv.x == 'blue')"
+        "[s2, s3, s4, s5].all(s, s.log[s.applied - 1].command == 'x=ant' && s.kv.x == 'bear')"
     ),
 }
 READS = {

@@ -11,7 +11,7 @@ GAVE_UP = "last.kind == 'put' && last.outcome == 'unknown' && took >= 5000"
 
 MAJORITIES = {
     "two-servers": f"{GAVE_UP} && !s2.alive && s1.commit < s1.last_index",
-    "half": "s1.kv.x == 'red' && s2.kv.x == 'blue' && operations.all(o, o.outcome == 'ok')",
+    "half": "s1.kv.x == 'ant' && s2.kv.x == 'bear' && operations.all(o, o.outcome == 'ok')",
     "three-servers": f"operations[0].outcome == 'ok' && s3.log == [] && alive == 1 && {GAVE_UP}",
     "four-servers": f"alive == 2 && {WAITING} && match[2] == 1 && commit == 0",
     "counted-among-all": f"alive == 2 && {GAVE_UP} && match[2] == 2 && commit == 1",

@@ -73,8 +73,8 @@ def test_any_markdown_can_be_drawn_in_any_box(box):
 @pytest.mark.parametrize("kind", [Kind.TEXT, Kind.TASK])
 def test_a_command_that_fits_a_row_is_not_wrapped(kind):
     for width in range(22, 40):
-        rows = typeset((Block(kind, "Write to S1 with `:put x red @1`, then wait."),), width)
-        assert any(":put x red @1" in "".join(run.text for run in row.runs) for row in rows)
+        rows = typeset((Block(kind, "Write to S1 with `:put x ant @1`, then wait."),), width)
+        assert any(":put x ant @1" in "".join(run.text for run in row.runs) for row in rows)
 
 
 @pytest.mark.parametrize("name", names())

@@ -138,4 +138,4 @@ async def test_the_newest_state_is_shown():
         await open_step(student, "committed-indirectly")
         await answer(student)
         await student.solve()
-        assert re.search("state .*z=gold.* on S1", student.text())
+        assert re.search("state .*z=goat.* on S1", student.text())

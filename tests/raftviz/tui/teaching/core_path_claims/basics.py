@@ -105,11 +105,11 @@ REPLICATION = {
     ),
     "two-leaders": Claims(
         before={"━ partition": 1, "LEADER": 2, card(2, 1): 1},
-        after={"y=red waiting…": 1, r"y=blue( |.*\n.*)✓ OK": 1, pending("t1 y=red"): 2},
+        after={"y=ant waiting…": 1, r"y=bear( |.*\n.*)✓ OK": 1, pending("t1 y=ant"): 2},
     ),
     "overwritten": Claims(
-        before={"━ partition": 1, pending("t1 y=red"): 2, "S3 ★ +t2 y=blue": 1},
-        after={"t1 y=red": 0, committed("t2 y=blue"): 5, "LEADER": 1},
+        before={"━ partition": 1, pending("t1 y=ant"): 2, "S3 ★ +t2 y=bear": 1},
+        after={"t1 y=ant": 0, committed("t2 y=bear"): 5, "LEADER": 1},
     ),
     "backtracking": Claims(
         before={"S1 ×": 1, pending(r"t1 \w=\d"): 3, progress(1, match=0, next_index=5): 1},

@@ -88,46 +88,46 @@ LOG_REPAIR = {
     ),
 }
 
-RED, BLUE, GOLD = "t2 x=red", "t3 y=blue", "t4 z=gold"
+ANT, BEAR, GOAT = "t2 x=ant", "t3 y=bear", "t4 z=goat"
 VOTES_FOR_S5 = ["timeout 5", "advance 15ms"]
 """The commands that stop while the replies to S5's RequestVote are in flight."""
 
 FIGURE_8 = {
     "on-two-servers": Claims(
-        before={"S1 ×": 1, row("[12]", RED): 2, RED: 2},
+        before={"S1 ×": 1, row("[12]", ANT): 2, ANT: 2},
         after={
             "S5 ★ term 3": 1,
             row(2, "denied"): 1,
             row("[34]", "✓ vote"): 2,
             "2 of 5: not comm": 1,
-            row(5, RED): 0,
+            row(5, ANT): 0,
         },
     ),
     "on-a-majority": Claims(
-        before={f"S5 ×.*{BLUE}": 1, f"S1 ★ term 4.*{GOLD}": 1, row(3, rf"\+{RED}"): 1},
-        after={pending(RED): 3, "on 3 of 5, yet not committed": 1},
+        before={f"S5 ×.*{BEAR}": 1, f"S1 ★ term 4.*{GOAT}": 1, row(3, rf"\+{ANT}"): 1},
+        after={pending(ANT): 3, "on 3 of 5, yet not committed": 1},
     ),
     "overwritten": Claims(
-        before={row("[123]", RED): 3, "S1 ×": 1, f"S5 ◇ term 4.*{BLUE}": 1},
+        before={row("[123]", ANT): 3, "S1 ×": 1, f"S5 ◇ term 4.*{BEAR}": 1},
         midway=Midway(VOTES_FOR_S5, {row("[234]", "✓ vote"): 3}),
-        after={"S5 ★ term 5": 1, pending(BLUE): 4, row("[23]", "overwritten"): 2, RED: 1},
+        after={"S5 ★ term 5": 1, pending(BEAR): 4, row("[23]", "overwritten"): 2, ANT: 1},
     ),
     "without-the-rule": Claims(
-        before={"x=red +✓ OK": 1, f"S1 ×.*{committed(RED)}": 1, RED: 3, f"S5 ◇.*{BLUE}": 1},
+        before={"x=ant +✓ OK": 1, f"S1 ×.*{committed(ANT)}": 1, ANT: 3, f"S5 ◇.*{BEAR}": 1},
         after={"× (unsafe|Leader Completeness)": 1, "│ get x": 1, "│ not found!": 1},
-        after_on_terminal={"x=red overwritten": 1, "t3 on 4 of 5: ▲ committed": 1},
+        after_on_terminal={"x=ant overwritten": 1, "t3 on 4 of 5: ▲ committed": 1},
     ),
     "committed-indirectly": Claims(
-        before={"S1 ★ term 4": 1, pending(RED): 3, row("[23]", rf"\+{GOLD}"): 2},
-        after={committed(RED): 1, committed(GOLD): 1, GOLD: 3},
+        before={"S1 ★ term 4": 1, pending(ANT): 3, row("[23]", rf"\+{GOAT}"): 2},
+        after={committed(ANT): 1, committed(GOAT): 1, GOAT: 3},
     ),
     "too-late": Claims(
-        before={f"S1 ×.*{committed(GOLD)}": 1, row("[123]", f"{RED}.*{GOLD}"): 3, row(5, BLUE): 1},
+        before={f"S1 ×.*{committed(GOAT)}": 1, row("[123]", f"{ANT}.*{GOAT}"): 3, row(5, BEAR): 1},
         after={
             "S5 ◇ term 5": 1,
             row("[23]", "denied: newer log"): 2,
             row(4, "✓ vote"): 1,
-            row("[23]", f"{pending(RED)} *{pending(GOLD)}"): 2,
+            row("[23]", f"{pending(ANT)} *{pending(GOAT)}"): 2,
         },
     ),
     "idle-leader": Claims(
