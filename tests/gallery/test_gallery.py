@@ -1,9 +1,10 @@
 """The gallery command works, and its scenes show what their names say."""
 
 import pytest
+from PIL import Image
 
 from tests.cases import only
-from tests.gallery.__main__ import arguments, main
+from tests.gallery.__main__ import arguments, draw_scenes, main
 from tests.gallery.scenes import SCENES
 
 EXPECTED = {
@@ -50,7 +51,9 @@ EXPECTED = {
 
 @pytest.mark.parametrize("scene", only(SCENES, "steady"))
 async def test_a_scene_is_printed_as_text(scene, tmp_path, capfd):
-    await main(arguments().parse_args([f"{tmp_path}", "--text", "--size=80x24", "--scene", scene]))
+    await draw_scenes(
+        arguments().parse_args([f"{tmp_path}", "--text", "--size=80x24", "--scene", scene])
+    )
     name, *lines = capfd.readouterr().out.splitlines()
     assert name == f"{scene}-80x24-dark"
     assert len(lines) == 24
@@ -60,7 +63,7 @@ async def test_a_scene_is_printed_as_text(scene, tmp_path, capfd):
 
 @pytest.mark.slow
 async def test_a_picture_is_written_for_each_frame_and_theme(tmp_path):
-    await main(
+    await draw_scenes(
         arguments().parse_args([f"{tmp_path}", "--size=80x24", "--scene=write", "--frames=2"])
     )
     pictures = {path.name: path.read_bytes() for path in tmp_path.iterdir()}
@@ -69,3 +72,15 @@ async def test_a_picture_is_written_for_each_frame_and_theme(tmp_path):
     }
     assert all(picture.startswith(b"\x89PNG") for picture in pictures.values())
     assert len(set(pictures.values())) == 4
+
+
+@pytest.mark.thorough
+def test_a_contact_sheet_has_two_pictures_of_each_step(tmp_path):
+    main(arguments().parse_args([f"{tmp_path}", "--sheets=core-challenges", "--zoom=0.5"]))
+    (path,) = tmp_path.iterdir()
+    assert path.name == "sheet-core-challenges-120x30-1.png"
+    with Image.open(path) as sheet:
+        width = sheet.width // 2
+        height = sheet.height // 2
+        boxes = [(x, y, x + width, y + height) for x in (0, width) for y in (0, height)]
+        assert len({sheet.crop(box).tobytes() for box in boxes}) == 4

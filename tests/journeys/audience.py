@@ -69,6 +69,8 @@ class Audience:
     def __init__(self, recorder):
         self.recorder = recorder
         self.pictures = []
+        self.cells = []
+        """The latest picture, with its styles."""
 
     @property
     def now(self):
@@ -105,6 +107,10 @@ class Audience:
         start = self.now
         while self.now < start + seconds:
             self._look(FRAME if self.now < start + ATTENTION else GLANCE)
+
+    def look_after(self, seconds):
+        """Let time pass, and keep only the last picture."""
+        self._look(seconds)
 
     def wait_for(self, *patterns):
         deadline = self.now + LONGEST_WAIT
@@ -148,7 +154,8 @@ class Audience:
     def _look(self, seconds):
         for _ in range(round(seconds / TICK)):
             self.recorder.advance()
-        rows = ("".join(segment.text for segment in row) for row in self.recorder.screen())
+        self.cells = self.recorder.screen()
+        rows = ("".join(segment.text for segment in row) for row in self.cells)
         caption = self.recorder.explorer.panels.arrangement.regions.get("caption")
         caption_x = 0 if caption is None else caption.x
         self.pictures.append(Picture(self.now, seconds, "\n".join(rows), caption_x))

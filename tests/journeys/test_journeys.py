@@ -7,8 +7,10 @@ from string import ascii_uppercase
 import pytest
 
 from raftviz.lesson import load
+from tests.journeys import demo
 from tests.journeys.audience import audience_of, audience_of_lesson
 from tests.journeys.plans import read_plan
+from tests.journeys.proofs import CLASSROOM, check_stored
 
 README = Path(__file__).parents[2] / "README.md"
 README_KEYS = list("nNkny%nwwnhn&Ln?q")
@@ -201,21 +203,15 @@ def test_the_ending_is_told_again_after_the_heal_is_undone():
 
 
 @at_every_size_and_pace()
-def test_the_demo_of_fifteen_minutes(size, pause):
-    command, rows = read_plan("A 15-minute demo")
-    assert command == "raftviz --seed 7 --rate 0"
-    assert sum(keys.count("PgDn") for keys, _ in rows) <= DEMO_PRESSES
-    with audience_of(size, seed=7, rate=0.0) as audience:
-        for keys, cues in rows:
-            for key in keys:
-                press = audience.next if key == "PgDn" else audience.press
-                press(key)
-                audience.pause(min(pause, TALKING))
-            audience.pause(pause + GLANCE)
-            for cue in ("frozen", *cues):
-                assert audience.picture.shows(re.escape(cue)), f"{cue}:\n{audience.picture.text}"
+def test_the_demo_of_fifteen_minutes(size, pause, pytestconfig):
+    _, rows = read_plan(demo.HEADING)
+    assert sum(keys.count(demo.NEXT) for keys, _ in rows) <= DEMO_PRESSES
+    with demo.audience_of_demo(size) as audience:
+        proofs = demo.give_demo(audience, pause)
         check_never(audience.pictures, *NEVER)
         check_captions_agree_with_header(audience.pictures)
+    if size == CLASSROOM and pause == TALKING:
+        check_stored("demo", proofs, pytestconfig)
 
 
 def marked_right(picture):

@@ -1,177 +1,61 @@
 """Every step is drawn at four sizes, alone and in class: whole, steady, and with its subject."""
 
-import re
 from dataclasses import replace
 
 import pytest
 
 from raftviz.lesson import load, names
-from raftviz.tui.teaching.pages.typeset import typeset
-from raftviz.tui.teaching.stages import Stage
+from raftviz.lesson.curriculum import core_path
+from raftviz.lesson.library import TOUR
 from tests.journeys.audience import audience_of_lesson
-from tests.journeys.test_next_in_lessons import CORE, only
+from tests.journeys.proofs import CLASSROOM, check_stored
+from tests.journeys.steps import watch_steps
+from tests.journeys.test_next_in_lessons import only
 
-SIZES = (80, 24), (100, 28), (120, 30), (200, 50)
-CLASSROOM = 120, 30
-CORE_PARTS = *CORE, "core-quiz", "core-challenges"
-ELECTIVES = [name for name in names() if name not in CORE_PARTS]
-UNWRAPPED = 10_000
+SIZES = (80, 24), (100, 28), CLASSROOM, (200, 50)
 BIG_DIGIT_ROWS = 5
-MAX_PRESSES = 40
 
 
-def letters(text):
-    return re.sub(r"[\W_]", "", text)
+def has_stored_proofs(name, size, in_class):
+    return name in core_path.PARTS and size == CLASSROOM and not in_class
 
 
-def letters_of(block):
-    return letters("".join(run.text for row in typeset((block,), UNWRAPPED) for run in row.runs))
+def case(name, size, in_class):
+    is_core_task = name in core_path.PARTS and name != TOUR
+    is_thorough = is_core_task or has_stored_proofs(name, size, in_class)
+    return pytest.param(
+        name,
+        size,
+        in_class,
+        marks=pytest.mark.thorough if is_thorough else pytest.mark.slow,
+        id="{}-{}x{}-{}".format(name, *size, "class" if in_class else "alone"),
+    )
 
 
-class StepWatcher:
-    """Presses next through one step, and checks each picture against the earlier ones."""
-
-    def __init__(self, audience):
-        self.audience = audience
-        self.panels = audience.recorder.explorer.panels
-        self.step = audience.run.step
-        self.problems = {}
-        self.first_seen = {}
-
-    @property
-    def stage(self):
-        return self.audience.lesson.guide.flow.view(self.audience.run)
-
-    def require(self, holds, problem):
-        if not holds:
-            self.problems.setdefault(f"{self.step.id}: {problem}", self.audience.picture.text)
-
-    def require_steady(self, what, value):
-        first = self.first_seen.setdefault(what, value)
-        self.require(value == first, f"{what} changed from {first} to {value}")
-
-    def play(self):
-        for _ in range(MAX_PRESSES):
-            self.check_text()
-            self.check_picture()
-            lesson = self.audience.lesson
-            is_last_page = lesson.current_page(lesson.sheet).is_last
-            if is_last_page:
-                self.check_stage_was_whole()
-            if is_last_page and self.stage.is_last and not self.is_playing():
-                return self.problems
-            self.move_on(is_last_page)
-        pytest.fail(f"the step does not end:\n{self.audience.picture.text}")
-
-    def is_playing(self):
-        playback = self.audience.lesson.guide.playback
-        return playback is not None and playback.is_playing
-
-    def move_on(self, is_last_page):
-        """Answer wrongly, which takes the most room, or press next. Hurry a demonstration."""
-        audience = self.audience
-        if not is_last_page:
-            audience.press("n")
-        elif self.stage.stage is Stage.CHOICES and self.stage.answer is None:
-            audience.press("b" if self.step.question.answer == 0 else "a")
-        elif self.is_playing():
-            if not self.stage.is_last:
-                audience.press("n")
-            audience.wait_until(lambda: not self.is_playing())
-        else:
-            audience.press("n")
-
-    def rows_of(self, region):
-        rows = self.audience.picture.text.splitlines()[region.y : region.bottom]
-        return [row[region.x : region.right] for row in rows]
-
-    def check_text(self):
-        """Check that the title, the open page and the caption are on the screen, uncut."""
-        lesson = self.audience.lesson
-        sheet = lesson.sheet
-        rows = self.rows_of(lesson.region)
-        self.require(letters(sheet.title) in letters("".join(rows)), "the title is cut")
-        page = lesson.current_page(sheet).content
-        for row in (*page.left, *page.right):
-            text = "".join(run.text for run in row.runs).strip()
-            self.require(any(text in shown for shown in rows), f"{text!r} is cut")
-        self.require(not self.audience.picture.caption.endswith("…"), "the caption is cut")
-        self.require(self.audience.picture.shows(r"\? help +q quit"), "help is not offered")
-        if lesson.is_column and self.step.question is not None:
-            self.check_question(rows)
-
-    def check_stage_was_whole(self):
-        """Check that the stage's pages have all words of its blocks, in their order."""
-        lesson = self.audience.lesson
-        sheet = lesson.sheet
-        pages = lesson.current_page(sheet).pages
-        rows = (row for page in pages.pages[pages.first :] for row in (*page.left, *page.right))
-        shown = letters("".join(run.text for row in rows for run in row.runs))
-        for block in (*sheet.premise, *sheet.prompt):
-            rest = iter(shown)
-            is_whole = all(letter in rest for letter in letters_of(block))
-            self.require(is_whole, f"{block.text!r} is on no page")
-
-    def check_question(self, rows):
-        question = letters(self.step.question.text)
-        tails = [letters("".join(rows[y:])) for y in range(len(rows))]
-        starts = [y for y, tail in enumerate(tails) if tail.startswith(question)]
-        if starts:
-            self.require_steady("the question's row", starts[-1])
-        elif self.stage.stage in (Stage.TASK, Stage.VERDICT) or self.audience.state.lesson.is_quiz:
-            self.require(False, "the question is missing")
-
-    def check_picture(self):
-        state = self.audience.state
-        subject = state.lesson.subject
-        pictures = [panel for panel in (self.panels.cluster, self.panels.logs) if panel.display]
-        shown = "\n".join(row for panel in pictures for row in self.rows_of(panel.region))
-        if self.panels.cluster.display:
-            in_view = set(self.panels.cluster._seating().cards)
-        else:
-            in_view = {id for id in state.view.servers if state.lesson.example.name(id) in shown}
-        missing = (subject.servers & state.view.servers.keys()) - in_view
-        self.require(not missing, f"servers {missing} are out of view")
-        if self.panels.logs.display:
-            self.check_logs(self.panels.logs.table)
-
-    def check_logs(self, table):
-        state = self.audience.state
-        for column in table.columns:
-            # Under load, the table shrinks to its terms once the entries no longer fit.
-            if any(table.logs.entries_at(column.log_index)) and not state.view.load:
-                size = column.width, table.entry_lines
-                self.require_steady(f"the size of entry {column.log_index}", size)
-        for _, index in state.lesson.subject.entries:
-            is_stored = any(table.logs.entries_at(index))
-            self.require(table.column(index) or not is_stored, f"index {index} is out of view")
-        if self.audience.run.lesson.name in CORE and self.step.layout == "logs":
-            self.require(table.form.is_boxed or not self.audience.lesson.is_column, "no boxes")
+def check_no_problems(watchers):
+    problems = [
+        f"{problem}\n{screen}"
+        for watcher in watchers
+        for problem, screen in watcher.problems.items()
+    ]
+    if problems:
+        pytest.fail("\n".join(problems), pytrace=False)
 
 
-def problems_of(lesson, size, *, in_class):
-    problems = {}
-    with audience_of_lesson(size, lesson, in_class=in_class) as audience:
-        for index in range(len(lesson.steps)):
-            audience.wait_until(lambda: not audience.state.lesson.is_setting_up)
-            assert audience.run.index == index
-            problems |= StepWatcher(audience).play()
-            audience.press("n")
-    return "\n".join(f"{problem}\n{screen}" for problem, screen in problems.items())
-
-
-@pytest.mark.parametrize("in_class", [False, True], ids=["alone", "class"])
-@pytest.mark.parametrize("size", SIZES, ids=lambda size: "{}x{}".format(*size))
 @pytest.mark.parametrize(
-    "name",
+    ("name", "size", "in_class"),
     [
-        *(pytest.param(name, marks=pytest.mark.thorough) for name in CORE_PARTS),
-        *(pytest.param(name, marks=pytest.mark.slow) for name in ELECTIVES),
+        case(name, size, in_class)
+        for name in sorted({*core_path.PARTS, *names()})
+        for size in SIZES
+        for in_class in (False, True)
     ],
 )
-def test_every_step_is_whole_and_steady(name, size, in_class):
-    if problems := problems_of(load(name), size, in_class=in_class):
-        pytest.fail(problems, pytrace=False)
+def test_every_step_is_whole_and_steady(name, size, in_class, pytestconfig):
+    watchers = watch_steps(load(name), size, in_class=in_class)
+    check_no_problems(watchers)
+    if has_stored_proofs(name, size, in_class):
+        check_stored(name, [watcher.deciding for watcher in watchers], pytestconfig)
 
 
 @pytest.mark.parametrize("copies", [1, 6], ids=["usual narrative", "long narrative"])
@@ -179,7 +63,7 @@ def test_a_step_of_figure_8_is_whole_and_steady(copies):
     lesson = only("figure-8", "on-a-majority")
     (step,) = lesson.steps
     step = replace(step, narrative="\n\n".join([step.narrative] * copies))
-    assert problems_of(replace(lesson, steps=(step,)), CLASSROOM, in_class=True) == ""
+    check_no_problems(watch_steps(replace(lesson, steps=(step,)), CLASSROOM, in_class=True))
 
 
 def test_a_large_class_screen_has_big_digits_and_advises_a_larger_font_once():
