@@ -108,7 +108,8 @@ def own_spots(
     by_crossings: dict[int, list[Spot]] = {}
     for spot in spots:
         wires = other_wires[spot.y]
-        clearest = _slide_clear_of(wires, spot, width)
+        own_column, _ = route.cells[spot.step]
+        clearest = _slide_clear_of(wires, spot, width, own_column)
         if clearest is not None:
             crossings = wires.crossings(clearest.x, width)
             by_crossings.setdefault(crossings, []).append(clearest)
@@ -127,16 +128,20 @@ def _wires_by_row(routes: Iterable[Route]) -> defaultdict[int, _WiresInRow]:
     return rows
 
 
-def _slide_clear_of(wires: _WiresInRow, spot: Spot, width: int) -> Spot | None:
-    """Return the spot, fixed at the nearest column at which a chip crosses the fewest wires.
+def _slide_clear_of(wires: _WiresInRow, spot: Spot, width: int, own_column: int) -> Spot | None:
+    """Return the spot, fixed where a chip crosses the fewest wires and is best centred on its own.
 
-    Return None if the chip lies along a wire wherever it slides.
+    Its own wire, in ``own_column``, must meet its text rather than its padding. Return None if that
+    is impossible, or if the chip lies along another wire wherever it slides.
     """
+    padding = 1 if width > 1 else 0
     reachable = range(spot.leftmost, spot.rightmost + 1)
-    allowed = [x for x in reachable if not wires.run_along(x, width)]
+    on_own_wire = (x for x in reachable if x + padding <= own_column < x + width - padding)
+    allowed = [x for x in on_own_wire if not wires.run_along(x, width)]
     if not allowed:
         return None
-    nearest_first = sorted(allowed, key=lambda x: abs(x - spot.x))
+    centred = own_column - width // 2
+    nearest_first = sorted(allowed, key=lambda x: abs(x - centred))
     best = min(nearest_first, key=lambda x: wires.crossings(x, width))
     return Spot.fixed(spot.step, best, spot.y)
 

@@ -197,6 +197,33 @@ def test_requests_name_their_sender_only_if_several_servers_ask():
     assert "S5:RequestVote " in text
 
 
+def test_rival_broadcasts_are_labelled_once_each_and_where_they_are_the_subject():
+    asks = sent(*(ask(src, dst, 2) for src in (2, 4) for dst in FIVE[0] if dst != src))
+    frame = frame_of(*asks)
+    for step in range(12):
+        text = text_of(replace(frame, virtual=DELAY * step / 11))
+        assert text.count("S2:RequestVote") == text.count("S4:RequestVote") == 1
+    subject = Subject(messages=frozenset({(None, 3)}))
+    assert text_of(replace(frame, subject=subject)).count("RequestVote") == 4
+
+
+def test_a_refusal_in_a_crowd_keeps_a_word():
+    links = [*permutations((2, 3, 4), 2)] * 2
+    frame = frame_of(*sent(*(vote(*link, 2, AlreadyVoted(1)) for link in links)), size=(50, 24))
+    assert all("× no" in chip.place.text for chip in traffic_of(frame).chips if chip.place)
+
+
+@pytest.mark.parametrize("deaf", [1, 5])
+def test_each_cut_to_a_deaf_server_is_named_on_its_own_wire_and_on_no_other(deaf):
+    frame = frame_of(*cut(*((src, deaf) for src in FIVE[0] if src != deaf)), size=(50, 24))
+    broken = traffic_of(frame).broken
+    assert len(broken) == 4
+    for fault, route, label in broken:
+        assert fault.link_name in label.text
+        text = set(cells_of(Region(label.x + 1, label.y, len(label.text.strip()), 1)))
+        assert [wire.route for wire in broken if text.intersection(wire.route.cells)] == [route]
+
+
 def test_a_vote_names_the_voter():
     assert " S5:✓ vote " in text_of(frame_of(*sent(vote(5, 3, 2, Granted())), size=(54, 20)))
 
