@@ -109,6 +109,7 @@ def test_timer_pause_fault_and_subject_show_at_every_size(size):
     ("fields", "text"),
     [
         ({"host.broken": ("a",), "host.clock": 2}, "breaks a rule +1"),
+        ({"host.broken": ("forgetting-ignored",)}, "Figure 2 only"),
         ({"forgotten": True}, "lost its state"),
         ({"host.disk_faults": DiskChanged(2, 0.05)}, "disk +50ms"),
         ({"role": Role.LEADER, "transferee": 3}, "transfer to S3"),
@@ -165,3 +166,22 @@ def test_a_servers_term_never_reads_as_that_of_its_value(size, value, is_candida
     assert "t7" not in row_of_value
     assert "t7" in text or "term 7" in text
     assert is_candidate or "follower" in text
+
+
+def test_a_rule_that_every_server_breaks_is_left_to_the_header():
+    view = cluster()
+    for server in view.servers.values():
+        server.host.broken = ("vote-twice",)
+    assert "breaks" not in card(view, 2)
+    view.servers[2].host.broken += ("fsync-skipped",)
+    assert "breaks rules" in card(view, 2)
+
+
+def test_a_server_that_voted_twice_names_neither_vote():
+    view = cluster()
+    voter = view.servers[4]
+    voter.host.broken, voter.leader, voter.voted_for = ("vote-twice",), None, 3
+    campaign(view.servers[3], [3, 4])
+    assert face_of(voter, view).activities
+    campaign(view.servers[2], [2, 4])
+    assert not face_of(voter, view).activities
