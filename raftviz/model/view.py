@@ -398,6 +398,8 @@ class ClusterView:
     def _server_changed(self, event: ev.Event, what: Any) -> None:
         if (server := self.servers.get(what.server)) is not None:
             server.apply(what)
+            if isinstance(what, ev.ServerSpawned):
+                server.process.spawned_in = event.sequence
             if isinstance(what, ev.ServerExited):
                 server.process.has_stopped = what.is_orderly(self.settings)
             if not server.process.alive:

@@ -30,6 +30,8 @@ class ProcessView:
     """Whether the last process exited without being killed or stopped."""
     has_stopped: bool = False
     """Whether the last process shut down in order, as opposed to crashing."""
+    spawned_in: int = field(default=0, compare=False, repr=False)
+    """The ``sequence`` of the event that started the process."""
 
     @property
     def is_running(self) -> bool:

@@ -13,7 +13,7 @@ from textual.geometry import Region, Spacing
 from raft.core.messages import ServerId
 from raft.core.value import value
 from raft.printable import printable
-from raftviz.model.events import OperationKind, Outcome
+from raftviz.model.events import Mismatch, OperationKind, Outcome
 from raftviz.model.explain.requests import missed_write
 from raftviz.model.link_rules import CLIENT
 from raftviz.model.text.values import operation_text, value_text
@@ -64,7 +64,7 @@ class Client:
     more: int = 0
     can_write: bool = False
     """Whether the user may give an idle client a request."""
-    outdated: frozenset[int] = frozenset()
+    lacking_writes: frozenset[int] = frozenset()
     """The ids of the reads whose answer lacks an acknowledged write."""
     action: str = "writes"
     """What an idle client says that the key w does."""
@@ -152,7 +152,7 @@ def _client(view: ClusterView, region: Region, name: str, requests: list[Operati
         name="clients" if has_several else name,
         operations=tuple(shown),
         more=_pending(requests) - _pending(shown),
-        outdated=frozenset(read.id for read in shown if missed_write(read, view)),
+        lacking_writes=frozenset(read.id for read in shown if missed_write(read, view)),
     )
 
 
@@ -206,7 +206,7 @@ def wire_of(
 ) -> Wire | None:
     """Return the wire of the client's latest request, while it is pending or just answered.
 
-    ``virtual`` is the present simulated time.
+    ``virtual`` is the present simulated time. Only a dead server or a blocked link gets a ×.
     """
     if not client.operations:
         return None
@@ -215,18 +215,25 @@ def wire_of(
     server = view.servers.get(asked) if asked else None
     if server is None:
         return None
+    link = view.client_links.get((CLIENT, server.id))
+    is_blocked = link is not None and link.blocked
+    request = Wire(server.id, is_reply=False, is_lost=is_blocked or not server.process.alive)
     if operation.returned is None:
-        link = view.client_links.get((CLIENT, server.id))
-        is_blocked = link is not None and link.blocked
-        return Wire(server.id, is_reply=False, is_lost=is_blocked or not server.process.alive)
+        return request
     if virtual - operation.returned > (TOUR_REPLY_SECONDS if is_touring else REPLY_SECONDS):
         return None
-    if server.process.alive and operation.outcome in (Outcome.OK, Outcome.FAILED):
-        # Under load the wire would flicker between requests and replies.
-        return Wire(server.id, is_reply=not view.load, is_lost=False)
-    if operation.outcome is Outcome.OK:
-        return None  # the server has died since it answered
-    return Wire(server.id, is_reply=False, is_lost=True)
+    if server.process.spawned_in > operation.returned_in:
+        return None  # the request went to an earlier process
+    if view.load:
+        return request  # the wire would flicker between requests and replies
+    if not _has_answer(operation):
+        return request if request.is_lost else None
+    return Wire(server.id, is_reply=True, is_lost=False) if server.process.alive else None
+
+
+def _has_answer(operation: OperationView) -> bool:
+    """Return whether a server certainly replied. Any other failure may be the client's timeout."""
+    return operation.outcome is Outcome.OK or operation.mismatch is not Mismatch.NONE
 
 
 # --- Drawing -----------------------------------------------------------------------------------
@@ -337,8 +344,8 @@ def _result(operation: OperationView, client: Client, palette: Palette) -> _Resu
             return _Result(("× failed", "failed", "×"), palette.bad_bold)
         case Outcome.UNKNOWN:
             return _Result(("? outcome unknown", "? unknown", "unknown", "?"), palette.warn_bold)
-        case Outcome.OK if operation.id in client.outdated:
-            return _Result(_outdated(operation), palette.warn_bold)
+        case Outcome.OK if operation.id in client.lacking_writes:
+            return _Result(_lacking_write(operation), palette.warn_bold)
         case Outcome.OK:
             return _Result(_success(operation), palette.style("success", bold=True))
         case _:
@@ -358,10 +365,13 @@ def _success(operation: OperationView) -> tuple[str, ...]:
     return f"✓ {key}={answer}", f"✓ {answer}"
 
 
-def _outdated(read: OperationView) -> tuple[str, ...]:
-    """Return the forms of a read's outdated answer, longest first."""
+def _lacking_write(read: OperationView) -> tuple[str, ...]:
+    """Return the forms of an answer that lacks an acknowledged write, longest first.
+
+    They name no cause: the server may lag behind, or the write may be lost.
+    """
     if not read.found:
-        return "not found, outdated", "not found (old)", "not found!", "none!"
+        return "not found!", "none!"
     key = printable(read.key, LONGEST_VALUE)
     answer = printable(read.answer, LONGEST_VALUE)
-    return f"{key}={answer}, outdated", f"{answer}, outdated", f"{answer} (old)"
+    return f"{key}={answer}, not latest", f"{key}={answer}!", f"{answer}!"

@@ -31,6 +31,7 @@ from raftviz.tui.scene.bands import (
 )
 from raftviz.tui.scene.grids import grid_height, grid_seats
 from raftviz.tui.scene.rings import (
+    CLIENT_ROW_GAP,
     PARTITION_GAP,
     PENTAGON,
     SHAPES,
@@ -290,7 +291,7 @@ def _with_boundary_in(ring: Seating, gap: range) -> Seating:
 
     The upper label is above the boundary or, without a row for it, on the boundary. A single card
     needs that place for its wire, and has its label beside it. The client has a box in the legend's
-    place, or else shares the row of the lower label.
+    place or between the bottom cards, or else shares the row of the lower label.
     """
     width, height = ring.size
     boundary = gap[(len(gap) - 1) // 2]
@@ -305,6 +306,8 @@ def _with_boundary_in(ring: Seating, gap: range) -> Seating:
         upper_label = _label_on_boundary(width, boundary)
     if ring.legend:
         client = Region((width - CLIENT_SIZE.width) // 2, height - LEGEND_ROWS, *CLIENT_SIZE)
+    elif box := _box_between_bottom_cards(ring):
+        client = box
     return replace(
         ring,
         clients=(*ring.clients, client),
@@ -312,6 +315,15 @@ def _with_boundary_in(ring: Seating, gap: range) -> Seating:
         boundaries=(boundary,),
         counts=counts,
     )
+
+
+def _box_between_bottom_cards(ring: Seating) -> Region | None:
+    """Return a client's box between a ring's last two cards, if their wire can pass above it."""
+    *_, left, right = sorted(ring.cards.values(), key=attrgetter("y", "x"))
+    gap = (right.x - left.right - CLIENT_SIZE.width) // 2
+    if left.y != right.y or left.height <= SHORT_CARD.height or gap < CLIENT_ROW_GAP:
+        return None
+    return Region(left.right + gap, left.bottom - CLIENT_SIZE.height, *CLIENT_SIZE)
 
 
 def _with_tight_boundary(ring: Seating, boundary: int) -> Seating:
@@ -324,7 +336,7 @@ def _with_tight_boundary(ring: Seating, boundary: int) -> Seating:
     room = right.x - left.right - MARGIN
     client_width = min(room, CLIENT_SIZE.width)
     client_x = left.right + MARGIN + (room - client_width) // 2
-    client = Region(client_x, left.bottom - 1, client_width, 1)
+    client = _box_between_bottom_cards(ring) or Region(client_x, left.bottom - 1, client_width, 1)
     upper_label, counts = _label_above_counts(ring.counts)
     return replace(
         ring,
@@ -345,7 +357,7 @@ def _with_shrunken_top_card(ring: Seating, *, boundary: int) -> Seating:
     return replace(
         ring,
         cards={**ring.cards, top_server: above.seats[0]},
-        clients=(above.client, client),
+        clients=(above.client, _box_between_bottom_cards(ring) or client),
         labels=(above.label, label),
         boundaries=(boundary,),
         counts=_counts_on_boundary(width, boundary),

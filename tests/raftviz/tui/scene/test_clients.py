@@ -87,6 +87,30 @@ def test_a_request_to_a_dead_server_is_lost():
     assert wires(view) == [Wire(2, False, True)]
 
 
+@pytest.mark.parametrize("outcome", [ev.Outcome.UNKNOWN, ev.Outcome.FAILED])
+def test_a_timeout_on_a_healthy_link_is_drawn_as_neither_a_loss_nor_a_reply(outcome):
+    view = cluster()
+    answer(view, ask(view), outcome)
+    assert wires(view) == [None]
+
+
+def test_a_restarted_server_does_not_repeat_its_reply():
+    view = cluster()
+    answer(view, ask(view))
+    kill(view.servers[1])
+    emit(view, ev.ServerSpawned(1, 2, "", 0))
+    assert wires(view) == [None]
+
+
+@pytest.mark.parametrize("size", [(50, 24), (106, 21), (106, 17)])
+@pytest.mark.parametrize("groups", [((1, 2, 5), (3, 4)), ((1,), (2, 3, 4, 5))])
+def test_the_lower_sides_client_has_a_box_in_a_tall_or_a_wide_panel(groups, size):
+    view = cluster()
+    split(view, *groups)
+    ask(view, server=4)
+    assert "─ client " in picture(view, *size)
+
+
 def test_under_load_the_last_requests_are_listed_and_the_rest_counted():
     view = cluster()
     view.load = "load 100/s"
@@ -114,7 +138,7 @@ def test_the_writes_to_two_leaders_stay_until_the_next_request(outcomes):
 
 
 @pytest.mark.parametrize(
-    ("second_write", "read", "is_outdated"),
+    ("second_write", "read", "is_marked"),
     [
         (ev.Outcome.OK, b"1", True),
         (ev.Outcome.OK, b"", True),
@@ -124,10 +148,10 @@ def test_the_writes_to_two_leaders_stay_until_the_next_request(outcomes):
         (ev.Outcome.UNKNOWN, b"2", False),
     ],
 )
-def test_a_read_that_lacks_an_acknowledged_write_is_marked(second_write, read, is_outdated):
+def test_a_read_that_lacks_an_acknowledged_write_is_marked(second_write, read, is_marked):
     view = cluster()
     answer(view, ask(view, b"1"))
     answer(view, ask(view, b"2"), second_write)
     answer(view, ask(view, kind=GET), value=read)
-    mark = "outdated" if read else "not found!"
-    assert (mark in picture(view)) == is_outdated
+    mark = f"x={read.decode()}!" if read else "not found!"
+    assert (mark in picture(view, 54, 20)) == is_marked

@@ -89,6 +89,9 @@ def test_an_isolated_server_trades_seats_with_the_top_card(width, height, isolat
 @given(WIDTHS, HEIGHTS, PAIRS | st.tuples(st.sampled_from(FIVE)))
 @example(50, 20, (1,))
 @example(50, 13, (1, 2))
+@example(106, 21, (1,))
+@example(106, 17, (1,))
+@example(106, 16, (3, 4))
 def test_each_side_has_its_label_its_client_and_all_wires(width, height, minority):
     seats = seating(sides(minority), width, height)
     wires = Wiring(seats)
