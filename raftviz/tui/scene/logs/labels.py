@@ -14,7 +14,6 @@ from raft.wire.encoding import DecodeError
 from raftviz.model.events import TEXT_PREFIX
 from raftviz.model.key_value import command_in, command_text, describe_command, is_placeholder
 from raftviz.model.maelstrom import OP_PREFIX
-from raftviz.model.text.nouns import plural
 from raftviz.model.text.prefixes import common_prefix
 from raftviz.tui.draw.canvas import clip, width_of
 
@@ -46,8 +45,8 @@ def ranges(numbers: Iterable[int], shortest: int) -> str:
 
 
 @lru_cache(maxsize=2048)
-def entry_text(entry: Entry, brief: bool) -> str:
-    """Return an entry's value. ``brief`` abbreviates configurations."""
+def entry_text(entry: Entry) -> str:
+    """Return an entry's value."""
     if is_placeholder(entry):
         return ""
     if entry.kind is EntryKind.NOOP:
@@ -57,29 +56,13 @@ def entry_text(entry: Entry, brief: bool) -> str:
             configuration = Configuration.decode(entry.data)
         except ConfigurationError:
             return _malformed(entry.data)
-        return _brief_configuration(configuration) if brief else _full_configuration(configuration)
+        return _configuration_text(configuration)
     if entry.kind is EntryKind.COMMAND and not entry.data.startswith(OP_PREFIX):
         return _single_command(entry.data)
     return _with_visible_end(command_text(entry))  # a batch, or an operation of a Maelstrom program
 
 
-def _full_configuration(configuration: Configuration) -> str:
-    """Return ``members 1 2, learner 4``, or ``joint 1 2 3 ► 3 4 5`` for a joint configuration."""
-
-    def listed(servers: Iterable[int]) -> str:
-        return ranges(servers, shortest=6)  # the usual five servers are still listed one by one
-
-    if configuration.outgoing:
-        text = f"joint {listed(configuration.outgoing)} ► {listed(configuration.voters)}"
-    else:
-        text = f"members {listed(configuration.voters)}"
-    if configuration.learners:
-        noun = plural(len(configuration.learners), "learner")
-        text += f", {noun} {listed(configuration.learners)}"
-    return text
-
-
-def _brief_configuration(configuration: Configuration) -> str:
+def _configuration_text(configuration: Configuration) -> str:
     """Return ``{1 2} ○4`` with the sign of a learner, or ``{1–3}►{3–5}`` if it is joint."""
 
     def listed(servers: Iterable[int]) -> str:
@@ -140,23 +123,17 @@ def _clipped(text: str, width: int) -> str:
 @lru_cache(maxsize=2048)
 def command_width(entry: Entry, limit: int) -> int:
     """Return the width of an entry's label: at most ``limit``, but a configuration is never cut."""
-    text = entry_text(entry, brief=False)
-    if entry.kind is EntryKind.CONFIGURATION and not text_fits(text, limit):
-        return width_of(entry_text(entry, brief=True))
+    text = entry_text(entry)
+    if entry.kind is EntryKind.CONFIGURATION:
+        return width_of(text)
     if entry.kind is EntryKind.BATCH:
         return limit  # its summary may have to give way to its commands
     return text_width(text, limit)
 
 
 def labels_of(entries: Collection[Entry], limit: int) -> dict[Entry, str]:
-    """Return a label at most ``limit`` wide for each entry. Different values differ in it.
-
-    A configuration is abbreviated if it would not fit otherwise.
-    """
-    texts = {}
-    for entry in entries:
-        is_too_long = not text_fits(entry_text(entry, brief=False), limit)
-        texts[entry] = entry_text(entry, brief=is_too_long)
+    """Return a label at most ``limit`` wide for each entry. Different values differ in it."""
+    texts = {entry: entry_text(entry) for entry in entries}
     batches = [entry for entry in entries if entry.kind is EntryKind.BATCH]
     uses = Counter(texts[batch] for batch in batches)
     for batch in batches:

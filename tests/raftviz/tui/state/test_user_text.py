@@ -86,7 +86,7 @@ def decisions(key, value, printed):
         "causes": [(node.event, node.cause) for node in moment.causes.events],
         "marks": [mark_of(event) for event in events],
         "lanes": [labels_for(step, moment.view.settings)[-1:] for step in moment.causes.steps],
-        "is hex": command.hex() in entry_text(single, False),
+        "is hex": command.hex() in entry_text(single),
         "cards": [status_of(server) for server in moment.view.servers.values()],
         "caption": (moment.caption.event, moment.caption.line.weight),
     }

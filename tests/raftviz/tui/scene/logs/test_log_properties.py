@@ -157,8 +157,8 @@ def is_label_of(label, entry):
         return True  # it may list commands that the batch's summary omits
     parts = re.sub(r"#\d+$", "", label).replace(" ", "").split("…")
     pattern = ".*".join(map(re.escape, parts))
-    texts = ("".join(cells_of(entry_text(entry, brief))) for brief in (False, True))
-    return any(re.fullmatch(pattern, text.replace(" ", "")) for text in texts)
+    text = "".join(cells_of(entry_text(entry)))
+    return re.fullmatch(pattern, text.replace(" ", "")) is not None
 
 
 def check_cells(state, table, grid):
@@ -195,12 +195,12 @@ def check_short_commands_are_whole(table, grid):
         fills_the_panel = len(table.columns) == 1 and grid.width < 50
         if entry is None or entry.kind is EntryKind.BATCH:
             continue
-        texts = {"".join(cells_of(entry_text(entry, brief))) for brief in (False, True)}
-        is_short = min(map(width_of, texts)) <= 13
+        text = "".join(cells_of(entry_text(entry)))
+        is_short = width_of(text) <= 13
         if fills_the_panel and not (table.is_stacked and is_short):
             continue
         if is_short or entry.kind is EntryKind.CONFIGURATION:
-            assert command_of(table, grid, row.server.id, column.log_index) in texts
+            assert command_of(table, grid, row.server.id, column.log_index) == text
 
 
 def check_the_panel_decides_the_form(state, table, canvas, is_airy):

@@ -237,9 +237,15 @@ def test_snapshot_is_named_in_one_narrow_column():
 
 def test_configurations_name_their_members():
     joint, learning = members(1, (3, 4, 5), (1, 2, 3)), members(1, (1, 2), learners=(4,))
-    assert entry_text(joint, False) == "joint 1 2 3 ► 3 4 5"
-    assert entry_text(joint, True) == "{1–3}►{3–5}"
-    assert entry_text(learning, False) == "members 1 2, learner 4"
+    assert entry_text(joint) == "{1–3}►{3–5}"
+    assert entry_text(learning) == "{1 2} ○4"
+
+
+@pytest.mark.parametrize("width", [40, 120])
+def test_configurations_have_one_notation_at_any_width(width):
+    log = [members(1, (1, 2, 3, 5)), members(1, (1, 2, 3))]
+    picture = "\n".join(lines_of(state_of([log]), width, 8))
+    assert all(text in picture for text in ("{1–3 5}", "{1–3}", "○learners"))
 
 
 def test_long_values_are_shortened_around_their_difference():
@@ -427,6 +433,14 @@ def test_the_minority_keeps_its_count_without_a_line_below_it(width, height, bou
 
 def test_the_legend_takes_the_spare_lines_above_a_boundary():
     assert "known committed" in "".join(lines_of(two_leaders(), 30, 17, boundaries=[11])[:11])
+
+
+@pytest.mark.parametrize("boundary", range(9, 15))
+def test_a_boundary_never_divides_the_legend(boundary):
+    for height in range(boundary + 6, boundary + 14):
+        lines = lines_of(two_leaders(), 30, height, boundaries=[boundary])
+        above = "".join(lines[:boundary])
+        assert ("known committed" in above) == ("= not yet" in above)
 
 
 def test_nine_servers_share_rows_before_a_partition_loses_its_boundaries():
