@@ -22,6 +22,8 @@ BIG_STACKED_BOX = 6
 ENDS = len("[]")
 """The width of an entry's brackets, or of the sides of its box."""
 SHORTEST_COMMAND = len("x=1")
+SHORTEST_SNAPSHOT = "snap"
+"""The shortest name of a snapshot. A cell that is narrower still has none."""
 USUAL_COMMAND = len("colour=yellow")
 """The most width of a command while some entries are out of view."""
 LONG_COMMAND = 32
@@ -96,7 +98,7 @@ def column_widths(
 
     def width_at(index: int) -> int:
         width = of_entries.width_at(index)
-        return max(width, len(" snap ")) if index < first_uncompacted else width
+        return max(width, len(SHORTEST_SNAPSHOT) + ENDS) if index < first_uncompacted else width
 
     return ColumnWidths(width_at, form.gap)
 
@@ -104,11 +106,14 @@ def column_widths(
 def entry_widths(
     state: ScreenState, logs: Logs, form: EntryForm, limit: int = USUAL_COMMAND
 ) -> ColumnWidths:
-    """Return the widths that the entries need. Unlike them, a snapshot has shorter wordings."""
+    """Return the widths that the entries need. A snapshot's box needs room for its name."""
+    snapshot_ends = {server.log.first_index - 1 for server in logs.servers}
 
     @cache
     def width_at(index: int) -> int:
         width = max(form.least_width, len(f" {index}"))
+        if form.is_boxed and index in snapshot_ends:
+            width = max(width, len(SHORTEST_SNAPSHOT) + ENDS)
         for entry in logs.entries_at(index):
             width = max(width, form.width_for(state, entry.term, command_width(entry, limit)))
         return width

@@ -84,9 +84,13 @@ def _draw_card(canvas: Canvas, palette: Palette, head: Head, y: int, face: Face)
     x = canvas.text(head.x + len(" "), y, face.name, styles.name)
     fault = parts.fault_mark(face, palette)
     canvas.spans(x, y, fault)
-    x += len("!")
+    canvas.text(x + len("!"), y, _role_on_card(face, head.width), styles.role)
+
+
+def _role_on_card(face: Face, width: int) -> str:
+    """Return the longest form of a server's status that fits between its name and its term."""
     roles = (_sign(face),) if face.is_paused else (face.label, face.word, _sign(face))
-    canvas.text(x, y, first_that_fits(roles, term_x - x - len(" ")), styles.role)
+    return first_that_fits(roles, width - width_of(f" {face.name}! {face.terms.long} "))
 
 
 def _thicken_card(canvas: Canvas, palette: Palette, head: Head, y: int, face: Face) -> None:
@@ -97,9 +101,15 @@ def _thicken_card(canvas: Canvas, palette: Palette, head: Head, y: int, face: Fa
 
 
 def _activity(face: Face, palette: Palette, width: int) -> Pieces:
-    """Return the text below a card: the pause, else a fault, the tally, or another note."""
+    """Return the text below a card: the pause, else a fault, the tally, or another note.
+
+    If the card of a server that is down has room only for a sign, the text spells that out.
+    """
     if face.is_paused:
         return [(fit_or_clip((" PAUSED ", PAUSE_MARK), width), palette.warn_bold)]
+    is_down = face.status.body is Body.DASHED
+    if is_down and not face.faults and _role_on_card(face, width) == _sign(face):
+        return [(f" {face.word}", palette.dim)]
     if face.tally and not face.faults:
         styles = parts.card_styles(face, palette)
         blank = " ", styles.name

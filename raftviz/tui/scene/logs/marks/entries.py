@@ -7,7 +7,7 @@ from raftviz.model.key_value import is_placeholder
 from raftviz.model.screen_parts import ScreenPart
 from raftviz.model.server_view import ServerView
 from raftviz.tui.scene.logs.form import is_figure
-from raftviz.tui.scene.logs.labels import labels_of
+from raftviz.tui.scene.logs.labels import entry_text, labels_of
 from raftviz.tui.scene.logs.machines import is_fresh, shows_machines
 from raftviz.tui.scene.logs.marks.mark import RowMark
 from raftviz.tui.scene.logs.table import LogTable
@@ -58,12 +58,24 @@ def _lost_values(state: ScreenState, server: ServerView) -> list[str]:
     deleted = state.shown.overwrites.deleted.get(server.id, {})
     values = list(_with_values(deleted).values())
     names = []
-    if 0 < len(values) <= _MAX_NAMED:
+    if 0 < len(values) <= _MAX_NAMED and not _is_written_again(server, deleted):
         labels = labels_of(values, _VALUE_LIMIT)
         names.append(", ".join(labels[entry] for entry in values))
     if len(values) > 1:
         names.append(f"{len(deleted)} entries")
+    elif values and not names:
+        names.append(f"t{values[0].term} entry")
     return names
+
+
+def _is_written_again(server: ServerView, deleted: dict[int, Entry]) -> bool:
+    """Return whether a deleted value is back at a deleted index, as after a client's retry.
+
+    A mark that named the value would seem to be about the new entry.
+    """
+    lost = {entry_text(entry, brief=False) for entry in _with_values(deleted).values()}
+    successors = map(server.log.entry, deleted)
+    return any(entry_text(entry, brief=False) in lost for entry in successors if entry is not None)
 
 
 def _lost_no_op(state: ScreenState, server: ServerView) -> list[str]:

@@ -4,7 +4,7 @@ from unittest.mock import patch
 
 import pytest
 
-from raft.core.messages import AppendEntries
+from raft.core.messages import Appended, AppendEntries, AppendEntriesReply
 from raft.wire.frames import FollowerProgress
 from raftviz.model.journal import Flight
 from raftviz.script.subject import parse_subject
@@ -122,6 +122,36 @@ def test_a_snapshot_is_a_box(height):
     state = figure_8()
     compact(state.view.servers[2], 1)
     assert read_box(box_at(boxed(state, 107, height), 2, 1)) in ("snapshot to 1", "snap to 1")
+
+
+def test_a_narrow_box_grows_to_name_its_snapshot():
+    memory = StepMemory()
+    state = state_of([[FIRST] * 9] * 5, commits=[9] * 5)
+    present(state, step=0)
+    table, _ = boxed(state, 80, 24, memory=memory)
+    assert table.column(8).width < len("▐snap▌")
+    for server in state.view.servers.values():
+        compact(server, 8)
+    assert read_box(box_at(boxed(state, 80, 24, memory=memory), 1, 8)) == "snap"
+
+
+@pytest.mark.parametrize("replies", [1, 2])
+def test_a_mark_is_whole_and_stands_once(replies):
+    state = state_of([[FIRST] * 12] * 7, leader=1)
+    present(state, step=0, subject=parse_subject("S7 as (f), S2 -> S1"))
+    state.view.servers[1].progress[2] = FollowerProgress(2, next_index=12, match_index=11)
+    reply = AppendEntriesReply(2, 1, 1, Appended(12))
+    for number in range(replies):
+        state.view.flights[number] = Flight(number, reply, sent=0, due=1)
+    _, canvas = picture = boxed(state, 80, 24)
+    assert box_at(picture, 2, 12)[-1] == "✓ ok"
+    assert text_of(canvas).count("ok") == 1
+
+
+@each_height
+@pytest.mark.parametrize("width", [80, 120])
+def test_a_crash_is_spelled_out_once(width, height):
+    assert text_of(boxed(figure_8(), width, height)[1]).count("crashed") == 1
 
 
 @pytest.mark.parametrize(

@@ -104,7 +104,9 @@ def test_commands_are_in_their_entries_if_there_is_no_line_above_the_rows(count)
 @pytest.mark.parametrize("size", [(80, 24), (100, 30), (120, 30)])
 @pytest.mark.parametrize("count", [3, 4, 40])
 def test_a_listed_commit_index_stays_in_view_as_the_logs_grow(size, count):
-    table, canvas = on_screen(written(count), size)
+    state = written(count)
+    present(state, marks=ALL_MARKS)
+    table, canvas = on_screen(state, size)
     numbers = [canvas.read(row.y + 1, 0, table.head.right).strip() for row in table.rows.shown]
     assert numbers == [f"✓{count}"] * 5
     assert "✓n = commitIndex" in text_of(canvas)
@@ -173,7 +175,6 @@ async def scene(name):
 
 def below(state, server, index, height=20):
     """Return the text below a server's cell in the logs layout."""
-    present(state, marks=ALL_MARKS)
     table, canvas = drawn(state, 120, height, is_main=True)
     column = table.column(index)
     y = next(row.y for row in table.rows.shown if row.server.id == server)

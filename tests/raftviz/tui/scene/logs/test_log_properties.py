@@ -178,7 +178,12 @@ def check_cells(state, table, grid):
             ground = grid.rows[row.y][1][column.middle].bgcolor.get_truecolor().hex
             is_filled = ground in (colours.committed, colours.faded)
             assert is_filled == (column.log_index <= committed)
-            assert is_filled or text[0] + text[-1] == "[]"
+            if table.shows_commands:
+                assert is_filled or text[0] + text[-1] == "[]"
+            else:
+                before = grid.read(row.y, table.head.right, column.middle)
+                after = grid.read(row.y, column.middle, table.right)
+                assert is_filled != (before.count("[") == after.count("]") == 1)
         if table.is_stacked and not table.is_main:
             shown = grid.read(row.y + 1, 0, table.head.right).strip()
             has_number = server.process.alive and has_commit_below_name(state, table, server)

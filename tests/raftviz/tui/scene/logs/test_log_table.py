@@ -335,7 +335,7 @@ def test_under_load_followers_share_one_row_whose_last_entry_is_in_view():
     state.view.load = "load 100/s"
     lines = lines_of(state, 26, 18)
     assert "119" in lines[0]
-    assert line(lines, "S2–15").endswith("[t1]")
+    assert line(lines, "S2–15").endswith("t1]")
 
 
 def test_a_missing_entry_is_a_dot():
@@ -446,3 +446,14 @@ def test_a_boundary_never_divides_the_legend(boundary):
 def test_nine_servers_share_rows_before_a_partition_loses_its_boundaries():
     state = state_of([writes(1)] * 9, sides=[(1, 2), (3, 4, 5, 6, 7), (8, 9)])
     assert len(drawn(state, 26, 20)[0].rows.boundaries) == 2
+
+
+def test_bare_terms_share_one_pair_of_brackets():
+    state = state_of([[put(1, "x", "1")] * 9] * 3, commits=[9, 8, 6])
+    present(state, subject=parse_subject("S3 as (b)"))
+    table, canvas = drawn(state, 70, 12, is_main=True)
+    tails = [
+        "".join(text_at(table, canvas, server, index) for index in (7, 8, 9)).replace(" ", "")
+        for server in (1, 2, 3)
+    ]
+    assert tails == ["t1t1t1", "t1t1[t1]", "[t1t1t1]"]

@@ -50,6 +50,7 @@ async def test_the_note_stays_until_the_next_action(action, stays):
     ("lost", "replacements", "note"),
     [
         ([noop(1)], 1, None),
+        ([put(1, "z", "0")], 1, "t1 entry overwritten"),  # the same value has taken its place
         ([put(1, "x", "1"), put(1, "y", "2")], 1, "x=1, y=2 overwritten"),
         ([put(1, "x", "1")] * 9, 1, "9 entries lost"),
         ([put(1, "x", "long" * 9)], 1, "x=longlongl… lost"),
