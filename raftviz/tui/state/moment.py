@@ -51,6 +51,11 @@ class Committed:
     _terms: list[Term] = field(default_factory=list)
     """The term of each of those runs."""
 
+    @property
+    def last_term(self) -> Term:
+        """The term of the entry at ``last``; 0 if there is none, or if it is unknown."""
+        return self._terms[-1] if self._terms else 0
+
     def add(self, term: Term, count: int = 1) -> None:
         """Record the next ``count`` log entries as committed, in ``term`` (0 if it is unknown).
 

@@ -37,7 +37,7 @@ CLAIMS = {
     "one-vote": {"CANDIDATE": 2, "voted for S2": 1, "voted for S5": 1},
     "split-vote": {"2 votes ●●○": 2, "no leader": 1},
     "new-term": {"LEADER": 1, CARD_TERM + "4": 4, CARDS_X1: 5},
-    "log": {PENDING_X2: 1, COMMITTED_X2: 0, "waiting…": 1, "1 of 5: (▲ )?(not |un)committed": 1},
+    "log": {PENDING_X2: 1, COMMITTED_X2: 0, "waiting…": 1, "1 of 5: (not |un)committed": 1},
     "commit": {PENDING_X2: 2, COMMITTED_X2: 1, "✓ OK": 1, "3 of 5: committed": 1, CARDS_X2: 1},
     "apply": {PENDING_X2: 0, COMMITTED_X2: 4, CARDS_X2: 4},
     "crash": {
@@ -56,7 +56,7 @@ CLAIMS = {
     "up-to-date": {"LEADER": 1, COMMITTED_X2: 5, CARDS_X2: 5},
     "restart": {"crashed": 0, "follower": 4, COMMITTED_X2: 5},
     "partition": {"━ partition ━": 1, "minority 1 of 5": 1, "majority 4 of 5": 1, "LEADER": 1},
-    "minority": {PENDING_X3: 1, WAITING_X3: 1, "1 of 5: (▲ )?(not |un)committed": 1},
+    "minority": {PENDING_X3: 1, WAITING_X3: 1, "1 of 5: (not |un)committed": 1},
     "majority": {"LEADER": 2, CARD_TERM + "7": 4, r"S\d +x=2|x=2 +term": 5},
     "two-leaders": {
         WAITING_X3: 1,

@@ -1,5 +1,6 @@
 """The logs as boxes: their size, their marks, and what stays in place within a step."""
 
+import re
 from unittest.mock import patch
 
 import pytest
@@ -113,7 +114,7 @@ def test_the_subject_is_underlined_and_its_remark_keeps_the_reason(height):
     _, canvas = boxed(figure_8(subject=parse_subject("S2 index 2")), 80, height)
     cells = (cell for row in canvas.rows for cell in zip(*row, strict=True))
     assert "".join(character for character, style in cells if style.underline) == "x=red"
-    assert "yet not committed (from an older term)" in text_of(canvas)
+    assert re.search(r"yet not committed \((from an )?older term\)", text_of(canvas))
     assert "outline = not yet" in text_of(canvas)
 
 

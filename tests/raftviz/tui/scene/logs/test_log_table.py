@@ -304,6 +304,43 @@ def test_remark_of_figure_8():
     assert "on 1 of 5: not committed" in "".join(lines)
 
 
+@pytest.mark.parametrize(
+    ("subject", "index", "remark"),
+    [("index 2-3", 3, "▲ on 3 of 5: committed"), ("index 2", 2, "▲ t2 committed")],
+)
+def test_remark_does_not_credit_an_indirect_commit_to_a_majority(subject, index, remark):
+    log = [noop(1), noop(2), noop(4)]
+    logs = [log, log, log, [noop(1)], [noop(1), noop(3)]]
+    state = state_of(logs, commits=[3, 1, 1, 1, 1], leader=1)
+    present(state, subject=parse_subject(subject))
+    table, _ = drawn(state, 100, 20, is_main=True)
+    shown = line(lines_of(state, 100, 20, is_main=True), "▲")
+    assert shown.index(remark) == table.column(index).middle
+
+
+def test_remark_that_two_sides_share_stands_once():
+    state = state_of([writes(1)] * 5, commits=[1] * 5, sides=[(1, 2), (3, 4, 5)])
+    present(state, subject=parse_subject("index 1"))
+    assert "".join(lines_of(state, 40, 24)).count("5 of 5") == 1
+
+
+def test_remarks_pointer_stands_at_one_end():
+    state = state_of([writes(2), *[writes(1)] * 4], leader=1)
+    present(state, subject=parse_subject("index 2"))
+    for width in range(24, 45):
+        remark = line(lines_of(state, width, 24), "1 of 5").strip()
+        assert "▲" not in remark[1:-1]
+        assert "committed" in remark
+
+
+def test_remark_stands_above_the_states():
+    state = state_of([writes(1)] * 3 + [[]] * 2, commits=[1, 0, 0, 0, 0], leader=1)
+    state.view.servers[1].machine.state.apply(1, put(1, "x", "1"))
+    present(state, subject=parse_subject("index 1"))
+    for height in range(17, 24):
+        assert re.search("3 of 5.*state", "".join(lines_of(state, 30, height)))
+
+
 def test_remark_counts_both_halves_of_a_joint_configuration():
     log = [members(1, (3, 4, 5), (1, 2, 3))]
     state = state_of([log, log, log, [], []], leader=1)
@@ -415,7 +452,7 @@ def test_a_narrow_remark_keeps_its_status_under_any_column(index):
     state = state_of([writes(5), [], [], [], []])
     present(state, subject=parse_subject(f"S1 index {index}"))
     table, canvas = drawn(state, 30, 14)
-    assert "▲" in text_at(table, canvas, 5, index, below=2)
+    assert any("▲" in text_at(table, canvas, 5, index, below=lines) for lines in (1, 2))
     assert "committed" in line(lines_of(state, 30, 14), "1 of 5")
 
 

@@ -115,7 +115,7 @@ FIGURE_8 = {
     "without-the-rule": Claims(
         before={"x=ant +✓ OK": 1, f"S1 ×.*{committed(ANT)}": 1, ANT: 3, f"S5 ◇.*{BEAR}": 1},
         after={"× (unsafe|Leader Completeness)": 1, "│ get x": 1, "│ not found!": 1},
-        after_on_terminal={"x=ant overwritten": 1, "t3 on 4 of 5: ▲ committed": 1},
+        after_on_terminal={"x=ant overwritten": 1, "t3 committed": 1},
     ),
     "committed-indirectly": Claims(
         before={"S1 ★ term 4": 1, pending(ANT): 3, row("[23]", rf"\+{GOAT}"): 2},
