@@ -81,6 +81,14 @@ INVOKED = OperationInvoked(99, OperationKind.PUT, b"k", b"1", 0)
 RETURNED = OperationReturned(99, Outcome.OK, found=False, value=b"", detail="")
 
 
+def test_a_read_that_misses_a_write_is_marked_without_a_cause():
+    read = OperationInvoked(100, OperationKind.GET, b"k", b"", 0)
+    not_found = OperationReturned(100, Outcome.OK, found=False, value=b"", detail="")
+    state = state_of(replication(), INVOKED, RETURNED, read, not_found)
+    state.prompt.last_command = CommandStatus(CommandText("get k"), Answer(True, "there is no k"))
+    assert words(drawn(Status, state, 80)) == ": get k ! there is no k"
+
+
 @pytest.mark.parametrize(
     ("text", "ok", "before", "after", "stays"),
     [
