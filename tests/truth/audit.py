@@ -19,9 +19,11 @@ from raftviz.lesson.rehearsal import headless, on_new_lab
 from raftviz.model.events import ClockChanged
 from raftviz.model.explain.in_flight import replication_in_flight
 from raftviz.model.explain.situation import situation_of, surplus_of
+from raftviz.model.screen_parts import PROGRESS_MARKS
 from raftviz.script.subject import NO_SUBJECT
 from raftviz.tui.bars.header import Header
 from raftviz.tui.scene.logs.footer import _progress_wordings
+from raftviz.tui.scene.logs.numbers import _COLUMNS
 from raftviz.tui.scene.logs.remarks import remark_on
 from raftviz.tui.scene.sides import sides_of
 from raftviz.tui.state.screen import ScreenState
@@ -172,9 +174,10 @@ class Auditor:
                 clauses = re.split(r": |, (?!\d+ of \d+ new)", remark.wordings[0])
                 self._check(clauses, index=remark.log_index, term=remark.term)
         if view.leader:
+            numbers = [column for column in _COLUMNS if column.mark in PROGRESS_MARKS]
             for record in view.servers[view.leader].progress.values():
                 if record.follower in view.servers:
-                    self._check(_progress_wordings(view.leader, [record])[:1])
+                    self._check(_progress_wordings(view.leader, [record], numbers)[:1])
 
     def _check_unsynced_marks(self, view):
         """Check the newest entry that each log marks, as the legend explains the mark."""
