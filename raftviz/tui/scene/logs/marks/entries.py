@@ -73,9 +73,9 @@ def _is_written_again(server: ServerView, deleted: dict[int, Entry]) -> bool:
 
     A mark that named the value would seem to be about the new entry.
     """
-    lost = {entry_text(entry, brief=False) for entry in _with_values(deleted).values()}
+    lost = {entry_text(entry) for entry in _with_values(deleted).values()}
     successors = map(server.log.entry, deleted)
-    return any(entry_text(entry, brief=False) in lost for entry in successors if entry is not None)
+    return any(entry_text(entry) in lost for entry in successors if entry is not None)
 
 
 def _lost_no_op(state: ScreenState, server: ServerView) -> list[str]:
