@@ -54,7 +54,7 @@ class Committed:
     @property
     def last_term(self) -> Term:
         """The term of the entry at ``last``; 0 if there is none, or if it is unknown."""
-        return self._terms[-1] if self._terms else 0
+        return self._terms[-1] if self._terms else Term(0)
 
     def add(self, term: Term, count: int = 1) -> None:
         """Record the next ``count`` log entries as committed, in ``term`` (0 if it is unknown).
