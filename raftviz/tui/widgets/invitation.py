@@ -28,12 +28,14 @@ HIDE = "Esc hides"
 KILL = _Offer(name="kill", key="k", label="Kill the leader", remark=" and watch")
 TOUR = _Offer(name="lessons", key="L", label="Take the tour", remark=" if Raft is new to you")
 PARTITION = _Offer(name="partition", key="%", label="Partition", remark=" the network")
-NEXT = _Offer(name="next", key="n", label="Next event", remark=", then hold")
+NEXT = _Offer(name="next", key="n", label="Next event", remark=", then stop")
 OFFERS = (KILL, NEXT, TOUR)
 LATER_OFFERS = (PARTITION, NEXT, TOUR)
 """The offers once the user has killed a server."""
 WATCH = "Watch the election"
 """What stands in place of the first offer until there is a leader."""
+WATCH_TIMERS = f"{WATCH} timers"
+"""The same before the first election. It names the cards' bars, which may have no legend."""
 PADDED_WIDTH = 36
 """The minimum width for a blank row at the top and at the bottom of the box."""
 WITH_MARGINS = 26
@@ -115,7 +117,8 @@ class InvitationPanel(Panel):
         palette = self.state.palette
         dim = palette.style("rv-dim", on=_BOX)
         if offer in (KILL, PARTITION) and self.state.live.view.leader is None:
-            canvas.text(row.x, row.y, WATCH, dim, row.width)
+            names_timers = self.state.live.view.term == 0 and len(WATCH_TIMERS) <= row.width
+            canvas.text(row.x, row.y, WATCH_TIMERS if names_timers else WATCH, dim, row.width)
             return
         key = (f" {offer.key} ", palette.style("background", on="foreground", bold=True))
         label = (f" {offer.label}", palette.style("foreground", on=_BOX, bold=True))

@@ -74,6 +74,15 @@ async def test_the_first_screen_offers_the_main_actions():
     assert "w writes" in "".join(picture)
 
 
+async def test_a_narrow_footer_keeps_quit_beside_the_repair_of_a_crash():
+    lab = quiet_lab()
+    lab.feed(ServerExited(2, 82, "killed", True))
+    async with explorer(lab, NARROW) as pilot:
+        *_, footer = text_of(pilot).splitlines()
+    for offer in ("n next", "r restart S2", "Space freeze", "? help", "q quit"):
+        assert offer in footer
+
+
 async def test_a_dead_server_joins_the_minority_so_that_the_majority_can_elect():
     lab = quiet_lab()
     lab.feed(ServerExited(2, 82, "killed", True))

@@ -89,7 +89,7 @@ def test_the_footer_always_leads_to_lessons_and_help(width):
         ((), None, "k kill S2 % partition Space freeze"),
         ((), 4, "k kill S4 % partition Space freeze"),
         ((CRASH,), None, "r restart S5 % partition Space freeze"),
-        ((CRASH,), 5, "r restart S5 % partition Space freeze"),
+        ((CRASH,), 5, "r restart S5 % partition ^U undo Space freeze"),
         ((CRASH, CUT), None, "r restart S5 h heal w write Space freeze"),
         ((CRASH, CUT), 4, "h heal w write ^U undo Space freeze"),
     ],
