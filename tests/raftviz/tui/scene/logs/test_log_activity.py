@@ -273,7 +273,7 @@ async def test_duplicate_is_marked_and_leaves_the_state_machine_unchanged():
     assert "skipped" in below(state, 3, 7)
     assert "skip" not in below(state, 3, 4)
     narrow = "".join(lines_of(state, 26, 20))
-    assert "x=blue on S2–5" in narrow
+    assert "x=bear on S2–5" in narrow
     assert "S2–5: skipped at 7" in narrow
     assert "".join(lines_of(state, 26, 20, is_airy=True)).count("skipped") == 4
 
