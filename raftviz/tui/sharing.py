@@ -70,11 +70,13 @@ class PhonePictures:
         """The latest pictures, by the panel's name."""
 
     def draw(self, name: str, width: int) -> Canvas:
-        """Return the cluster or the logs. A lesson holds them as on the terminal."""
+        """Return the cluster or the logs. A lesson holds or blanks them as on the terminal."""
         latest = self._latest.get(name)
         if self._state.lesson.holds_picture and latest is not None and latest.width == width:
             return latest
         picture = self._cluster_picture(width) if name == CLUSTER else self._logs_picture(width)
+        if self._state.awaits_scene:
+            picture = self._state.new_canvas(width, picture.height)
         self._latest[name] = picture
         return picture
 

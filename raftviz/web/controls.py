@@ -227,6 +227,8 @@ class Controls:
         if lesson is None or self._state.ending.reason is not None:
             keys = self._row(FREE_KEYS)
             return {"sheet": None, "invitation": self._invitation(), "keys": keys, "steps": []}
+        if lesson.is_held and self._shown.get("lesson") == TOUR and self._shown.get("sheet"):
+            return {}  # the last scene's sentence stays for as long as its picture
         from raftviz.tui.teaching.sheet_json import encode_sheet
 
         sheet, named = self._named(lesson.sheet)

@@ -135,8 +135,10 @@ class Header(Panel):
         items: dict[str, Item] = {
             "name": self._texts("raftviz", ink="foreground", bold=True),
             "title": self._texts(*_title_forms(title), ink="foreground"),
-            "rate": self._rate(),
         }
+        if state.awaits_scene:
+            return items
+        items["rate"] = self._rate()
         if state.starting:
             return items
         leaders = self._leaders()

@@ -10,6 +10,7 @@ from raftviz.model.screen_parts import ScreenPart
 from raftviz.tui.state.time_travel import TimeTravel
 from raftviz.tui.teaching.guides.protocols import GuideHost
 from raftviz.tui.teaching.pages.pager import Pager
+from raftviz.tui.teaching.stages import BEFORE_THE_ANSWER
 from raftviz.tui.teaching.trail import TaskState, Visit
 
 WORKERS = "revisit"
@@ -115,6 +116,8 @@ class Revisits:
         moment = await self._travel.moment_after(visit.event, conceals=_conceals(visit))
         if moment is None or moment.view.sequence != visit.event:
             return False
+        if visit.place.stage in BEFORE_THE_ANSWER or visit.place.experiment is TaskState.AHEAD:
+            moment.traffic.ended.clear()  # these messages were lost during the set-up
         moment.caption = visit.caption
         moment.progress.is_stepping = False
         self._state.past = moment

@@ -216,8 +216,8 @@ class ClusterPanel(Panel):
         return ""
 
     def changes(self) -> list[Span]:
-        """Draw, unless a tour is between two scenes: its next one starts without a glide."""
-        if self.state.lesson.holds_picture:
+        """Draw. The scene of a lesson's step appears without a glide."""
+        if self.state.awaits_scene:
             self.on_hide()
         return super().changes()
 

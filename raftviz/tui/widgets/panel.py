@@ -24,6 +24,8 @@ from raftviz.tui.state.screen import ScreenState
 EXPLAINING = "feed", "why", "diagram"
 """The panels that could answer an open question, and show only ``WITHHELD`` meanwhile."""
 WITHHELD = "hidden while the question is open"
+OF_THE_CLUSTER = "cluster", "logs", "caption", "server", "votes", "graphs", "timeline", *EXPLAINING
+"""The panels that show nothing but the cluster, and so are blank until a step's scene is set."""
 NOTE_MARGINS = 4
 """The cells to reserve for a note beyond its text: a blank on each side, and a gap before it."""
 MIN_WRAP = 10
@@ -103,6 +105,11 @@ class Panel(Widget):
         """Draw, and write the cells that changed."""
         write(self, self.changes())
 
+    def erase(self) -> None:
+        """Forget the content. Textual shows a panel that returns before it is drawn again."""
+        self._content = self._shown = Canvas(0, 0, self.state.palette.text)
+        self._is_stale = True
+
     @property
     def is_held(self) -> bool:
         """Whether the panel keeps what it shows while a scene is set up."""
@@ -141,6 +148,8 @@ class Panel(Widget):
         """
         palette = self.state.palette
         canvas = self.state.new_canvas(size.width, size.height)
+        if self.state.awaits_scene and self.id in OF_THE_CLUSTER:
+            return canvas
         if ScreenPart.REASONS in self.state.lesson.hidden and self.id in EXPLAINING:
             draw_note(canvas, 0, clip(WITHHELD, size.width - NOTE_MARGINS), palette.fill_key)
         else:

@@ -102,5 +102,8 @@ async def test_no_layout_drops_roles_terms_values_or_the_caption(size, has_lesso
 async def test_the_smallest_screen_shows_a_lesson_and_the_cluster() -> None:
     lesson = load("elections")
     async with explorer(lab_of(replication()), (40, 12), lesson) as pilot:
+        while pilot.app.state.lesson.is_setting_up:
+            await show(pilot)
+        await show(pilot)
         assert lesson.steps[0].narrative[:20] in text_in(pilot, "lesson")
         assert "★" in text_in(pilot, "cluster")
