@@ -23,13 +23,13 @@ from raftviz.model import events as ev
 from raftviz.model.active_faults.fault import ActiveFault
 from raftviz.model.active_faults.links import network_faults
 from raftviz.model.explain.instants import instants
-from raftviz.model.explain.news.dispatch import news_of, statement_of
+from raftviz.model.explain.news.dispatch import statement_of
 from raftviz.model.explain.news.item import News
+from raftviz.model.explain.news.reader import NewsReader
 from raftviz.model.explain.outcomes import RequestOutcomes
 from raftviz.model.explain.requests import outcome_of
 from raftviz.model.explain.situation import situation_of, split_vote
 from raftviz.model.explain.statement import Statement, reaches_quorum
-from raftviz.model.faults import PowerCut
 from raftviz.model.text.nouns import plural
 from raftviz.model.text.values import operation_text
 from raftviz.model.view import ClusterView, OperationView
@@ -127,7 +127,7 @@ class _MilestoneFinder:
         self._outcomes = RequestOutcomes()
         self._requests: set[int] = set()
         """The ids of the user's operations, as opposed to those of a load."""
-        self._losing_power: set[int] = set()
+        self._reader = NewsReader()
         self._commit: News | None = None
         """The last time that a leader advanced its commitIndex."""
         self._loss: Statement | None = None
@@ -176,18 +176,13 @@ class _MilestoneFinder:
     def _apply(self, event: ev.Event) -> News | None:
         """Apply an event, and return it as news unless it is routine."""
         view = self._view
-        news = news_of(event, view)
+        news = self._reader.read(event, view)
         match event.what:
             case ev.LabStarted():
                 self._begin_cluster()
                 self.has_unshown_news = True
             case ev.OperationInvoked(operation_id=request) if not view.load:
                 self._requests.add(request)
-            case PowerCut(server=server):
-                self._losing_power.add(server)
-            case ev.ServerExited(server=server) if news and server in self._losing_power:
-                self._losing_power.remove(server)
-                news = news._replace(lost_power=True)
             case CommitAdvanced() if news and news.role_before is Role.LEADER:
                 self._commit = news
         self._outcomes.apply(event, view)

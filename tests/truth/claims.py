@@ -4,6 +4,7 @@ A claim is a regular expression for a whole clause, and a function that checks i
 the ``Reality``, and by name the placeholders of its own clause and of the clauses before it.
 It returns whether the clause is true. If the clause is about the future, as "cannot" is, and
 holds so far, the function returns a ``Prediction``, which the rest of the run can refute.
+A function about one ``server`` also checks a clause about several ``names``, for each of them.
 """
 
 import inspect
@@ -35,6 +36,7 @@ class Claim(NamedTuple):
     pattern: re.Pattern
     check: object
     parameters: tuple
+    needs_server: bool
 
     @property
     def name(self):
@@ -68,10 +70,12 @@ def claim(*wordings):
     """Register a check for the clauses with one of these wordings."""
 
     def register(check):
-        _, *parameters = inspect.signature(check).parameters
+        declared = inspect.signature(check).parameters
+        _, *parameters = declared
+        needs_server = "server" in declared and declared["server"].default is not None
         for wording in wordings:
             pattern = re.sub(r"\{(\w+)\}", _group, wording)
-            CLAIMS.append(Claim(re.compile(pattern), check, tuple(parameters)))
+            CLAIMS.append(Claim(re.compile(pattern), check, tuple(parameters), needs_server))
         return check
 
     return register
@@ -96,6 +100,7 @@ def numbers_in(text):
 
 def verdicts(clauses, real, **known):
     """Yield the name of each clause's claim, and what that returns. No claim counts as false."""
+    members = None  # the servers of which all clauses about a group have been true
     for clause in filter(None, clauses):
         found, groups = _claim_of(clause)
         if found is None:
@@ -103,7 +108,16 @@ def verdicts(clauses, real, **known):
             return
         known |= {name: _read(name, text, real) for name, text in groups.items() if text}
         arguments = {name: known[name] for name in found.parameters if name in known}
-        holds = found.check(real, **arguments) or False
+        if found.needs_server and "server" not in known:
+            names = known["names"]
+            members = [
+                server
+                for server in members or names.ids or real.machines
+                if found.check(real, server=real.machines[server], **arguments)
+            ]
+            holds = names.among(members)
+        else:
+            holds = found.check(real, **arguments) or False
         yield found.name, holds
         if not holds:
             return

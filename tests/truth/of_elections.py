@@ -17,7 +17,7 @@ def _inputs(real, server, kind=object, **fields):
     return messages(real.delivered, kind, since, dst=server.id, **fields)
 
 
-@claim("{server} starts an election")
+@claim("{server} starts an election", "{names} each start an election")
 def starts_election(real, server):
     return server.runs and server.role is Role.CANDIDATE
 
@@ -31,7 +31,12 @@ def timed_out(real, server, missing):
     return is_due and was_follower == (missing == "heartbeat")
 
 
-@claim("a command forced an election timeout")
+@claim("they timed out at the same time")
+def timed_out_together(real, server):
+    return timed_out(real, server, "heartbeat") or timed_out(real, server, "majority")
+
+
+@claim("a command forced (?:an election timeout|their timeouts)")
 def forced(real, server):
     """Chaos, or a command that names a role, can hit any server."""
     timeouts = (command for command in real.commands if command.startswith("timeout"))
@@ -100,6 +105,12 @@ def hands_over(real, server, other):
     return server.leads and server.core.transferee == other.id
 
 
+@claim("{server} aborts the transfer to {other}", "{other} did not take over in time")
+def aborts_transfer(real, server, other):
+    is_over = server.leads and server.core.transferee is None
+    return is_over and server.last_transferee == other.id
+
+
 # --- Votes -------------------------------------------------------------------------------------
 
 
@@ -157,7 +168,7 @@ def only_vote(real, names, other):
     return all(reply.dst == other.id for reply in replies if reply.src in names.ids)
 
 
-@claim("{server} is syncing its vote for {other}")
+@claim("{server} is syncing its vote for {other}", "{names} are syncing their votes for {other}")
 def voter_syncs(real, server, other):
     return (
         server.is_syncing
@@ -174,23 +185,30 @@ def _outcomes(real, voter, candidate):
 
 
 @claim(
-    "{server} grants {other} its pre-vote", "it knows no leader, and {other}'s log is up-to-date"
+    "{server} grants {other} its pre-vote",
+    "{names} grant {other} their pre-votes",
+    "(?:it knows|they know) no leader(?:, and {other}'s log is up-to-date)?",
 )
 def grants_pre_vote(real, server, other):
     return other.role is Role.PRE_CANDIDATE and rpc.Granted() in _outcomes(real, server, other)
 
 
-@claim("{server} denies {other} its (?:pre-)?vote")
+@claim("{server} denies {other} its (?:pre-)?vote", "{names} deny {other} their (?:pre-)?votes")
 def denies(real, server, other):
     return any(outcome != rpc.Granted() for outcome in _outcomes(real, server, other))
 
 
-@claim(r"it voted for (?:itself|S(?P<choice>\d+))")
+@claim(r"(?:it|they) voted for (?:itself|S(?P<choice>\d+))")
 def already_voted(real, server, other, choice=None):
     return rpc.AlreadyVoted(int(choice or server.id)) in _outcomes(real, server, other)
 
 
-@claim(r"its own log is more up-to-date \(§5.4.1\)")
+@claim("they voted for other candidates")
+def voted_for_another(real, server, other):
+    return any(isinstance(outcome, rpc.AlreadyVoted) for outcome in _outcomes(real, server, other))
+
+
+@claim(r"its own log is more up-to-date \(§5.4.1\)", "their logs are more up-to-date")
 def log_behind(real, server, other):
     own, theirs = server.core.log, other.core.log
     return (own.last_term, own.last_index) > (theirs.last_term, theirs.last_index)
@@ -203,6 +221,7 @@ def stale_request(real, server, other):
 
 @claim(
     r"it is the leader|it still hears from leader S(?P<leader>\d+)",
+    r"they still have a leader, S(?P<leader>\d+)",
     "it may have heard from a leader before it (?P<restarted>restarted)",
 )
 def leader_alive(real, server, other, leader=None, restarted=None):

@@ -110,7 +110,11 @@ def was_leader(real, server):
     return server.before.role is Role.LEADER
 
 
-@claim("{server} restarted as a follower", "it kept only what was on its disk")
+@claim(
+    "{server} restarted as a follower",
+    "{names} restarted as followers",
+    "(?:it|each) kept only what was on its disk",
+)
 def restarted(real, server):
     return server.starts > 1 and server.role is Role.FOLLOWER
 
@@ -120,7 +124,18 @@ def restarted_after_damage(real, server):
     return any(command.startswith(f"disk {server.id} flip") for command in real.commands)
 
 
-@claim("{server} is paused", "it handles no messages, and its timers are suspended")
+@claim("the disk was damaged on {names}")
+def some_restarted_after_damage(real, names):
+    damages = [command for command in real.commands if "flip" in command or "wipe" in command]
+    return names.among(set(numbers_in(" ".join(damages))))
+
+
+@claim("(?:it|they|{names}) restarted(?:, which reset commitIndex)?")
+def restarted_for_rules(real, server):
+    return server.alive and server.starts > 1
+
+
+@claim("{server} is paused", "(?:it|each) handles no messages(?:, and its timers are suspended)?")
 def paused(real, server):
     return server.paused
 
@@ -130,7 +145,9 @@ def leader_paused(real, server):
     return server.paused and server.leads
 
 
-@claim("{server} has resumed", "it heard nothing while it was paused")
+@claim(
+    "{server} has resumed", "{names} have resumed", "(?:it|each) heard nothing while it was paused"
+)
 def resumed(real, server):
     return server.runs and server.paused_at is not None
 
@@ -146,9 +163,14 @@ def timeouts_elapse(real, server, pace):
     return factor > 1 if pace == "sooner" else factor < 1
 
 
-@claim("{names} breaks? a rule on purpose", "Raft's guarantees may now fail")
+@claim("{names} breaks? a rule on purpose")
 def broken(real, names):
     return names.are(real.ids(lambda machine: machine.host.broken))
+
+
+@claim("Raft's guarantees may now fail")
+def any_broken(real):
+    return any(machine.host.broken for machine in real)
 
 
 @claim("Every server follows Raft's rules again")

@@ -20,7 +20,13 @@ def cannot_commit(real, server, last=None):
     return is_stuck and Prediction((server.id, server.term, last), server.watch_commits(last))
 
 
-@claim("it {verb} only {share} voters(?:, not a {majority})?")
+@claim("it {verb} no other voter")
+def reaches_nobody(real, server, verb):
+    others = set().union(*server.electorates) - {server.id}
+    return others.isdisjoint(real.contacts(server, verb))
+
+
+@claim(r"it {verb} only {share} voters(?: \(counting itself\))?(?:, not a {majority})?")
 def reaches(real, server, verb, share, majority=None):
     if majority and not misses(majority, share):
         return False
@@ -149,6 +155,20 @@ def uncommitted(real, server, index):
     return server.leads and server.core.commit_index < index <= server.memory.last_index
 
 
+@claim("{server} cannot tell yet that index {index} is committed")
+def committed_unknowingly(real, server, index, term):
+    return uncommitted(real, server, index) and real.is_committed(index, term)
+
+
+@claim("the client has sent it again")
+def retried(real, index, term):
+    """The same request, with its session and serial number, was appended in an earlier term."""
+    copies = filter(None, (machine.memory.entry(index) for machine in real))
+    data = {entry.data for entry in copies if entry.term == term}
+    logs = (log for machine in real for log in (machine.memory.entries, *machine.deleted.values()))
+    return any(entry.term < term and entry.data in data for log in logs for entry in log)
+
+
 @claim("{names} stores? {text}")
 def store(real, names, text, index, term):
     entries = [real.machines[holder].memory.entry(index) for holder in names.ids]
@@ -171,7 +191,10 @@ def _syncing(real, index, term):
     return busy - real.storing(index, term)
 
 
-@claim("{names} (?:is|are) syncing (?!its vote){text}", "{names} (?:has|have) not synced it")
+@claim(
+    "{names} (?:is|are) syncing (?!its vote|their votes){text}",
+    "{names} (?:has|have) not synced it",
+)
 def syncing(real, names, index, term):
     return names.among(_syncing(real, index, term))
 
@@ -188,7 +211,8 @@ def commits(real, server, index):
 
 
 @claim(
-    "a majority stores it, (?:and it is from the (?P<is_current>current) term|but its term is old)"
+    "a majority stores it, (?:and it is from the (?P<is_current>current) term|but its term is old)",
+    "the entry's term is old",
 )
 def on_majority(real, server, index, is_current=None):
     is_of_own_term = server.core.log.term_at(index) == server.term
@@ -215,13 +239,16 @@ def told_commit(real, index, server=None, other=None):
     return all(map(was_told, [server] if server else _followers_of(real, other)))
 
 
-@claim("{server} catches up to index {index}")
+@claim("{server} catches up to index {index}", "{names} catch up to index {index}")
 def catches_up(real, server, index):
     ends_there = server.memory.last_index == index
     return ends_there and any(server.id in _storing(real, leader, index) for leader in real.leaders)
 
 
-@claim("the leader sent it entries that it had missed", "it had missed entries")
+@claim(
+    "the leader sent (?:it|them) entries that (?:it|they) had missed",
+    "(?:it|they) had missed entries",
+)
 def had_missed(real, server):
     return server.appended_from <= server.committed_before_append
 
@@ -273,13 +300,13 @@ def known_copies(real, server, index, share):
     return server.share(known | {server.id} & _storing(real, server, index)) == share
 
 
-@claim("{server} rejects AppendEntries")
+@claim("{server} rejects AppendEntries", "{names} reject AppendEntries")
 def rejects(real, server):
     replies = messages(real.sent, rpc.AppendEntriesReply, src=server.id, term=server.term)
     return any(isinstance(reply.outcome, rpc.Mismatch) for reply in replies)
 
 
-@claim("it lacks the leader's entry at index {index}")
+@claim("(?:it lacks|they lack) the leader's entry at index {index}")
 def lacks(real, server, index):
     leader = real.machines[server.core.leader]
     return not real.holds(server.memory, index, leader.terms_held.get(index))
@@ -297,12 +324,15 @@ def stale_reply(real, server, other, term):
     return term < server.term and any(reply.term == term for reply in replies)
 
 
-@claim("{server} deleted its entries from index {index}")
+@claim(
+    "{server} deleted its entries from index {index}",
+    "{names} deleted their entries from index {index}",
+)
 def deleted(real, server, index):
     return index in server.deleted
 
 
-@claim("they conflicted with the leader's")
+@claim("they conflicted(?: with the leader's)?")
 def conflicted(real, server, index):
     leader = real.machines[server.core.leader]
     return not real.holds(leader.memory, index, server.deleted[index][0].term)
@@ -319,14 +349,14 @@ def never_committed(real, server, index, text):
 # --- Snapshots ---------------------------------------------------------------------------------
 
 
-@claim("{server} took a snapshot")
+@claim("{names} took a snapshot")
 def took_snapshot(real, server):
     return server.alive and server.core.snapshot
 
 
-@claim("{server} installed a snapshot")
+@claim("{names} installed a snapshot")
 def installed_snapshot(real, server):
-    index = server.core.snapshot.index
+    index = server.core.snapshot and server.core.snapshot.index
     return any(messages(real.delivered, rpc.InstallSnapshot, dst=server.id, last_index=index))
 
 
@@ -348,37 +378,39 @@ def compacted(real, server, other):
 # --- Messages in flight ------------------------------------------------------------------------
 
 
-def _flying(real, kind, server):
-    return [
-        message
-        for message in real.in_flight
-        if isinstance(message, kind) and message.src == server.id
-    ]
+def _flying(real, kind, server, held):
+    candidates = real.held if held else real.moving
+    return [sent for sent in candidates if isinstance(sent, kind) and sent.src == server.id]
 
 
-@claim("{server} sends entries to {names}", "AppendEntries is in flight")
+@claim("{server} sends entries to {names}")
 def sends_entries(real, server, names):
-    requests = _flying(real, rpc.AppendEntries, server)
+    return any(entries_in_flight(real, server, names, held) for held in (False, True))
+
+
+@claim("AppendEntries is (?:in flight|(?P<held>held))")
+def entries_in_flight(real, server, names, held=None):
+    requests = _flying(real, rpc.AppendEntries, server, held)
     return names.are(
         {request.dst for request in requests if request.entries and request.term == server.term}
     )
 
 
-@claim("{server}'s reply is in flight")
-def replies_in_flight(real, server):
-    replies = _flying(real, rpc.AppendEntriesReply, server)
+@claim("{server}'s reply is (?:in flight|(?P<held>held))")
+def replies_in_flight(real, server, held=None):
+    replies = _flying(real, rpc.AppendEntriesReply, server, held)
     return [reply for reply in replies if real.machines[reply.dst].leads]
 
 
 @claim("it is from term {term}")
-def old_reply(real, server, term):
-    replies = replies_in_flight(real, server)
+def old_reply(real, server, term, held=None):
+    replies = replies_in_flight(real, server, held)
     return any(reply.term == term < real.machines[reply.dst].term for reply in replies)
 
 
 @claim("the check failed at index {index}")
-def check_failed(real, server, index):
-    outcomes = (reply.outcome for reply in replies_in_flight(real, server))
+def check_failed(real, server, index, held=None):
+    outcomes = (reply.outcome for reply in replies_in_flight(real, server, held))
     return any(
         isinstance(outcome, rpc.Mismatch) and outcome.prev_log_index == index
         for outcome in outcomes
@@ -386,5 +418,7 @@ def check_failed(real, server, index):
 
 
 @claim("it acknowledges index {index}")
-def acknowledges(real, server, index):
-    return any(reply.outcome == rpc.Appended(index) for reply in replies_in_flight(real, server))
+def acknowledges(real, server, index, held=None):
+    return any(
+        reply.outcome == rpc.Appended(index) for reply in replies_in_flight(real, server, held)
+    )

@@ -96,6 +96,7 @@ class Machine:
         self.commits_seen = 0
         """The commitIndex up to which ``Reality.commits`` has this process's commits."""
         self.paused_at = None
+        self.last_transferee = None
         self.lost_power = False
         self.deleted = {}
         """The entries that the latest truncation at each index deleted."""
@@ -126,6 +127,7 @@ class Machine:
         self.role = self.core.role if self.alive else None
         self.leads = self.role is Role.LEADER
         self.term = self.core.term
+        self.last_transferee = self.core.transferee or self.last_transferee
         if (self.role, self.term) != (self.standing.role, self.standing.term):
             self.before, self.changed_at = self.standing, now
         self.standing = Standing(now, self.role, self.term, self.core.deadline)
@@ -377,8 +379,13 @@ class Reality:
         )
 
     @property
-    def in_flight(self):
-        return [flight.message for flight in self.fabric.traffic.flights.values()]
+    def held(self):
+        return [flight.message for flight in self.fabric.traffic.flights.values() if flight.held]
+
+    @property
+    def moving(self):
+        flights = self.fabric.traffic.flights.values()
+        return [flight.message for flight in flights if not flight.held]
 
     @property
     def has_wiped_a_disk(self):

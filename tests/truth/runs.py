@@ -220,6 +220,22 @@ STAGED = {
     ),
     "follower ahead": "delay 1 -> 3 15ms; put y 2 &; wait 3ms; put z 3 &; wait 50ms",
     "last vote": "kill 1; timeout 2; wait 15ms; cut 2 -> 3; wait 400ms",
+    "two deniers": "isolate 3; put y 2; kill 1; restart 1; heal all; timeout 3; wait 15ms",
+    "two rivals": "kill 1; restart 1; timeout 1 2; wait 15ms",
+    "three rivals": "add 4; add 5; wait 100ms; kill 1; restart 1; timeout 2 3 4; wait 15ms",
+    "needless pre-vote": "cut AppendEntries 1 -> 3; wait 400ms",
+    "two slow voters": "kill 1; restart 1; disk 1 3 slow 50ms; timeout 2; wait 20ms",
+    "two timeouts": "kill 1; restart 1; clock 1 x0.1; wait 200ms",
+    "two restarts": "kill 2 3; disk 3 flip log; restart 2 3; wait 5ms; pause 2 3; resume 2 3",
+    "two laggards": (
+        "add 4; add 5; wait 100ms; kill 4 5; put y 2; restart 4 5; timeout 2; wait 100ms"
+    ),
+    "retried write": (
+        "add 4; add 5; wait 100ms; partition 1 2; put y 2 &; wait 800ms; heal all; wait 300ms"
+    ),
+    "failed transfer": "cut TimeoutNow 1 all; transfer 2 &; wait 400ms",
+    "one reply": "add 4; wait 100ms; cut 3,4 -> 1",
+    "acknowledged entry": "put y 2; kill 1; timeout 2; wait 100ms",
 }
 STALLS = {
     "slow network": "delay 400ms; wait 2s",
@@ -246,6 +262,9 @@ STALLS = {
     "chaos": "load 5/s; chaos on every 200ms; wait 1500ms",
 }
 SETTINGS = {
+    "two timeouts": {"election_timeout": (0.15, 0.15)},
+    "needless pre-vote": {"pre_vote": True},
+    "acknowledged entry": {"textbook": True},
     "leader's snapshot": {"snapshot_entries": 2},
     "delayed request": {"delay": 0.001},
     "slow leader": {"textbook": True},

@@ -36,13 +36,14 @@ class StallExaminer:
         self._attributions: dict[StallKind, Attribution | None] = {}
         """What the latest examination of each kind of stall has found."""
         self._reported_term = 0
+        self._reported_at = -math.inf
 
     def stall(self, symptoms: list[Symptom], view: ClusterView, now: float) -> ClusterStall | None:
         """Return the first stall with a cause, or else the first stall.
 
         The result is reused for half an election timeout, unless a fault or the leader changes.
         A large cluster keeps it for longer, because its examination costs more.
-        Only the observations, which count terms and votes, follow each new term at once.
+        Only the headline and the observations are renewed in between.
         """
         size = max(len(view.servers) / SMALL_CLUSTER, 1)
         period = 2 * now // (size * self._record.timeouts(view).longest)
@@ -51,11 +52,18 @@ class StallExaminer:
             stalls = filter(None, [self._examine(symptom, view, now) for symptom in symptoms])
             self._stall = min(stalls, key=lambda stall: stall.cause is None, default=None)
             self._inputs, self._examined_at = inputs, now
-        elif self._stall is not None and view.term != self._reported_term:
+            self._reported_at = now
+        elif self._stall is not None and self._is_report_outdated(view, now):
             [symptom] = [symptom for symptom in symptoms if symptom.kind is self._stall.kind]
             self._stall = self._report(symptom, view, now)
+            self._reported_at = now
         self._reported_term = view.term
         return self._stall
+
+    def _is_report_outdated(self, view: ClusterView, now: float) -> bool:
+        """Return whether the term has changed, or a clock that is slow enough to read."""
+        is_clock_readable = view.clock.rate < 1
+        return view.term != self._reported_term or (is_clock_readable and now != self._reported_at)
 
     def _steadied(self, found: Attribution, known: ClusterStall | None) -> Attribution:
         """Keep the words and remedies of a cause that still holds, so that they can be read."""

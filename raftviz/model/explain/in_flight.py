@@ -20,18 +20,21 @@ def replication_in_flight(view: ClusterView) -> Statement | None:
 
 
 def _of_requests(leader: ServerView, view: ClusterView) -> Statement | None:
-    """Name the followers to which entries are on their way."""
-    receivers = {
-        flight.dst
+    """Name the followers to which entries are on their way or, if none moves, are held."""
+    flights = [
+        flight
         for flight in view.flights.values()
         if isinstance(request := flight.message, AppendEntries)
         and request.entries
         and (request.src, request.term) == (leader.id, leader.term)
-    }
-    if not receivers:
+    ]
+    if not flights:
         return None
+    moving = [flight for flight in flights if not flight.held]
+    receivers = {flight.dst for flight in moving or flights}
     headline = f"S{leader.id} sends entries to {names_of(receivers)}"
-    return Statement(headline, "AppendEntries is in flight", term=leader.term)
+    reason = "AppendEntries is in flight" if moving else "AppendEntries is held"
+    return Statement(headline, reason, term=leader.term)
 
 
 def _of_replies(leader: ServerView, view: ClusterView) -> Statement | None:
@@ -41,7 +44,8 @@ def _of_replies(leader: ServerView, view: ClusterView) -> Statement | None:
         if not isinstance(reply, AppendEntriesReply) or reply.dst != leader.id:
             continue
         if reason := _news_in(reply, leader):
-            return Statement(f"S{reply.src}'s reply is in flight", reason, term=reply.term)
+            state = "held" if flight.held else "in flight"
+            return Statement(f"S{reply.src}'s reply is {state}", reason, term=reply.term)
     return None
 
 

@@ -10,7 +10,7 @@ from raft.core.messages import Entry, ServerId, Term
 from raftviz.model import events as ev
 from raftviz.model.explain.requests import outcome_of
 from raftviz.model.explain.statement import Statement, is_connected_to_quorum
-from raftviz.model.key_value import write_of, writes_in
+from raftviz.model.key_value import Write, write_of, writes_in
 from raftviz.model.presentation import Weight
 from raftviz.model.server_view import ServerView
 from raftviz.model.storage.overwrites import NEXT_ACTION
@@ -28,6 +28,8 @@ class _Placement(NamedTuple):
     term: Term
     in_minority: bool
     """Whether the leader was seen to hold the entry without reaching a majority."""
+    is_repeated: bool
+    """Whether the write was appended in an earlier term too."""
 
     def is_overwritten(self, view: ClusterView) -> bool:
         """Return whether the leader has deleted the entry, and no server can commit it any more."""
@@ -102,9 +104,31 @@ class RequestOutcomes:
             is_placed = known is not None and known.term >= entry.term
             if write.kind.is_read or is_placed or write.server not in (0, leader.id):
                 continue
-            if write_of(write.kind, write.key, write.value, write.expected) in writes_in(entry):
-                in_minority = not is_connected_to_quorum(leader, view)
-                self._placements[write.id] = _Placement(leader.id, index, entry.term, in_minority)
+            if _command_of(write) in writes_in(entry):
+                self._placements[write.id] = _Placement(
+                    leader=leader.id,
+                    log_index=index,
+                    term=entry.term,
+                    in_minority=not is_connected_to_quorum(leader, view),
+                    is_repeated=known is not None,
+                )
+
+    def is_retry(self, append: EntriesAppended, view: ClusterView) -> bool:
+        """Return whether an append ends with a write that its client has sent again.
+
+        No event reports a retry. It is certain only if no other operation has the same command,
+        and no server is a program, which might repeat an entry by itself.
+        """
+        if not append.entries or view.settings.programs or view.has_guessed_logs:
+            return False
+        entry = append.entries[-1]
+        position = append.first_index + len(append.entries) - 1, entry.term
+        repeated = (known for known in self._placements.values() if known.is_repeated)
+        if not any((known.log_index, known.term) == position for known in repeated):
+            return False
+        commands = writes_in(entry)
+        writes = (operation for operation in view.operations if not operation.kind.is_read)
+        return sum(_command_of(write) in commands for write in writes) == 1
 
     def statement(self, view: ClusterView) -> Statement | None:
         """State what has gone wrong with a request since the user last acted; None if nothing."""
@@ -169,6 +193,10 @@ class RequestOutcomes:
             knowledge = "The client got no answer, and cannot tell"
         statement = Statement(headline, f"{cause}. {knowledge}", Weight.NEWS, is_bad=True)
         return statement.or_briefly(brief)
+
+
+def _command_of(write: OperationView) -> Write:
+    return write_of(write.kind, write.key, write.value, write.expected)
 
 
 def _name_of(write: OperationView) -> str:

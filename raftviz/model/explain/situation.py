@@ -5,10 +5,11 @@ from __future__ import annotations
 from itertools import chain
 
 from raft.core.events import Role
-from raft.core.messages import ServerId
+from raft.core.messages import Entry, ServerId
 from raftviz.model.events import Outcome
 from raftviz.model.explain.ballots import candidates_of, election_term, voters_of
 from raftviz.model.explain.disks import (
+    Reason,
     commit_awaiting_disks,
     has_waiting_requests,
     lost_data_reason,
@@ -35,6 +36,7 @@ from raftviz.model.explain.statement import (
     is_cut_off,
     is_quorum,
     known_holders,
+    loses_replies,
     missed_majority,
     reached_by,
     reaches_quorum,
@@ -113,11 +115,18 @@ def _stuck(headline: str, reason: str) -> Statement:
     return Statement(headline, reason, Weight.TURN, is_bad=True)
 
 
-def _reaches_too_few(reached: set[ServerId], leader: ServerView, view: ClusterView) -> str:
-    share = share_text(reached, leader, view)
+def _reaches_too_few(reached: set[ServerId], leader: ServerView, view: ClusterView) -> Reason:
+    """Count the voters in contact with a leader. It does not hear back from itself."""
     verb = contact_verb([leader], view)
-    reason = f"it {verb} only {share} voters, not a {missed_majority(reached, leader, view)}"
-    return _with_paused_voters(reason, leader, view)
+    voters = reached.intersection(voters_of(leader, view))
+    if voters <= {leader.id}:
+        reason = brief = f"it {verb} no other voter"
+    else:
+        brief = f"it {verb} only {share_text(reached, leader, view)} voters"
+        if leader.id in voters and loses_replies([leader], view):
+            brief += " (counting itself)"
+        reason = f"{brief}, not a {missed_majority(reached, leader, view)}"
+    return Reason(_with_paused_voters(reason, leader, view), brief)
 
 
 def _with_paused_voters(reason: str, leader: ServerView, view: ClusterView) -> str:
@@ -167,7 +176,7 @@ def _of_programs(leaders: list[ServerView], view: ClusterView) -> Statement:
     if newest.process.paused:
         return _stuck(headline, "it is paused")
     if not reaches_quorum(newest, view):
-        return _stuck(headline, _reaches_too_few(reached, newest, view))
+        return _stuck(headline, _reaches_too_few(reached, newest, view).text)
     return Statement(
         headline,
         GUESSED if is_guessed else f"it {contact_verb([newest], view)} {share} voters",
@@ -234,11 +243,8 @@ def _of_leader_without_majority(leader: ServerView, view: ClusterView) -> Statem
         headline = f"S{leader.id} cannot commit"
     else:
         headline = f"S{leader.id} cannot commit past index {last}"
-    if lost is not None:
-        return _stuck(headline, lost.text).or_briefly(lost.brief)
-    share = share_text(connected, leader, view)
-    stuck = _stuck(headline, _reaches_too_few(connected, leader, view))
-    return stuck.or_briefly(f"it {contact_verb([leader], view)} only {share} voters")
+    reason = lost or _reaches_too_few(connected, leader, view)
+    return _stuck(headline, reason.text).or_briefly(reason.brief)
 
 
 def _of_healthy_leader(leader: ServerView, view: ClusterView) -> Statement:
@@ -331,22 +337,32 @@ def uncommittable(leader: ServerView, view: ClusterView) -> Statement | None:
     waiting = sorted((index for index in matches if index > leader.commit_index), reverse=True)
     for index in waiting:
         if is_on_majority(leader, index, view):
-            return _of_old_entry(leader, index)
+            return _of_old_entry(leader, index, view)
     return None
 
 
-def _of_old_entry(leader: ServerView, index: int) -> Statement | None:
-    """State that the leader must not commit the entry at ``index``, if its term is an older one."""
+def _of_old_entry(leader: ServerView, index: int, view: ClusterView) -> Statement | None:
+    """State that the copies of the entry at ``index`` prove nothing, if its term is old."""
     entry = leader.log.entry(index)
     if entry is None or entry.term == leader.term or leader.host.broken:
         return None
+    if any(_has_committed(server, index, entry) for server in view.servers.values()):
+        headline = f"S{leader.id} cannot tell yet that index {index} is committed"
+    else:
+        headline = f"S{leader.id} must not commit index {index} yet"
     return Statement(
-        f"S{leader.id} must not commit index {index} yet",
+        headline,
         "a majority stores it, but its term is old",
         Weight.NEWS,
         entry.term,
         entries=frozenset({(None, index)}),
-    )
+    ).or_briefly("the entry's term is old")
+
+
+def _has_committed(server: ServerView, index: int, entry: Entry) -> bool:
+    """Return whether a server knows that an entry is committed, or did when it last exited."""
+    known = max(server.commit_index, server.commit_index_at_exit)
+    return index <= known and server.log.known_entry(index) == entry
 
 
 def _syncs_own_vote(server: ServerView) -> bool:

@@ -129,13 +129,17 @@ def contact_verb(servers: Iterable[ServerView], view: ClusterView) -> str:
 
     "Reaches" would be false if a request arrives, and only its reply is lost.
     """
+    return "hears back from" if loses_replies(servers, view) else "reaches"
+
+
+def loses_replies(servers: Iterable[ServerView], view: ClusterView) -> bool:
+    """Return whether a request of these servers can arrive where its reply cannot return."""
     running = [other.id for other in view.servers.values() if other.process.is_running]
-    loses_replies = any(
+    return any(
         gets_requests(other, server, view) and is_cut_off(other, server, view)
         for server in servers
         for other in running
     )
-    return "hears back from" if loses_replies else "reaches"
 
 
 def is_broken(link: LinkRules) -> bool:

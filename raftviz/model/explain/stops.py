@@ -16,8 +16,9 @@ from typing import NamedTuple
 from raft.core.events import Role, TimerArmed, VoteReceived
 from raft.core.messages import ServerId
 from raftviz.model.events import Event, MessageDelivered, OperationReturned
-from raftviz.model.explain.news.dispatch import importance_of, news_of, statement_of
+from raftviz.model.explain.news.dispatch import importance_of, statement_of
 from raftviz.model.explain.news.item import News
+from raftviz.model.explain.news.reader import NewsReader
 from raftviz.model.explain.situation import situation_of
 from raftviz.model.explain.statement import Statement, can_commit, connected_to, is_cut_off
 from raftviz.model.presentation import Weight
@@ -59,6 +60,7 @@ class StopFinder:
         self._told_wait: _Wait | None = None
         """The latest wait that was a stop, if anything was pending in it."""
         self._has_change_ended = False
+        self._reader = NewsReader()
         self._news: list[News] = []
         """The news of the current instant."""
         self._heard: set[ServerId] = set()
@@ -66,6 +68,7 @@ class StopFinder:
 
     def resume(self) -> None:
         """Keep only what the stops have told, because events have passed unseen."""
+        self._reader = NewsReader()
         self._news.clear()
         self._heard.clear()
         self._has_change_ended = False
@@ -81,7 +84,7 @@ class StopFinder:
             self._heard.add(view.flights[what.message_id].dst)
         elif isinstance(what, TimerArmed):  # a leader without followers gets no message
             self._heard.add(event.source)
-        elif (news := news_of(event, view)) and not news.is_drowned_by_load(view):
+        elif (news := self._reader.read(event, view)) and not news.is_drowned_by_load(view):
             self._news.append(news)
 
     def end_instant(

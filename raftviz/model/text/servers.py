@@ -5,6 +5,7 @@ from __future__ import annotations
 import math
 from collections.abc import Iterable
 
+from raft.core.messages import ServerId
 from raftviz.model.link_rules import CLIENT
 
 IN_CAPTION = 3
@@ -30,6 +31,24 @@ def names_of(servers: Iterable[int], most: int = IN_CAPTION) -> str:
     """List servers in ascending order, or count more than ``most`` as ``7 servers``."""
     ordered = sorted(servers)
     return listed(ordered) if len(ordered) <= most else f"{len(ordered)} servers"
+
+
+class Group(frozenset[ServerId]):
+    """One server or several as the subject of a sentence, with the words that agree with it."""
+
+    def __str__(self) -> str:
+        return names_of(self)
+
+    def agree(self, singular: str, plural: str) -> str:
+        return singular if len(self) == 1 else plural
+
+    @property
+    def they(self) -> str:
+        return self.agree("it", "they")
+
+    @property
+    def their(self) -> str:
+        return self.agree("its", "their")
 
 
 def servers_text(servers: Iterable[int], most: float = math.inf) -> str:

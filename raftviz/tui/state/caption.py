@@ -11,7 +11,7 @@ from collections.abc import Iterator
 from dataclasses import dataclass, field
 from typing import NamedTuple
 
-from raft.core.events import TimerArmed, TimerKind
+from raft.core.events import EntriesAppended, TimerArmed, TimerKind
 from raft.core.messages import ServerId
 from raftviz.model.events import (
     CommandBegun,
@@ -19,18 +19,17 @@ from raftviz.model.events import (
     LabStarted,
     OperationReturned,
     Outcome,
-    ServerExited,
     Verdict,
 )
 from raftviz.model.explain.in_flight import replication_in_flight
-from raftviz.model.explain.news.dispatch import importance_of, news_of, statement_of
+from raftviz.model.explain.news.dispatch import importance_of, statement_of
 from raftviz.model.explain.news.item import News
 from raftviz.model.explain.news.own_machine import divergence_of_replicas, failure_of_machine
+from raftviz.model.explain.news.reader import NewsReader
 from raftviz.model.explain.outcomes import RequestOutcomes
 from raftviz.model.explain.situation import situation_of, surplus_of
 from raftviz.model.explain.statement import Statement
 from raftviz.model.explain.stops import is_at_rest
-from raftviz.model.faults import PowerCut
 from raftviz.model.presentation import Weight
 from raftviz.model.view import ClusterView
 from raftviz.script.subject import NO_SUBJECT, Subject
@@ -93,11 +92,16 @@ class _Report(NamedTuple):
         return is_outdated_read, isinstance(what, Verdict), self._is_about(subject)
 
     def _is_about(self, subject: Subject) -> bool:
-        """Return whether this concerns only the subject's servers, or only their logs."""
-        logs = {server for server, _ in self.statement.entries}
+        """Return whether this concerns only the subject's servers, or only their logs.
+
+        It does not matter which other servers had such an event at the same time.
+        """
+        news = self.item.news
+        others = {other.server for other in news.simultaneous} - {news.server}
+        logs = {server for server, _ in self.statement.entries} - others
         if logs:
             return logs <= subject.servers
-        return self.item.news.server in subject.servers
+        return news.server in subject.servers
 
     def is_overshadowed_by(self, situation: Statement) -> bool:
         """Return whether ``situation``, a statement of the cluster's state, hides this event.
@@ -145,8 +149,7 @@ class Caption:
     """The sequence number of the newest event that has been the caption."""
     _has_new_fault: bool = False
     """Whether a fault or a repair has happened since the last ``update``."""
-    _losing_power: set[ServerId] = field(default_factory=set)
-    """The servers whose power has been cut, and whose exit is still to come."""
+    _reader: NewsReader = field(default_factory=NewsReader)
     _heartbeat_heard_at: float = -math.inf
     """The simulated time at which a server last reset its election timer."""
     _headline_since: float = -math.inf
@@ -190,23 +193,23 @@ class Caption:
             self._outcomes.adopt(view)
         if isinstance(event.what, LabStarted):
             self._start_sequence = event.sequence
+            self._reader = NewsReader()
         elif isinstance(event.what, CommandBegun):
             self._commands += 1
+            self._reader.read(event, view)
         elif isinstance(event.what, TimerArmed):
             if event.what.kind is TimerKind.ELECTION:
                 self._heartbeat_heard_at = event.virtual_time
         elif event.sequence != self._start_sequence:
             self._outcomes.apply(event, view)
-            if isinstance(event.what, PowerCut):
-                self._losing_power.add(event.what.server)
-            elif (news := news_of(event, view)) is not None:
-                self._remember(news)
+            if (news := self._reader.read(event, view)) is not None:
+                self._remember(news, view)
 
-    def _remember(self, news: News) -> None:
-        kind = type(news.event.what)
-        if kind is ServerExited and news.server in self._losing_power:
-            self._losing_power.remove(news.server)
-            news = news._replace(lost_power=True)
+    def _remember(self, news: News, view: ClusterView) -> None:
+        what = news.event.what
+        kind = type(what)
+        if isinstance(what, EntriesAppended) and self._outcomes.is_retry(what, view):
+            news = news._replace(is_retry=True)
         item = _Item(news, command=self._commands, seen=self._real)
         self._items[kind, news.server] = item
         if news.is_fault:
@@ -225,6 +228,7 @@ class Caption:
     def forget(self, view: ClusterView) -> None:
         """Report none of the events so far, such as those that set up a lesson's scene."""
         self._items.clear()
+        self._reader = NewsReader()
         self._outcomes = RequestOutcomes()
         self.settle(view)
         self._since = -math.inf

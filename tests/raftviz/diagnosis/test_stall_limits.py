@@ -50,6 +50,15 @@ def test_a_stall_begins_sooner_if_faults_rule_out_progress(events, onset, headli
     assert stall_after(onset, events).headline == headline
 
 
+def test_in_frozen_time_the_duration_agrees_with_the_clock():
+    detector, view = StallDetector(), ClusterView()
+    for event in Stream().events(*cluster(3), *FOLLOWERS_DOWN, ev.ClockChanged(0.0, 0.0, 0.0)):
+        detector.apply(event, view)
+        view.apply(event)
+    headlines = [detector.stall(view, now).headline for now in (0.52, 0.54)]
+    assert headlines == ["No leader for 520 ms", "No leader for 540 ms"]
+
+
 IDLE = {
     "entry of an old term": cluster(3, leader=1, term=2, log=entries(1), commit=0),
     "all committed": cluster(3, leader=1, term=1, log=entries(1)),

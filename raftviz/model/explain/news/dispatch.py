@@ -65,6 +65,10 @@ def news_of(event: ev.Event, view: ClusterView) -> News | None:
         return News(event, about, server.role, may_be_torn=disk.tears, had_failing_disk=is_failing)
     if isinstance(what, ev.ServerSpawned) and server and server.disk.damage:
         return News(event, about, server.role, had_damaged_disk=True)
+    if isinstance(what, RuleBroken | RuleMended) and server:
+        return News(event, about, server.role, was_alive=server.process.alive)
+    if isinstance(what, core.TransferChanged) and server:
+        return News(event, about, server.role, transferee_before=server.transferee)
     if isinstance(what, core.EntriesTruncated) and server:
         return News(event, about, server.role, deleted=_first_command(server, what.from_index))
     if isinstance(what, core.EntriesAppended) and server:

@@ -2,24 +2,28 @@
 
 from __future__ import annotations
 
+import enum
 import math
 from dataclasses import replace
-from typing import assert_never
+from typing import NamedTuple, assert_never
 
 from raft.core import events as core
 from raft.core.events import Role, RoleReason
 from raft.core.messages import (
+    AlreadyVoted,
     Granted,
+    LeaderAlive,
     LogBehind,
     RequestVote,
     ServerId,
     StaleTerm,
+    VoteOutcome,
 )
 from raft.core.words import vote_refusal
 from raftviz.model import events as ev
 from raftviz.model.explain.ballots import election_term, supporters_of, voters_in
 from raftviz.model.explain.disks import has_waiting_replies
-from raftviz.model.explain.news.item import NewsContext
+from raftviz.model.explain.news.item import NewsContext, group_of
 from raftviz.model.explain.situation import split_vote
 from raftviz.model.explain.statement import (
     GUESSED,
@@ -31,7 +35,7 @@ from raftviz.model.explain.statement import (
 from raftviz.model.presentation import Weight
 from raftviz.model.server_view import ServerView
 from raftviz.model.text.durations import duration_text
-from raftviz.model.text.servers import names_of
+from raftviz.model.text.servers import Group
 from raftviz.model.view import ClusterView
 
 _ROLE_REASONS = {
@@ -45,11 +49,28 @@ _ROLE_REASONS = {
     RoleReason.REMOVED: "the committed configuration has no vote for it",
     RoleReason.FORGOTTEN: "it lost its persistent state",
 }
+_SHARED_ROLE_REASONS = {
+    RoleReason.ELECTION_TIMEOUT: "they timed out at the same time",
+    RoleReason.ASKED: "a command forced their timeouts",
+}
+
+
+class _Answer(enum.Enum):
+    """What a server does about a request for its vote or pre-vote."""
+
+    DENIES = enum.auto()
+    SYNCS = enum.auto()
+    GRANTS = enum.auto()
+
+
+class _Vote(NamedTuple):
+    candidate: ServerId
+    answer: _Answer
 
 
 def of_role_change(what: core.RoleChanged, at: NewsContext) -> Statement | None:
     server = at.server
-    if not server.process.is_running or (server.role, server.term) != (what.role, what.term):
+    if not _still_has_role(what, server):
         return None
     reason = _reason_for_role(what, at)
     match what.role:
@@ -57,13 +78,29 @@ def of_role_change(what: core.RoleChanged, at: NewsContext) -> Statement | None:
             return _became_leader(what, at)
         case Role.FOLLOWER:
             return _became_follower(reason, at)
-        case Role.CANDIDATE:
-            action = "starts an election"
-        case Role.PRE_CANDIDATE:
-            action = "asks for pre-votes"
+        case Role.CANDIDATE | Role.PRE_CANDIDATE:
+            return _of_election(_became_candidate(what, reason, at), server, at.view)
         case _:
             assert_never(what.role)
-    return _of_election(at.says(action, reason, Weight.NEWS), server, at.view)
+
+
+def _still_has_role(what: core.RoleChanged, server: ServerView) -> bool:
+    return server.process.is_running and (server.role, server.term) == (what.role, what.term)
+
+
+def _role_change(what: core.RoleChanged, at: NewsContext) -> core.RoleChanged | None:
+    return what if _still_has_role(what, at.server) else None
+
+
+def _became_candidate(what: core.RoleChanged, reason: str, at: NewsContext) -> Statement:
+    rivals = at.group(_role_change)
+    if len(rivals) > 1:
+        reason = _SHARED_ROLE_REASONS.get(what.reason, "")
+    if what.role is Role.CANDIDATE:
+        action = rivals.agree("starts an election", "each start an election")
+    else:
+        action = rivals.agree("asks for pre-votes", "ask for pre-votes")
+    return Statement(f"{rivals} {action}", reason, Weight.NEWS)
 
 
 def _reason_for_role(what: core.RoleChanged, at: NewsContext) -> str:
@@ -161,23 +198,38 @@ def _of_election(statement: Statement, candidate: ServerView, view: ClusterView)
 
 def of_vote_cast(what: core.VoteCast | core.PreVoteCast, at: NewsContext) -> Statement | None:
     """State a vote or pre-vote on another server, as long as that server's election lasts."""
+    vote = _vote(what, at)
+    if vote is None:
+        return None
+    candidate = at.view.servers[vote.candidate]
+    votes = at.alike(_vote)
+    voters = group_of(votes)
+    if vote.answer is _Answer.DENIES:
+        statement = _denied(what, votes)
+    elif vote.answer is _Answer.SYNCS:
+        statement = _votes_being_synced(voters, candidate)
+    elif isinstance(what, core.PreVoteCast):
+        statement = _pre_votes_granted(voters, candidate, at)
+    else:
+        statement = _votes_granted(voters, candidate, at)
+    return _of_election(statement, candidate, at.view)
+
+
+def _vote(what: core.VoteCast | core.PreVoteCast, at: NewsContext) -> _Vote | None:
+    """Return how a vote on another server stands now; None if it no longer matters."""
     candidate = at.view.servers.get(what.candidate)
     if candidate is None or not _is_current(what, candidate):
         return None
     if what.candidate == at.server.id or not at.server.process.alive:
         return None
     if not isinstance(what.outcome, Granted):
-        statement = _denied(what, at)
-    elif isinstance(what, core.PreVoteCast):
-        statement = _pre_vote_granted(candidate, at)
-    elif (at.server.term, at.server.voted_for) != (what.term, what.candidate):
+        return _Vote(candidate.id, _Answer.DENIES)
+    if isinstance(what, core.PreVoteCast):
+        return _Vote(candidate.id, _Answer.GRANTS)
+    if (at.server.term, at.server.voted_for) != (what.term, what.candidate):
         return None
-    elif not at.server.is_vote_synced and has_waiting_replies(at.server):
-        action = f"is syncing its vote for S{candidate.id}"
-        statement = at.says(action, "its reply waits for the disk", Weight.EVENT)
-    else:
-        statement = _votes_granted(candidate, at)
-    return _of_election(statement, candidate, at.view)
+    is_waiting = not at.server.is_vote_synced and has_waiting_replies(at.server)
+    return _Vote(candidate.id, _Answer.SYNCS if is_waiting else _Answer.GRANTS)
 
 
 def _is_current(what: core.VoteCast | core.PreVoteCast, candidate: ServerView) -> bool:
@@ -189,45 +241,69 @@ def _is_current(what: core.VoteCast | core.PreVoteCast, candidate: ServerView) -
     return (candidate.role, candidate.term) == (Role.CANDIDATE, what.term)
 
 
-def _denied(what: core.VoteCast | core.PreVoteCast, at: NewsContext) -> Statement:
-    vote = "pre-vote" if isinstance(what, core.PreVoteCast) else "vote"
-    if isinstance(what.outcome, LogBehind):
+def _denied(what: core.VoteCast | core.PreVoteCast, denials: list[NewsContext]) -> Statement:
+    voters = group_of(denials)
+    verb = voters.agree("denies", "deny")
+    if isinstance(what, core.PreVoteCast):
+        votes = voters.agree("its pre-vote", "their pre-votes")
+    else:
+        votes = voters.agree("its vote", "their votes")
+    if len(voters) > 1:
+        reason = _shared_refusal({_outcome_of(denial) for denial in denials})
+    elif isinstance(what.outcome, LogBehind):
         reason = "its own log is more up-to-date (§5.4.1)"
     else:
-        reason = vote_refusal(what.outcome, at.server.id)
-    return at.says(f"denies S{what.candidate} its {vote}", reason, Weight.EVENT)
+        reason = vote_refusal(what.outcome, denials[0].server.id)
+    return Statement(f"{voters} {verb} S{what.candidate} {votes}", reason, Weight.EVENT)
 
 
-def _pre_vote_granted(candidate: ServerView, at: NewsContext) -> Statement:
-    reason = at.by_the_rules(f"it knows no leader, and S{candidate.id}'s log is up-to-date")
-    return Statement(f"{at.me} grants S{candidate.id} its pre-vote", reason, Weight.EVENT)
+def _outcome_of(vote: NewsContext) -> VoteOutcome:
+    what = vote.news.event.what
+    assert isinstance(what, core.VoteCast | core.PreVoteCast)
+    return what.outcome
 
 
-def _votes_granted(candidate: ServerView, at: NewsContext) -> Statement:
-    """State this server's vote together with the other votes that the candidate has been given."""
-    voters = _voters_for(candidate, at.view) or [at.server.id]
-    conditions = f"no other vote in term {candidate.term}, and S{candidate.id}'s log is up-to-date"
-    if len(voters) == 1:
-        action = f"grants S{candidate.id} its vote"
-        reason = f"it had {conditions}"
-        brief = conditions
-    else:
-        action = f"grant S{candidate.id} their votes"
-        reason = f"they had {conditions}"
-        brief = "it asked first, with an up-to-date log"
-    statement = Statement(f"{names_of(voters)} {action}", at.by_the_rules(reason), Weight.EVENT)
-    return statement.or_briefly(brief)
+def _shared_refusal(outcomes: set[VoteOutcome]) -> str:
+    """Return why several servers denied their votes; "" if no one reason holds for all."""
+    if len({type(outcome) for outcome in outcomes}) > 1:
+        return ""
+    match list(outcomes):
+        case [LogBehind(), *_]:
+            return "their logs are more up-to-date"
+        case [AlreadyVoted(choice)]:
+            return f"they voted for S{choice}"
+        case [AlreadyVoted(), *_]:
+            return "they voted for other candidates"
+        case [StaleTerm()]:
+            return "the request has a stale term"
+        case [LeaderAlive(leader)] if leader is not None:
+            return f"they still have a leader, S{leader}"
+        case _:
+            return ""
 
 
-def _voters_for(candidate: ServerView, view: ClusterView) -> list[ServerId]:
-    """Return the other servers that have voted for a candidate in its term."""
-    others = (server for server in view.servers.values() if server is not candidate)
-    return [
-        server.id
-        for server in others
-        if (server.term, server.voted_for) == (candidate.term, candidate.id)
-        and server.is_vote_synced
-    ]
+def _votes_being_synced(voters: Group, candidate: ServerView) -> Statement:
+    action = voters.agree("is syncing its vote", "are syncing their votes")
+    reply = voters.agree("its reply", "each reply")
+    headline = f"{voters} {action} for S{candidate.id}"
+    return Statement(headline, f"{reply} waits for the disk", Weight.EVENT)
+
+
+def _pre_votes_granted(voters: Group, candidate: ServerView, at: NewsContext) -> Statement:
+    name = f"S{candidate.id}"
+    action = voters.agree(f"grants {name} its pre-vote", f"grant {name} their pre-votes")
+    brief = voters.agree("it knows no leader", "they know no leader")
+    reason = at.by_the_rules(f"{brief}, and {name}'s log is up-to-date", voters)
+    return Statement(f"{voters} {action}", reason, Weight.EVENT).or_briefly(brief)
+
+
+def _votes_granted(voters: Group, candidate: ServerView, at: NewsContext) -> Statement:
+    name = f"S{candidate.id}"
+    action = voters.agree(f"grants {name} its vote", f"grant {name} their votes")
+    conditions = f"no other vote in term {candidate.term}, and {name}'s log is up-to-date"
+    reason = at.by_the_rules(f"{voters.they} had {conditions}", voters)
+    brief = voters.agree(conditions, "it asked first, with an up-to-date log")
+    return Statement(f"{voters} {action}", reason, Weight.EVENT).or_briefly(brief)
 
 
 def of_vote_received(what: core.VoteReceived, at: NewsContext) -> Statement | None:
@@ -240,7 +316,18 @@ def of_vote_received(what: core.VoteReceived, at: NewsContext) -> Statement | No
 
 
 def of_transfer(what: core.TransferChanged, at: NewsContext) -> Statement | None:
-    if what.target is None or at.server.transferee != what.target:
+    if at.server.transferee != what.target:
         return None
+    if what.target is None:
+        return _transfer_aborted(at)
     reason = f"it sends TimeoutNow once S{what.target}'s log is complete"
     return at.says(f"hands over to S{what.target}", reason, Weight.NEWS)
+
+
+def _transfer_aborted(at: NewsContext) -> Statement | None:
+    """State that a transfer has ended, although its server still leads."""
+    target = at.news.transferee_before
+    if target is None or at.server.role is not Role.LEADER:
+        return None
+    reason = at.if_built_in(f"S{target} did not take over in time")
+    return at.says(f"aborts the transfer to S{target}", reason, Weight.NEWS)

@@ -10,7 +10,7 @@ from raft.core.messages import ServerId
 from raft.printable import printable
 from raftviz.model import events as ev
 from raftviz.model.explain.disks import Reason, lost_data_reason, power_cut
-from raftviz.model.explain.news.item import NewsContext
+from raftviz.model.explain.news.item import NewsContext, group_of
 from raftviz.model.explain.statement import Statement, is_quorum, missed_majority, share_text
 from raftviz.model.faults import (
     DiskChanged,
@@ -24,7 +24,7 @@ from raftviz.model.server_view import ServerView
 from raftviz.model.storage.text import wipe_preface
 from raftviz.model.text.faults import disk_text
 from raftviz.model.text.messages import LONG
-from raftviz.model.text.servers import names_of
+from raftviz.model.text.servers import Group, names_of
 from raftviz.model.view import ClusterView
 
 
@@ -102,29 +102,51 @@ def _authority_on_voters(at: NewsContext) -> ServerView:
 
 
 def of_restart(what: ev.ServerSpawned, at: NewsContext) -> Statement | None:
-    if (
-        not at.server.process.is_running
-        or at.server.role is not Role.FOLLOWER
-        or at.server.forgotten
-    ):
+    if not _runs_as_follower(what, at):
         return None
-    action = "restarted" if at.server.is_guessed else "restarted as a follower"
-    if at.news.had_damaged_disk:
-        return at.says(action, "its disk was damaged while it was down", Weight.NEWS)
-    return at.says(action, "it kept only what was on its disk", Weight.NEWS)
+    restarts = at.alike(_runs_as_follower)
+    servers = group_of(restarts)
+    headline = f"{servers} restarted"
+    if not any(restart.server.is_guessed for restart in restarts):
+        headline += servers.agree(" as a follower", " as followers")
+    damaged = group_of(restart for restart in restarts if restart.news.had_damaged_disk)
+    if not damaged:
+        reason = f"{servers.agree('it', 'each')} kept only what was on its disk"
+    elif len(servers) == 1:
+        reason = "its disk was damaged while it was down"
+    else:
+        reason = f"the disk was damaged on {damaged}"
+    return Statement(headline, reason, Weight.NEWS, at.server.term)
+
+
+def _runs_as_follower(what: ev.ServerSpawned, at: NewsContext) -> bool:
+    server = at.server
+    return server.process.is_running and server.role is Role.FOLLOWER and not server.forgotten
 
 
 def of_pause(what: ev.ServerPaused | ev.ServerResumed, at: NewsContext) -> Statement | None:
-    in_lockstep = at.view.settings.in_lockstep(what.server)
-    if isinstance(what, ev.ServerPaused) and at.server.process.paused:
-        reason = "it handles no messages"
-        if in_lockstep:
-            reason += ", and its timers are suspended"
-        return at.says("is paused", reason, Weight.TURN, is_bad=True)
-    if isinstance(what, ev.ServerResumed) and at.server.process.is_running:
-        reason = "it heard nothing while it was paused" if in_lockstep else "its clock kept running"
-        return at.says("has resumed", reason, Weight.NEWS)
-    return None
+    if not _is_still_in_effect(what, at):
+        return None
+    servers = at.group(_is_still_in_effect)
+    in_lockstep = [at.view.settings.in_lockstep(server) for server in servers]
+    each = servers.agree("it", "each")
+    if isinstance(what, ev.ServerPaused):
+        brief = f"{each} handles no messages"
+        reason = f"{brief}, and its timers are suspended" if all(in_lockstep) else brief
+        headline = f"{servers} {servers.agree('is', 'are')} paused"
+        paused = Statement(headline, reason, Weight.TURN, at.server.term, is_bad=True)
+        return paused.or_briefly(brief)
+    if any(in_lockstep):
+        reason = f"{each} heard nothing while it was paused"
+    else:
+        reason = f"{servers.agree('its', 'each')} clock kept running"
+    headline = f"{servers} {servers.agree('has', 'have')} resumed"
+    return Statement(headline, reason, Weight.NEWS, at.server.term)
+
+
+def _is_still_in_effect(what: ev.ServerPaused | ev.ServerResumed, at: NewsContext) -> bool:
+    process = at.server.process
+    return process.paused if isinstance(what, ev.ServerPaused) else process.is_running
 
 
 def of_disk_change(what: DiskChanged, at: NewsContext) -> Statement | None:
@@ -162,11 +184,29 @@ def of_clock_change(what: ServerClockChanged, at: NewsContext) -> Statement | No
 
 def of_rule_change(what: RuleBroken | RuleMended, at: NewsContext) -> Statement | None:
     """Report broken rules without their names, because a lesson may ask for them."""
-    if not (broken := at.view.broken):
-        return Statement("Every server follows Raft's rules again", "", Weight.TURN)
-    verb = "breaks" if len(broken) == 1 else "break"
-    headline = f"{names_of(broken)} {verb} a rule on purpose"
-    return Statement(headline, "Raft's guarantees may now fail", Weight.TURN, is_bad=True)
+    broken = Group(at.view.broken)
+    restart = _restart_for_rules(broken, at)
+    if not broken:
+        mended = Statement("Every server follows Raft's rules again", restart.text, Weight.TURN)
+        return mended.or_briefly(restart.brief)
+    headline = f"{broken} {broken.agree('breaks', 'break')} a rule on purpose"
+    warning = "Raft's guarantees may now fail"
+    if not restart.text:
+        return Statement(headline, warning, Weight.TURN, is_bad=True)
+    brief = Statement(headline, restart.text).or_briefly(restart.brief)
+    return Statement(headline, f"{restart.text}. {warning}", Weight.TURN, is_bad=True, brief=brief)
+
+
+def _restart_for_rules(broken: Group, at: NewsContext) -> Reason:
+    """Say which servers the lab has restarted to change their rules; nothing if all were down."""
+    changes = at.news.simultaneous or [at.news]
+    alive = {server.id for server in at.view.servers.values() if server.process.alive}
+    restarted = Group(news.server for news in changes if news.was_alive and news.server in alive)
+    if not restarted:
+        return Reason("", "")
+    subject = restarted.they if restarted == broken else str(restarted)
+    brief = f"{subject} restarted"
+    return Reason(f"{brief}, which reset commitIndex", brief)
 
 
 def of_lost_state(what: core.PromisesForgotten, at: NewsContext) -> Statement | None:

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from collections.abc import Callable, Iterable, Sequence
 from typing import Any, NamedTuple
 
 from raft.core import events as core
@@ -11,6 +12,7 @@ from raftviz.model import events as ev
 from raftviz.model.explain.statement import Statement
 from raftviz.model.presentation import Weight
 from raftviz.model.server_view import ServerView
+from raftviz.model.text.servers import Group
 from raftviz.model.view import ClusterView
 
 _PER_ENTRY = core.EntriesAppended, core.CommitAdvanced, core.ProgressChanged
@@ -46,6 +48,14 @@ class News(NamedTuple):
     """For a delayed request, the last index of its receiver's log."""
     was_winning: bool = False
     """Whether a candidate left its term while the votes that it lacked were in flight."""
+    was_alive: bool = False
+    """For a change of rules, whether the server had a process, which the lab then restarts."""
+    transferee_before: ServerId | None = None
+    """For the end of a leadership transfer, its target."""
+    is_retry: bool = False
+    """For an append, whether its last entry is a write that the client has sent again."""
+    simultaneous: Sequence[News] = ()
+    """All news of this kind and time, which ``NewsReader`` extends until time moves on."""
 
     @property
     def is_fault(self) -> bool:
@@ -105,14 +115,40 @@ class NewsContext(NamedTuple):
         is_current = leader and (leader.role, leader.term) == (Role.LEADER, self.server.term)
         return leader if is_current else None
 
+    def alike(self, act: Callable[[Any, NewsContext], object]) -> list[NewsContext]:
+        """Return the news of all servers that did the same at the same time, including this one.
+
+        ``act`` takes an event and its context, and returns what must be equal for that.
+        """
+        own_act = act(self.news.event.what, self)
+        found = [self]
+        for news in self.news.simultaneous:
+            server = self.view.servers.get(news.server)
+            if server is None or server is self.server:
+                continue
+            other = NewsContext(server, self.view, news)
+            if act(news.event.what, other) == own_act:
+                found.append(other)
+        return found
+
+    def group(self, act: Callable[[Any, NewsContext], object]) -> Group:
+        """Return the servers that acted ``alike``, as the subject of one sentence."""
+        return group_of(self.alike(act))
+
     def says(self, predicate: str, reason: str, weight: Weight, **rest: Any) -> Statement:
         """Return a statement with this server as its subject."""
         return Statement(f"{self.me} {predicate}", reason, weight, self.server.term, **rest)
 
-    def by_the_rules(self, reason: str) -> str:
-        """Return a reason that follows from Raft's rules, unless this server may break one."""
-        return "" if self.server.host.broken else self.if_built_in(reason)
+    def by_the_rules(self, reason: str, others: Iterable[ServerId] = ()) -> str:
+        """Return a reason from Raft's rules, unless this server or the others may break one."""
+        servers = self.server, *(self.view.servers[other] for other in others)
+        return "" if any(server.host.broken for server in servers) else self.if_built_in(reason)
 
     def if_built_in(self, reason: str) -> str:
         """Return a reason, unless this server is a program whose rules are unknown."""
         return reason if self.view.settings.supports.known_rules else ""
+
+
+def group_of(contexts: Iterable[NewsContext]) -> Group:
+    """Return the servers that some news is about."""
+    return Group(context.server.id for context in contexts)

@@ -2,48 +2,103 @@
 
 from __future__ import annotations
 
+import enum
 from dataclasses import replace
+from typing import NamedTuple, assert_never
 
 from raft.core import events as core
 from raft.core.events import Role
-from raft.core.messages import AppendEntriesReply, Entry, EntryKind, Mismatch
+from raft.core.messages import AppendEntriesReply, Entry, EntryKind, Mismatch, ServerId
 from raft.core.words import configuration_text
 from raft.printable import printable
 from raftviz.model import events as ev
-from raftviz.model.explain.disks import has_waiting_replies, storing, syncing
-from raftviz.model.explain.news.item import NewsContext
+from raftviz.model.explain.disks import has_waiting_replies, storing
+from raftviz.model.explain.news.item import NewsContext, group_of
 from raftviz.model.explain.situation import is_on_majority, uncommittable
 from raftviz.model.explain.statement import Statement, known_holders, share_text
 from raftviz.model.key_value import command_text, is_placeholder
 from raftviz.model.presentation import Weight
 from raftviz.model.server_view import ServerView
 from raftviz.model.text.messages import SHORT
-from raftviz.model.text.servers import IN_CAPTION, names_of
+from raftviz.model.text.servers import IN_CAPTION, Group
 
 _CONFIGURATION_WIDTH = len("members 1 2 3 4 5 → 1 2 3 4 5 6 7")
+_RETRY = "the client has sent it again"
+
+
+class _Stage(enum.Enum):
+    """What an append amounts to."""
+
+    PROPOSED = enum.auto()
+    SYNCING = enum.auto()
+    CAUGHT_UP = enum.auto()
+    STORED = enum.auto()
+
+
+class _Append(NamedTuple):
+    """The last entry of an append."""
+
+    stage: _Stage
+    leader: ServerId
+    log_index: int
+    entry: Entry
+
+
+class _Conflict(NamedTuple):
+    """Where a follower's log differed from a leader's."""
+
+    leader: ServerId
+    log_index: int
 
 
 def of_append(what: core.EntriesAppended, at: NewsContext) -> Statement | None:
     """State an append, as long as its last entry ends this log and is in the leader's log."""
+    append = _append(what, at)
+    if append is None:
+        return None
+    match append.stage:
+        case _Stage.PROPOSED:
+            return _proposed(append, at)
+        case _Stage.SYNCING:
+            return _being_synced(append, at)
+        case _Stage.CAUGHT_UP:
+            return _caught_up(append, at)
+        case _Stage.STORED:
+            return _replicated(append, at)
+        case _:
+            assert_never(append.stage)
+
+
+def _append(what: core.EntriesAppended, at: NewsContext) -> _Append | None:
+    """Return how an append stands now; None if it no longer matters."""
     leader = at.leader
     index = what.first_index + len(what.entries) - 1
+    if leader is None or index != at.server.log.last_index:
+        return None
     entry = at.server.log.entry(index)
-    if leader is None or entry is None or index != at.server.log.last_index:
+    if entry is None or entry != leader.log.known_entry(index):
         return None
-    if entry != leader.log.known_entry(index):
-        return None
-    if leader is not at.server and index in at.server.unsynced:
-        return _being_synced(entry, index, leader, at)
-    if leader is not at.server and _was_behind(what, leader, at):
-        return _caught_up(entry, index, at)
-    if leader is not at.server:
-        return _replicated(entry, index, leader, at)
-    if leader.commit_index >= index:
-        return None
-    headline = f"{at.me} appends {_name_of(entry)} at index {index}"
-    reason = "a majority must store it to commit it"
-    entries = frozenset({(leader.id, index)})
-    statement = Statement(headline, reason, Weight.EVENT, entry.term, entries=entries)
+    if leader is at.server:
+        stage = _Stage.PROPOSED if leader.commit_index < index else None
+    elif index in at.server.unsynced:
+        stage = _Stage.SYNCING if has_waiting_replies(at.server) else None
+    elif _was_behind(what, leader, at):
+        stage = _Stage.CAUGHT_UP
+    else:
+        stage = _Stage.STORED
+    return None if stage is None else _Append(stage, leader.id, index, entry)
+
+
+def _proposed(append: _Append, at: NewsContext) -> Statement:
+    statement = Statement(
+        f"{at.me} appends {_name_of(append.entry)} at index {append.log_index}",
+        "a majority must store it to commit it",
+        Weight.EVENT,
+        append.entry.term,
+        entries=frozenset({(append.leader, append.log_index)}),
+    )
+    if at.news.is_retry:
+        return replace(statement, reason=_RETRY)
     return statement.or_briefly("it needs a majority")
 
 
@@ -55,22 +110,22 @@ def _name_of(entry: Entry) -> str:
     return printable(command_text(entry), limit)
 
 
-def _being_synced(
-    entry: Entry, index: int, leader: ServerView, at: NewsContext
-) -> Statement | None:
-    """State which followers must sync the entry at ``index`` before they acknowledge it."""
-    followers = syncing(leader, index, at.view) - {leader.id}
-    waiting = [server for server in followers if has_waiting_replies(at.view.servers[server])]
-    if not waiting:
-        return None
-    verb = "is" if len(waiting) == 1 else "are"
-    reply = "its reply" if len(waiting) == 1 else "each reply"
+def _weight_of_copy(append: _Append, at: NewsContext) -> Weight:
+    is_committed = append.log_index <= at.view.servers[append.leader].commit_index
+    return Weight.DETAIL if is_committed else Weight.EVENT
+
+
+def _being_synced(append: _Append, at: NewsContext) -> Statement:
+    """State which followers must sync an entry before they acknowledge it."""
+    waiting = at.group(_append)
+    verb = waiting.agree("is", "are")
+    reply = waiting.agree("its reply", "each reply")
     return Statement(
-        f"{names_of(waiting)} {verb} syncing {_name_of(entry)}",
+        f"{waiting} {verb} syncing {_name_of(append.entry)}",
         f"{reply} waits for the disk",
-        Weight.EVENT if leader.commit_index < index else Weight.DETAIL,
-        entry.term,
-        entries=frozenset((server, index) for server in waiting),
+        _weight_of_copy(append, at),
+        append.entry.term,
+        entries=frozenset((server, append.log_index) for server in waiting),
     )
 
 
@@ -79,32 +134,37 @@ def _was_behind(what: core.EntriesAppended, leader: ServerView, at: NewsContext)
     return what.first_index <= min(at.news.committed_before, leader.commit_index)
 
 
-def _caught_up(entry: Entry, index: int, at: NewsContext) -> Statement:
-    """State that a follower has got entries that were committed without it."""
+def _caught_up(append: _Append, at: NewsContext) -> Statement:
+    """State which followers have got entries that were committed without them."""
+    followers = at.group(_append)
+    verb = followers.agree("catches", "catch")
+    them = followers.agree("it", "them")
     return Statement(
-        f"{at.me} catches up to index {index}",
-        "the leader sent it entries that it had missed",
+        f"{followers} {verb} up to index {append.log_index}",
+        f"the leader sent {them} entries that {followers.they} had missed",
         Weight.DETAIL if at.view.load else Weight.EVENT,
-        entry.term,
-        entries=frozenset({(at.server.id, index)}),
-    ).or_briefly("it had missed entries")
+        append.entry.term,
+        entries=frozenset((follower, append.log_index) for follower in followers),
+    ).or_briefly(f"{followers.they} had missed entries")
 
 
-def _replicated(entry: Entry, index: int, leader: ServerView, at: NewsContext) -> Statement:
-    """Name the followers that have come as far as ``index``, or count all copies of its entry."""
-    copies = storing(leader, index, at.view)
-    ahead = storing(leader, index + 1, at.view) if index < leader.log.last_index else set()
-    followers = copies - ahead - {leader.id}
-    holders = followers if len(followers) <= IN_CAPTION else copies
-    verb = "stores" if len(holders) == 1 else "store"
-    logs = "its log matches" if len(holders) == 1 else "their logs match"
+def _replicated(append: _Append, at: NewsContext) -> Statement:
+    """Name the followers that have just stored an entry, or count all of its copies."""
+    index = append.log_index
+    holders = at.group(_append)
+    if len(holders) > IN_CAPTION:
+        holders = Group(storing(at.view.servers[append.leader], index, at.view))
+    verb = holders.agree("stores", "store")
+    logs = holders.agree("its log matches", "their logs match")
     statement = Statement(
-        f"{names_of(holders)} {verb} {_name_of(entry)}",
+        f"{holders} {verb} {_name_of(append.entry)}",
         at.by_the_rules(f"{logs} the leader's up to index {index}"),
-        Weight.EVENT if leader.commit_index < index else Weight.DETAIL,
-        entry.term,
+        _weight_of_copy(append, at),
+        append.entry.term,
         entries=frozenset((holder, index) for holder in holders),
     )
+    if at.news.is_retry:  # the loss of the first attempt may have hidden the leader's append
+        return replace(statement, reason=_RETRY)
     return statement.or_briefly(f"{logs} to index {index}")
 
 
@@ -187,6 +247,23 @@ def _learns_of_prefix(what: core.ProgressChanged, at: NewsContext) -> Statement:
 
 
 def of_rejection(what: ev.MessageSent, at: NewsContext) -> Statement | None:
+    conflict = _rejection(what, at)
+    if conflict is None:
+        return None
+    followers = at.group(_rejection)
+    verb = followers.agree("rejects", "reject")
+    they_lack = followers.agree("it lacks", "they lack")
+    return Statement(
+        f"{followers} {verb} AppendEntries",
+        f"{they_lack} the leader's entry at index {conflict.log_index}",
+        Weight.NEWS,
+        at.server.term,
+        entries=frozenset((server, conflict.log_index) for server in (*followers, conflict.leader)),
+    )
+
+
+def _rejection(what: ev.MessageSent, at: NewsContext) -> _Conflict | None:
+    """Return where the consistency check has failed; None if it would now pass."""
     reply = what.message
     leader = at.leader
     assert isinstance(reply, AppendEntriesReply)
@@ -196,9 +273,7 @@ def of_rejection(what: ev.MessageSent, at: NewsContext) -> Statement | None:
         return None
     if at.server.log.known_entry(index) == leader.log.known_entry(index):
         return None
-    reason = f"it lacks the leader's entry at index {index}"
-    entries = frozenset({(at.server.id, index), (leader.id, index)})
-    return at.says("rejects AppendEntries", reason, Weight.NEWS, entries=entries)
+    return _Conflict(leader.id, index)
 
 
 def of_delayed_request(what: ev.MessageDelivered, at: NewsContext) -> Statement | None:
@@ -220,16 +295,30 @@ def of_stale_reply(what: core.MessageIgnored, at: NewsContext) -> Statement | No
 
 
 def of_truncation(what: core.EntriesTruncated, at: NewsContext) -> Statement | None:
-    if at.leader is None or at.leader is at.server:
+    if _truncation(what, at) is None:
         return None
-    action = f"deleted its entries from index {what.from_index}"
-    entries = frozenset({(at.server.id, what.from_index)})
-    reason = at.if_built_in("they conflicted with the leader's")
-    statement = at.says(action, reason, Weight.TURN, entries=entries)
-    if at.news.deleted is None or not reason or at.view.broken or at.view.verdicts:
-        return statement
+    truncations = at.alike(_truncation)
+    followers = group_of(truncations)
+    statement = Statement(
+        f"{followers} deleted {followers.their} entries from index {what.from_index}",
+        at.if_built_in("they conflicted with the leader's"),
+        Weight.TURN,
+        at.server.term,
+        entries=frozenset((follower, what.from_index) for follower in followers),
+    )
+    is_same_loss = all(other.news.deleted == at.news.deleted for other in truncations)
+    is_by_the_rules = statement.reason and not (at.view.broken or at.view.verdicts)
+    if at.news.deleted is None or not (is_same_loss and is_by_the_rules):
+        return statement.or_briefly("they conflicted")
     fate = f"{_name_of(at.news.deleted)} was never committed"
     return replace(statement, reason=f"{fate}, and the leader's log replaces it").or_briefly(fate)
+
+
+def _truncation(what: core.EntriesTruncated, at: NewsContext) -> _Conflict | None:
+    leader = at.leader
+    if leader is None or leader is at.server:
+        return None
+    return _Conflict(leader.id, what.from_index)
 
 
 def of_configuration(what: core.ConfigurationChanged, at: NewsContext) -> Statement | None:
@@ -243,17 +332,25 @@ def of_configuration(what: core.ConfigurationChanged, at: NewsContext) -> Statem
 def of_compaction(
     what: core.LogCompacted | core.SnapshotInstalled, at: NewsContext
 ) -> Statement | None:
-    if at.server.log.snapshot != (what.index, what.term) or not at.server.process.alive:
+    if _snapshot_index(what, at) is None:
         return None
+    servers = at.group(_snapshot_index)
     reason = f"it stands for all entries up to index {what.index}"
     if isinstance(what, core.SnapshotInstalled):
-        return at.says("installed a snapshot", reason, Weight.NEWS)
-    if at.view.load:
-        return at.says("took a snapshot", reason, Weight.DETAIL)
-    if at.role_before is Role.LEADER:  # its commit shares the instant, and so the caption
+        return Statement(f"{servers} installed a snapshot", reason, Weight.NEWS, at.server.term)
+    if at.role_before is Role.LEADER and not at.view.load:
+        # Its commit shares the instant, and so the caption.
         action = f"committed index {what.index} and took a snapshot"
         return at.says(action, reason, Weight.NEWS).or_briefly("it covers the log to there")
-    return at.says("took a snapshot", reason, Weight.EVENT)
+    weight = Weight.DETAIL if at.view.load else Weight.EVENT
+    return Statement(f"{servers} took a snapshot", reason, weight, at.server.term)
+
+
+def _snapshot_index(
+    what: core.LogCompacted | core.SnapshotInstalled, at: NewsContext
+) -> int | None:
+    is_current = at.server.log.snapshot == (what.index, what.term) and at.server.process.alive
+    return what.index if is_current else None
 
 
 def of_snapshot_sent(what: core.SnapshotSent, at: NewsContext) -> Statement | None:

@@ -39,6 +39,11 @@ NEWS = {
     "S2 grants S1 its pre-vote": (PRE_VOTE, (2, core.PreVoteCast(2, 1, msg.Granted())), killed(1)),
     "S2 denies S1": (ELECTION, (2, core.VoteCast(2, 1, msg.StaleTerm())), candidate(1, 2)),
     "S1 has 2 of 3": (ELECTION, (1, core.VoteReceived(1, 2, msg.Granted())), candidate(1, 2)),
+    "S1 aborts the transfer to S2": (
+        [*LED, (1, core.TransferChanged(2))],
+        (1, core.TransferChanged(None)),
+        killed(1),
+    ),
     "S1 appends": (LED, (1, APPEND), COMMIT),
     "S2 stores no-op: its log matches": (APPENDED, (2, APPEND), killed(1)),
     "S2 is syncing no-op: its reply": (

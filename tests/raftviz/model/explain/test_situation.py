@@ -6,6 +6,7 @@ from raft.core import events as core
 from raft.core import messages as msg
 from raft.core.events import Role
 from raftviz.model import events as ev
+from raftviz.model.events import MessageHeld
 from raftviz.model.explain.ballots import BallotStage, ballots_of
 from raftviz.model.explain.in_flight import replication_in_flight
 from raftviz.model.explain.requests import missed_write
@@ -62,6 +63,11 @@ def test_figure_8_needs_an_uncommitted_entry_of_an_old_term_on_a_majority(events
         assert uncommittable(view.servers[1], view) is None
     else:
         assert situation_of(view).headline == f"S1 must not commit index {index} yet"
+
+
+def test_an_old_entry_that_a_crashed_server_has_committed_is_not_called_uncommitted():
+    view = folded(*OLD_ENTRY, (3, core.CommitAdvanced(1)), killed(3))
+    assert situation_of(view).headline == "S1 cannot tell yet that index 1 is committed"
 
 
 ISOLATED = [*LED, cut(1, 2), cut(1, 3)]
@@ -141,6 +147,8 @@ def test_a_ballot_says_why_a_vote_is_missing(events, stage):
 def test_a_message_in_flight_is_explained_if_it_is_more_than_a_heartbeat(message, reason):
     statement = replication_in_flight(folded(*OLD_ENTRY, sent(message)))
     assert (statement and statement.reason) == reason
+    held = replication_in_flight(folded(*OLD_ENTRY, sent(message), MessageHeld(1)))
+    assert (held and held.text) == (statement and statement.text.replace("in flight", "held"))
 
 
 @pytest.mark.parametrize(

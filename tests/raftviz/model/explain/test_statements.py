@@ -15,7 +15,7 @@ from tests.fake_lab import Stream, cluster, entries, server_state
 from tests.raftviz.model.test_whole_protocol import folded
 
 LED = cluster(3, leader=1, term=1)
-ALONE = "S1 cannot commit: it {verb} only 1 of 3 voters, not a majority."
+ALONE = "S1 cannot commit: it {verb} no other voter."
 
 
 def reported(before, event, *later):
