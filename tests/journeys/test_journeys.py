@@ -22,7 +22,7 @@ GLANCE, SENTENCE = 1.0, 1.8
 AFTERMATH = 30
 """The seconds after the heal at which a latecomer looks at the screen."""
 TWO_LEADERS = r"★ (S\d) term \d+ +★ (S\d) term"
-VOTING = r"(grants?|denies) S\d"
+VOTING = r"(grants?|denies|deny) S\d"
 LOST_ON_A_WIRE = r"(?<!\d  )× (\w+ )?lost"
 """A mark in the picture. In the events, a time precedes it."""
 MAX_PRESSES = 12
@@ -100,7 +100,7 @@ def heal(audience, old, pause):
     audience.pause(max(pause, AFTERMATH))
     ending = f"x=2 survives, x=1 was overwritten: the old leader {old} was in a minority"
     check_beats(audience, healed, "The network is healed", seconds=GLANCE)
-    beats = f"{old} steps down", "deleted its entries.*x=1 was never committed", ending
+    beats = f"{old} steps down", "deleted (its|their) entries.*x=1 was never committed", ending
     check_beats(audience, healed, *beats, seconds=SENTENCE)
     if pause == LECTURING:  # the client gives up after five simulated seconds
         knowledge = r"x=1 (\? )?unknown", "The client got no answer"

@@ -12,7 +12,7 @@ from tests.raftviz.tui.teaching.test_core_path_pictures import answer, open_step
     ("lesson", "step_id", "texts"),
     [
         ("replication", "match-index", ["▌ S1 learns that S2 stores index 2"]),
-        ("replication", "overwritten", ["deleted its entries from index 1"]),
+        ("replication", "overwritten", ["deleted their entries from index 1"]),
         ("snapshots", "compaction", ["took a snapshot"]),
         ("log-repair", "extra-entries", ["▌ S5 keeps its log up to index 12: the leader has no"]),
         ("figure-8", "without-the-rule", ["▌ get x returned no value", "│ not found"]),
