@@ -207,6 +207,17 @@ def test_rival_broadcasts_are_labelled_once_each_and_where_they_are_the_subject(
     assert text_of(replace(frame, subject=subject)).count("RequestVote") == 4
 
 
+def test_in_an_overfull_picture_chips_stay_on_their_wires_and_arrows_have_a_label():
+    links = list(permutations(FIVE[0], 2))
+    refusals = (vote(*link, 2, AlreadyVoted(1)) for link in links)
+    frame = frame_of(*sent(*(ask(*link, 2) for link in links), *refusals), size=(50, 24))
+    chips = [chip for chip in traffic_of(frame).chips if chip.place]
+    assert all(chip.place.contains(*chip.route.cells[chip.place.step]) for chip in chips)
+    requests = [chip for chip in chips if chip.look.is_request]
+    labelled = {chip.flight.src for chip in requests if chip.place.text.strip() not in ARROWS}
+    assert labelled == {chip.flight.src for chip in requests}
+
+
 def test_a_refusal_in_a_crowd_keeps_a_word():
     links = [*permutations((2, 3, 4), 2)] * 2
     frame = frame_of(*sent(*(vote(*link, 2, AlreadyVoted(1)) for link in links)), size=(50, 24))
