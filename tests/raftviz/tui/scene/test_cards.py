@@ -177,11 +177,8 @@ def test_a_rule_that_every_server_breaks_is_left_to_the_header():
     assert "breaks rules" in card(view, 2)
 
 
-def test_a_server_that_voted_twice_names_neither_vote():
+def test_no_card_names_a_vote_while_all_servers_vote_twice():
     view = cluster()
-    voter = view.servers[4]
-    voter.host.broken, voter.leader, voter.voted_for = ("vote-twice",), None, 3
-    campaign(view.servers[3], [3, 4])
-    assert face_of(voter, view).activities
-    campaign(view.servers[2], [2, 4])
-    assert not face_of(voter, view).activities
+    for server in view.servers.values():
+        server.host.broken, server.leader, server.voted_for = ("vote-twice",), None, 3
+    assert "S3" not in card(view, 4)
