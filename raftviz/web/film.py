@@ -22,7 +22,6 @@ from raftviz.lesson.library import TOUR
 from raftviz.tui.output.mirror import Mirror
 from raftviz.tui.recorder.film_colours import RECORDED
 from raftviz.tui.recorder.frames import FrameRecorder, frame_recorder
-from raftviz.tui.state.messages import LINGER
 from raftviz.tui.teaching.guides.tour import HEAD_START
 from raftviz.tui.teaching.sheet import Kind, LessonSheet
 from raftviz.tui.teaching.sheet_json import encode_sheet
@@ -99,9 +98,8 @@ def _texts(name: str) -> list[Scene]:
 
 
 def _still(address: str, size: Size) -> Frames:
-    """Return the picture that a link opens, once the messages of its set-up have faded."""
+    """Return the picture that a link opens."""
     with _camera(address, size) as camera:
-        camera.let_messages_fade()
         return camera.still()
 
 
@@ -150,14 +148,6 @@ class _Camera:
         self._page.act("press", key)
         self._recorder.advance()
         self._recorder.wait_until(lambda: self._explorer.is_ready)
-
-    def let_messages_fade(self) -> None:
-        """Wait until the messages that have ended so far are no longer drawn."""
-        moment = self._explorer.state.shown
-        leftovers = list(moment.traffic.ended)
-        self._recorder.wait_until(
-            lambda: not any(flight in leftovers for flight in moment.traffic.ended), LINGER
-        )
 
     def still(self) -> Frames:
         """Return the next picture as the only frame of a scene."""
