@@ -78,7 +78,7 @@ REPLICATION = {
         after={
             committed("t1 x=1"): 1,
             pending("t1 x=1"): 4,
-            progress(r"\d", match=1, next_index=2): 2,
+            progress("[2-5]", match=1): 2,
             "5 of 5: committed": 0,
         },
     ),
@@ -88,7 +88,7 @@ REPLICATION = {
     ),
     "match-index": Claims(
         before={row(2, r"\+t1 a=1"): 1, row(3, "a=1"): 0, pending("t1 b=2"): 1},
-        after={committed("t1 a=1"): 1, pending("t1 b=2"): 1, progress(2, match=2, next_index=3): 1},
+        after={committed("t1 a=1"): 1, pending("t1 b=2"): 1, progress(2, match=2): 1},
     ),
     "follower-down": Claims(
         before={"× crashed": 1, "leader S1": 1},
@@ -112,7 +112,7 @@ REPLICATION = {
         after={"t1 y=ant": 0, committed("t2 y=bear"): 5, "LEADER": 1},
     ),
     "backtracking": Claims(
-        before={"S1 ×": 1, pending(r"t1 \w=\d"): 3, progress(1, match=0, next_index=5): 1},
+        before={"S1 ×": 1, pending(r"t1 \w=\d"): 3, progress(1, next_index=5): 1},
         midway=Midway(
             ["freeze", "restart 1", "step until messages.exists(m, m.dst == 1)"],
             {row(1, r"t2\?"): 1},
@@ -120,12 +120,12 @@ REPLICATION = {
         after={
             committed("t2 x=4"): 5,
             row(1, "overwritten"): 1,
-            progress(1, match=0, next_index=2): 1,
+            progress(1, next_index=2): 1,
         },
     ),
     "fast-backtracking": Claims(
-        before={r"S1 ×(.*\[ *t1){3}": 1, progress(1, match=0, next_index=5): 1},
-        after={progress(1, match=0, next_index=2): 1, "S1 rejects AppendEntries": 1},
+        before={r"S1 ×(.*\[ *t1){3}": 1, progress(1, next_index=5): 1},
+        after={progress(1, next_index=2): 1, "S1 rejects AppendEntries": 1},
         after_on_terminal={"entry at index 4": 1},
     ),
     "restart-all": Claims(

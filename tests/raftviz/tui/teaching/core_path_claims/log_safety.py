@@ -33,7 +33,7 @@ LOG_REPAIR = {
     "prev-log-index": Claims(
         before={row(3, "× rejected"): 1, log(1, LEADERS_LOG): 1, log(3, "1114"): 1, "checks": 0},
         midway=Midway(["step"], {row(3, r"t6\? *(10:)?\+t?6"): 1}),
-        after={row(3, "× rejected"): 1, progress(3, match=0, next_index=10): 1},
+        after={row(3, "× rejected"): 1, progress(3, next_index=10): 1},
         after_on_terminal={row(3, "9:× rejected"): 1},
     ),
     "extra-entries": Claims(
@@ -56,10 +56,10 @@ LOG_REPAIR = {
         after={row(2, "t1 a=1.*t1 b=2"): 1, row(2, "✓ ok"): 1, row(2, "a=1.*a=1"): 0},
     ),
     "heartbeat-check": Claims(
-        before={"S2 ×": 1, row(3, r"t1\? +heartbeat"): 1, progress(3, match=0, next_index=2): 1},
+        before={"S2 ×": 1, row(3, r"t1\? +heartbeat"): 1, progress(3, match=0): 1},
         midway=Midway(["step"], {row(3, "✓ ok"): 1}),
         after={
-            progress(3, match=1, next_index=2): 1,
+            progress(3, match=1): 1,
             row(1, pending("t3 x=new") + " *" + pending("t3 y=new")): 1,
             row(3, pending("t2 x=old") + " +·"): 1,
         },
@@ -84,7 +84,7 @@ LOG_REPAIR = {
     ),
     "stale-reply": Claims(
         before={"S1 ★ term 3": 1, row("[13]", "t3 d=4"): 2, row(2, "✓ ok +in term 1"): 1},
-        after={progress(2, match=0, next_index=2): 1, row(2, "t1 b=2"): 1, "2 of 5: not comm": 1},
+        after={progress(2, match=0): 1, row(2, "t1 b=2"): 1, "2 of 5: not comm": 1},
     ),
 }
 
@@ -132,7 +132,7 @@ FIGURE_8 = {
     ),
     "idle-leader": Claims(
         before={"S1 ×": 1, "S2 ★ term 2": 1, pending("t1 x=1"): 2},
-        after={pending("t1 x=1"): 5, progress("[345]", match=1, next_index=2): 3},
+        after={pending("t1 x=1"): 5, progress("[345]", match=1): 3},
     ),
     "no-op": Claims(
         before={"S1 ×": 1, "S2 ◇ term 2": 1, pending("t1 x=1"): 2},

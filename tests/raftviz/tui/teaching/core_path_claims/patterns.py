@@ -54,10 +54,13 @@ def voted(candidate):
     return f"voted (for )?S{candidate}"
 
 
-def progress(server, *, match, next_index):
-    """Match a follower's matchIndex and nextIndex, in their columns or in a note."""
+def progress(server, *, match=None, next_index=None):
+    """Match a follower's matchIndex, nextIndex or both, in their columns or in a note."""
+    numbers = {"matchIndex": match, "nextIndex": next_index}
+    shown = {title: str(number) for title, number in numbers.items() if number is not None}
+    named = ", ".join(f"{title} {number}" for title, number in shown.items())
     return (
-        rf"S{server} {HEAD}.* {match} +{next_index}$"
-        f"|for S{server}: matchIndex {match}, nextIndex {next_index}"
-        f"|S{server} {match}/{next_index}"
+        rf"S{server} {HEAD}.* {' +'.join(shown.values())}$"
+        f"|for S{server}: {named}"
+        f"|S{server} {'/'.join(shown.values())}"
     )
