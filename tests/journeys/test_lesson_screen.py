@@ -14,10 +14,12 @@ from tests.journeys.test_next_in_lessons import only
 
 SIZES = (80, 24), (100, 28), CLASSROOM, (200, 50)
 BIG_DIGIT_ROWS = 5
+STORED_PARTS = TOUR, *core_path.LESSONS, core_path.QUIZ.name
+"""The challenges have no deciding picture, because next does not solve them."""
 
 
 def has_stored_proofs(name, size, in_class):
-    return name in core_path.PARTS and size == CLASSROOM and not in_class
+    return name in STORED_PARTS and size == CLASSROOM and not in_class
 
 
 def case(name, size, in_class):

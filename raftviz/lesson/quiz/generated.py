@@ -12,6 +12,7 @@ from raftviz.exam.script import settings_of
 from raftviz.lesson.lesson import Lesson, Question, Step
 from raftviz.lesson.quiz.questions import Quiz, QuizItem, compose, draw, pool_of
 from raftviz.model.pace import AUTO, rate_fields
+from raftviz.model.screen_parts import LogMark
 from raftviz.model.simulation import SIMULATION_VERSION
 
 PRESENTATION = {
@@ -23,6 +24,15 @@ PRESENTATION = {
     "commit": ("A leader counts replicas", "figure-8", "Log"),
 }
 """For each kind: the title of its steps, the lesson that teaches it, and that lesson's topic."""
+MARKS: dict[str, set[LogMark]] = {
+    "possible": {LogMark.CHECKS, LogMark.REPLIES},
+    "winners": {LogMark.VOTED_FOR},
+    "safe": set(),
+    "append": {LogMark.COMMIT_INDEX, LogMark.CHECKS, LogMark.IN_FLIGHT, LogMark.REPLIES},
+    "vote": {LogMark.VOTED_FOR},
+    "commit": {LogMark.COMMIT_INDEX, LogMark.MATCH_INDEX},
+}
+"""For each kind: the marks on the logs that bear on its answer."""
 LOG_NOTATION = "Each number is an entry's term."
 """Explains logs that are printed as text."""
 
@@ -82,6 +92,7 @@ def _item(question: ExamQuestion, number: int) -> QuizItem:
         goal=question.goal,
         solution=question.solution,
         layout="logs",
+        marks=frozenset(MARKS[question.kind]),
         id=f"generated-{number}",
         moves=(),
         allow=("*",),
