@@ -19,6 +19,7 @@ from raft.core.messages import ServerId
 from raft.core.value import value
 from raft.errors import (
     DeclinedError,
+    GivenUpError,
     NoLeaderError,
     NotLeaderError,
     OutcomeUnknownError,
@@ -245,13 +246,14 @@ class Operations:
             and not view.servers[server].process.alive
         ):
             return f"S{server} is dead"
+        if view.settings.programs:  # their authors need to know what each server answered
+            return _library_text(error)
         return error_text(error)
 
     def _explain_unknown_outcome(self, error: OutcomeUnknownError, operation: Operation) -> str:
         """Say what the client lacks. An error that may quote the user's own code keeps its text."""
-        is_program = not self._stream.view.settings.supports.raft_messages
-        if is_program or operation.kind.is_text:
-            return error_text(error)
+        if self._stream.view.settings.programs or operation.kind.is_text:
+            return _library_text(error)
         request = "write" if operation.is_write else "read"
         if operation.server:
             return f"S{operation.server} did not confirm the {request}"
@@ -281,10 +283,16 @@ def error_text(error: Exception) -> str:
             return f"S{server} does not lead and redirects to S{leader}"
         case UnreachableError(server=server):
             return f"S{server} did not answer"
+        case GivenUpError(detail=detail):
+            return printable(detail)
         case DeclinedError(server=server, detail=detail):
             return f"S{server} declined ({printable(detail)})"
         case _:
-            return printable(_LAB_ADDRESS.sub("", str(error)))
+            return _library_text(error)
+
+
+def _library_text(error: Exception) -> str:
+    return printable(_LAB_ADDRESS.sub("", str(error)))
 
 
 def _encode(operation: Operation) -> bytes:

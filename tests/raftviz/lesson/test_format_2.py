@@ -47,7 +47,7 @@ def test_no_moves_differ_from_the_default_moves(keys, moves):
     ("front", "keys", "error"),
     [
         ("format = 8\nnovel = 1", "", "line 3: format: 8 is a newer lesson format; this release"),
-        ('summary = ["A"]', "", "line 3: summary: needs lesson format 2; add format = 2"),
+        ('summary = ["A"]', "", "line 3: summary: needs lesson format 2; write format = 2"),
         ("", 'id = "a"', "line 7: id: needs lesson format 2"),
         ("", f"{QUESTION}\nquiz = false", "line 12: quiz: needs lesson format 2"),
         ('format = 2\nsummary = [" "]', "", "line 4: summary: a line of 0 characters"),

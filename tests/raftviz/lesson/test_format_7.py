@@ -32,7 +32,7 @@ def test_a_goal_has_a_caption_by_default():
 @pytest.mark.parametrize(
     ("keys", "version", "error"),
     [
-        ("marks = []", 6, "marks: needs lesson format 7; add format = 7"),
+        ("marks = []", 6, "marks: needs lesson format 7; write format = 7"),
         ("goal_caption = false", 6, "goal_caption: needs lesson format 7"),
         ('marks = ["commit"]', 7, "`commit` is not a mark on the logs; choose from commit-index, "),
         ('marks = [""]', 7, "marks: `` is not a mark"),
