@@ -51,12 +51,12 @@ def returned(real, operation, text):
     return (reply.value.decode() if reply.found else "no value").startswith(text.rstrip("…"))
 
 
-@claim("that is outdated(?:, because (?P<write>put .+) had succeeded)?")
-def is_outdated(real, operation, write=None):
+@claim("it misses (?P<write>put .+?)(?:, which had succeeded)?")
+def misses_a_write(real, operation, write):
     read = _calls(real, operation, Outcome.OK)[-1]
     writes = _calls(real, f"put {read.request.key.decode()}", Outcome.OK)
     latest = [call for call in writes if call.ended <= read.began][-1].request
-    is_named = write is None or write.endswith(f"={latest.value.decode()}")
+    is_named = write.endswith(f"={latest.value.decode()}")
     return is_named and read.reply.value != latest.value
 
 

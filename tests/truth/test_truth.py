@@ -227,7 +227,7 @@ POINTS = [
     ("losing write", "get x waits: S1 reaches no majority to confirm that it still leads."),
     ("losing write", "S1 deleted its entries from index 3: y=2 was never committed."),
     ("classic demo", "put y=1 waits: S1 reaches no majority."),
-    ("classic demo", "get y stale returned no value: that is outdated."),
+    ("classic demo", "get y stale returned no value: it misses put y=2."),
     ("classic demo", "y=2 survives, y=1 was overwritten: S1 was in a minority."),
     ("stale reply", "S1 ignores S3's reply: it was sent in term 1, which is over."),
     ("one stop at a time", "S1 catches up to index 4: it had missed entries."),

@@ -134,8 +134,9 @@ def _of_read(read: OperationView, view: ClusterView) -> Statement:
     missed = missed_write(read, view)
     if missed is None:
         return Statement(headline, "", Weight.NEWS)
-    reason = f"that is outdated, because {operation_text(missed)} had succeeded"
-    return Statement(headline, reason, Weight.NEWS, is_bad=True).or_briefly("that is outdated")
+    brief = f"it misses {operation_text(missed)}"
+    reason = f"{brief}, which had succeeded"
+    return Statement(headline, reason, Weight.NEWS, is_bad=True).or_briefly(brief)
 
 
 def missed_write(read: OperationView, view: ClusterView) -> OperationView | None:
