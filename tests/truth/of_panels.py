@@ -138,7 +138,7 @@ def requested_load(real, text):
 # --- The logs ----------------------------------------------------------------------------------
 
 
-@claim("(?:synced )?on {share}")
+@claim("(?:yet only )?(?:synced )?on {share}")
 def copies(real, share, index, term):
     """Only a restart shows what a server kept of a damaged log or an unfinished write."""
     storing = real.storing(index, term)

@@ -47,8 +47,13 @@ def draw_head(canvas: Canvas, state: ScreenState, table: LogTable, row: LogRow) 
     if table.form.has_big_digits:
         _thicken_card(canvas, palette, table.head, y, face)
         below_card += 1
-    if table.rows.pitch != DENSE and len(row.servers) == 1:
+    has_note = table.rows.pitch != DENSE and len(row.servers) == 1
+    if has_note:
         canvas.spans(table.head.x, below_card, _activity(face, palette, table.head.width))
+    names_fault = has_note and not face.is_paused
+    if not names_fault:
+        after_name = table.head.x + width_of(f" {face.name}")
+        canvas.spans(after_name, y, parts.fault_mark(face, palette))
 
 
 def _sign(face: Face) -> str:
@@ -82,8 +87,6 @@ def _draw_card(canvas: Canvas, palette: Palette, head: Head, y: int, face: Face)
     canvas.text(term_x, y, term, styles.term)
 
     x = canvas.text(head.x + len(" "), y, face.name, styles.name)
-    fault = parts.fault_mark(face, palette)
-    canvas.spans(x, y, fault)
     canvas.text(x + len("!"), y, _role_on_card(face, head.width), styles.role)
 
 

@@ -52,14 +52,23 @@ def entry_text(entry: Entry) -> str:
     if entry.kind is EntryKind.NOOP:
         return "no-op"
     if entry.kind is EntryKind.CONFIGURATION:
-        try:
-            configuration = Configuration.decode(entry.data)
-        except ConfigurationError:
+        configuration = configuration_in(entry)
+        if configuration is None:
             return _malformed(entry.data)
         return _configuration_text(configuration)
     if entry.kind is EntryKind.COMMAND and not entry.data.startswith(OP_PREFIX):
         return _single_command(entry.data)
     return _with_visible_end(command_text(entry))  # a batch, or an operation of a Maelstrom program
+
+
+def configuration_in(entry: Entry) -> Configuration | None:
+    """Return the configuration that an entry holds, if it holds a well-formed one."""
+    if entry.kind is not EntryKind.CONFIGURATION:
+        return None
+    try:
+        return Configuration.decode(entry.data)
+    except ConfigurationError:
+        return None
 
 
 def _configuration_text(configuration: Configuration) -> str:

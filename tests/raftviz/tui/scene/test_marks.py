@@ -137,6 +137,7 @@ def test_the_mark_of_a_fault_is_explained_below_small_cards_and_flat_heads():
     draw_summary(canvas, Region(0, 0, 54, 1), faces_of(state.view, ()), state.palette)
     assert "S1! clock ×2" in canvas.read(0, 0, 54)
     assert "S1! clock ×2" in words(lines_of(state, 120, 6, is_main=True))
+    assert "S1!" not in words(lines_of(state, 120, 30, is_main=True)), "the badge says it"
 
 
 def test_an_underline_ends_with_its_text():

@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+from collections.abc import Collection
+
 from raft.core.messages import Entry, EntryKind
 from raftviz.model.key_value import is_placeholder
 from raftviz.model.screen_parts import ScreenPart
@@ -35,13 +37,16 @@ def overwrite_marks(state: ScreenState, server: ServerView, *, is_busy: bool) ->
         names = _lost_no_op(state, server)
     if names and (is_news or not is_busy):
         deleted = state.shown.overwrites.deleted[server.id]
-        first = min(_with_values(deleted) or deleted)
+        values = _with_values(deleted)
+        lost: Collection[int] = values if len(values) == 1 else deleted
+        first = min(lost)
     elif truncated is not None and is_news:
+        lost = truncated.indexes
         first = truncated.indexes.start
     else:
         return []
     named = [f"{name} {verb}" for name in names for verb in ("overwritten", "lost")]
-    return [RowMark((*named, *_UNNAMED), state.palette.fill_bad, first, is_loss=True)]
+    return [RowMark((*named, *_UNNAMED), state.palette.fill_bad, first, lost_entries=len(lost))]
 
 
 def _with_values(entries: dict[int, Entry]) -> dict[int, Entry]:

@@ -245,7 +245,19 @@ def test_configurations_name_their_members():
 def test_configurations_have_one_notation_at_any_width(width):
     log = [members(1, (1, 2, 3, 5)), members(1, (1, 2, 3))]
     picture = "\n".join(lines_of(state_of([log]), width, 8))
-    assert all(text in picture for text in ("{1–3 5}", "{1–3}", "○learners"))
+    assert all(text in picture for text in ("{1–3 5}", "{1–3}", "{voters}"))
+    assert "○learners" not in picture
+    assert "{old}" not in picture
+
+
+def test_empty_logs_have_no_legend():
+    assert "committed" not in "".join(lines_of(state_of([[], []]), 80, 20))
+
+
+def test_rival_entries_committed_on_minorities_each_have_a_remark():
+    logs = [[put(1, "x", "1")], [put(1, "x", "2")]]
+    state = state_of(logs, commits=[1, 1], sides=[(1,), (2,)])
+    assert "".join(lines_of(state, 60, 24)).count("committed, yet only on 1 of 2") == 2
 
 
 def test_long_values_are_shortened_around_their_difference():

@@ -11,7 +11,7 @@ from raftviz.tui.state.screen import ScreenState
 from tests.fake_lab import Stream
 from tests.gallery.scenes import RIVAL_WRITES, SCENES, Run
 from tests.gallery.stage import prepare, record
-from tests.raftviz.tui.scene.logs.pictures import lines_of, state_of
+from tests.raftviz.tui.scene.logs.pictures import drawn, lines_of, state_of, text_at
 from tests.raftviz.tui.scenes import noop, put
 
 
@@ -87,4 +87,13 @@ def test_a_mark_below_several_bare_terms_names_its_index():
     state.view.load = "load 9/s"  # entries that do not fit then show only their terms
     appended = EntriesAppended(9, (put(2, "z", "0"),) * 4)
     state.fold(Stream().events((1, EntriesTruncated(9)), (1, appended)), 0.0)
-    assert "overwritten at 9" in "".join(lines_of(state, 90, 12))
+    assert "overwritten from 9" in "".join(lines_of(state, 90, 12))
+
+
+def test_a_wide_mark_begins_at_the_overwritten_entry():
+    state = state_of([[put(1, "x", "1")] * 2])
+    state.view.servers[1].timer.kind = TimerKind.ELECTION
+    appended = EntriesAppended(2, (put(2, "z", "0"),))
+    state.fold(Stream().events((1, EntriesTruncated(2)), (1, appended)), 0.0)
+    table, canvas = drawn(state, 80, 12, is_airy=True)
+    assert text_at(table, canvas, 1, 2, below=table.entry_lines) == "x=1"
