@@ -63,7 +63,7 @@ class Client:
     operations: tuple[OperationView, ...]
     more: int = 0
     can_write: bool = False
-    """Whether the user may give an idle client a request."""
+    """Whether an idle client names the key that gives it a request."""
     lacking_writes: frozenset[int] = frozenset()
     """The ids of the reads whose answer lacks an acknowledged write."""
     action: str = "writes"

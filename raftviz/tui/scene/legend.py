@@ -9,7 +9,6 @@ from rich.style import Style
 from textual.geometry import Region
 
 from raftviz.model.capabilities import BUILT_IN, Capabilities
-from raftviz.model.screen_parts import ScreenPart
 from raftviz.tui.draw.canvas import Canvas, Piece, Pieces, width_of_pieces
 from raftviz.tui.draw.theme import Palette
 from raftviz.tui.scene.boundary import DASH
@@ -106,17 +105,10 @@ def _log_symbols(palette: Palette) -> list[Symbol]:
 # --- The legend under the cluster --------------------------------------------------------------
 
 
-def draw_legend(
-    canvas: Canvas,
-    region: Region,
-    faces: Sequence[Face],
-    palette: Palette,
-    hidden: frozenset[ScreenPart],
-) -> None:
-    """Explain the election timer, if a card shows one, and one other symbol of the picture.
+def draw_legend(canvas: Canvas, region: Region, faces: Sequence[Face], palette: Palette) -> None:
+    """Explain the election timer, if a card shows one, and one other symbol on the cards.
 
-    ``faces`` are the contents of the cards. ``hidden`` is what a lesson has not yet introduced.
-    In a narrow region, each explanation gets a row of its own.
+    ``faces`` are the contents of the cards. In a narrow region, each explanation gets its own row.
     """
     latest_term = max((face.term for face in faces), default=0)
     items: list[Pieces] = []
@@ -130,8 +122,6 @@ def draw_legend(
         received = [("●", strong), (" vote received  ", palette.dim)]
         needed = [("○", strong), (" still needed", palette.dim)]
         items.append(received + needed)
-    elif ScreenPart.RPCS not in hidden:
-        items.append([("heartbeat", strong), (" = an empty AppendEntries", palette.dim)])
     if _width(items) <= region.width:
         _draw_items(canvas, region, items, ellipsis=())
         return

@@ -102,7 +102,7 @@ class Look:
 
 _OK = ("✓ ok", "✓")
 _LOOKS = {
-    MessageKind.REQUEST_VOTE: (LookKind.REQUEST, ("RequestVote", "Vote?", "RV")),
+    MessageKind.REQUEST_VOTE: (LookKind.REQUEST, ("RequestVote", "ReqVote", "RV")),
     MessageKind.REQUEST_PRE_VOTE: (LookKind.REQUEST, ("PreVote", "PV")),
     MessageKind.VOTE_GRANTED: (LookKind.REPLY, ("✓ vote", "✓")),
     MessageKind.VOTE_REFUSED: (LookKind.REFUSAL, ("× no vote", "× no", "×")),
@@ -233,7 +233,7 @@ def _append_reply(message: msg.AppendEntriesReply, view: ClusterView) -> Look:
             known = leader.progress.get(message.src) if leader else None
             if known is not None and known.match_index >= match_index:
                 return _usual(message)
-            return Look(LookKind.REPLY, message.term, _OK, (f"✓ success {match_index}",))
+            return Look(LookKind.REPLY, message.term, _OK, (f"✓ ok at {match_index}",))
         case msg.Mismatch(prev_log_index=index):
             return _usual(message, f"× rejected: mismatch at {index}")
         case msg.StaleTerm():

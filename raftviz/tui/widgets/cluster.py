@@ -51,7 +51,6 @@ class _Backdrop(NamedTuple):
     """The panel's first column on the screen, which aligns its dashes with those of the logs."""
     has_cards: bool
     """Whether the cards are in their seats, and so are part of this layer."""
-    hidden: frozenset[ScreenPart]
     is_preview: bool
     """Whether the sides are only those that the user is arranging."""
     example: Example
@@ -91,7 +90,7 @@ class _Backdrop(NamedTuple):
         elif all(card.height == 1 for card in self.seats.cards.values()):
             draw_summary(canvas, area, self.faces, self.palette)
         else:
-            draw_legend(canvas, area, self.faces, self.palette, self.hidden)
+            draw_legend(canvas, area, self.faces, self.palette)
 
 
 class ClusterPanel(Panel):
@@ -154,7 +153,7 @@ class ClusterPanel(Panel):
         state.animation.gliding = self._glide.is_moving
         faces = self._faces()
         cards_only = state.animation.gliding or split is not None
-        clients = [] if cards_only else clients_of(view, seats, can_write=self._can_write)
+        clients = [] if cards_only else clients_of(view, seats, can_write=self._suggests_write)
         backdrop = _Backdrop(
             seats=seats,
             sides=() if ScreenPart.SIDES in state.lesson.hidden else sides,
@@ -163,7 +162,6 @@ class ClusterPanel(Panel):
             palette=state.palette,
             screen_x=self.content_region.x if self.is_mounted else 0,
             has_cards=not state.animation.gliding,
-            hidden=state.lesson.hidden,
             is_preview=split is not None,
             example=state.lesson.example,
         )
@@ -177,7 +175,7 @@ class ClusterPanel(Panel):
         draw_wires(canvas, frame)
         for client in clients:
             wire = wire_of(client, view, frame.virtual, is_touring=state.lesson.is_touring)
-            if wire is not None:
+            if wire is not None and not (wire.is_reply and self._was_answered_in_set_up(client)):
                 draw_client_wire(canvas, frame, client.region, wire)
         self._draw_cards(canvas, frame, faces)
         draw_chips(canvas, frame)
@@ -239,6 +237,18 @@ class ClusterPanel(Panel):
             and state.has_keyboard
             and ScreenPart.KEYS not in state.lesson.hidden
         )
+
+    @property
+    def _suggests_write(self) -> bool:
+        """Whether an idle client names the key that writes. In a lesson, the task must need it."""
+        lesson = self.state.lesson
+        is_free = not lesson.is_guided or lesson.is_explored
+        return self._can_write and (is_free or lesson.verbs is None or "put" in lesson.verbs)
+
+    def _was_answered_in_set_up(self, client: Client) -> bool:
+        """Return whether a client's latest answer belongs to a lesson's set-up that has ended."""
+        state = self.state
+        return client.operations[-1].returned_in <= state.set_up_end <= state.view.sequence
 
     def _seating(self) -> Seating:
         """Return the places of the cards at the panel's present size."""

@@ -114,7 +114,10 @@ def test_timer_pause_fault_and_subject_show_at_every_size(size):
         ({"host.disk_faults": DiskChanged(2, 0.05)}, "disk +50ms"),
         ({"role": Role.LEADER, "transferee": 3}, "transfer to S3"),
         ({"role": Role.PRE_CANDIDATE}, "PRE-VOTE"),
-        ({"role": Role.CANDIDATE, "election.votes": {4: LogBehind(1, 1)}}, "× S4: newer log"),
+        (
+            {"role": Role.CANDIDATE, "election.votes": dict.fromkeys((3, 4), LogBehind(1, 1))},
+            "2 denied",
+        ),
         ({"leader": None, "voted_for": 3}, "voted for S3"),
         ({"configuration": members([1], learners=[2])}, "learner"),
         ({"configuration": members([1])}, "non-member"),

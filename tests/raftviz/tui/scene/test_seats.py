@@ -138,9 +138,12 @@ def test_the_preview_has_the_seats_of_the_partition():
 
 
 def test_a_narrow_legend_keeps_both_explanations():
-    text = picture(cluster(), 54, 24)
+    view = cluster()
+    assert "heartbeat" not in picture(view, 50, 24)
+    view.servers[2].role = Role.CANDIDATE
+    text = picture(view, 50, 24)
     assert "election timer" in text
-    assert "heartbeat = an empty AppendEntries" in text
+    assert "still needed" in text
 
 
 @pytest.mark.parametrize("leader", [3, 4])

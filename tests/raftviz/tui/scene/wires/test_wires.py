@@ -218,6 +218,18 @@ def test_in_an_overfull_picture_chips_stay_on_their_wires_and_arrows_have_a_labe
     assert labelled == {chip.flight.src for chip in requests}
 
 
+def test_refusals_that_would_bury_a_request_are_counted():
+    refusals = [vote(*link, 2, AlreadyVoted(1)) for link in permutations((2, 3, 4), 2)]
+    traffic = traffic_of(frame_of(*sent(ask(5, 2, 3), *refusals)))
+    assert [chip.look.name for chip in traffic.chips] == ["RequestVote"]
+    assert len(traffic.counted) == len(refusals)
+
+
+def test_a_broadcast_has_details_on_all_of_its_wires_or_on_none():
+    requests = sent(*(append(2, peer, 3, 5, LOG[5:6]) for peer in (3, 4, 5)))
+    assert text_of(frame_of(*requests, size=(50, 24))).count("AppendEntries 6") in (0, 3)
+
+
 def test_a_refusal_in_a_crowd_keeps_a_word():
     links = [*permutations((2, 3, 4), 2)] * 2
     frame = frame_of(*sent(*(vote(*link, 2, AlreadyVoted(1)) for link in links)), size=(50, 24))
