@@ -156,6 +156,8 @@ def test_a_link_turns_class_mode_on_and_the_list_turns_it_off(course):
 
 @pytest.mark.thorough
 def test_the_picture_names_no_key_on_a_phone(course):
+    with_write = LESSON.replace("kill 1", "put x 1").replace("par = 1", 'par = 1\nallow = ["put"]')
+    (library.folder() / "ours.md").write_text(with_write)
     with Visit("?homework=a.challenges&lesson=ours&student=alice") as visit:
         visit.until(lambda: "w writes" in visit.screen())
         visit.page.resized(55, 28, is_picture_only=True)

@@ -94,6 +94,13 @@ def test_a_timeout_on_a_healthy_link_is_drawn_as_neither_a_loss_nor_a_reply(outc
     assert wires(view) == [None]
 
 
+def test_an_answer_from_a_lessons_set_up_has_no_wire():
+    view = cluster()
+    answer(view, ask(view))
+    assert "◄" in picture(view)
+    assert "◄" not in picture(view, set_up_end=view.sequence)
+
+
 def test_a_restarted_server_does_not_repeat_its_reply():
     view = cluster()
     answer(view, ask(view))

@@ -20,13 +20,12 @@ SIGNS = {
     "terms": r"term 1|\bt1\b",
     "logs": r"Logs|index",
     "commit": r"commit|safe",
-    "keys": r"w writes",
 }
 
 
-def revealing(hidden):
-    steps = Step("One", "Read.", hidden=frozenset(hidden)), Step("Two", "Read.")
-    return replace(LESSON, steps=steps)
+def revealing(hidden, **task):
+    second = Step("Two", "Read.", **task)
+    return replace(LESSON, steps=(replace(second, title="One", hidden=frozenset(hidden)), second))
 
 
 def lab():
@@ -42,6 +41,18 @@ async def test_a_part_is_absent_until_it_is_revealed(part, size):
         assert not re.search(SIGNS[part], text_of(pilot))
         await press(pilot, "n")
         assert re.search(SIGNS[part], text_of(pilot))
+
+
+@pytest.mark.thorough
+@pytest.mark.parametrize(
+    ("hidden", "move", "is_named"),
+    [([], "put x 1", True), (["keys"], "put x 1", False), ([], "kill 1", False)],
+)
+async def test_the_write_key_is_named_if_revealed_and_needed(hidden, move, is_named):
+    lesson = revealing(hidden, task=f"Type `:{move}`.", goal="term == 2", solution=(move,))
+    async with explorer(lab(), NARROW, lesson) as pilot:
+        await settle(pilot)
+        assert ("w writes" in text_of(pilot)) == is_named
 
 
 @pytest.mark.thorough
