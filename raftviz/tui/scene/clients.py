@@ -227,13 +227,23 @@ def wire_of(
     if view.load:
         return request  # the wire would flicker between requests and replies
     if not _has_answer(operation):
-        return request if request.is_lost else None
+        if request.is_lost:
+            return request
+        if not _is_prompt_refusal(operation):
+            return None
     return Wire(server.id, is_reply=True, is_lost=False) if server.process.alive else None
 
 
 def _has_answer(operation: OperationView) -> bool:
     """Return whether a server certainly replied. Any other failure may be the client's timeout."""
     return operation.outcome is Outcome.OK or operation.mismatch is not Mismatch.NONE
+
+
+def _is_prompt_refusal(operation: OperationView) -> bool:
+    """Return whether a request failed too soon for a timeout, as one to a follower does."""
+    if operation.outcome is not Outcome.FAILED or operation.returned is None:
+        return False
+    return operation.returned - operation.invoked < REPLY_SECONDS
 
 
 # --- Drawing -----------------------------------------------------------------------------------

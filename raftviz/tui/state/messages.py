@@ -149,7 +149,7 @@ def look_of(message: PeerMessage, view: ClusterView) -> Look:
             return _usual(message, f"InstallSnapshot 1–{index}")
         case msg.InstallSnapshotReply(installed=True, last_index=index):
             # A follower that is already past the snapshot replies the same, but installs nothing.
-            return Look(LookKind.REPLY, term, ("✓ has it", *_OK), (f"✓ has 1–{index}",))
+            return Look(LookKind.REPLY, term, _OK, (f"✓ ok up to {index}",))
         case msg.InstallSnapshotReply():
             return Look(LookKind.ROUTINE_REPLY, term, ("✓ chunk", "✓"))
         case msg.TimeoutNow():
@@ -233,7 +233,7 @@ def _append_reply(message: msg.AppendEntriesReply, view: ClusterView) -> Look:
             known = leader.progress.get(message.src) if leader else None
             if known is not None and known.match_index >= match_index:
                 return _usual(message)
-            return Look(LookKind.REPLY, message.term, _OK, (f"✓ ok at {match_index}",))
+            return Look(LookKind.REPLY, message.term, _OK, (f"✓ ok up to {match_index}",))
         case msg.Mismatch(prev_log_index=index):
             return _usual(message, f"× rejected: mismatch at {index}")
         case msg.StaleTerm():

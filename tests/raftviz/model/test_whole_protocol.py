@@ -312,7 +312,7 @@ MESSAGES: list[tuple[Message, str, str]] = [
         "InstallSnapshotReply  term 3, needs the snapshot up to 90 from byte 128",
         "✓ chunk",
     ),
-    (HAS_ALL, "InstallSnapshotReply  term 3, has the snapshot up to 90", "✓ has 1–90"),
+    (HAS_ALL, "InstallSnapshotReply  term 3, has the snapshot up to 90", "✓ ok up to 90"),
     (ReadIndex(S3, S2, T3, 7), "ReadIndex  term 3, asks for the index of read 7", "ReadIndex"),
     (
         ReadIndexReply(S2, S3, T3, 7, Index(4)),

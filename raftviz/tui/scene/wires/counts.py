@@ -85,7 +85,9 @@ def _forms(frame: Frame, traffic: Traffic) -> Iterator[list[Piece]]:
     notes = _notes(frame, traffic, messages)
     general = _general_faults(traffic, palette, prefix="all links: ")
     total = _total(messages, palette)
-    by_name = total if ScreenPart.RPCS in frame.hidden else _by_name(messages, palette)
+    # Beside the labels on the wires, the kind of the remaining messages would seem to matter.
+    omits_names = ScreenPart.RPCS in frame.hidden or bool(messages.sign)
+    by_name = total if omits_names else _by_name(messages, palette)
     if len(traffic.counted_faults) <= MAX_NAMED_FAULTS:
         named_faults = [
             (frame.example.relabel(_fault_text(fault)), palette.bad)
@@ -136,9 +138,9 @@ def _title(messages: _MessageCounts, palette: Palette) -> list[Piece]:
 
 
 def _by_name(messages: _MessageCounts, palette: Palette) -> list[Piece]:
-    """Return a count for each kind of message, such as "+2 RequestVote"."""
+    """Return a count for each kind of message, such as "2 RequestVote"."""
     return [
-        (f"{messages.sign}{number} {name}{messages.unit}", palette.dim)
+        (f"{number} {name}{messages.unit}", palette.dim)
         for name, number in sorted(messages.by_name.items())
     ]
 

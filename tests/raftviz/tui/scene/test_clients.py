@@ -3,6 +3,7 @@
 import pytest
 
 from raft.core.events import Role
+from raftviz.commands.clients import OPERATION_SECONDS
 from raftviz.model import events as ev
 from raftviz.tui.scene.clients import Wire, clients_of, wire_of
 from raftviz.tui.scene.seats import seating
@@ -90,8 +91,16 @@ def test_a_request_to_a_dead_server_is_lost():
 @pytest.mark.parametrize("outcome", [ev.Outcome.UNKNOWN, ev.Outcome.FAILED])
 def test_a_timeout_on_a_healthy_link_is_drawn_as_neither_a_loss_nor_a_reply(outcome):
     view = cluster()
-    answer(view, ask(view), outcome)
-    assert wires(view) == [None]
+    number = ask(view)
+    view.time += OPERATION_SECONDS
+    answer(view, number, outcome)
+    assert wires(view, view.time) == [None]
+
+
+def test_a_followers_refusal_is_drawn_as_a_reply():
+    view = cluster()
+    answer(view, ask(view, server=2), ev.Outcome.FAILED)
+    assert wires(view) == [Wire(2, is_reply=True, is_lost=False)]
 
 
 def test_an_answer_from_a_lessons_set_up_has_no_wire():

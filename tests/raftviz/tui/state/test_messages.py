@@ -62,7 +62,7 @@ LABELS = [
     (append(2, 3, 3, 6, LOG[6:7]), "AppendEntries 7 colour=blue"),
     (append(2, 3, 3, 6, LOG[6:8]), "AppendEntries 7–8"),
     (stored(1, 2, 3, 8), "✓ ok"),
-    (stored(3, 2, 3, 7), "✓ ok at 7"),
+    (stored(3, 2, 3, 7), "✓ ok up to 7"),
     (refused(4, 2), "× rejected: mismatch at 8"),
 ]
 

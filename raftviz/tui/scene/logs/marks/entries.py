@@ -46,7 +46,14 @@ def overwrite_marks(state: ScreenState, server: ServerView, *, is_busy: bool) ->
     else:
         return []
     named = [f"{name} {verb}" for name in names for verb in ("overwritten", "lost")]
-    return [RowMark((*named, *_UNNAMED), state.palette.fill_bad, first, lost_entries=len(lost))]
+    mark = RowMark(
+        wordings=(*named, *_UNNAMED),
+        style=state.palette.fill_bad,
+        log_index=first,
+        is_loss=True,
+        preposition="from" if len(lost) > 1 else "at",
+    )
+    return [mark]
 
 
 def _with_values(entries: dict[int, Entry]) -> dict[int, Entry]:

@@ -32,12 +32,13 @@ class RowMark(NamedTuple):
     legend: Legend | None = None
     in_flight: Entry | None = None
     """An entry on its way to the empty slot at the index. The text labels its dashed box."""
-    lost_entries: int = 0
-    """The number of deleted entries that the text is about, from the index on."""
+    is_loss: bool = False
+    """Whether the text is about deleted entries, from the index on."""
+    preposition: str = "at"
+    """What joins the text to its index."""
 
     def placed(self, text: str) -> str:
         """Return one of the wordings with the index, if any, as in ``x=1 overwritten at 2``."""
         if self.log_index is None:
             return text
-        preposition = "from" if self.lost_entries > 1 else "at"
-        return f"{text} {preposition} {self.log_index}"
+        return f"{text} {self.preposition} {self.log_index}"
