@@ -25,7 +25,7 @@ def failed(real, operation):
 
 @claim(
     r"(?P<text>S\d+ (?:did not answer|does not lead and .*|declined .*))",
-    "(?P<text>no leader answered in time)",
+    "(?P<text>no leader answered in time|no server is running)",
 )
 def quotes_the_reply(real, operation, text):
     return any(text in call.reply.detail for call in failed(real, operation))

@@ -246,6 +246,9 @@ class Operations:
             and not view.servers[server].process.alive
         ):
             return f"S{server} is dead"
+        is_any_alive = any(member.process.alive for member in view.servers.values())
+        if isinstance(error, NoLeaderError) and not is_any_alive:
+            return "no server is running"
         if view.settings.programs:  # their authors need to know what each server answered
             return _library_text(error)
         return error_text(error)

@@ -277,7 +277,7 @@ async def test_without_a_majority_a_write_may_happen_later_and_a_read_has_not(la
     assert write == f"the outcome is unknown: S{leader} did not confirm the write"
     assert read == f"nothing was done: S{leader} did not answer"
     await lab.do("kill all")
-    assert await lab.do("put x 2") == "nothing was done: no leader answered in time"
+    assert await lab.do("put x 2") == "nothing was done: no server is running"
 
 
 async def test_a_write_goes_to_the_leader_that_has_replaced_one_that_was_cut_off(lab):
