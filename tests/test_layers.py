@@ -51,10 +51,8 @@ LAYERS = {
     "raftviz.tui": [
         "app manual recorder",
         "explorer",
-        "line_input",
         "actions",
-        "fault_removal gestures look_actions past_actions story_actions undo",
-        "answers command_order file_actions sharing",
+        "sharing",
         "panels",
         "teaching",
         "screens bars",
@@ -62,6 +60,14 @@ LAYERS = {
         "scene",
         "state output",
         "draw",
+    ],
+    "raftviz.tui.actions": [
+        "keys line_input",
+        "screen_keys",
+        "commands",
+        "lessons",
+        "fault_removal gestures look past story undo",
+        "answers command_order files help",
     ],
 }
 """For each package, its parts from the top row down. Parts in one row do not import each other."""

@@ -28,9 +28,9 @@ from raftviz.model.events import ClockChanged, CommandBegun, CommandGiven, Event
 from raftviz.model.simulation import SIMULATION_VERSION, version_notice
 from raftviz.model.text.values import settings_text
 from raftviz.tui.actions import Actions
+from raftviz.tui.actions.files import FileActions
+from raftviz.tui.actions.line_input import LineInput, MissingColon
 from raftviz.tui.draw.theme import DARK, VARIABLES_IN_16, Palette
-from raftviz.tui.file_actions import FileActions
-from raftviz.tui.line_input import LineInput, MissingColon
 from raftviz.tui.output.ascii import AMBIGUOUS, use_ascii
 from raftviz.tui.output.frame_rate import AWAKE, DOZE, TICK, FrameRate, ReachedRate, sweep
 from raftviz.tui.output.observed_app import ObservedApp
@@ -151,7 +151,7 @@ class Explorer(OrderedInputApp, WatchdogApp, ObservedApp):
             open_menu=self.open_menu,
             open_lesson=self.open_lesson,
         )
-        self._line_input = LineInput(self, self.state, self.panels, self.actions)
+        self._line_input = LineInput(self, self.state, self.panels, self.actions.commands)
         self._lab = lab
         self._new_lab = new_lab
         self._first = first
@@ -199,11 +199,13 @@ class Explorer(OrderedInputApp, WatchdogApp, ObservedApp):
         self.watch(self.panels.line, "value", self._line_input.text_changed, init=False)
         self.run_worker(self._receive_events(self._lab))
         self._key_filter = KeyFilter(self, self.state)
-        self._missing_colon = MissingColon(self, self.panels, self.actions, self.appearance)
+        self._missing_colon = MissingColon(
+            self, self.panels, self.actions.commands, self.appearance
+        )
         self._switching_lesson = asyncio.Lock()
         self._check_simulation(self._simulation, "run")
         if self._first:
-            self.actions.run_typed(Trusted(CommandText(self._first.value)))
+            self.actions.commands.run_typed(Trusted(CommandText(self._first.value)))
         if self._pace is not None:
             animation = self.state.animation
             animation.animates_steps = animation.enabled and self._custom_now is None
@@ -601,7 +603,7 @@ class Explorer(OrderedInputApp, WatchdogApp, ObservedApp):
     def open_menu(self, topic: Topic) -> None:
         """Show a menu in a dialog. The web page overrides this."""
         if isinstance(topic, OfMessage):
-            self.actions.list_messages(topic.flight.message_id)
+            self.actions.screen_keys.list_messages(topic.flight.message_id)
         else:
             MenuScreen(self.state, topic, self.actions.gestures.choose).open(self)
 
@@ -612,7 +614,7 @@ class Explorer(OrderedInputApp, WatchdogApp, ObservedApp):
             self.actions.press(event.name)
 
     def on_panel_explain_requested(self, event: Panel.ExplainRequested) -> None:
-        self.actions.explain(event.event)
+        self.actions.screen_keys.explain(event.event)
 
     def on_panel_commanded(self, event: Panel.Commanded) -> None:
         self.actions.run(event.text)

@@ -94,7 +94,7 @@ class Controls:
             case "run":
                 self._run(actions.run, argument)
             case "enter":  # unlike a lesson's button, the field may change the screen's settings
-                self._run(actions.run_from_palette, argument)
+                self._run(actions.commands.run_from_palette, argument)
             case "answer":
                 self._choose(argument)
             case "list":

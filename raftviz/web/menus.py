@@ -7,8 +7,8 @@ from __future__ import annotations
 
 from typing import NamedTuple
 
+from raftviz.tui.actions.gestures import Gestures
 from raftviz.tui.draw.canvas import Canvas
-from raftviz.tui.gestures import Gestures
 from raftviz.tui.scene.offers.menus import (
     Item,
     OfCluster,

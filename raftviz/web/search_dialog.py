@@ -18,7 +18,7 @@ class SearchDialog:
 
     def __init__(self, explorer: Explorer, show: Callable[[str], object]) -> None:
         self._explorer = explorer
-        self._finder = explorer.actions.finder
+        self._finder = explorer.actions.lessons.finder
         self._show = show
         self._places: dict[str, ResultPlace] = {}
         """Every place that was offered, by its button's argument, since a tap can arrive late."""

@@ -40,9 +40,9 @@ from raftviz.lab.fork import checkpoints
 from raftviz.lab.launch.embedded import EmbeddedLab
 from raftviz.lab.launch.processes import ProcessEnvironments
 from raftviz.model.pace import BUSY_FACTOR, ROUTINE_HOP, waiting_rate
+from raftviz.tui.actions.undo import _last_change
 from raftviz.tui.state.screen import ScreenState
 from raftviz.tui.state.time_travel import TimeTravel
-from raftviz.tui.undo import _last_change
 
 LOAD_SECONDS = 90.0
 REGRET_SECONDS = 15.0

@@ -90,7 +90,7 @@ def note_hops(app, figures):
 async def run(seed, figures):
     async with watched(resolve_options({"seed": seed}, on_screen=True)) as (app, pilot):
         await app.until(is_quiet)
-        await app.actions.perform(CommandText("put x 1"))
+        await app.actions.commands.perform(CommandText("put x 1"))
         await app.until(lambda view: is_quiet(view) and view.servers[1].commit_index > 1)
         note_hops(app, figures)
         leader = app.state.view.leader

@@ -29,7 +29,7 @@ from raftviz.__main__ import main as run_raftviz
 from raftviz.api import client
 from raftviz.commands.viewer import Share, ShareCommands
 from raftviz.model.events import CommandBegun
-from raftviz.tui.actions import Actions
+from raftviz.tui.actions.commands import CommandRunner
 from raftviz.tui.explorer import Explorer
 from raftviz.tui.output import watchdog
 from raftviz.tui.state.lab import LabEnding
@@ -77,11 +77,11 @@ def around(owner, name):
 def confine():
     """Keep random text, which can spell any command or path, from sharing or writing elsewhere."""
 
-    @around(Actions, "run_typed")
-    def drop_share(run_typed, actions, *lines):
+    @around(CommandRunner, "run_typed")
+    def drop_share(run_typed, runner, *lines):
         kept = [line for line in lines if not isinstance(line.value.parsed, Share | ShareCommands)]
         if kept:
-            run_typed(actions, *kept)
+            run_typed(runner, *kept)
 
     def audit(event, arguments):
         if event == "open":

@@ -266,6 +266,6 @@ def test_only_the_readers_of_the_command_line_create_trusted_values():
         "raftviz.api.flags",
         "raftviz.cli.compare",
         "raftviz.tui.explorer",
-        "raftviz.tui.line_input",  # the : line
+        "raftviz.tui.actions.line_input",  # the : line
         "raftviz.api.options",  # the lab process receives its parent's options
     }

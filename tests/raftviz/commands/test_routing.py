@@ -11,6 +11,7 @@ from raftviz.commands.syntax.spec import Scope
 from raftviz.lab import run
 from raftviz.lab.commands.dispatch import Dispatcher
 from raftviz.lab.launch.embedded import EmbeddedLab
+from raftviz.tui.actions import commands
 from tests.fake_lab import FakeLab, cluster
 from tests.raftviz.tui.harness import explorer
 
@@ -30,16 +31,18 @@ async def test_every_command_on_the_cluster_has_a_handler_in_the_dispatcher(monk
 
 
 @pytest.mark.thorough
-async def test_every_command_on_the_screen_has_a_case_in_the_actions(monkeypatch):
+async def test_every_command_on_the_screen_has_a_case_in_the_runner(monkeypatch):
     texts = [text for spec in TABLE if spec.scope is Scope.VIEWER for text in spec.examples]
     async with explorer(FakeLab(*cluster(3, leader=1, term=1))) as pilot:
-        actions, sent = pilot.app.actions, []
-        monkeypatch.setattr(actions, "_perform_then", lambda line, _: sent.append(line.text))
-        for name in ("_end", "_open_lesson", "help", "_compare"):
-            monkeypatch.setattr(actions, name, lambda *_: None)
-        monkeypatch.setattr(actions._undo, "start", lambda *_: None)
-        monkeypatch.setattr(actions._travel, "until", lambda _: None)
+        runner, sent = pilot.app.actions.commands, []
+        monkeypatch.setattr(runner, "_perform_then", lambda line, _: sent.append(line.text))
+        for name in ("_end", "_compare"):
+            monkeypatch.setattr(runner, name, lambda *_: None)
+        monkeypatch.setattr(commands, "open_help", lambda *_: None)
+        monkeypatch.setattr(runner._lessons, "_open_lesson", lambda *_: None)
+        monkeypatch.setattr(runner._undo, "start", lambda *_: None)
+        monkeypatch.setattr(runner._travel, "until", lambda _: None)
         monkeypatch.setattr(pilot.app, "run_worker", lambda *_, **__: None)
         for text in (*texts, "kill 1"):
-            actions.run(text)
+            runner.run(text)
     assert sent == ["kill 1"]

@@ -41,20 +41,20 @@ async def test_the_teacher_hands_the_cluster_over_and_takes_it_back(monkeypatch)
     async with explorer(lab) as pilot:
         app = pilot.app
         await app.sharing.start("127.0.0.1")
-        app.actions.run_typed(Trusted(CommandText("share commands")))
+        app.actions.commands.run_typed(Trusted(CommandText("share commands")))
         assert "need TLS" in app.state.prompt.last_command.answer.text
         room = await app.sharing.start("127.0.0.1", tls="")
         assert room.endpoint.link.startswith("https://")
         async with line_to(room.endpoint) as line:
             assert await give(line, "kill 1") == commands.NOT_HANDED_OVER
-            app.actions.run_typed(Trusted(CommandText("share commands")))
+            app.actions.commands.run_typed(Trusted(CommandText("share commands")))
             await show(pilot)
             assert "commands on" in text_of(pilot)
             assert await give(line, "kill 2") == "done"
             for text in ("quit", "save x", "begin", "fork now", "share off", "rate max", "add 9"):
                 assert "for the teacher" in await give(line, text)
             assert await give(line, "kill 3\nbegin") == "expected one line of text"
-            app.actions.run_typed(Trusted(CommandText("share commands off")))
+            app.actions.commands.run_typed(Trusted(CommandText("share commands off")))
             assert await give(line, "kill 3") == commands.NOT_HANDED_OVER
     assert lab.commands == ["kill 2"]
 

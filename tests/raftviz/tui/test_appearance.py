@@ -66,13 +66,13 @@ async def test_keys_and_commands_change_the_appearance_and_save_it():
         assert app.state.display.enlarged == "cluster"
         await pilot.press("escape")
         assert app.state.display.enlarged is None
-        app.actions.run_typed(
+        app.actions.commands.run_typed(
             Trusted(CommandText("layout cluster")), Trusted(CommandText("ascii on"))
         )
         await show(pilot)
         assert store.load()[0] == Preferences("high-contrast", "cluster", ascii=True)
         assert text_of(pilot).isascii()
-        app.actions.run_typed(Trusted(CommandText("ascii off")))
+        app.actions.commands.run_typed(Trusted(CommandText("ascii off")))
         await show(pilot)
         assert "★" in text_of(pilot)
 

@@ -8,7 +8,7 @@ from raftviz.api.options import LabOptions
 from raftviz.api.trust import Trusted
 from raftviz.commands.language import CommandText
 from raftviz.lab.launch.embedded import EmbeddedLab
-from raftviz.tui.file_actions import FileActions
+from raftviz.tui.actions.files import FileActions
 from raftviz.tui.state.screen import ScreenState
 from tests.raftviz.tui.harness import explorer, lab_of, show
 from tests.raftviz.tui.scenes import replication
@@ -57,7 +57,7 @@ async def test_the_printed_command_quotes_a_name_with_a_space(tmp_path):
 async def test_a_screenshot_is_refused_while_a_dialog_is_not_laid_out(tmp_path):
     async with explorer(lab_of(replication())) as pilot:
         app = pilot.app
-        app.actions.help()
+        app.actions.press("help")
         FileActions(app, app.state, app.deliver_file).screenshot()
         await show(pilot)
         assert "try again" in app.state.prompt.notice

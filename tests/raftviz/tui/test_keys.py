@@ -398,9 +398,9 @@ async def test_a_click_on_the_footer_opens_the_palette() -> None:
 
 async def test_every_key_without_a_command_has_an_action() -> None:
     async with explorer(lab_of(replication())) as pilot:
-        handled = app_of(pilot).actions._screen_keys().keys()
+        handled = app_of(pilot).actions.screen_keys.handlers().keys()
     expected = {key.name for key in (*KEYS, *PROGRAM_KEYS) if key.command is None}
-    assert handled == expected, "give the key an action in Actions._screen_keys"
+    assert handled == expected, "give the key an action in ScreenKeys.handlers"
 
 
 def test_no_two_shortcuts_share_a_key() -> None:

@@ -164,7 +164,7 @@ async def test_the_search_offers_only_what_the_state_machine_takes():
     await catalogue.load()
     async with explorer(own_machine(), NARROW) as pilot:
         for query in "put", "why random timeouts":
-            places = [result.place for result in pilot.app.actions.finder.find(query)]
+            places = [result.place for result in pilot.app.actions.lessons.finder.find(query)]
             assert OnCommandLine("put ") not in places
             assert not any(isinstance(place, InLesson | InWalkthrough) for place in places)
 

@@ -6,7 +6,7 @@ import pytest
 
 from raftviz.lesson import load, outlines
 from raftviz.model.active_faults.links import network_remedies
-from raftviz.tui.undo import NOTHING_TO_UNDO
+from raftviz.tui.actions.undo import NOTHING_TO_UNDO
 from tests.raftviz.tui.harness import text_of
 from tests.raftviz.tui.test_gestures import command
 from tests.raftviz.tui.test_mouse import click

@@ -26,7 +26,7 @@ from raftviz.lab.launch.embedded import EmbeddedLab
 from raftviz.lab.launch.processes import ProcessEnvironments
 from raftviz.recording import chapters
 from raftviz.recording.chapters import Recorder, open_recording, recorded_events
-from raftviz.tui.undo import _last_change
+from raftviz.tui.actions.undo import _last_change
 from tests.raftviz.lab.fork.test_begin import cluster_events
 from tests.systems import needs_zygote
 

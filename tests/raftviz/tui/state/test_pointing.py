@@ -6,7 +6,7 @@ import pytest
 
 from raftviz.commands.language import CommandText
 from raftviz.model.faults import LoadChanged
-from raftviz.tui.gestures import Gestures
+from raftviz.tui.actions.gestures import Gestures
 from raftviz.tui.scene.offers.proposals import proposals
 from raftviz.tui.state.moment import Moment
 from raftviz.tui.state.screen import ScreenState

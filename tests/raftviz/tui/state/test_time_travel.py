@@ -195,7 +195,7 @@ async def test_a_what_if_finds_its_command_in_an_earlier_chapter_and_an_earlier_
         assert "add 4" in "".join(line.text for line in state.live.history.notable)
         await press(long_run, "escape")
         for command in ("begin", "begin"):
-            await app.actions.perform(CommandText(command))  # a cluster without marks
+            await app.actions.commands.perform(CommandText(command))  # a cluster without marks
         await caught_up(long_run)
 
 
@@ -314,7 +314,7 @@ async def test_all_that_was_done_can_be_saved_as_a_scenario(tmp_path, monkeypatc
     monkeypatch.chdir(tmp_path)
     async with explorer(lab_of(scenes.replication()), WIDE) as pilot:
         for said in (f"raftviz run {tmp_path}"[:60], "demo.txt: File exists"):
-            pilot.app.actions.run_typed(Trusted(CommandText("save demo.txt")))
+            pilot.app.actions.commands.run_typed(Trusted(CommandText("save demo.txt")))
             await pilot.app.workers.wait_for_complete(
                 [worker for worker in pilot.app.workers if worker.group == "save"]
             )

@@ -91,14 +91,14 @@ async def test_a_step_opens_only_after_the_warning_is_accepted():
         await burst(pilot, OF_A_STEP, "enter", "enter")
         await settle(pilot)
         assert pilot.app.panels.lesson.position == ("timeouts", 5)
-        assert pilot.app.actions.finder.restriction
+        assert pilot.app.actions.lessons.finder.restriction
         await pilot.press("c")
-        assert pilot.app.actions.finder.restriction, "the experiment is still to come"
+        assert pilot.app.actions.lessons.finder.restriction, "the experiment is still to come"
         await pilot.press("n")
-        assert pilot.app.actions.finder.restriction, "the experiment is being shown"
+        assert pilot.app.actions.lessons.finder.restriction, "the experiment is being shown"
         while not pilot.app.panels.lesson.run.goal_met:
             await show(pilot)
-        assert not pilot.app.actions.finder.restriction
+        assert not pilot.app.actions.lessons.finder.restriction
 
 
 @pytest.mark.thorough
@@ -109,7 +109,7 @@ async def test_a_walkthrough_opens_from_the_list_and_at_a_scene():
         await pilot.press("end", "up", "enter")
         await settle(pilot)
         assert "S1 and S2 are both candidates" in text_of(pilot)
-        pilot.app.actions.finder.open(InWalkthrough("split-vote", scene=2))
+        pilot.app.actions.lessons.finder.open(InWalkthrough("split-vote", scene=2))
         await settle(pilot)
         assert "Each candidate has two votes" in text_of(pilot)
 
@@ -118,7 +118,7 @@ async def test_a_walkthrough_opens_from_the_list_and_at_a_scene():
 @pytest.mark.parametrize("name", ["elections", "core-quiz", "challenges", "debugging"])
 async def test_no_step_or_scene_is_quoted_while_the_reader_is_examined(name):
     async with live_explorer() as (_, pilot):
-        finder = pilot.app.actions.finder
+        finder = pilot.app.actions.lessons.finder
         assert any(result.is_excerpt for result in finder.find("split vote"))
         finder.open(InLesson(name))
         await settle(pilot)
@@ -128,7 +128,7 @@ async def test_no_step_or_scene_is_quoted_while_the_reader_is_examined(name):
 @pytest.mark.thorough
 async def test_a_word_can_be_looked_up_while_a_question_is_open():
     async with live_explorer() as (_, pilot):
-        finder = pilot.app.actions.finder
+        finder = pilot.app.actions.lessons.finder
         finder.open(InLesson("elections"))
         await settle(pilot)
         assert finder.restriction
@@ -138,7 +138,7 @@ async def test_a_word_can_be_looked_up_while_a_question_is_open():
 
 
 def quotes_steps(app):
-    return any(result.is_excerpt for result in app.actions.finder.find("split vote"))
+    return any(result.is_excerpt for result in app.actions.lessons.finder.find("split vote"))
 
 
 @pytest.mark.thorough
@@ -175,7 +175,7 @@ async def test_a_watcher_reads_a_result_but_cannot_open_it():
         await burst(pilot, OF_A_STEP, "enter")
         assert "you can only watch" in text_of(pilot)
         await pilot.press("enter")
-        pilot.app.actions.finder.open_walkthrough("figure-8")
+        pilot.app.actions.lessons.finder.open_walkthrough("figure-8")
         await show(pilot)
         assert pilot.app.panels.lesson is None
         assert lab.commands == []

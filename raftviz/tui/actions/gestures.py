@@ -8,7 +8,7 @@ from functools import partial
 from raft.core.messages import ServerId
 from raftviz.api.lab import Answer
 from raftviz.model.screen_parts import ScreenPart
-from raftviz.tui.answers import Answers
+from raftviz.tui.actions.answers import Answers
 from raftviz.tui.scene.offers.menus import Item, OfCluster, OfLink, OfServer, Topic
 from raftviz.tui.scene.sides import groups_of
 from raftviz.tui.state.keys import next_in_cycle

@@ -10,8 +10,8 @@ from textual.app import App
 from raftviz.api.lab import Answer
 from raftviz.commands.language import CommandText, parse
 from raftviz.model.active_faults import remedies_for_all
-from raftviz.tui.answers import Answers
-from raftviz.tui.command_order import CommandOrder
+from raftviz.tui.actions.answers import Answers
+from raftviz.tui.actions.command_order import CommandOrder
 from raftviz.tui.panels import Panels
 
 

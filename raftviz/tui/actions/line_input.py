@@ -15,7 +15,7 @@ from raftviz.api.lab import Answer
 from raftviz.api.trust import Trusted
 from raftviz.commands.language import TABLE
 from raftviz.commands.syntax.reader import CommandError
-from raftviz.tui.actions import Actions
+from raftviz.tui.actions.commands import CommandRunner
 from raftviz.tui.panels import Panels
 from raftviz.tui.screens.dialog import Dialog
 from raftviz.tui.state import shortcuts
@@ -33,12 +33,12 @@ class LineInput:
     """Keeps the command line and its hint in step, and runs what the user submits."""
 
     def __init__(
-        self, app: App[None], state: ScreenState, panels: Panels, actions: Actions
+        self, app: App[None], state: ScreenState, panels: Panels, runner: CommandRunner
     ) -> None:
         self._app = app
         self._state = state
         self._panels = panels
-        self._actions = actions
+        self._runner = runner
 
     def open(self, text: str) -> None:
         """Open the command line with ``text`` already typed."""
@@ -80,7 +80,7 @@ class LineInput:
         elif not self._panels.line.value:
             self._close()
         if commands:
-            self._actions.run_typed(*map(Trusted, commands))
+            self._runner.run_typed(*map(Trusted, commands))
 
     def paste(self, text: str) -> None:
         """Paste into the command line and run each complete line. Text is never shortcuts."""
@@ -122,12 +122,12 @@ class MissingColon:
     """
 
     def __init__(
-        self, app: App[None], panels: Panels, actions: Actions, appearance: Appearance
+        self, app: App[None], panels: Panels, runner: CommandRunner, appearance: Appearance
     ) -> None:
         self._app = app
         self._state = panels.state
         self._panels = panels
-        self._actions = actions
+        self._runner = runner
         self._appearance = appearance
         self._letters: deque[_Letter] = deque(maxlen=TELLING_LETTERS)
         """The latest keys since a pause."""
@@ -144,7 +144,7 @@ class MissingColon:
                 has_dialog=len(self._app.screen_stack) > 1,
                 look=self._appearance.look,
                 tab=self._panels.tab,
-                sent=self._actions.sent,
+                sent=self._runner.sent,
             )
             self._letters.append(letter)
 
@@ -169,7 +169,7 @@ class MissingColon:
         self._state.prompt.notice = f"{keys} began a command, so their effects are undone"
         self._panels.tab = first.tab
         self._appearance.return_to(first.look)
-        self._actions.take_back_since(first.sent)
+        self._runner.take_back_since(first.sent)
 
 
 def _repair_doubled_get(line: str) -> str | None:

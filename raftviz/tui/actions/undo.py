@@ -15,8 +15,8 @@ from raftviz.model.events import CommandBegun, CommandGiven, Event, StepTaught
 from raftviz.model.presentation import MarkKind
 from raftviz.model.text.values import clock_text
 from raftviz.recording.changes import is_undoable
-from raftviz.tui.answers import Answers
-from raftviz.tui.command_order import CommandOrder
+from raftviz.tui.actions.answers import Answers
+from raftviz.tui.actions.command_order import CommandOrder
 from raftviz.tui.panels import Panels
 from raftviz.tui.state.time_travel import TimeTravel
 

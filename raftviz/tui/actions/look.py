@@ -8,8 +8,8 @@ from textual.app import App
 
 from raftviz.api.lab import Answer
 from raftviz.commands.screen import ScreenCommand, Screenshot, SetAscii, SetLayout, SetTheme
-from raftviz.tui.answers import Answers
-from raftviz.tui.file_actions import FileActions
+from raftviz.tui.actions.answers import Answers
+from raftviz.tui.actions.files import FileActions
 from raftviz.tui.panels import Panels
 from raftviz.tui.state.preferences.appearance import Appearance
 

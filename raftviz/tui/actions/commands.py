@@ -1,0 +1,324 @@
+"""Runs a command: executes it on the screen, refuses it, or sends it to the lab."""
+
+from __future__ import annotations
+
+import os
+from collections import deque
+from collections.abc import Callable, Sequence
+from typing import NamedTuple
+
+from textual.app import App
+from textual.worker import Worker
+
+from raft.system.limits import CAN_LISTEN
+from raftviz.api.lab import Answer, Lab, LabError
+from raftviz.api.trust import Trusted
+from raftviz.commands import viewer as cmd
+from raftviz.commands.begin import Fork, ForkOff
+from raftviz.commands.language import CommandText
+from raftviz.commands.network import Partition
+from raftviz.commands.screen import ScreenCommand
+from raftviz.commands.scripts import ScriptCommand
+from raftviz.commands.servers import Kill
+from raftviz.commands.status import ShowStatus
+from raftviz.commands.syntax.reader import CommandError
+from raftviz.commands.targets import select, servers_named
+from raftviz.model.conditions.error import ConditionError
+from raftviz.model.text.logs import STATUS_PARTS
+from raftviz.tui.actions.answers import Answers
+from raftviz.tui.actions.command_order import CommandOrder
+from raftviz.tui.actions.fault_removal import FaultRemoval
+from raftviz.tui.actions.files import FileActions
+from raftviz.tui.actions.gestures import Gestures
+from raftviz.tui.actions.help import open_help
+from raftviz.tui.actions.lessons import LessonOpener
+from raftviz.tui.actions.look import LookActions
+from raftviz.tui.actions.past import PastActions
+from raftviz.tui.actions.undo import Undo
+from raftviz.tui.panels import Panels
+from raftviz.tui.scene.offers.menus import OfCluster
+from raftviz.tui.sharing import NO_LAB, Sharing
+from raftviz.tui.state.preferences.appearance import Appearance
+from raftviz.tui.state.time_travel import TimeTravel
+
+PAST = "this is the past: f forks from here, Esc returns to the present"
+WATCHED_PAST = "this is the past: Esc returns to the present"
+PAST_WITHOUT_KEYS = "this is the past: return to the present first"
+KEPT_COMMANDS = 8
+"""The number of recent commands that ``take_back_since`` can reach."""
+_TYPED_ONLY = cmd.Share | cmd.ShareCommands | cmd.Save | ScreenCommand
+"""The commands that open a port or write a file, which no lesson, link or guest may run."""
+REVISITED = "an earlier picture: go on, or reset the step"
+
+
+class _LastFork(NamedTuple):
+    """The sequence numbers of the last fork, which ``compare`` needs."""
+
+    origin: int = 0
+    """The event that the user forked from, or 0 if the user gave a time instead."""
+    finished: int = 0
+
+
+class CommandRunner:
+    """Runs the commands of keys, clicks and the command line.
+
+    ``current_lab`` returns None until the lab has started, and ``end`` ends the program.
+    """
+
+    def __init__(
+        self,
+        app: App[None],
+        panels: Panels,
+        *,
+        travel: TimeTravel,
+        sharing: Sharing,
+        files: FileActions,
+        appearance: Appearance,
+        answers: Answers,
+        look: LookActions,
+        past: PastActions,
+        gestures: Gestures,
+        lessons: LessonOpener,
+        current_lab: Callable[[], Lab | None],
+        end: Callable[[], None],
+    ) -> None:
+        self._app = app
+        self._state = panels.state
+        self._panels = panels
+        self._travel = travel
+        self._sharing = sharing
+        self._files = files
+        self._appearance = appearance
+        self._answers = answers
+        self._look = look
+        self._past = past
+        self._gestures = gestures
+        self._lessons = lessons
+        self._current_lab = current_lab
+        self._end = end
+        self._fork = _LastFork()
+        self._order = CommandOrder(travel, self.perform)
+        self._undo = Undo(app, panels, travel, self._order, self._answers)
+        self._fault_removal = FaultRemoval(app, panels, self._order, self._answers)
+        self._sent: deque[Worker[Answer]] = deque(maxlen=KEPT_COMMANDS)
+
+    def run_typed(self, line: Trusted[CommandText], *more: Trusted[CommandText]) -> None:
+        """Run commands that the user typed, in order. Raises CommandError.
+
+        Commands that open a port or write to a path can be run only through this method, and those
+        that write the settings or a screenshot only through it, a key or the palette.
+        """
+
+        def run_rest() -> None:
+            if more:
+                self.run_typed(*more)
+
+        match line.value.parsed:
+            case cmd.Share():
+                self._app.run_worker(self._share(line), group="share", exclusive=True)
+            case cmd.ShareCommands(on):
+                self._answers.report(line.value.text, self._sharing.allow_commands(on=on))
+            case cmd.Save():
+                self._app.run_worker(self._save(line), group="save", exclusive=True)
+            case command if isinstance(command, ScreenCommand):
+                self._look.run(command)
+            case _:
+                self._run(line.value, then=run_rest)
+                return
+        run_rest()
+
+    def run_from_palette(self, text: str) -> None:
+        """Run a command from the palette, which unlike ``run`` may change the screen's settings."""
+        line = CommandText(text)
+        if isinstance(line.parsed, ScreenCommand):
+            self._look.run(line.parsed)
+        else:
+            self._run(line)
+
+    def run(self, text: str, then: Callable[[], object] = lambda: None) -> None:
+        """Start a command; call ``then`` once it succeeds. Raises CommandError for bad syntax."""
+        self._run(CommandText(text), then)
+
+    def _run(self, line: CommandText, then: Callable[[], object] = lambda: None) -> None:
+        """Execute a command on the screen, refuse it, or send it to the lab. Raises CommandError.
+
+        ``then`` is called afterwards, unless the command quits or the lesson or the lab refuses it.
+        """
+        text = line.text
+        lesson = self._state.lesson
+        match command := line.parsed:
+            case CommandError():
+                raise command
+            case _ if confusion := lesson.example.confusion(text, servers_named(command)):
+                self._answers.refuse(text, confusion)
+                return
+            case cmd.Quit():
+                self._end()
+                return
+            case cmd.Help(topic):
+                open_help(self._app, self._panels, topic)
+            case cmd.Select(servers):
+                self._gestures.select(select(servers, self._state.view), text)
+            case cmd.ListFaults():
+                self._gestures.open_menu(OfCluster.FAULTS)
+            case cmd.Learn(""):
+                self._lessons.open_list()
+            case cmd.Learn(name):
+                self._lessons.open_by_name(name, text)
+            case cmd.OpenLogs():
+                self._lessons.open_logs(command, text)
+            case _ if isinstance(command, _TYPED_ONLY):
+                self._answers.refuse(text, "this command must be typed on the : line")
+            case cmd.Compare():
+                self._app.run_worker(self._compare(text), group="save", exclusive=True)
+            case cmd.Find(words):
+                self._find(words)
+            case cmd.Live():
+                self._lessons.end_revisit()
+                self._past.show_present()
+            case cmd.Back(condition):
+                self._go_back_until(condition, text)
+            case _ if self._state.past is not None:
+                self._state.prompt.notice = self._notice_of_past
+            case cmd.RemoveFaults():
+                self._fault_removal.start(text, then)
+                return
+            case cmd.UndoLast():
+                self._lessons.take_over()
+                self._undo.start(text, then)
+                return
+            case _ if isinstance(command, ScriptCommand):
+                self._answers.refuse(text, "only for scripts and lessons: raftviz run FILE")
+            case ShowStatus() if self._state.shown.conceals or lesson.hidden & STATUS_PARTS:
+                self._answers.refuse(text, "status would show what this step of the lesson hides")
+                return
+            case _ if (guide := self._panels.lesson) and (reason := guide.refusal(command)):
+                self._answers.refuse(text, reason)
+                return
+            case _:
+                self._start_in_lab(line, then)
+                return
+        then()
+
+    @property
+    def _notice_of_past(self) -> str:
+        """Why no command runs in the past, and how this viewer can leave it."""
+        if self._state.revisited is not None:
+            return REVISITED
+        if not self._state.has_keyboard:
+            return PAST_WITHOUT_KEYS
+        return PAST if self._state.can_fork else WATCHED_PAST
+
+    # --- In the lab --------------------------------------------------------------------------
+
+    def _start_in_lab(self, line: CommandText, then: Callable[[], object]) -> None:
+        """Start to send a command to the lab."""
+        self._lessons.take_over()
+        worker = self._app.run_worker(self._perform_then(line, then), group="commands")
+        self._sent.append(worker)
+
+    async def _perform_then(self, line: CommandText, then: Callable[[], object]) -> Answer:
+        """Send a command to the lab, and call ``then`` if it succeeds."""
+        if not isinstance(line.parsed, ForkOff):  # it ends the fork for which the others wait
+            await self._order.wait_for_turn()
+        answer = await self._order.send(line)
+        if not answer.ok:
+            return answer
+        if isinstance(command := line.parsed, Fork):
+            self._fork = _LastFork(origin=command.event, finished=answer.sequence)
+            if command.change:
+                self.run("compare")  # the user changed something to see the difference
+        elif isinstance(command, Kill) and len(self._state.view.servers) > 1:
+            self._appearance.advance_invitation()
+        elif isinstance(command, Kill | Partition):
+            self._appearance.dismiss_invitation()
+        then()
+        return answer
+
+    async def perform(self, line: CommandText) -> Answer:
+        """Send a command to the lab. The status line shows it as pending, then its answer."""
+        pending = self._answers.report(line, None)
+        self._state.animation.steps.skip()
+        lab = self._current_lab()
+        answer = NO_LAB if lab is None else await lab.command(line.text)
+        if self._state.prompt.last_command is pending:  # no later command has taken the status line
+            self._answers.report(line, answer)
+        return answer
+
+    async def send_silently(self, text: str) -> Answer:
+        """Send the lab a text that the user has not typed, and so the status line does not show."""
+        await self._order.wait_for_turn()
+        lab = self._current_lab()
+        return NO_LAB if lab is None else await lab.command(text)
+
+    @property
+    def sent(self) -> Sequence[Worker[Answer]]:
+        """The latest commands that have gone to the lab, for ``take_back_since``."""
+        return tuple(self._sent)
+
+    def take_back_since(self, sent: Sequence[Worker[Answer]]) -> None:
+        """Undo the commands that have gone to the lab since ``sent`` was read."""
+        if later := [worker for worker in self._sent if worker not in sent]:
+            self._undo.take_back(later)
+
+    # --- On the screen -----------------------------------------------------------------------
+
+    def _find(self, words: str) -> None:
+        self._state.display.search = words
+        self._panels.show_feed()
+
+    def _go_back_until(self, condition: str, text: str) -> None:
+        """Search the past for a condition. An invalid one is reported for the command ``text``."""
+        from raftviz.model.conditions.condition import Condition
+
+        self._lessons.end_revisit()
+        try:
+            self._past.start_seek(self._travel.until(Condition(condition)))
+        except ConditionError as error:
+            self._answers.refuse(text, error.reason)
+
+    async def _save(self, line: Trusted[CommandText]) -> None:
+        lab = self._current_lab()
+        if lab is not None:
+            self._answers.report(line.value.text, await self._files.save(lab, line))
+
+    async def _compare(self, text: str) -> None:
+        """Compare the current run with the previous one."""
+        from raftviz.export.from_lab import comparison
+
+        lab = self._current_lab()
+        if lab is not None:
+            try:
+                report = await comparison(
+                    lab, fork_origin=self._fork.origin, fork_finished=self._fork.finished
+                )
+                self._answers.report(text, Answer(True, report))
+            except LabError as error:
+                self._answers.refuse(text, str(error))
+
+    async def _share(self, line: Trusted[CommandText]) -> None:
+        """Execute a typed ``share`` command, and show the link if the screen is shared."""
+        text = line.value.text
+        command = line.value.parsed
+        assert isinstance(command, cmd.Share)
+        if not CAN_LISTEN:
+            self._answers.refuse(text, "this is already a web page: share its address")
+            return
+        from raftviz.share.endpoint import LOOPBACK, ShareError
+        from raftviz.tui.screens.share import ShareScreen
+
+        sharing = self._sharing
+        has_options = command.address or command.page or command.tls is not None
+        try:
+            if command.address == cmd.OFF:
+                await sharing.stop()
+                self._answers.report(text, Answer(True, "the screen is not shared"))
+            elif has_options or sharing.server is None:
+                tls = None if command.tls is None else os.fsdecode(command.tls)
+                await sharing.start(command.address or LOOPBACK, os.fsdecode(command.page), tls)
+        except ShareError as error:
+            self._answers.refuse(text, str(error))
+            return
+        self._panels.arrange()  # the teacher's notes are hidden while sharing
+        if sharing.server is not None:
+            ShareScreen(sharing.server).open(self._app)
