@@ -42,18 +42,29 @@ def _are_replies_separable(
     """Return whether no reply changes what the leader sends or applies for an earlier one."""
     if len({reply.term for reply in replies}) > 1:
         return False
-    acknowledged = {
-        reply.outcome.match_index for reply in replies if isinstance(reply.outcome, Appended)
-    }
-    committable = [index for index in acknowledged if _may_commit(index, leader)]
-    if committable and (_is_changing_members(leader) or _has_pending_read(view)):
-        return False  # the commit makes the leader send to all followers
-    if len(committable) > 1 and _may_take_snapshot(max(committable), leader, view):
+    committable = _committable_indexes(replies, leader)
+    if committable and _commit_causes_broadcast(leader, view):
+        return False
+    may_commit_in_steps = len(committable) > 1
+    if may_commit_in_steps and _may_take_snapshot(max(committable), leader, view):
         return False
     if all(_leaves_nothing_to_send(reply, leader) for reply in replies):
         return True
+    # The leader sends a request, which depends on the commit index and the follower's progress.
     is_one_from_each = len({reply.src for reply in replies}) == len(replies)
-    return is_one_from_each and not committable  # the next request carries the commit index
+    return is_one_from_each and not committable
+
+
+def _committable_indexes(replies: Sequence[AppendEntriesReply], leader: ServerView) -> set[int]:
+    """Return the indexes to which these replies may advance the leader's commit index."""
+    outcomes = (reply.outcome for reply in replies)
+    acknowledged = {outcome.match_index for outcome in outcomes if isinstance(outcome, Appended)}
+    return {index for index in acknowledged if _may_commit(index, leader)}
+
+
+def _commit_causes_broadcast(leader: ServerView, view: ClusterView) -> bool:
+    """Return whether a commit may make the leader send to all followers at once."""
+    return _is_changing_members(leader) or _has_pending_read(view)
 
 
 def _is_changing_members(leader: ServerView) -> bool:
