@@ -45,7 +45,7 @@ class Attempt:
         """How the attempt has violated ``rules``, or None if it has not."""
         self.referee: Referee | None = None
         """Compares the reader's actions with the task, if the lab's events are known."""
-        self.hold = GoalHold(link, self._request_to_rest, self._judge_rest)
+        self.hold = GoalHold(link, self._request_to_rest, self._judge_in_background)
         self._unreported: SceneError | None = None
         """An error that arose at a rest of the lab, where no caller could get it."""
         self._lesson = lesson
@@ -121,22 +121,30 @@ class Attempt:
     def _fire(self, trigger: Trigger) -> None:
         self.phase = self.phase.after(trigger)
 
-    def scene_set(self) -> None:
-        """Begin to judge, from the cluster's present state. Raises SceneError."""
-        step = self.step
+    def begin_judging(self) -> None:
+        """Take the cluster's present state as the step's scene. Raises SceneError."""
         self._start = variables(self.link.view)
-        self._goal = None if step.goal is None else Condition(step.goal)
-        self._dead_ends = _compile(step.lost)
-        self._hints = _compile(step.hints)
+        self._compile_conditions()
         self._fire(Trigger.SCENE_SET)
-        replica = self.link.replica
-        if replica is not None and not step.plays:  # a tour's reader makes no moves
-            evaluate = partial(self._evaluate, replica)
-            self.referee = Referee(step, replica, evaluate, strict=self._lesson.format > 1)
-            self.judge()
+        self._start_referee()
         self.judge_view()
         if self._is_refereed:
             self.hold_at_goal()
+
+    def _compile_conditions(self) -> None:
+        step = self.step
+        self._goal = None if step.goal is None else Condition(step.goal)
+        self._dead_ends = _compile(step.lost)
+        self._hints = _compile(step.hints)
+
+    def _start_referee(self) -> None:
+        """Have a referee judge the scene and the reader's moves, if the lab's events are known."""
+        replica = self.link.replica
+        if replica is None or self.step.plays:  # a tour's reader makes no moves
+            return
+        evaluate = partial(self._evaluate, replica)
+        self.referee = Referee(self.step, replica, evaluate, strict=self._lesson.format > 1)
+        self.judge()
 
     def stop(self) -> None:
         """Stop judging, and holding time."""
@@ -183,7 +191,8 @@ class Attempt:
             await self.hold.judge_instant()
         await self.hold.until_ended()
 
-    def _judge_rest(self) -> None:
+    def _judge_in_background(self) -> None:
+        """Judge for the hold's task, which has no caller. ``judge_view`` raises its error again."""
         try:
             self.judge()
         except SceneError as error:

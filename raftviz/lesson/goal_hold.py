@@ -94,18 +94,20 @@ class GoalHold:
 
     def _rest_at(self, request: RestAtGoal) -> asyncio.Task[None]:
         self.cancel()
-        self._watching = asyncio.create_task(self._judge_rest(request))
+        self._watching = asyncio.create_task(self._judge_when_resting(request))
         return self._watching
 
-    async def _judge_rest(self, request: RestAtGoal) -> None:
-        """Judge the instant at which the lab rests, and watch on unless that ends the attempt."""
-        # The event stream reports a lab that is gone, and an invalid condition voids the attempt.
-        with suppress(LabError, SceneError):
+    async def _judge_when_resting(self, request: RestAtGoal) -> None:
+        """Wait until the lab rests, judge that instant, and watch on if the attempt goes on."""
+        with (
+            suppress(LabError),  # the event stream reports a lab that is gone
+            suppress(SceneError),  # an invalid condition has voided the attempt
+        ):
             answer = await self._link.send(str(request))
             if not answer.ok:
                 return
             self._judge()
-            if self.is_watching:
+            if self.is_watching:  # the judge has called neither ``confirm`` nor ``abandon``
                 self.watch()
 
     async def _end(self, request: GoalReached | GoalAbandoned) -> None:

@@ -442,7 +442,7 @@ class LessonRun:
     async def _set_scene(self, step: Step) -> None:
         """Reach the step's scene, and begin to judge the reader's moves."""
         await self._reach_scene(step, list(self._opening(step)), self.play)
-        self._attempt.scene_set()
+        self._attempt.begin_judging()
 
     def _opening(self, step: Step) -> Iterator[str]:
         """Yield the commands that start a new cluster for the step, and let it settle."""

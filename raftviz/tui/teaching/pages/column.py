@@ -57,33 +57,55 @@ def _geometry(size: Size) -> _Geometry:
 
 @lru_cache(maxsize=16)
 def paginate(sheet: LessonSheet, size: Size) -> Pages:
-    """Divide a sheet into pages, of which there is at least one."""
+    """Divide a sheet into pages, of which there is at least one.
+
+    The order is finished text, unread text that is too long to pin, and then the pages under the
+    pinned blocks. The reader starts after the finished text.
+    """
     column = _geometry(size)
     pinned = _pinned_that_fit(sheet, column)
     head = _head(sheet, pinned, column.width)
+    finished, unread = _blocks_on_own_pages(sheet, pinned)
+    finished_pages = _flow(finished, column)
+    unread_pages = _flow(unread, column)
+    premise_pages, prompt_pages = _pages_under(head, sheet, column)
+    if not (premise_pages or prompt_pages) and (head or not unread):
+        prompt_pages = [head]  # the pinned blocks alone, or a blank page to start at
+    before_prompt = [*finished_pages, *unread_pages, *premise_pages]
+    pages = tuple(BoxPage(rows, column.width) for rows in (*before_prompt, *prompt_pages))
+    last = len(pages) - 1
+    return Pages(pages, first=len(finished_pages), prompt=min(len(before_prompt), last))
+
+
+def _blocks_on_own_pages(sheet: LessonSheet, pinned: Blocks) -> tuple[Blocks, Blocks]:
+    """Return the finished and the unread blocks that precede the pages with the ``pinned`` ones."""
+    if not sheet.pinned:
+        return sheet.folded, ()
+    too_long = _without(sheet.pinned, pinned)
+    finished = _without(too_long, (*sheet.premise, *sheet.prompt))
+    return finished, _without(too_long, finished)
+
+
+def _pages_under(
+    head: Rows, sheet: LessonSheet, column: _Geometry
+) -> tuple[list[Rows], list[Rows]]:
+    """Return the premise's pages and the prompt's. A page that holds both is the prompt's."""
+    premise = _without((*sheet.outcome, *sheet.premise), sheet.pinned)
+    prompt = _without(sheet.prompt, sheet.pinned)
+    together = _flow((*premise, *prompt), column, head)
+    if len(together) <= 1:
+        return [], together
+    return _flow(premise, column, head), _flow(prompt, column, head)
+
+
+def _flow(blocks: Blocks, column: _Geometry, head: Rows = ()) -> list[Rows]:
+    """Return the pages that the blocks fill, each of which begins with ``head``."""
     room = column.rows - len(head)
+    return [(*head, *rows) for rows in divided(typeset(blocks, column.width), room)]
 
-    def pages_of(blocks: Blocks) -> list[Rows]:
-        changing = tuple(block for block in blocks if block not in sheet.pinned)
-        return [(*head, *rows) for rows in divided(typeset(changing, column.width), room)]
 
-    def whole_pages_of(blocks: Blocks) -> list[Rows]:
-        return list(divided(typeset(blocks, column.width), column.rows))
-
-    unpinned = tuple(block for block in sheet.pinned if block not in pinned)
-    unread = tuple(block for block in unpinned if block in (*sheet.premise, *sheet.prompt))
-    finished = tuple(block for block in unpinned if block not in unread)
-    earlier = whole_pages_of(finished if sheet.pinned else sheet.folded)
-    before_prompt = [*earlier, *whole_pages_of(unread)]
-    premise = (*sheet.outcome, *sheet.premise)
-    rest = pages_of((*premise, *sheet.prompt))
-    if len(rest) > 1:
-        before_prompt += pages_of(premise)
-        rest = pages_of(sheet.prompt)
-    elif not rest and (head or not unread):
-        rest = [head]
-    pages = tuple(BoxPage(rows, column.width) for rows in (*before_prompt, *rest))
-    return Pages(pages, first=len(earlier), prompt=min(len(before_prompt), len(pages) - 1))
+def _without(blocks: Blocks, excluded: Blocks) -> Blocks:
+    return tuple(block for block in blocks if block not in excluded)
 
 
 def _pinned_that_fit(sheet: LessonSheet, column: _Geometry) -> Blocks:
