@@ -144,28 +144,30 @@ class Output:
         self._missed = missed
         self._encoding = encoding
         self._is_reading = True
+        self._is_last_write_cut = False
 
     def write(self, text: str) -> None:
-        """Write as much as the terminal accepts.
-
-        If it stops reading, discard the rest instead of blocking. Once it reads again, call
-        ``_missed`` so that the screen is redrawn.
-        """
+        """Write as much as the terminal accepts. If it stops reading, discard the rest."""
         data = text.encode(self._encoding, PLAIN_CELLS)
-        while data:
-            if not self._wait_until_writable():
-                self._is_reading = False
-                return
+        while data and self._wait_until_writable():
             with suppress(BlockingIOError):  # another writer filled the buffer first
                 data = data[os.write(self._terminal, data) :]
-        if not self._is_reading:
+        self._is_last_write_cut = bool(data)
+        if data and self._is_reading:
+            self._is_reading = False
+            threading.Thread(target=self._report_end_of_stall, name="stall", daemon=True).start()
+
+    def _report_end_of_stall(self) -> None:
+        """Wait until the terminal reads again. A still screen has no write that would notice."""
+        with suppress(OSError, RuntimeError):  # the terminal or the event loop is closed
+            select.select([], [self._terminal], [])
             self._is_reading = True
             self._missed()
 
     def _wait_until_writable(self) -> bool:
         """Return whether the terminal accepts output in time.
 
-        If the last write already timed out, do not wait again.
+        Do not wait for a terminal that is known to be stalled.
         """
         timeout = STALL_TIMEOUT if self._is_reading else 0
         _, writable, _ = select.select([], [self._terminal], [], timeout)
@@ -176,7 +178,7 @@ class Output:
 
         Stalled means that the terminal stopped reading, so that the last write timed out.
         """
-        if not self._is_reading:
+        if self._is_last_write_cut:
             terminal.discard_output(self._terminal)
             self.write(text)
 

@@ -4,9 +4,9 @@ from __future__ import annotations
 
 import os
 import pty
-import select
 import signal
 import termios
+import threading
 import tty
 from collections.abc import Callable
 from contextlib import suppress
@@ -18,6 +18,7 @@ from raftviz.tui.output import terminal
 from raftviz.tui.output.terminal import Output
 from tests.bench.terminal import Explorer
 from tests.cases import few, slow
+from tests.deadline import DEADLINE
 from tests.processes import assert_all_exit
 from tests.systems import linux_only
 
@@ -134,14 +135,16 @@ def test_a_stalled_terminal_is_redrawn_when_it_reads_again(
     monkeypatch.setattr(terminal, "STALL_TIMEOUT", 0.0)
     reader, writer = pty.openpty()
     tty.setraw(writer)
-    missed: list[str] = []
-    output = Output(writer, lambda: missed.append("all"), "ascii")
-    output.write("x" * 1_000_000)
-    assert missed == []
-    while select.select([reader], [], [], 0)[0]:
-        os.read(reader, 100_000)
+    missed = threading.Event()
+    output = Output(writer, missed.set, "ascii")
+    for _ in range(2):  # the redraw can stall too
+        missed.clear()
+        termios.tcflow(writer, termios.TCOOFF)
+        output.write("the last frame of a still screen")
+        assert not missed.is_set()
+        termios.tcflow(writer, termios.TCOON)
+        assert missed.wait(DEADLINE)
     output.write("news ★")
-    assert missed == ["all"]
     assert os.read(reader, 100) == b"news *"
     os.close(output.fileno())
     os.close(writer)
