@@ -121,7 +121,7 @@ def _open(
     from raftviz.lesson import LessonError, load
     from raftviz.lesson.library import with_lesson
 
-    options = resolve_options(settings)
+    options = resolve_options(settings, on_screen=True)
     protect_input(name, options)
     if options.maelstrom:
         flag, *_ = options.program_flags or ["--maelstrom"]

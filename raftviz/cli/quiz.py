@@ -266,7 +266,7 @@ def _play(drawn: Quiz, given: dict[str, Any]) -> int:
     """Run the explorer with a quiz, print the score, and return the exit status."""
     from raftviz.lesson.quiz.score import Score
 
-    options = resolve_options({"in_process": True} if given["in_process"] else {})
+    options = resolve_options({"in_process": True} if given["in_process"] else {}, on_screen=True)
     options = replace(options, servers=drawn.servers, seed=drawn.seed)
     status = explore(options, drawn, in_class=given["class"])
     if drawn.answers:
