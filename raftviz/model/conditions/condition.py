@@ -33,6 +33,7 @@ from raftviz.model.conditions.variables import (
     server_values,
     shown,
     variables,
+    why_unsettled,
 )
 from raftviz.model.events import Event, LabStarted
 from raftviz.model.server_view import ServerView
@@ -107,8 +108,10 @@ class Condition:
     def explain(self, view: ClusterView, extra: Mapping[str, Any] | None = None) -> str:
         """Return the values that the condition refers to, as ``leader = 0, term = 3``."""
         values = self._values(view, extra or {}, tuple(SERVER_FIELDS))
-        seen = [f"{path}{_seen(path, values)}" for path in self._paths()]
-        return ", ".join(seen) or "it refers to no variable"
+        seen = {path: f"{path}{_seen(path, values)}" for path in self._paths()}
+        if "settled" in seen and (reason := why_unsettled(view.confirmed())):
+            seen["settled"] += f" ({reason})"
+        return ", ".join(seen.values()) or "it refers to no variable"
 
     def _paths(self) -> list[str]:
         """Return the parts of the text that name a value of the cluster, each once."""

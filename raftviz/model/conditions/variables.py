@@ -190,12 +190,20 @@ def _leaders(view: ClusterView) -> int:
     return sum(server.role is Role.LEADER for server in view.servers.values())
 
 
-def _is_settled(view: ClusterView) -> bool:
+def why_unsettled(view: ClusterView) -> str | None:
+    """Return the first reason why ``settled`` is false, or None if it is true."""
+    for server in view.servers.values():
+        if not server.process.alive:
+            return f"S{server.id} is down"
     leader = view.servers.get(view.leader or ServerId(0))
-    return leader is not None and all(
-        server.process.alive and server.leader == leader.id and _has_caught_up(view, server, leader)
-        for server in view.servers.values()
-    )
+    if leader is None:
+        return "there is no leader"
+    for server in view.servers.values():
+        if server.leader != leader.id:
+            return f"S{server.id} does not follow S{leader.id}"
+        if not _has_caught_up(view, server, leader):
+            return f"S{server.id} has entries left to apply"
+    return None
 
 
 def _has_caught_up(view: ClusterView, server: ServerView, leader: ServerView) -> bool:
@@ -215,7 +223,7 @@ def _has_caught_up(view: ClusterView, server: ServerView, leader: ServerView) ->
 VALUES: dict[str, Callable[[ClusterView], Any]] = {
     "leader": lambda view: view.leader or 0,
     "leaders": _leaders,
-    "settled": _is_settled,
+    "settled": lambda view: why_unsettled(view) is None,
     "term": lambda view: view.term,
     "commit": lambda view: view.commit_index,
     "voters": lambda view: list(view.configuration.voters),

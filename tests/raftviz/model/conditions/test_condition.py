@@ -379,6 +379,21 @@ def test_a_leader_whose_own_term_has_no_entry_yet_has_not_settled_its_cluster() 
     assert not Condition("settled").holds(folded(*cluster(3)))
 
 
+@pytest.mark.parametrize(
+    ("emitted", "reason"),
+    [
+        (
+            [*cluster(3, leader=3, term=1), ServerExited(S3, 83, "killed", expected=True)],
+            "S3 is down",
+        ),
+        (cluster(3), "there is no leader"),
+        (cluster(3, leader=1, term=2, log=entries(1)), "S1 has entries left to apply"),
+    ],
+)
+def test_an_explanation_says_why_a_cluster_is_not_settled(emitted, reason) -> None:
+    assert Condition("settled").explain(folded(*emitted)) == f"settled = false ({reason})"
+
+
 def test_granted_votes_alone_are_votes() -> None:
     view = folded(*TOLD)
     view.servers[S3].election.votes = {S3: Granted(), S2: AlreadyVoted(S2)}
