@@ -642,15 +642,15 @@ class Explorer(OrderedInputApp, WatchdogApp, ObservedApp):
         Every key except the copy key clears the text selection.
         """
         self._wake()
-        lesson = self.panels.lesson
+        lesson_panel = self.panels.lesson_panel
         if isinstance(event, Key):
             self._missing_colon.follow(event)
             if verb_start := self._missing_colon.verb_start:
                 self._missing_colon.take_back()
-                if lesson is None:
+                if lesson_panel is None:
                     self.open_line(verb_start)
                     return
-        lesson_keys = None if lesson is None else lesson.footer_keys
+        lesson_keys = None if lesson_panel is None else lesson_panel.footer_keys
         for meant in self._key_filter.meaning_of(event, lesson_keys):
             if isinstance(meant, Key) and meant.key not in COPY and self.screen.selections:
                 self.screen.clear_selection()

@@ -125,10 +125,10 @@ class Controls:
 
     def _choose(self, letter: str) -> None:
         """Take the choice that the reader has tapped, perhaps while Python was loading."""
-        from raftviz.tui.teaching.sheet_panel import SheetPanel
+        from raftviz.tui.teaching.navigator import LessonNavigator
 
         lesson = self._explorer.panels.lesson
-        if isinstance(lesson, SheetPanel):
+        if isinstance(lesson, LessonNavigator):
             lesson.turn_to_prompt()
             lesson.point_at(ascii_uppercase.index(letter))
 

@@ -46,7 +46,7 @@ from raftviz.web.controls import Controls
 if TYPE_CHECKING:
     from raftviz.lesson.homework import SavedAnswers
     from raftviz.tui.scene.offers.menus import Topic
-    from raftviz.tui.teaching.lesson import LessonPanel
+    from raftviz.tui.teaching.navigator import LessonNavigator
     from raftviz.web.lab import PageLab
     from raftviz.web.watched import WatchedLab
 
@@ -386,7 +386,7 @@ def _unknown(request: PageRequest) -> str:
     return f"ignored unknown parameters of the link: {printable(', '.join(request.unknown), 40)}"
 
 
-def _approach(tour: LessonPanel, step: int) -> None:
+def _approach(tour: LessonNavigator, step: int) -> None:
     """Open a step of the tour. The way to the ending leads through the last step."""
     last = len(tour.lesson.steps)
     if step > last and tour.position[1] == last:
@@ -457,16 +457,16 @@ class _Explorer(Explorer):
     @property
     def has_played(self) -> bool:
         """Whether the tour's step has been played and drawn to its end."""
-        is_playing = any(worker.node is self.panels.lesson for worker in self.workers)
+        is_playing = any(worker.node is self.panels.lesson_panel for worker in self.workers)
         return self.state.animation.steps.move is STILL and not (is_playing or self._unread)
 
     @property
-    def _tour(self) -> LessonPanel | None:
-        """The tour's panel, if the tour is open and its lab runs."""
-        panel = self.panels.lesson
-        if panel is None or panel.position[0] != TOUR or self.state.ending.reason:
+    def _tour(self) -> LessonNavigator | None:
+        """The tour's navigator, if the tour is open and its lab runs."""
+        lesson = self.panels.lesson
+        if lesson is None or lesson.position[0] != TOUR or self.state.ending.reason:
             return None
-        return cast("LessonPanel", panel)
+        return cast("LessonNavigator", lesson)
 
     @property
     def _tour_step(self) -> int:

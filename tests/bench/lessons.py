@@ -62,8 +62,9 @@ class Student:
 
     def __init__(self, pilot, step):
         self.pilot, self.step, self.played = pilot, step, Played(step.id)
-        self.app, self.state, self.panel = pilot.app, pilot.app.state, pilot.app.panels.lesson
-        self.run = self.panel.run
+        self.app, self.state = pilot.app, pilot.app.state
+        self.navigator = pilot.app.panels.lesson
+        self.run = self.navigator.run
 
     async def play(self):
         await self.app.until(lambda _: self.run.step is self.step and self.is_set_up())
@@ -102,7 +103,7 @@ class Student:
         while True:
             await asyncio.sleep(0.2)  # for the next frame
             self.keep_frame(label)
-            pages, page = self.panel.current_page(self.panel.sheet)
+            pages, page = self.navigator.current_page(self.navigator.sheet)
             if page + 1 == len(pages.pages):
                 return
             await self.pilot.press("n")
@@ -177,7 +178,7 @@ class Student:
                 self.keep_frame("waiting")
 
     def note_problems(self):
-        notice, error = self.run.notice, self.panel.error
+        notice, error = self.run.notice, self.navigator.error
         problem = f"shows {notice.kind.name}: {notice.problem}" if notice else error
         if problem and problem not in self.played.problems:
             self.played.problems.add(problem)

@@ -106,7 +106,7 @@ class BlindTranscript(Transcript):
             for letter, choice in zip(ascii_uppercase, step.question.choices, strict=False):
                 print(f"  {letter}  {choice}")
             print(self.picture())
-        while not student.panel.guide.flow.view(student.run).is_last:
+        while not student.navigator.guide.flow.view(student.run).is_last:
             await student.press("n")
         await self.read(f"{number}-explanation", whole=None)
 

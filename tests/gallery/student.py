@@ -50,11 +50,15 @@ class Student:
 
     @property
     def panel(self):
+        return self.app.panels.lesson_panel
+
+    @property
+    def navigator(self):
         return self.app.panels.lesson
 
     @property
     def run(self):
-        return self.panel.run
+        return self.navigator.run
 
     def text(self, region=None):
         """Return the text of a region, by default of the whole screen."""
@@ -107,7 +111,7 @@ class Student:
         await self.press("n")
         if not self.run.goal_met:
             await self.press("n")
-        await self.until(lambda: self.run.goal_met and not self.panel.guide.playback.is_playing)
+        await self.until(lambda: self.run.goal_met and not self.navigator.guide.playback.is_playing)
         await show(self.pilot)
 
     async def reveal(self):
@@ -155,6 +159,8 @@ class Student:
 
     async def _fold(self):
         await asyncio.sleep(0)
-        while self.app._unread and not (self.panel and self.panel.withholds(self.app._unread)):
+        while self.app._unread and not (
+            self.navigator and self.navigator.withholds(self.app._unread)
+        ):
             self.app._fold_batch()
             await asyncio.sleep(0)

@@ -86,7 +86,7 @@ class Audience:
 
     @property
     def lesson(self):
-        """The lesson's panel."""
+        """The lesson's navigator."""
         return self.recorder.explorer.panels.lesson
 
     @property

@@ -152,7 +152,7 @@ class StepWatcher:
             is_stored = any(table.logs.entries_at(index))
             self.require(table.column(index) or not is_stored, f"index {index} is out of view")
         if self.audience.run.lesson.name in core_path.LESSONS and self.step.layout == "logs":
-            self.require(table.form.is_boxed or not self.audience.lesson.is_column, "no boxes")
+            self.require(table.form.is_boxed or not self.panels.lesson_panel.is_column, "no boxes")
 
 
 def watch_steps(lesson, size, *, in_class):

@@ -16,7 +16,8 @@ SHARE_OF_BACK = 0.3
 def settle(audience):
     def is_at_rest():
         explorer = audience.recorder.explorer
-        is_working = any(worker.node is audience.lesson for worker in explorer.workers)
+        panel = explorer.panels.lesson_panel
+        is_working = any(worker.node is panel for worker in explorer.workers)
         return not (is_working or audience.state.lesson.is_setting_up)
 
     audience.wait_until(is_at_rest)

@@ -13,7 +13,7 @@ from raftviz.tui.teaching.stages import BEFORE_THE_ANSWER, Stage
 
 
 class ReaderSituation(NamedTuple):
-    """The state of a ``LessonPanel`` whose lab has started. The panel documents these fields."""
+    """The state of a ``LessonNavigator`` whose lab has started. It documents these fields."""
 
     run: WatchedRun
     guide: LessonGuide

@@ -58,7 +58,7 @@ class _Caption(NamedTuple):
 
 
 class WalkthroughPanel(Panel):
-    """Shows the caption of the scene on screen. It has the same interface as ``LessonPanel``."""
+    """Shows the scene's caption. It has the interfaces of a lesson's panel and its navigator."""
 
     VERBATIM = True
     MOVES = True
@@ -66,8 +66,6 @@ class WalkthroughPanel(Panel):
 
     poll = None
     """Always None, because a walkthrough has no question for the audience to vote on."""
-    paged = True
-    """Has no effect, because the next key never pages through a caption."""
     is_column = False
     """Whether the panel stands beside the picture, and not below it."""
 
@@ -128,7 +126,7 @@ class WalkthroughPanel(Panel):
 
     @property
     def position(self) -> tuple[str, int]:
-        """The counterpart of ``LessonPanel.position``: no lesson name, and the lines played."""
+        """Like ``LessonNavigator.position``: no lesson name, and the lines played."""
         return "", self.opens_at if self._run is None else self._run.position
 
     @property

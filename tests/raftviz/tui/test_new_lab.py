@@ -113,20 +113,20 @@ async def test_a_lesson_continues_at_its_step_with_its_answers(name, monkeypatch
     lesson = load(name)
     index = next((at for at, step in enumerate(lesson.steps) if at and step.question), 2)
     async with explorer_with_new_labs(lesson) as (pilot, _):
-        panel = pilot.app.panels.lesson
-        panel.open_step(index)
-        await until(pilot, lambda: panel.run.index == index and panel.run.ready)
+        navigator = pilot.app.panels.lesson
+        navigator.open_step(index)
+        await until(pilot, lambda: navigator.run.index == index and navigator.run.ready)
         await pilot.press("b", "b")
-        before = panel.run.reading
+        before = navigator.run.reading
         settings = pilot.app.state.view.settings
         assert before.answers or name == "tour"
         await crash(pilot)
         await pilot.press("escape", *"nnn")
         await renew(pilot)
         await pilot.press("s")  # a repeat, which must not reset the step
-        await until(pilot, lambda: panel.run.ready)
-        assert (panel.run.index, panel.error) == (index, None)
-        assert panel.run.reading.answers == before.answers
+        await until(pilot, lambda: navigator.run.ready)
+        assert (navigator.run.index, navigator.error) == (index, None)
+        assert navigator.run.reading.answers == before.answers
         assert pilot.app.state.view.settings == settings
 
 

@@ -172,10 +172,10 @@ async def test_two_presses_in_one_frame_skip_the_movement():
     lab = SteppingLab()
     lab.react("begin", *cluster(3, leader=1, term=1, rate=0.0))
     async with explorer(lab, NARROW, story(SCENE)) as pilot:
-        state, panel = pilot.app.state, pilot.app.panels.lesson
+        state, navigator = pilot.app.state, pilot.app.panels.lesson
         state.animation.animates_steps = True
-        panel.next()
-        panel.next()
+        navigator.next()
+        navigator.next()
         await frames(pilot)
         assert "S1 is down." in text_of(pilot)
         assert not state.lesson.is_setting_up

@@ -102,7 +102,7 @@ class Visit:
         return "\n".join(row.text for row in self.page.explorer.screen._compositor.render_strips())
 
     @property
-    def panel(self):
+    def navigator(self):
         return self.page.explorer.panels.lesson
 
 
@@ -148,10 +148,10 @@ def test_q_asks_before_it_quits():
 @pytest.mark.thorough
 def test_a_link_turns_class_mode_on_and_the_list_turns_it_off(course):
     with Visit("?lesson=ours&class") as visit:
-        assert visit.panel.guide.name == "class"
+        assert visit.navigator.guide.name == "class"
         visit.page.act("class", "off")
-        visit.until(lambda: visit.panel.guide.name == "lesson")
-        assert visit.panel.position[0] == "ours"
+        visit.until(lambda: visit.navigator.guide.name == "lesson")
+        assert visit.navigator.position[0] == "ours"
 
 
 @pytest.mark.thorough

@@ -36,7 +36,7 @@ def _stay(run: WatchedRun) -> bool:
 
 @dataclass(frozen=True, slots=True)
 class LessonGuide:
-    """What ``LessonPanel`` shows. The defaults make a lesson for a single reader."""
+    """What ``LessonNavigator`` follows. The defaults make a lesson for a single reader."""
 
     name: str
     """The kind of guide, for diagnostics. Nothing decides by it."""

@@ -1,4 +1,4 @@
-"""The protocols of a guide's parts, and the values that they give the lesson's panel."""
+"""The protocols of a guide's parts, and the values that they give the lesson's navigator."""
 
 from __future__ import annotations
 
@@ -107,14 +107,14 @@ class Playback(Protocol):
         """Take note that the reader gives the lab a command."""
 
     def close(self) -> None:
-        """Stop waiting for the lab. The panel has cancelled its workers."""
+        """Stop waiting for the lab. The navigator has cancelled its workers."""
 
     def adapt(self, sheet: LessonSheet, run: WatchedRun) -> LessonSheet:
         """Return a step's sheet as it looks at this point of the playback."""
 
 
 class GuideHost(Protocol):
-    """What a guide may use of ``LessonPanel``, which documents these members."""
+    """What a guide may use of ``LessonNavigator``, which documents these members."""
 
     state: ScreenState
     lesson: Lesson

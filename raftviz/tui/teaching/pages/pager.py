@@ -30,7 +30,7 @@ class CurrentPage(NamedTuple):
         return self.number < self.pages.prompt
 
 
-EMPTY_PAGE = CurrentPage(Pages((BoxPage(left=(), left_width=0),)), 0)
+ONE_EMPTY_PAGE = Pages((BoxPage(left=(), left_width=0),))
 
 
 class Pager:

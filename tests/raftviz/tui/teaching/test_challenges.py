@@ -37,7 +37,7 @@ async def test_a_solution_by_keys_is_saved_and_replays(tmp_path):
         assert "3, which is 1 over par" in student.box
         await student.press("n", "n")
         assert "1 of 2 solved" in student.box
-        assert answers.path.name in student.panel.sheet.text
+        assert answers.path.name in student.navigator.sheet.text
     saved = read_hand_in(answers.path, WEEK).solutions["depose"]
     assert await asyncio.to_thread(replay, challenges(OWN), DEPOSE, saved) == 3
 
@@ -48,7 +48,7 @@ async def test_a_solution_that_cannot_be_saved_is_not_done(tmp_path):
     async with student_of(answers.quiz(OWN), SMALL) as student:
         answers.path.write_text("my thesis")
         assert await student.solve()
-        assert "left unchanged" in student.panel.sheet.text
+        assert "left unchanged" in student.navigator.sheet.text
         assert student.run.done == set()
 
 

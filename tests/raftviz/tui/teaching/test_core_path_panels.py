@@ -32,7 +32,7 @@ async def test_the_quiz_resumes_with_its_answers_and_leads_to_the_challenges(pro
         proofs = [worker for worker in student.panel.workers if worker.group == WORKERS]
         assert all(proof.is_cancelled or proof.is_finished for proof in proofs)
         await student.press("n")
-        await student.until(lambda: student.panel.position == ("core-challenges", 1))
+        await student.until(lambda: student.navigator.position == ("core-challenges", 1))
     assert progress.load("core-quiz") == LessonProgress(done={"question-1"})
 
 
@@ -47,4 +47,4 @@ async def test_the_list_marks_progress_and_offers_the_first_unfinished_part(prog
         assert "Two challenges" in path
         assert "Timeouts" in electives
         await student.press("enter")
-        await student.until(lambda: student.panel.position == ("replication", 1))
+        await student.until(lambda: student.navigator.position == ("replication", 1))

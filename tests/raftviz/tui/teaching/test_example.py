@@ -24,7 +24,7 @@ INVENTED = re.compile(r"\bS\d|x=\d|placeholder|no-op|restarts")
 
 
 def caption_of(app):
-    rows = rows_of(app, app.panels.lesson.region)
+    rows = rows_of(app, app.panels.lesson_panel.region)
     return " ".join("".join(segment.text for segment in row).strip() for row in rows)
 
 

@@ -10,7 +10,7 @@ from raftviz.tui.state import shortcuts as keyboard
 from raftviz.tui.state.key_filter import NEEDS_COLON
 from raftviz.tui.state.preferences.store import MemoryStore
 from raftviz.tui.state.screen import SETTING_UP
-from raftviz.tui.teaching.lesson import UNANSWERED
+from raftviz.tui.teaching.navigator import UNANSWERED
 from tests.gallery.student import student_of
 from tests.raftviz.tui.harness import NARROW, WIDE
 from tests.raftviz.tui.teaching.test_guidance import LESSON, QUESTION, STEP
@@ -33,7 +33,7 @@ async def test_title_caption_and_events_appear_only_with_the_answer(lesson, in_c
         state = student.app.state
         caption = state.live.caption.line.headline
         for key in keys:
-            seen = "\n".join((student.text(), *student.panel.spoken_lines))
+            seen = "\n".join((student.text(), *student.navigator.spoken_lines))
             assert STEP.title not in seen + state.view.lesson_step.step
             assert caption not in seen
             assert not student.app.panels.feed._lines()
@@ -138,7 +138,7 @@ async def test_a_refused_read_takes_one_line_and_the_keys_go_on_working():
 @pytest.mark.thorough
 async def test_space_does_not_interrupt_the_set_up():
     async with student_of(lesson_of(TASK), NARROW) as student:
-        student.panel.again()
+        student.navigator.again()
         student.app.actions.press("freeze")
         assert student.app.state.prompt.last_command.answer.text == SETTING_UP
         await student.press("0")
@@ -190,6 +190,6 @@ async def test_a_step_ignores_the_saved_layout_and_saves_none():
         assert (state.display.layout, store.load()[0].layout) == ("auto", "logs")
         await student.type("lesson nope")
         await student.type("lesson off")
-        await student.until(lambda: student.panel is None)
+        await student.until(lambda: student.navigator is None)
         assert state.display.layout == "logs"
         assert state.prompt.last_command is None  # the error went with the lesson

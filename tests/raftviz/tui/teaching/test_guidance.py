@@ -72,12 +72,12 @@ async def test_a_sheet_names_what_its_task_needs_unless_that_is_the_puzzle():
     step = replace(STEP, scene=("put y 1", "freeze"), solution=("kill 2", "step"))
     puzzle = replace(step, question=None, conceal=True, id="puzzle")
     async with student_of(replace(LESSON, steps=(step, puzzle)), NARROW) as student:
-        assert (student.panel.sheet.needs, student.panel.sheet.variables) == ((), {"y"})
+        assert (student.navigator.sheet.needs, student.navigator.sheet.variables) == ((), {"y"})
         await student.press("b")
-        assert student.panel.sheet.needs == ("kill 2", "step")
+        assert student.navigator.sheet.needs == ("kill 2", "step")
         await student.have_shown()
         await student.press("n")
-        assert (student.panel.sheet.step, student.panel.sheet.needs) == (2, ("step",))
+        assert (student.navigator.sheet.step, student.navigator.sheet.needs) == (2, ("step",))
 
 
 async def test_a_write_by_keys_or_by_buttons_goes_to_the_leader_that_the_task_names():
@@ -180,7 +180,7 @@ async def test_a_quiz_judges_each_answer_and_then_proves_it(in_class, monkeypatc
                 assert f"► {letter.upper()}" in student.box
                 assert QUESTION.why not in student.box
                 await student.press("n")
-            assert QUESTION.why in student.panel.sheet.text
+            assert QUESTION.why in student.navigator.sheet.text
             await student.until(lambda: is_proved(student))
             await student.press("b")
             assert verdict in student.box

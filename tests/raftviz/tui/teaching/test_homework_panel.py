@@ -30,11 +30,11 @@ async def test_homework_resumes_saves_before_the_proof_and_keeps_a_skipped_quest
     async with student_of(answers.quiz(), WIDE) as student:
         assert student.run.index == 1
         await student.press("n", "n", "b", "b")
-        assert student.run.step.question.why in student.panel.sheet.text
+        assert student.run.step.question.why in student.navigator.sheet.text
         assert read_hand_in(answers.path, WEEK).answers == {0: 2, 2: 1}
         await student.press("c", "n")
         assert "Not answered yet: 2." in student.box
-        assert answers.path.name in student.panel.sheet.text
+        assert answers.path.name in student.navigator.sheet.text
     assert read_hand_in(answers.path, WEEK).answers == {0: 2, 2: 1}
     assert delivered == [answers.path]
 
@@ -45,12 +45,12 @@ async def test_an_answer_is_chosen_and_then_confirmed(answers):
         assert "press b again to confirm" in student.app.state.prompt.notice
         assert "confirm B" in student.box
         await student.press(*keys_of("\x1b", "[", "B") * 2)  # Down, split twice
-        student.panel.point_at(1)
+        student.navigator.point_at(1)
         assert answers == {}
         await student.press("b")
         assert answers == {0: 1}
         await student.press("n")
-        student.panel.point_at(0)
+        student.navigator.point_at(0)
         await student.press("n")
     assert read_hand_in(answers.path, WEEK).answers == {0: 1, 1: 0}
 
@@ -89,9 +89,9 @@ async def test_a_question_waits_for_its_scene(answers, monkeypatch):
         await student.until(lambda: student.run.index == 1)
         asked = student.run.step.question.text
         await student.pilot.press("a", "a")
-        assert (answers, asked in student.panel.sheet.text) == ({}, False)
+        assert (answers, asked in student.navigator.sheet.text) == ({}, False)
         may_continue.set()
-        await student.until(lambda: asked in student.panel.sheet.text)
+        await student.until(lambda: asked in student.navigator.sheet.text)
         await student.press("a", "a")
     assert answers == {1: 0}
 

@@ -163,10 +163,11 @@ async def test_a_letter_does_not_answer_a_question_that_is_not_on_screen() -> No
 async def test_a_panel_that_is_shown_elsewhere_does_not_page() -> None:
     lesson = replace(LESSON, steps=(LONG, LESSON.steps[2]))
     async with explorer(whole_cluster(), NARROW, lesson) as pilot:
-        panel = pilot.app.panels.lesson
-        panel.paged = False
+        panels = pilot.app.panels
+        panels.picture_only = True
+        panels.arrange()
         await press(pilot, "n")
-        assert [block.text for block in panel.sheet.premise] == ["Read on."]
+        assert [block.text for block in panels.lesson.sheet.premise] == ["Read on."]
 
 
 async def test_the_verdict_is_read_before_the_explanation() -> None:

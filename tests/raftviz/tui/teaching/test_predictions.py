@@ -61,7 +61,7 @@ EVERYWHERE = {"terminal", "page", "screen reader", "poll"}
 
 
 def revealed_to(student):
-    return revealed_in(student.panel.sheet, student.panel.poll)
+    return revealed_in(student.navigator.sheet, student.navigator.poll)
 
 
 def stages_when_skipping(lesson, index, guide, guess):
@@ -122,8 +122,8 @@ async def test_the_verdict_follows_the_experiment_on_a_page_of_its_own():
         await student.press("a", "b")
         for expected in ("Experiment (guess: A)", QUESTION.text, "► A No.", STEP.task):
             assert expected in student.box
-        assert "A is the guess: No." in student.panel.spoken_lines
-        assert student.panel.poll.is_closed
+        assert "A is the guess: No." in student.navigator.spoken_lines
+        assert student.navigator.poll.is_closed
         await student.type("kill 2")
         assert not revealed_to(student)
         await student.type("kill 3")
@@ -230,7 +230,7 @@ async def test_going_back_to_a_finished_step_reveals_nothing_of_the_open_one():
         await student.press("b")
         await student.solve()
         await student.press("n", "n", "n", "b")
-        student.panel.back()
+        student.navigator.back()
         assert student.run.index == 1
         assert not revealed_to(student)
 
@@ -254,7 +254,7 @@ async def test_the_room_votes_the_servers_decide_and_the_teacher_reveals():
         await student.solve()
         for expected in ("goal reached", QUESTION.text, "► A No.", " 7 █"):
             assert expected in student.box
-        assert student.panel.poll.is_closed
+        assert student.navigator.poll.is_closed
         assert not revealed_to(student)
         await student.press("s")
         assert "Experiment (guess: A)" in student.box

@@ -18,7 +18,7 @@ from raftviz.lesson.tour import TourCluster
 from raftviz.model.conditions.variables import variables
 from raftviz.model.events import LabStarted
 from raftviz.tui.explorer import Explorer
-from raftviz.tui.teaching.lesson import LessonPanel
+from raftviz.tui.teaching.navigator import LessonNavigator
 from raftviz.web.address import parse_link
 from tests.compatibility.test_stored_progress import LATEST
 from tests.gallery.stage import settle
@@ -42,17 +42,17 @@ async def touring(at, lesson=TOUR, size=NARROW, *, picture_only=False):
     try:
         app = Explorer(promise(lab), lesson)
         app.panels.picture_only = picture_only
-        panel, begun = app.panels.lesson, []
-        panel.opens_at = IDS.index(at) + 1
+        navigator, begun = app.panels.lesson, []
+        navigator.opens_at = IDS.index(at) + 1
         async with app.run_test(size=size) as pilot:
             await settle(pilot)
-            follow = panel.view_changed
+            follow = navigator.view_changed
 
             def spy(events):
                 begun.extend(event for event in events if isinstance(event.what, LabStarted))
                 follow(events)
 
-            panel.view_changed = spy
+            navigator.view_changed = spy
             yield pilot, begun
     finally:
         await lab.close()
@@ -156,16 +156,16 @@ async def test_the_ending_does_not_say_frozen_while_the_last_step_still_plays(mo
         assert "frozen" not in text_of(pilot)
 
 
-@pytest.mark.parametrize("key", [LessonPanel.next, LessonPanel.back])
+@pytest.mark.parametrize("key", [LessonNavigator.next, LessonNavigator.back])
 async def test_a_key_before_the_first_picture_skips_no_step(key, monkeypatch):
-    start = LessonPanel.start
+    start = LessonNavigator.start
 
-    def start_and_press(panel, lab):
-        if panel.run is None:
-            start(panel, lab)
-            key(panel)
+    def start_and_press(navigator, lab):
+        if navigator.run is None:
+            start(navigator, lab)
+            key(navigator)
 
-    monkeypatch.setattr(LessonPanel, "start", start_and_press)
+    monkeypatch.setattr(LessonNavigator, "start", start_and_press)
     async with touring("copies") as (pilot, _):
         assert pilot.app.panels.lesson.run.step.id == "copies"
 

@@ -75,7 +75,7 @@ CLAIMS = {
 
 def picture_of(pilot):
     """Return the screen above the lesson's text."""
-    panel = pilot.app.panels.lesson
+    panel = pilot.app.panels.lesson_panel
     rows = with_entries_on_one_line(text_of(pilot).splitlines(), pilot.app.panels.logs)
     return "\n".join(rows[: panel.region.y] if panel.display else rows)
 

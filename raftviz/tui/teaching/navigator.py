@@ -1,0 +1,598 @@
+"""Moves through a lesson: takes the reader's presses, opens steps and follows the run.
+
+A ``LessonGuide`` supplies all that differs between a lesson, a class, a tour, a quiz and homework.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Awaitable, Callable, Sequence
+from dataclasses import replace
+from functools import partial
+from typing import Protocol
+
+from raft.printable import printable
+from raftviz.api.lab import Lab
+from raftviz.commands.language import Command
+from raftviz.lesson import Lesson, Outline, SceneError
+from raftviz.lesson.curriculum.listing import following
+from raftviz.lesson.watched_run import WatchedRun
+from raftviz.model.events import Event
+from raftviz.share.poll import Poll
+from raftviz.tui.draw.arrangement import AUTO
+from raftviz.tui.state.keys import next_in_cycle
+from raftviz.tui.state.lesson import LessonPresentation
+from raftviz.tui.state.screen import SETTING_UP, ScreenState
+from raftviz.tui.state.time_travel import TimeTravel
+from raftviz.tui.teaching.audience import poll_of, teach_command
+from raftviz.tui.teaching.buttons import (
+    BACK,
+)
+from raftviz.tui.teaching.composition import sheet_of
+from raftviz.tui.teaching.guides.demonstration import FINISH
+from raftviz.tui.teaching.guides.guide import LessonGuide
+from raftviz.tui.teaching.guides.protocols import GuideHost
+from raftviz.tui.teaching.pages.page import Pages
+from raftviz.tui.teaching.pages.pager import CurrentPage, Pager
+from raftviz.tui.teaching.presentation import presentation_of
+from raftviz.tui.teaching.revisits import Revisits
+from raftviz.tui.teaching.sheet import Kind, LessonSheet, next_button
+from raftviz.tui.teaching.situation import ReaderSituation
+from raftviz.tui.teaching.stages import BEFORE_THE_ANSWER, Stage, block
+from raftviz.tui.teaching.trail import TaskState, Trail, Visit, Waypoint
+from raftviz.tui.teaching.visits import place_of, visit_of
+
+UNANSWERED = "choose an answer, or press n again to skip the question"
+FINAL_ANSWER = "in a quiz, the first answer is final"
+CLOSED_QUESTION = "this question is closed, until you reset its step"
+
+
+class Runtime(Protocol):
+    """What a navigator needs of the application around it."""
+
+    def start(self, group: str, work: Callable[[], Awaitable[object]]) -> None:
+        """Run work in the background, beside the group's earlier work."""
+
+    def cancel(self, group: str) -> None:
+        """Cancel a group's work."""
+
+    def cancel_all(self) -> None:
+        """Cancel the work of every group."""
+
+    def open_lesson(self, name: str) -> None:
+        """Replace this lesson with another."""
+
+    def list_steps(self, run: WatchedRun, choose: Callable[[int], None]) -> None:
+        """Let the reader choose a step, and call ``choose`` with its index."""
+
+
+class LessonNavigator:
+    """Keeps the reader's place in a lesson, and supplies the sheet for that place."""
+
+    opens_at = 0
+    """The step to open at, counted from 1. With 0, the saved progress decides."""
+
+    def __init__(
+        self,
+        state: ScreenState,
+        lesson: Lesson,
+        make_guide: Callable[[GuideHost], LessonGuide],
+        travel: TimeTravel,
+        runtime: Runtime,
+        paginate: Callable[[LessonSheet], Pages],
+    ) -> None:
+        self.state = state
+        self._runtime = runtime
+        self._paginate = paginate
+        self._pager = Pager()
+        self.lesson = lesson
+        self.run: WatchedRun | None = None
+        """The player; None until the lab has started."""
+        self.error: str | None = None
+        """Why the current step cannot be played, or None if it can."""
+        self.is_finished = False
+        """Whether the reader has advanced past the last step."""
+        self._earlier_layout = state.display.layout
+        """The layout to return to when the lesson closes."""
+        self._hint: str | None = None
+        """The hint that is shown."""
+        self.next_lesson: Outline | None = None
+        """The lesson to offer next, which is set once the reader finishes the current lesson."""
+        self._is_waiting = False
+        """Whether the lab was last told that the reader waits for the goal."""
+        self._is_skip_requested = False
+        """Whether the reader has pressed next once at the open question."""
+        self._is_scene_due = False
+        """Whether a step has been opened, and the worker that sets its scene has yet to start."""
+        self._has_shown_scene = False
+        """Whether the set-up of any step has ended."""
+        self._paged_stage: Stage | None = None
+        """The stage whose pages the pager counts."""
+        self._trail = Trail()
+        self.revisits = Revisits(self, travel, self._pager, self._visit)
+        self.guide = make_guide(self)
+
+    @property
+    def step_index(self) -> int:
+        """The index of the step on the screen."""
+        if self.revisits.shown is not None:
+            return self.revisits.shown.place.step
+        return 0 if self.run is None else self.run.index
+
+    @property
+    def position(self) -> tuple[str, int]:
+        """The name of the lesson, and the step that the reader is on, from 1."""
+        return self.lesson.name, self.opens_at if self.run is None else self.step_index + 1
+
+    @property
+    def presentation(self) -> LessonPresentation:
+        """The step's subject, and the parts of the screen that would give its answer away."""
+        run = self.run
+        if run is None:
+            return LessonPresentation(
+                main_picture=self.lesson.steps[0].layout,
+                is_guided=True,
+                is_touring=self.guide.is_tour,
+            )
+        return presentation_of(self.situation(run))
+
+    @property
+    def is_held(self) -> bool:
+        """A tour's sentence waits for its picture, but a quiz's verdict appears at once."""
+        return self.state.lesson.holds_picture and self.guide.is_tour
+
+    @property
+    def _awaits_first_step(self) -> bool:
+        """Whether the panel has yet to show a step, so that a key would skip it unseen.
+
+        The web page shows the first sheet itself, without waiting for the picture.
+        """
+        return self.is_held and not self._has_shown_scene
+
+    # --- Following the run -------------------------------------------------------------------
+
+    def start(self, lab: Lab) -> None:
+        """Start the lesson in ``lab``. Later calls do nothing."""
+        if self.run is not None:
+            return
+        self._lab = lab
+        self.run = WatchedRun(
+            self.lesson,
+            lab,
+            self.state.live.view,
+            usual=self.state.lab.initial_settings,
+            reach_scene=self.guide.reach_scene,
+            rules=self.guide.rules,
+            quiz_answers=self.guide.quiz_answers,
+        )
+        requested = min(self.opens_at, len(self.lesson.steps)) - 1 if self.opens_at else None
+        first = self.guide.record.resume(self.run, requested)
+        self.run.needs_answers = not self.state.display.in_class
+        self.run.call_at_goal(self.after_change)
+        self.run.start_at(first)  # otherwise step 1 would be shown and read out meanwhile
+        self.open_step(first)
+
+    def stop(self) -> None:
+        """Stop giving the lab commands, and judging its events."""
+        self.revisits.end()
+        self._runtime.cancel_all()
+        if self.run is not None:
+            self.run.stop()
+        if self.guide.playback is not None:
+            self.guide.playback.close()
+
+    def continue_in(self, lab: Lab) -> None:
+        """Set the current step again in a new lab. The reader's answers are kept."""
+        if self.run is None:
+            return
+        self._lab = lab
+        self.run.move_to(lab)
+        self._trail = Trail()  # the new lab has none of its pictures
+        if not self.is_finished:
+            self.open_step(self.run.index)
+
+    def close(self) -> None:
+        """Stop the run, and return to the user's layout."""
+        self.stop()
+        chosen = self.state.display.step_layout
+        self.state.display.layout = self._earlier_layout if chosen == AUTO else chosen
+
+    def view_changed(self, events: Sequence[Event]) -> None:
+        """Check the goal after these events, and hide a hint that no longer applies."""
+        if self.run is None:
+            return
+        try:
+            self.run.view_changed(events)
+            if self._hint is not None and self._hint not in self.run.hints():
+                self._hint = None
+        except SceneError as error:
+            self.show_error(error)
+        self.after_change()
+
+    def withholds(self, waiting: Sequence[Event]) -> bool:
+        """Return whether the screen must keep the goal's picture, and not show these events yet."""
+        if self.run is None:
+            return False
+        had_met_goal = self.run.goal_met
+        try:
+            withholds = self.run.withholds(waiting)
+        except SceneError as error:
+            self.show_error(error)
+            return False
+        if self.run.goal_met != had_met_goal:
+            self.after_change()
+        return withholds
+
+    def hand_over(self) -> None:
+        """Take note that the reader gives the lab a command."""
+        self.revisits.end()
+        if self.guide.playback is not None:
+            self.guide.playback.hand_over()
+
+    def after_change(self) -> None:
+        """Bring the screen, the saved progress and the lab up to date with the run.
+
+        While time runs, the lab is told when the reader starts or stops merely waiting for the
+        goal.
+        """
+        run = self.run
+        if run is not None and self.guide.playback is not None:
+            self.guide.playback.follow(run)
+        self.state.update_lesson()
+        if run is None:
+            return
+        if self._stage(run) is not self._paged_stage:
+            self._paged_stage = self._stage(run)
+            self._pager.reset()
+        if not self._trail.ends_at(self._place(run)) and not self.situation(run).is_unwatched:
+            self._note_visit(run)
+        if not self.revisits.is_active:  # a result behind a revisit has not been seen
+            self.guide.record.save(run, is_finished=self.is_finished)
+        if run.ready and not self.state.frozen and run.is_waiting != self._is_waiting:
+            self._runtime.start("announcement", self._announcement(run))
+
+    def _announcement(self, run: WatchedRun) -> Callable[[], Awaitable[object]]:
+        """Return the work that tells the lab the step, and whether the reader awaits its goal."""
+        self._is_waiting = run.is_waiting
+        return partial(self._lab.command, teach_command(run))
+
+    def situation(self, run: WatchedRun) -> ReaderSituation:
+        """Return where the reader stands in the present, also during a revisit."""
+        return ReaderSituation(
+            run=run,
+            guide=self.guide,
+            state=self.state,
+            error=self.error,
+            hint=self._hint,
+            next_lesson=self.next_lesson,
+            is_finished=self.is_finished,
+            is_scene_due=self._is_scene_due,
+            is_skip_requested=self._is_skip_requested,
+        )
+
+    def _stage(self, run: WatchedRun) -> Stage:
+        return self.guide.flow.view(run).stage
+
+    def refusal(self, command: Command) -> str:
+        """Return why the reader must not give the lab a command now; empty if they may."""
+        run = None if self.is_finished else self.run
+        if run is not None and (refusal := self.guide.flow.view(run).refusal):
+            return refusal
+        if self.state.lesson.is_setting_up:
+            return SETTING_UP
+        return "" if run is None else run.refusal(command)
+
+    def show_error(self, error: SceneError) -> None:
+        """Show the error in the panel too, since the next command overwrites the status line."""
+        self.error = self.state.prompt.notice = str(error)
+
+    # --- The reader's keys -------------------------------------------------------------------
+
+    def next(self) -> None:
+        """Do what the next button says.
+
+        That is the first that applies: turn the page, skip the open question, show or skip the
+        task, go to the next step, finish the lesson, or open the following lesson. Skipping a
+        question takes two presses, because the same key turns the pages before it.
+        """
+        run = self.run
+        if run is None or self._awaits_first_step:
+            return
+        self.state.display.has_lesson_advanced = True
+        page = self.current_page(self.sheet)
+        may_skip = self._withdraw_skip()
+        if not self.revisits.is_active:
+            self._note_visit(run)
+        if not page.is_last and self.revisits.has_arrived:
+            self.turn_to(page.number + 1)
+        elif self.revisits.is_active:
+            self.state.prompt.notice = ""
+            self.revisits.next()
+        elif self.is_finished:
+            if self.next_lesson is not None:
+                self._runtime.open_lesson(self.next_lesson.name)
+        elif self._would_skip_question(run) and not may_skip:
+            self._request_skip()
+        elif self.error or not self.guide.flow.advance(run):
+            self._leave_step(run)
+        self.after_change()
+
+    def _leave_step(self, run: WatchedRun) -> None:
+        """Open the following step or, after the last, the lesson's ending."""
+        is_unsolved = bool(run.step.par) and not run.goal_met
+        if is_unsolved or self.situation(run).awaits_answer:
+            self._trail = Trail()  # back then opens the step for another try
+        if run.index + 1 < len(self.lesson.steps):
+            self._enter_step(run.index + 1)
+        else:
+            self._finish(run)
+
+    def _would_skip_question(self, run: WatchedRun) -> bool:
+        """Return whether advancing skips a question. In a class, it reveals the answer instead."""
+        view = self.guide.flow.view(run)
+        is_unanswered = view.stage is Stage.CHOICES and not view.needs_confirmation
+        return is_unanswered and not (self.error or self.state.display.in_class)
+
+    def _request_skip(self) -> None:
+        """Warn that the question is unanswered, and let the next press skip it."""
+        self._is_skip_requested = True
+        if self.state.has_keyboard:  # otherwise the reader has buttons, and no keys
+            self.state.prompt.notice = UNANSWERED
+
+    def _withdraw_skip(self) -> bool:
+        """Remove the warning about an unanswered question. Return whether it was shown."""
+        was_requested = self._is_skip_requested
+        self._is_skip_requested = False
+        if was_requested:
+            self.state.prompt.notice = ""
+        return was_requested
+
+    def back(self) -> None:
+        """Show the previous page or place. Without one, open the previous step, as a tour does."""
+        run = self.run
+        if run is None or self._awaits_first_step:
+            return
+        self._withdraw_skip()
+        self.state.prompt.notice = ""
+        page = self.current_page(self.sheet)
+        if page.number > page.pages.first and self.revisits.has_arrived:
+            self.turn_to(page.number - 1)
+        elif self.revisits.is_active:
+            self.revisits.back()
+        elif self._precedes_experiment(run) and self.guide.return_to_vote(run):
+            self.after_change()
+        elif earlier := self._trail.before(self._place(run)):
+            self.revisits.begin(earlier)
+        elif self.is_finished or (self.guide.is_tour and run.index == 0):
+            self.open_step(run.index)
+        elif run.index > 0:
+            self.open_step(run.index - 1)
+
+    def _precedes_experiment(self, run: WatchedRun) -> bool:
+        """Return whether the present place is a question, or a task that has not begun."""
+        is_task_ahead = self._place(run).experiment is TaskState.AHEAD
+        return is_task_ahead or self.situation(run).awaits_answer
+
+    def end_revisit(self) -> None:
+        """Return from an earlier place to the present."""
+        self.revisits.end()
+        self.after_change()
+
+    def again(self) -> None:
+        """Restart the step on the screen. Only the present step's experiment keeps its guess."""
+        run = self.run
+        if run is None:
+            return
+        visit = self.revisits.shown
+        self.revisits.end()
+        if visit is not None and not self._is_of_present_experiment(visit.place):
+            self._enter_step(visit.place.step)
+            if self.guide.quiz_answers is not None:  # an answer is final
+                return
+            run.start_at(visit.place.step)
+            run.ask_again()
+        self.guide.restart(self, run)
+
+    def _is_of_present_experiment(self, place: Waypoint) -> bool:
+        is_present_step = place.step == self.step_index and not self.is_finished
+        return is_present_step and place.stage not in BEFORE_THE_ANSWER
+
+    def jump(self) -> None:
+        """Let the user choose a step."""
+        if self.run is not None:
+            self._runtime.list_steps(self.run, self.open_step)
+
+    def hint(self) -> None:
+        """Cycle through the hints that currently apply."""
+        if self.guide.hint_refusal:
+            self.state.prompt.notice = self.guide.hint_refusal
+            return
+        if self.run is None:
+            return
+        self.revisits.end()
+        if self.run.asks or self.situation(self.run).awaits_answer:
+            how = "with a letter, or press n" if self.state.has_keyboard else "or skip it"
+            self.state.prompt.notice = f"the question comes first: answer it {how}"
+            return
+        if not self.run.ready:
+            self.state.prompt.notice = SETTING_UP
+            return
+        try:
+            hints = self.run.hints()
+        except SceneError as error:
+            self.show_error(error)
+            return
+        if not hints:
+            self.state.prompt.notice = (
+                "no hint helps now" if self.run.step.hints else "there is no hint"
+            )
+            return
+        self.state.prompt.notice = ""
+        self._hint = next_in_cycle(self._hint, hints)
+        self.turn_to_prompt()
+
+    def answer(self, choice: int) -> None:
+        """Answer the step's question, or turn to it if it is on a later page."""
+        if self.run is None:
+            return
+        if self.revisits.is_active:
+            if self.step_index != self.run.index or not self.situation(self.run).awaits_answer:
+                self.state.prompt.notice = (
+                    FINAL_ANSWER if self.state.lesson.is_quiz else CLOSED_QUESTION
+                )
+                return
+            self.revisits.end()
+        self._withdraw_skip()
+        self._note_visit(self.run)
+        page = self.current_page(self.sheet)
+        precedes_choices = self._stage(self.run) is Stage.CHOICES and page.precedes_prompt
+        if precedes_choices and self.guide.turns_to_choices:
+            self.turn_to_prompt()
+        else:
+            self.guide.flow.choose(self.run, choice)
+            self.after_change()
+
+    def point_at(self, choice: int) -> None:
+        """Take a clicked choice. A double click or a double tap does not confirm it."""
+        if self.run is None:
+            return
+        view = self.guide.flow.view(self.run)
+        if not (view.needs_confirmation and choice == view.answer):
+            self.answer(choice)
+
+    # --- Pages -------------------------------------------------------------------------------
+
+    def current_page(self, sheet: LessonSheet) -> CurrentPage:
+        """Return the sheet's open page."""
+        return self._pager.current_page(sheet, self._paginate(sheet))
+
+    def turn_to(self, number: int) -> None:
+        """Open the page with this index."""
+        sheet = self.sheet
+        self._pager.turn_to(number, sheet, self._paginate(sheet))
+
+    def turn_to_prompt(self) -> None:
+        """Open the page on which the question or task starts."""
+        self.turn_to(self._paginate(self.sheet).prompt)
+
+    # --- Steps -------------------------------------------------------------------------------
+
+    def open_step(self, index: int) -> None:
+        """Jump to a step. The trail leads back from there only if it has reached that step."""
+        if not any(visit.place.step == index for visit in self._trail.visits):
+            self._trail = Trail()
+        self._enter_step(index)
+
+    def _enter_step(self, index: int) -> None:
+        """Open a step, at the stage with which the guide begins it."""
+        self.revisits.end()
+        self._trail.forget_from(lambda place: place.step == index)
+        if self.run is not None:
+            self.guide.flow.enter(self.run, index)
+        self.reset_step(index)
+
+    def reset_step(self, index: int) -> None:
+        """Clear what the screen shows of the last attempt, and start preparing a step's cluster."""
+        if self.guide.playback is not None:
+            self.guide.playback.interrupt()
+        if self.run is not None:
+            self.run.end_demonstration()
+        self.state.prompt.last_command = None
+        self.state.prompt.notice = ""
+        self.state.display.layout = self.state.display.step_layout
+        self._is_scene_due = True
+        self._hint = None
+        self._is_skip_requested = False
+        self.is_finished = False
+        self._pager.reset()
+        self.state.update_lesson()
+        self._runtime.start("scene", partial(self.set_scene, index))
+
+    async def set_scene(self, index: int) -> None:
+        """Prepare the cluster for a step, and tell the other viewers. Show any error."""
+        assert self.run is not None
+        self._is_scene_due = False
+        self.error = None
+        try:
+            await self.run.go(index)
+        except SceneError as error:
+            self.show_error(error)
+        self._has_shown_scene = True
+        if self.run.index == index and self.run.ready:
+            self.state.update_lesson()
+            self._trail.supply_picture(self._visit())
+        announce = self._announcement(self.run)
+        self.after_change()
+        await announce()
+        if self.run.index == index:  # the reader may have moved on meanwhile
+            self.guide.after_scene(self.run)
+
+    def _finish(self, run: WatchedRun) -> None:
+        """Leave the last step for the lesson's ending."""
+        self.is_finished = True
+        self.next_lesson = following(self.lesson.name)
+        self.guide.after_last_step(run)
+
+    def start_work(self, group: str, work: Callable[[], Awaitable[None]]) -> None:
+        """Run a guide's work in the background, in place of the group's earlier work."""
+        self._runtime.cancel(group)
+        self._runtime.start(group, work)
+
+    def cancel_work(self, group: str) -> None:
+        """Cancel the work that ``start_work`` has started in a group."""
+        self._runtime.cancel(group)
+
+    # --- The trail ---------------------------------------------------------------------------
+
+    def _place(self, run: WatchedRun) -> Waypoint:
+        return place_of(self.situation(run))
+
+    def _note_visit(self, run: WatchedRun) -> None:
+        """Put what the screen shows on the trail. A tour has none: it plays a step again."""
+        is_under_way = self._place(run).experiment is TaskState.UNDER_WAY
+        if not (is_under_way or self.guide.is_tour or self._is_scene_due):
+            self._trail.note(self._visit())
+
+    def _visit(self) -> Visit:
+        """Return what the screen shows of the present."""
+        assert self.run is not None
+        return visit_of(self.situation(self.run))
+
+    # --- Guests ------------------------------------------------------------------------------
+
+    @property
+    def poll(self) -> Poll | None:
+        """The question that guests currently see, if any."""
+        run = self.run
+        if run is None or run.step.question is None or self.error or self.is_finished:
+            return None
+        if self.step_index != run.index:
+            return None
+        return poll_of(run.step.question, self.guide.flow.view(run).poll)
+
+    # --- The sheet ---------------------------------------------------------------------------
+
+    @property
+    def sheet(self) -> LessonSheet:
+        """What the panel shows now, before it is divided into pages."""
+        visit = self.revisits.shown
+        if visit is None:
+            return self._present_sheet
+        if self.revisits.is_animating:
+            return replace(visit.sheet, buttons=(next_button(FINISH), BACK), is_narrative_past=True)
+        return visit.sheet
+
+    @property
+    def _present_sheet(self) -> LessonSheet:
+        run = self.run
+        if run is None:
+            title = printable(self.lesson.title)
+            return LessonSheet(title, premise=block(Kind.REMARK, "starting the servers …"))
+        can_go_back = run.index > 0 or bool(self._trail.before(self._place(run)))
+        return sheet_of(self.situation(run), can_go_back=can_go_back)
+
+    @property
+    def spoken_lines(self) -> list[str]:
+        """The panel's current paragraphs, for screen readers; none while a scene is set up."""
+        return (
+            [] if self.run is None or self.state.lesson.is_setting_up else self.sheet.spoken_lines
+        )
