@@ -321,10 +321,10 @@ class LessonRun:
         """What the reader should know about a disagreement between the text and the cluster."""
         if (self._attempt.has_left_task or self.revisits) and not self.goal_met:
             return REVISITED if self.revisits else SKIPPED
-        if self.lost is not None:
-            return Notice(NoticeKind.LOST, self.lost)
         if self._attempt.referee is None:
-            return None
+            return None if self.lost is None else Notice(NoticeKind.LOST, self.lost)
+        if self.lost is not None:
+            return self._attempt.referee.lost_notice(self.lost)
         try:
             if self.goal_met or self.explains:
                 return self._attempt.referee.explanation_notice()

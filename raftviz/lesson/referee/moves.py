@@ -98,6 +98,10 @@ class Action:
     """The effects that ``allow`` permitted at that moment."""
     leadership: LeaderAndTerm
 
+    def fits_a_move(self, effect: Effect) -> bool:
+        """Return whether any move of the task, complete or not, stood for this effect."""
+        return any(effect in wanted for wanted in self.wanted)
+
 
 @dataclass(slots=True)
 class Tally:
@@ -161,7 +165,7 @@ class Task:
         for action in actions:
             left = self._make_moves(action, tally)
             for effect in sorted(left - action.allowed, key=str):
-                is_retry = any(effect in wanted for wanted in action.wanted)
+                is_retry = action.fits_a_move(effect)
                 if not is_retry or isinstance(effect, _NOT_REPEATABLE):
                     _note_stray(effect, action, tally)
         return tally

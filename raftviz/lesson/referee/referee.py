@@ -22,7 +22,7 @@ from raftviz.commands.servers import Kill, Stop
 from raftviz.commands.time import Advance, Freeze, Rate, RunUntil, StepCommand, StepUntil, Thaw
 from raftviz.lesson.lesson import Step
 from raftviz.lesson.notices import OUTDATED, PAST_GOAL, RESET, Notice, NoticeKind
-from raftviz.lesson.referee.effects import as_action
+from raftviz.lesson.referee.effects import Effect, as_action
 from raftviz.lesson.referee.moves import Action, LeaderAndTerm, Task
 from raftviz.lesson.referee.reads import is_about_logs, refusal_of, would_spoil
 from raftviz.lesson.referee.remainder import (
@@ -439,6 +439,17 @@ class Referee:
         drift = self._drift() if awaits_first_move else None
         return self._obstacle() or self._refusal or drift or self._missed() or self._overdue()
 
+    def lost_notice(self, reason: str) -> Notice:
+        """Return the notice for an attempt that is lost, such as by a step's ``lost`` condition.
+
+        A condition sees only the cluster, so its ``reason`` can only guess what the student did.
+        A command outside the task is a known cause, and is reported instead.
+        """
+        if self._strict and self._tally.strays:
+            effect, first = next(iter(self._tally.strays.items()))
+            reason = self._describe_stray(effect, first)
+        return Notice(NoticeKind.LOST, reason)
+
     def explanation_notice(self) -> Notice | None:
         """Return a notice if the cluster has left the state that the explanation describes.
 
@@ -496,13 +507,21 @@ class Referee:
         """
         strays = self._tally.strays
         repairs = self._tally.repairs
-        first = next(iter(strays.values()))
-        problem = f"`{_quoted(first.command)}` is not part of this task."
+        effect, first = next(iter(strays.items()))
+        problem = self._describe_stray(effect, first)
         is_unharmed = first.leadership == LeaderAndTerm.of(self._view)
         if is_unharmed and len(strays) == len(repairs) == 1:
             remedy = f"`:{next(iter(repairs))}` undoes it, or {RESET}"
             return Notice(NoticeKind.OFF_PATH, problem, remedy)
         return Notice(NoticeKind.OFF_PATH, problem)
+
+    def _describe_stray(self, effect: Effect, action: Action) -> str:
+        """Say whether a stray is a wrong command, a repeated move, or one move too many."""
+        if not action.fits_a_move(effect):
+            return f"`{_quoted(action.command)}` is not part of this task."
+        if any(effect in made for made in self._tally.made.values()):
+            return f"You repeated `{_quoted(effect)}`, but once was enough."
+        return f"`{_quoted(effect)}` was one `{cmd.verb(effect)}` too many."
 
     def _missed(self) -> Notice | None:
         """Return a notice if the student has skipped a command that the task's text spells out."""

@@ -73,7 +73,7 @@ def _lacking(contributions: Iterable[Contribution]) -> LineEffects:
     for action, alternatives in contributions:
         for effect in sorted(action.effects, key=str):
             wanted = alternatives | lacking
-            is_move = any(effect in move for move in action.wanted)
+            is_move = action.fits_a_move(effect)
             if found := _counterpart(effect, wanted, may_differ=is_move):
                 index, counterpart = found
                 lacking[index] = wanted[index] - {counterpart}

@@ -2,6 +2,7 @@
 
 import pytest
 
+from raftviz.lesson.lesson import Advice
 from raftviz.lesson.notices import NoticeKind
 from raftviz.lesson.referee.states import change_of_logs, state_of
 from raftviz.model.events import Event, Verdict
@@ -77,3 +78,35 @@ def test_the_effect_of_a_first_move_that_is_not_yet_answered_is_no_drift():
     step = {"goal": "!s1.alive", "solution": ("kill 1",), "premise": "s1.alive"}
     run, _ = play("kill 1", scene=("freeze",), notices=notices, **step)
     assert (run.goal_met, set(notices)) == (True, {None})
+
+
+@pytest.mark.parametrize(
+    ("move", "lines", "problem"),
+    [
+        ("timeout 2", ["timeout 2", "timeout 2"], "You repeated `timeout 2`, but once was enough."),
+        (
+            "timeout 2 3",
+            ["fire 2", "timeout 2 3"],
+            "You repeated `timeout 2`, but once was enough.",
+        ),
+        ("timeout 2", ["timeout 2", "timeout 3"], "`timeout 3` is not part of this task."),
+        ("kill *", ["kill 2", "kill 3"], "`kill 3` was one `kill` too many."),
+    ],
+)
+def test_a_surplus_move_is_distinguished_from_a_wrong_command(move, lines, problem):
+    run, _ = play(*lines, moves=(move,), **VOTE)
+    assert run.notice.problem == problem
+
+
+@pytest.mark.parametrize(
+    ("line", "version", "problem"),
+    [
+        ("timeout 3", 2, "`timeout 3` is not part of this task."),
+        ("step until term > 1", 2, "Time was running."),
+        ("kill 2\nstep until term > 1", 1, "Time was running."),
+    ],
+    ids=["wrong-command", "running-time", "format-1-forbids-no-command"],
+)
+def test_a_dead_end_is_blamed_on_a_wrong_command_if_there_was_one(line, version, problem):
+    run, _ = play(line, version=version, lost=(Advice("Time was running.", "term > 1"),), **VOTE)
+    assert (run.notice.kind, run.notice.problem) == (NoticeKind.LOST, problem)
