@@ -146,7 +146,7 @@ def test_every_button_of_the_menus(user, page):
     expected = {
         "actions": "picture",
         "network": "partition …",
-        "cluster": "add a server",
+        "cluster": "start a client load",
         "S2": "kill",
     }
     for tab, example in expected.items():

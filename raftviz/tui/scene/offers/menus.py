@@ -25,6 +25,7 @@ from raftviz.model.active_faults.servers import CLOCK, DISK, DOWN, PAUSED
 from raftviz.model.journal import Flight
 from raftviz.model.link_rules import LINK_FAULTS
 from raftviz.model.server_view import ServerView
+from raftviz.model.simulation import simulation_of
 from raftviz.model.view import ClusterView, LinkView
 from raftviz.tui.scene.offers.message_fields import fields_of, heading_of
 from raftviz.tui.state.keys import KEYS_BY_NAME
@@ -141,25 +142,20 @@ def _has_faulty_disk(server: ServerView) -> bool:
     return server.host.disk_faults is not None and not server.process.paused
 
 
-def _has_live_server(view: ClusterView) -> bool:
-    return any(server.process.alive for server in view.servers.values())
+def _has_running_server(view: ClusterView) -> bool:
+    return any(server.process.is_running for server in view.servers.values())
 
 
 def _has_dead_server(view: ClusterView) -> bool:
     return not all(server.process.alive for server in view.servers.values())
 
 
-def _can_grow(view: ClusterView) -> bool:
+def _can_add_server(view: ClusterView) -> bool:
+    simulation = simulation_of(view.settings.simulation)
+    if view.clock.rate == 0 and not simulation.changes_members_while_frozen:
+        return False
     has_room = len(view.servers) < max_servers(in_process=view.settings.in_process)
-    return has_room and view.settings.supports.membership
-
-
-def _can_add_now(view: ClusterView) -> bool:
-    return _can_grow(view) and view.clock.rate > 0
-
-
-def _can_add_once_resumed(view: ClusterView) -> bool:
-    return _can_grow(view) and view.clock.rate == 0
+    return has_room and view.leader is not None
 
 
 def _has_faulty_link(view: ClusterView) -> bool:
@@ -231,9 +227,8 @@ _CLUSTER: tuple[_Row[ClusterView], ...] = (
     _Row("read …", None, "get", lambda view: view.settings.supports.key_value),
     _Row("propose …", None, "put", lambda view: not view.settings.supports.key_value),
     _Row("query …", None, "get", lambda view: not view.settings.supports.key_value),
-    _Row("add a server", "add {new}", applies=_can_add_now),
-    _Row("add a server: resume time first", "thaw", applies=_can_add_once_resumed),
-    _Row("power cut on all servers", "power all", applies=_has_live_server),
+    _Row("add a server", "add {new}", applies=_can_add_server),
+    _Row("power cut on all running servers", "power all", applies=_has_running_server),
     _Row("restart all dead servers", "restart all", applies=_has_dead_server),
     _Row("start a client load", "load 20/s", applies=lambda view: not view.load),
     _Row("stop the client load", "load off", applies=lambda view: bool(view.load)),
