@@ -114,8 +114,13 @@ def test_options_are_in_the_words_of_the_command_language(screen: Screen) -> Non
 def test_a_lesson_opens_beside_the_cluster(screen: Screen) -> None:
     assert raftviz("--seed", "7", "lesson", "elections", "--delay", "0s").exit_code == 7
     ((options, lesson),) = screen.shown
-    assert options == LabOptions(seed=7, delay=0.0)
+    assert options == LabOptions(seed=7, delay=0.0, rate=0.1, auto_rate=True)
     assert (lesson.name, lesson.seed) == ("elections", 7)
+
+
+def test_the_lab_of_a_quiz_has_the_rate_of_free_play(screen: Screen) -> None:
+    raftviz("quiz")
+    assert [options.stated_rate for options, _ in screen.shown] == ["auto"]
 
 
 @pytest.mark.thorough_variants
