@@ -2,10 +2,12 @@
 
 import re
 from contextlib import asynccontextmanager
+from dataclasses import replace
 
 import pytest
 
 from raftviz.lesson import load
+from raftviz.model.screen_parts import ALL_MARKS
 from raftviz.tui.draw.arrangement import LOGS, Situation
 from raftviz.tui.draw.layout import arrange
 from raftviz.tui.scene.seats import seating
@@ -134,7 +136,10 @@ async def test_a_phone_says_what_is_in_flight():
 
 @pytest.mark.thorough
 async def test_the_newest_state_is_shown():
-    async with studying("figure-8", NARROW) as student:
+    lesson = load("figure-8")
+    steps = tuple(replace(step, marks=ALL_MARKS) for step in lesson.steps)
+    async with student_of(replace(lesson, steps=steps), NARROW) as student:
+        student.app.state.animation.enabled = False
         await open_step(student, "committed-indirectly")
         await answer(student)
         await student.solve()
