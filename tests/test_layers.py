@@ -66,6 +66,7 @@ LAYERS = {
         "screen_keys",
         "commands",
         "lessons",
+        "context",
         "fault_removal gestures look past story undo",
         "answers command_order files help",
     ],

@@ -14,6 +14,7 @@ from textual.app import App
 from raftviz.api.lab import Lab
 from raftviz.tui.actions.answers import Answers
 from raftviz.tui.actions.commands import CommandRunner
+from raftviz.tui.actions.context import ActionContext
 from raftviz.tui.actions.files import FileActions
 from raftviz.tui.actions.gestures import Gestures
 from raftviz.tui.actions.keys import KeyRouter
@@ -64,59 +65,35 @@ class Actions:
         self.gestures = Gestures(
             state, appearance, answers, run=self.run, press=self._press_in_menu, open_menu=open_menu
         )
-        self.lessons = LessonOpener(
-            app,
-            panels,
-            answers=answers,
-            past=past,
-            run=self.run,
-            start_new_lab=start_new_lab,
-            open_line=open_line,
-            switch_lesson=open_lesson,
-        )
-        self.commands = CommandRunner(
-            app,
-            panels,
+        context = ActionContext(
+            app=app,
+            panels=panels,
             travel=travel,
-            sharing=sharing,
-            files=files,
             appearance=appearance,
             answers=answers,
             look=look,
             past=past,
             gestures=self.gestures,
+            end=end,
+            start_new_lab=start_new_lab,
+            open_line=open_line,
+        )
+        self.lessons = LessonOpener(context, run=self.run, switch_lesson=open_lesson)
+        self.commands = CommandRunner(
+            context,
+            sharing=sharing,
+            files=files,
             lessons=self.lessons,
             current_lab=lambda: self.lab,
-            end=end,
         )
         story = StoryActions(
             app, state, travel, seek=past.start_seek, run=self.run, send=self.commands.send_silently
         )
         self.screen_keys = ScreenKeys(
-            app,
-            panels,
-            travel=travel,
-            appearance=appearance,
-            answers=answers,
-            look=look,
-            past=past,
-            story=story,
-            gestures=self.gestures,
-            lessons=self.lessons,
-            commands=self.commands,
-            press=self.press,
-            end=end,
-            start_new_lab=start_new_lab,
-            open_line=open_line,
+            context, story=story, lessons=self.lessons, commands=self.commands, press=self.press
         )
         self._router = KeyRouter(
-            panels,
-            answers=answers,
-            gestures=self.gestures,
-            story=story,
-            lessons=self.lessons,
-            screen_keys=self.screen_keys,
-            run=self.run,
+            context, story=story, lessons=self.lessons, screen_keys=self.screen_keys, run=self.run
         )
 
     def press(self, name: str) -> None:

@@ -7,7 +7,6 @@ from collections import deque
 from collections.abc import Callable, Sequence
 from typing import NamedTuple
 
-from textual.app import App
 from textual.worker import Worker
 
 from raft.system.limits import CAN_LISTEN
@@ -25,21 +24,15 @@ from raftviz.commands.syntax.reader import CommandError
 from raftviz.commands.targets import select, servers_named
 from raftviz.model.conditions.error import ConditionError
 from raftviz.model.text.logs import STATUS_PARTS
-from raftviz.tui.actions.answers import Answers
 from raftviz.tui.actions.command_order import CommandOrder
+from raftviz.tui.actions.context import ActionContext
 from raftviz.tui.actions.fault_removal import FaultRemoval
 from raftviz.tui.actions.files import FileActions
-from raftviz.tui.actions.gestures import Gestures
 from raftviz.tui.actions.help import open_help
 from raftviz.tui.actions.lessons import LessonOpener
-from raftviz.tui.actions.look import LookActions
-from raftviz.tui.actions.past import PastActions
 from raftviz.tui.actions.undo import Undo
-from raftviz.tui.panels import Panels
 from raftviz.tui.scene.offers.menus import OfCluster
 from raftviz.tui.sharing import NO_LAB, Sharing
-from raftviz.tui.state.preferences.appearance import Appearance
-from raftviz.tui.state.time_travel import TimeTravel
 
 PAST = "this is the past: f forks from here, Esc returns to the present"
 WATCHED_PAST = "this is the past: Esc returns to the present"
@@ -62,44 +55,36 @@ class _LastFork(NamedTuple):
 class CommandRunner:
     """Runs the commands of keys, clicks and the command line.
 
-    ``current_lab`` returns None until the lab has started, and ``end`` ends the program.
+    ``current_lab`` returns None until the lab has started.
     """
 
     def __init__(
         self,
-        app: App[None],
-        panels: Panels,
+        context: ActionContext,
         *,
-        travel: TimeTravel,
         sharing: Sharing,
         files: FileActions,
-        appearance: Appearance,
-        answers: Answers,
-        look: LookActions,
-        past: PastActions,
-        gestures: Gestures,
         lessons: LessonOpener,
         current_lab: Callable[[], Lab | None],
-        end: Callable[[], None],
     ) -> None:
-        self._app = app
-        self._state = panels.state
-        self._panels = panels
-        self._travel = travel
+        self._app = context.app
+        self._state = context.panels.state
+        self._panels = context.panels
+        self._travel = context.travel
         self._sharing = sharing
         self._files = files
-        self._appearance = appearance
-        self._answers = answers
-        self._look = look
-        self._past = past
-        self._gestures = gestures
+        self._appearance = context.appearance
+        self._answers = context.answers
+        self._look = context.look
+        self._past = context.past
+        self._gestures = context.gestures
         self._lessons = lessons
         self._current_lab = current_lab
-        self._end = end
+        self._end = context.end
         self._fork = _LastFork()
-        self._order = CommandOrder(travel, self.perform)
-        self._undo = Undo(app, panels, travel, self._order, self._answers)
-        self._fault_removal = FaultRemoval(app, panels, self._order, self._answers)
+        self._order = CommandOrder(self._travel, self.perform)
+        self._undo = Undo(self._app, self._panels, self._travel, self._order, self._answers)
+        self._fault_removal = FaultRemoval(self._app, self._panels, self._order, self._answers)
         self._sent: deque[Worker[Answer]] = deque(maxlen=KEPT_COMMANDS)
 
     def run_typed(self, line: Trusted[CommandText], *more: Trusted[CommandText]) -> None:

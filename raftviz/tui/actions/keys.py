@@ -4,13 +4,11 @@ from __future__ import annotations
 
 from collections.abc import Callable
 
-from raftviz.tui.actions.answers import Answers
 from raftviz.tui.actions.commands import REVISITED
-from raftviz.tui.actions.gestures import Gestures
+from raftviz.tui.actions.context import ActionContext
 from raftviz.tui.actions.lessons import LessonOpener
 from raftviz.tui.actions.screen_keys import ScreenKeys
 from raftviz.tui.actions.story import STEP_KEYS, StoryActions
-from raftviz.tui.panels import Panels
 from raftviz.tui.state.keys import (
     KEYS_BY_NAME,
     LESSON_KEYS,
@@ -28,19 +26,17 @@ class KeyRouter:
 
     def __init__(
         self,
-        panels: Panels,
+        context: ActionContext,
         *,
-        answers: Answers,
-        gestures: Gestures,
         story: StoryActions,
         lessons: LessonOpener,
         screen_keys: ScreenKeys,
         run: Callable[[str], None],
     ) -> None:
-        self._state = panels.state
-        self._panels = panels
-        self._answers = answers
-        self._gestures = gestures
+        self._state = context.panels.state
+        self._panels = context.panels
+        self._answers = context.answers
+        self._gestures = context.gestures
         self._story = story
         self._lessons = lessons
         self._screen_keys = screen_keys

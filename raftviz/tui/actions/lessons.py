@@ -6,15 +6,11 @@ from collections.abc import Callable
 from functools import cached_property
 from typing import TYPE_CHECKING
 
-from textual.app import App
-
 from raftviz.commands import viewer as cmd
 from raftviz.commands.availability import refusal
 from raftviz.commands.time import Freeze, Thaw
 from raftviz.model.screen_parts import ScreenPart
-from raftviz.tui.actions.answers import Answers
-from raftviz.tui.actions.past import PastActions
-from raftviz.tui.panels import Panels
+from raftviz.tui.actions.context import ActionContext
 
 if TYPE_CHECKING:
     from raftviz.lesson import Lesson
@@ -27,24 +23,19 @@ class LessonOpener:
 
     def __init__(
         self,
-        app: App[None],
-        panels: Panels,
+        context: ActionContext,
         *,
-        answers: Answers,
-        past: PastActions,
         run: Callable[[str], None],
-        start_new_lab: Callable[[], None],
-        open_line: Callable[[str], None],
         switch_lesson: Callable[[Lesson | Walkthrough | None, int], None],
     ) -> None:
-        self._app = app
-        self._state = panels.state
-        self._panels = panels
-        self._answers = answers
-        self._past = past
+        self._app = context.app
+        self._state = context.panels.state
+        self._panels = context.panels
+        self._answers = context.answers
+        self._past = context.past
         self._run = run
-        self._start_new_lab = start_new_lab
-        self._open_line = open_line
+        self._start_new_lab = context.start_new_lab
+        self._open_line = context.open_line
         self._switch_lesson = switch_lesson
         self._state.prompt.task_needs = self._task_needs
         self._state.prompt.lesson_holds_time = self._lesson_holds_time

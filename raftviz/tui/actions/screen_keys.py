@@ -5,22 +5,17 @@ from __future__ import annotations
 from collections.abc import Callable
 
 from textual.actions import SkipAction
-from textual.app import App
 
 from raft.system import terminal
 from raft.wire.frames import JsonMessage
 from raftviz.api.lab import NOT_FORKING
 from raftviz.commands.language import CommandText
 from raftviz.model.explain.news.own_machine import problem_of_machine
-from raftviz.tui.actions.answers import Answers
 from raftviz.tui.actions.commands import CommandRunner
-from raftviz.tui.actions.gestures import Gestures
+from raftviz.tui.actions.context import ActionContext
 from raftviz.tui.actions.help import offered_keys, open_help
 from raftviz.tui.actions.lessons import LessonOpener
-from raftviz.tui.actions.look import LookActions
-from raftviz.tui.actions.past import PastActions
 from raftviz.tui.actions.story import StoryActions
-from raftviz.tui.panels import Panels
 from raftviz.tui.scene.offers.menus import OfStall
 from raftviz.tui.screens.ending import EndingScreen
 from raftviz.tui.screens.main import COPY_REQUESTED
@@ -30,8 +25,6 @@ from raftviz.tui.state.feed import Listing
 from raftviz.tui.state.keys import (
     request_verb,
 )
-from raftviz.tui.state.preferences.appearance import Appearance
-from raftviz.tui.state.time_travel import TimeTravel
 
 
 class ScreenKeys:
@@ -39,39 +32,29 @@ class ScreenKeys:
 
     def __init__(
         self,
-        app: App[None],
-        panels: Panels,
+        context: ActionContext,
         *,
-        travel: TimeTravel,
-        appearance: Appearance,
-        answers: Answers,
-        look: LookActions,
-        past: PastActions,
         story: StoryActions,
-        gestures: Gestures,
         lessons: LessonOpener,
         commands: CommandRunner,
         press: Callable[[str], None],
-        end: Callable[[], None],
-        start_new_lab: Callable[[], None],
-        open_line: Callable[[str], None],
     ) -> None:
-        self._app = app
-        self._state = panels.state
-        self._panels = panels
-        self._travel = travel
-        self._appearance = appearance
-        self._answers = answers
-        self._look = look
-        self._past = past
+        self._app = context.app
+        self._state = context.panels.state
+        self._panels = context.panels
+        self._travel = context.travel
+        self._appearance = context.appearance
+        self._answers = context.answers
+        self._look = context.look
+        self._past = context.past
         self._story = story
-        self._gestures = gestures
+        self._gestures = context.gestures
         self._lessons = lessons
         self._commands = commands
         self._press = press
-        self._end = end
-        self._start_new_lab = start_new_lab
-        self._open_line = open_line
+        self._end = context.end
+        self._start_new_lab = context.start_new_lab
+        self._open_line = context.open_line
 
     def handlers(self) -> dict[str, Callable[[], object]]:
         """Return what each key without a command does, by the key's name."""
