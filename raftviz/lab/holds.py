@@ -21,7 +21,12 @@ from raftviz.commands.time import Freeze, Thaw
 from raftviz.lab.run import ClusterRun, answer_of
 from raftviz.model.events import Event, StepTaught
 from raftviz.model.explain.statement import can_commit
-from raftviz.model.explain.stops import StopFinder, StopKind, longest_wait_for_news
+from raftviz.model.explain.stops import (
+    MAX_SECONDS_TO_STOP,
+    StopFinder,
+    StopKind,
+    longest_wait_for_news,
+)
 from raftviz.model.text.durations import duration_text
 
 DONE = Answer(True, "")
@@ -102,8 +107,9 @@ class Holds:
         deadline = began + longest_wait_for_news(view)
         is_hurrying = False
         with self._finding_stops() as finder, self._stream.noticing_events() as has_changed:
-            alarm = self._time.set_alarm(deadline, has_changed.set)
-            self._until_stop.callback(self._time.cancel_alarm, alarm)
+            for moment in (deadline, began + MAX_SECONDS_TO_STOP):
+                alarm = self._time.set_alarm(moment, has_changed.set)
+                self._until_stop.callback(self._time.cancel_alarm, alarm)
             if self._time.frozen:
                 await self._give(Thaw())
             while True:
@@ -112,8 +118,12 @@ class Holds:
                     return DONE
                 is_overdue = self._time.clock.has_reached(deadline)
                 pending = self._stream.pending_changes
-                if stop := finder.end_instant(view, pending_changes=pending, is_overdue=is_overdue):
-                    return self._answer_at(stop, waited=self._time.clock.now() - began)
+                waited = self._time.clock.now() - began
+                stop = finder.end_instant(
+                    view, pending_changes=pending, waited=waited, is_overdue=is_overdue
+                )
+                if stop is not None:
+                    return self._answer_at(stop, waited=waited)
                 if is_overdue and not is_hurrying:  # the wait only repeats itself
                     is_hurrying = True
                     self._until_stop.enter_context(self._time.full_speed())

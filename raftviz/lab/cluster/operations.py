@@ -132,6 +132,8 @@ class Operations:
         self._tasks = tasks
         self._ids = itertools.count(1)
         self._is_closed = False
+        self._pending: dict[int, asyncio.Task[str]] = {}
+        """The task of each operation that has no outcome yet, in the order of their ids."""
 
     def close(self) -> None:
         """Cancel each later caller of ``begin``, because the cluster is stopping.
@@ -171,7 +173,22 @@ class Operations:
         client = raft or (self._session if operation.once else self._raft)
         leader = self._stream.view.leader
         invocation = _Invocation(number, operation, request, client, led_term, leader)
-        return self._tasks.create_task(self._perform(invocation, then))
+        task = self._tasks.create_task(self._perform(invocation, then))
+        self._pending[number] = task
+        return task
+
+    def end_cancelled(self, reason: str) -> None:
+        """Give each operation whose task was cancelled an unknown outcome, in the order of ids.
+
+        The tasks cannot report that themselves: a task group cancels them in no fixed order.
+        """
+        cancelled = [number for number, task in self._pending.items() if task.cancelled()]
+        for number in cancelled:
+            self._end(OperationReturned(number, Outcome.UNKNOWN, False, b"", reason))
+
+    def _end(self, returned: OperationReturned) -> None:
+        del self._pending[returned.operation_id]
+        self._stream.emit(returned)
 
     async def _perform(
         self, invocation: _Invocation, then: Callable[[OperationReturned], None]
@@ -187,7 +204,7 @@ class Operations:
             returned = OperationReturned(invocation.number, outcome, False, b"", detail)
         else:
             returned = self._read_reply(invocation, reply)
-        self._stream.emit(returned)
+        self._end(returned)
         then(returned)
         return _describe(operation, returned)
 

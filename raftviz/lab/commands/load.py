@@ -60,12 +60,13 @@ class LoadHandler:
                 return "load stopped"
 
     async def _stop(self) -> None:
-        """Start no more operations. Those in flight may still complete."""
+        """End the load. A closed loop's operations are cancelled; an open loop's may complete."""
         if (work := self._work) is None:
             return
         self._work = None
         work.cancel()
         await until_ended(work)
+        self._operations.end_cancelled("the load ended before the answer")
         self._stream.emit(LoadChanged(""))
 
     async def _run(self, load: Load) -> None:

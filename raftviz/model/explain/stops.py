@@ -6,6 +6,7 @@ that is stored depends on it.
 
 A *wait* is a stretch without news, or an election that cannot succeed. While a request or a
 membership change is pending, the same wait is a stop only once, so that the next is the outcome.
+Whatever is pending, a stop comes within ``MAX_SECONDS_TO_STOP``.
 """
 
 from __future__ import annotations
@@ -13,6 +14,7 @@ from __future__ import annotations
 import enum
 from typing import NamedTuple
 
+from raft.clock import MIN_DELAY
 from raft.core.events import Role, TimerArmed, VoteReceived
 from raft.core.messages import ServerId
 from raftviz.model.events import Event, MessageDelivered, OperationReturned
@@ -24,6 +26,9 @@ from raftviz.model.explain.statement import Statement, can_commit, connected_to,
 from raftviz.model.presentation import Weight
 from raftviz.model.server_view import ServerView
 from raftviz.model.view import ClusterView
+
+MAX_SECONDS_TO_STOP = 10.0
+"""The most simulated time from one stop to the next. A request or a change times out sooner."""
 
 
 class StopKind(enum.Enum):
@@ -88,11 +93,12 @@ class StopFinder:
             self._news.append(news)
 
     def end_instant(
-        self, view: ClusterView, *, pending_changes: int, is_overdue: bool
+        self, view: ClusterView, *, pending_changes: int, waited: float, is_overdue: bool
     ) -> StopKind | None:
         """Return why the instant that has just ended is a stop; None if it is not one.
 
-        A stop ``is_overdue`` once ``longest_wait_for_news`` has passed since the last.
+        ``waited`` is the simulated time since the last stop. The next one ``is_overdue`` once
+        ``longest_wait_for_news`` has passed.
         """
         reports = self._take_reports(view)
         has_candidacy = any(report.news.is_candidacy for report in reports)
@@ -102,7 +108,8 @@ class StopFinder:
             kind = StopKind.NEWS if reports else StopKind.IDLE
         elif has_candidacy or is_overdue:
             wait = _wait_in(view, pending_changes)
-            if wait is not None and wait == self._told_wait:
+            is_repeated = wait is not None and wait == self._told_wait
+            if is_repeated and waited < MAX_SECONDS_TO_STOP - MIN_DELAY:
                 return None
             self._told_wait = wait
             kind = StopKind.NEWS if has_candidacy else StopKind.SILENCE
@@ -161,7 +168,8 @@ def longest_wait_for_news(view: ClusterView) -> float:
     its own timeouts.
     """
     intervals = [server.timer.interval for server in _running_servers(view)]
-    return max([view.settings.election_timeout_max, *intervals]) + 2 * view.settings.delay
+    longest_timeout = max([view.settings.election_timeout_max, *intervals])
+    return min(longest_timeout + 2 * view.settings.delay, MAX_SECONDS_TO_STOP)
 
 
 def is_at_rest(view: ClusterView) -> bool:

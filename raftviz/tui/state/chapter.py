@@ -83,7 +83,9 @@ class FetchedChapter:
                 view.apply(event)
             has_waited = _has_waited_for_news(view, since=previous_at)
             is_overdue = has_waited and (pending > 0 or not stays_at_rest(view))
-            stop = finder.end_instant(view, pending_changes=pending, is_overdue=is_overdue)
+            stop = finder.end_instant(
+                view, pending_changes=pending, waited=view.time - previous_at, is_overdue=is_overdue
+            )
             if stop is None:
                 continue
             if stop is not StopKind.IDLE or previous is not StopKind.IDLE:

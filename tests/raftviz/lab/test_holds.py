@@ -10,10 +10,12 @@ from raftviz.api.holds import GoalReached, NextStop, RestAtGoal, parse_hold
 from raftviz.api.options import LabOptions
 from raftviz.export.scenario import scenario
 from raftviz.lab import holds
+from raftviz.lab.cluster.operations import Operations
 from raftviz.lab.launch.batch import run_batch
 from raftviz.model.events import CommandBegun
-from raftviz.model.explain.stops import StopFinder
+from raftviz.model.explain.stops import MAX_SECONDS_TO_STOP, StopFinder
 from raftviz.model.trace import change_of
+from raftviz.tui.state.chapter import FetchedChapter
 
 NEXT = str(NextStop())
 SEEDS = range(1, 51)
@@ -178,6 +180,16 @@ def test_a_saved_run_does_not_depend_on_the_rule_for_stops(monkeypatch):
     _, *lines = scenario(events)
     monkeypatch.setattr(StopFinder, "end_instant", lambda *arguments: pytest.fail("a stop"))
     assert trace_of(run_of(7, ["\n".join(lines)])) == trace_of(events)
+
+
+def test_a_request_that_never_ends_delays_a_stop_only_up_to_the_bound(monkeypatch):
+    """The recordings of earlier releases have such requests."""
+    monkeypatch.setattr(Operations, "end_cancelled", lambda *arguments: None)
+    scene = "wait settled\nfreeze\npause all\nload 1 clients\nload off"
+    *_, before = run_of(7, [scene, NEXT])
+    events = run_of(7, [scene, NEXT, NEXT])
+    assert events[-1].virtual_time - before.virtual_time == pytest.approx(MAX_SECONDS_TO_STOP)
+    assert FetchedChapter(tuple(events)).stops[-1] > before.sequence
 
 
 async def test_a_fork_repeats_a_run_of_stops(start_lab):

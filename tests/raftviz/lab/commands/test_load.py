@@ -7,6 +7,7 @@ import pytest
 from raftviz.lab.commands.load import percentile
 from raftviz.model.events import OperationInvoked, OperationKind, OperationReturned, Outcome
 from raftviz.model.faults import LoadChanged, LoadMeasured
+from tests.raftviz.lab.test_holds import run_of
 
 
 @pytest.fixture
@@ -77,3 +78,27 @@ async def test_nothing_begins_and_nothing_is_measured_while_time_is_frozen(lab):
     assert (len(lab.events_of(OperationInvoked)), len(lab.events_of(LoadMeasured))) == before
     await lab.do("thaw")
     await lab.until(lambda view: len(lab.events_of(LoadMeasured)) > before[1])
+
+
+def outcomes_around(load, end):
+    """End a load whose requests are in flight, and return each outcome with its time."""
+    events = run_of(1, [f"timeout 1\nwait settled\n{load}\nwait 45ms\n{end}\nwait 60ms"])
+    invoked = [event for event in events if isinstance(event.what, OperationInvoked)]
+    returned = [event for event in events if isinstance(event.what, OperationReturned)]
+    assert len(returned) == len(invoked)
+    return [(event.virtual_time, event.what) for event in returned]
+
+
+@pytest.mark.parametrize("end", ["load off", "load 1/s"])
+def test_cancelled_requests_end_as_unknown_in_the_order_of_their_ids(end):
+    outcomes = outcomes_around("load 12 clients", end)
+    unknown = [what.operation_id for _, what in outcomes if what.outcome is Outcome.UNKNOWN]
+    assert len(unknown) == 12
+    assert unknown == sorted(unknown)
+
+
+@pytest.mark.parametrize("sessions", ["", "sessions 3"])
+@pytest.mark.parametrize("clients", ["12 clients", "400/s"])
+def test_two_replays_end_a_load_with_the_same_outcomes(clients, sessions):
+    load = f"load {clients} {sessions}"
+    assert outcomes_around(load, "load off") == outcomes_around(load, "load off")
