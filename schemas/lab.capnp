@@ -272,12 +272,19 @@ struct CommandBegun {
 }
 
 struct CommandGiven {
-  # A command has finished, with this result.
+  # A command has been answered, with this result.
+  #
+  # The answer "pending: time is frozen" is a fixed mark: the command goes on when time moves. A
+  # client's request then ends in an OperationReturned. A change (add, remove, replace, promote,
+  # demote, transfer or stop) ends in a second CommandGiven, which may be a refusal. That one has
+  # the number 0, and the command's text in its canonical form.
+  #
+  # Any other command with the number 0 was issued by chaos, which never issues such a change.
 
   text @0 :Text;
   ok @1 :Bool;
   answer @2 :Text;
-  number @3 :UInt64;  # the number of its CommandBegun; 0: chaos issued the command
+  number @3 :UInt64;  # the number of its CommandBegun; 0: see above
 }
 
 struct SourcePlace {

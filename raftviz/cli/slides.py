@@ -30,11 +30,10 @@ from raftviz.exam.answers.problem import LogsProblem, read_problem
 from raftviz.exam.answers.staging import ImpossibleLogsError
 from raftviz.exam.logs import LogsError
 from raftviz.export.figure.content import figure_of_problem
-from raftviz.export.scenario import SESSION_COMMENT
 from raftviz.recording.chapters import last_cluster, recorded_events
 from raftviz.script.loader import FOR_PROGRAM, load_script
 from raftviz.script.logs import as_excerpt, problem_walkthrough
-from raftviz.script.parser import MAX_BYTES, ScriptError
+from raftviz.script.parser import MAX_BYTES, SESSION_COMMENT, ScriptError
 from raftviz.script.walkthrough import SHEBANG, Scene, Walkthrough
 from raftviz.slides.clips import Clip, SlidesError, recorded_span, script_span
 from raftviz.slides.milestones import milestone_clips, milestones_of

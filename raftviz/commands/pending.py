@@ -1,7 +1,7 @@
-"""Recognizes the changes that end after their commands have been answered.
+"""Reads the marks that a ``CommandGiven`` stores: the answer ``PENDING``, and the number 0.
 
 In frozen time, the lab answers a membership change or a ``stop`` with ``PENDING``. A second
-``CommandGiven`` later reports the outcome. It has no number, like the commands of chaos, which
+``CommandGiven`` later reports the outcome. Its number is 0, like that of a command of chaos, which
 gives neither kind. A client's request has events of its own for its start and its end.
 """
 
@@ -24,6 +24,11 @@ def begins_pending_change(what: Payload) -> bool:
 def ends_pending_change(what: Payload) -> TypeGuard[CommandGiven]:
     """Return whether an event reports the outcome of a change that was pending."""
     return isinstance(what, CommandGiven) and not what.number and _takes_time(what)
+
+
+def is_from_chaos(given: CommandGiven) -> bool:
+    """Return whether chaos gave a command, rather than the user or a script."""
+    return not given.number and not _takes_time(given)
 
 
 def _takes_time(given: CommandGiven) -> bool:

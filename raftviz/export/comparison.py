@@ -14,8 +14,8 @@ from raft.core.events import MessageIgnored, RuleApplied
 from raft.printable import abridged, printable
 from raft.wire.frames import ServerState
 from raftviz.commands.syntax.reader import format_duration
+from raftviz.export.summary import RunSummary
 from raftviz.model import events as ev
-from raftviz.model.explain.summary import RunSummary
 from raftviz.model.faults import LoadMeasured, RuleBroken
 from raftviz.model.text.events import describe
 from raftviz.model.text.json import HOST_FIELDS, event_json

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Iterable, Iterator
+from dataclasses import dataclass
 
 from raft.printable import printable
 from raft.system import shell
@@ -15,19 +16,19 @@ from raftviz.commands.syntax.reader import MAX_LENGTH, CommandError, format_dura
 from raftviz.commands.time import Advance, FreezeAt, RunUntil, StepCommand, StepUntil, TimeCommand
 from raftviz.model import events as ev
 from raftviz.recording.legacy_commands import with_current_commands
-from raftviz.script.parser import MAX_BYTES
+from raftviz.script.parser import MAX_BYTES, SESSION_COMMENT
 
-SESSION_COMMENT = "a recorded session"
-"""The start of the generated comment. It marks saved files, so it must not change."""
 NANOSECOND = 9
 """The number of decimal places to which times in seconds are rounded in the script. Timers less
 than a nanosecond apart fire together, so more digits would not matter."""
+_MOVES_TIME = StepCommand, StepUntil, Advance, RunUntil
 
 
 def scenario(events: Iterable[ev.Event]) -> Iterator[str]:
     """Yield the lines of the script. Raises RecordingError if the run cannot be replayed.
 
-    Refused commands are omitted: they changed nothing, and would abort the script.
+    Refused commands are omitted, because they would abort the script. A change that was refused
+    after it had been pending stays, because the cluster has worked on it meanwhile.
     """
     lines = list(_lines(with_current_commands(events)))
     if sum(len(line.encode()) + 1 for line in lines) > MAX_BYTES:
@@ -36,7 +37,8 @@ def scenario(events: Iterable[ev.Event]) -> Iterator[str]:
 
 
 def _lines(events: Iterable[ev.Event]) -> Iterator[str]:
-    steps, refused, now = _Steps(), set[int](), 0.0
+    steps = _Steps()
+    now = 0.0
     for event in events:
         now = event.virtual_time
         match event.what:
@@ -44,12 +46,13 @@ def _lines(events: Iterable[ev.Event]) -> Iterator[str]:
                 yield from _opening(event.what)
             case ev.CommandBegun(number, text):
                 steps.command(number, text, now)
-            case ev.CommandGiven(ok=ok, number=number) if number:  # 0 is an action of `chaos`
+            case ev.CommandGiven(ok=True, number=number):
                 steps.done(number)
-                refused |= set() if ok else {number}
+            case ev.CommandGiven(ok=False, number=number):
+                steps.refused(number, now)
             case ev.ClockChanged(rate=rate):
                 steps.clock(now, runs=rate > 0)
-    yield from list(steps.lines(refused, now)) or ["wait 0s"]  # a script needs a command
+    yield from list(steps.lines(now)) or ["wait 0s"]  # a script needs a command
 
 
 def _escaped(command: Command, typed: str) -> str:
@@ -74,21 +77,30 @@ def _opening(began: ev.LabStarted) -> Iterator[str]:
     yield ""
 
 
-class _Steps:
-    """A builder that collects a run's commands and their times, and yields them as script lines.
+@dataclass(slots=True, eq=False)
+class _Step:
+    """A line of the script, and the moment at which it is given."""
 
-    A command that ran while time was frozen needs no ``wait`` line before it.
-    """
+    text: str
+    time: float
+    is_frozen: bool
+    """Whether time was frozen at that moment, so that the line needs no ``wait`` before it."""
+    command: Command | None = None
+    """The recorded command, if the line stands for one."""
+
+    def let_time_run(self) -> None:
+        """Replace a command that moves time, such as ``advance``, with running time."""
+        self.text = "thaw" if self.is_frozen else ""
+
+
+class _Steps:
+    """A builder that collects a run's commands and their times, and yields them as script lines."""
 
     def __init__(self) -> None:
-        self._steps: list[tuple[int, float, str]] = []
-        """The number, start time (0 if time was frozen) and text of each command."""
-        self._in_flight: set[int] = set()
-        """The numbers of the unfinished commands that control time, such as ``step``. While there
-        is one, a freeze or thaw is taken to be its effect and gets no script line of its own."""
-        self._long: dict[int, str] = {}
-        """The fallback script line for each unfinished multi-step command such as ``advance``, by
-        command number. If the recording ends before the command does, that line replaces it."""
+        self._steps: list[_Step] = []
+        self._omitted: set[_Step] = set()
+        self._unanswered: dict[int, _Step] = {}
+        """The commands in flight, by number."""
         self._runs = True
 
     def command(self, number: int, text: str, now: float) -> None:
@@ -97,41 +109,60 @@ class _Steps:
             command = parse(text)
         except CommandError:
             return
-        if isinstance(command, TimeCommand):
-            self._in_flight.add(number)
-        if isinstance(command, StepUntil | Advance | RunUntil) or (
-            isinstance(command, StepCommand) and command.count > 1
-        ):
-            self._long[number] = "" if self._runs else "thaw"
-        if not isinstance(command, ScriptCommand | FreezeAt):  # `wait until` replaces these
-            self._add(number, now, _escaped(command, text.strip()))
-
-    def _add(self, number: int, now: float, text: str) -> None:
-        self._steps.append((number, now if self._runs else 0.0, text))
+        if isinstance(command, ScriptCommand | FreezeAt):  # `wait until` replaces these
+            return
+        line = _escaped(command, text.strip())
+        step = _Step(line, now, is_frozen=not self._runs, command=command)
+        self._steps.append(step)
+        self._unanswered[number] = step
 
     def done(self, number: int) -> None:
-        """Record the end of a command."""
-        self._in_flight.discard(number)
-        self._long.pop(number, None)
+        """Record that a command was accepted."""
+        self._unanswered.pop(number, None)
+
+    def refused(self, number: int, now: float) -> None:
+        """Omit a command. If it moved time before it gave up, let that time pass instead."""
+        step = self._unanswered.pop(number, None)
+        if step is None:
+            return
+        if isinstance(step.command, _MOVES_TIME) and now > step.time:
+            step.let_time_run()
+            if not self._runs:
+                self._steps.append(_Step("freeze", now, is_frozen=False))
+        else:
+            self._omitted.add(step)
 
     def clock(self, now: float, *, runs: bool) -> None:
         """Record a freeze or a thaw. If no command caused it, add one to the script."""
-        if now > 0 and runs != self._runs and not self._in_flight:
-            self._add(0, now, "thaw" if runs else "freeze")
+        in_flight = (step.command for step in self._unanswered.values())
+        is_commanded = any(isinstance(command, TimeCommand) for command in in_flight)
+        if now > 0 and runs != self._runs and not is_commanded:
+            text = "thaw" if runs else "freeze"
+            self._steps.append(_Step(text, now, is_frozen=not self._runs))
         self._runs = runs
 
-    def lines(self, refused: set[int], end: float) -> Iterator[str]:
-        """Yield the lines of a script that runs until ``end``, without the ``refused`` commands.
+    def lines(self, end: float) -> Iterator[str]:
+        """Yield the lines of a script that runs until ``end``.
 
         A command such as ``advance`` that is unfinished at ``end`` would overshoot, so the script
         lets time run until ``end`` instead.
         """
+        unfinished = [step for step in self._unanswered.values() if _takes_many_steps(step.command)]
+        for step in unfinished:
+            step.let_time_run()
+        kept = [step for step in self._steps if step not in self._omitted]
+        last = _Step("", end, is_frozen=not (self._runs or unfinished))
         reached = 0.0
-        last = (0, end if self._runs or self._long else 0.0, "")
-        for number, at, given in [*self._steps, last]:
-            now, text = round(at, NANOSECOND), self._long.get(number, given)
-            if now > reached and number not in refused:
-                yield f"wait until {format_duration(now)}"
-                reached = now
-            if text and number not in refused:
-                yield text
+        for step in [*kept, last]:
+            time = round(step.time, NANOSECOND)
+            if time > reached and not step.is_frozen:
+                yield f"wait until {format_duration(time)}"
+                reached = time
+            if step.text:
+                yield step.text
+
+
+def _takes_many_steps(command: Command | None) -> bool:
+    if isinstance(command, StepCommand):
+        return command.count > 1
+    return isinstance(command, _MOVES_TIME)

@@ -155,7 +155,8 @@ class CommandGiven:
     ok: bool
     answer: str
     number: int = 0
-    """The number of the matching ``CommandBegun``; 0 for a command that chaos issued."""
+    """The number of the matching ``CommandBegun``; 0 for a command of chaos, or for the outcome
+    of a pending change. ``raftviz.commands.pending`` tells them apart."""
 
 
 @value

@@ -28,6 +28,8 @@ from raftviz.model.view import ClusterView
 from raftviz.script.example import NO_EXAMPLE, Example
 from raftviz.script.setup import logs_setup
 
+SESSION_COMMENT = "a recorded session"
+"""The comment that opens an exported scenario. It marks saved files, so it must not change."""
 MAX_BYTES = MIB
 MAX_FIRST_LINE = 1000
 MAX_PROBLEMS = 10
@@ -52,6 +54,8 @@ class Line:
     """The labels and indexes of those logs."""
     notes: tuple[str, ...] = ()
     """Sentences that say how those logs were read. Only the last part has them."""
+    is_recorded: bool = False
+    """Whether the script repeats a recorded session, including its changes that failed."""
 
     @property
     def warnings(self) -> list[str]:
@@ -172,6 +176,8 @@ def read_script(raw: bytes, servers: int) -> list[Line]:
         problems.append(Problem(1, 1, "there is no command in it", "wait leader != 0"))
     if problems:
         raise ScriptError(problems)
+    if f"# {SESSION_COMMENT}" in text.splitlines():
+        return [replace(line, is_recorded=True) for line in lines]
     return lines
 
 

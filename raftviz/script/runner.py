@@ -370,10 +370,11 @@ class ScriptRunner:
             callback()
 
     def _report_change(self, given: CommandGiven) -> None:
-        """Print the outcome of a pending change. A refusal fails the run, as it does at once."""
+        """Print the outcome of a pending change. A refusal fails a script that a user wrote."""
         result = given.answer if given.ok else f"REFUSED: {given.answer}"
         self._print(f"{printable(given.text, MAX_ECHO)}  →  {printable(result)}")
-        if given.ok or self._searching:
+        is_recorded = self.at is not None and self.at.is_recorded
+        if given.ok or self._searching or is_recorded:
             return
         # Under version 1, a stored script passes even so.
         if simulation_of(self.view.settings.simulation).changes_members_while_frozen:

@@ -17,11 +17,11 @@ from raftviz.api.lab import RecordingError
 from raftviz.api.options import LabOptions, started_event
 from raftviz.api.trust import Trusted
 from raftviz.export.lesson import lesson as as_lesson
+from raftviz.export.summary import RunSummary
 from raftviz.lab.launch.batch import run_batch
 from raftviz.lesson import load
 from raftviz.lesson.run import LessonRun
 from raftviz.model.events import Program
-from raftviz.model.explain.summary import RunSummary
 from raftviz.model.view import ClusterView
 from raftviz.recording.chapters import last_cluster, open_recording, recorded_events
 from tests.fake_lab import Stream, cluster

@@ -6,6 +6,7 @@ from dataclasses import dataclass, field
 
 from raft.core.events import Role, RoleChanged
 from raft.core.messages import Entry, EntryKind, ServerId, Term
+from raftviz.commands.pending import is_from_chaos
 from raftviz.model.checkers.coverage import gaps_in
 from raftviz.model.checkers.linearizability import LINEARIZABILITY
 from raftviz.model.checkers.properties import SafetyProperty
@@ -52,7 +53,7 @@ class RunSummary:
         match event.what:
             case RoleChanged(Role.LEADER, term) | RoleGuessed(Role.LEADER, term):
                 self.leaders.append((event.source, term))
-            case CommandGiven(text, ok=False, number=number) if number:  # chaos has number 0
+            case CommandGiven(text, ok=False) as given if not is_from_chaos(given):
                 self.refused.append(text)
             case OperationReturned(number, outcome):
                 known = self.view.operation(number)

@@ -2,8 +2,15 @@
 
 import pytest
 
-from raftviz.model.events import OperationInvoked, OperationKind, OperationReturned, Outcome
-from raftviz.model.explain.summary import RunSummary
+from raftviz.export.summary import RunSummary
+from raftviz.model.events import (
+    CommandGiven,
+    Event,
+    OperationInvoked,
+    OperationKind,
+    OperationReturned,
+    Outcome,
+)
 from tests.fake_lab import Stream, cluster
 
 ROWS = {
@@ -23,3 +30,10 @@ def test_puts_and_deletes_count_as_writes_and_gets_do_not(outcome):
         summary.apply(event)
     counts = {outcome: summary.rows()[label] for outcome, label in ROWS.items()}
     assert counts == dict.fromkeys(Outcome, "0") | {outcome: "2"}
+
+
+def test_a_late_refusal_is_a_failed_command_but_a_refusal_of_chaos_is_not():
+    summary = RunSummary()
+    for sequence, text in enumerate(["remove 3", "kill 3"], start=1):
+        summary.apply(Event(sequence, 0.0, 0.0, 0, CommandGiven(text, False, "refused")))
+    assert summary.refused == ["remove 3"]
