@@ -32,7 +32,7 @@ FIRST_SCENE = "Question"
 """The heading once the first step has begun."""
 BUSY = FINISH, "etting the scene"
 """The texts during which the reader waits."""
-ENDING = "Steps not done yet"
+ENDING = "Not done yet"
 """What the last page says, since next alone skips every question."""
 
 

@@ -13,4 +13,4 @@ async def test_a_lesson_is_played_to_its_end(name, size, capfd):
     assert await play(arguments().parse_args([name, "--size", size])) == []
     end = capfd.readouterr().out.partition("--- end")[2]
     assert ("The cluster is yours" if name == "tour" else "The lesson is finished") in end
-    assert "not done yet" not in end
+    assert "Not done yet" not in end

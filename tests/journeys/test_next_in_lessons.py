@@ -258,7 +258,7 @@ def test_a_skipped_question_leaves_its_step_open_as_announced():
         while not audience.lesson.is_finished:
             audience.press("n")
         assert audience.run.goal_met
-        assert "Steps not done yet: 1." in audience.lesson.sheet.text
+        assert "Not done yet: step 1." in audience.lesson.sheet.text
         assert "is finished" not in audience.lesson.sheet.text
 
 

@@ -148,4 +148,4 @@ def test_a_lesson_is_played_by_taps_from_each_guess_to_its_explanation(page, add
         assert is_in_next_frame(page, "#sheet > .text > :first-child"), step.id
         tap(page, "#steps [name=next]")
     page.until(shows("The lesson is finished."))
-    assert not page.evaluate(shows("Steps not done yet"))
+    assert not page.evaluate(shows("Not done yet"))

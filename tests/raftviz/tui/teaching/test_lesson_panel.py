@@ -345,11 +345,12 @@ async def test_a_scene_that_fails_says_so_and_can_be_set_again() -> None:
 async def test_after_the_last_step_the_lesson_is_finished() -> None:
     async with explorer(whole_cluster(), WIDE, LESSON) as pilot:
         await settle(pilot)
-        await press(pilot, "n", "n", "n")
-        assert "Steps not done yet" not in text_of(pilot)
+        await press(pilot, "n")  # the question must be drawn before it can be skipped
+        await press(pilot, "n", "n")
+        assert "Not done yet" not in text_of(pilot)
         await press(pilot, "n", "n")
         shown = text_of(pilot)
-        assert shown.count("Steps not done yet: 2.") == 1
+        assert shown.count("Not done yet: step 2.") == 1
         assert "The lesson is finished" not in shown
         assert "L lists all lessons" in shown
 

@@ -205,7 +205,7 @@ async def test_a_guess_is_kept_until_it_is_judged(tmp_path):
         assert "Verdict: B was right" in student.box
         assert "The experiment was not run" in student.box
         await student.press("n", "n")
-        assert "Steps not done yet: 1, 2." in student.box
+        assert "Not done yet: steps 1, 2." in student.box
     assert progress.load(LESSON.name).answers == {STEP.id: 1}
     async with student_of(LESSON, NARROW, progress=progress) as student:
         assert "Experiment (guess: B)" in student.box
