@@ -14,6 +14,7 @@ from raftviz.tui.teaching.sheet import LessonSheet, next_button
 BACK = Button("back", "N", "back")
 MORE = next_button("more ▼")
 SKIP_ANYWAY = Button("next", "n", "skip anyway")
+CONFIRM_LEAVING = next_button("confirm next lesson")
 EARLIER = Button("up", "▲", "earlier")
 HINT = Button("hint", "m", "hint")
 STEPS = Button("steps", "j", "steps")

@@ -13,6 +13,7 @@ from raftviz.tui.state.keys import Button
 from raftviz.tui.teaching.buttons import (
     AGAIN,
     BACK,
+    CONFIRM_LEAVING,
     EARLIER,
     GLOSSARY,
     LESSONS,
@@ -64,7 +65,7 @@ def sheet_of(situation: ReaderSituation, *, can_go_back: bool) -> LessonSheet:
 
 def _heading(situation: ReaderSituation) -> str:
     """Return the step's title, or its stage while the title could answer the question."""
-    if situation.is_skip_requested:
+    if situation.awaits_second_press:
         return "Not answered yet" if situation.state.lesson.is_quiz else SKIPPING_LEAVES_OPEN
     view = situation.view
     if situation.awaits_answer and not (situation.run.ready or situation.error):
@@ -135,11 +136,13 @@ def _buttons(situation: ReaderSituation, *, can_go_back: bool) -> tuple[Button, 
     """Return the sheet's buttons, from left to right."""
     if situation.is_finished:
         onward = next_button("next lesson") if situation.next_lesson else LESSONS
+        if situation.awaits_second_press:
+            onward = CONFIRM_LEAVING
         return onward, BACK, STEPS
     view = situation.view
     label = _onward_label(situation) if situation.error or view.is_last else view.next_label
     onward = next_button(label, is_expected=view.expects_next or bool(situation.error))
-    if situation.is_skip_requested:
+    if situation.awaits_second_press:
         onward = SKIP_ANYWAY
     back = [BACK] if can_go_back else []
     if situation.error:

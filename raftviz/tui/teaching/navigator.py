@@ -18,12 +18,13 @@ from raftviz.lesson.curriculum.listing import following
 from raftviz.lesson.watched_run import WatchedRun
 from raftviz.model.events import Event
 from raftviz.share.poll import Poll
-from raftviz.tui.draw.arrangement import AUTO
+from raftviz.tui.draw.arrangement import AUTO, LESSON
 from raftviz.tui.state.keys import next_in_cycle
 from raftviz.tui.state.lesson import LessonPresentation
 from raftviz.tui.state.screen import SETTING_UP, ScreenState
 from raftviz.tui.state.time_travel import TimeTravel
 from raftviz.tui.teaching.audience import poll_of, teach_command
+from raftviz.tui.teaching.barriers import Barrier, barrier_at, second_press_request
 from raftviz.tui.teaching.buttons import (
     BACK,
 )
@@ -41,7 +42,6 @@ from raftviz.tui.teaching.stages import BEFORE_THE_ANSWER, Stage, block
 from raftviz.tui.teaching.trail import TaskState, Trail, Visit, Waypoint
 from raftviz.tui.teaching.visits import place_of, visit_of
 
-UNANSWERED = "choose an answer, or press n again to skip the question"
 FINAL_ANSWER = "in a quiz, the first answer is final"
 CLOSED_QUESTION = "this question is closed, until you reset its step"
 
@@ -99,12 +99,14 @@ class LessonNavigator:
         """The lesson to offer next, which is set once the reader finishes the current lesson."""
         self._is_waiting = False
         """Whether the lab was last told that the reader waits for the goal."""
-        self._is_skip_requested = False
-        """Whether the reader has pressed next once at the open question."""
+        self._awaits_second_press = False
+        """Whether the reader has pressed next once at a barrier that takes two presses."""
         self._is_scene_due = False
         """Whether a step has been opened, and the worker that sets its scene has yet to start."""
-        self._has_shown_scene = False
-        """Whether the set-up of any step has ended."""
+        self._is_on_screen = False
+        """Whether a step has been drawn, and no other lesson is due. If not, keys are dropped."""
+        self._seen_barriers: set[Barrier] = set()
+        """The step's barriers that have been drawn to their last page, beside their scene."""
         self._paged_stage: Stage | None = None
         """The stage whose pages the pager counts."""
         self._trail = Trail()
@@ -140,13 +142,26 @@ class LessonNavigator:
         """A tour's sentence waits for its picture, but a quiz's verdict appears at once."""
         return self.state.lesson.holds_picture and self.guide.is_tour
 
-    @property
-    def _awaits_first_step(self) -> bool:
-        """Whether the panel has yet to show a step, so that a key would skip it unseen.
+    def note_drawn(self) -> None:
+        """Take note that a frame shows the sheet, in the panel or as HTML."""
+        if self.run is None or self._is_scene_due or self.revisits.is_active:
+            return
+        self._is_on_screen = True
+        situation = self.situation(self.run)
+        barrier = self._unseen_barrier(situation)
+        if barrier is None or situation.is_unwatched or self._is_covered:
+            return
+        if self.current_page(self.sheet).is_last:
+            self._seen_barriers.add(barrier)
 
-        The web page shows the first sheet itself, without waiting for the picture.
-        """
-        return self.is_held and not self._has_shown_scene
+    def _unseen_barrier(self, situation: ReaderSituation) -> Barrier | None:
+        barrier = barrier_at(situation)
+        return None if barrier in self._seen_barriers else barrier
+
+    @property
+    def _is_covered(self) -> bool:
+        """Whether another panel fills the screen. The HTML of a touch screen stays visible."""
+        return self.state.has_keyboard and self.state.display.enlarged not in (None, LESSON)
 
     # --- Following the run -------------------------------------------------------------------
 
@@ -225,6 +240,7 @@ class LessonNavigator:
     def hand_over(self) -> None:
         """Take note that the reader gives the lab a command."""
         self.revisits.end()
+        self._withdraw_request()
         if self.guide.playback is not None:
             self.guide.playback.hand_over()
 
@@ -240,6 +256,8 @@ class LessonNavigator:
         self.state.update_lesson()
         if run is None:
             return
+        if self._awaits_second_press and barrier_at(self.situation(run)) is None:
+            self._withdraw_request()  # running time has solved the challenge
         if self._stage(run) is not self._paged_stage:
             self._paged_stage = self._stage(run)
             self._pager.reset()
@@ -266,7 +284,7 @@ class LessonNavigator:
             next_lesson=self.next_lesson,
             is_finished=self.is_finished,
             is_scene_due=self._is_scene_due,
-            is_skip_requested=self._is_skip_requested,
+            awaits_second_press=self._awaits_second_press,
         )
 
     def _stage(self, run: WatchedRun) -> Stage:
@@ -291,15 +309,17 @@ class LessonNavigator:
         """Do what the next button says.
 
         That is the first that applies: turn the page, skip the open question, show or skip the
-        task, go to the next step, finish the lesson, or open the following lesson. Skipping a
-        question takes two presses, because the same key turns the pages before it.
+        task, go to the next step, finish the lesson, or open the following lesson. A ``Barrier``
+        must have been drawn, and may take two presses, because the same key turns its pages.
         """
         run = self.run
-        if run is None or self._awaits_first_step:
+        if run is None or not self._is_on_screen or self._is_scene_due:
             return
         self.state.display.has_lesson_advanced = True
         page = self.current_page(self.sheet)
-        may_skip = self._withdraw_skip()
+        is_second_press = self._withdraw_request()
+        situation = self.situation(run)
+        request = second_press_request(situation)
         if not self.revisits.is_active:
             self._note_visit(run)
         if not page.is_last and self.revisits.has_arrived:
@@ -307,14 +327,23 @@ class LessonNavigator:
         elif self.revisits.is_active:
             self.state.prompt.notice = ""
             self.revisits.next()
-        elif self.is_finished:
+        elif self._unseen_barrier(situation):
+            if self._is_covered:
+                self.state.display.enlarged = None
+        elif request and not is_second_press:
+            self._request_second_press(request)
+        else:
+            self._advance(run)
+        self.after_change()
+
+    def _advance(self, run: WatchedRun) -> None:
+        """Go to the following stage, step or lesson."""
+        if self.is_finished:
             if self.next_lesson is not None:
+                self._is_on_screen = False
                 self._runtime.open_lesson(self.next_lesson.name)
-        elif self._would_skip_question(run) and not may_skip:
-            self._request_skip()
         elif self.error or not self.guide.flow.advance(run):
             self._leave_step(run)
-        self.after_change()
 
     def _leave_step(self, run: WatchedRun) -> None:
         """Open the following step or, after the last, the lesson's ending."""
@@ -326,22 +355,16 @@ class LessonNavigator:
         else:
             self._finish(run)
 
-    def _would_skip_question(self, run: WatchedRun) -> bool:
-        """Return whether advancing skips a question. In a class, it reveals the answer instead."""
-        view = self.guide.flow.view(run)
-        is_unanswered = view.stage is Stage.CHOICES and not view.needs_confirmation
-        return is_unanswered and not (self.error or self.state.display.in_class)
-
-    def _request_skip(self) -> None:
-        """Warn that the question is unanswered, and let the next press skip it."""
-        self._is_skip_requested = True
+    def _request_second_press(self, request: str) -> None:
+        """Warn of a barrier, and let the next press pass it."""
+        self._awaits_second_press = True
         if self.state.has_keyboard:  # otherwise the reader has buttons, and no keys
-            self.state.prompt.notice = UNANSWERED
+            self.state.prompt.notice = request
 
-    def _withdraw_skip(self) -> bool:
-        """Remove the warning about an unanswered question. Return whether it was shown."""
-        was_requested = self._is_skip_requested
-        self._is_skip_requested = False
+    def _withdraw_request(self) -> bool:
+        """Remove the request for a second press. Return whether it was shown."""
+        was_requested = self._awaits_second_press
+        self._awaits_second_press = False
         if was_requested:
             self.state.prompt.notice = ""
         return was_requested
@@ -349,9 +372,9 @@ class LessonNavigator:
     def back(self) -> None:
         """Show the previous page or place. Without one, open the previous step, as a tour does."""
         run = self.run
-        if run is None or self._awaits_first_step:
+        if run is None or not self._is_on_screen:
             return
-        self._withdraw_skip()
+        self._withdraw_request()
         self.state.prompt.notice = ""
         page = self.current_page(self.sheet)
         if page.number > page.pages.first and self.revisits.has_arrived:
@@ -426,11 +449,17 @@ class LessonNavigator:
                 "no hint helps now" if self.run.step.hints else "there is no hint"
             )
             return
+        self._withdraw_request()
         self.state.prompt.notice = ""
         self._hint = next_in_cycle(self._hint, hints)
         self.turn_to_prompt()
 
     def answer(self, choice: int) -> None:
+        """Take a typed choice."""
+        if self._is_on_screen:
+            self._choose(choice)
+
+    def _choose(self, choice: int) -> None:
         """Answer the step's question, or turn to it if it is on a later page."""
         if self.run is None:
             return
@@ -441,7 +470,7 @@ class LessonNavigator:
                 )
                 return
             self.revisits.end()
-        self._withdraw_skip()
+        self._withdraw_request()
         self._note_visit(self.run)
         page = self.current_page(self.sheet)
         precedes_choices = self._stage(self.run) is Stage.CHOICES and page.precedes_prompt
@@ -457,7 +486,7 @@ class LessonNavigator:
             return
         view = self.guide.flow.view(self.run)
         if not (view.needs_confirmation and choice == view.answer):
-            self.answer(choice)
+            self._choose(choice)
 
     # --- Pages -------------------------------------------------------------------------------
 
@@ -500,8 +529,9 @@ class LessonNavigator:
         self.state.prompt.notice = ""
         self.state.display.layout = self.state.display.step_layout
         self._is_scene_due = True
+        self._seen_barriers.clear()
         self._hint = None
-        self._is_skip_requested = False
+        self._awaits_second_press = False
         self.is_finished = False
         self._pager.reset()
         self.state.update_lesson()
@@ -516,7 +546,6 @@ class LessonNavigator:
             await self.run.go(index)
         except SceneError as error:
             self.show_error(error)
-        self._has_shown_scene = True
         if self.run.index == index and self.run.ready:
             self.state.update_lesson()
             self._trail.supply_picture(self._visit())

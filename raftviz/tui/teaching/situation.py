@@ -23,7 +23,7 @@ class ReaderSituation(NamedTuple):
     next_lesson: Outline | None
     is_finished: bool
     is_scene_due: bool
-    is_skip_requested: bool
+    awaits_second_press: bool
     is_for_revisit: bool = False
     """Whether the sheet is kept for a revisit, by which time its vote has closed."""
 

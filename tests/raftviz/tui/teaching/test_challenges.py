@@ -35,7 +35,7 @@ async def test_a_solution_by_keys_is_saved_and_replays(tmp_path):
         await student.until(lambda: student.run.goal_met)
         await student.wait(lambda: True)
         assert "3, which is 1 over par" in student.box
-        await student.press("n", "n")
+        await student.press("n", "n", "n")
         assert "1 of 2 solved" in student.box
         assert answers.path.name in student.navigator.sheet.text
     saved = read_hand_in(answers.path, WEEK).solutions["depose"]

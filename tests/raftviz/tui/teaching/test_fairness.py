@@ -10,7 +10,7 @@ from raftviz.tui.state import shortcuts as keyboard
 from raftviz.tui.state.key_filter import NEEDS_COLON
 from raftviz.tui.state.preferences.store import MemoryStore
 from raftviz.tui.state.screen import SETTING_UP
-from raftviz.tui.teaching.navigator import UNANSWERED
+from raftviz.tui.teaching.barriers import UNANSWERED
 from tests.gallery.student import student_of
 from tests.raftviz.tui.harness import NARROW, WIDE
 from tests.raftviz.tui.teaching.test_guidance import LESSON, QUESTION, STEP
