@@ -321,10 +321,10 @@ class LessonRun:
         """What the reader should know about a disagreement between the text and the cluster."""
         if (self._attempt.has_left_task or self.revisits) and not self.goal_met:
             return REVISITED if self.revisits else SKIPPED
-        if self._attempt.referee is None:
-            return None if self.lost is None else Notice(NoticeKind.LOST, self.lost)
         if self.lost is not None:
-            return self._attempt.referee.lost_notice(self.lost)
+            return self._lost_notice(self.lost)
+        if self._attempt.referee is None:
+            return None
         try:
             if self.goal_met or self.explains:
                 return self._attempt.referee.explanation_notice()
@@ -332,6 +332,13 @@ class LessonRun:
         except SceneError as error:
             self.lost = f"{error.problem}."
             return self.notice
+
+    def _lost_notice(self, reason: str) -> Notice:
+        """Return why the attempt is lost. Only the step's own guess may yield to a known slip."""
+        guesses = {dead_end.text for dead_end in self.step.lost}
+        if self._attempt.referee is not None and reason in guesses:
+            return self._attempt.referee.lost_notice(reason)
+        return Notice(NoticeKind.LOST, reason)
 
     @property
     def explanation_is_current(self) -> bool:

@@ -232,7 +232,8 @@ def carry_step(audience, cues, pause):
     audience.pause(pause + GLANCE)
     deciding = audience.picture
     assert marked_right(deciding) == [], deciding.text
-    assert all(cue in deciding.caption for cue in cues), f"{cues}:\n{deciding.text}"
+    told = deciding.caption if audience.run.step.goal_caption else deciding.text
+    assert all(cue in told for cue in cues), f"{cues}:\n{deciding.text}"
     audience.press("PgDn")
     assert marked_right(audience.picture) == [ascii_uppercase[question.answer]]
     while audience.run.index == index:

@@ -440,7 +440,7 @@ class Referee:
         return self._obstacle() or self._refusal or drift or self._missed() or self._overdue()
 
     def lost_notice(self, reason: str) -> Notice:
-        """Return the notice for an attempt that is lost, such as by a step's ``lost`` condition.
+        """Return the notice for an attempt that is lost by a step's ``lost`` condition.
 
         A condition sees only the cluster, so its ``reason`` can only guess what the student did.
         A command outside the task is a known cause, and is reported instead.

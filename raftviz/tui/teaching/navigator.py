@@ -104,7 +104,7 @@ class LessonNavigator:
         self._is_scene_due = False
         """Whether a step has been opened, and the worker that sets its scene has yet to start."""
         self._is_on_screen = False
-        """Whether a step has been drawn, and no other lesson is due. If not, keys are dropped."""
+        """Whether a frame has followed the latest opening of a lesson. If not, keys are dropped."""
         self._seen_barriers: set[Barrier] = set()
         """The step's barriers that have been drawn to their last page, beside their scene."""
         self._paged_stage: Stage | None = None

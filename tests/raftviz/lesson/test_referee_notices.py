@@ -110,3 +110,9 @@ def test_a_surplus_move_is_distinguished_from_a_wrong_command(move, lines, probl
 def test_a_dead_end_is_blamed_on_a_wrong_command_if_there_was_one(line, version, problem):
     run, _ = play(line, version=version, lost=(Advice("Time was running.", "term > 1"),), **VOTE)
     assert (run.notice.kind, run.notice.problem) == (NoticeKind.LOST, problem)
+
+
+def test_a_wrong_command_does_not_hide_an_error_of_the_lesson():
+    run, _ = play("timeout 3", **VOTE)
+    run.lost = "The goal cannot be evaluated."
+    assert run.notice.problem == run.lost
