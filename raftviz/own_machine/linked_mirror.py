@@ -1,4 +1,4 @@
-"""The mirror in which a server works from its start: copies of small files, and links to the rest.
+"""The mirror in which a server works from its start: copies up to a budget, and links to the rest.
 
 A link is replaced by a copy before a write that raftviz sees. The copy of a folder holds links in
 turn. A link of the user's own stays a link, and leads to the mirror's version of its target.
@@ -11,16 +11,17 @@ import shutil
 from collections import deque
 from contextlib import suppress
 from pathlib import Path
+from typing import NamedTuple
 
 from raftviz.own_machine.accesses import FileAccess, Use
 from raftviz.own_machine.inventory import Inventory, unfinished_beside, version_of
 from raftviz.own_machine.mirror import FileMirror
 from raftviz.own_machine.readers import keeping_readers, readers_of
 
-MAX_COPIES = 200
+MAX_COPIES = 1000
 """The most files and folders that a server copies at its start."""
-MAX_COPIED_BYTES = 256 * 1024
-"""The size of the largest file among them."""
+MAX_COPIED_BYTES = 64 * 1024**2
+"""The most bytes in all those files together."""
 _WRITE_VERSION_OFFSET = 18
 """The position of the byte in SQLite's header that gives the kind of journal."""
 _WAL_VERSION = b"\x02"
@@ -28,11 +29,24 @@ _USES_THAT_NEED_A_COPY = Use.FILE_WITHOUT_LINK, Use.WORKING_DIRECTORY
 _TOOL_FOLDERS = ".git", ".mypy_cache", ".ruff_cache", ".tox", "__pycache__", "node_modules"
 
 
+class CopyBudget(NamedTuple):
+    """How much a server copies at its start."""
+
+    max_entries: int
+    max_bytes: int
+
+
+DEFAULT_BUDGET = CopyBudget(max_entries=MAX_COPIES, max_bytes=MAX_COPIED_BYTES)
+
+
 class LinkedMirror(FileMirror):
     """Shows the whole file system, so a server never has to move after its start."""
 
-    def __init__(self, root: Path, inventory_file: Path) -> None:
+    def __init__(
+        self, root: Path, inventory_file: Path, budget: CopyBudget = DEFAULT_BUDGET
+    ) -> None:
         super().__init__(root)
+        self._budget = budget
         self._inventory = Inventory(inventory_file)
         self._has_new_copies = False
         self._read_directly: set[Path] = set()
@@ -46,7 +60,8 @@ class LinkedMirror(FileMirror):
         project = self._reach(Path.cwd())
         machine_folder = self._reach(machine_file.parent)
         self._own(machine_folder / machine_file.name)
-        self._copy_small_files([project, machine_folder])
+        files = self._enter_folders([project, machine_folder])
+        self._copy_smallest(files)
         self._inventory.save()
         os.chdir(project)
 
@@ -87,22 +102,33 @@ class LinkedMirror(FileMirror):
                 self._copy(step, folder)
         return _real(self.mirrored(original))
 
-    def _copy_small_files(self, folders: list[Path]) -> None:
-        """Copy from the top down, within the limits. A copy is safe from any writer."""
+    def _enter_folders(self, folders: list[Path]) -> list[Path]:
+        """Copy subfolders from the top down, within the budget. Return the files found."""
         entries = [entry for top in dict.fromkeys(folders) for entry in self._candidates_in(top)]
-        waiting = deque(entries[:MAX_COPIES])
-        room = MAX_COPIES - len(waiting)
+        waiting = deque(entries[: self._budget.max_entries])
+        room = self._budget.max_entries - len(waiting)
+        files: list[Path] = []
         while waiting:
             entry = waiting.popleft()
             with suppress(OSError):  # what cannot be read stays a link
                 if entry.is_file():
-                    if entry.stat().st_size <= MAX_COPIED_BYTES:
-                        self._own_entry(entry)
+                    files.append(entry)
                 elif entry not in folders and self._is_worth_entering(entry, room):
                     self._own_entry(entry)
                     contents = self._candidates_in(entry)
                     waiting.extend(contents)
                     room -= len(contents)
+        return files
+
+    def _copy_smallest(self, files: list[Path]) -> None:
+        """Copy as many files as the budget allows. A copy is safe from any writer."""
+        room = self._budget.max_bytes
+        for size, file in sorted((version_of(file).size, file) for file in files):
+            is_copied = _real(file).is_relative_to(self.root)
+            if size <= room and not is_copied:
+                with suppress(OSError):  # what cannot be read stays a link
+                    self._own_entry(file)
+                    room -= size
 
     def _candidates_in(self, folder: Path) -> list[Path]:
         """Return a folder's entries. Of a home folder, which is no project, only visible files."""
@@ -111,7 +137,7 @@ class LinkedMirror(FileMirror):
         if _real(Path(os.path.expanduser("~"))).is_relative_to(original):
             visible = (name for name in names if not name.startswith("."))
             names = [name for name in visible if os.path.isfile(original / name)]
-        return [folder / name for name in names[:MAX_COPIES]]
+        return [folder / name for name in names[: self._budget.max_entries]]
 
     def _is_worth_entering(self, folder: Path, room: int) -> bool:
         return self._is_project_folder(folder) and len(os.listdir(folder)) <= room
@@ -176,7 +202,7 @@ class LinkedMirror(FileMirror):
         database = _real(access.database)
         if database.is_relative_to(self.root):
             return True  # without a look inside: closing the file would release SQLite's locks
-        return version_of(database).size <= MAX_COPIED_BYTES or _is_in_wal_mode(database)
+        return version_of(database).size <= self._budget.max_bytes or _is_in_wal_mode(database)
 
     def _copy(self, original: Path, path: Path) -> None:
         """Put a copy of a file or a folder in place of its link. A device keeps its link."""

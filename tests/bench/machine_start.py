@@ -38,7 +38,7 @@ def create_folders(top: Path) -> list[Path]:
     (project / ".venv/pyvenv.cfg").touch()
     with (project / "large").open("wb") as sparse:
         sparse.truncate(GIGABYTE)
-    fill(full, files=MAX_COPIES, size=MAX_COPIED_BYTES)
+    fill(full, files=MAX_COPIES, size=MAX_COPIED_BYTES // MAX_COPIES)
     return [empty, home, project, full]
 
 

@@ -67,7 +67,7 @@ LIMITS = {
         ),
         ("Pairs in the picture", "raftviz.own_machine.inspector.MAX_PAIRS", ""),
         ("Files and folders copied at a start", "raftviz.own_machine.linked_mirror.MAX_COPIES", ""),
-        ("Size of such a file", "raftviz.own_machine.linked_mirror.MAX_COPIED_BYTES", "bytes"),
+        ("Their total size", "raftviz.own_machine.linked_mirror.MAX_COPIED_BYTES", "bytes"),
         (
             "Database that a server copies for a `mode=ro` reader",
             "raftviz.own_machine.accesses.MAX_READ_ONLY_DATABASE",

@@ -1,22 +1,33 @@
 """A machine uses a file that is too large to be copied at the start like any other."""
 
+import os
 import sqlite3
 from contextlib import closing
 
 import pytest
 
-from raftviz.own_machine.linked_mirror import MAX_COPIED_BYTES, MAX_COPIES
 from tests.raftviz.own_machine.test_cluster import run
-from tests.raftviz.own_machine.test_mirror import LARGE
+from tests.raftviz.own_machine.test_mirror import LARGE, SMALL_BUDGET
 from tests.raftviz.own_machine.test_projects import contents_of, create
 
 pytestmark = pytest.mark.processes
+
+PASS_SMALL_BUDGET = f"""
+import functools, sys
+
+if "raftviz.own_machine" in sys.orig_argv:
+    from raftviz.own_machine import host
+    from raftviz.own_machine.linked_mirror import CopyBudget
+
+    host.LinkedMirror = functools.partial(host.LinkedMirror, budget={SMALL_BUDGET!r})
+"""
 
 MACHINES = """
 import contextlib, io, os, pathlib, sqlite3, tarfile
 from raft import StateMachine
 
 DATA = pathlib.Path(__file__).resolve().with_name("data")
+os.readlink(DATA / "unused")  # fails if the budget has room for a large file
 
 class Stateless(StateMachine):
     def apply(self, index, command):
@@ -86,9 +97,16 @@ class WritesToFirstServer(Stateless):
 """
 
 
+@pytest.fixture(autouse=True)
+def servers_with_small_budget(tmp_path_factory, monkeypatch):
+    site = tmp_path_factory.mktemp("site")
+    create(site, {"sitecustomize.py": PASS_SMALL_BUDGET})
+    monkeypatch.setenv("PYTHONPATH", str(site), prepend=os.pathsep)
+
+
 def create_project(folder):
-    create(folder, {"machines.py": MACHINES, "data/large": LARGE})
-    create(folder, {f"data/many/{number}": "" for number in range(MAX_COPIES)})
+    create(folder, {"machines.py": MACHINES, "data/large": LARGE, "data/unused": LARGE})
+    create(folder, {f"data/many/{number}": "" for number in range(SMALL_BUDGET.max_entries)})
     (folder / "data/alias").symlink_to("large")
     (folder / "data/escape").symlink_to("../large.db")
     create_database(folder / "large.db", journal_mode="delete")
@@ -98,7 +116,7 @@ def create_project(folder):
 def create_database(file, journal_mode):
     with closing(sqlite3.connect(file)) as database:
         database.execute(f"pragma journal_mode = {journal_mode}")
-        database.execute(f"create table padding as select zeroblob({MAX_COPIED_BYTES})")
+        database.execute(f"create table padding as select zeroblob({SMALL_BUDGET.max_bytes})")
         database.execute("create table latest as select '' as command")
 
 

@@ -10,11 +10,12 @@ from pathlib import Path
 import pytest
 
 from raftviz.own_machine.accesses import MAX_READ_ONLY_DATABASE, accesses_of
-from raftviz.own_machine.linked_mirror import MAX_COPIED_BYTES, MAX_COPIES, LinkedMirror
+from raftviz.own_machine.linked_mirror import DEFAULT_BUDGET, CopyBudget, LinkedMirror
 from raftviz.own_machine.mirror import MirrorWithoutLinks
 from tests.raftviz.own_machine.test_projects import contents_of, create
 
-LARGE = "x" * (MAX_COPIED_BYTES + 1)
+SMALL_BUDGET = CopyBudget(max_entries=20, max_bytes=64 * 1024)
+LARGE = "x" * (SMALL_BUDGET.max_bytes + 1)
 
 
 @pytest.fixture
@@ -25,10 +26,10 @@ def project(tmp_path, monkeypatch):
     return folder
 
 
-def start(project):
+def start(project, budget=SMALL_BUDGET):
     os.chdir(project)
     server = project.with_name("server")
-    mirror = LinkedMirror(server / "files", server / "inventory")
+    mirror = LinkedMirror(server / "files", server / "inventory", budget)
     mirror.start(project / "machine.py")
     return mirror
 
@@ -41,6 +42,39 @@ def announce(mirror, event, *arguments):
 def write(mirror, name, text):
     announce(mirror, "open", name, "w", os.O_WRONLY)
     Path(name).write_text(text)
+
+
+def links_in(folder):
+    return {path.name for path in Path(folder).iterdir() if path.is_symlink()}
+
+
+def test_an_ordinary_project_is_copied_whole(project):
+    create(project, {"data/app.log": "x" * 300_000})
+    create(project, {f"data/{number}": "" for number in range(300)})
+    start(project, DEFAULT_BUDGET)
+    assert links_in(".") == links_in("data") == set()
+
+
+def test_the_smallest_files_are_copied_until_the_budget_is_spent(project):
+    create(project, {"sizes/a": "x" * 50, "sizes/b": "x" * 40, "sizes/c": "x" * 30})
+    start(project, SMALL_BUDGET._replace(max_bytes=100))
+    assert links_in("sizes") == {"a"}
+
+
+def test_a_file_and_the_users_link_to_it_count_once(project):
+    create(project, {"sizes/a": "x" * 50, "sizes/b": "x" * 40})
+    (project / "alias").symlink_to("sizes/b")
+    start(project, SMALL_BUDGET._replace(max_bytes=100))
+    assert links_in("sizes") == set()
+
+
+def test_a_restart_keeps_a_database_whose_changes_are_only_in_its_log(project):
+    mirror = start(project)
+    announce(mirror, "sqlite3.connect", "data/large")
+    Path("data/large-wal").write_text("a commit before any checkpoint")
+    (project / "data/large").write_text("the user's new database")
+    start(project)
+    assert Path("data/large").read_text() == LARGE
 
 
 def test_a_restart_shows_the_users_edits_unless_the_server_changed_the_file(project):
@@ -73,7 +107,8 @@ def test_a_large_database_is_copied_only_for_a_writer(project, name, stays_link)
 
 
 @pytest.mark.parametrize(
-    ("size", "stays_link"), [(MAX_COPIED_BYTES + 1, False), (MAX_READ_ONLY_DATABASE + 1, True)]
+    ("size", "stays_link"),
+    [(SMALL_BUDGET.max_bytes + 1, False), (MAX_READ_ONLY_DATABASE + 1, True)],
 )
 def test_a_database_in_wal_mode_is_copied_for_a_reader_up_to_a_limit(project, size, stays_link):
     with closing(sqlite3.connect("wal.db")) as database:
@@ -89,7 +124,7 @@ def test_a_new_reader_leaves_a_writer_its_lock(project, name):
     file = name.format(project=project)
     rival = f"import sqlite3; sqlite3.connect({file!r}, timeout=0).execute('begin immediate')"
     with closing(sqlite3.connect(file)) as writer:
-        writer.execute(f"create table padding as select zeroblob({MAX_COPIED_BYTES})")
+        writer.execute(f"create table padding as select zeroblob({SMALL_BUDGET.max_bytes})")
         writer.execute("begin immediate")
         announce(mirror, "sqlite3.connect", f"file:{file}?mode=ro")
         result = subprocess.run([sys.executable, "-c", rival], capture_output=True, check=False)
@@ -141,18 +176,18 @@ def test_a_write_through_the_users_link_reaches_the_copy_of_its_target(project):
 
 
 def test_a_search_enters_a_folder_that_was_too_large_to_copy(project):
-    create(project, {f"many/{number}.rule": "" for number in range(MAX_COPIES)})
+    create(project, {f"many/{number}.rule": "" for number in range(SMALL_BUDGET.max_entries)})
     mirror = start(project)
     assert Path("many").is_symlink()
     announce(mirror, "os.scandir", ".")
-    assert len(list(Path().rglob("*.rule"))) == MAX_COPIES
+    assert len(list(Path().rglob("*.rule"))) == SMALL_BUDGET.max_entries
 
 
 def test_only_the_visible_files_of_a_home_folder_are_copied(project, monkeypatch):
     monkeypatch.setenv("HOME", str(project))
     create(project, {".hidden": "", "notes": ""})
     start(project)
-    assert {path.name for path in Path().iterdir() if path.is_symlink()} == {".hidden", "data"}
+    assert links_in(".") == {".hidden", "data"}
 
 
 def test_without_links_a_server_moves_at_its_first_write(project):
