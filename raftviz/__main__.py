@@ -40,11 +40,26 @@ def main() -> NoReturn:
         sys.stdout.flush()
     except OSError as error:
         status = 1
-        where = error.filename or "standard output"
-        print(f"raftviz: {where}: {error.strerror or error}", file=sys.stderr)
+        print(f"raftviz: {_describe(error)}", file=sys.stderr)
     # Skip the interpreter's teardown: all cleanup is done, and the teardown would take longer than
     # stopping five servers.
     os._exit(status if isinstance(status, int) else 0)
+
+
+def _describe(error: OSError) -> str:
+    """Say what failed. Errors of the current directory and of standard output name no file."""
+    if isinstance(error, FileNotFoundError) and not error.filename and _is_in_deleted_directory():
+        return "the current directory has been deleted: change to another one"
+    where = error.filename or "standard output"
+    return f"{where}: {error.strerror or error}"
+
+
+def _is_in_deleted_directory() -> bool:
+    try:
+        os.getcwd()
+    except FileNotFoundError:
+        return True
+    return False
 
 
 if __name__ == "__main__":

@@ -1,7 +1,10 @@
 """``raftviz quiz``: its sources of questions, printed sheets, and homework."""
 
+import os
 import re
 import shlex
+import subprocess
+import sys
 from string import ascii_uppercase
 
 import pytest
@@ -10,6 +13,8 @@ from raftviz.exam.questions import generate
 from raftviz.lesson import outlines
 from raftviz.lesson.quiz.questions import draw, eligible
 from raftviz.lesson.saved_progress import LessonProgress, ProgressStore
+from tests.deadline import DEADLINE
+from tests.raft.cli.test_current_directory import DELETED
 from tests.raftviz.cli.test_main import raftviz
 
 HOMEWORK = "quiz", "--homework", "week3.q2.v1"
@@ -129,6 +134,25 @@ def test_homework_does_not_start_over_a_foreign_file(shown, tmp_path):
     result = raftviz(*HOMEWORK, "--student", "alice")
     assert (result.exit_code, shown) == (2, [])
     assert "left unchanged" in result.stderr
+
+
+@pytest.mark.processes
+def test_homework_in_a_deleted_directory_blames_the_directory(tmp_path, monkeypatch):
+    monkeypatch.setenv("TERM", "xterm")
+    gone = tmp_path / "gone"
+    gone.mkdir()
+    command = [sys.executable, "-P", "-m", "raftviz", *HOMEWORK, "--student", "alice"]
+    controller, terminal = os.openpty()
+    with open(controller, "rb", buffering=0) as screen, open(terminal, "wb") as streams:
+        status = subprocess.call(
+            ["sh", "-c", DELETED, gone, *command],
+            stdin=streams,
+            stdout=streams,
+            stderr=streams,
+            timeout=DEADLINE,
+        )
+        assert status == 1
+        assert b"the current directory has been deleted" in screen.readline()
 
 
 @pytest.mark.parametrize(
