@@ -11,10 +11,11 @@ import asyncio
 import zlib
 from collections import deque
 from collections.abc import Callable, Iterator, Sequence
+from concurrent import futures
 from dataclasses import dataclass
 from typing import Final
 
-from raft.clock import host_clock
+from raft.clock import host_clock, simulated_host
 from raft.core.core import Core
 from raft.core.messages import Entry, EntryKind, Index
 from raft.core.ready import Ready
@@ -111,6 +112,11 @@ class Applier:
         """The total size of the entries applied since the last snapshot, in bytes."""
         self._snapshot_requested = False
         self._snapshot_task: asyncio.Future[_Taken] | None = None
+        self._executor: futures.Executor | None = None
+        """The executor of the latest snapshot; None on a simulated host, which has no threads.
+
+        The loop's default executor belongs to the application, which may keep it full.
+        """
         self._refused_at = Index(0)
         """The value of lastApplied when the core last refused to compact its log; 0 if never.
 
@@ -164,6 +170,14 @@ class Applier:
             self._begin_snapshot()
         elif self._entries:
             self._schedule_work()
+
+    async def join(self) -> None:
+        """Wait until no thread uses the state machine. A snapshot cannot be interrupted."""
+        if self._executor is None:
+            return
+        if self._snapshot_task is not None:
+            await asyncio.wait([self._snapshot_task])
+        self._executor.shutdown()
 
     def _restore_slice(self, steps: Iterator[None]) -> bool:
         """Restore for at most SLICE. Return whether the snapshot is restored."""
@@ -234,8 +248,13 @@ class Applier:
 
     def _begin_snapshot(self) -> None:
         self._stalls.snapshot_began()
-        self._snapshot_task = asyncio.get_running_loop().run_in_executor(None, self._take_snapshot)
+        if simulated_host() is None:
+            self._executor = futures.ThreadPoolExecutor(1, thread_name_prefix="snapshot")
+        loop = asyncio.get_running_loop()
+        self._snapshot_task = loop.run_in_executor(self._executor, self._take_snapshot)
         self._snapshot_task.add_done_callback(self._taken)
+        if self._executor is not None:
+            self._executor.shutdown(wait=False)  # the thread ends with this snapshot
 
     def _take_snapshot(self) -> _Taken:
         """Return the machine's state. Runs in a thread; ``crc32`` releases the interpreter lock."""

@@ -7,6 +7,7 @@ import gc
 import logging
 import threading
 from collections.abc import AsyncIterator, Callable
+from concurrent.futures import ThreadPoolExecutor
 from contextlib import AsyncExitStack, asynccontextmanager
 from dataclasses import replace
 from pathlib import Path
@@ -29,6 +30,7 @@ from raft import (
     RaftError,
     ServerConfig,
     ServerId,
+    SnapshotPolicy,
     StateMachine,
     StateMachineError,
     Status,
@@ -57,6 +59,7 @@ from tests.raft.server.far_away import FarAway
 
 SECRET = b"s" * 32
 ONE, TWO, THREE, FOUR = map(ServerId, (1, 2, 3, 4))
+DEFAULT_SNAPSHOTS = SnapshotPolicy()
 
 
 class Journal:
@@ -97,6 +100,7 @@ def alone(
 async def members(
     size: int = 3,
     proof: Callable[[ServerId], bytes | Certificate] = lambda me: SECRET,
+    snapshots: SnapshotPolicy = DEFAULT_SNAPSHOTS,
     **timeouts: float,
 ) -> AsyncIterator[dict[ServerId, Member]]:
     ids = tuple(map(ServerId, range(1, size + 1)))
@@ -105,7 +109,7 @@ async def members(
         entered = {}
         for me in ids:
             core = Config(me, ids, addresses=addresses, pre_vote=True, check_quorum=True)
-            config = ServerConfig(replace(core, **timeouts), "test", proof(me))
+            config = ServerConfig(replace(core, **timeouts), "test", proof(me), snapshots=snapshots)
             member = Member(config, MemoryStore(), Journal())
             entered[me] = await stack.enter_async_context(member)
         yield entered
@@ -262,6 +266,61 @@ async def test_an_answer_that_is_too_long_ends_a_request_and_no_server(sessions:
         assert await raft.read(b"") == too_long + b"," + most, "and applied once"
 
 
+# --- Threads ---------------------------------------------------------------------------------
+
+
+async def test_members_write_through_snapshots_while_the_default_pool_is_full() -> None:
+    policy = SnapshotPolicy(entries=5)
+    writes = 4 * policy.entries
+    loop = asyncio.get_running_loop()
+    loop.set_default_executor(ThreadPoolExecutor(1))
+    released = threading.Event()
+    job = loop.run_in_executor(None, released.wait)
+    threads_before = set(threading.enumerate())
+    try:
+        async with members(snapshots=policy) as cluster:
+            for _ in range(writes):
+                await cluster[ONE].propose(b"x", DEADLINE)
+            for member in cluster.values():
+                await member.wait(lambda s: s.snapshot_index > writes - policy.entries, DEADLINE)
+        assert set(threading.enumerate()) <= threads_before
+    finally:
+        released.set()
+        await job
+
+
+class AnnouncesClose(MemoryStore):
+    """Sets an event once the server has stopped, provided that the event loop still runs."""
+
+    def __init__(self, stopped: threading.Event) -> None:
+        super().__init__()
+        self._stopped = stopped
+
+    def close(self) -> None:
+        super().close()
+        asyncio.get_running_loop().call_soon(self._stopped.set)
+
+
+async def test_a_block_ends_after_its_running_snapshot_without_blocking_the_loop() -> None:
+    loop = asyncio.get_running_loop()
+    snapshot_thread: asyncio.Future[threading.Thread] = loop.create_future()
+    released = threading.Event()
+    was_released = []
+
+    class Slow(Journal):
+        def snapshot(self) -> bytes:
+            loop.call_soon_threadsafe(snapshot_thread.set_result, threading.current_thread())
+            was_released.append(released.wait(DEADLINE))
+            return b""
+
+    async with alone(AnnouncesClose(released), Slow()) as member:
+        await member.propose(b"x", DEADLINE)
+        member._server._applier.want_snapshot()
+        thread = await asyncio.wait_for(snapshot_thread, DEADLINE)
+    assert not thread.is_alive()
+    assert was_released == [True]
+
+
 # --- A state machine that fails --------------------------------------------------------------
 
 
@@ -373,17 +432,13 @@ async def test_a_snapshot_that_fails_after_the_server_has_stopped_is_ignored() -
 
     reported: list[dict[str, Any]] = []
     asyncio.get_running_loop().set_exception_handler(lambda loop, what: reported.append(what))
-    async with alone(machine=Late()) as raft:
+    async with alone(AnnouncesClose(stopped), Late()) as raft:
         await raft.propose(b"x", DEADLINE)
         asking = asyncio.create_task(raft.snapshot(ONE, DEADLINE))
         assert await asyncio.to_thread(begun.wait, DEADLINE)
-        taking = raft._server._applier._snapshot_task
-    assert taking is not None
-    stopped.set()
     with pytest.raises(RaftError):
         await asking
-    await asyncio.wait([taking])
-    del taking, asking, raft
+    del asking, raft
     gc.collect()
     assert reported == []
 
