@@ -13,12 +13,13 @@ from typing import TYPE_CHECKING, ClassVar
 from raft.core.compat import keep_old_names
 from raft.core.messages import ServerId
 from raft.core.ready import Refusal
+from raft.picklable import PicklableError
 
 if TYPE_CHECKING:
     from raft.wire.frames import Status
 
 
-class RaftError(Exception):
+class RaftError(PicklableError):
     """A request to the cluster failed. A traceback also shows the ``advice``."""
 
     advice: ClassVar[str] = ""

@@ -20,6 +20,7 @@ import struct
 from dataclasses import dataclass, field
 
 from raft.core.messages import ServerId
+from raft.picklable import PicklableError
 from raft.printable import printable
 from raft.security.certificate import Certificate, Holder, Subject
 from raft.security.histories import KnownHistories
@@ -56,7 +57,7 @@ A server's certificate is valid for all three, for applications that run in a se
 _FACTS = struct.Struct("<IHQQ")
 
 
-class HandshakeError(Exception):
+class HandshakeError(PicklableError):
     """The handshake failed. ``reason`` is the category, and ``detail`` a readable explanation."""
 
     def __init__(self, reason: RefusalReason, detail: str) -> None:

@@ -8,13 +8,14 @@ from raft.core.events import Role
 from raft.core.log import HardState
 from raft.core.membership import Configuration
 from raft.core.messages import Index, ServerId, Term
+from raft.picklable import PicklableError
 from raft.testing.invariants.chains import EMPTY, Prefix
 
 Configurations = list[tuple[Index, Configuration]]
 """The configurations of a log, oldest first, each paired with its log index."""
 
 
-class SafetyViolation(Exception):  # noqa: N818 - the cluster is wrong, not the caller
+class SafetyViolation(PicklableError):  # noqa: N818 - the cluster is wrong, not the caller
     """Raised when a checker finds that the cluster has violated a safety property of Raft."""
 
 
@@ -23,11 +24,7 @@ class Violation(SafetyViolation):
 
     def __init__(self, invariant: str, what: str) -> None:
         super().__init__(f"{invariant}: {what}")
-        self.invariant, self._what = invariant, what
-
-    def __reduce__(self) -> tuple[object, ...]:
-        # By default, pickle would call the constructor with the message alone.
-        return type(self), (self.invariant, self._what), vars(self)
+        self.invariant = invariant
 
 
 @dataclass(slots=True)
