@@ -14,7 +14,6 @@ from __future__ import annotations
 import enum
 from typing import NamedTuple
 
-from raft.clock import MIN_DELAY
 from raft.core.events import Role, TimerArmed, VoteReceived
 from raft.core.messages import ServerId
 from raftviz.model.events import Event, MessageDelivered, OperationReturned
@@ -25,6 +24,7 @@ from raftviz.model.explain.situation import situation_of
 from raftviz.model.explain.statement import Statement, can_commit, connected_to, is_cut_off
 from raftviz.model.presentation import Weight
 from raftviz.model.server_view import ServerView
+from raftviz.model.trace import RESOLUTION
 from raftviz.model.view import ClusterView
 
 MAX_SECONDS_TO_STOP = 10.0
@@ -109,7 +109,7 @@ class StopFinder:
         elif has_candidacy or is_overdue:
             wait = _wait_in(view, pending_changes)
             is_repeated = wait is not None and wait == self._told_wait
-            if is_repeated and waited < MAX_SECONDS_TO_STOP - MIN_DELAY:
+            if is_repeated and waited < MAX_SECONDS_TO_STOP - RESOLUTION:
                 return None
             self._told_wait = wait
             kind = StopKind.NEWS if has_candidacy else StopKind.SILENCE
