@@ -25,9 +25,8 @@ class Member(Raft):
     ``async with Member(config, store, machine) as raft`` runs the server for the duration of the
     block. Requests may be made at once, and are routed to the leader, whichever server that is.
     ``status``, ``wait`` and ``events`` refer to this server unless another is named. When the block
-    ends, a leader transfers leadership, a running snapshot finishes and the store is closed, so a
-    Member can be entered only once. ``close`` only ends requests; the server runs until the block
-    ends.
+    ends, a leader transfers leadership and the store is closed, so a Member can be entered only
+    once. ``close`` only ends requests; the server runs until the block ends.
 
     Requests go only to servers of this server's history, once it has one.
 

@@ -12,4 +12,6 @@ class PicklableError(Exception):
 
 
 def _without_init(kind: type[Exception], args: tuple[object, ...]) -> Exception:
-    return kind.__new__(kind, *args)
+    error = kind.__new__(kind)
+    error.args = args
+    return error

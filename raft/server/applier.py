@@ -12,6 +12,7 @@ import zlib
 from collections import deque
 from collections.abc import Callable, Iterator, Sequence
 from concurrent import futures
+from contextlib import suppress
 from dataclasses import dataclass
 from typing import Final
 
@@ -171,13 +172,15 @@ class Applier:
         elif self._entries:
             self._schedule_work()
 
-    async def join(self) -> None:
-        """Wait until no thread uses the state machine. A snapshot cannot be interrupted."""
-        if self._executor is None:
-            return
-        if self._snapshot_task is not None:
-            await asyncio.wait([self._snapshot_task])
-        self._executor.shutdown()
+    def close(self) -> None:
+        """Make ``asyncio.run`` wait for a running snapshot, which cannot be interrupted.
+
+        The server does not wait itself, because that would delay the report of its failure.
+        """
+        if self._executor is not None and self._snapshot_task is not None:
+            loop = self._snapshot_task.get_loop()
+            with suppress(RuntimeError):  # the loop or its default executor has been shut down
+                loop.run_in_executor(None, self._executor.shutdown)
 
     def _restore_slice(self, steps: Iterator[None]) -> bool:
         """Restore for at most SLICE. Return whether the snapshot is restored."""

@@ -398,7 +398,7 @@ class Server:
             await self._ended
         finally:
             self._close()
-            await self._applier.join()
+            self._applier.close()
 
     def stop(self) -> None:
         """Make ``run`` return. Waiting clients receive OutcomeUnknown."""

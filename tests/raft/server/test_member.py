@@ -5,6 +5,7 @@ from __future__ import annotations
 import asyncio
 import gc
 import logging
+import queue
 import threading
 from collections.abc import AsyncIterator, Callable
 from concurrent.futures import ThreadPoolExecutor
@@ -283,41 +284,34 @@ async def test_members_write_through_snapshots_while_the_default_pool_is_full() 
                 await cluster[ONE].propose(b"x", DEADLINE)
             for member in cluster.values():
                 await member.wait(lambda s: s.snapshot_index > writes - policy.entries, DEADLINE)
-        assert set(threading.enumerate()) <= threads_before
+        for thread in set(threading.enumerate()) - threads_before:
+            thread.join(DEADLINE)
+            assert not thread.is_alive()
     finally:
         released.set()
         await job
 
 
-class AnnouncesClose(MemoryStore):
-    """Sets an event once the server has stopped, provided that the event loop still runs."""
-
-    def __init__(self, stopped: threading.Event) -> None:
-        super().__init__()
-        self._stopped = stopped
-
-    def close(self) -> None:
-        super().close()
-        asyncio.get_running_loop().call_soon(self._stopped.set)
-
-
-async def test_a_block_ends_after_its_running_snapshot_without_blocking_the_loop() -> None:
-    loop = asyncio.get_running_loop()
-    snapshot_thread: asyncio.Future[threading.Thread] = loop.create_future()
-    released = threading.Event()
+def test_a_running_snapshot_delays_the_end_of_the_loop_but_not_of_the_block() -> None:
+    threads: queue.Queue[threading.Thread] = queue.Queue()
+    loop_is_ending = threading.Event()
     was_released = []
 
     class Slow(Journal):
         def snapshot(self) -> bytes:
-            loop.call_soon_threadsafe(snapshot_thread.set_result, threading.current_thread())
-            was_released.append(released.wait(DEADLINE))
+            threads.put(threading.current_thread())
+            was_released.append(loop_is_ending.wait(DEADLINE))
             return b""
 
-    async with alone(AnnouncesClose(released), Slow()) as member:
-        await member.propose(b"x", DEADLINE)
-        member._server._applier.want_snapshot()
-        thread = await asyncio.wait_for(snapshot_thread, DEADLINE)
-    assert not thread.is_alive()
+    async def program() -> threading.Thread:
+        async with alone(machine=Slow()) as member:
+            await member.propose(b"x", DEADLINE)
+            member._server._applier.want_snapshot()
+            thread = await asyncio.to_thread(threads.get, timeout=DEADLINE)
+        loop_is_ending.set()
+        return thread
+
+    assert not asyncio.run(program()).is_alive()
     assert was_released == [True]
 
 
@@ -432,13 +426,17 @@ async def test_a_snapshot_that_fails_after_the_server_has_stopped_is_ignored() -
 
     reported: list[dict[str, Any]] = []
     asyncio.get_running_loop().set_exception_handler(lambda loop, what: reported.append(what))
-    async with alone(AnnouncesClose(stopped), Late()) as raft:
+    async with alone(machine=Late()) as raft:
         await raft.propose(b"x", DEADLINE)
         asking = asyncio.create_task(raft.snapshot(ONE, DEADLINE))
         assert await asyncio.to_thread(begun.wait, DEADLINE)
+        taking = raft._server._applier._snapshot_task
+    assert taking is not None
+    stopped.set()
     with pytest.raises(RaftError):
         await asking
-    del asking, raft
+    await asyncio.wait([taking])
+    del taking, asking, raft
     gc.collect()
     assert reported == []
 
