@@ -32,8 +32,8 @@ FIRST_SCENE = "Question"
 """The heading once the first step has begun."""
 BUSY = FINISH, "etting the scene"
 """The texts during which the reader waits."""
-ENDING = "Not done yet"
-"""What the last page says, since next alone skips every question."""
+ENDING = "ot done yet"
+"""What the last page says in any release, since next alone skips every question."""
 
 
 class Cost(NamedTuple):
