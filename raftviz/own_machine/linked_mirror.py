@@ -8,8 +8,8 @@ from __future__ import annotations
 
 import os
 import shutil
-from collections import deque
 from contextlib import suppress
+from operator import itemgetter
 from pathlib import Path
 from typing import NamedTuple
 
@@ -102,23 +102,21 @@ class LinkedMirror(FileMirror):
                 self._copy(step, folder)
         return _real(self.mirrored(original))
 
-    def _enter_folders(self, folders: list[Path]) -> list[Path]:
-        """Copy subfolders from the top down, within the budget. Return the files found."""
-        entries = [entry for top in dict.fromkeys(folders) for entry in self._candidates_in(top)]
-        waiting = deque(entries[: self._budget.max_entries])
-        room = self._budget.max_entries - len(waiting)
-        files: list[Path] = []
+    def _enter_folders(self, tops: list[Path]) -> list[Path]:
+        """Copy subfolders within the budget, the smallest first. Return the files found."""
+        entries = [entry for top in dict.fromkeys(tops) for entry in self._candidates_in(top)]
+        entries = entries[: self._budget.max_entries]
+        waiting = self._sized_folders(entries)
         while waiting:
-            entry = waiting.popleft()
-            with suppress(OSError):  # what cannot be read stays a link
-                if entry.is_file():
-                    files.append(entry)
-                elif entry not in folders and self._is_worth_entering(entry, room):
-                    self._own_entry(entry)
-                    contents = self._candidates_in(entry)
-                    waiting.extend(contents)
-                    room -= len(contents)
-        return files
+            waiting.sort(key=itemgetter(0))
+            size, folder = waiting.pop(0)
+            if folder not in tops and len(entries) + size <= self._budget.max_entries:
+                with suppress(OSError):  # what cannot be read stays a link
+                    self._own_entry(folder)
+                    contents = self._candidates_in(folder)
+                    entries += contents
+                    waiting += self._sized_folders(contents)
+        return [entry for entry in entries if os.path.isfile(entry)]
 
     def _copy_smallest(self, files: list[Path]) -> None:
         """Copy as many files as the budget allows. A copy is safe from any writer."""
@@ -139,8 +137,14 @@ class LinkedMirror(FileMirror):
             names = [name for name in visible if os.path.isfile(original / name)]
         return [folder / name for name in names[: self._budget.max_entries]]
 
-    def _is_worth_entering(self, folder: Path, room: int) -> bool:
-        return self._is_project_folder(folder) and len(os.listdir(folder)) <= room
+    def _sized_folders(self, entries: list[Path]) -> list[tuple[int, Path]]:
+        """Return the project's folders among the entries, each after its own number of entries."""
+        folders = []
+        for entry in entries:
+            with suppress(OSError):  # what cannot be read stays a link
+                if self._is_project_folder(entry):
+                    folders.append((len(os.listdir(entry)), entry))
+        return folders
 
     def _is_project_folder(self, path: Path) -> bool:
         """Return whether a path is a folder, and neither a tool's nor one that holds the mirror."""

@@ -61,6 +61,13 @@ def test_the_smallest_files_are_copied_until_the_budget_is_spent(project):
     assert links_in("sizes") == {"a"}
 
 
+def test_a_large_folder_does_not_take_the_room_of_a_small_one(project):
+    all_the_room = SMALL_BUDGET.max_entries - len(["assets", "data", "machine.py"])
+    create(project, {f"assets/{number}": "" for number in range(all_the_room)})
+    start(project)
+    assert links_in(".") == {"assets"}
+
+
 def test_a_file_and_the_users_link_to_it_count_once(project):
     create(project, {"sizes/a": "x" * 50, "sizes/b": "x" * 40})
     (project / "alias").symlink_to("sizes/b")
