@@ -95,7 +95,7 @@ class StepWatcher:
         """Check that the title, the open page and the caption are on the screen, uncut."""
         lesson = self.audience.lesson
         sheet = lesson.sheet
-        rows = self.rows_of(lesson.region)
+        rows = self.rows_of(self.panels.lesson_panel.region)
         self.require(letters(sheet.title) in letters("".join(rows)), "the title is cut")
         page = lesson.current_page(sheet).content
         for row in (*page.left, *page.right):
@@ -103,7 +103,7 @@ class StepWatcher:
             self.require(any(text in shown for shown in rows), f"{text!r} is cut")
         self.require(not self.audience.picture.caption.endswith("…"), "the caption is cut")
         self.require(self.audience.picture.shows(r"\? help +q quit"), "help is not offered")
-        if lesson.is_column and self.step.question is not None:
+        if self.panels.lesson_panel.is_column and self.step.question is not None:
             self.check_question(rows)
 
     def check_stage_was_whole(self):
