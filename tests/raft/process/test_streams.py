@@ -14,10 +14,10 @@ from tests.paths import ROOT
 from tests.test_borders import nodes
 
 TABLES_OF_INPUT = {"printable.py", "typography.py", "shortcuts.py"}
-ONLY_IN_INPUT = set("¡¿Ú′\ufffd\ufeff\xa0\uf0e0≠⩽⩾µμ’∅➔➜⟶🡪⋯✔✘\ufe0f")
+ONLY_IN_INPUT = set("¡¿Ú′\ufffd\ufeff\xa0\uf0e0≠⩽⩾µμ’∅➔➜⟶🡪⋯✔✘＋－＝＠\ufe0f")
 """Characters that the readers of commands and files recognize, and that nothing draws."""
-ONLY_IN_IMAGES = set("⌊⌋")
-"""Characters of users' texts for which the font of exported images has an outline."""
+ONLY_IN_IMAGES = set("⌊⌋\U000dfffd")
+"""Characters of users' texts that exported images can draw, and the probe for a missing glyph."""
 ONLY_IN_HTML = {"\u2060"}
 """The word joiner, which question banks use and no terminal receives."""
 MAYBE_NOT_ASCII = re.compile(rb"[\x80-\xff]|\\[xuUN0-7]")
@@ -44,7 +44,7 @@ def test_all_that_we_draw_with_has_a_plain_form():
     drawn = {character for path in files for character in texts(path) if not character.isascii()}
     drawn -= ONLY_IN_INPUT | ONLY_IN_HTML | ONLY_IN_IMAGES
     assert drawn > set("→★")
-    assert not {character for character in drawn if character.encode("ascii", PLAIN_CELLS) == b"?"}
+    assert not {character for character in drawn if b"?" in character.encode("ascii", PLAIN_CELLS)}
 
 
 def test_a_frame_keeps_its_columns_and_a_text_its_content():
