@@ -301,6 +301,19 @@ async def by_script(driver, *lines):
     assert answer.ok, answer.text
 
 
+def test_a_step_keeps_replies_together_if_their_commit_releases_a_pending_read():
+    # The read waits for the new leader's no-op, whose commit then starts a round of heartbeats.
+    async def step(driver):
+        await driver.do("timeout 1\nadvance 25ms\nget x @1\nadvance 10ms")
+        leader = driver.view.servers[1]
+        assert leader.commit_index == 0
+        await driver.do("step")
+        assert leader.commit_index == 1
+        assert [leader.progress[follower].match_index for follower in (2, 3)] == [1, 1]
+
+    outcome_of(replace(SMALL, rate=0, delay=0.010), step)
+
+
 def test_chaos_waits_for_a_leader_that_hands_over():
     faults = "chaos on seed 3 kinds kill every 10ms", "stop leader"
     running = outcome_of(SMALL, by_script, *faults, "wait 0s", "wait until 0.705s")

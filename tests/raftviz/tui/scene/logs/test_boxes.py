@@ -176,6 +176,19 @@ def test_entries_keep_their_size_and_place_within_a_step(command, logs, sides, h
     assert len(after.rows.shown) == len(logs)
 
 
+def test_boxes_leave_room_for_the_entries_that_the_step_will_append():
+    writes = 4
+    memory = StepMemory()
+    pictures = []
+    for length in 1, 1 + writes:
+        state = state_of([[FIRST] * length] * 5)
+        present(state, step=0, commands=("put a 1",) * writes)
+        pictures.append(boxed(state, 80, HEIGHTS[5], memory=memory))
+    (before, _), (after, _) = pictures
+    assert (after.form, after.slot(1)) == (before.form, before.slot(1))
+    assert after.slot(1 + writes) is not None
+
+
 def test_boxes_shrink_for_servers_that_the_step_did_not_foresee():
     memory = StepMemory()
     for servers, lines in (5, 4), (7, 3):
