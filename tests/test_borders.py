@@ -56,6 +56,7 @@ OPTIONAL_FEATURES = {
     *("raftviz.exam", "raftviz.experiments", "raftviz.export", "raftviz.golab", "raftviz.kits"),
     *("raftviz.lesson", "raftviz.manual", "raftviz.text_search", "raftviz.seeds", "raftviz.share"),
     *("raftviz.slides", "raftviz.staged_check", "raftviz.web", "raftviz.cel"),
+    *("raftviz.lab.maelstrom", "raftviz.own_machine"),
     *("raftviz.tui.manual", "raftviz.tui.recorder", "raftviz.tui.teaching"),
     *("PIL", "markdown_it", "pygments", "resvg_py", "websockets"),
 }
@@ -93,16 +94,18 @@ def import_statements(path: Path) -> list[ast.Import | ast.ImportFrom]:
 
 
 def imports(path: Path) -> Iterator[str]:
-    """Yield what a module imports, anywhere in it.
-
-    ``from a.b import c`` may mean the module a.b.c, so that is what it yields.
-    """
+    """Yield what a module imports, anywhere in it."""
     for node in import_statements(path):
-        if isinstance(node, ast.Import):
-            yield from (alias.name for alias in node.names)
-        else:
+        if isinstance(node, ast.ImportFrom):
             assert node.level == 0, f"{name(path)}: a relative import hides where it leads"
-            yield from (f"{node.module}.{alias.name}" for alias in node.names)
+        yield from imported_by(node)
+
+
+def imported_by(statement: ast.Import | ast.ImportFrom) -> list[str]:
+    """Return what a statement imports. ``from a.b import c`` may mean the module a.b.c."""
+    if isinstance(statement, ast.Import):
+        return [alias.name for alias in statement.names]
+    return [f"{statement.module}.{alias.name}" for alias in statement.names]
 
 
 def within(imported: str, packages: set[str]) -> bool:

@@ -10,7 +10,7 @@ from graphlib import CycleError, TopologicalSorter
 
 import pytest
 
-from tests.test_borders import MODULES, imports, name, nodes
+from tests.test_borders import MODULES, imported_by, imports, name, nodes, within
 
 LAYERS = {
     "raftviz": [
@@ -73,6 +73,14 @@ LAYERS = {
 }
 """For each package, its parts from the top row down. Parts in one row do not import each other."""
 
+SIDE_PACKAGES = {
+    *("raftviz.experiments", "raftviz.export", "raftviz.golab", "raftviz.kits"),
+    *("raftviz.lab.maelstrom", "raftviz.own_machine", "raftviz.seeds", "raftviz.share"),
+    *("raftviz.slides", "raftviz.staged_check", "raftviz.web"),
+}
+SIDE_MODULES = {"raftviz.lab.backends.own_machine", "raftviz.tui.screens.share"}
+"""The parts of those features that belong to a higher layer than their package."""
+
 PATHS = {name(path): path for path in MODULES}
 
 
@@ -117,6 +125,20 @@ def test_no_modules_import_each_other_in_a_cycle(package):
         TopologicalSorter(graph).prepare()
     except CycleError as error:
         pytest.fail(" <- ".join(error.args[1]))
+
+
+def test_a_side_package_is_imported_only_on_first_use():
+    leaves = SIDE_PACKAGES | SIDE_MODULES
+    others = [path for path in MODULES if not within(name(path), {*leaves, "raftviz.cli"})]
+    at_the_top = [
+        f"{name(path)} imports {imported}"
+        for path in others
+        for statement in nodes(path)[0].body
+        if isinstance(statement, ast.Import | ast.ImportFrom)
+        for imported in imported_by(statement)
+        if within(imported, leaves)
+    ]
+    assert at_the_top == []
 
 
 def test_a_public_class_name_is_used_once():

@@ -10,12 +10,3 @@ PRINTS_FILE = "prints"
 """The file in a server's folder to which its machine prints, and which the lab reads."""
 WRITTEN_FILE = "written"
 """The file there that lists the user's own files to which the machine writes, one on each line."""
-
-WATCHED_QUERIES = 5
-"""How many of the user's latest queries every server answers in each of its reports."""
-
-
-def latest_queries(earlier: list[bytes], query: bytes) -> list[bytes]:
-    """Return the queries to watch after ``query``, oldest first and each once."""
-    others = [other for other in earlier if other != query]
-    return [*others, query][-WATCHED_QUERIES:]

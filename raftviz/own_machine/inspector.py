@@ -32,7 +32,7 @@ from raft.wire.frames import (
     MachineReport,
     MachineStep,
 )
-from raftviz.own_machine import latest_queries
+from raftviz.model.watched_queries import latest_queries
 from raftviz.own_machine.contents import (
     MAX_VALUES,
     Attributes,

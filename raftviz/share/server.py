@@ -34,11 +34,11 @@ from raft.printable import printable
 from raft.system.limits import raise_open_file_limit
 from raft.transport.addresses import format_address
 from raftviz.model.text.answers import answer_text
+from raftviz.share.ballot import MAX_GUESTS, Ballot
 from raftviz.share.commands import MAX_COMMAND, GuestCommands
 from raftviz.share.endpoint import ShareEndpoint
 from raftviz.share.files import PageFiles
 from raftviz.share.guests import Audience, ConnectionRegistry, GuestConnection
-from raftviz.share.poll import MAX_GUESTS, Ballot
 
 MAX_ANSWER = 500
 """The most characters of the lab's answer that are sent to a browser that issued a command."""

@@ -24,7 +24,7 @@ LIMITS = {
         ("Value of `load`", "raftviz.commands.load.MAX_SIZE", BYTES),
         ("Steps of one `step`", "raftviz.commands.time.MAX_STEPS", ""),
         ("`preempt`", "raftviz.commands.servers.MAX_STALL", "s"),
-        ("Guests of a shared screen", "raftviz.share.poll.MAX_GUESTS", ""),
+        ("Guests of a shared screen", "raftviz.share.ballot.MAX_GUESTS", ""),
         ("Connections to a shared screen", "raftviz.share.guests.MAX_CONNECTIONS", ""),
     ],
     "Maelstrom program": [
@@ -59,7 +59,11 @@ LIMITS = {
             "bytes",
         ),
         ("Values of that state, at any depth", "raftviz.own_machine.contents.MAX_VALUES", ""),
-        ("Latest queries whose answers are compared", "raftviz.own_machine.WATCHED_QUERIES", ""),
+        (
+            "Latest queries whose answers are compared",
+            "raftviz.model.watched_queries.WATCHED_QUERIES",
+            "",
+        ),
         (
             "Entries by which a server may lag, and be compared",
             "raftviz.model.checkers.replicas.KEPT_INDEXES",

@@ -7,7 +7,7 @@ from functools import cache
 import pytest
 
 from tests.test_borders import MODULES, ROOT, nodes
-from tests.test_layers import LAYERS
+from tests.test_layers import LAYERS, SIDE_PACKAGES
 
 PAGE = (ROOT / "docs" / "architecture.md").read_text(encoding="utf-8")
 PATH = re.compile(r"`([\w.]+/[\w./]*)`")
@@ -80,6 +80,11 @@ def test_the_map_lists_every_package_once():
         for path in ROOT.glob(f"{parent}/*/__init__.py")
     ]
     assert sorted(PATH.findall(section("Packages"))) == sorted(packages)
+
+
+def test_the_map_marks_the_side_packages():
+    marked = re.findall(r"`([\w/]+)/` †", section("Packages"))
+    assert {path.replace("/", ".") for path in marked} == SIDE_PACKAGES
 
 
 def test_the_cores_map_of_figure_2_names_what_the_core_defines():

@@ -24,7 +24,7 @@ from raftviz.lab.cluster.stream import Stream
 from raftviz.lab.network.fabric import Fabric
 from raftviz.model.events import ServerExited, ServerPaused, ServerResumed, ServerSpawned, Warned
 from raftviz.model.faults import DiskChanged, PowerCut, ServerClockChanged
-from raftviz.own_machine import latest_queries
+from raftviz.model.watched_queries import latest_queries
 
 LINK_SECONDS = 2.0
 """The real seconds to wait for newly started servers to connect to each other, before the lab warns

@@ -7,7 +7,7 @@ from string import ascii_uppercase
 from raft.printable import abridged, printable
 from raftviz.commands.teach import Teach
 from raftviz.lesson import LessonRun, Question, Step
-from raftviz.share.poll import Poll
+from raftviz.model.poll import Poll
 from raftviz.tui.teaching.guides.protocols import PollState
 
 MAX_TITLE = 100

@@ -17,7 +17,7 @@ from raftviz.lesson import Lesson, Outline, SceneError
 from raftviz.lesson.curriculum.listing import following
 from raftviz.lesson.watched_run import WatchedRun
 from raftviz.model.events import Event
-from raftviz.share.poll import Poll
+from raftviz.model.poll import Poll
 from raftviz.tui.draw.arrangement import AUTO, LESSON
 from raftviz.tui.state.keys import next_in_cycle
 from raftviz.tui.state.lesson import LessonPresentation

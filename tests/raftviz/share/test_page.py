@@ -10,7 +10,7 @@ from unittest.mock import AsyncMock
 
 import pytest
 
-from raftviz.share.poll import Poll
+from raftviz.model.poll import Poll
 from raftviz.share.server import ShareServer
 from raftviz.tui.teaching.sheet import Block, Kind, LessonSheet
 from raftviz.tui.teaching.sheet_json import encode_sheet

@@ -13,9 +13,9 @@ import pytest
 from websockets.exceptions import InvalidStatus
 
 from raft.transport import parse_address
+from raftviz.model.poll import Poll
 from raftviz.share.endpoint import ShareEndpoint, ShareError, listen
 from raftviz.share.guests import BURST, MAX_ADDRESSES, MAX_RECEIVED, ConnectionLimiter
-from raftviz.share.poll import Poll
 from raftviz.share.server import CLASS_ENDED, ShareServer
 from tests import sample
 from tests.deadline import DEADLINE
@@ -96,7 +96,7 @@ async def test_a_class_of_two_hundred_votes(room: ShareServer) -> None:
 async def test_voting_under_many_ids_locks_no_guest_out(
     room: ShareServer, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    monkeypatch.setattr("raftviz.share.poll.MAX_GUESTS", 3)
+    monkeypatch.setattr("raftviz.share.ballot.MAX_GUESTS", 3)
     room.ballot.ask(POLL)
     for count, choice in enumerate((2, 1, 1), 1):
         async with line_to(room.endpoint) as line:

@@ -17,9 +17,9 @@ import pytest
 
 from raftviz import lesson
 from raftviz.api.frames import encode_event
+from raftviz.model.poll import Poll
 from raftviz.share.endpoint import listen
 from raftviz.share.files import PageFiles
-from raftviz.share.poll import Poll
 from raftviz.share.server import ShareServer
 from raftviz.web.start import REPLAYING
 from tests.fake_lab import Stream, cluster

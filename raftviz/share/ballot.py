@@ -1,27 +1,13 @@
-"""A question for the guests, and their votes."""
+"""The guests' votes on a poll."""
 
 from __future__ import annotations
 
 from collections.abc import Container
 from dataclasses import dataclass, field
 
+from raftviz.model.poll import Poll
+
 MAX_GUESTS = 400
-
-
-@dataclass(frozen=True, slots=True)
-class Poll:
-    """A multiple-choice question on which the browsers that watch the screen can vote."""
-
-    question: str
-    choices: tuple[str, ...]
-    answer: int | None = None
-    """The index of the correct choice, or None until it is revealed. Revealing it ends the vote."""
-    is_closed: bool = False
-    """Whether the vote has ended before the answer is revealed, because an experiment decides."""
-
-    @property
-    def takes_votes(self) -> bool:
-        return self.answer is None and not self.is_closed
 
 
 @dataclass(slots=True)
