@@ -18,6 +18,7 @@ from raft.core.events import Role
 from raft.core.messages import ServerId
 from raft.core.value import value
 from raft.errors import (
+    AccessDeniedError,
     DeclinedError,
     GivenUpError,
     NoLeaderError,
@@ -266,13 +267,14 @@ class Operations:
         is_any_alive = any(member.process.alive for member in view.servers.values())
         if isinstance(error, NoLeaderError) and not is_any_alive:
             return "no server is running"
-        if view.settings.programs:  # their authors need to know what each server answered
+        if not view.settings.supports.raft_messages:  # the text quotes a student's program
             return _library_text(error)
         return error_text(error)
 
     def _explain_unknown_outcome(self, error: OutcomeUnknownError, operation: Operation) -> str:
         """Say what the client lacks. An error that may quote the user's own code keeps its text."""
-        if self._stream.view.settings.programs or operation.kind.is_text:
+        is_json_program = not self._stream.view.settings.supports.raft_messages
+        if is_json_program or operation.kind.is_text:
             return _library_text(error)
         request = "write" if operation.is_write else "read"
         if operation.server:
@@ -301,6 +303,8 @@ def error_text(error: Exception) -> str:
             return f"S{server} does not lead and knows of no leader"
         case NotLeaderError(server=server, leader=leader):
             return f"S{server} does not lead and redirects to S{leader}"
+        case AccessDeniedError():
+            return _library_text(error)
         case UnreachableError(server=server):
             return f"S{server} did not answer"
         case GivenUpError(detail=detail):

@@ -91,7 +91,7 @@ def test_a_server_that_predates_the_client_secret_answers_the_clients_of_the_lab
     (tmp_path / "older.py").write_text(WITHOUT_CLIENT_SECRET)
     older = python(tmp_path / "older.py", HERE)
     played = play("put x 1 @1", "--servers", "1", all=older)
-    assert "put x 1 @1  →  nothing was done: server 1 does not lead" in played.output
+    assert "put x 1 @1  →  nothing was done: S1 does not lead" in played.output
 
 
 @pytest.mark.thorough
