@@ -93,7 +93,7 @@ REPLICATION = {
     "follower-down": Claims(
         before={"× crashed": 1, "leader S1": 1},
         after={"✓ OK": 1, "S5 × empty": 1, "t1 x=1": 4},
-        after_on_terminal={"▲ ✓ ok up to 1": 3},
+        after_on_terminal={"▲ ?✓ ok up to 1": 3},
     ),
     "catch-up": Claims(
         before={"leader S2": 1, "S5 × term 1 +t1 a=1": 1, committed("t1 b=2"): 4},
