@@ -8,8 +8,8 @@ from __future__ import annotations
 
 import os
 import shutil
+from collections import deque
 from contextlib import suppress
-from operator import itemgetter
 from pathlib import Path
 from typing import NamedTuple
 
@@ -34,9 +34,17 @@ class CopyBudget(NamedTuple):
 
     max_entries: int
     max_bytes: int
+    max_nearest_entries: int
+    """How many of the entries, from the top down, are searched for small files, which go first."""
+    max_small_file_bytes: int
 
 
-DEFAULT_BUDGET = CopyBudget(max_entries=MAX_COPIES, max_bytes=MAX_COPIED_BYTES)
+DEFAULT_BUDGET = CopyBudget(
+    max_entries=MAX_COPIES,
+    max_bytes=MAX_COPIED_BYTES,
+    max_nearest_entries=200,
+    max_small_file_bytes=256 * 1024,
+)
 
 
 class LinkedMirror(FileMirror):
@@ -60,8 +68,7 @@ class LinkedMirror(FileMirror):
         project = self._reach(Path.cwd())
         machine_folder = self._reach(machine_file.parent)
         self._own(machine_folder / machine_file.name)
-        files = self._enter_folders([project, machine_folder])
-        self._copy_smallest(files)
+        self._copy_project([project, machine_folder])
         self._inventory.save()
         os.chdir(project)
 
@@ -102,26 +109,42 @@ class LinkedMirror(FileMirror):
                 self._copy(step, folder)
         return _real(self.mirrored(original))
 
-    def _enter_folders(self, tops: list[Path]) -> list[Path]:
-        """Copy subfolders within the budget, the smallest first. Return the files found."""
-        entries = [entry for top in dict.fromkeys(tops) for entry in self._candidates_in(top)]
-        entries = entries[: self._budget.max_entries]
-        waiting = self._sized_folders(entries)
+    def _copy_project(self, tops: list[Path]) -> None:
+        """Copy within the budget. A copy is safe from any writer.
+
+        A machine's own files are usually small and near the top, so those go first. Otherwise a
+        tree of sources or images could use up the budget.
+        """
+        entered = {top: self._candidates_in(top) for top in tops}
+        nearest = self._enter_folders(entered, self._budget.max_nearest_entries)
+        files = self._enter_folders(entered, self._budget.max_entries)
+        small = [file for file in nearest if _size_of(file) <= self._budget.max_small_file_bytes]
+        self._copy_files([*small, *sorted(files, key=_size_of)])
+
+    def _enter_folders(self, entered: dict[Path, list[Path]], max_entries: int) -> list[Path]:
+        """Copy the subfolders that fit, from the top down. Return the files of all folders.
+
+        ``entered`` maps each copied folder to its entries, and receives the new ones.
+        """
+        entries = [entry for contents in entered.values() for entry in contents][:max_entries]
+        waiting = deque(entries)
         while waiting:
-            waiting.sort(key=itemgetter(0))
-            size, folder = waiting.pop(0)
-            if folder not in tops and len(entries) + size <= self._budget.max_entries:
-                with suppress(OSError):  # what cannot be read stays a link
-                    self._own_entry(folder)
-                    contents = self._candidates_in(folder)
-                    entries += contents
-                    waiting += self._sized_folders(contents)
+            entry = waiting.popleft()
+            if entry in entered or not self._is_project_folder(entry):
+                continue
+            with suppress(OSError):  # what cannot be read stays a link
+                if len(entries) + len(os.listdir(entry)) <= max_entries:
+                    self._own_entry(entry)
+                    entered[entry] = self._candidates_in(entry)
+                    entries += entered[entry]
+                    waiting += entered[entry]
         return [entry for entry in entries if os.path.isfile(entry)]
 
-    def _copy_smallest(self, files: list[Path]) -> None:
-        """Copy as many files as the budget allows. A copy is safe from any writer."""
+    def _copy_files(self, files: list[Path]) -> None:
+        """Copy each file in turn, if the budget still has room for it."""
         room = self._budget.max_bytes
-        for size, file in sorted((version_of(file).size, file) for file in files):
+        for file in files:
+            size = _size_of(file)
             is_copied = _real(file).is_relative_to(self.root)
             if size <= room and not is_copied:
                 with suppress(OSError):  # what cannot be read stays a link
@@ -136,15 +159,6 @@ class LinkedMirror(FileMirror):
             visible = (name for name in names if not name.startswith("."))
             names = [name for name in visible if os.path.isfile(original / name)]
         return [folder / name for name in names[: self._budget.max_entries]]
-
-    def _sized_folders(self, entries: list[Path]) -> list[tuple[int, Path]]:
-        """Return the project's folders among the entries, each after its own number of entries."""
-        folders = []
-        for entry in entries:
-            with suppress(OSError):  # what cannot be read stays a link
-                if self._is_project_folder(entry):
-                    folders.append((len(os.listdir(entry)), entry))
-        return folders
 
     def _is_project_folder(self, path: Path) -> bool:
         """Return whether a path is a folder, and neither a tool's nor one that holds the mirror."""
@@ -248,6 +262,10 @@ def _entries_of(folder: Path) -> dict[str, os.DirEntry[str]]:
         return {entry.name: entry for entry in os.scandir(folder)}
     except OSError:
         return {}
+
+
+def _size_of(file: Path) -> int:
+    return version_of(file).size
 
 
 def _steps_to(path: Path) -> list[Path]:

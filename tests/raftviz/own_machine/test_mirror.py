@@ -14,7 +14,9 @@ from raftviz.own_machine.linked_mirror import DEFAULT_BUDGET, CopyBudget, Linked
 from raftviz.own_machine.mirror import MirrorWithoutLinks
 from tests.raftviz.own_machine.test_projects import contents_of, create
 
-SMALL_BUDGET = CopyBudget(max_entries=20, max_bytes=64 * 1024)
+SMALL_BUDGET = CopyBudget(
+    max_entries=20, max_bytes=64 * 1024, max_nearest_entries=8, max_small_file_bytes=16
+)
 LARGE = "x" * (SMALL_BUDGET.max_bytes + 1)
 
 
@@ -66,6 +68,19 @@ def test_a_large_folder_does_not_take_the_room_of_a_small_one(project):
     create(project, {f"assets/{number}": "" for number in range(all_the_room)})
     start(project)
     assert links_in(".") == {"assets"}
+
+
+def test_deep_folders_do_not_take_the_room_of_one_at_the_top(project):
+    create(project, {"deep/" * SMALL_BUDGET.max_entries + "file": ""})
+    start(project)
+    assert links_in(".") == set()
+
+
+def test_many_smaller_files_do_not_take_the_room_of_a_small_one_at_the_top(project):
+    create(project, {f"icons/{number}": "x" * 10 for number in range(10)})
+    create(project, {"state": "x" * 11})
+    start(project, SMALL_BUDGET._replace(max_bytes=100))
+    assert links_in(".") == set()
 
 
 def test_a_file_and_the_users_link_to_it_count_once(project):
