@@ -121,11 +121,12 @@ class _Steps:
         self._unanswered.pop(number, None)
 
     def refused(self, number: int, now: float) -> None:
-        """Omit a command. If it moved time before it gave up, let that time pass instead."""
+        """Omit a command. If it moved or froze time before it gave up, keep that effect."""
         step = self._unanswered.pop(number, None)
         if step is None:
             return
-        if isinstance(step.command, _MOVES_TIME) and now > step.time:
+        has_frozen_time = not step.is_frozen and not self._runs
+        if isinstance(step.command, _MOVES_TIME) and (now > step.time or has_frozen_time):
             step.let_time_run()
             if not self._runs:
                 self._steps.append(_Step("freeze", now, is_frozen=False))

@@ -114,6 +114,7 @@ STORIES = {
     "a refused change has had effects": ["isolate 3", "transfer 3", "put x 1", "advance 1s"],
     "a step gives up": ["advance 100ms", "step event", "put x 1", NEXT],
     "a run gives up": ["run until term == 9 within 105ms", "put x 1", NEXT],
+    "a run gives up at once": ["thaw\nwait 50ms\nrun until term == 9 within 0s", "step", NEXT],
     "no timer is due within the bound": ["begin seed 1 timeouts 20s..30s", NEXT],
 }
 
