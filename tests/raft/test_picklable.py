@@ -7,7 +7,7 @@ from importlib import import_module
 
 import pytest
 
-from raft import Refusal, Status
+from raft import RaftError, Refusal, Status
 from raft.core import Role
 from raft.testing.invariants.facts import Violation
 
@@ -39,6 +39,14 @@ ARGUMENTS = {
 """The constructors' arguments, by parameter. Any other parameter is given its own name."""
 
 
+class UsersDiskError(RaftError, OSError):
+    """``OSError.__new__`` ignores its arguments if a subclass has its own constructor."""
+
+    def __init__(self, path: str) -> None:
+        super().__init__(f"cannot write {path}")
+        self.path = path
+
+
 def exported_errors() -> list[type[Exception]]:
     # A deprecated name is a subclass of ``str``, and an alias of another export.
     exports = [
@@ -57,7 +65,7 @@ def example_of(kind: type[Exception]) -> Exception:
     return kind(*(ARGUMENTS.get(name, name) for name in inspect.signature(kind).parameters))
 
 
-@pytest.mark.parametrize("kind", [*exported_errors(), Violation])
+@pytest.mark.parametrize("kind", [*exported_errors(), Violation, UsersDiskError])
 def test_an_error_keeps_its_fields_through_pickle_and_copy(kind: type[Exception]) -> None:
     error = example_of(kind)
     error.add_note("the caller's note")

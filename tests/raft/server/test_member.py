@@ -294,21 +294,27 @@ async def test_members_write_through_snapshots_while_the_default_pool_is_full() 
 
 def test_a_running_snapshot_delays_the_end_of_the_loop_but_not_of_the_block() -> None:
     threads: queue.Queue[threading.Thread] = queue.Queue()
-    loop_is_ending = threading.Event()
+    block_has_ended = threading.Event()
+    is_awaited = threading.Event()
     was_released = []
 
     class Slow(Journal):
         def snapshot(self) -> bytes:
             threads.put(threading.current_thread())
-            was_released.append(loop_is_ending.wait(DEADLINE))
+            was_released.append(block_has_ended.wait(DEADLINE) and is_awaited.wait(DEADLINE))
             return b""
+
+    def join(thread: threading.Thread) -> None:
+        is_awaited.set()
+        threading.Thread.join(thread)
 
     async def program() -> threading.Thread:
         async with alone(machine=Slow()) as member:
             await member.propose(b"x", DEADLINE)
             member._server._applier.want_snapshot()
             thread = await asyncio.to_thread(threads.get, timeout=DEADLINE)
-        loop_is_ending.set()
+            thread.join = lambda: join(thread)
+        block_has_ended.set()
         return thread
 
     assert not asyncio.run(program()).is_alive()

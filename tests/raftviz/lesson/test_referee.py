@@ -56,6 +56,7 @@ def play(*lines, version=2, with_events=True, notices=None, **keys):
                 await asyncio.sleep(0)
             await run.settle()
         following.cancel()
+        run._attempt.hold.cancel()
         return run, view
 
     return asyncio.run(run_batch(LabOptions(servers=3, seed=1, in_process=True), main))
