@@ -334,9 +334,9 @@ class LessonRun:
             return self.notice
 
     def _lost_notice(self, reason: str) -> Notice:
-        """Return why the attempt is lost. Only the step's own guess may yield to a known slip."""
-        guesses = {dead_end.text for dead_end in self.step.lost}
-        if self._attempt.referee is not None and reason in guesses:
+        """Return why the attempt is lost. Only a dead end's text yields to a stray command."""
+        dead_end_texts = {dead_end.text for dead_end in self.step.lost}
+        if self._attempt.referee is not None and reason in dead_end_texts:
             return self._attempt.referee.lost_notice(reason)
         return Notice(NoticeKind.LOST, reason)
 

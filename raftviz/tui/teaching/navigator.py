@@ -340,7 +340,7 @@ class LessonNavigator:
         """Go to the following stage, step or lesson."""
         if self.is_finished:
             if self.next_lesson is not None:
-                self._is_on_screen = False
+                self._is_on_screen = False  # until the next frame, as the lesson may fail to open
                 self._runtime.open_lesson(self.next_lesson.name)
         elif self.error or not self.guide.flow.advance(run):
             self._leave_step(run)
