@@ -12,7 +12,7 @@ EXPECTED = {
     "steady": "★ LEADER",
     "write": "y=2",
     "many-writes": "state x=south",
-    "logs-offer": "+t1 x=south",
+    "logs-offer": "╎t1 x=south╎",
     "logs-rejection": "× rejected",
     "logs-overwrite": "overwritten",
     "duplicate": "skip",
@@ -22,6 +22,8 @@ EXPECTED = {
     "split-vote": "CANDIDATE",
     "split-result": "no leader",
     "two-leaders": "minority 2 of 5",
+    "rival-writes": "put x=1 waits",
+    "lost-write": "x=1 was overwritten",
     "isolated": "majority 4 of 5",
     "faults": "PAUSED",
     "held": "held",
@@ -44,9 +46,13 @@ EXPECTED = {
     "lesson": " A  ",
     "lesson-logs": "Experiment (guess: A)",
     "class-logs": "3/8",
-    "class": "n reveal",
+    "class": "n task",
 }
 """A text that each scene shows at 80×24."""
+
+
+def test_every_scene_has_an_expected_text():
+    assert EXPECTED.keys() == SCENES.keys()
 
 
 @pytest.mark.parametrize("scene", only(SCENES, "steady"))

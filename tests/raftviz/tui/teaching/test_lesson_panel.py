@@ -132,6 +132,7 @@ async def test_an_unreachable_goal_is_reported_with_its_reason() -> None:
 @pytest.mark.thorough
 @pytest.mark.parametrize("size", [slow(WIDE), slow(MIDDLE), NARROW, TINY])
 async def test_the_premise_is_read_before_the_question(size: tuple[int, int]) -> None:
+    is_column = size == WIDE  # it pins the question, and gives a long narrative its own pages
     step = replace(LONG, question=QUESTION, task="Kill S1.", goal="false")
     async with explorer(whole_cluster(), size, replace(LESSON, steps=(step,))) as pilot:
         await settle(pilot)
@@ -141,14 +142,16 @@ async def test_the_premise_is_read_before_the_question(size: tuple[int, int]) ->
             await press(pilot, "n")
         assert QUESTION.text not in read
         assert all(paragraph in read + text_of(pilot) for paragraph in LONG.narrative.split("\n\n"))
-        for expected in (QUESTION.text, *QUESTION.choices, "Paragraph 19."):
+        for expected in (QUESTION.text, *QUESTION.choices):
             assert expected in text_of(pilot)
+        assert ("Paragraph 19." in text_of(pilot)) != is_column
         assert "Kill S1." not in text_of(pilot)
         await press(pilot, "a")
         for expected in ("× A nobody", "✓ B another", "► Kill S1.", "A majority"):
             assert expected in text_of(pilot)
         assert "Paragraph" not in text_of(pilot)
-        await press(pilot, "up")
+        if not is_column:
+            await press(pilot, "up")
         assert QUESTION.text in text_of(pilot)
 
 
