@@ -7,8 +7,9 @@ from dataclasses import replace
 import pytest
 
 from raft.core.messages import ServerId
-from raftviz.lesson import Lesson, LessonRun, SceneError, Step, load
+from raftviz.lesson import Lesson, LessonRun, Question, SceneError, Step, load
 from raftviz.lesson.rehearsal import headless, on_new_lab
+from raftviz.lesson.watched_run import WatchedRun
 from raftviz.model.events import (
     ClockChanged,
     ServerExited,
@@ -59,11 +60,13 @@ def states(*, leader: int, term: int) -> list[Emitted]:
 class Stage:
     """A fake lab, its view, and a lesson running on it."""
 
-    def __init__(self, *steps: Step, without: str = "") -> None:
+    def __init__(
+        self, *steps: Step, without: str = "", run_class: type[LessonRun] = LessonRun
+    ) -> None:
         self.lab = FakeLab(*cluster(3, leader=1, term=1, log=LOG))
         self.view = ClusterView()
         lesson = Lesson("test", "Test", 3, 0.1, steps)
-        self.run = LessonRun(lesson, self.lab, self.view, without=without)
+        self.run = run_class(lesson, self.lab, self.view, without=without)
         self.fold = asyncio.Event()
         self.fold.set()
         self.pump = asyncio.create_task(self._pump())
@@ -285,3 +288,25 @@ def test_a_program_can_assign_the_outcome_of_an_attempt():
             assert (run.explains, run.violation) == (False, "too slow")
 
     on_new_lab(load("elections"), assign)
+
+
+@pytest.mark.parametrize("is_skipped", [False, True])
+async def test_the_reset_for_a_demonstration_leaves_the_question_as_it_was(
+    stages, is_skipped
+) -> None:
+    question = Question("Does S1 still lead?", ("No.", "Yes."), 0, "It is down.")
+    run = stages(replace(KILL, question=question, task="Kill S1."), run_class=WatchedRun).run
+    await run.go(0)
+    if is_skipped:
+        run.pass_by()
+    run.begin_demonstration()
+    await run.go(0)
+    assert run.asks != is_skipped
+
+
+@pytest.mark.parametrize(("step", "done"), [(KILL, {0}), (replace(KILL, par=1), set())])
+async def test_skipping_completes_a_task_but_not_a_challenge(stages, step, done) -> None:
+    run = stages(step, run_class=WatchedRun).run
+    await run.go(0)
+    run.pass_by()
+    assert run.done == done

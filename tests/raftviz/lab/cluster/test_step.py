@@ -4,6 +4,7 @@ import pytest
 
 from raft.core.events import Role, RoleChanged, TimerKind
 from raft.core.messages import RequestVote
+from raftviz.commands.pending import ends_pending_change
 from raftviz.model.events import (
     CommandGiven,
     DropReason,
@@ -140,6 +141,18 @@ async def test_a_frozen_write_is_pending_until_steps_have_carried_it_to_a_majori
         if s.log.entries == lab.view.servers[leader].log.entries
     ]
     assert len(holding) >= 2
+
+
+async def test_a_pending_stop_names_only_the_server_that_was_killed_meanwhile(start_lab):
+    lab = await start_lab(seed=4, servers=3)
+    leader = await lab.leader()
+    follower = min(lab.view.servers.keys() - {leader})
+    await lab.do("freeze")
+    await lab.do(f"stop {leader},{follower}")
+    await lab.do(f"kill {leader}")
+    await lab.until(lambda view: any(map(ends_pending_change, lab.events_of(CommandGiven))))
+    (outcome,) = filter(ends_pending_change, lab.events_of(CommandGiven))
+    assert outcome.answer == f"S{leader} killed during the shutdown"
 
 
 async def test_thaw_resumes_at_the_rate_from_before(start_lab):

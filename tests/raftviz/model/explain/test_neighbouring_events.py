@@ -62,6 +62,16 @@ def test_a_reason_holds_for_every_denier(outcome, text):
 
 
 @pytest.mark.parametrize(
+    ("leaders", "reason"),
+    [((2, 2), "they still have a leader, S2"), ((2, 3), ""), ((None, None), "")],
+)
+def test_deniers_name_a_leader_only_if_all_know_the_same(leaders, reason):
+    of_s2, of_s3 = map(msg.LeaderAlive, leaders)
+    statement = last_statement([*ELECTION, vote(2, of_s2), vote(3, of_s3)])
+    assert (statement.headline, statement.reason) == ("S2 and S3 deny S1 their votes", reason)
+
+
+@pytest.mark.parametrize(
     ("down", "reason"),
     [((), "they restarted"), ((3,), "S2 restarted"), ((2, 3), "Raft's guarantees")],
 )

@@ -171,6 +171,16 @@ def test_a_servers_term_never_reads_as_that_of_its_value(size, value, is_candida
     assert is_candidate or "follower" in text
 
 
+def test_a_tally_is_shortened_to_leave_room_for_the_term():
+    view = cluster()
+    campaign(view.servers[3], [3])
+    face = replace(face_of(view.servers[3], view), value="x=north", term=7)
+    size = 13, 4
+    canvas = Canvas(*size, PALETTE.text)
+    draw_card(canvas, Region(0, 0, *size), face, PALETTE)
+    assert "┃ 1/3 ●○○ t7┃" in text_in(canvas)
+
+
 def test_a_rule_that_every_server_breaks_is_left_to_the_header():
     view = cluster()
     for server in view.servers.values():

@@ -1,8 +1,11 @@
 import pytest
+from textual.app import App
 from textual.events import Key
 
 from raftviz.tui.output.paste import PasteParser
+from raftviz.tui.state.key_filter import NEEDS_COLON, KeyFilter
 from raftviz.tui.state.keys import key_name
+from raftviz.tui.state.screen import ScreenState
 from raftviz.tui.state.shortcuts import (
     BareCommand,
     is_foreign,
@@ -128,3 +131,12 @@ def typed(text):
 def test_a_change_of_answer_is_no_command(text, acting):
     command = BareCommand()
     assert "".join(key.character for key in typed(text) if not command.takes(key)) == acting
+
+
+async def test_a_lesson_asks_for_the_colon_that_a_command_lacks():
+    app, state = App(), ScreenState()
+    async with app.run_test():
+        key_filter = KeyFilter(app, state)
+        for key in typed("drop"):
+            key_filter.meaning_of(key, lesson_keys=list)
+    assert state.prompt.notice == NEEDS_COLON

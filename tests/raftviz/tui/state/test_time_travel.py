@@ -1,11 +1,12 @@
 """The past on the screen: step by step, by marks, by conditions, and back to the present."""
 
 import asyncio
-from itertools import pairwise
+from itertools import groupby, pairwise
 
 import pytest
 
 from raft.core.events import Role, RoleChanged, RoleReason
+from raft.deterministic.loop import simulate
 from raftviz.api.options import LabOptions
 from raftviz.api.trust import Trusted
 from raftviz.commands.language import CommandText, parse
@@ -24,6 +25,8 @@ from raftviz.tui.state.time_travel import TimeTravel
 from tests.fake_lab import FakeLab, Stream, cluster
 from tests.raftviz.tui import scenes
 from tests.raftviz.tui.harness import NARROW, WIDE, explorer, lab_of, show, text_of
+
+FRAME_SECONDS = 1 / 60
 
 
 async def press(pilot, *keys):
@@ -396,3 +399,40 @@ async def test_a_fork_waits_for_the_recording_to_load():
         await pilot.press("f")
         assert pilot.app.is_running
         assert lab.commands == []
+
+
+async def after_two_crashes():
+    """Return the state and the time travel of a viewer who saw S2 crash, and later S3."""
+    start = [(0.0, what) for what in cluster(3, leader=1)]
+    first = 0.01, ServerExited(2, 82, "killed", True)
+    second = 0.02, ServerExited(3, 83, "killed", True)
+    state = ScreenState()
+    travel = TimeTravel(state)
+    travel.lab = lab_of([*start, first, second])
+    state.live.fold(await travel.lab.next_events())
+    return state, travel
+
+
+def crashed(view):
+    return [server.id for server in view.servers.values() if not server.process.alive]
+
+
+async def test_back_leads_to_the_previous_stop():
+    state, travel = await after_two_crashes()
+    await travel.previous_stop(was_running=False)
+    assert crashed(state.view) == [2]
+
+
+def test_recorded_events_are_played_one_instant_at_a_time():
+    async def watch():
+        state, travel = await after_two_crashes()
+        last = state.view.sequence
+        playing = asyncio.create_task(travel.play(last - 2, last, conceals=False))
+        frames = []
+        while not playing.done():
+            await asyncio.sleep(FRAME_SECONDS)
+            frames.append(crashed(state.view))
+        await playing
+        return frames
+
+    assert [picture for picture, _ in groupby(simulate(watch()))] == [[], [2], [2, 3]]

@@ -207,6 +207,14 @@ def test_rival_broadcasts_are_labelled_once_each_and_where_they_are_the_subject(
     assert text_of(replace(frame, subject=subject)).count("RequestVote") == 4
 
 
+def test_an_overfull_picture_keeps_one_chip_for_each_sender_and_counts_the_rest():
+    asks = sent(*(ask(*link, term) for link in permutations(FIVE[0], 2) for term in (2, 3)))
+    traffic = traffic_of(frame_of(*asks))
+    assert tuple(sorted(chip.flight.src for chip in traffic.chips)) == FIVE[0]
+    drawn = [chip for chip in traffic.chips if chip.place]
+    assert len(drawn) + len(traffic.counted) == len(asks)
+
+
 def test_in_an_overfull_picture_chips_stay_on_their_wires_and_arrows_have_a_label():
     links = list(permutations(FIVE[0], 2))
     refusals = (vote(*link, 2, AlreadyVoted(1)) for link in links)
