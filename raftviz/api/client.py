@@ -95,6 +95,7 @@ class _LabProcess:
             # The servers exit too, because their standard input closes with the lab.
             daemon.kill(self.process)
             await self.process.wait()
+        await self.stderr_tail.until_closed(STOP_SECONDS)
 
 
 @dataclass(slots=True, eq=False)

@@ -12,6 +12,8 @@ from raft.system.children import describe_signal
 
 MAX_TAIL_BYTES = 65_536
 """The number of trailing bytes of a process's standard error that are kept."""
+LAST_OUTPUT_SECONDS = 1.0
+"""How long the reason for an exit may take to arrive."""
 
 
 class Child(Protocol):
@@ -62,12 +64,16 @@ class StderrTail:
         """The output that is kept."""
         return self._tail.decode(errors="backslashreplace").rstrip()
 
+    async def until_closed(self, max_seconds: float) -> None:
+        """Wait for the end of the output. The process's children may keep the pipe open."""
+        await asyncio.wait({self._listening}, timeout=max_seconds)
+
     async def reason(self) -> str:
         """Return the last line that may explain the exit, safe to print, or "" if there is none.
 
         Log lines of level INFO or WARNING are skipped, and so are the frames of a stack trace.
         """
-        await asyncio.wait({self._listening}, timeout=1.0)
+        await self.until_closed(LAST_OUTPUT_SECONDS)
         text = self.text
         if _TRACE_END.match(text.rpartition("\n")[2]) and (found := TRACE_HEADLINE.findall(text)):
             return printable(" ".join(found[-1].split()), 500)

@@ -1,6 +1,7 @@
 """The way between a viewer and a lab: attaching, watching, leaving, and abusing it."""
 
 import asyncio
+import io
 import json
 import math
 import socket
@@ -14,6 +15,7 @@ import psutil
 import pytest
 
 from raft.clock import VirtualClock
+from raft.deterministic.loop import simulate
 from raft.wire.encoding import FrameSplitter
 from raftviz.api import client as api
 from raftviz.api.client import LabClient
@@ -28,6 +30,7 @@ from raftviz.api.frames import (
 from raftviz.api.holds import RestAtGoal
 from raftviz.api.lab import Answer, LabError
 from raftviz.api.options import LabOptions, started_event
+from raftviz.api.subprocess import StderrTail
 from raftviz.api.trust import Trusted
 from raftviz.commands.syntax.reader import MAX_LENGTH
 from raftviz.lab.backends.base import ServerStartError
@@ -155,6 +158,18 @@ async def test_a_viewer_learns_that_its_lab_was_killed(start_lab):
     assert (await lab.client.command("kill 1")).text.startswith(
         "the lab ended: its process was killed"
     )
+
+
+def test_stopping_a_dead_lab_waits_until_its_children_have_closed_its_standard_error():
+    async def is_closed_after_stop():
+        stderr = asyncio.StreamReader()
+        process = SimpleNamespace(stdin=io.BytesIO(), stderr=stderr, wait=lambda: asyncio.sleep(0))
+        lab = api._LabProcess(process, StderrTail(process))
+        asyncio.get_running_loop().call_later(api.STOP_SECONDS / 10, stderr.feed_eof)
+        await lab.stop()
+        return stderr.at_eof()
+
+    assert simulate(is_closed_after_stop())
 
 
 def test_options_survive_their_way_to_the_lab():
