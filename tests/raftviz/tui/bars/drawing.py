@@ -17,9 +17,14 @@ def state_of(scene, *later):
 
 def drawn(kind, state, width, height=1, **attributes):
     """Return the rows that a new panel of this kind draws."""
-    panel, canvas = kind(state, id="panel"), Canvas(width, height, state.palette.text)
+    panel = kind(state, id="panel")
     for name, value in attributes.items():
         setattr(panel, name, value)
+    return rows_of(panel, width, height)
+
+
+def rows_of(panel, width, height=1):
+    canvas = Canvas(width, height, panel.state.palette.text)
     panel.draw(canvas)
     return [canvas.read(y, 0, width).rstrip() for y in range(height)]
 

@@ -7,6 +7,7 @@ from itertools import product
 from random import Random
 
 import pytest
+from textual.geometry import Offset
 
 from raft.core.events import (
     CommitAdvanced,
@@ -35,7 +36,7 @@ from raftviz.model.rpc import REPLIES
 from raftviz.tui.state.screen import ScreenState
 from raftviz.tui.widgets.diagram import Diagram
 from tests.fake_lab import Emitted, FakeLab, cluster
-from tests.raftviz.tui.bars.drawing import drawn
+from tests.raftviz.tui.bars.drawing import drawn, rows_of
 from tests.raftviz.tui.harness import MIDDLE, NARROW, WIDE, explorer, show, text_of
 from tests.raftviz.tui.scenes import append, ask, put, stored, vote
 from tests.raftviz.tui.seeded_runs import SEEDS, played, random_commands
@@ -117,6 +118,18 @@ async def test_a_line_of_what_happened_leads_to_its_cause_and_words_filter_the_m
         await show(pilot)
         assert "RequestVote" in text_of(pilot)
         assert "k=5" not in text_of(pilot).split("logs")[0]
+
+
+def test_a_click_selects_a_message_and_a_click_on_nothing_clears_the_selection():
+    state = ScreenState()
+    state.fold(story().emitted, 0.0)
+    diagram = Diagram(state, id="diagram")
+    rows = rows_of(diagram, 120, TALL)
+    [y] = (y for y, row in enumerate(rows) if "✓ vote" in row)
+    diagram.clicked(Offset(rows[y].index("✓ vote"), y))
+    assert diagram.selected_message == vote(2, 3, 4, Granted())
+    diagram.clicked(Offset(0, 0))
+    assert diagram.selected_message is None
 
 
 async def test_without_messages_every_key_does_nothing() -> None:
