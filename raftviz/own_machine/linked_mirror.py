@@ -8,7 +8,7 @@ from __future__ import annotations
 
 import os
 import shutil
-from collections import deque
+from collections.abc import Callable
 from contextlib import suppress
 from pathlib import Path
 from typing import NamedTuple
@@ -28,6 +28,9 @@ _WAL_VERSION = b"\x02"
 _USES_THAT_NEED_A_COPY = Use.FILE_WITHOUT_LINK, Use.WORKING_DIRECTORY
 _TOOL_FOLDERS = ".git", ".mypy_cache", ".ruff_cache", ".tox", "__pycache__", "node_modules"
 
+_EntryCounts = dict[Path, int]
+"""Folders in the order in which they were found, each with its number of entries."""
+
 
 class CopyBudget(NamedTuple):
     """How much a server copies at its start."""
@@ -42,6 +45,7 @@ class CopyBudget(NamedTuple):
 DEFAULT_BUDGET = CopyBudget(
     max_entries=MAX_COPIES,
     max_bytes=MAX_COPIED_BYTES,
+    # Machines rely on these two, because they were the whole budget of 0.15.
     max_nearest_entries=200,
     max_small_file_bytes=256 * 1024,
 )
@@ -116,29 +120,40 @@ class LinkedMirror(FileMirror):
         tree of sources or images could use up the budget.
         """
         entered = {top: self._candidates_in(top) for top in tops}
-        nearest = self._enter_folders(entered, self._budget.max_nearest_entries)
-        files = self._enter_folders(entered, self._budget.max_entries)
+        nearest = self._enter_folders(entered, self._budget.max_nearest_entries, _first_found)
+        files = self._enter_folders(entered, self._budget.max_entries, _smallest)
         small = [file for file in nearest if _size_of(file) <= self._budget.max_small_file_bytes]
         self._copy_files([*small, *sorted(files, key=_size_of)])
 
-    def _enter_folders(self, entered: dict[Path, list[Path]], max_entries: int) -> list[Path]:
-        """Copy the subfolders that fit, from the top down. Return the files of all folders.
+    def _enter_folders(
+        self,
+        entered: dict[Path, list[Path]],
+        max_entries: int,
+        choose: Callable[[_EntryCounts], Path],
+    ) -> list[Path]:
+        """Copy the subfolders that fit, in the order of ``choose``. Return all folders' files.
 
         ``entered`` maps each copied folder to its entries, and receives the new ones.
         """
         entries = [entry for contents in entered.values() for entry in contents][:max_entries]
-        waiting = deque(entries)
+        waiting = self._folders_among(entries)
         while waiting:
-            entry = waiting.popleft()
-            if entry in entered or not self._is_project_folder(entry):
-                continue
-            with suppress(OSError):  # what cannot be read stays a link
-                if len(entries) + len(os.listdir(entry)) <= max_entries:
-                    self._own_entry(entry)
-                    entered[entry] = self._candidates_in(entry)
-                    entries += entered[entry]
-                    waiting += entered[entry]
+            folder = choose(waiting)
+            entry_count = waiting.pop(folder)
+            if folder not in entered and len(entries) + entry_count <= max_entries:
+                with suppress(OSError):  # what cannot be read stays a link
+                    self._own_entry(folder)
+                    entered[folder] = self._candidates_in(folder)
+                    entries += entered[folder]
+                    waiting |= self._folders_among(entered[folder])
         return [entry for entry in entries if os.path.isfile(entry)]
+
+    def _folders_among(self, entries: list[Path]) -> _EntryCounts:
+        folders = {}
+        for entry in filter(self._is_project_folder, entries):
+            with suppress(OSError):  # what cannot be read stays a link
+                folders[entry] = len(os.listdir(entry))
+        return folders
 
     def _copy_files(self, files: list[Path]) -> None:
         """Copy each file in turn, if the budget still has room for it."""
@@ -262,6 +277,14 @@ def _entries_of(folder: Path) -> dict[str, os.DirEntry[str]]:
         return {entry.name: entry for entry in os.scandir(folder)}
     except OSError:
         return {}
+
+
+def _first_found(folders: _EntryCounts) -> Path:
+    return next(iter(folders))
+
+
+def _smallest(folders: _EntryCounts) -> Path:
+    return min(folders, key=lambda folder: folders[folder])
 
 
 def _size_of(file: Path) -> int:

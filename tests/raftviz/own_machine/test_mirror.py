@@ -66,6 +66,7 @@ def test_the_smallest_files_are_copied_until_the_budget_is_spent(project):
 def test_a_large_folder_does_not_take_the_room_of_a_small_one(project):
     all_the_room = SMALL_BUDGET.max_entries - len(["assets", "data", "machine.py"])
     create(project, {f"assets/{number}": "" for number in range(all_the_room)})
+    create(project, {f"data/{number}": "" for number in range(SMALL_BUDGET.max_nearest_entries)})
     start(project)
     assert links_in(".") == {"assets"}
 
@@ -81,6 +82,12 @@ def test_many_smaller_files_do_not_take_the_room_of_a_small_one_at_the_top(proje
     create(project, {"state": "x" * 11})
     start(project, SMALL_BUDGET._replace(max_bytes=100))
     assert links_in(".") == set()
+
+
+def test_the_budget_has_room_for_all_that_0_15_copied():
+    assert DEFAULT_BUDGET.max_nearest_entries == 200
+    assert DEFAULT_BUDGET.max_small_file_bytes == 256 * 1024
+    assert DEFAULT_BUDGET.max_bytes >= 200 * 256 * 1024
 
 
 def test_a_file_and_the_users_link_to_it_count_once(project):
