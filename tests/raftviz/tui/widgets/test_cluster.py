@@ -16,8 +16,10 @@ from raftviz.tui.draw.canvas import width_of
 from raftviz.tui.draw.theme import DARK, THEMES, Palette
 from raftviz.tui.scene.cards.full import block_digits
 from raftviz.tui.scene.cards.glide import GLIDE_SECONDS
+from raftviz.tui.scene.grids import grid_height
 from raftviz.tui.scene.legend import symbols
 from raftviz.tui.scene.seats import in_seating_order, seating
+from raftviz.tui.scene.sizes import TINY_CARD
 from raftviz.tui.state.animation import AnimationState
 from raftviz.tui.state.user import ServerSelection
 from tests import sample
@@ -251,7 +253,10 @@ def check_picture(count, seed, width, height, theme):
     present(panel.state, subject=subject)
     canvas = drawn(panel, width, height)
     seats = seating(tuple(sides), width, height)
-    assert set(seats.cards) == set(view.servers)
+    assert set(seats.cards) <= set(view.servers)
+    if unseated := len(view.servers) - len(seats.cards):
+        assert grid_height(TINY_CARD, count, width) + seats.counts.height > height
+        assert f"+{unseated} server" in text_in(canvas, seats.counts)
     for server, region in seats.cards.items():
         assert Region(0, 0, width, height).contains_region(region)
         check_card(canvas, region, view.servers[server], palette)
@@ -261,6 +266,10 @@ def check_picture(count, seed, width, height, theme):
     cells = {cell for row in canvas.rows for cell in zip(*row, strict=True)}
     faint = [cell for cell in cells if not GRAPHICS.fullmatch(cell[0]) and contrast(cell[1]) < 4.5]
     assert not faint
+
+
+def test_servers_that_not_even_the_smallest_cards_can_seat_are_counted():
+    check_picture(count=98, seed=0, width=50, height=13, theme=0)
 
 
 PICTURES = st.tuples(
