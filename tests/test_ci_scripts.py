@@ -78,7 +78,7 @@ def test_the_manual_names_the_python_of_each_stage_that_has_its_own():
     releases = dict(re.findall(r"(\w+)=(3\.\d+)", tools))
     stages = re.findall(r"stage_(\w+)\(\) \{[^}]*pytest_on \$(\w+)", script)
     tested = {(releases[variable], stage.replace("_", "-")) for stage, variable in stages}
-    documented = set(re.findall(r"\| (3\.\d+) \| Linux \|.*`\.ci/slow ([\w-]+)`", page))
+    documented = set(re.findall(r"(3\.\d+)\s\(`\.ci/slow ([\w-]+)`\)", page))
     assert tested
     assert tested == documented
 
