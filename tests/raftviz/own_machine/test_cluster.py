@@ -27,6 +27,12 @@ SEATS = f"{ROOT / 'examples' / 'seats.py'}:Seats"
 ANY_SEAT = ROOT / "examples" / "any_seat.py"
 
 
+@pytest.fixture(autouse=True)
+def in_the_machines_folder(monkeypatch):
+    """Leave the checkout's root, of which each server would copy a thousand entries."""
+    monkeypatch.chdir(MACHINES.parent)
+
+
 def run(machine, script, *flags, servers=3, cwd=None):
     command = [sys.executable, "-m", "raftviz", "run", "-", "--machine", machine, "--seed", "1"]
     return subprocess.run(
@@ -52,7 +58,10 @@ def test_an_example_is_the_manuals_program(file, page):
     assert (ROOT / "examples" / file).read_text(encoding="utf-8") in manual
 
 
-async def test_the_manuals_machine_survives_a_kill_and_catches_up_by_a_snapshot(start_lab):
+async def test_the_manuals_machine_survives_a_kill_and_catches_up_by_a_snapshot(
+    start_lab, monkeypatch
+):
+    monkeypatch.chdir(ROOT)  # a real project that exceeds the budget of copies
     lab = await start_lab(seed=1, servers=3, snapshot_entries=3, machine=Trusted(SEATS))
     leader = await lab.leader()
     follower = leader % 3 + 1
