@@ -41,7 +41,7 @@ def until(holds):
         assert wait >= 0 and time.monotonic() < deadline, said[-5:]
         time.sleep(wait / 1000)
 
-until(lambda view: view.leader)
+until(lambda view: any("wins term" in sentence for sentence in said))
 first = page.explorer.state.view.leader
 page.typed("k")
 until(lambda view: view.leader not in (None, first) and not view.servers[first].process.alive)
@@ -52,7 +52,6 @@ until(lambda view: len(page.explorer.screen_stack) == 1)
 page.act("quit", "")
 while page.turn() >= 0:
     pass
-assert any("wins term" in sentence for sentence in said), said
 
 page = Page("?lesson=figure-8&step=2", 160, 48, drawn.append, said.append, lambda: None)
 until(lambda view: len(view.servers) == 5)
