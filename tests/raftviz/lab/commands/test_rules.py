@@ -15,12 +15,15 @@ async def test_a_broken_rule_is_a_restart_in_place_with_the_data_kept(running_la
     lab = running_lab
     await lab.do("put x 1")
     pids = {server.id: server.process.pid for server in lab.view.servers.values()}
+    await lab.do("freeze")
     answer = await lab.do("break vote-twice in 2,3")
     assert answer.startswith("S2 and S3 broken on purpose: Votes for more than one")
     assert answer.endswith("(§5.2)")
     assert lab.view.broken == {2: ("vote-twice",), 3: ("vote-twice",)}
     assert {s for s, pid in pids.items() if lab.view.servers[s].process.pid != pid} == {2, 3}
-    await lab.leader()
+    await lab.do("timeout 2")  # with this rule broken, two candidates could both win
+    await lab.do("thaw")
+    assert await lab.leader() == 2
     assert await lab.do("get x") == "x is 1"
     assert await lab.refused("break vote-twice in 2") == "S2 breaks vote-twice already"
     assert "break the same rule" in await lab.refused("break repeated-vote-refused in 2")
