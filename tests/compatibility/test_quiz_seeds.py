@@ -3,7 +3,7 @@
 Explanations and proofs may change. To pin the quizzes of a release, run
 ``python -m tests.compatibility.test_quiz_seeds NAME``. Release 3e46f83e writes the same file as
 348488fd. The file of ba288a88 has only the request for all questions of the lessons. Release
-960b5793 writes the quizzes of these two files.
+960b5793 writes the quizzes of these two files, and so does 9fb9148c, with the renamed values.
 """
 
 import json

@@ -8,7 +8,7 @@ files with::
     raftviz lesson new mine.md
 
 Release 1a2f8034 writes the same file as dc82badc, and release 348488fd the same as 2a751399.
-Release 960b5793 adds the simulation version.
+Release 960b5793 adds the simulation version, and release 9fb9148c writes format 7.
 """
 
 from pathlib import Path
@@ -40,6 +40,7 @@ TOO_EARLY = (
         ("3e46f83e/mine.md", []),
         ("9274d72e/mine.md", []),
         ("960b5793/mine.md", []),
+        ("9fb9148c/mine.md", []),
     ],
 )
 def test_a_released_lesson_has_no_new_problems(file, problems):
