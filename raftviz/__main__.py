@@ -48,6 +48,10 @@ def main() -> NoReturn:
 
 def _describe(error: OSError) -> str:
     """Say what failed. Errors of the current directory and of standard output name no file."""
+    from raft.system.limits import ProcessLimitError
+
+    if isinstance(error, ProcessLimitError):
+        return str(error)
     if isinstance(error, FileNotFoundError) and not error.filename and _is_in_deleted_directory():
         return "the current directory has been deleted: change to another one"
     where = error.filename or "standard output"

@@ -22,7 +22,7 @@ exit status:
   0    no violation was found
   1    an invariant was violated, or a mutant survived --mutants
   2    usage error
-  3    a worker process of --jobs was killed
+  3    a worker process of --jobs was killed, or could not start
   130  interrupted by Ctrl-C
 
 After 3 and 130, the report covers the seeds that were checked and lists the

@@ -14,6 +14,7 @@ from contextlib import suppress
 from functools import partial
 from pathlib import Path
 
+from raft.system.limits import naming_process_limit
 from raft.system.signals import interrupt_main_thread
 
 
@@ -31,7 +32,8 @@ async def start(
         flags = subprocess.CREATE_NEW_PROCESS_GROUP | subprocess.CREATE_NO_WINDOW
         return await spawn(creationflags=flags)
     # SIGPIPE stays ignored, or a client's exit would kill the process.
-    return await spawn(process_group=0, preexec_fn=instead, restore_signals=False)
+    with naming_process_limit():
+        return await spawn(process_group=0, preexec_fn=instead, restore_signals=False)
 
 
 def kill(process: asyncio.subprocess.Process) -> None:
@@ -58,7 +60,8 @@ def on_end_of_input(callback: Callable[[], object]) -> None:
                 pass
         callback()
 
-    threading.Thread(target=watch, name="standard input", daemon=True).start()
+    with naming_process_limit():
+        threading.Thread(target=watch, name="standard input", daemon=True).start()
 
 
 def terminate_with_parent() -> None:

@@ -6,6 +6,7 @@ import math
 import os
 import sys
 from collections.abc import Iterator
+from contextlib import contextmanager
 from pathlib import Path
 
 MAX_FILES = 8192
@@ -17,8 +18,45 @@ MAX_POOL_WORKERS = 61 if sys.platform == "win32" else sys.maxsize
 CAN_LISTEN = sys.platform != "emscripten"
 """Whether a program can listen on a port. In a web page, it cannot."""
 
+PROCESSES_PER_JOB = 64
+"""The share of ``ulimit -u`` for each default job. Threads count too, and a Go server has many."""
+
+PROCESS_LIMIT = (
+    "this host allows no more processes or threads (ulimit -u, or a container's limit); "
+    "end other programs, or lower --jobs if the command has it"
+)
+
 _OWN_CGROUPS = Path("/proc/self/cgroup")
 _CGROUP_MOUNT = Path("/sys/fs/cgroup")
+
+
+class ProcessLimitError(OSError):
+    """The host has refused to start a process or a thread."""
+
+
+@contextmanager
+def naming_process_limit() -> Iterator[None]:
+    """Raise ProcessLimitError if the host refuses the process or thread that the block starts."""
+    try:
+        yield
+    except (BlockingIOError, RuntimeError) as error:
+        # A refused thread has no error of its own, but the subclasses mean something else.
+        if type(error) not in (BlockingIOError, RuntimeError):
+            raise
+        raise ProcessLimitError(PROCESS_LIMIT) from error
+
+
+def default_jobs() -> int:
+    """Return one job for each usable core, as far as the user's limit on processes allows."""
+    cores = usable_cores()
+    if sys.platform == "win32" or sys.platform == "emscripten":
+        return cores
+    import resource
+
+    soft, _ = resource.getrlimit(resource.RLIMIT_NPROC)
+    if soft == resource.RLIM_INFINITY:
+        return cores
+    return max(min(cores, soft // PROCESSES_PER_JOB), 1)
 
 
 def usable_cores() -> int:

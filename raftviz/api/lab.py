@@ -78,6 +78,10 @@ class Ending:
         return Answer(False, f"the lab ended: {self.cause}")
 
 
+class RefusedStartError(LabError):
+    """The host or a harness kept a lab or a server from starting. No program is at fault."""
+
+
 def first_error(error: BaseException) -> BaseException:
     """Return the first error of a group, or the error itself."""
     while isinstance(error, BaseExceptionGroup):

@@ -8,7 +8,7 @@ from typing import TYPE_CHECKING, Any, TextIO
 
 import click
 
-from raft.system.limits import usable_cores
+from raft.system.limits import ProcessLimitError, default_jobs
 from raft.system.signals import interruptible
 from raftviz.api.flags import (
     GO_LAB,
@@ -51,7 +51,8 @@ if TYPE_CHECKING:
     "--jobs",
     type=POSITIVE,
     metavar="NUMBER",
-    help="Number of stages to run at once; by default one per core. In real time, it is always 1.",
+    help="Number of stages to run at once; by default one per core, as far as ulimit -u allows. "
+    "In real time, it is always 1.",
 )
 @click.option("--json", "as_json", is_flag=True, help="Print the results as one JSON object.")
 @time_limit_option
@@ -80,7 +81,7 @@ def check(
     """
     from raftviz.cli.seed_search.output import NOT_DETERMINISTIC, report_writer
     from raftviz.staged_check.report import json_report, stage_line
-    from raftviz.staged_check.run import check_stages
+    from raftviz.staged_check.run import check_stages, skipped_stages
 
     settings = on_command_line(context, given)
     for name in sorted(settings.keys() - given.keys() - {"measured", "program_flags"}):
@@ -95,7 +96,7 @@ def check(
     if "programs" not in settings:
         writer.write("No --program was given, so this checks the built-in servers.")
     interruptible()  # otherwise Ctrl-C would leave the lab's directory behind
-    jobs = jobs or usable_cores()
+    jobs = jobs or default_jobs()
     checked = check_stages(stages, settings, lambda: writer.write(NOT_DETERMINISTIC), jobs)
     results = []
     try:
@@ -103,11 +104,16 @@ def check(
             for result in checked:
                 results.append(result)
                 writer.write(stage_line(result), file=output)
+        is_complete = not expired.is_set()
+    except ProcessLimitError as error:
+        results = list(skipped_stages(stages or STAGES, settings, str(error)))
+        writer.write(*map(stage_line, results), file=output)
+        is_complete = False
     finally:
         remove_stale_labs()
     _explain(results, stages, study, writer, output)
     failed = any(result.decisive.failure for result in results)
-    passed = not expired.is_set() and all(result.is_satisfied for result in results)
+    passed = is_complete and all(result.is_satisfied for result in results)
     if as_json:
         click.echo(json_report(results, passed=passed))
     context.exit(FAILED if failed else PASSED if passed else INCOMPLETE)

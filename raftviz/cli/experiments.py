@@ -12,7 +12,7 @@ from typing import TYPE_CHECKING
 
 import click
 
-from raft.system.limits import usable_cores
+from raft.system.limits import default_jobs
 from raftviz.api.lab import LabError
 from raftviz.cli.console import fail, failing_on, naming_file, print_error
 from raftviz.cli.usage import POSITIVE, subcommand
@@ -41,7 +41,7 @@ _file = click.Path(dir_okay=False, path_type=Path)
 @click.option(
     "--jobs",
     type=POSITIVE,
-    help="Number of worker processes; by default one per core.",
+    help="Number of worker processes; by default one per core, as far as ulimit -u allows.",
 )
 @click.option("--line", type=POSITIVE, help="Measure only this line of the chart.")
 @click.option("--processes", is_flag=True, help="Run each server in its own process (slower).")
@@ -120,7 +120,7 @@ def _run_trials(
     job: TrialJob, count: int, jobs: int | None, store: ResultsFile | None
 ) -> tuple[Results, bool]:
     """Run ``count`` trials. Return their results, and whether all of them ran."""
-    from raft.testing.sim.search.campaign import CHUNK, Ending, campaign
+    from raft.testing.sim.search.campaign import CHUNK, WORKER_FAULTS, Ending, campaign
 
     def on_progress(results: Results) -> None:
         if store is not None:
@@ -130,10 +130,12 @@ def _run_trials(
             bar = "█" * (30 * len(results.trials) // count)
             click.echo(f"\r{bar:<30} {len(results.trials)} of {count} trials", nl=False, err=True)
 
-    jobs = jobs or min(usable_cores(), math.ceil(count / CHUNK))
+    jobs = jobs or min(default_jobs(), math.ceil(count / CHUNK))
     outcome = campaign(job, range(count), jobs, on_progress)
     if sys.stderr.isatty():
         click.echo(err=True)
+    if outcome.ending in WORKER_FAULTS:
+        print_error(WORKER_FAULTS[outcome.ending])
     return outcome.summary, outcome.ending is Ending.DONE
 
 

@@ -24,7 +24,7 @@ def with_protocol(options: LabOptions) -> LabOptions:
     try:
         in_lockstep = can_run_in_lockstep(options)
     except LabError as error:
-        raise click.ClickException(str(error)) from None
+        raise click.ClickException(str(error)) from error
     return options if in_lockstep else replace(options, real_time=True, **rate_fields(1.0))
 
 

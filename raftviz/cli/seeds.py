@@ -9,10 +9,10 @@ from typing import Any
 
 import click
 
-from raft.system.limits import usable_cores
+from raft.system.limits import ProcessLimitError, default_jobs
 from raft.system.signals import interruptible
 from raftviz.api.flags import GO_LAB, lab_options, on_command_line
-from raftviz.api.lab import LabError
+from raftviz.api.lab import LabError, RefusedStartError
 from raftviz.cli.console import fail, print_error
 from raftviz.cli.explorer import remove_stale_labs
 from raftviz.cli.seed_search.request import REFUSED, SearchFindings, SearchRequest
@@ -43,7 +43,8 @@ def _read_seeds(context: click.Context, parameter: click.Parameter, text: str) -
 @click.option(
     "--jobs",
     type=POSITIVE,
-    help="Number of worker processes.  [default: 1; with --program, one for each core]",
+    help="Number of worker processes.  "
+    "[default: 1; with --program, one for each core, as far as ulimit -u allows]",
 )
 @click.option(
     "--safety-only",
@@ -96,12 +97,18 @@ def seeds(
         as_json=as_json,
     )
     findings = SearchFindings()
-    status = INCOMPLETE  # if the time limit ends the search
-    with _orderly_end(seeds), limited_to(time_limit) as expired:
-        from raftviz.cli.seed_search.run import run_search
+    status = INCOMPLETE  # if a limit ends the search
+    with _orderly_end(seeds):
+        try:
+            with limited_to(time_limit) as expired:
+                from raftviz.cli.seed_search.run import run_search
 
-        status = run_search(search, context.meta.get(GO_LAB), findings)
-    if expired.is_set() and status != PASSED:
+                status = run_search(search, context.meta.get(GO_LAB), findings)
+            is_cut_short = expired.is_set()
+        except (ProcessLimitError, RefusedStartError) as error:
+            print_error(f"the check is incomplete: {error}")
+            is_cut_short = True
+    if is_cut_short and status != PASSED:
         status = FAILED if findings.failures else INCOMPLETE
     if as_json:
         print(findings.as_json(status))
@@ -127,11 +134,11 @@ def _without_ignored(typed: Mapping[str, Any], given: Mapping[str, Any]) -> dict
 
 
 def _default_workers(seeds: range, typed: Mapping[str, Any]) -> int:
-    """Return one worker for the built-in servers. A program gets one for each core, or seed."""
+    """Return one worker for the built-in servers. A program gets at most one for each seed."""
     if "programs" not in typed:
         return 1
-    cores = usable_cores()
-    return len(seeds[:cores])  # the whole range may be too long for ``len``
+    jobs = default_jobs()
+    return len(seeds[:jobs])  # the whole range may be too long for ``len``
 
 
 @contextmanager

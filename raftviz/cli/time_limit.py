@@ -9,6 +9,7 @@ from contextlib import contextmanager
 
 import click
 
+from raft.system.limits import naming_process_limit
 from raft.system.signals import interrupt_main_thread
 
 time_limit_option = click.option(
@@ -33,7 +34,8 @@ def limited_to(seconds: int | None) -> Iterator[threading.Event]:
 
     signal.signal(signal.SIGINT, signal.default_int_handler)  # a background job ignores SIGINT
     timer = threading.Timer(seconds, interrupt)
-    timer.start()
+    with naming_process_limit():
+        timer.start()
     try:
         try:
             yield expired

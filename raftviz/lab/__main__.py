@@ -16,6 +16,7 @@ from typing import NoReturn
 
 from raft.system.daemon import terminate_with_parent
 from raft.system.files import close_others
+from raft.system.limits import ProcessLimitError
 
 
 def main(options: bytes | None) -> int:
@@ -45,6 +46,8 @@ def run_and_exit(options: bytes | None = None) -> NoReturn:
     status = 1
     try:
         status = main(options)
+    except ProcessLimitError as error:
+        print(error, file=sys.stderr)
     except BaseException as error:
         from raftviz.api.lab import Ending  # not earlier: the launcher starts before slow imports
 

@@ -14,7 +14,7 @@ from raft.core.messages import ServerId
 from raft.printable import printable
 from raft.system.loop import run_loop
 from raft.wire.frames import JsonMessage
-from raftviz.api.lab import Lab, LabError
+from raftviz.api.lab import Lab, LabError, RefusedStartError
 from raftviz.api.options import LabOptions
 from raftviz.commands.syntax.reader import format_duration
 from raftviz.diagnosis.liveness_bugs.watch import ANSWER_SECONDS
@@ -26,7 +26,7 @@ from raftviz.model.maelstrom import body_of, reported_op
 from raftviz.script.evidence import RunWarning
 from raftviz.script.failure import opening_warning
 from raftviz.script.parser import read_script
-from raftviz.script.runner import Failure, Script, ScriptRunner, Transcript
+from raftviz.script.runner import SERVER_EXITED, Failure, Script, ScriptRunner, Transcript
 from raftviz.seeds.driver import MIN_SERVERS, Driver
 from raftviz.seeds.plan import BasePlan, planned
 from raftviz.seeds.program_plan import (
@@ -107,13 +107,17 @@ class SeedResult:
 def play(options: LabOptions, lines: Script, transcript: Transcript | None = None) -> ScriptRunner:
     """Play lines on a new lab, up to the first failure. A refused command is no failure.
 
-    Raises LabError if the lab does not start, or ends early.
+    Raises LabError if the lab does not start or ends early, or if a server's start is refused.
     """
 
     async def play_on(lab: Lab) -> ScriptRunner:
         runner = ScriptRunner(lab, lines, transcript or Transcript(io.StringIO()), searching=True)
         if await runner.play() != PASSED and runner.failure is None:
             raise LabEndedError(f"{OUR_FAULT}: the lab ended unexpectedly")
+        exited = runner.failure.exited if runner.failure else None
+        if exited and exited.status == HARNESS_FAULT_STATUS and not exited.pid:
+            # A probe would mistake the missing server for a trait of the program.
+            raise RefusedStartError(printable(f"S{exited.server} did not start: {exited.how}"))
         return runner
 
     return run_loop(run_batch(options, play_on))
@@ -228,11 +232,12 @@ def _contains_write(value: object) -> bool:
 def run(plan: BasePlan) -> SeedResult:
     """Run a plan on a new lab. Raises LabError."""
     driver = Driver(plan) if isinstance(plan, ProgramPlan) and plan.episodes else None
+    try:
+        runner = play(plan.options, driver.batches if driver else plan.lines())
+    except RefusedStartError as error:
+        return _unjudged(plan, error)
     if driver:
-        runner = play(plan.options, driver.batches)
         plan = driver.plan  # now with the steps that the driver has drawn
-    else:
-        runner = play(plan.options, plan.lines())
     refused = frozenset(line.number for line in runner.refused)
     last_played = runner.at.number if runner.at else 0
     is_ours = is_harness_fault(runner.failure)
@@ -250,6 +255,20 @@ def run(plan: BasePlan) -> SeedResult:
         warnings=runner.warnings if plan.options.programs else (),
         unmet=_unmet_expectation(runner.failure, plan),
         too_slow=driver.too_slow if driver and runner.failure is None else None,
+    )
+
+
+def _unjudged(plan: BasePlan, error: RefusedStartError) -> SeedResult:
+    return SeedResult(
+        plan=plan,
+        failure=None,
+        harness_fault=Failure(SERVER_EXITED, str(error), time=0.0),
+        events=0,
+        operations=0,
+        answered=0,
+        undecided=0,
+        refused=frozenset(),
+        faults=Counter(),
     )
 
 
@@ -287,7 +306,10 @@ def _count_faults(plan: BasePlan, last_played: int, refused: frozenset[int]) -> 
 def repeats(failed: SeedResult) -> bool:
     """Run a failed plan again, and return whether it fails in the same way at the same time."""
     first = failed.failure
-    second = run(failed.plan).failure
+    repeated = run(failed.plan)
+    if repeated.harness_fault:
+        return True  # that run is no evidence against the program's determinism
+    second = repeated.failure
     assert first is not None
     return second is not None and (second.what, second.time) == (first.what, first.time)
 

@@ -3,7 +3,8 @@
 from __future__ import annotations
 
 import enum
-from collections.abc import Callable, Generator, Iterator, Mapping, Sequence
+from collections.abc import Callable, Collection, Generator, Iterator, Mapping, Sequence
+from contextlib import suppress
 from dataclasses import dataclass, replace
 from functools import partial
 from typing import Any, NamedTuple
@@ -11,14 +12,12 @@ from typing import Any, NamedTuple
 from raft.core.events import Role
 from raft.printable import printable
 from raftviz import scenarios
-from raftviz.api.lab import LabError
+from raftviz.api.lab import LabError, RefusedStartError
 from raftviz.api.options import LabOptions
 from raftviz.commands.scripts import Expect
 from raftviz.diagnosis.source_lines import topic_in
-from raftviz.lab.backends.base import ServerStartError
 from raftviz.lab.maelstrom.probe import can_run_in_lockstep
 from raftviz.model.checkers.coverage import Missing
-from raftviz.model.events import HARNESS_FAULT_STATUS
 from raftviz.script.evidence import ProofLine, RunWarning
 from raftviz.script.loader import Script, load_script
 from raftviz.script.parser import Line, read_script
@@ -125,7 +124,8 @@ def check_stages(
     """Run the named stages, or else all, with the lab options of the command line.
 
     Up to ``jobs`` stages run at once, but the results come in order. Closing the generator ends
-    the workers. Raises UsageError if the options conflict.
+    the workers. Raises UsageError if the options conflict, and ProcessLimitError before any result
+    if the workers cannot start.
     """
     is_named = bool(names)
     remaining = [name for name in STAGES if name in names or not is_named]
@@ -138,8 +138,9 @@ def check_stages(
         is_repeatable = not probe.hangs and not settings["real_time"]
         play_stage = partial(_stage, settings=settings, lacking=probe.lacking, is_named=is_named)
         with started_stages(play_stage, remaining, jobs if is_repeatable else 1) as result_of:
-            if options.maelstrom and is_repeatable and not is_deterministic(options):
-                on_nondeterminism()
+            with suppress(RefusedStartError):  # the workers may still judge their stages
+                if options.maelstrom and is_repeatable and not is_deterministic(options):
+                    on_nondeterminism()
             while remaining:
                 result = result_of(remaining[0])
                 del remaining[0]  # not earlier: a stage that raises must be reported too
@@ -150,9 +151,17 @@ def check_stages(
         for name in remaining:
             yield StageResult(name, (_ended_by(error, _unplayed(name, settings)),))
         return
-    for name in remaining:
-        run = replace(_unplayed(name, settings), skip_reason=NOT_RUN)
-        yield StageResult(name, (run,))
+    yield from skipped_stages(remaining, settings, NOT_RUN)
+
+
+def skipped_stages(
+    names: Collection[str], settings: Mapping[str, Any], reason: str
+) -> Iterator[StageResult]:
+    """Yield the results of stages that cannot be played, in the order of the course."""
+    for name in STAGES:
+        if name in names:
+            run = replace(_unplayed(name, settings), skip_reason=reason)
+            yield StageResult(name, (run,))
 
 
 def _stage(
@@ -228,6 +237,8 @@ def _compacts(options: LabOptions) -> bool:
     """Return whether a program reports a snapshot after some writes, or breaks on the way there."""
     try:
         runner = play(options, read_script(_FIRST_SNAPSHOT, options.servers))
+    except RefusedStartError:
+        raise  # the stage must not pass for one that does not apply
     except LabError:
         return False
     failure = runner.failure
@@ -311,11 +322,9 @@ def _unmet(failure: Failure, line: Line, caption: str) -> Failure:
 def _ended_by(error: LabError, run: StageRun) -> StageRun:
     """Return a run whose program did not start. A fault of the lab or its host fails no program."""
     text, *output = map(printable, str(error).split("\n"))
-    if isinstance(error, LabEndedError):
+    if isinstance(error, LabEndedError | RefusedStartError):
         return replace(run, skip_reason=text)
-    cause = error.__cause__
-    is_of_harness = isinstance(cause, ServerStartError) and cause.status == HARNESS_FAULT_STATUS
-    if is_of_harness or isinstance(cause, OSError):
+    if isinstance(error.__cause__, OSError):
         return replace(run, skip_reason=f"{OUR_FAULT}: {text}")
     evidence = tuple(map(ProofLine, output))
     about = topic_in(text)

@@ -8,8 +8,8 @@ from concurrent.futures.process import BrokenProcessPool
 from contextlib import ExitStack, contextmanager, suppress
 from typing import TypeVar
 
-from raft.system.children.pool import POLL_SECONDS, worker_pool
-from raft.system.signals import interrupts_withheld
+from raft.system.children.pool import POLL_SECONDS, starting_workers, worker_pool
+from raft.system.limits import ProcessLimitError
 from raftviz.staged_check.course import LONGEST_STAGE
 
 _Result = TypeVar("_Result")
@@ -22,7 +22,7 @@ def started_stages(
     """Start the stages in up to ``jobs`` workers. Yield a function that awaits a stage's result.
 
     That function plays the stage itself if no worker does: because one process is enough, because
-    the system allows no pool, or because a worker was killed.
+    the system allows no pool, or because a worker was killed. Raises ProcessLimitError.
     """
     tasks: dict[str, Future[_Result]] = {}
 
@@ -37,11 +37,15 @@ def started_stages(
     longest_first = sorted(names, key=lambda name: name != LONGEST_STAGE)
     with ExitStack() as stack:
         if workers > 1:
-            with suppress(OSError, RuntimeError):  # the pool is unsupported, or already broken
+            try:
                 pool = stack.enter_context(worker_pool(workers))
-                with interrupts_withheld():
+                with starting_workers(pool):
                     for name in longest_first:
                         tasks[name] = pool.submit(play, name)
+            except ProcessLimitError:
+                raise  # the workers that have started leave no room for servers
+            except (OSError, RuntimeError):
+                pass  # the pool is unsupported, or already broken
         yield result_of
 
 

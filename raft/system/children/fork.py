@@ -33,6 +33,7 @@ from raft.system.children import SignalName, essential_environment
 from raft.system.children.process_groups import signal_group
 from raft.system.children.streams import ChildStreams
 from raft.system.files import close_others
+from raft.system.limits import naming_process_limit
 from raft.system.signals import die_with_parent
 
 READ_SIZE = 1 << 16
@@ -101,7 +102,7 @@ class Zygote:
         call ``run_zygote`` with its standard input.
         """
         ours, theirs = socket.socketpair()
-        with theirs:
+        with theirs, naming_process_limit():
             if threading.active_count() > 1 or asyncio._get_running_loop() is not None:
                 return cls(ours, _start_program(command, theirs.fileno()))
             sys.stdout.flush()
@@ -142,7 +143,8 @@ class Zygote:
         finally:
             streams.close_child_ends()
             os.close(writing)
-        return await started
+        with naming_process_limit():
+            return await started
 
     def replenish(self) -> None:
         """Do nothing: a fork needs no preparation."""

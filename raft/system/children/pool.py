@@ -13,6 +13,9 @@ from concurrent.futures import ProcessPoolExecutor
 from contextlib import contextmanager
 from typing import Any
 
+from raft.system.limits import ProcessLimitError, naming_process_limit
+from raft.system.signals import interrupts_withheld
+
 POLL_SECONDS = 0.25
 """The timeout of each wait for a result. On Windows, Ctrl-C takes effect only when it returns."""
 
@@ -21,18 +24,35 @@ POLL_SECONDS = 0.25
 def worker_pool(workers: int) -> Iterator[ProcessPoolExecutor]:
     """Yield a pool. If the block raises, terminate the workers instead of awaiting their tasks.
 
-    Submitting a task may start a worker, so submit under ``interrupts_withheld``.
+    Submit tasks under ``starting_workers``. Raises ProcessLimitError.
     """
     other_children = set(multiprocessing.active_children())
-    # Spawn rather than fork, because the parent may have threads.
-    context = multiprocessing.get_context("spawn")
-    with _safe_path(), ProcessPoolExecutor(workers, context, _prepare_worker) as pool:
+    with _safe_path(), _new_pool(workers) as pool:
         try:
             yield pool
         except BaseException:
             for worker in set(multiprocessing.active_children()) - other_children:
                 worker.terminate()
             raise
+
+
+def _new_pool(workers: int) -> ProcessPoolExecutor:
+    # Spawn rather than fork, because the parent may have threads.
+    context = multiprocessing.get_context("spawn")
+    with naming_process_limit():  # the resource tracker is a process
+        return ProcessPoolExecutor(workers, context, _prepare_worker)
+
+
+@contextmanager
+def starting_workers(pool: ProcessPoolExecutor) -> Iterator[None]:
+    """Guard a block that submits tasks, and so may start workers. Raises ProcessLimitError."""
+    try:
+        with interrupts_withheld(), naming_process_limit():
+            yield
+    except ProcessLimitError as error:
+        if isinstance(error.__cause__, RuntimeError):
+            pool.shutdown(wait=False)  # its own thread was refused, and cannot be joined
+        raise
 
 
 @contextmanager
@@ -67,4 +87,7 @@ def _exit_with_parent() -> None:
         parent.join()
         os._exit(1)
 
-    threading.Thread(target=watch, name="parent", daemon=True).start()
+    try:
+        threading.Thread(target=watch, name="parent", daemon=True).start()
+    except RuntimeError:  # the host's limit; the parent reports the lost worker
+        os._exit(1)

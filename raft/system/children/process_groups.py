@@ -18,6 +18,7 @@ from typing import IO
 
 from raft.system.children import SignalName
 from raft.system.children.streams import ChildStreams
+from raft.system.limits import naming_process_limit
 
 WATCHDOG = 'trap "" HUP; all=; while read -r line; do all=$line; done; kill -s KILL -- $all'
 """The watchdog's script. Each line of its input lists the negated ids of all current groups."""
@@ -85,6 +86,7 @@ class ProcessGroup:
 class ProcessGroups:
     """The ``Children`` on POSIX."""
 
+    @naming_process_limit()
     def __init__(self) -> None:
         self.warning = ""
         self._groups: set[ProcessGroup] = set()
@@ -100,7 +102,8 @@ class ProcessGroups:
     def start(
         self, command: Sequence[str], environment: Mapping[str, str], *, pipes: bool = False
     ) -> ProcessGroup:
-        group = ProcessGroup(command, environment, ChildStreams(pipes=pipes), self._remove)
+        with naming_process_limit():
+            group = ProcessGroup(command, environment, ChildStreams(pipes=pipes), self._remove)
         self._groups.add(group)
         self._update_watchdog()
         return group

@@ -9,6 +9,7 @@ from typing import Any
 import click
 
 from raftviz.api.flags import with_measured
+from raftviz.api.lab import RefusedStartError
 from raftviz.cli.console import fail
 from raftviz.cli.programs import with_protocol
 from raftviz.cli.seed_search.output import NOT_DETERMINISTIC
@@ -88,6 +89,8 @@ def _job(typed: Mapping[str, Any], first: int, *, recovers: bool) -> SeedJob:
     try:
         options = with_protocol(options)
     except click.ClickException as error:
+        if isinstance(error.__cause__, RefusedStartError):
+            raise error.__cause__ from None
         error.show()
         raise click.exceptions.Exit(UNUSABLE) from None  # status 1 would mean that a seed failed
     if options.real_time:

@@ -28,6 +28,7 @@ if TYPE_CHECKING:
 sys.stdout = sys.stderr  # standard output is for messages, even before run()
 
 _HANG_SECONDS = 3
+_HARNESS_FAULT_STATUS = 114  # raftviz counts the run as neither passed nor failed
 _MAX_TIMERS_AT_ONCE = 1000
 _OTHER_NAMES = {
     "role": ("state",),
@@ -135,7 +136,7 @@ class Node:
             sys.stdout = sys.stderr = open(  # noqa: SIM115
                 2, "w", buffering=1, encoding="utf-8", errors="replace", newline="", closefd=False
             )
-            _thread.start_new_thread(_report_hang, (_thread.get_ident(),))
+            _start_thread(_report_hang, _thread.get_ident())
             messages = _receive()
             # Under Maelstrom, a message of a faster server can arrive before init.
             if init := next((msg for msg in messages if msg["type"] == "init"), None):
@@ -176,7 +177,6 @@ class Node:
 
     def _serve_in_real_time(self, messages: Iterator[Message]) -> None:
         import queue
-        import threading
 
         def read() -> None:
             try:
@@ -187,7 +187,7 @@ class Node:
 
         # Only a thread can wait for a pipe on every platform.
         inbox: queue.SimpleQueue[Message | None] = queue.SimpleQueue()
-        threading.Thread(target=read, daemon=True).start()
+        _start_thread(read)
         started = time.monotonic()
         while True:
             self.now = time.monotonic() - started
@@ -315,6 +315,15 @@ def _common_length(old: list[Any], new: list[Any]) -> int:
     if old[:length] == new[:length]:
         return length
     return next(index for index in range(length) if old[index] != new[index])
+
+
+def _start_thread(function: Callable[..., None], *arguments: object) -> None:
+    """Start a thread of the kit. If the host refuses it, exit so that the program is not blamed."""
+    try:
+        _thread.start_new_thread(function, arguments)
+    except RuntimeError:
+        print("has reached the host's limit on threads (ulimit -u): try fewer --jobs")
+        sys.exit(_HARNESS_FAULT_STATUS)
 
 
 def _report_hang(thread: int) -> None:

@@ -13,7 +13,7 @@ from raft.core.value import value
 from raft.storage.disk import Disk
 from raftviz.api.options import LabOptions
 from raftviz.diagnosis.source_lines import SourceLines
-from raftviz.model.events import NO_TOPIC, Payload, Topic
+from raftviz.model.events import HARNESS_FAULT_STATUS, NO_TOPIC, Payload, Topic
 
 _SIGKILL_STATUS = -9
 
@@ -57,6 +57,11 @@ class ServerStartError(Exception):
     def __init__(self, server: ServerId, how: object, status: int = 0, hung: bool = False) -> None:
         super().__init__(f"S{server} did not start: {how}")
         self.server, self.how, self.status, self.hung = server, str(how), status, hung
+
+    @property
+    def is_refusal(self) -> bool:
+        """Whether the host or a harness is at fault, and not the server's program."""
+        return self.status == HARNESS_FAULT_STATUS
 
 
 class Process(Protocol):

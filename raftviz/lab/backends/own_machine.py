@@ -17,6 +17,7 @@ from pathlib import Path
 
 from raft.core.messages import ServerId
 from raft.printable import printable
+from raft.system.limits import naming_process_limit
 from raftviz.api.trust import Trusted
 from raftviz.lab.backends.base import ProcessExit
 from raftviz.lab.backends.launcher import LaunchedProcess, Launcher
@@ -60,7 +61,10 @@ def obstacle_to(machine: Trusted[str]) -> str | None:
     ):
         command, environment = _invocation(machine.value, Path(folder))
         null = subprocess.DEVNULL
-        status = subprocess.call(command, env=environment, stdin=null, stdout=null, stderr=errors)
+        with naming_process_limit():
+            status = subprocess.call(
+                command, env=environment, stdin=null, stdout=null, stderr=errors
+            )
         for warning in _warnings_of_writes(Path(folder)):  # the servers may not repeat the write
             print(f"raftviz: {warning}", file=sys.stderr)
         if status == 0:

@@ -9,7 +9,7 @@ from pathlib import Path
 
 from raft.core.messages import ServerId
 from raft.storage.disk import Disk, RealDisk
-from raft.system.limits import raise_open_file_limit
+from raft.system.limits import ProcessLimitError, raise_open_file_limit
 from raftviz.api.options import CLUSTER, LabOptions
 from raftviz.lab.backends.base import Backend, ServerStartError
 from raftviz.lab.backends.launcher import Launcher, start_launcher
@@ -17,6 +17,7 @@ from raftviz.lab.backends.process import ServerProcess
 from raftviz.lab.backends.real_time import RealTimeServer
 from raftviz.lab.backends.run_directory import RunDirectory
 from raftviz.lab.clock.scheduler import Scheduler
+from raftviz.model.events import HARNESS_FAULT_STATUS
 
 
 class ProcessBackend(Backend):
@@ -92,6 +93,8 @@ class ProcessBackend(Backend):
                 self.launcher = start_launcher()
             await self._scheduler.call_outer(process.spawn(arguments, self.launcher, program))
             await process.begin()
+        except ProcessLimitError as error:
+            raise ServerStartError(process.server, error, HARNESS_FAULT_STATUS) from error
         except OSError as error:
             raise ServerStartError(process.server, error) from error
         except asyncio.CancelledError:

@@ -22,6 +22,7 @@ from raft.system.children import (
     interpreter,
 )
 from raft.system.children.start import Child, new_children
+from raft.system.limits import ProcessLimitError, naming_process_limit
 from raftviz.lab.backends.spare import CANNOT_RUN, cannot_run, encode_arguments
 
 SPARES = 5
@@ -78,9 +79,16 @@ class SpawnedProcess:
     async def connect(self, protocol: asyncio.Protocol) -> asyncio.WriteTransport:
         transport = await self._child.connect(protocol)
         transport.write(self._greeting)
-        await self._loop.connect_read_pipe(lambda: self._errors, self._child.stderr)
-        # Not in the loop's executor, which has too few threads for a large cluster.
-        threading.Thread(target=self._watch, name=f"wait {self.pid}", daemon=True).start()
+        errors, _ = await self._loop.connect_read_pipe(lambda: self._errors, self._child.stderr)
+        try:
+            # Not in the loop's executor, which has too few threads for a large cluster.
+            with naming_process_limit():
+                threading.Thread(target=self._watch, name=f"wait {self.pid}", daemon=True).start()
+        except ProcessLimitError:
+            self._child.close()
+            transport.abort()
+            errors.close()
+            raise
         return transport
 
     def _watch(self) -> None:
@@ -175,6 +183,8 @@ class Spawner:
             return self._children.start(
                 program, {**essential_environment(), **environment}, pipes=pipes
             )
+        except ProcessLimitError:
+            raise  # no fault of the program
         except OSError as error:
             # A forked process reports a failed ``exec`` by its exit. The events must be the same.
             code = f"import sys; print(sys.argv[1], file=sys.stderr); sys.exit({CANNOT_RUN})"

@@ -11,7 +11,8 @@ from pathlib import Path
 from typing import Any, TypeVar
 
 from raft.core.messages import ServerId
-from raftviz.api.lab import NOT_STARTED, Lab, LabError
+from raft.system.limits import ProcessLimitError
+from raftviz.api.lab import NOT_STARTED, Lab, LabError, RefusedStartError
 from raftviz.api.options import LabOptions
 from raftviz.api.trust import Trusted
 from raftviz.lab.backends.launcher import Launcher, start_launcher
@@ -89,4 +90,7 @@ def _new_launcher(options: LabOptions) -> Launcher:
     """Start a launcher. Only built-in servers gain from a zygote or from spare interpreters."""
     servers = map(ServerId, range(1, options.servers + 1))
     has_no_built_in = options.machine is not None or all(map(options.program_of, servers))
-    return Spawner(spares=0) if has_no_built_in else start_launcher()
+    try:
+        return Spawner(spares=0) if has_no_built_in else start_launcher()
+    except ProcessLimitError as error:
+        raise RefusedStartError(str(error)) from error

@@ -10,7 +10,15 @@ from collections.abc import Callable
 from dataclasses import replace
 
 from raftviz.api.frames import past_of
-from raftviz.api.lab import NOT_FORKING, NOT_STARTED, Answer, Ending, LabError, Past
+from raftviz.api.lab import (
+    NOT_FORKING,
+    NOT_STARTED,
+    Answer,
+    Ending,
+    LabError,
+    Past,
+    RefusedStartError,
+)
 from raftviz.api.options import LabOptions
 from raftviz.lab.backends.base import ServerStartError
 from raftviz.lab.clock.viewer_loop import ViewerLoop
@@ -88,6 +96,8 @@ class EmbeddedLab:
         try:
             await self._switchover.start(options, recorder, origin, on_progress)
         except ServerStartError as error:
+            if error.is_refusal:
+                raise RefusedStartError(str(error)) from error
             raise LabError(f"{NOT_STARTED}{error}") from error
         return self
 

@@ -9,8 +9,9 @@ from dataclasses import replace
 
 from raft.core.messages import ServerId
 from raft.deterministic.loop import DeterministicLoop
+from raft.system.limits import ProcessLimitError
 from raft.system.loop import run_loop
-from raftviz.api.lab import LabError
+from raftviz.api.lab import LabError, RefusedStartError
 from raftviz.api.options import LabOptions
 from raftviz.lab.backends.base import KILLED, ServerStartError
 from raftviz.lab.backends.launcher import Launcher, start_launcher
@@ -35,6 +36,8 @@ def can_run_in_lockstep(options: LabOptions) -> bool:
                 return run_loop(_probe(replace(options, real_time=False), directory, launcher))
         finally:
             directory.remove()
+    except ProcessLimitError as error:
+        raise RefusedStartError(str(error)) from error
     except OSError as error:
         raise LabError(str(error)) from error
 
@@ -87,6 +90,8 @@ async def _try_each(options: LabOptions, backend: MaelstromBackend) -> bool:
         except NoLockstepError:
             return False
         except ServerStartError as error:
+            if error.is_refusal:
+                raise RefusedStartError(str(error)) from error
             await asyncio.sleep(0)  # the last lines are emitted in this iteration
             failures.append(_start_failure(error, printed))
         else:

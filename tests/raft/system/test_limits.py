@@ -47,3 +47,12 @@ def test_usable_cores_respect_the_cpu_quota(memberships, files, expected, tmp_pa
         (tmp_path / name).parent.mkdir(parents=True, exist_ok=True)
         (tmp_path / name).write_text(f"{content}\n")
     assert limits.usable_cores() == expected
+
+
+@pytest.mark.parametrize(("soft", "jobs"), [(10, 1), (100, 1), (256, 4), (9999, 32), (None, 32)])
+def test_the_default_jobs_respect_the_limit_on_processes(soft, jobs, monkeypatch):
+    resource = pytest.importorskip("resource")
+    limit = soft or resource.RLIM_INFINITY, resource.RLIM_INFINITY
+    monkeypatch.setattr(resource, "getrlimit", {resource.RLIMIT_NPROC: limit}.get)
+    monkeypatch.setattr(limits, "usable_cores", lambda: 32)
+    assert limits.default_jobs() == jobs

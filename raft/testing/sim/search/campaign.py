@@ -9,9 +9,9 @@ from concurrent.futures.process import BrokenProcessPool
 from dataclasses import dataclass, field
 from typing import Any, Generic, Protocol, TypeVar
 
-from raft.system.children.pool import POLL_SECONDS, worker_pool
-from raft.system.limits import MAX_POOL_WORKERS
-from raft.system.signals import interruptible, interrupts_withheld
+from raft.system.children.pool import POLL_SECONDS, starting_workers, worker_pool
+from raft.system.limits import MAX_POOL_WORKERS, PROCESS_LIMIT, ProcessLimitError
+from raft.system.signals import interruptible
 
 CHUNK = 10
 """The number of seeds that a worker runs per task, by default."""
@@ -26,6 +26,18 @@ class Ending(enum.Enum):
     """The search over the seeds ended early because the user pressed Ctrl-C."""
     WORKER_LOST = enum.auto()
     """The search ended early because a worker process was killed before it returned a result."""
+    WORKER_REFUSED = enum.auto()
+    """The search ended early because the host refused to start a worker process."""
+
+
+WORKER_FAULTS = {
+    Ending.WORKER_LOST: (
+        "a worker process was killed, possibly at the host's limit on memory or on processes "
+        "(ulimit -u); try fewer --jobs"
+    ),
+    Ending.WORKER_REFUSED: PROCESS_LIMIT,
+}
+"""The cause and the remedy of each ending that the host is responsible for."""
 
 
 class Summary(Protocol):
@@ -143,9 +155,13 @@ class _WorkerPool(Generic[_Summary]):
         try:
             with worker_pool(self._jobs) as pool:
                 self._collect(pool)
-        except (BrokenProcessPool, KeyboardInterrupt) as cut:
-            broken = isinstance(cut, BrokenProcessPool)
-            result.ending = Ending.WORKER_LOST if broken else Ending.INTERRUPTED
+        except KeyboardInterrupt:
+            result.ending = Ending.INTERRUPTED
+        except BrokenProcessPool:
+            result.ending = Ending.WORKER_LOST
+        except ProcessLimitError:
+            result.ending = Ending.WORKER_REFUSED
+        if result.ending is not Ending.DONE:
             self._take_results()
             result.not_run = _joined([*self._submitted.values(), self._left])
         result.summary.failures.sort(key=lambda outcome: outcome.seed)
@@ -165,7 +181,7 @@ class _WorkerPool(Generic[_Summary]):
         """Submit chunks of seeds to the pool until two chunks per worker are outstanding."""
         while self._left and len(self._submitted) < 2 * self._jobs:
             chunk = self._left[: self._chunk]
-            with interrupts_withheld():
+            with starting_workers(pool):
                 task = pool.submit(run_seeds, self._order, chunk, keep_going=self._keep_going)
                 self._submitted[task] = chunk
                 self._left = self._left[self._chunk :]

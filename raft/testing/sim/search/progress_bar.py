@@ -6,7 +6,7 @@ import sys
 import time
 from typing import Any, Protocol
 
-from raft.testing.sim.search.campaign import Campaign, Ending
+from raft.testing.sim.search.campaign import WORKER_FAULTS, Campaign, Ending
 
 OK, VIOLATED, CUT_SHORT, INTERRUPTED = 0, 1, 3, 130
 """The exit statuses of a search over seeds. Status 2 is reserved for usage errors.
@@ -61,9 +61,5 @@ def report_unchecked_seeds(result: Campaign[Any]) -> int:
     if result.ending is Ending.INTERRUPTED:
         print(f"interrupted: {again}", file=sys.stderr)
         return INTERRUPTED
-    print(
-        "a worker process was killed, possibly because memory ran out: "
-        f"{again}, or with fewer --jobs",
-        file=sys.stderr,
-    )
+    print(f"{WORKER_FAULTS[result.ending]}\n{again}", file=sys.stderr)
     return CUT_SHORT
