@@ -90,16 +90,22 @@ class PageFiles:
 
 
 def _pack(path: Path) -> bytes:
-    """Return a complete HTTP response with the gzipped file as its body."""
+    """Return a complete HTTP response with the gzipped file as its body.
+
+    A ``.gz`` file is sent as it is, because WebKit does not decode a second layer.
+    """
     content = path.read_bytes()
     scripts = INLINE_SCRIPT.findall(content) if path.suffix == ".html" else []
     policy = POLICY.format(scripts=b"".join(scripts).decode())
-    data = gzip.compress(content, 6, mtime=0)
+    if path.suffix == ".gz":
+        data, encoding = content, []
+    else:
+        data, encoding = gzip.compress(content, 6, mtime=0), ["Content-Encoding: gzip"]
     head = (
         "HTTP/1.1 200 OK",
         f"Content-Type: {KINDS[path.suffix]}",
         f"Content-Length: {len(data)}",
-        "Content-Encoding: gzip",
+        *encoding,
         "Cache-Control: private, max-age=3600",
         f"Content-Security-Policy: {policy}",
         "Referrer-Policy: no-referrer",

@@ -132,11 +132,13 @@ async def test_the_explorer_comes_from_the_room_itself(room: ShareServer) -> Non
     for path, name in (
         (f"{EXPLORER_PATH}?watch", "index.html"),
         (f"{EXPLORER_PATH}python.zip", "python.zip"),
-        (f"{EXPLORER_PATH}python.zip.gz", "python.zip.gz"),
     ):
         head, body = await fetch(room.endpoint, f"/{secret}/{path}")
         assert gzip.decompress(body).decode() == f"{name}: {TEXT}"
         assert b"Content-Encoding: gzip" in head
+    head, body = await fetch(room.endpoint, f"/{secret}/{EXPLORER_PATH}python.zip.gz")
+    assert body.decode() == f"python.zip.gz: {TEXT}"
+    assert b"Content-Encoding" not in head
     for path in (
         f"/{EXPLORER_PATH}",
         f"/{secret}/{EXPLORER_PATH}../x",
