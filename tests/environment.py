@@ -12,7 +12,7 @@ from tests.paths import ROOT
 
 _USERS_SETTINGS = re.compile(
     r"""
-      (NO|FORCE)_COLOR | CLICOLOR.* | COLORTERM | COLUMNS | LINES | TTY_.* | TMUX.*
+      (NO|FORCE)_COLOR | CLICOLOR.* | COLORTERM | COLUMNS | LINES | TTY_.* | TMUX.* | STY | JPY_.*
     | TEXTUAL(?!_SNAPSHOT_).*
     | TERM_PROGRAM | (WAYLAND_)?DISPLAY | SSH_(CONNECTION|TTY)    # these choose the clipboard
     | LANGUAGE | LC_.*

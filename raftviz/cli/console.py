@@ -10,6 +10,7 @@ import click
 
 from raft.printable import printable
 from raft.system.terminal import is_terminal
+from raftviz.environment.emulators import is_dumb
 from raftviz.environment.exit_status import UNUSABLE
 from raftviz.environment.file_kinds import FileKind, kind_of_file
 
@@ -21,7 +22,7 @@ def printable_lines(text: str) -> str:
 
 def has_terminal() -> bool:
     """Return whether standard input and output are a terminal that the explorer can draw on."""
-    return is_terminal(0) and is_terminal(1) and os.environ.get("TERM") != "dumb"
+    return is_terminal(0) and is_terminal(1) and not is_dumb()
 
 
 def require_terminal(alternative: str) -> None:

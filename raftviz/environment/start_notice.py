@@ -8,6 +8,8 @@ import os
 from collections.abc import Iterator
 from contextlib import contextmanager, suppress
 
+from raftviz.environment.emulators import is_dumb
+
 NOTICE = b"Starting raftviz..."
 BACKSPACE = b"\b"
 STDIN, STDOUT = 0, 1
@@ -35,7 +37,7 @@ def shown() -> Iterator[None]:
 
 def _write_at_cursor(text: bytes) -> None:
     is_interactive = os.isatty(STDIN) and os.isatty(STDOUT)
-    if not is_interactive or os.environ.get("TERM") == "dumb":
+    if not is_interactive or is_dumb():
         return
     with suppress(OSError):  # the terminal has been closed
         os.write(STDOUT, text + BACKSPACE * len(text))

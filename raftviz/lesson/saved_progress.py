@@ -14,7 +14,7 @@ from __future__ import annotations
 import json
 import os
 import zlib
-from collections.abc import Mapping, Sequence
+from collections.abc import Callable, Mapping, Sequence
 from contextlib import suppress
 from dataclasses import dataclass, field
 from functools import cached_property
@@ -188,6 +188,9 @@ class ProgressStore:
 
     def __init__(self, file: Path | None = None) -> None:
         self._given = file
+        self._has_failed = False
+        self.on_first_failure: Callable[[str], None] = lambda notice: None
+        """Receives the notice about the first save that fails."""
 
     @cached_property
     def _path(self) -> Path:
@@ -213,18 +216,32 @@ class ProgressStore:
 
     def save(self, lesson: str, reading: LessonProgress) -> None:
         """Save the progress in a lesson. An unreadable file or a newer version is left alone."""
-        with suppress(OSError, RecursionError):
+        try:
             document = _Document.read(self._file)
             if document.is_newer:
+                self._report_failure("a newer raftviz wrote the file")
                 return
             document.update(lesson, reading, self._legacy_entry(lesson))
-            text = document.serialize()
-            backup = self._move_to_backup() if document.lossy else None
-            try:
-                self._write(text)
-            except OSError:
-                if backup is not None:
-                    backup.replace(self._file)
+            self._replace_file(document)
+        except OSError as error:
+            self._report_failure(error.strerror or str(error))
+        except RecursionError:
+            self._report_failure("the file is nested too deeply")
+
+    def _replace_file(self, document: _Document) -> None:
+        text = document.serialize()
+        backup = self._move_to_backup() if document.lossy else None
+        try:
+            self._write(text)
+        except OSError:
+            if backup is not None:
+                backup.replace(self._file)
+            raise
+
+    def _report_failure(self, reason: str) -> None:
+        if not self._has_failed:
+            self._has_failed = True
+            self.on_first_failure(f"your progress is not saved: {reason} ({self._path})")
 
     def _legacy_entry(self, lesson: str) -> _LegacyEntry | None:
         """Read a lesson's legacy entry, and replace a built-in lesson's former titles with ids."""

@@ -119,6 +119,7 @@ async def _explore(
         first=first,
         simulation=simulation,
     )
+    explorer.state.display.in_terminal = True
     if terminal.is_classic_console():
         explorer.appearance.default_to_ascii()
     use_ascii(explorer, explorer.appearance.is_ascii)  # before the driver writes anything

@@ -15,6 +15,7 @@ from raftviz.api.lab import Answer, Lab, LabError, RecordingError
 from raftviz.api.trust import Trusted
 from raftviz.commands.language import CommandText
 from raftviz.commands.viewer import Save
+from raftviz.tui.bars.status import Status
 from raftviz.tui.state.screen import ScreenState
 
 
@@ -66,7 +67,8 @@ class FileActions:
             self._state.prompt.notice = f"this layout does not show the {part}: try :layout {part}"
             return
         try:
-            svg = svg_of(self._app, None if panel is None else panel.content_region)
+            with self._app.screen_stack[0].query_one(Status).exported():
+                svg = svg_of(self._app, None if panel is None else panel.content_region)
             path = self._deliver(save(self._state.virtual, svg))
             self._state.prompt.notice = _saved(path.name, path.parent, part)
             self._app.run_worker(self._save_png(path, svg, part), group="save")

@@ -34,6 +34,8 @@ PRINTED_ROWS = 2
 """The most rows of a line that a program printed, unless it must be shown whole."""
 BAR_PREFIX = "  │ "
 """What precedes the bar of an operation's timeline when that has a row of its own."""
+CUT_SHORT = "… more: z, then Tab"
+"""The last row of a line that is taller than the panel, such as a long warning."""
 NEVER_CLIPPED = frozenset({Tone.BAD, Tone.QUOTED, Tone.GIVEN})
 """The tones of the lines that are wrapped even when they are no longer the newest."""
 
@@ -209,8 +211,15 @@ class Feed(Panel):
             parts = _parts_of(line, width, self.state.lesson.example, is_whole=is_whole)
             if rows and len(rows) + len(parts) > height:
                 break
-            rows = [(line, part) for part in parts[:height]] + rows
+            rows = [(line, part) for part in self._cut_to(parts, height)] + rows
         return rows
+
+    def _cut_to(self, parts: list[_Part], height: int) -> list[_Part]:
+        """Return the rows of a line that fit. If some do not, the last says how to see them."""
+        can_enlarge = self.state.has_keyboard and self.state.display.enlarged is None
+        if can_enlarge and len(parts) > height > 1:
+            return [*parts[: height - 1], _Part(CUT_SHORT, lead=0, is_first=False)]
+        return parts[:height]
 
     def _draw_why_empty(self, canvas: Canvas) -> None:
         """Draw a note if the search or the filter is the reason that no line is shown."""

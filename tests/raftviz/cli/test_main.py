@@ -237,6 +237,23 @@ def test_a_dumb_terminal_is_none(monkeypatch: pytest.MonkeyPatch) -> None:
     assert not has_terminal()
 
 
+@pytest.mark.parametrize(
+    ("variables", "expected"),
+    [
+        ({"TERM": "xterm-color", "JPY_PARENT_PID": "7"}, False),
+        ({"TERM": "xterm-256color", "JPY_PARENT_PID": "7"}, True),
+        ({"TERM": "xterm-color"}, True),
+    ],
+)
+def test_a_notebooks_cell_is_no_terminal(variables, expected, monkeypatch):
+    from raftviz.cli.console import has_terminal
+
+    monkeypatch.setattr("os.isatty", lambda descriptor: True)
+    for name, value in variables.items():
+        monkeypatch.setenv(name, value)
+    assert has_terminal() is expected
+
+
 def test_the_language_is_listed_and_explained() -> None:
     listed = raftviz("commands").output
     assert all(spec.syntax in listed for spec in TABLE)

@@ -31,7 +31,7 @@ def draw_head(canvas: Canvas, state: ScreenState, table: LogTable, row: LogRow) 
     if server.id == state.selection.chosen:
         canvas.text(table.left, y, "►", palette.strong)
     for labelled_server, label in sorted(state.lesson.subject.labels):
-        if labelled_server == server.id:
+        if labelled_server == server.id and len(row.servers) == 1:
             canvas.text(table.left + GUTTER, y, label, palette.strong)
     if server.role is Role.FOLLOWER and not state.shows_mark(LogMark.VOTED_FOR):
         server = replace(server, voted_for=None)
@@ -39,6 +39,8 @@ def draw_head(canvas: Canvas, state: ScreenState, table: LogTable, row: LogRow) 
     face = in_example(without(face, state.lesson.hidden), state.lesson.example)
     if len(row.servers) > 1:
         face = replace(face, alias=name_of(row.servers, state.lesson.example))
+        if face.faults and not _have_same_faults(state, row):
+            face = replace(face, faults=())
     if not table.is_main:
         _draw_name(canvas, palette, table.head, row, face)
         return
@@ -54,6 +56,11 @@ def draw_head(canvas: Canvas, state: ScreenState, table: LogTable, row: LogRow) 
     if not names_fault:
         after_name = table.head.x + width_of(f" {face.name}")
         canvas.spans(after_name, y, parts.fault_mark(face, palette))
+
+
+def _have_same_faults(state: ScreenState, row: LogRow) -> bool:
+    faults = face_of(row.server, state.view).faults
+    return all(face_of(server, state.view).faults == faults for server in row.servers)
 
 
 def _sign(face: Face) -> str:
