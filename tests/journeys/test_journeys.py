@@ -13,7 +13,7 @@ from tests.journeys.plans import read_plan
 from tests.journeys.proofs import CLASSROOM, check_stored
 
 README = Path(__file__).parents[2] / "README.md"
-README_KEYS = list("nNkny%nwwnhn&Ln?q")
+README_KEYS = list("LnNknyr%nwwnhn&#?q")
 SMALL, LARGE = (80, 24), (120, 30)
 AT_ONCE, TALKING, LECTURING = 0, 10, 120
 """The seconds between two steps."""
@@ -114,16 +114,17 @@ def heal(audience, old, pause):
 
 def undo_a_fault(audience, pause):
     """Return the picture of the fault."""
+    running = int(re.search(r"(\d) of 5 up", audience.picture.header)[1])
     audience.press("&")
     audience.wait_for("currentTerm|votedFor|pause")
     audience.pause(pause)
     audience.press("Esc", "k")
-    audience.wait_for("3 of 5 up")
+    audience.wait_for(f"{running - 1} of 5 up")
     audience.pause(GLANCE)
     after_fault = audience.picture
     assert "overwritten" not in after_fault.caption
     audience.press("Ctrl-U")
-    audience.wait_for("4 of 5 up")
+    audience.wait_for(f"{running} of 5 up")
     return after_fault
 
 
@@ -154,12 +155,15 @@ def go_on_until(audience, pattern, pause):
 def test_the_first_five_minutes(size, pause):
     with audience_of(size, seed=7, is_first_start=True) as audience:
         audience.wait_for("n  Next event", "n next")
-        go_on_until(audience, r"▌ S\d wins term 1", pause)
+        audience.pause(pause)
+        audience.wait_for("★ leader")
+        assert audience.next()
         audience.press("k")
         go_on_until(audience, r"▌ S\d wins term 2", pause)
         audience.press("y")
         audience.wait_for("is_quorum")
-        audience.press("Esc")
+        audience.press("Esc", "r")
+        audience.wait_for("5 of 5 up")
         audience.press("%", "Enter")
         go_on_until(audience, TWO_LEADERS, pause)
         audience.press("w", "Enter", "w", "Enter")
@@ -169,6 +173,9 @@ def test_the_first_five_minutes(size, pause):
         check_never(audience.pictures, *NEVER)
         check_captions_agree_with_header(audience.pictures)
         undo_a_fault(audience, pause)
+        audience.press("#")
+        audience.wait_for("Search keys and commands")
+        audience.press("Esc")
         start_the_tour(audience)
 
 
