@@ -3,7 +3,8 @@
 from __future__ import annotations
 
 import sys
-from contextlib import closing
+from collections.abc import Iterator
+from contextlib import closing, contextmanager
 from typing import TYPE_CHECKING, Any, TextIO
 
 import click
@@ -81,9 +82,10 @@ def check(
     """
     from raftviz.cli.seed_search.output import NOT_DETERMINISTIC, report_writer
     from raftviz.staged_check.report import json_report, stage_line
-    from raftviz.staged_check.run import check_stages, skipped_stages
+    from raftviz.staged_check.run import check_stages
 
-    settings = on_command_line(context, given)
+    with _skipping_at_limit(stages, as_json=as_json):  # a Go lab is built here
+        settings = on_command_line(context, given)
     for name in sorted(settings.keys() - given.keys() - {"measured", "program_flags"}):
         raise click.UsageError(
             f"check takes no {name.replace('_', '-')}: its scenarios set up the lab"
@@ -100,23 +102,39 @@ def check(
     checked = check_stages(stages, settings, lambda: writer.write(NOT_DETERMINISTIC), jobs)
     results = []
     try:
-        with limited_to(time_limit) as expired, closing(checked):
+        with (
+            _skipping_at_limit(stages, as_json=as_json),
+            limited_to(time_limit) as expired,
+            closing(checked),
+        ):
             for result in checked:
                 results.append(result)
                 writer.write(stage_line(result), file=output)
-        is_complete = not expired.is_set()
-    except ProcessLimitError as error:
-        results = list(skipped_stages(stages or STAGES, settings, str(error)))
-        writer.write(*map(stage_line, results), file=output)
-        is_complete = False
     finally:
         remove_stale_labs()
     _explain(results, stages, study, writer, output)
     failed = any(result.decisive.failure for result in results)
-    passed = is_complete and all(result.is_satisfied for result in results)
+    passed = not expired.is_set() and all(result.is_satisfied for result in results)
     if as_json:
         click.echo(json_report(results, passed=passed))
     context.exit(FAILED if failed else PASSED if passed else INCOMPLETE)
+
+
+@contextmanager
+def _skipping_at_limit(named: tuple[str, ...], *, as_json: bool) -> Iterator[None]:
+    """Report all stages as skipped and exit, if the host's limit keeps the check from beginning."""
+    from raftviz.staged_check.report import json_report, stage_line
+    from raftviz.staged_check.run import skipped_stages
+
+    try:
+        yield
+    except ProcessLimitError as error:
+        results = list(skipped_stages(named or STAGES, settings={}, reason=str(error)))
+        for result in results:
+            click.echo(stage_line(result), err=as_json)
+        if as_json:
+            click.echo(json_report(results, passed=False))
+        raise click.exceptions.Exit(INCOMPLETE) from None
 
 
 def _explain(

@@ -83,7 +83,9 @@ def seeds(
 
     Exit status: 0 if all seeds passed, 1 if one failed, 3 if some were not checked.
     """
-    typed = _without_ignored(on_command_line(context, given), given)
+    findings = SearchFindings()
+    with _ending_at_limit(findings, as_json=as_json):  # a Go lab is built here
+        typed = _without_ignored(on_command_line(context, given), given)
     if "machine" in typed:
         raise click.UsageError(
             "seeds writes to the key-value store; test a --machine with `raftviz run SCRIPT`"
@@ -96,19 +98,16 @@ def seeds(
         keep_going=keep_going,
         as_json=as_json,
     )
-    findings = SearchFindings()
-    status = INCOMPLETE  # if a limit ends the search
-    with _orderly_end(seeds):
-        try:
-            with limited_to(time_limit) as expired:
-                from raftviz.cli.seed_search.run import run_search
+    status = INCOMPLETE  # if the time limit ends the search
+    with (
+        _orderly_end(seeds),
+        _ending_at_limit(findings, as_json=as_json),
+        limited_to(time_limit) as expired,
+    ):
+        from raftviz.cli.seed_search.run import run_search
 
-                status = run_search(search, context.meta.get(GO_LAB), findings)
-            is_cut_short = expired.is_set()
-        except (ProcessLimitError, RefusedStartError) as error:
-            print_error(f"the check is incomplete: {error}")
-            is_cut_short = True
-    if is_cut_short and status != PASSED:
+        status = run_search(search, context.meta.get(GO_LAB), findings)
+    if expired.is_set() and status != PASSED:
         status = FAILED if findings.failures else INCOMPLETE
     if as_json:
         print(findings.as_json(status))
@@ -153,3 +152,15 @@ def _orderly_end(seeds: range) -> Iterator[None]:
         fail(str(error))
     finally:
         remove_stale_labs()  # those of workers that Ctrl-C ended
+
+
+@contextmanager
+def _ending_at_limit(findings: SearchFindings, *, as_json: bool) -> Iterator[None]:
+    """Exit with the findings so far, if a process or a thread is refused outside a seed's run."""
+    try:
+        yield
+    except (ProcessLimitError, RefusedStartError) as error:
+        status = FAILED if findings.failures else INCOMPLETE
+        if as_json:
+            print(findings.as_json(status))
+        fail(f"the check is incomplete: {error}", status)

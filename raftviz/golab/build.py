@@ -19,7 +19,7 @@ from tempfile import TemporaryDirectory
 
 import platformdirs
 
-from raft.system.limits import PROCESS_LIMIT
+from raft.system.limits import PROCESS_LIMIT, ProcessLimitError
 from raftviz.golab.findings import StudyFindings
 from raftviz.golab.overlay import HARNESS, Overlay, go_overlay, lab_overlay
 from raftviz.golab.skeleton import GoLabError, Skeleton
@@ -84,7 +84,7 @@ def build_lab(folder: Path, progress: Callable[[str], None]) -> BuiltLab:
                 progress(line)
         return BuiltLab(binary, findings)
     except BlockingIOError:
-        raise GoLabError(PROCESS_LIMIT) from None
+        raise ProcessLimitError(PROCESS_LIMIT) from None
     except OSError as error:
         raise GoLabError(f"{error.filename or folder}: {error.strerror}") from None
 

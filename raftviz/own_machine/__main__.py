@@ -17,6 +17,7 @@ from typing import NoReturn
 
 from raft.cli import serve_options
 from raft.system.children import set_process_name
+from raft.system.limits import ProcessLimitError, naming_process_limit
 from raftviz.own_machine.guard import Guard, MachineError, exit_with_finding
 from raftviz.own_machine.host import MachineHost, remove_machine_files
 from raftviz.own_machine.inspector import MachineInspector
@@ -31,7 +32,11 @@ def _inspector_of(machine: str, guard: Guard, host: MachineHost) -> MachineInspe
     """Create the state machine, or end the process."""
     host.prepare()
     sys.breakpointhook = _refuse_debugger
-    guard.enforce_limits()
+    try:
+        with naming_process_limit():
+            guard.enforce_limits()
+    except ProcessLimitError as error:
+        exit_with_finding(str(error))
     try:
         kind = load_class(machine, guard, host.mirror)
         host.keep_first_versions()

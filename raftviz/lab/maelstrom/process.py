@@ -90,6 +90,15 @@ class MaelstromProcess(ServerProcess):
     def _protocol_hint(self) -> str:
         return ""
 
+    async def spawn(
+        self, arguments: Sequence[str], launcher: Launcher, program: Sequence[str] = ()
+    ) -> None:
+        try:
+            await super().spawn(arguments, launcher, program)
+        except OSError:
+            self._loop.close()  # no exit will follow that closes it
+            raise
+
     async def _launch(
         self, launcher: Launcher, arguments: Sequence[str], program: Sequence[str]
     ) -> LaunchedProcess:

@@ -5,9 +5,10 @@ from __future__ import annotations
 import codecs
 import os
 import select
+import sys
 import threading
-from collections.abc import Callable
-from contextlib import suppress
+from collections.abc import Callable, Iterator
+from contextlib import contextmanager, suppress
 from functools import partial
 from typing import Any
 
@@ -17,6 +18,7 @@ from textual.drivers.linux_driver import LinuxDriver
 
 from raft.process.streams import PLAIN_CELLS
 from raft.system import terminal
+from raft.system.limits import ProcessLimitError, naming_process_limit
 from raftviz.tui.output.ascii import WIDTH_QUERY, uses_ascii
 from raftviz.tui.output.paste import PasteParser
 from raftviz.tui.output.watchdog import WatchdogDriver
@@ -39,7 +41,8 @@ class Terminal(WatchdogDriver, LinuxDriver):
         self._restore_output: list[str] | None = None
         """The escape sequences written during shutdown; None before it begins."""
         self._file = Output(STANDARD_OUTPUT, self._repaint, terminal.encoding())
-        threading.Thread(target=self._exit_on_hang_up, name="hang-up", daemon=True).start()
+        with self._exiting_at_process_limit():
+            threading.Thread(target=self._exit_on_hang_up, name="hang-up", daemon=True).start()
 
     def start_application_mode(self) -> None:
         """Take over the terminal, and ask it how wide it draws symbols such as ★.
@@ -49,10 +52,24 @@ class Terminal(WatchdogDriver, LinuxDriver):
         """
         _keep_text_plain()
         _keep_mouse_in_cells()
-        super().start_application_mode()  # type: ignore[no-untyped-call]
+        with self._exiting_at_process_limit():  # Textual reads and writes in threads
+            super().start_application_mode()  # type: ignore[no-untyped-call]
         in_foreground = self._key_thread is not None and self._key_thread.is_alive()
         if in_foreground and not uses_ascii(self._app):
             self.write(WIDTH_QUERY)
+
+    @contextmanager
+    def _exiting_at_process_limit(self) -> Iterator[None]:
+        """Restore the terminal and exit if a thread is refused. Textual cannot end without it."""
+        try:
+            with naming_process_limit():
+                yield
+        except ProcessLimitError as error:
+            if self._writer_thread is not None and self._writer_thread.is_alive():
+                self.stop_application_mode()
+                self.close()
+            print(f"raftviz: {error}", file=sys.__stderr__, flush=True)
+            os._exit(1)
 
     def run_input_thread(self) -> None:
         """Read input, replacing bytes that are invalid in the terminal's encoding."""

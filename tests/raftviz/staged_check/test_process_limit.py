@@ -5,6 +5,7 @@ import itertools
 import json
 import os
 import threading
+from copy import copy
 from multiprocessing.context import SpawnProcess
 
 import pytest
@@ -12,6 +13,7 @@ from click.testing import CliRunner
 
 from raft.system.children import process_groups
 from raftviz.cli.main import main
+from raftviz.golab import build
 from raftviz.seeds import run as seed_runs
 from raftviz.staged_check import run as stage_runs
 from tests.programs import FOLDER, kv_raft, python_program
@@ -29,7 +31,7 @@ def refuse(monkeypatch, owner, name, error, after=0):
 
     def refusing(*arguments, **options):
         if next(calls) >= after:
-            raise error
+            raise copy(error)  # the constant's traceback would keep the lab alive
         return function(*arguments, **options)
 
     monkeypatch.setattr(owner, name, refusing)
@@ -99,3 +101,9 @@ sys.path.insert(0, {str(FOLDER)!r})
 runpy.run_module("server", run_name="__main__")
 """)
     check_is_unjudged(*command, *flags_of(python_program(program)))
+
+
+@both_commands
+def test_the_build_of_a_go_lab_is_refused(command, monkeypatch, tmp_path):
+    refuse(monkeypatch, build.Skeleton, "find", NO_PROCESS)
+    check_is_unjudged(*command, f"--go-lab={tmp_path}")
