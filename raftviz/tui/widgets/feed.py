@@ -34,8 +34,8 @@ PRINTED_ROWS = 2
 """The most rows of a line that a program printed, unless it must be shown whole."""
 BAR_PREFIX = "  │ "
 """What precedes the bar of an operation's timeline when that has a row of its own."""
-CUT_SHORT = "… more: z, then Tab"
-"""The last row of a line that is taller than the panel, such as a long warning."""
+CUT_SHORT = "… z enlarges"
+"""The note on a line that is taller than the panel, such as a long warning."""
 NEVER_CLIPPED = frozenset({Tone.BAD, Tone.QUOTED, Tone.GIVEN})
 """The tones of the lines that are wrapped even when they are no longer the newest."""
 
@@ -51,6 +51,8 @@ class Feed(Panel):
     BORDER_SUBTITLE = "/ find"
     WHEEL_STEPS = 3
 
+    offers_enlarging = False
+    """Whether the panel has named the key that shows the rest of its bottom line."""
     _pinned: int | None = None
     """The sequence number of the bottom line while the feed is scrolled back."""
     _drawn_title = BORDER_TITLE
@@ -156,11 +158,16 @@ class Feed(Panel):
         bottom = self._bottom(lines)
         indent = _indent(lines, canvas.width)
         rows = self._rows(lines, bottom, canvas.width - indent, canvas.height)
+        can_enlarge = self.state.has_keyboard and self.state.display.enlarged is None
+        self.offers_enlarging = can_enlarge and len(rows) > canvas.height
+        del rows[canvas.height :]
         self._row_lines = [line for line, _ in rows]
         for y, (line, part) in enumerate(rows):
             self._draw_row(canvas, indent, y, line, part)
         newer = len(lines) - 1 - bottom
-        if newer:
+        if self.offers_enlarging:
+            draw_note(canvas, canvas.height - 1, CUT_SHORT, self.state.palette.fill_key)
+        elif newer:
             draw_note(canvas, canvas.height - 1, f"▼ {newer} newer", self.state.palette.fill_key)
         if not lines:
             self._draw_why_empty(canvas)
@@ -211,15 +218,8 @@ class Feed(Panel):
             parts = _parts_of(line, width, self.state.lesson.example, is_whole=is_whole)
             if rows and len(rows) + len(parts) > height:
                 break
-            rows = [(line, part) for part in self._cut_to(parts, height)] + rows
+            rows = [(line, part) for part in parts] + rows
         return rows
-
-    def _cut_to(self, parts: list[_Part], height: int) -> list[_Part]:
-        """Return the rows of a line that fit. If some do not, the last says how to see them."""
-        can_enlarge = self.state.has_keyboard and self.state.display.enlarged is None
-        if can_enlarge and len(parts) > height > 1:
-            return [*parts[: height - 1], _Part(CUT_SHORT, lead=0, is_first=False)]
-        return parts[:height]
 
     def _draw_why_empty(self, canvas: Canvas) -> None:
         """Draw a note if the search or the filter is the reason that no line is shown."""

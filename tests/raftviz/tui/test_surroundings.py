@@ -6,10 +6,8 @@ from rich.console import Console
 from raftviz.lesson.saved_progress import LessonProgress, ProgressStore
 from raftviz.model.events import Warned
 from raftviz.tui.output.drivers import terminal_driver
-from raftviz.tui.widgets.feed import CUT_SHORT, Feed
-from tests.raftviz.tui.bars.drawing import drawn, state_of, words
 from tests.raftviz.tui.harness import explorer, lab_of, show, text_of
-from tests.raftviz.tui.scenes import frozen
+from tests.raftviz.tui.scenes import AT, frozen
 
 PANEL = 90, 13
 
@@ -57,10 +55,17 @@ async def test_a_screenshot_omits_the_advice(tmp_path, monkeypatch):
     assert "taller" not in screenshot.read_text(encoding="utf-8")
 
 
-def test_a_warning_that_is_taller_than_the_events_says_how_to_read_it():
-    state = state_of(frozen(), Warned("word " * 30 + "end"))
-    assert words(drawn(Feed, state, 30, 4)).endswith(CUT_SHORT)
-    assert words(drawn(Feed, state, 80, 4)).endswith("end")
+async def test_a_warning_that_is_taller_than_the_events_names_the_key_that_shows_it():
+    lab = lab_of(frozen())
+    lab.feed(Warned("misconfiguration " * 11 + "finally"), at=AT)
+    async with explorer(lab, (80, 12)) as pilot:
+        pilot.app.panels.show_feed()
+        await show(pilot)
+        pilot.app.mouse_position = pilot.app.panels.cluster.region.offset
+        assert "… z enlarges" in text_of(pilot)
+        await pilot.press("z")
+        await show(pilot)
+        assert "finally" in text_of(pilot)
 
 
 def test_gnu_screen_gets_no_24_bit_colours(monkeypatch):
