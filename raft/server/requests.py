@@ -358,8 +358,11 @@ class Requests:
             if leader is not None and leader == target:
                 self._replies.send(client, frames.Transferred(leader))
                 continue
-            how = "in time" if leader is None else f"but S{leader} was elected"
-            detail = f"S{target} did not take over {how}"
+            if leader is None:
+                me = self._core.config.server
+                detail = f"as far as S{me} heard, S{target} did not take over in time"
+            else:
+                detail = f"S{target} did not take over but S{leader} was elected"
             self._replies.send(client, Declined(Refusal.GIVEN_UP, detail))
 
     def _snapshot(self, client: Client) -> None:

@@ -95,17 +95,35 @@ def lost_quorum(real, server):
     return not server.is_majority({server.id, *(reply.src for reply in replies)})
 
 
-@claim("the committed configuration has no vote for it", "it lost its persistent state")
-def may_not_vote(real, server):
-    return not server.core._state.may_campaign
+@claim("the committed configuration has no vote for it", "it (?P<lost>lost) its persistent state")
+def may_not_vote(real, server, lost=None):
+    if lost:
+        return server.core.has_forgotten
+    is_committed = server.core.configuration_index <= server.core.commit_index
+    return is_committed and not any(server.id in voters for voters in server.electorates)
 
 
-@claim("{server} hands over to {other}", "it sends TimeoutNow once {other}'s log is complete")
+@claim("{server} hands over to {other}")
 def hands_over(real, server, other):
     return server.leads and server.core.transferee == other.id
 
 
-@claim("{server} aborts the transfer to {other}", "{other} did not take over in time")
+@claim("it sends TimeoutNow once {other}'s log is complete")
+def sends_timeout_now(real, server, other):
+    if server.core.progress[other.id].match_index < server.memory.last_index:
+        return True
+    sent = messages(real.sent, rpc.TimeoutNow, dst=other.id, term=server.term)
+    is_unsendable = not other.alive or not real.request_arrives(server, other.id)
+    return is_unsendable or any(sent) or rpc.TimeoutNow in map(type, server.unsent)
+
+
+@claim("it did not hear of a takeover in time")
+def heard_of_no_takeover(real, server, other):
+    requests = messages(real.delivered, REQUESTS, src=other.id, dst=server.id)
+    return server.paused or all(request.term < server.term for request in requests)
+
+
+@claim("{server} aborts the transfer to {other}")
 def aborts_transfer(real, server, other):
     is_over = server.leads and server.core.transferee is None
     return is_over and server.last_transferee == other.id
@@ -165,7 +183,8 @@ def only_vote_in_term(real, names, other, term):
 @claim("it asked first, with an up-to-date log")
 def only_vote(real, names, other):
     replies = messages(real.sent, rpc.RequestVoteReply, term=other.term, outcome=rpc.Granted())
-    return all(reply.dst == other.id for reply in replies if reply.src in names.ids)
+    is_only = all(reply.dst == other.id for reply in replies if reply.src in names.ids)
+    return is_only and names.among(real.ids(lambda voter: voter.log_end <= other.log_end))
 
 
 @claim("{server} is syncing its vote for {other}", "{names} are syncing their votes for {other}")
@@ -184,11 +203,22 @@ def _outcomes(real, voter, candidate):
     return [reply.outcome for reply in replies if reply.dst == candidate.id]
 
 
-@claim(
-    "{server} grants {other} its pre-vote",
-    "{names} grant {other} their pre-votes",
-    "(?:it knows|they know) no leader(?:, and {other}'s log is up-to-date)?",
-)
+@claim("(?:it|they) heard no leader lately(?:, and {other}'s log is up-to-date)?")
+def heard_no_leader(real, server, other):
+    """Some request of this round arrived an election timeout after any from the voter's leader."""
+    timeout = real.options.election_timeout[0] / max(server.host.clock.factor, 1) - EPSILON
+    inputs = [passage for passage in real.delivered if passage.message.dst == server.id]
+    heard = [at for at, sent in inputs if isinstance(sent, REQUESTS) and sent.term == server.term]
+    asked = [
+        at
+        for at, sent in inputs
+        if isinstance(sent, rpc.RequestPreVote) and sent.src == other.id and at >= other.changed_at
+    ]
+    was_silent = any(not any(at - timeout < then < at for then in heard) for at in asked)
+    return was_silent and server.log_end <= other.log_end
+
+
+@claim("{server} grants {other} its pre-vote", "{names} grant {other} their pre-votes")
 def grants_pre_vote(real, server, other):
     return other.role is Role.PRE_CANDIDATE and rpc.Granted() in _outcomes(real, server, other)
 
@@ -229,7 +259,27 @@ def leader_alive(real, server, other, leader=None, restarted=None):
     return rpc.LeaderAlive(heard) in _outcomes(real, server, other)
 
 
-@claim("{server} has {share} votes", "it needs a majority to win")
+GROUNDS = {
+    "has already voted": rpc.AlreadyVoted,
+    "has a newer log": rpc.LogBehind,
+    "has a higher term": rpc.StaleTerm,
+    "may still have a leader": rpc.LeaderAlive,
+}
+GROUND = "|".join(GROUNDS)
+
+
+@claim(f"each (?P<text>(?:{GROUND})(?: or (?:{GROUND}))*)")
+def has_one_of_the_grounds(real, server, other, text):
+    kinds = tuple(GROUNDS[ground] for ground in text.split(" or "))
+    return any(isinstance(outcome, kinds) for outcome in _outcomes(real, server, other))
+
+
+@claim("it needs a majority to win")
+def lacks_a_majority(real, server):
+    return not server.is_majority(server.core.votes)
+
+
+@claim("{server} has {share} votes")
 def tally(real, server, share):
     return server.role is Role.CANDIDATE and server.share(server.core.votes) == share
 

@@ -4,10 +4,10 @@ import errno
 import os
 
 from raft.core.events import Role
-from raft.core.messages import Granted, RequestVoteReply
+from raft.core.messages import Appended, AppendEntriesReply, Granted, RequestVoteReply
 from tests.truth.claims import claim, misses, numbers_in
 from tests.truth.probes import is_blocked, is_reliable
-from tests.truth.reality import is_majority, messages
+from tests.truth.reality import EPSILON, is_majority, messages
 
 # --- Processes ---------------------------------------------------------------------------------
 
@@ -24,12 +24,12 @@ def committed_entries_survive(real):
     return survive or real.has_broken_a_rule or real.has_wiped_a_disk
 
 
-@claim("{server} crashed")
+@claim("{server} crashed", "{names} crashed")
 def crashed(real, server):
     return not server.alive and server.process._exit.was_killed and not server.lost_power
 
 
-@claim("{server} stopped")
+@claim("{server} stopped", "{names} stopped")
 def stopped(real, server):
     """It exited cleanly, or at a ``stop`` command, whose last write a faulty disk can fail."""
     if server.alive or server.process._exit.was_killed:
@@ -57,10 +57,10 @@ def exit_status(real, server, text):
     "that leaves {share} voters running, which is (?P<verdict>not|still) a {majority}",
     "{share} voters are (?P<verdict>no|still)(?: a)? {majority}",
 )
-def sole_absence(real, server, share, verdict, majority):
-    """No other voter may be missing from a count that names one server."""
-    others = real.machines.keys() - {server.id}
-    is_sole = any(machine.share(others) == share for machine in _observers(real, server))
+def sole_absence(real, server, share, verdict, majority, names=None):
+    """No other server may be missing from the count than those that the headline names."""
+    absent = real.ids(lambda machine: not machine.runs)
+    is_sole = names.are(absent) if names else absent == {server.id}
     return is_sole and _survive(real, server, share, verdict, majority)
 
 
@@ -105,16 +105,17 @@ def _survive(real, server, share, verdict, majority):
     return is_counted and is_majority(share) and any(machine.is_majority(able) for machine in real)
 
 
-@claim("it was the leader(?:, so its heartbeats have stopped)?")
+@claim("(?:it|{server}) was the leader(?:, so its heartbeats have stopped)?")
 def was_leader(real, server):
     return server.before.role is Role.LEADER
 
 
-@claim(
-    "{server} restarted as a follower",
-    "{names} restarted as followers",
-    "(?:it|each) kept only what was on its disk",
-)
+@claim("(?:it|each) kept only what was on its disk")
+def kept_only_its_disk(real, server):
+    return server.started_from_disk and server.started_without_commits
+
+
+@claim("{server} restarted as a follower", "{names} restarted as followers")
 def restarted(real, server):
     return server.starts > 1 and server.role is Role.FOLLOWER
 
@@ -132,22 +133,31 @@ def some_restarted_after_damage(real, names):
 
 @claim("(?:it|they|{names}) restarted(?:, which reset commitIndex)?")
 def restarted_for_rules(real, server):
-    return server.alive and server.starts > 1
+    return server.alive and server.starts > 1 and server.started_without_commits
 
 
-@claim("{server} is paused", "(?:it|each) handles no messages(?:, and its timers are suspended)?")
+@claim(
+    "(?:it|each) handles no messages(?:, and its timers are suspended)?",
+    "it sends no heartbeats and commits nothing",
+    "(?:it|each) heard nothing while it was paused",
+)
+def inactive_in_pause(real, server):
+    began, ended = server.pause_began + EPSILON, server.paused_at - EPSILON
+    meanwhile = [passage for passage in real.sent if began < passage.at < ended]
+    return not server.has_acted_in_pause and not any(messages(meanwhile, src=server.id))
+
+
+@claim("{server} is paused")
 def paused(real, server):
     return server.paused
 
 
-@claim("{server}, the leader, is paused", "it sends no heartbeats and commits nothing")
+@claim("{server}, the leader, is paused")
 def leader_paused(real, server):
     return server.paused and server.leads
 
 
-@claim(
-    "{server} has resumed", "{names} have resumed", "(?:it|each) heard nothing while it was paused"
-)
+@claim("{server} has resumed", "{names} have resumed")
 def resumed(real, server):
     return server.runs and server.paused_at is not None
 
@@ -181,7 +191,12 @@ def mended(real):
 # --- Disks -------------------------------------------------------------------------------------
 
 
-@claim("{server} lost power", "any unfinished write is lost")
+@claim("any unfinished write is lost")
+def unfinished_write_lost(real, server):
+    return not server.died_syncing or server.durable != server.memory
+
+
+@claim("{server} lost power", "{names} lost power")
 def lost_power(real, server):
     return not server.alive and server.lost_power
 
@@ -200,12 +215,16 @@ def _lost_indexes(real, server):
     return [index for index in indexes if not real.holds(kept, index, _term(real, server, index))]
 
 
+def _has_lost(real, server, span):
+    return set(_indexes(span)) <= set(_lost_indexes(real, server))
+
+
 def _term(real, server, index):
     entry = server.memory.entry(index)
     return entry.term if entry else real.committed[index]
 
 
-@claim("it had synced everything")
+@claim("(?:it|they) had synced everything")
 def lost_nothing(real, server):
     return loses(real, server, text="")
 
@@ -215,11 +234,15 @@ def lost_nothing(real, server):
     f"{ENTRIES} (?:was|were) not committed, which takes a majority of synced copies",
 )
 def lost_uncommitted(real, server, span):
+    if not _has_lost(real, server, span):
+        return False
     return all(real.committed.get(index) != _term(real, server, index) for index in _indexes(span))
 
 
 @claim(f"it loses {ENTRIES}, which a majority stores", f"a majority still has {ENTRIES} on disk")
 def lost_only_a_copy(real, server, span):
+    if not _has_lost(real, server, span):
+        return False
     copies = (real.storing(index, _term(real, server, index)) for index in _indexes(span))
     return all(any(machine.is_majority(holders) for machine in real) for holders in copies)
 
@@ -241,8 +264,19 @@ def loses(real, server, text):
     return all((word in text) == bool(is_lost) for word, is_lost in lost.items())
 
 
-@claim("only synced copies count toward a commit", "a vote counts only once it is synced")
-def nothing_unsynced_was_promised(real, server):
+def _acknowledged_only_synced_entries(real, server):
+    replies = messages(real.sent, AppendEntriesReply, src=server.id, term=server.term)
+    latest = next((reply.outcome for reply in replies), None)
+    is_beyond_disk = isinstance(latest, Appended) and latest.match_index > server.durable.last_index
+    return not server.host.broken and not is_beyond_disk
+
+
+@claim(
+    "only synced (?P<copies>copies) count toward a commit", "a vote counts only once it is synced"
+)
+def nothing_unsynced_was_promised(real, server, copies=None):
+    if copies:
+        return _acknowledged_only_synced_entries(real, server)
     kept = server.durable
     votes = messages(
         real.sent, RequestVoteReply, src=server.id, term=server.term, outcome=Granted()
@@ -290,7 +324,16 @@ def healthy_disks(real):
     return all(disk_faults(real, machine, "is healthy") for machine in real)
 
 
-@claim("{server} lost stored data", "it neither votes nor counts until it has recovered")
+@claim("it neither votes nor counts until it has recovered")
+def abstains(real, server):
+    """A leader does not count a reply that names a recovery."""
+    since = server.recovering_since + 2 * EPSILON
+    votes = messages(real.sent, RequestVoteReply, since, src=server.id, outcome=Granted())
+    replies = messages(real.sent, AppendEntriesReply, since, src=server.id, recovery=0)
+    return not any(votes) and not any(isinstance(reply.outcome, Appended) for reply in replies)
+
+
+@claim("{server} lost stored data")
 def forgotten(real, server):
     return server.alive and server.core.recovering
 
@@ -303,7 +346,13 @@ def too_many_forgotten(real, names, share=None):
     return names.among(wiped) and (share is None or (share in shares and not is_majority(share)))
 
 
-@claim("{server} has recovered", "it votes and counts toward a majority again")
+@claim("it votes and counts toward a majority again")
+def votes_again(real, server):
+    is_voter = any(server.id in voters for voters in server.electorates)
+    return is_voter and not server.core.has_forgotten
+
+
+@claim("{server} has recovered")
 def recovered(real, server):
     return server.alive and not server.core.recovering
 

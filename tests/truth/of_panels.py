@@ -130,7 +130,7 @@ def throughput(real, count):
     return len(inside) <= count <= len(times)
 
 
-@claim(r"(?P<text>load \d+/s).*")
+@claim(r"(?P<text>load \d+(?:/s| clients)).*")
 def requested_load(real, text):
     return any(command.startswith(text) for command in real.commands)
 

@@ -211,12 +211,15 @@ def commits(real, server, index):
 
 
 @claim(
-    "a majority stores it, (?:and it is from the (?P<is_current>current) term|but its term is old)",
+    "a majority stores it, and it is from (?P<whose>the|{server}'s) current term",
+    "a majority stores it, but its term is old",
     "the entry's term is old",
 )
-def on_majority(real, server, index, is_current=None):
+def on_majority(real, server, index, whose=None):
+    if whose == "the" and any(machine.alive and machine.term > server.term for machine in real):
+        return False
     is_of_own_term = server.core.log.term_at(index) == server.term
-    return server.is_majority(_storing(real, server, index)) and is_of_own_term == bool(is_current)
+    return server.is_majority(_storing(real, server, index)) and is_of_own_term == bool(whose)
 
 
 def _followers_of(real, leader):
@@ -300,7 +303,7 @@ def known_copies(real, server, index, share):
     return server.share(known | {server.id} & _storing(real, server, index)) == share
 
 
-@claim("{server} rejects AppendEntries", "{names} reject AppendEntries")
+@claim("{server} rejected AppendEntries", "{names} rejected AppendEntries")
 def rejects(real, server):
     replies = messages(real.sent, rpc.AppendEntriesReply, src=server.id, term=server.term)
     return any(isinstance(reply.outcome, rpc.Mismatch) for reply in replies)

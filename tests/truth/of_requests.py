@@ -18,7 +18,16 @@ def _calls(real, operation, outcome):
     ]
 
 
-@claim("{operation} failed(?: with no effect)?")
+@claim("{operation} failed with no effect")
+def failed_without_effect(real, operation):
+    """The same pair may be committed only if another call has written it."""
+    pair = operation.removeprefix("put ")
+    others = (call for call in real.calls.values() if call not in failed(real, operation))
+    written = (b"%s=%s" % (call.request.key, call.request.value) for call in others)
+    return failed(real, operation) and (not _is_committed(real, pair) or pair.encode() in written)
+
+
+@claim("{operation} failed")
 def failed(real, operation):
     return _calls(real, operation, Outcome.FAILED)
 
@@ -36,11 +45,17 @@ def is_dead(real, operation, server):
     return quotes_the_reply(real, operation, f"S{server.id} is dead")
 
 
-@claim(
-    "{operation} has an unknown outcome",
-    "the client cannot tell whether it took effect",
-    "it may or may not take effect",
-)
+@claim("the client cannot tell whether it took effect", "it may or may not take effect")
+def may_take_effect(real, operation):
+    return not any(call.request.kind.is_read for call in _calls(real, operation, Outcome.UNKNOWN))
+
+
+@claim("the load ended before the answer")
+def load_ended(real, operation):
+    return any(call.ended == real.load_began for call in _calls(real, operation, Outcome.UNKNOWN))
+
+
+@claim("{operation} has an unknown outcome")
 def unknown_outcome(real, operation):
     return _calls(real, operation, Outcome.UNKNOWN)
 

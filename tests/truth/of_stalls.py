@@ -99,6 +99,8 @@ def tallies(real, names, share, pre=None):
 @claim(r"{names} (?:is|are) down(?P<why> after fatal errors| \(disk full[^)]*\))?")
 def down(real, names, why=""):
     dead = [machine for machine in real if not machine.alive]
+    if "fatal" in why and all(machine.process.killed for machine in dead):
+        return False
     is_explained = "full" not in why or any(
         "No space" in machine.process._exit.text for machine in dead
     )
@@ -199,14 +201,26 @@ def _electable(real):
     return {machine.id for machine in able if machine.is_majority(real.responders(machine, VOTING))}
 
 
+def _winnable(real):
+    """Return the servers that hear from a majority whose logs are no newer than their own."""
+
+    def can_win(candidate):
+        newer = real.ids(lambda machine: machine.log_end > candidate.log_end)
+        return candidate.is_majority(real.responders(candidate, VOTING) - newer)
+
+    return {server for server in _electable(real) if can_win(real.machines[server])}
+
+
 @claim("at most {share} servers can vote, not a {majority}")
 def too_few_voters(real, share, majority):
     able = real.ids(lambda machine: machine.runs and not machine.core.recovering)
     return misses(majority, share) and any(machine.share(able) <= share for machine in real)
 
 
-@claim("no candidate gets votes from a majority", "no voter can start an election")
-def nobody_electable(real):
+@claim("no candidate gets votes from a majority", "no voter can (?P<start>start) an election")
+def nobody_electable(real, start=None):
+    if start:
+        return not any(machine.runs and machine.core._state.may_campaign for machine in real)
     return not _electable(real)
 
 
@@ -283,8 +297,8 @@ def leads_a_minority(real, server, names=None):
     loyal = real.ids(
         lambda machine: machine.term <= server.term and machine.role is not Role.PRE_CANDIDATE
     )
-    is_followed = names is None or names.among(loyal)
-    return is_followed and not server.is_majority(loyal & real.responders(server, REPLICATION))
+    is_unrivalled = names.among(loyal) if names else not _winnable(real) - {server.id}
+    return is_unrivalled and not server.is_majority(loyal & real.responders(server, REPLICATION))
 
 
 def _chance_of_majority(real, server, kinds):

@@ -96,6 +96,13 @@ class Machine:
         self.commits_seen = 0
         """The commitIndex up to which ``Reality.commits`` has this process's commits."""
         self.paused_at = None
+        self.has_acted_in_pause = False
+        """Whether its state or its timer changed during its latest pause."""
+        self._state_in_pause = None
+        self.pause_began = 0.0
+        self.started_from_disk = self.started_without_commits = True
+        """Whether its latest process began with the disk's state, and with a reset commitIndex."""
+        self.recovering_since = None
         self.last_transferee = None
         self.lost_power = False
         self.deleted = {}
@@ -111,7 +118,8 @@ class Machine:
 
     def observe(self, now, committed):
         self.alive = self.disk.user is not None
-        if self.alive and self.disk.user is not self.process:
+        has_started = self.alive and self.disk.user is not self.process
+        if has_started:
             self.process = self.disk.user
             self.core = self.process._running.core
             if self.starts:
@@ -132,6 +140,20 @@ class Machine:
             self.before, self.changed_at = self.standing, now
         self.standing = Standing(now, self.role, self.term, self.core.deadline)
         self._observe_log(committed)
+        self._observe_pause(now)
+        if has_started and self.starts > 1:
+            self.started_from_disk = self.memory == self.read_disk()
+            self.started_without_commits = self.core.commit_index <= self.memory.compacted
+        self.recovering_since = (self.recovering_since or now) if self.core.recovering else None
+
+    def _observe_pause(self, now):
+        state = self.memory, self.role, self.core.commit_index, self.core.deadline
+        if not self.paused:
+            self._state_in_pause = None
+        elif self._state_in_pause is None:
+            self._state_in_pause, self.pause_began, self.has_acted_in_pause = state, now, False
+        elif state != self._state_in_pause:
+            self.has_acted_in_pause = True
 
     def _observe_log(self, committed):
         log, old = self.core.log, self.memory

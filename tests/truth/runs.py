@@ -93,6 +93,7 @@ REPEATED_WIPES = (
     "delay 1 3 100ms; kill 3; disk 3 wipe; restart 3; wait 400ms; "
     "kill 2; disk 2 wipe; restart 2; wait 130ms; kill 2; disk 2 wipe; restart 2; wait 2s"
 )
+RIVAL_OF_LAGGARD = "isolate 3; put y 2; kill 1; restart 1; heal all; hold 2 -> all; timeout 2 3"
 STAGED = {
     **of_stops.RUNS,
     "load on stuck disks": "load 5/s; wait 500ms; disk followers slow 600s; wait 3s",
@@ -234,6 +235,20 @@ STAGED = {
         "add 4; add 5; wait 100ms; partition 1 2; put y 2 &; wait 800ms; heal all; wait 300ms"
     ),
     "failed transfer": "cut TimeoutNow 1 all; transfer 2 &; wait 400ms",
+    "unheard takeover": "transfer 2 &; wait 15ms; isolate 1; wait 400ms",
+    "end of a load": "load 2 clients get 100%; wait 105ms; load off",
+    "power cut of two": "add 4; add 5; wait 100ms; power 1 4",
+    "outvoted denial": "add 4; add 5; wait 100ms; kill 1; hold 5 -> all; timeout 2 5; wait 15ms",
+    "mixed denials": f"{RIVAL_OF_LAGGARD}; wait 15ms",
+    "stale and behind": f"{RIVAL_OF_LAGGARD}; timeout 2; wait 15ms",
+    "pre-vote after a restart": (
+        "cut AppendEntries 1 -> 3; wait 100ms; cut AppendEntries 1 all; kill 2; restart 2; "
+        "wait 80ms"
+    ),
+    "pre-vote after a crash": "kill 1; wait 400ms",
+    "recovered learner": (
+        "add 4 as learner; wait 100ms; kill 4; disk 4 wipe; restart 4; wait 500ms"
+    ),
     "one reply": "add 4; wait 100ms; cut 3,4 -> 1",
     "acknowledged entry": "put y 2; kill 1; timeout 2; wait 100ms",
 }
@@ -264,6 +279,12 @@ STALLS = {
 SETTINGS = {
     "two timeouts": {"election_timeout": (0.15, 0.15)},
     "needless pre-vote": {"pre_vote": True},
+    "pre-vote after a restart": {
+        "pre_vote": True,
+        "check_quorum": True,
+        "election_timeout": (0.15, 0.16),
+    },
+    "pre-vote after a crash": {"pre_vote": True},
     "acknowledged entry": {"textbook": True},
     "leader's snapshot": {"snapshot_entries": 2},
     "delayed request": {"delay": 0.001},

@@ -14,7 +14,7 @@ from raftviz.model.storage.text import (
     power_cut_text,
     unsynced_text,
 )
-from raftviz.model.text.servers import names_of
+from raftviz.model.text.servers import Group, names_of
 from raftviz.model.view import ClusterView
 
 
@@ -87,17 +87,24 @@ def has_waiting_replies(server: ServerView) -> bool:
     return server.disk.synced is not None and bool(server.disk.synced.replies_to)
 
 
-def power_cut(server: ServerView, view: ClusterView, consequence: str) -> Statement:
-    """State what a power cut took or, if it took nothing, its ``consequence`` for the cluster."""
-    is_known = server.disk.synced is not None or server.host.disk_faults is None
+def power_cut(server: ServerView, group: Group, view: ClusterView, consequence: str) -> Statement:
+    """State what a power cut took or, if it took nothing, its ``consequence`` for the cluster.
+
+    A server that has lost data must be alone in its ``group``.
+    """
     reason = brief = consequence
     if unsynced_text(server):
         reason = power_cut_text(view, server)
         brief = _brief_loss(server, view)
-    elif is_known and not server.host.broken:
-        reason = f"it had synced everything; {consequence}"
-    headline = f"S{server.id} lost power"
+    elif all(_reports_its_syncs(view.servers[member]) for member in group):
+        reason = f"{group.they} had synced everything; {consequence}"
+    headline = f"{group} lost power"
     return Statement(headline, reason, Weight.TURN, server.term, is_bad=True).or_briefly(brief)
+
+
+def _reports_its_syncs(server: ServerView) -> bool:
+    is_known = server.disk.synced is not None or server.host.disk_faults is None
+    return is_known and not server.host.broken
 
 
 def _brief_loss(server: ServerView, view: ClusterView) -> str:

@@ -115,6 +115,9 @@ def outcome_of(operation: OperationView, view: ClusterView) -> Statement | None:
             brief = Statement(f"{name} failed", detail)
             headline = f"{name} failed with no effect"
             return Statement(headline, detail, Weight.NEWS, is_bad=True, brief=brief)
+        case Outcome.UNKNOWN if operation.kind.is_read:  # it has no effect to be unsure of
+            detail = printable(operation.detail, LONG)
+            return Statement(f"{name} got no answer", detail, Weight.NEWS, is_bad=True)
         case Outcome.UNKNOWN:
             headline = f"{name} has an unknown outcome"
             reason = "the client cannot tell whether it took effect"

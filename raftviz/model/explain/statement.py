@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Collection, Iterable
-from dataclasses import replace
+from dataclasses import field, replace
 
 from raft.core.events import Role
 from raft.core.messages import ServerId
@@ -33,6 +33,8 @@ class Statement:
     """The log entries that it is about, as (server, index). A server of None means every log."""
     brief: Statement | None = None
     """The same in fewer words, for a caption that has no room for this sentence."""
+    is_decisive: bool = field(default=False, compare=False)
+    """Whether it outranks the other statements of its weight and time, as winning votes do."""
 
     @property
     def lead(self) -> str:

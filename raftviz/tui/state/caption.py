@@ -22,7 +22,7 @@ from raftviz.model.events import (
     Verdict,
 )
 from raftviz.model.explain.in_flight import replication_in_flight
-from raftviz.model.explain.news.dispatch import importance_of, statement_of
+from raftviz.model.explain.news.dispatch import Importance, importance_of, statement_of
 from raftviz.model.explain.news.item import News
 from raftviz.model.explain.news.own_machine import divergence_of_replicas, failure_of_machine
 from raftviz.model.explain.news.reader import NewsReader
@@ -77,7 +77,7 @@ class _Report(NamedTuple):
     def event(self) -> Event:
         return self.item.news.event
 
-    def importance(self) -> tuple[bool, Weight, int]:
+    def importance(self) -> Importance:
         """Return a sort key that puts the most important event last."""
         return importance_of(self.item.news, self.statement)
 

@@ -8,7 +8,7 @@ from __future__ import annotations
 
 from collections.abc import Callable
 from dataclasses import replace
-from typing import Any
+from typing import Any, NamedTuple
 
 from raft.core import events as core
 from raft.core.events import Role
@@ -29,6 +29,7 @@ from raftviz.model.presentation import Weight
 from raftviz.model.server_view import ServerView
 from raftviz.model.storage.text import wipe_preface
 from raftviz.model.text.messages import LONG
+from raftviz.model.trace import RESOLUTION
 from raftviz.model.view import ClusterView
 
 
@@ -128,9 +129,25 @@ def statement_of(news: News, view: ClusterView) -> Statement | None:
     return _OF_SERVER[type(what)](what, NewsContext(server, view, news))
 
 
-def importance_of(news: News, statement: Statement) -> tuple[bool, Weight, int]:
-    """Return a sort key: a verdict ranks highest, then the heavier, then the newer event."""
-    return isinstance(news.event.what, ev.Verdict), statement.weight, news.event.sequence
+class Importance(NamedTuple):
+    """The sort key of news. Greater is more important."""
+
+    is_verdict: bool
+    weight: Weight
+    time: int
+    """The simulated time, in units of ``RESOLUTION``."""
+    is_decisive: bool
+    sequence: int
+
+
+def importance_of(news: News, statement: Statement) -> Importance:
+    return Importance(
+        is_verdict=isinstance(news.event.what, ev.Verdict),
+        weight=statement.weight,
+        time=round(news.event.virtual_time / RESOLUTION),
+        is_decisive=statement.is_decisive,
+        sequence=news.event.sequence,
+    )
 
 
 def _verdict(what: ev.Verdict, view: ClusterView) -> Statement | None:

@@ -212,6 +212,9 @@ def of_vote_cast(what: core.VoteCast | core.PreVoteCast, at: NewsContext) -> Sta
         statement = _pre_votes_granted(voters, candidate, at)
     else:
         statement = _votes_granted(voters, candidate, at)
+    if vote.answer is not _Answer.DENIES:
+        supporters = {candidate.id, *candidate.election.granted, *voters}
+        statement = replace(statement, is_decisive=is_quorum(supporters, candidate, at.view))
     return _of_election(statement, candidate, at.view)
 
 
@@ -264,9 +267,10 @@ def _outcome_of(vote: NewsContext) -> VoteOutcome:
 
 
 def _shared_refusal(outcomes: set[VoteOutcome]) -> str:
-    """Return why several servers denied their votes; "" if no one reason holds for all."""
-    if len({type(outcome) for outcome in outcomes}) > 1:
-        return ""
+    """Return why several servers denied their votes, in words that fit each of them."""
+    kinds = {type(outcome) for outcome in outcomes}
+    if len(kinds) > 1:
+        return f"each {_grounds_for_denial(kinds)}"
     match list(outcomes):
         case [LogBehind(), *_]:
             return "their logs are more up-to-date"
@@ -279,7 +283,17 @@ def _shared_refusal(outcomes: set[VoteOutcome]) -> str:
         case [LeaderAlive(leader)] if leader is not None:
             return f"they still have a leader, S{leader}"
         case _:
-            return ""
+            return f"each {_grounds_for_denial(kinds)}"
+
+
+def _grounds_for_denial(kinds: set[type[VoteOutcome]]) -> str:
+    grounds = {
+        AlreadyVoted: "has already voted",
+        LogBehind: "has a newer log",
+        StaleTerm: "has a higher term",
+        LeaderAlive: "may still have a leader",
+    }
+    return " or ".join(text for kind, text in grounds.items() if kind in kinds)
 
 
 def _votes_being_synced(voters: Group, candidate: ServerView) -> Statement:
@@ -292,7 +306,7 @@ def _votes_being_synced(voters: Group, candidate: ServerView) -> Statement:
 def _pre_votes_granted(voters: Group, candidate: ServerView, at: NewsContext) -> Statement:
     name = f"S{candidate.id}"
     action = voters.agree(f"grants {name} its pre-vote", f"grant {name} their pre-votes")
-    brief = voters.agree("it knows no leader", "they know no leader")
+    brief = voters.agree("it heard no leader lately", "they heard no leader lately")
     reason = at.by_the_rules(f"{brief}, and {name}'s log is up-to-date", voters)
     return Statement(f"{voters} {action}", reason, Weight.EVENT).or_briefly(brief)
 
@@ -329,5 +343,5 @@ def _transfer_aborted(at: NewsContext) -> Statement | None:
     target = at.news.transferee_before
     if target is None or at.server.role is not Role.LEADER:
         return None
-    reason = at.if_built_in(f"S{target} did not take over in time")
+    reason = at.if_built_in("it did not hear of a takeover in time")
     return at.says(f"aborts the transfer to S{target}", reason, Weight.NEWS)

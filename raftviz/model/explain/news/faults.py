@@ -3,12 +3,14 @@
 from __future__ import annotations
 
 from dataclasses import replace
+from typing import NamedTuple
 
 from raft.core import events as core
 from raft.core.events import Role
 from raft.core.messages import ServerId
 from raft.printable import printable
 from raftviz.model import events as ev
+from raftviz.model.explain.ballots import voters_of
 from raftviz.model.explain.disks import Reason, lost_data_reason, power_cut
 from raftviz.model.explain.news.item import NewsContext, group_of
 from raftviz.model.explain.statement import Statement, is_quorum, missed_majority, share_text
@@ -21,11 +23,21 @@ from raftviz.model.faults import (
 )
 from raftviz.model.presentation import Weight
 from raftviz.model.server_view import ServerView
-from raftviz.model.storage.text import wipe_preface
+from raftviz.model.storage.text import unsynced_text, wipe_preface
 from raftviz.model.text.faults import disk_text
 from raftviz.model.text.messages import LONG
 from raftviz.model.text.servers import Group, names_of
 from raftviz.model.view import ClusterView
+
+
+class _Exit(NamedTuple):
+    """How a server went down. Servers for which that is equal share a sentence."""
+
+    has_stopped: bool
+    lost_power: bool
+    may_be_torn: bool
+    loser_of_data: ServerId | None
+    """The server itself if a power cut took its data, which needs a sentence of its own."""
 
 
 def of_exit(what: ev.ServerExited, at: NewsContext) -> Statement | None:
@@ -36,29 +48,52 @@ def of_exit(what: ev.ServerExited, at: NewsContext) -> Statement | None:
         has_given_up = at.news.had_failing_disk and what.status > 0
         verb = "exited with a failing disk" if has_given_up else what.unexpected_verb
         return at.says(verb, details, Weight.TURN, is_bad=True)
-    running = {server.id for server in at.view.servers.values() if server.process.is_running}
-    observer = _authority_on_voters(at)
-    if not is_quorum(running, observer, at.view):
-        reason, brief = _survivors(running, observer, at.view)
-    elif lost := lost_data_reason(running, observer, at.view):
-        reason, brief = lost
-    elif at.role_before is Role.LEADER:
-        led = "appeared to lead" if at.server.is_guessed else "was the leader"
-        reason = f"it {led}, so its heartbeats have stopped"
-        brief = f"it {led}"
-    else:
-        reason, brief = _survivors(running, observer, at.view)
+    statement = _taken_down(at.group(_exit), at)
+    return replace(statement, is_decisive=at.role_before is Role.LEADER)
+
+
+def _exit(what: ev.ServerExited, at: NewsContext) -> _Exit | None:
+    if at.server.process.alive or not what.expected:
+        return None
+    lost_power = at.news.lost_power
+    return _Exit(
+        has_stopped=at.server.process.has_stopped,
+        lost_power=lost_power,
+        may_be_torn=lost_power and at.news.may_be_torn,
+        loser_of_data=at.server.id if lost_power and unsynced_text(at.server) else None,
+    )
+
+
+def _taken_down(servers: Group, at: NewsContext) -> Statement:
+    """State that a command has ended these servers, and what follows from that."""
+    term = at.server.term
     if at.news.lost_power and at.news.may_be_torn:
-        return at.says("lost power", "any unfinished write is lost", Weight.TURN, is_bad=True)
+        loss = "any unfinished write is lost"
+        return Statement(f"{servers} lost power", loss, Weight.TURN, term, is_bad=True)
+    reason, brief = _consequence_of_exit(servers, at)
     if at.news.lost_power:
-        return power_cut(at.server, at.view, consequence=brief)
+        return power_cut(at.server, servers, at.view, consequence=brief)
     action = "stopped" if at.server.process.has_stopped else "crashed"
-    statement = at.says(action, reason, Weight.TURN, is_bad=True)
+    statement = Statement(f"{servers} {action}", reason, Weight.TURN, term, is_bad=True)
     return statement.or_briefly(brief)
 
 
-def _survivors(running: set[ServerId], observer: ServerView, view: ClusterView) -> Reason:
-    """Count the running voters. If several servers are absent, account for all of them."""
+def _consequence_of_exit(servers: Group, at: NewsContext) -> Reason:
+    running = {server.id for server in at.view.servers.values() if server.process.is_running}
+    observer = _authority_on_voters(at)
+    if lost := lost_data_reason(running, observer, at.view):
+        return lost
+    if at.role_before is Role.LEADER and is_quorum(running, observer, at.view):
+        led = "appeared to lead" if at.server.is_guessed else "was the leader"
+        brief = f"{servers.agree('it', at.me)} {led}"
+        return Reason(f"{brief}, so its heartbeats have stopped", brief)
+    return _survivors(running, servers, observer, at.view)
+
+
+def _survivors(
+    running: set[ServerId], exited: Group, observer: ServerView, view: ClusterView
+) -> Reason:
+    """Count the running voters. If more than the ``exited`` are absent, account for all of them."""
     share = share_text(running, observer, view)
     if is_quorum(running, observer, view):
         verdict = "still a majority"
@@ -70,7 +105,7 @@ def _survivors(running: set[ServerId], observer: ServerView, view: ClusterView) 
         brief_verdict = f"no {majority}"
         subject = brief_verdict
     absent = view.servers.keys() - running
-    if len(absent) == 1:
+    if absent <= exited:
         return Reason(
             f"that leaves {share} voters running, which is {verdict}",
             f"{share} voters are {brief_verdict}",
@@ -213,6 +248,8 @@ def of_lost_state(what: core.PromisesForgotten, at: NewsContext) -> Statement | 
     if at.server.forgotten != what.forgotten or not at.server.process.alive:
         return None
     if not what.forgotten:
-        return at.says("has recovered", "it votes and counts toward a majority again", Weight.NEWS)
+        is_voter = at.server.id in voters_of(at.server, at.view)
+        reason = "it votes and counts toward a majority again" if is_voter else ""
+        return at.says("has recovered", reason, Weight.NEWS)
     reason = "it neither votes nor counts until it has recovered"
     return at.says("lost stored data", reason, Weight.TURN, is_bad=True)

@@ -181,7 +181,8 @@ def of_commit(what: core.CommitAdvanced, at: NewsContext) -> Statement | None:
     entry = server.log.known_entry(index)
     is_of_own_term = entry is not None and entry.term == server.term
     is_safe = is_of_own_term and is_on_majority(server, index, at.view)
-    reason = "a majority stores it, and it is from the current term" if is_safe else ""
+    whose = "the" if server.term == at.view.term else f"{at.me}'s"
+    reason = f"a majority stores it, and it is from {whose} current term" if is_safe else ""
     return at.says(f"commits index {index}", reason, Weight.NEWS, entries=entries)
 
 
@@ -251,10 +252,9 @@ def of_rejection(what: ev.MessageSent, at: NewsContext) -> Statement | None:
     if conflict is None:
         return None
     followers = at.group(_rejection)
-    verb = followers.agree("rejects", "reject")
     they_lack = followers.agree("it lacks", "they lack")
     return Statement(
-        f"{followers} {verb} AppendEntries",
+        f"{followers} rejected AppendEntries",
         f"{they_lack} the leader's entry at index {conflict.log_index}",
         Weight.NEWS,
         at.server.term,

@@ -35,7 +35,7 @@ ACTS = {
     "grant S1 their votes": (ELECTION, lambda server: vote(server, msg.Granted())),
     "deny S1 their votes": (ELECTION, lambda server: vote(server, msg.LogBehind(server, 1))),
     "store no-op": (APPENDED, lambda server: (server, APPEND)),
-    "reject AppendEntries": (APPENDED, rejection),
+    "rejected AppendEntries": (APPENDED, rejection),
     "deleted their entries": (UNCOMMITTED, lambda server: (server, core.EntriesTruncated(1))),
     "are paused": (LED, ev.ServerPaused),
 }
@@ -54,7 +54,10 @@ def test_servers_share_a_sentence_only_if_they_act_at_once(words):
         (msg.Granted(), "S3 denies S1 its vote: it voted for itself."),
         (msg.AlreadyVoted(3), "S2 and S3 deny S1 their votes: they voted for S3."),
         (msg.AlreadyVoted(2), "S2 and S3 deny S1 their votes: they voted for other candidates."),
-        (msg.LogBehind(1, 1), "S2 and S3 deny S1 their votes."),
+        (
+            msg.LogBehind(1, 1),
+            "S2 and S3 deny S1 their votes: each has already voted or has a newer log.",
+        ),
     ],
 )
 def test_a_reason_holds_for_every_denier(outcome, text):
@@ -63,7 +66,11 @@ def test_a_reason_holds_for_every_denier(outcome, text):
 
 @pytest.mark.parametrize(
     ("leaders", "reason"),
-    [((2, 2), "they still have a leader, S2"), ((2, 3), ""), ((None, None), "")],
+    [
+        ((2, 2), "they still have a leader, S2"),
+        ((2, 3), "each may still have a leader"),
+        ((None, None), "each may still have a leader"),
+    ],
 )
 def test_deniers_name_a_leader_only_if_all_know_the_same(leaders, reason):
     of_s2, of_s3 = map(msg.LeaderAlive, leaders)

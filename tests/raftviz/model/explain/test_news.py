@@ -53,7 +53,7 @@ NEWS = {
     ),
     "S1 learns that S2 stores": (UNCOMMITTED, (1, core.ProgressChanged(2, 2, 1)), COMMIT),
     "S2 commits index 1": (UNCOMMITTED, (2, core.CommitAdvanced(1)), killed(1)),
-    "S2 rejects AppendEntries": (APPENDED, REJECTION, (2, APPEND)),
+    "S2 rejected AppendEntries": (APPENDED, REJECTION, (2, APPEND)),
     "S2 deleted its entries": (UNCOMMITTED, (2, core.EntriesTruncated(1)), leader(2, 2)),
 }
 
