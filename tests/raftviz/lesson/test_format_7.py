@@ -4,10 +4,10 @@ from dataclasses import replace
 
 import pytest
 
-from raftviz.lesson import LessonError, load
+from raftviz.lesson import LessonError, load, names
 from raftviz.lesson.curriculum.former_questions import as_released
 from raftviz.lesson.parsing.parser import parse
-from raftviz.model.screen_parts import ALL_MARKS
+from raftviz.model.screen_parts import ALL_MARKS, LogMark
 from tests.raftviz.lesson.test_format_2 import TASK, text_with
 
 
@@ -18,7 +18,7 @@ def step_with(keys, version=7):
 
 @pytest.mark.parametrize(
     ("keys", "marks"),
-    [("", None), ("marks = []", set()), ('marks = ["state", "checks"]', {"checks", "state"})],
+    [("", None), ("marks = []", set()), ('marks = ["state", "Checks"]', {"checks", "state"})],
 )
 def test_marks_are_read(keys, marks):
     assert step_with(keys).marks == marks
@@ -55,3 +55,36 @@ def test_only_a_former_question_gets_all_marks_and_its_caption():
         assert (released.marks == ALL_MARKS) == released.goal_caption == is_former
         kinds.add(is_former)
     assert kinds == {False, True}
+
+
+def test_parts_of_the_screen_are_read_in_any_case():
+    assert step_with('reveal = ["Captions"]') == step_with('reveal = ["captions"]')
+
+
+MARK_OF_INDEX = {
+    "matchIndex": LogMark.MATCH_INDEX,
+    "nextIndex": LogMark.NEXT_INDEX,
+    "commitIndex": LogMark.COMMIT_INDEX,
+}
+NAMED_WITHOUT_MARK = {
+    ("lost-disk", "not-counted", "commitIndex"): (
+        "a wrong choice calls it persistent, which no value of it can refute"
+    ),
+}
+
+
+def indexes_named_without_mark(step):
+    question = (step.question.text, *step.question.choices) if step.question else ()
+    text = " ".join([step.task or "", *question])
+    marks = ALL_MARKS if step.marks is None else step.marks
+    return [index for index, mark in MARK_OF_INDEX.items() if index in text and mark not in marks]
+
+
+def test_a_built_in_step_shows_each_index_that_it_names():
+    omitted = {
+        (name, step.id, index)
+        for name in names()
+        for step in load(name).steps
+        for index in indexes_named_without_mark(step)
+    }
+    assert omitted == NAMED_WITHOUT_MARK.keys()
