@@ -11,10 +11,12 @@ from raftviz.api.lab import RecordingError
 from raftviz.api.options import options_of
 from raftviz.api.shebang import shebang_line
 from raftviz.commands.language import Command, parse
+from raftviz.commands.members import MemberCommand
 from raftviz.commands.scripts import ScriptCommand
 from raftviz.commands.syntax.reader import MAX_LENGTH, CommandError, format_duration
 from raftviz.commands.time import Advance, FreezeAt, RunUntil, StepCommand, StepUntil, TimeCommand
 from raftviz.model import events as ev
+from raftviz.model.simulation import simulation_of
 from raftviz.recording.legacy_commands import with_current_commands
 from raftviz.script.parser import MAX_BYTES, SESSION_COMMENT
 
@@ -27,8 +29,8 @@ _MOVES_TIME = StepCommand, StepUntil, Advance, RunUntil
 def scenario(events: Iterable[ev.Event]) -> Iterator[str]:
     """Yield the lines of the script. Raises RecordingError if the run cannot be replayed.
 
-    Refused commands are omitted, because they would abort the script. A change that was refused
-    after it had been pending stays, because the cluster has worked on it meanwhile.
+    Refused commands are omitted, because they would abort the script. A change that failed only
+    later stays, because the cluster has worked on it meanwhile.
     """
     lines = list(_lines(with_current_commands(events)))
     if sum(len(line.encode()) + 1 for line in lines) > MAX_BYTES:
@@ -43,6 +45,7 @@ def _lines(events: Iterable[ev.Event]) -> Iterator[str]:
         now = event.virtual_time
         match event.what:
             case ev.LabStarted():
+                steps.start(event.what)
                 yield from _opening(event.what)
             case ev.CommandBegun(number, text):
                 steps.command(number, text, now)
@@ -102,6 +105,12 @@ class _Steps:
         self._unanswered: dict[int, _Step] = {}
         """The commands in flight, by number."""
         self._runs = True
+        self._can_leave_pending = False
+        """Whether a change of the members or of the leader can begin in frozen time."""
+
+    def start(self, began: ev.LabStarted) -> None:
+        simulation = simulation_of(began.simulation)
+        self._can_leave_pending = simulation.changes_members_while_frozen and not began.real_time
 
     def command(self, number: int, text: str, now: float) -> None:
         """Record the start of a command."""
@@ -121,17 +130,27 @@ class _Steps:
         self._unanswered.pop(number, None)
 
     def refused(self, number: int, now: float) -> None:
-        """Omit a command. If it moved or froze time before it gave up, keep that effect."""
+        """Omit a command. If it had an effect before it gave up, keep that effect."""
         step = self._unanswered.pop(number, None)
         if step is None:
             return
         has_frozen_time = not step.is_frozen and not self._runs
-        if isinstance(step.command, _MOVES_TIME) and (now > step.time or has_frozen_time):
+        is_failed_change = isinstance(step.command, MemberCommand) and now > step.time
+        if is_failed_change and self._can_leave_pending and not step.is_frozen:
+            self._leave_pending(step)
+        elif isinstance(step.command, _MOVES_TIME) and (now > step.time or has_frozen_time):
             step.let_time_run()
             if not self._runs:
                 self._steps.append(_Step("freeze", now, is_frozen=False))
         else:
             self._omitted.add(step)
+
+    def _leave_pending(self, step: _Step) -> None:
+        """Give a change in frozen time, so that the script does not wait for its failure."""
+        position = self._steps.index(step)
+        freeze = _Step("freeze", step.time, is_frozen=False)
+        thaw = _Step("thaw", step.time, is_frozen=True)
+        self._steps[position : position + 1] = freeze, step, thaw
 
     def clock(self, now: float, *, runs: bool) -> None:
         """Record a freeze or a thaw. If no command caused it, add one to the script."""

@@ -1,10 +1,12 @@
 """An exported scenario or lesson is read back with the commands that were recorded."""
 
 import pytest
+from click.testing import CliRunner
 from hypothesis import example, given, settings
 
 from raftviz.api.lab import RecordingError
 from raftviz.api.options import LabOptions, started_event
+from raftviz.cli.main import main
 from raftviz.commands.clients import Put
 from raftviz.commands.language import parse
 from raftviz.commands.scripts import Until
@@ -61,3 +63,18 @@ def test_long_values_are_read_back():
 def test_an_export_beyond_the_limits_of_its_reader_is_refused(export, count):
     with pytest.raises(RecordingError, match=r"64000 characters|1048576 bytes"):
         next(export(run_of(*[f"put x {'v' * 1900}"] * count)))
+
+
+def test_a_scenario_repeats_a_transfer_that_failed_in_running_time(tmp_path):
+    def raftviz(*arguments, script=None):
+        return CliRunner().invoke(main, arguments, input=script, catch_exceptions=False)
+
+    first, second = str(tmp_path / "first.raftviz"), str(tmp_path / "second.raftviz")
+    script = "timeout 1\nwait settled\ncut 3 2,4,5\ntransfer 3\n"
+    failed = raftviz("run", "-", "--seed=1", "--in-process", "--record", first, script=script)
+    assert "did not take over" in failed.output
+    saved = raftviz("export", first, "--to=scenario").stdout
+    assert raftviz("run", "-", "--in-process", "--record", second, script=saved).exit_code == 0
+    comparison = raftviz("compare", first, second).stdout
+    assert "terms" in comparison
+    assert "* terms" not in comparison
