@@ -201,9 +201,11 @@ class Table:
 
     def needed_text(self, key: str) -> str:
         """Return a required string."""
-        value = self.text(key)
+        value: str | None = self._take(key, (str,), "a text in quotes")
         if value is None:
             raise self._source.error(self._first, f"{key} is missing", f'write {key} = "…"')
+        if not value.strip():
+            raise self.error(key, "is empty", "write a text that is not blank")
         return value
 
     def _list(self, key: str, kinds: tuple[type, ...], noun: str, right: str) -> list[Any]:

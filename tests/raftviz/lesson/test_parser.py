@@ -138,6 +138,12 @@ def test_omitted_keys_have_defaults() -> None:
 BROKEN = {
     "no front": ("## Step\nText.", 1, "no front matter", "begin with +++"),
     "front without end": ('+++\ntitle = "T"\n', 1, "has no end", "close it with a line +++"),
+    "empty title": (
+        '+++\ntitle = ""\n+++\n## S\nT',
+        2,
+        "is empty",
+        "write a text that is not blank",
+    ),
     "no title": ("+++\n+++\n## S\nT", 2, "title is missing", 'title = "…"'),
     "title of the wrong kind": ("+++\ntitle = 3\n+++", 2, "title: 3", "a text in quotes"),
     "front not TOML": ("+++\ntitle = \n+++\n", 2, "not TOML", "manual lessons"),
