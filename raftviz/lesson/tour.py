@@ -22,6 +22,11 @@ class TourCluster:
         self._script: asyncio.Task[None] | None = None
         """The latest script. It outlives a cancelled caller, because the lab still executes it."""
 
+    @property
+    def is_starting_over(self) -> bool:
+        """Whether the step needs a new cluster, which has not yet reached its scene."""
+        return self._played is None
+
     async def reach_scene(self, step: Step, opening: Sequence[str], play: Play) -> None:
         """Continue to the step's scene or, if the cluster is past it, start a new cluster."""
         if not await self._continue_to(step.scene, play):

@@ -37,8 +37,9 @@ class PastActions:
         self._app.run_worker(seek, group="travel", exclusive=True)
 
     def show_present(self) -> None:
-        """Show the present, and cancel any seek in progress."""
-        if self._app.workers.cancel_group(self._app, "travel"):
+        """Show the present, and end any seek in progress and any notice about the past."""
+        was_seeking = self._app.workers.cancel_group(self._app, "travel")
+        if was_seeking or self._state.past is not None:
             self._state.prompt.notice = ""
         self._travel.leave()
 

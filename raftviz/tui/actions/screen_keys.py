@@ -150,8 +150,11 @@ class ScreenKeys:
         """Handle Esc: cancel a fork, close a panel, clear the search, or restore the layout.
 
         Only the first of these that applies happens. If none does, Esc returns to the present, or
-        else deselects the server and dismisses the invitation.
+        else deselects the server and dismisses the invitation. It always withdraws a lesson's
+        request for a second press.
         """
+        if self._panels.lesson is not None:
+            self._panels.lesson.withdraw_request()
         if self._state.lab.forking != NOT_FORKING and not self._state.lab.watching:
             self._app.run_worker(self._commands.perform(CommandText("fork off")), group="commands")
         elif self._panels.why.display:

@@ -41,6 +41,8 @@ class Frame:
     is_touring: bool = False
     """Whether a tour is being shown. Its scenes end in still pictures, which must stay clear."""
     example: Example = NO_EXAMPLE
+    conceals: bool = False
+    """Whether the view lacks the links' rules, because a lesson conceals its faults."""
 
     def shows(self, flight: Flight) -> bool:
         """Return whether a message in flight is drawn. A tour draws it only once it has moved."""

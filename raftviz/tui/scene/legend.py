@@ -163,7 +163,7 @@ def _active_item(face: Face, palette: Palette) -> Pieces:
     long_term, _ = face.terms
     text = f"{face.status.sign} S{face.id} {long_term}"
     if face.tally:
-        text += f": {fractions(face.tally)} votes"
+        text += f": {fractions(face.tally)} {face.vote_noun}s"
     return [(text, palette.term(face.term, bold=True))]
 
 

@@ -26,7 +26,7 @@ from raftviz.tui.teaching.buttons import (
 )
 from raftviz.tui.teaching.guides.protocols import PollState
 from raftviz.tui.teaching.pages.pager import CurrentPage
-from raftviz.tui.teaching.sheet import Blocks, Kind, LessonSheet, next_button
+from raftviz.tui.teaching.sheet import SETTING_THE_SCENE, Blocks, Kind, LessonSheet, next_button
 from raftviz.tui.teaching.situation import ReaderSituation
 from raftviz.tui.teaching.stages import Parts, Reading, Stage, block, heading_of
 
@@ -69,7 +69,7 @@ def _heading(situation: ReaderSituation) -> str:
         return "Not answered yet" if situation.state.lesson.is_quiz else SKIPPING_LEAVES_OPEN
     view = situation.view
     if situation.awaits_answer and not (situation.run.ready or situation.error):
-        return "Setting the scene …"  # the picture does not yet show what the text says
+        return SETTING_THE_SCENE
     return heading_of(situation.run.step, view.stage, view.answer)
 
 

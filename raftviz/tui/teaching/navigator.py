@@ -240,7 +240,7 @@ class LessonNavigator:
     def hand_over(self) -> None:
         """Take note that the reader gives the lab a command."""
         self.revisits.end()
-        self._withdraw_request()
+        self.withdraw_request()
         if self.guide.playback is not None:
             self.guide.playback.hand_over()
 
@@ -257,7 +257,7 @@ class LessonNavigator:
         if run is None:
             return
         if self._awaits_second_press and barrier_at(self.situation(run)) is None:
-            self._withdraw_request()  # running time has solved the challenge
+            self.withdraw_request()  # running time has solved the challenge
         if self._stage(run) is not self._paged_stage:
             self._paged_stage = self._stage(run)
             self._pager.reset()
@@ -317,7 +317,7 @@ class LessonNavigator:
             return
         self.state.display.has_lesson_advanced = True
         page = self.current_page(self.sheet)
-        is_second_press = self._withdraw_request()
+        is_second_press = self.withdraw_request()
         situation = self.situation(run)
         request = second_press_request(situation)
         if not self.revisits.is_active:
@@ -361,7 +361,7 @@ class LessonNavigator:
         if self.state.has_keyboard:  # otherwise the reader has buttons, and no keys
             self.state.prompt.notice = request
 
-    def _withdraw_request(self) -> bool:
+    def withdraw_request(self) -> bool:
         """Remove the request for a second press. Return whether it was shown."""
         was_requested = self._awaits_second_press
         self._awaits_second_press = False
@@ -374,7 +374,7 @@ class LessonNavigator:
         run = self.run
         if run is None or not self._is_on_screen:
             return
-        self._withdraw_request()
+        self.withdraw_request()
         self.state.prompt.notice = ""
         page = self.current_page(self.sheet)
         if page.number > page.pages.first and self.revisits.has_arrived:
@@ -449,7 +449,7 @@ class LessonNavigator:
                 "no hint helps now" if self.run.step.hints else "there is no hint"
             )
             return
-        self._withdraw_request()
+        self.withdraw_request()
         self.state.prompt.notice = ""
         self._hint = next_in_cycle(self._hint, hints)
         self.turn_to_prompt()
@@ -470,7 +470,7 @@ class LessonNavigator:
                 )
                 return
             self.revisits.end()
-        self._withdraw_request()
+        self.withdraw_request()
         self._note_visit(self.run)
         page = self.current_page(self.sheet)
         precedes_choices = self._stage(self.run) is Stage.CHOICES and page.precedes_prompt

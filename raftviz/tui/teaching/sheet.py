@@ -11,6 +11,9 @@ import re
 from raft.core.value import value
 from raftviz.tui.state.keys import Button
 
+SETTING_THE_SCENE = "Setting the scene …"
+"""The title while the picture does not yet show what the text says."""
+
 
 class Kind(enum.StrEnum):
     """The role of a block, which decides how the block looks."""

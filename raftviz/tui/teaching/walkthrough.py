@@ -431,6 +431,10 @@ class WalkthroughPanel(Panel):
         """Return False: a walkthrough has no goal whose picture the screen must keep."""
         return False
 
+    def withdraw_request(self) -> bool:
+        """Return False: a walkthrough never asks for a second press."""
+        return False
+
     def end_revisit(self) -> None:
         """Do nothing: a walkthrough goes back by playing its script again."""
 

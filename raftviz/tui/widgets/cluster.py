@@ -269,6 +269,7 @@ class ClusterPanel(Panel):
             subject=state.lesson.subject,
             rate=state.rate,
             pull=state.pull,
+            conceals=state.shown.conceals,
             is_touring=state.lesson.is_touring,
             example=state.lesson.example,
             hidden=state.lesson.hidden,

@@ -210,12 +210,14 @@ def tally_spans(face: Face, styles: CardStyles, width: int) -> Pieces:
     forms: list[Pieces]
     if len(face.tally) == 1:
         (votes,) = face.tally
-        noun = plural(votes.have, "vote")
+        noun = plural(votes.have, face.vote_noun)
         forms = [
             [words(f"{votes.have} {noun} "), dots(votes)],
             [words(f"{fraction} "), dots(votes)],
-            [words(f"{fraction} votes")],
+            [words(f"{fraction} {face.vote_noun}s")],
         ]
+        if face.status is CardStatus.PRE_CANDIDATE:  # the dots alone would read as votes
+            forms.insert(1, [words(f"{votes.have} {noun}")])
     else:
         old, new = face.tally
         forms = [

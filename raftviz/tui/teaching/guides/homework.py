@@ -11,6 +11,7 @@ from raftviz.lesson.homework import SavedAnswers
 from raftviz.lesson.quiz.questions import Quiz
 from raftviz.lesson.quiz.score import Score
 from raftviz.lesson.watched_run import WatchedRun
+from raftviz.model.text.nouns import plural
 from raftviz.tui.state.screen import ScreenState
 from raftviz.tui.teaching.guides.guide import LessonGuide
 from raftviz.tui.teaching.guides.protocols import GuideHost
@@ -85,7 +86,8 @@ class AnswersRecord:
         prompt = block(Kind.QUESTION, Score.of(self._quiz).total)
         if self._unanswered:
             numbers = ", ".join(map(str, self._unanswered))
-            prompt += block(Kind.HINT, f"Not answered yet: {numbers}. `j` goes there.")
+            noun = plural(len(self._unanswered), "question")
+            prompt += block(Kind.HINT, f"Not answered yet: {noun} {numbers}. `j` goes there.")
         return self._quiz.title, Parts(prompt=(*prompt, *self._whereabouts))
 
 
@@ -100,7 +102,11 @@ class SolutionsRecord:
         """Where the student finds the hand-in, or why it is missing; nothing before the ending."""
 
     def resume(self, run: WatchedRun, requested: int | None) -> int:
-        return 0 if requested is None else requested
+        """Return the requested index, else that of the first unsolved challenge, else the last."""
+        if requested is not None:
+            return requested
+        indexes = range(len(self._challenges))
+        return min(set(indexes) - self._solved(), default=indexes[-1])
 
     def save(self, run: WatchedRun, *, is_finished: bool) -> None:
         """Save a new solution, and mark as done exactly what the hand-in has solved.

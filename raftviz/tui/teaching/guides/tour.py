@@ -18,7 +18,7 @@ from raftviz.tui.teaching.guides.reader import ProgressRecord
 from raftviz.tui.teaching.pages.box import MAX_LINE
 from raftviz.tui.teaching.pages.page import MARGIN
 from raftviz.tui.teaching.pages.typeset import typeset
-from raftviz.tui.teaching.sheet import Kind, LessonSheet
+from raftviz.tui.teaching.sheet import SETTING_THE_SCENE, Kind, LessonSheet
 from raftviz.tui.teaching.stages import Parts, block, closing, onward
 
 HEAD_START = 1.5
@@ -104,7 +104,10 @@ class TourPlayback:
         """Use the tour's buttons. The one that continues stands out once the step has ended."""
         is_playing = self.is_playing or self._host.state.animation.gliding
         forward = Button("next", "n", CONTINUE, is_primary=not is_playing)
-        return replace(sheet, buttons=(forward, REPLAY, BACK), is_playing=is_playing)
+        sheet = replace(sheet, buttons=(forward, REPLAY, BACK))
+        if self._cluster.is_starting_over:
+            return replace(sheet, title=SETTING_THE_SCENE)
+        return replace(sheet, is_playing=is_playing)
 
 
 def _rows_of_longest_step(tour: Lesson, width: int) -> int:

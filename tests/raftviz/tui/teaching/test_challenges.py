@@ -40,6 +40,8 @@ async def test_a_solution_by_keys_is_saved_and_replays(tmp_path):
         assert answers.path.name in student.navigator.sheet.text
     saved = read_hand_in(answers.path, WEEK).solutions["depose"]
     assert await asyncio.to_thread(replay, challenges(OWN), DEPOSE, saved) == 3
+    async with student_of(answers.quiz(OWN), SMALL) as student:
+        assert student.run.index == DEPOSE + 1, "it resumes at the first unsolved challenge"
 
 
 @pytest.mark.thorough

@@ -148,7 +148,7 @@ async def test_no_step_is_quoted_until_homework_is_complete(tmp_path):
     async with student_of(answers.quiz(), WIDE) as student:
         assert not quotes_steps(student.app)
         await student.press("n", "n")
-        assert "Not answered yet: 3." in student.box
+        assert "Not answered yet: question 3." in student.box
         assert not quotes_steps(student.app)
     answers.save({2: 0})
     async with student_of(answers.quiz(), WIDE) as student:

@@ -33,7 +33,7 @@ async def test_homework_resumes_saves_before_the_proof_and_keeps_a_skipped_quest
         assert student.run.step.question.why in student.navigator.sheet.text
         assert read_hand_in(answers.path, WEEK).answers == {0: 2, 2: 1}
         await student.press("c", "n")
-        assert "Not answered yet: 2." in student.box
+        assert "Not answered yet: question 2." in student.box
         assert answers.path.name in student.navigator.sheet.text
     assert read_hand_in(answers.path, WEEK).answers == {0: 2, 2: 1}
     assert delivered == [answers.path]
@@ -72,7 +72,7 @@ async def test_a_letter_on_the_last_page_does_not_answer_a_skipped_question(answ
     answers.save({0: 0, 1: 0})
     async with student_of(answers.quiz(), WIDE) as student:
         await student.press("n", "n", "a", "a")
-        assert "Not answered yet: 3." in student.box
+        assert "Not answered yet: question 3." in student.box
 
 
 @pytest.mark.thorough

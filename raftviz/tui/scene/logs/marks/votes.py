@@ -65,6 +65,9 @@ def _mark(ballot: BallotState, candidate: ServerView, state: ScreenState) -> Row
         return RowMark((f"{vote} for {name}?", f"{vote}?", "?"), palette.fill_ask)
     if not isinstance(ballot.outcome, Granted):
         reason = short_vote_refusal(ballot.outcome)
+        if ballot.stage is BallotStage.REPLY_IN_FLIGHT:
+            wordings = f"× denial in flight: {reason}", "× denial in flight", "× sent", "×…"
+            return RowMark(wordings, palette.fill_bad)
         return RowMark((f"× {vote} denied: {reason}", "× denied", "×"), palette.fill_bad)
     granted = palette.style("rv-ink", on="success", bold=True)
     if ballot.stage is BallotStage.REPLY_IN_FLIGHT:

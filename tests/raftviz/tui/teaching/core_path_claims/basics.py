@@ -101,7 +101,7 @@ REPLICATION = {
             ["freeze", "restart 5", 'step until messages.exists(m, m.kind == "append_refused")'],
             {row(5, "× rejected"): 1},
         ),
-        after={row(5, r"\+t1 b=2"): 1, row(5, r"t1\?"): 1, "S5 rejects AppendEntries": 1},
+        after={row(5, r"\+t1 b=2"): 1, row(5, r"t1\?"): 1, "S5 rejected AppendEntries": 1},
     ),
     "two-leaders": Claims(
         before={"━ partition": 1, "LEADER": 2, card(2, 1): 1},
@@ -125,7 +125,7 @@ REPLICATION = {
     ),
     "fast-backtracking": Claims(
         before={r"S1 ×(.*\[ *t1){3}": 1, progress(1, next_index=5): 1},
-        after={progress(1, next_index=2): 1, "S1 rejects AppendEntries": 1},
+        after={progress(1, next_index=2): 1, "S1 rejected AppendEntries": 1},
         after_on_terminal={"entry at index 4": 1},
     ),
     "restart-all": Claims(
