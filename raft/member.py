@@ -16,6 +16,9 @@ from raft.server.server import Server, ServerConfig
 from raft.storage.base import LogStore
 from raft.wire.frames import Status
 
+_SNAPSHOT_WAIT_SECONDS = 5.0
+"""The limit of the wait at a block's end, because the snapshot may itself wait for that end."""
+
 _log = logging.getLogger(__name__)
 
 
@@ -26,7 +29,8 @@ class Member(Raft):
     block. Requests may be made at once, and are routed to the leader, whichever server that is.
     ``status``, ``wait`` and ``events`` refer to this server unless another is named. When the block
     ends, a leader transfers leadership and the store is closed, so a Member can be entered only
-    once. ``close`` only ends requests; the server runs until the block ends.
+    once. Unless the server has failed, the block's end also waits up to 5 s for a running
+    ``machine.snapshot``. ``close`` only ends requests; the server runs until the block ends.
 
     Requests go only to servers of this server's history, once it has one.
 
@@ -101,6 +105,8 @@ class Member(Raft):
             if self._interrupted and block is not None:
                 block.uncancel()
             raise failure from failure.__cause__
+        if not await self._server.wait_for_snapshot(_SNAPSHOT_WAIT_SECONDS):
+            _log.warning("server %d has stopped, but its snapshot() is still running", self.id)
 
     async def run(self) -> None:
         """Serve until cancelled. If the server fails, raise the cause."""

@@ -11,8 +11,6 @@ import asyncio
 import zlib
 from collections import deque
 from collections.abc import Callable, Iterator, Sequence
-from concurrent import futures
-from contextlib import suppress
 from dataclasses import dataclass
 from typing import Final
 
@@ -25,6 +23,7 @@ from raft.machine.batch import EntryMachine
 from raft.machine.steps import restore_steps
 from raft.machine.watch import Stalls
 from raft.server.inspector import Inspector
+from raft.server.snapshot_thread import SnapshotThread
 
 Answers = bytes | Sequence[bytes]
 """The state machine's answer to the command of an entry, or to each command of a batch."""
@@ -113,11 +112,8 @@ class Applier:
         """The total size of the entries applied since the last snapshot, in bytes."""
         self._snapshot_requested = False
         self._snapshot_task: asyncio.Future[_Taken] | None = None
-        self._executor: futures.Executor | None = None
-        """The executor of the latest snapshot; None on a simulated host, which has no threads.
-
-        The loop's default executor belongs to the application, which may keep it full.
-        """
+        self._thread: SnapshotThread[_Taken] | None = None
+        """None before the first snapshot, and on a simulated host, which has no threads."""
         self._refused_at = Index(0)
         """The value of lastApplied when the core last refused to compact its log; 0 if never.
 
@@ -173,14 +169,16 @@ class Applier:
             self._schedule_work()
 
     def close(self) -> None:
-        """Make ``asyncio.run`` wait for a running snapshot, which cannot be interrupted.
+        """End the snapshot thread. Waiting for a snapshot would delay the report of a failure."""
+        if self._thread is not None:
+            self._thread.close(is_busy=self._snapshot_task is not None)
 
-        The server does not wait itself, because that would delay the report of its failure.
-        """
-        if self._executor is not None and self._snapshot_task is not None:
-            loop = self._snapshot_task.get_loop()
-            with suppress(RuntimeError):  # the loop or its default executor has been shut down
-                loop.run_in_executor(None, self._executor.shutdown)
+    async def wait_for_snapshot(self, seconds: float) -> bool:
+        """Wait at most ``seconds`` until the thread takes no snapshot. Return whether it is so."""
+        if self._thread is None or self._snapshot_task is None:
+            return True
+        _, running = await asyncio.wait([self._snapshot_task], timeout=seconds)
+        return not running
 
     def _restore_slice(self, steps: Iterator[None]) -> bool:
         """Restore for at most SLICE. Return whether the snapshot is restored."""
@@ -252,12 +250,12 @@ class Applier:
     def _begin_snapshot(self) -> None:
         self._stalls.snapshot_began()
         if simulated_host() is None:
-            self._executor = futures.ThreadPoolExecutor(1, thread_name_prefix="snapshot")
-        loop = asyncio.get_running_loop()
-        self._snapshot_task = loop.run_in_executor(self._executor, self._take_snapshot)
+            self._thread = self._thread or SnapshotThread(self._take_snapshot)
+            self._snapshot_task = self._thread.begin()
+        else:
+            loop = asyncio.get_running_loop()
+            self._snapshot_task = loop.run_in_executor(None, self._take_snapshot)
         self._snapshot_task.add_done_callback(self._taken)
-        if self._executor is not None:
-            self._executor.shutdown(wait=False)  # the thread ends with this snapshot
 
     def _take_snapshot(self) -> _Taken:
         """Return the machine's state. Runs in a thread; ``crc32`` releases the interpreter lock."""

@@ -400,6 +400,10 @@ class Server:
             self._close()
             self._applier.close()
 
+    async def wait_for_snapshot(self, seconds: float) -> bool:
+        """After ``run``, wait for a running snapshot. Return False if it outlasts ``seconds``."""
+        return await self._applier.wait_for_snapshot(seconds)
+
     def stop(self) -> None:
         """Make ``run`` return. Waiting clients receive OutcomeUnknown."""
         if not self._ended.done():

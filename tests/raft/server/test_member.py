@@ -6,6 +6,8 @@ import asyncio
 import gc
 import logging
 import queue
+import subprocess
+import sys
 import threading
 from collections.abc import AsyncIterator, Callable
 from concurrent.futures import ThreadPoolExecutor
@@ -61,6 +63,8 @@ from tests.raft.server.far_away import FarAway
 SECRET = b"s" * 32
 ONE, TWO, THREE, FOUR = map(ServerId, (1, 2, 3, 4))
 DEFAULT_SNAPSHOTS = SnapshotPolicy()
+SNAPSHOT_WAIT = "raft.member._SNAPSHOT_WAIT_SECONDS"
+STILL_RUNNING = "snapshot() is still running"
 
 
 class Journal:
@@ -292,7 +296,114 @@ async def test_members_write_through_snapshots_while_the_default_pool_is_full() 
         await job
 
 
-def test_a_running_snapshot_delays_the_end_of_the_loop_but_not_of_the_block() -> None:
+class Gated(Journal):
+    """Its snapshot lasts until ``may_return`` is set."""
+
+    def __init__(self) -> None:
+        super().__init__()
+        self.may_return = threading.Event()
+        self.has_returned = False
+        self._threads: queue.Queue[threading.Thread] = queue.Queue()
+
+    def snapshot(self) -> bytes:
+        self._threads.put(threading.current_thread())
+        self.may_return.wait(DEADLINE)
+        self.has_returned = True
+        return b""
+
+    async def begin_snapshot(self, member: Member) -> threading.Thread:
+        await member.propose(b"x", DEADLINE)
+        member._server._applier.want_snapshot()
+        return await asyncio.to_thread(self._threads.get, timeout=DEADLINE)
+
+
+async def test_the_end_of_a_block_waits_for_a_short_snapshot(monkeypatch, caplog) -> None:
+    monkeypatch.setattr(SNAPSHOT_WAIT, DEADLINE)
+    machine = Gated()
+    async with alone(machine=machine) as member:
+        thread = await machine.begin_snapshot(member)
+        wait = member._server.wait_for_snapshot
+
+        def release_during_wait(seconds):
+            asyncio.get_running_loop().call_soon(machine.may_return.set)
+            return wait(seconds)
+
+        member._server.wait_for_snapshot = release_during_wait
+    assert machine.has_returned
+    assert STILL_RUNNING not in caplog.text
+    thread.join(DEADLINE)
+    assert not thread.is_alive()
+
+
+async def test_a_failure_is_raised_without_waiting_for_a_snapshot(monkeypatch) -> None:
+    monkeypatch.setattr(SNAPSHOT_WAIT, 2 * DEADLINE)
+    machine, store = Gated(), MemoryStore()
+
+    def fail(*_):
+        raise StorageError("the disk is gone")
+
+    async def program() -> None:
+        async with alone(store, machine) as member:
+            await machine.begin_snapshot(member)
+            store.save = fail
+            await member.propose(b"y", DEADLINE)
+
+    with pytest.raises(StorageError, match="the disk is gone"):
+        await program()
+    assert not machine.has_returned
+    machine.may_return.set()
+
+
+async def test_all_snapshots_share_one_thread_which_ends_with_the_block() -> None:
+    threads = set()
+
+    class Watched(Journal):
+        def snapshot(self) -> bytes:
+            threads.add(threading.current_thread())
+            return b""
+
+    threads_before = set(threading.enumerate())
+    async with alone(machine=Watched()) as member:
+        for _ in range(3):
+            await member.propose(b"x", DEADLINE)
+            await member.snapshot(ONE, DEADLINE)
+    assert len(threads) == 1
+    assert set(threading.enumerate()) <= threads_before
+
+
+AFTER_THE_MAIN_THREAD = """
+import asyncio, threading
+from raft import Config, Member, MemoryStore, ServerConfig
+from raft.machine.kv import KeyValue
+
+async def serve():
+    config = ServerConfig(Config(1, (1,)), "test", b"s" * 32, listen="127.0.0.1:0")
+    async with Member(config, MemoryStore(), KeyValue()) as member:
+        await member.wait(lambda status: status.last_applied > 0)
+        await member.snapshot(1)
+        print("taken")
+
+def work():
+    threading.main_thread().join()
+    asyncio.run(serve())
+
+threading.Thread(target=work).start()
+"""
+
+
+@pytest.mark.thorough
+@pytest.mark.skipif(
+    (3, 12) <= sys.version_info < (3, 12, 3), reason="no thread starts after the main one has ended"
+)
+def test_a_member_takes_a_snapshot_after_the_main_thread_has_ended() -> None:
+    command = [sys.executable, "-c", AFTER_THE_MAIN_THREAD]
+    assert subprocess.check_output(command, text=True, timeout=DEADLINE) == "taken\n"
+
+
+def test_a_long_snapshot_delays_the_end_of_the_loop_but_not_of_the_block(
+    monkeypatch, caplog
+) -> None:
+    monkeypatch.setattr(SNAPSHOT_WAIT, 0)
     threads: queue.Queue[threading.Thread] = queue.Queue()
     block_has_ended = threading.Event()
     is_awaited = threading.Event()
@@ -319,6 +430,7 @@ def test_a_running_snapshot_delays_the_end_of_the_loop_but_not_of_the_block() ->
 
     assert not asyncio.run(program()).is_alive()
     assert was_released == [True]
+    assert STILL_RUNNING in caplog.text
 
 
 # --- A state machine that fails --------------------------------------------------------------
@@ -421,7 +533,8 @@ async def test_a_snapshot_that_cannot_be_restored_ends_it_before_it_begins(tmp_p
 
 
 @pytest.mark.thorough
-async def test_a_snapshot_that_fails_after_the_server_has_stopped_is_ignored() -> None:
+async def test_a_snapshot_that_fails_after_the_server_has_stopped_is_ignored(monkeypatch) -> None:
+    monkeypatch.setattr(SNAPSHOT_WAIT, 0)
     begun, stopped = threading.Event(), threading.Event()
 
     class Late(Journal):
