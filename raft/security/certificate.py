@@ -137,14 +137,14 @@ class Certificate:
 
     def new_end(self, *, server_side: bool) -> Tls:
         """Return the TLS state for a new connection, reloading the file if it has changed."""
-        self._reload_if_changed()
         self.remind()
         contents = self._contents
         context = contents.accepting if server_side else contents.dialing
         return Tls(context, server_side=server_side)
 
     def remind(self) -> None:
-        """Log a warning if the certificate expires soon, at most once a day."""
+        """Reload a changed file. Warn if the certificate expires soon, at most once a day."""
+        self._reload_if_changed()
         left = self.until.timestamp() - time.time()
         if left < WARN_SECONDS and time.monotonic() > self._reminded + _REMIND_SECONDS:
             self._reminded = time.monotonic()

@@ -61,6 +61,7 @@ At most MOST_LINES such lines are logged in each window. Otherwise a flood of co
 the disk.
 """
 
+_EXPIRY_CHECK_SECONDS = 3600.0
 _STOPS = "the server stops"
 
 _CONTROLS = get_args(Control)
@@ -151,6 +152,7 @@ class Listener:
         self._received = 0
         self._server: asyncio.Server | None = None
         self._withheld: list[forks.Withheld | None] = []
+        self._next_expiry_check: asyncio.TimerHandle | None = None
         self._closed = False
         self._unproven: dict[Connection, asyncio.TimerHandle] = {}
         self._unproven_log = UnprovenLog()
@@ -166,8 +168,6 @@ class Listener:
         address cannot be bound.
         """
         host, port = _bind_address(address, self._identity.secret)
-        if isinstance(self._identity.secret, Certificate):
-            self._identity.secret.remind()
         loop = asyncio.get_running_loop()
         self._server = await loop.create_server(self._accept, host, port, start_serving=False)
         try:
@@ -177,12 +177,24 @@ class Listener:
             raise
         if simulated_host() is None:
             self._withheld = [forks.withhold(port.fileno()) for port in self._server.sockets]
+        if isinstance(self._identity.secret, Certificate):
+            self._check_expiry(self._identity.secret)
         name = self._server.sockets[0].getsockname()
         return format_address(name[0], name[1])
+
+    def _check_expiry(self, certificate: Certificate) -> None:
+        """Check now and every hour, because a steady cluster opens no connection for months."""
+        certificate.remind()
+        if simulated_host() is None:
+            self._next_expiry_check = asyncio.get_running_loop().call_later(
+                _EXPIRY_CHECK_SECONDS, self._check_expiry, certificate
+            )
 
     def close(self) -> None:
         """Stop listening, flush every connection and close it."""
         self._closed = True
+        if self._next_expiry_check is not None:
+            self._next_expiry_check.cancel()
         self._withheld.clear()  # macOS cannot tell these sockets from later ones with their numbers
         if self._server is not None:
             self._server.close()

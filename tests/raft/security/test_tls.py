@@ -40,6 +40,7 @@ from raft.wire.frames import (
     StatusQuery,
     Welcome,
 )
+from tests.cluster import eventually
 from tests.deadline import DEADLINE
 from tests.raft.security.certificates import DAY, Certs, calling, now
 from tests.raft.transport.site import News, Recorder
@@ -720,6 +721,31 @@ class TestRenewal:
         site.listener._identity.secret._reminded -= 86401
         assert await is_served(site, client)
         assert log.text.count("the certificate expires on") == 2
+
+    async def test_an_idle_server_warns_daily_until_its_file_is_renewed(
+        self, certs, cleanup, log, monkeypatch
+    ):
+        monkeypatch.setattr("raft.transport.listener._EXPIRY_CHECK_SECONDS", 0.001)
+        site = Site(certs.server(1, days=29))
+        cleanup.callback(site.listener.close)
+        await site.start()
+        certificate = site.listener._identity.secret
+        over_a_day = 86401
+
+        async def has_warned_twice():
+            return log.text.count("the certificate expires on") == 2
+
+        async def has_reloaded():
+            return "reloaded the certificate" in log.text
+
+        certificate._reminded -= over_a_day
+        await eventually(has_warned_twice, "the second warning")
+        certs.file(Holder.SERVER, 1, days=200)
+        certificate._reminded -= over_a_day
+        await eventually(has_reloaded, "the renewal")
+        assert await has_warned_twice()
+        site.listener.close()
+        assert site.listener._next_expiry_check.cancelled()
 
     async def test_a_distant_expiry_is_not_logged(self, site, certs, log):
         assert await is_served(site, certs.client())
