@@ -51,6 +51,12 @@ from raftviz.model.text.values import value_text
 
 _LAB_ADDRESS = re.compile(r"127\.0\.0\.1:\d+: ")
 """An address of the lab's network, which no process has."""
+_WRONG_REPLY = re.compile(r"it answered with |unreadable frame: |a server may not send ")
+"""The client's three phrases for a reply that violates the wire protocol.
+
+No type of error carries that cause through the library's transport and retries.
+"""
+_UNAVAILABLE = "S{} answered with error 11, temporarily unavailable"
 MAX_SHOWN = 80
 """The most characters of a key or a value that the description of an outcome shows."""
 MAX_ANSWER = 1000
@@ -253,7 +259,7 @@ class Operations:
             return f"S{server} has left the cluster"
         if isinstance(error, NotLeaderError):
             if not view.settings.supports.raft_messages:
-                return f"S{server} answered with error 11, temporarily unavailable"
+                return _UNAVAILABLE.format(server)
             if server and operation.is_write and led_term:
                 deleted = view.servers[server].log.truncated
                 if deleted and deleted.term > led_term:
@@ -267,14 +273,21 @@ class Operations:
         is_any_alive = any(member.process.alive for member in view.servers.values())
         if isinstance(error, NoLeaderError) and not is_any_alive:
             return "no server is running"
-        if not view.settings.supports.raft_messages:  # the text quotes a student's program
-            return _library_text(error)
+        if not view.settings.supports.raft_messages:
+            return self._quote_json_program(error)
         return error_text(error)
+
+    def _quote_json_program(self, error: RaftError) -> str:
+        """Return what each server answered. The client has received error 11 as NotLeader."""
+        text = str(error)
+        for server in self._stream.view.servers:
+            text = text.replace(str(NotLeaderError(server, None)), _UNAVAILABLE.format(server))
+        return _library_text(text)
 
     def _explain_unknown_outcome(self, error: OutcomeUnknownError, operation: Operation) -> str:
         """Say what the client lacks. An error that may quote the user's own code keeps its text."""
         is_json_program = not self._stream.view.settings.supports.raft_messages
-        if is_json_program or operation.kind.is_text:
+        if is_json_program or operation.kind.is_text or _reports_wrong_reply(error):
             return _library_text(error)
         request = "write" if operation.is_write else "read"
         if operation.server:
@@ -296,6 +309,8 @@ class Operations:
 
 def error_text(error: Exception) -> str:
     """Word a client's error by its type. The library's text lists every attempt, for operators."""
+    if _reports_wrong_reply(error):
+        return _library_text(error)
     match error:
         case NoLeaderError():
             return "no leader answered in time"
@@ -315,7 +330,11 @@ def error_text(error: Exception) -> str:
             return _library_text(error)
 
 
-def _library_text(error: Exception) -> str:
+def _reports_wrong_reply(error: Exception) -> bool:
+    return _WRONG_REPLY.search(str(error)) is not None
+
+
+def _library_text(error: Exception | str) -> str:
     return printable(_LAB_ADDRESS.sub("", str(error)))
 
 

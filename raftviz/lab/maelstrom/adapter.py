@@ -25,7 +25,7 @@ from raftviz.lab.maelstrom.guess import next_guess, term_of
 from raftviz.lab.maelstrom.lines import LAB, MAX_MESSAGE_BYTES, OutputLine, format_line
 from raftviz.lab.maelstrom.state import ReportedState, changes, has_events
 from raftviz.lab.maelstrom.ticks import ProgramClock
-from raftviz.model.events import LogGuessed, Payload, RoleGuessed, VariablesChanged
+from raftviz.model.events import LogGuessed, Payload, RoleGuessed, VariablesChanged, Warned
 
 MAX_KIND = 60
 """The most characters of a message's type that events show."""
@@ -93,6 +93,7 @@ class Adapter:
         self._inputs: list[str] = []
         self._declarations: list[Payload] = []
         self._events: list[Payload] = []
+        self._lab_warnings: list[Warned] = []
         self._unsent: list[OutputLine] = []
         self._replies: list[tuple[Connection, frames.ClientReply]] = []
 
@@ -133,6 +134,11 @@ class Adapter:
         """Return the events that the caller must emit before those of the reported state."""
         events, self._declarations = self._declarations, []
         return events
+
+    def take_lab_warnings(self) -> list[Warned]:
+        """Return the lab's own new warnings, which a recording that is replayed may lack."""
+        warnings, self._lab_warnings = self._lab_warnings, []
+        return warnings
 
     def take_events(self) -> list[Payload]:
         """Return the new guesses, variables, violations and warnings, for the caller to emit."""
@@ -216,6 +222,7 @@ class Adapter:
         elif not _CLIENT.fullmatch(line.dest):
             raise line.error(f"dest must be a client, {LAB} or one of {', '.join(self._servers)}")
         elif type(line.body.get("in_reply_to")) is int:
+            self._lab_warnings += self._shared.findings.reply(self._me, line)
             self._shared.clients.answer(line)
         else:
             self.unmatched_reply = line.text

@@ -18,7 +18,7 @@ from raftviz.diagnosis.source_lines import (
     topic_in,
     without_numbers,
 )
-from raftviz.lab.maelstrom.lines import OutputLine, is_count
+from raftviz.lab.maelstrom.lines import OutputLine, is_count, quote
 from raftviz.model.checkers.properties import PROPERTIES, SafetyProperty
 from raftviz.model.events import (
     AdviceOffered,
@@ -103,7 +103,17 @@ class Findings:
         is_named = type(kind) is str and kind != ""
         name = printable(str(kind), MAX_TEXT) if is_named else without_numbers(text)
         warning = Warned(f"S{server} {text}", replace(_topic(server, line, text), kind=name))
-        key = warning.mistake if is_named else text
+        return self._once(warning, warning.mistake if is_named else text)
+
+    def reply(self, server: ServerId, line: OutputLine) -> Iterator[Warned]:
+        """Yield a warning for the first ``read_ok`` without a value, which may be misnamed."""
+        if line.kind == "read_ok" and "value" not in line.body:
+            sent = quote(json.dumps(line.body))
+            text = f'S{server} sent a read_ok without "value", which counts as no key: {sent}'
+            warning = Warned(text, Topic("read-without-value", servers=(server,)))
+            yield from self._once(warning, warning.mistake)
+
+    def _once(self, warning: Warned, key: Mistake | str) -> Iterator[Warned]:
         if key not in self._warned and len(self._warned) < MAX_WARNINGS:
             self._warned.add(key)
             yield warning

@@ -185,6 +185,8 @@ class MaelstromProcess(ServerProcess):
         super().settle()
         for event in self._adapter.take_events():  # after a ServerState, which would reset a guess
             soon(self._emit, event, self.server)
+        for warning in self._adapter.take_lab_warnings():
+            soon(self._warn, warning.text, warning.about)
         if self._exited.done():
             self._adapter.close()
             self._loop.shutdown()

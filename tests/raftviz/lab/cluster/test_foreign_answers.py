@@ -1,8 +1,11 @@
-"""A state machine that gives unusable answers, as that of a ``--program`` may."""
+"""A server or a state machine that gives unusable answers, as that of a ``--program`` may."""
 
 import pytest
 
 from raft.machine import kv
+from raft.server.replies import Replies
+from raft.wire import frames
+from raft.wire.encoding import encode
 from raftviz.lab.backends import in_process
 from raftviz.model.events import OperationReturned, Outcome, Verdict
 
@@ -66,3 +69,35 @@ async def test_load_continues_after_unusable_answers(start_answering):
     await lab.do("load 100/s\nwait 300ms\nload off")
     outcomes = {returned.outcome for returned in lab.events_of(OperationReturned)}
     assert outcomes == {Outcome.UNKNOWN, Outcome.FAILED}
+
+
+def of_another_type(number):
+    return encode(frames.ClientReply(number, frames.SnapshotTaken(0)))
+
+
+def with_a_bad_root_pointer(number):
+    frame = of_another_type(number)
+    return frame[:8] + b"\xff" * 8 + frame[16:]
+
+
+def a_request(number):
+    return encode(frames.ClientRequest(number, frames.Read(b"")))
+
+
+@pytest.mark.parametrize(
+    ("wrong_reply", "reason"),
+    [
+        (of_another_type, "it answered with SnapshotTaken"),
+        (with_a_bad_root_pointer, "unreadable frame: "),
+        (a_request, "a server may not send ClientRequest"),
+    ],
+)
+async def test_a_wrong_reply_keeps_its_reason(start_answering, monkeypatch, wrong_reply, reason):
+    def send_results(self, results):
+        for client, _ in results:
+            client.connection.send(wrong_reply(client.ids[0]))
+
+    lab = await start_answering()
+    monkeypatch.setattr(Replies, "send_results", send_results)
+    for command in ("put x 1", "get x", "get x @1"):
+        assert reason in await lab.do(command)

@@ -80,6 +80,24 @@ async def test_error_codes_decide_the_outcome():
 
 
 @pytest.mark.thorough
+async def test_error_11_from_every_server_is_named():
+    run = await play(puppet(), "put fail 11")
+    assert "S1 answered with error 11" in run.texts[0]
+    assert "S2 answered with error 11" in run.texts[0]
+    assert "does not lead" not in run.texts[0]
+
+
+@pytest.mark.thorough
+async def test_the_first_read_ok_without_a_value_is_quoted():
+    members = {"value": None}, {"result": 7}, {"result": 8}
+    replies = (say(to("c9", "read_ok", in_reply_to=1, **member)) for member in members)
+    run = await play(puppet(), *replies)
+    [warning] = run.of(ev.Warned)
+    assert '"result": 7' in warning.text
+    assert not run.of(ev.Verdict)
+
+
+@pytest.mark.thorough
 async def test_a_client_without_a_reply_is_not_used_again():
     lost = ("cut 1 -> 2", "put forward n2 @1")
     run = await play(puppet("verbose"), "put a 1 @1", "put a 2 @1", *lost, "put a 3 @1")
