@@ -71,9 +71,10 @@ async def _replay_on(on: LessonLab, index: int, solution: Solution) -> int:
     judging = asyncio.create_task(_judge_events(on, run))
     submitting = asyncio.create_task(_submit_commands(on, run, index, solution))
     finished, _ = await asyncio.wait({judging, submitting}, return_when=asyncio.FIRST_COMPLETED)
-    judging.cancel()
-    submitting.cancel()
     run.stop()
+    # This replay has the loop to itself. The goal's hold would wait there for unread events.
+    for unfinished in asyncio.all_tasks() - {asyncio.current_task()}:
+        unfinished.cancel()
     for task in finished:
         task.result()  # raises the task's error
     if not run.goal_met:

@@ -2,6 +2,7 @@
 
 import asyncio
 import csv
+import gc
 import json
 from contextlib import asynccontextmanager, closing
 from dataclasses import replace
@@ -95,6 +96,18 @@ def test_only_actions_that_the_lab_accepts_count():
     assert rules.standing(run.step, is_solved=run.goal_met) == "Commands: 2, which is par."
     assert "restart 2" not in dict(map(reversed, rules.solution.commands))
     assert replay(challenges(OWN), DEPOSE, rules.solution) == 2
+
+
+@pytest.mark.thorough
+def test_a_replay_leaves_no_pending_task(caplog):
+    lesson = challenges(None)
+    [index] = [at for at, step in enumerate(lesson.steps) if step.id.endswith("change-of-leader")]
+    commands = (0.03, "timeout 2"), (0.03, "step"), (0.04, "thaw"), (0.06, "freeze")
+    gc.collect()
+    caplog.clear()
+    assert replay(lesson, index, Solution(1, commands)) == 1
+    gc.collect()
+    assert [record.message for record in caplog.records if record.name == "asyncio"] == []
 
 
 @pytest.mark.thorough
