@@ -9,7 +9,7 @@ from pathlib import Path
 from raft.core.messages import Index
 from raft.system.children import reserve_standard_streams
 from raft.system.files import CAN_LINK
-from raftviz.own_machine import PRINTS_FILE, WRITTEN_FILE
+from raftviz.own_machine import PARTIAL_FILE, PRINTS_FILE, WRITTEN_FILE
 from raftviz.own_machine.first_versions import FirstVersions
 from raftviz.own_machine.guard import Guard
 from raftviz.own_machine.linked_mirror import LinkedMirror
@@ -54,6 +54,13 @@ class MachineHost:
         reserve_standard_streams(self._folder / PRINTS_FILE)
         self.clocks.install()
         self._files.watch()
+
+    def report_partial_copy(self) -> None:
+        """Tell the lab whether the project was copied whole. Call this after the import."""
+        if self.mirror.is_partial:
+            (self._folder / PARTIAL_FILE).touch()
+        else:
+            (self._folder / PARTIAL_FILE).unlink(missing_ok=True)
 
     def keep_first_versions(self) -> None:
         """Keep the files as they are now, for extra instances. Call this after the import."""

@@ -124,6 +124,14 @@ class LinkedMirror(FileMirror):
         files = self._enter_folders(entered, self._budget.max_entries, _smallest)
         small = [file for file in nearest if _size_of(file) <= self._budget.max_small_file_bytes]
         self._copy_files([*small, *sorted(files, key=_size_of)])
+        self.is_partial = any(map(self._has_link_to_project, entered))
+
+    def _has_link_to_project(self, folder: Path) -> bool:
+        """Return whether a copied folder still links to a user's file, or to a project's folder."""
+        entries = (folder / name for name in self._inventory.folders.get(str(folder), []))
+        links = filter(os.path.islink, entries)
+        outward = (link for link in links if not _real(link).is_relative_to(self.root))
+        return any(os.path.isfile(link) or self._is_project_folder(link) for link in outward)
 
     def _enter_folders(
         self,

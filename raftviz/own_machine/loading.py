@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import ast
+import errno
 import importlib.util
 import inspect
 import sys
@@ -22,6 +23,7 @@ from raftviz.own_machine.mirror import FileMirror
 
 REQUIRED_METHODS = ("apply", "query", "snapshot", "restore")
 MAIN_GUARD = 'if the file is a program too, start that under if __name__ == "__main__"'
+_MORE_SPACE = "; each server needs a copy, so set TMPDIR to a folder with more space"
 
 
 def load_class(machine: str, guard: Guard, mirror: FileMirror) -> type[StateMachine]:
@@ -66,7 +68,8 @@ def _move_to_mirror(path: Path, mirror: FileMirror) -> Path:
     try:
         mirror.start(path)
     except OSError as error:
-        raise MachineError(f"failed to copy the project's files: {error}") from None
+        remedy = _MORE_SPACE if error.errno in (errno.ENOSPC, errno.EDQUOT) else ""
+        raise MachineError(f"failed to copy the project's files: {error}{remedy}") from None
     return mirror.for_import(path)
 
 

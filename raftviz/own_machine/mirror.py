@@ -16,6 +16,8 @@ class FileMirror(ABC):
 
     def __init__(self, root: Path) -> None:
         self.root = root
+        self.is_partial = False
+        """Whether ``start`` has left a link to one of the project's files or folders."""
 
     @abstractmethod
     def start(self, machine_file: Path) -> None:

@@ -43,7 +43,7 @@ class OutsideFiles:
         elif access.writes:
             self._written.add(path)
         if is_users_file and access.writes and access.use is not Use.DATABASE_LOG:
-            self._list(path)
+            self.announce(path)
 
     def _may_hold_state(self, access: FileAccess) -> bool:
         path = access.path
@@ -53,7 +53,8 @@ class OutsideFiles:
             return False
         return access.use is Use.TREE or not path.is_dir()
 
-    def _list(self, path: Path) -> None:
+    def announce(self, path: Path) -> None:
+        """Have the lab warn that the machine may change one of the user's files."""
         if path not in self._listed:
             self._listed.add(path)
             with self._list_file.open("a", encoding="utf-8", newline="\n") as file:

@@ -84,9 +84,20 @@ class OwnFiles:
     def _audit(self, event: str, arguments: tuple[Any, ...]) -> None:
         if not self._is_watching():
             return
+        if event == "subprocess.Popen" and _is_git(arguments[0]):
+            with self._busy():
+                self._announce_repository()
         for access in accesses_of(event, arguments):
             with self._busy():
                 self._prepare(access)
+
+    def _announce_repository(self) -> None:
+        """Warn if git will find the user's own repository, which the mirror never copies."""
+        with suppress(OSError):  # the machine may have removed its working directory
+            candidates = (folder / ".git" for folder in (Path.cwd(), *Path.cwd().parents))
+            repository = next(filter(os.path.exists, candidates), None)
+            if repository is not None and repository.is_symlink():
+                self._outside.announce(repository.resolve())
 
     def _prepare(self, access: FileAccess) -> None:
         """Prepare an access. If a copy fails, so does the user's call."""
@@ -116,3 +127,7 @@ class OwnFiles:
     def _expect_write(self, path: Path) -> None:
         with suppress(OSError):  # the user's own call then fails with the right error
             self.before_write(path)
+
+
+def _is_git(executable: str | bytes | os.PathLike[str] | None) -> bool:
+    return executable is not None and Path(os.fsdecode(executable)).name == "git"

@@ -6,6 +6,7 @@ import shutil
 
 import pytest
 
+from raftviz.lab.backends.own_machine import NOT_COPIED_WHOLE
 from tests.docs.pages import Page, manual
 from tests.docs.shell import Shell
 from tests.paths import ROOT
@@ -27,7 +28,7 @@ OUTPUTS = {
     "raftviz manual explorer": "Ctrl-P",
 }
 EXPORT = "raftviz export figure-8 --output figure-8.pdf"
-MACHINE = "raftviz --machine examples/seats.py:Seats"
+MACHINE = "raftviz --machine seats.py:Seats"
 GO_LAB = "raftviz seeds 1..200 --go-lab ~/6.5840/src/raft1"
 """This needs the reader's own code. ``tests/raftviz/golab`` runs such labs."""
 
@@ -114,7 +115,11 @@ def test_a_command_prints_its_result(shell, command, printed):
 @pytest.mark.thorough
 def test_the_manuals_machine_opens_from_a_clone(shell, tmp_path):
     shutil.copytree(ROOT / "examples", tmp_path / "examples")
-    assert "LEADER" in shell.show(MACHINE, "LEADER")
+    shutil.copytree(ROOT / "raftviz", tmp_path / "raftviz")  # with it, a clone exceeds the budget
+    output_of(shell, "cd examples")
+    screen = shell.show(MACHINE, "LEADER")
+    assert "LEADER" in screen
+    assert NOT_COPIED_WHOLE not in screen
 
 
 @pytest.mark.thorough

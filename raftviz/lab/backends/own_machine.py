@@ -26,13 +26,14 @@ from raftviz.lab.backends.process import ServerProcess
 from raftviz.lab.backends.process_backend import ProcessBackend
 from raftviz.lab.backends.spawner import own_interpreter
 from raftviz.model.events import FINDING_STATUS, Payload, Printed
-from raftviz.own_machine import PRINTS_FILE, WRITTEN_FILE
+from raftviz.own_machine import PARTIAL_FILE, PRINTS_FILE, WRITTEN_FILE
 from raftviz.own_machine.guard import finding_in_stack_dump
 
 HASH_SEEDS = 2**32
 """The number of values that ``PYTHONHASHSEED`` can have."""
 MAX_BYTES_READ = 256 * 1024
 """The most bytes that the lab reads of one turn's prints, and keeps of a server's errors."""
+NOT_COPIED_WHOLE = "project not copied whole: your files may change (raftviz manual own-machine)"
 
 
 def _invocation(machine: str, folder: Path) -> tuple[list[str], dict[str, str]]:
@@ -140,6 +141,12 @@ class MachineProcess(ServerProcess):
 
 class MachineBackend(ProcessBackend):
     """The ``Backend`` whose servers are ``MachineProcess``es."""
+
+    def startup_warnings(self) -> list[str]:
+        founders = range(1, self._options.servers + 1)
+        folders = map(self._run.server_directory, founders)
+        is_partial = any((folder / PARTIAL_FILE).exists() for folder in folders)
+        return [NOT_COPIED_WHOLE] if is_partial else []
 
     @cached_property
     def _given_warnings(self) -> set[str]:

@@ -1,5 +1,6 @@
 """What a server's mirror copies, at its start and before a write."""
 
+import errno
 import os
 import sqlite3
 import subprocess
@@ -10,7 +11,9 @@ from pathlib import Path
 import pytest
 
 from raftviz.own_machine.accesses import MAX_READ_ONLY_DATABASE, accesses_of
+from raftviz.own_machine.guard import MachineError
 from raftviz.own_machine.linked_mirror import DEFAULT_BUDGET, CopyBudget, LinkedMirror
+from raftviz.own_machine.loading import _move_to_mirror
 from raftviz.own_machine.mirror import MirrorWithoutLinks
 from tests.raftviz.own_machine.test_projects import contents_of, create
 
@@ -55,6 +58,35 @@ def test_an_ordinary_project_is_copied_whole(project):
     create(project, {f"data/{number}": "" for number in range(300)})
     start(project, DEFAULT_BUDGET)
     assert links_in(".") == links_in("data") == set()
+
+
+@pytest.mark.parametrize(
+    ("files", "is_partial"),
+    [
+        ({}, False),
+        ({".git/HEAD": LARGE, ".venv/pyvenv.cfg": "", "__pycache__/a.pyc": ""}, False),
+        ({"data/large": LARGE}, True),
+        ({f"data/{number}": "" for number in range(SMALL_BUDGET.max_entries)}, True),
+        ({str(number): "" for number in range(SMALL_BUDGET.max_entries)}, True),
+    ],
+    ids=["small", "tools", "large file", "large folder", "many files at the top"],
+)
+def test_a_mirror_knows_whether_the_project_was_copied_whole(project, files, is_partial):
+    create(project, {"data/large": "", **files})
+    assert start(project).is_partial == is_partial
+
+
+@pytest.mark.parametrize(("code", "names_remedy"), [(errno.ENOSPC, True), (errno.EACCES, False)])
+def test_only_a_lack_of_space_names_tmpdir(project, monkeypatch, code, names_remedy):
+    def fail(*_):
+        raise OSError(code, os.strerror(code))
+
+    monkeypatch.setattr("shutil.copy2", fail)
+    monkeypatch.setattr(sys, "path", list(sys.path))
+    mirror = LinkedMirror(project.with_name("files"), project.with_name("inventory"))
+    with pytest.raises(MachineError, match="failed to copy") as failure:
+        _move_to_mirror(project / "machine.py", mirror)
+    assert ("TMPDIR" in str(failure.value)) == names_remedy
 
 
 def test_the_smallest_files_are_copied_until_the_budget_is_spent(project):

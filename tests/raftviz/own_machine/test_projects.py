@@ -1,11 +1,14 @@
 """``--machine`` with a class from an ordinary project: its imports, its files and its prints."""
 
+import shutil
 import sys
 
 import pytest
 
 from raftviz.api.trust import Trusted
+from raftviz.lab.backends.own_machine import NOT_COPIED_WHOLE
 from raftviz.model.events import Printed
+from raftviz.own_machine.linked_mirror import DEFAULT_BUDGET
 from tests.raftviz.own_machine.test_cluster import run
 
 pytestmark = pytest.mark.processes
@@ -229,13 +232,36 @@ async def test_a_machine_in_a_package_has_its_dependency_and_prints(
 def test_each_server_writes_its_own_file_and_reads_the_users(tmp_path):
     machine = JOURNAL.format(path="data/journal")
     create(tmp_path, {"journal.py": machine, "data/journal": "0", "data/greeting.txt": "hello"})
+    create(tmp_path, {".git/HEAD": ""})
     before = contents_of(tmp_path)
     script = "propose a; kill 2; restart 2; wait leader != 0; propose b; query any"
     result = run("journal.py:Journal", script, cwd=tmp_path)
     assert result.returncode == 0, result.stdout
     assert "propose b  →  the answer is 0ab\n" in result.stdout
     assert "query any  →  the answer is hello\n" in result.stdout
+    assert "your own file" not in result.stdout + result.stderr
+    assert NOT_COPIED_WHOLE not in result.stdout
     assert contents_of(tmp_path) == before
+
+
+def test_a_partial_copy_is_announced_once_before_the_first_command(tmp_path):
+    create(tmp_path, {"journal.py": JOURNAL.format(path="journal")})
+    create(tmp_path, {f"data/{number}": "" for number in range(DEFAULT_BUDGET.max_entries)})
+    result = run("journal.py:Journal", "propose a", cwd=tmp_path)
+    assert result.returncode == 0, result.stdout
+    before, after = result.stdout.split(NOT_COPIED_WHOLE)
+    assert "wait leader" not in before
+    assert "the answer is a" in after
+
+
+@pytest.mark.thorough
+@pytest.mark.skipif(shutil.which("git") is None, reason="git is not installed")
+def test_a_machine_that_runs_git_is_warned_of_the_users_repository(tmp_path):
+    runs_git = 'import subprocess\nsubprocess.run(["git", "version"])\n'
+    create(tmp_path, {"journal.py": runs_git + JOURNAL.format(path="journal"), ".git/HEAD": ""})
+    result = run("journal.py:Journal", "propose a", cwd=tmp_path)
+    assert result.returncode == 0, result.stdout
+    assert f"the machine may change your own file {tmp_path / '.git'}" in result.stdout
 
 
 def test_servers_that_share_a_file_are_not_accused(tmp_path):
