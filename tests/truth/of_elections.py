@@ -203,12 +203,17 @@ def _outcomes(real, voter, candidate):
     return [reply.outcome for reply in replies if reply.dst == candidate.id]
 
 
-@claim("(?:it|they) heard no leader lately(?:, and {other}'s log is up-to-date)?")
+@claim("(?:it hears|they hear) from no leader(?:, and {other}'s log is up-to-date)?")
 def heard_no_leader(real, server, other):
     """Some request of this round arrived an election timeout after any from the voter's leader."""
     timeout = real.options.election_timeout[0] / max(server.host.clock.factor, 1) - EPSILON
     inputs = [passage for passage in real.delivered if passage.message.dst == server.id]
-    heard = [at for at, sent in inputs if isinstance(sent, REQUESTS) and sent.term == server.term]
+    heard = [
+        at
+        for at, sent in inputs
+        if isinstance(sent, REQUESTS) and sent.term == server.term
+        if sent.src != other.id  # whoever asks for a pre-vote no longer leads
+    ]
     asked = [
         at
         for at, sent in inputs

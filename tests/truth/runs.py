@@ -246,6 +246,10 @@ STAGED = {
         "wait 80ms"
     ),
     "pre-vote after a crash": "kill 1; wait 400ms",
+    "pre-vote of the last leader": "kill 1; restart 1; timeout 1; wait 15ms",
+    "loss beside the leader's power cut": (
+        "add 4; add 5; wait 100ms; disk 4 slow 60s; put y 2; wait 20ms; power 1 4"
+    ),
     "recovered learner": (
         "add 4 as learner; wait 100ms; kill 4; disk 4 wipe; restart 4; wait 500ms"
     ),
@@ -285,6 +289,7 @@ SETTINGS = {
         "election_timeout": (0.15, 0.16),
     },
     "pre-vote after a crash": {"pre_vote": True},
+    "pre-vote of the last leader": {"pre_vote": True},
     "acknowledged entry": {"textbook": True},
     "leader's snapshot": {"snapshot_entries": 2},
     "delayed request": {"delay": 0.001},

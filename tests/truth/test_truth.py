@@ -267,7 +267,11 @@ POINTS = [
         "S2 cannot tell yet that index 2 is committed: the entry's term is old.",
     ),
     ("follower ahead", "S3 stores y=2: its log matches to index 3."),
-    ("crashes at once", "S2 and S3 crashed: 3 of 5 voters are still a majority."),
+    ("crashes at once", "S2 and S3 crashed: with 2 down, a majority still runs."),
+    (
+        "loss beside the leader's power cut",
+        "S4 lost power: it loses entry 7, not yet synced; a majority still has entry 7 on disk.",
+    ),
     ("crash beside a pause", "S3 crashed: with 1 down and 1 paused, no majority runs."),
     ("crash beside a wiped disk", "S2 crashed: S3 lost stored data, which leaves 1 of 3 voters."),
 ]

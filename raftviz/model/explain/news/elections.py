@@ -306,7 +306,7 @@ def _votes_being_synced(voters: Group, candidate: ServerView) -> Statement:
 def _pre_votes_granted(voters: Group, candidate: ServerView, at: NewsContext) -> Statement:
     name = f"S{candidate.id}"
     action = voters.agree(f"grants {name} its pre-vote", f"grant {name} their pre-votes")
-    brief = voters.agree("it heard no leader lately", "they heard no leader lately")
+    brief = voters.agree("it hears from no leader", "they hear from no leader")
     reason = at.by_the_rules(f"{brief}, and {name}'s log is up-to-date", voters)
     return Statement(f"{voters} {action}", reason, Weight.EVENT).or_briefly(brief)
 

@@ -36,7 +36,7 @@ class _Exit(NamedTuple):
     has_stopped: bool
     lost_power: bool
     may_be_torn: bool
-    loser_of_data: ServerId | None
+    server_with_loss: ServerId | None
     """The server itself if a power cut took its data, which needs a sentence of its own."""
 
 
@@ -49,7 +49,20 @@ def of_exit(what: ev.ServerExited, at: NewsContext) -> Statement | None:
         verb = "exited with a failing disk" if has_given_up else what.unexpected_verb
         return at.says(verb, details, Weight.TURN, is_bad=True)
     statement = _taken_down(at.group(_exit), at)
-    return replace(statement, is_decisive=at.role_before is Role.LEADER)
+    return replace(statement, is_decisive=_is_gravest_exit(at))
+
+
+def _is_gravest_exit(at: NewsContext) -> bool:
+    """Of the exits of one instant, a loss of data matters most, and then that of the leader."""
+    if at.news.lost_power:
+        power_cuts = at.alike(_lost_power)
+        if any(unsynced_text(cut.server) for cut in power_cuts):
+            return bool(unsynced_text(at.server))
+    return at.role_before is Role.LEADER
+
+
+def _lost_power(what: ev.ServerExited, at: NewsContext) -> bool:
+    return at.news.lost_power and not at.server.process.alive
 
 
 def _exit(what: ev.ServerExited, at: NewsContext) -> _Exit | None:
@@ -60,7 +73,7 @@ def _exit(what: ev.ServerExited, at: NewsContext) -> _Exit | None:
         has_stopped=at.server.process.has_stopped,
         lost_power=lost_power,
         may_be_torn=lost_power and at.news.may_be_torn,
-        loser_of_data=at.server.id if lost_power and unsynced_text(at.server) else None,
+        server_with_loss=at.server.id if lost_power and unsynced_text(at.server) else None,
     )
 
 
@@ -105,15 +118,13 @@ def _survivors(
         brief_verdict = f"no {majority}"
         subject = brief_verdict
     absent = view.servers.keys() - running
-    if absent <= exited:
-        return Reason(
-            f"that leaves {share} voters running, which is {verdict}",
-            f"{share} voters are {brief_verdict}",
-        )
+    remainder = f"that leaves {share} voters running, which is {verdict}"
+    if len(absent) == 1:
+        return Reason(remainder, f"{share} voters are {brief_verdict}")
     named, counted = _absences(absent, view)
-    return Reason(
-        f"with {named}, that leaves {share} voters, {verdict}", f"with {counted}, {subject} runs"
-    )
+    if not absent <= exited:
+        remainder = f"with {named}, that leaves {share} voters, {verdict}"
+    return Reason(remainder, f"with {counted}, {subject} runs")
 
 
 def _absences(absent: set[ServerId], view: ClusterView) -> Reason:
