@@ -23,6 +23,7 @@ from raftviz.script.parser import MAX_BYTES, SESSION_COMMENT
 NANOSECOND = 9
 """The number of decimal places to which times in seconds are rounded in the script. Timers less
 than a nanosecond apart fire together, so more digits would not matter."""
+_MICROSECOND = 1e-6
 _MOVES_TIME = StepCommand, StepUntil, Advance, RunUntil
 
 
@@ -107,6 +108,8 @@ class _Steps:
         self._runs = True
         self._can_leave_pending = False
         """Whether a change of the members or of the leader can begin in frozen time."""
+        self._earliest_end = 0.0
+        """Just after the last change failed. A wait ends before the events of its last instant."""
 
     def start(self, began: ev.LabStarted) -> None:
         simulation = simulation_of(began.simulation)
@@ -138,6 +141,7 @@ class _Steps:
         is_failed_change = isinstance(step.command, MemberCommand) and now > step.time
         if is_failed_change and self._can_leave_pending and not step.is_frozen:
             self._leave_pending(step)
+            self._earliest_end = now + _MICROSECOND
         elif isinstance(step.command, _MOVES_TIME) and (now > step.time or has_frozen_time):
             step.let_time_run()
             if not self._runs:
@@ -171,6 +175,7 @@ class _Steps:
         for step in unfinished:
             step.let_time_run()
         kept = [step for step in self._steps if step not in self._omitted]
+        end = max(end, self._earliest_end)
         last = _Step("", end, is_frozen=not (self._runs or unfinished))
         reached = 0.0
         for step in [*kept, last]:

@@ -71,10 +71,12 @@ def test_a_scenario_repeats_a_transfer_that_failed_in_running_time(tmp_path):
 
     first, second = str(tmp_path / "first.raftviz"), str(tmp_path / "second.raftviz")
     script = "timeout 1\nwait settled\ncut 3 2,4,5\ntransfer 3\n"
-    failed = raftviz("run", "-", "--seed=1", "--in-process", "--record", first, script=script)
+    failed = raftviz("run", "-", "--seed=8200000", "--in-process", "--record", first, script=script)
     assert "did not take over" in failed.output
     saved = raftviz("export", first, "--to=scenario").stdout
     assert raftviz("run", "-", "--in-process", "--record", second, script=saved).exit_code == 0
     comparison = raftviz("compare", first, second).stdout
     assert "terms" in comparison
     assert "* terms" not in comparison
+    assert "* leaders" not in comparison
+    assert "* ends at" not in comparison
