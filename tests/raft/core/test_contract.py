@@ -43,6 +43,33 @@ def test_a_configuration_that_cannot_work_is_refused_with_the_reason(values, rea
         Config(**({"server": 1, "members": (1, 2, 3)} | values))
 
 
+def test_an_election_timeout_may_be_fixed():
+    config = Config(1, (1, 2, 3), election_timeout_min=0.2, election_timeout_max=0.2)
+    core = Core(config, HardState(), (), Random(1), 0.0)
+    core.tick(0.199)
+    assert core.role is Role.FOLLOWER
+    core.tick(0.2)
+    assert core.role is Role.CANDIDATE
+
+
+def test_clocks_may_be_assumed_not_to_drift():
+    assert Config(1, (1,), clock_drift=0.0).clock_drift == 0.0
+
+
+def test_the_same_index_may_be_reported_as_applied_twice():
+    core = server(term=1, log=(1,))
+    core.step(AppendEntries(2, 1, 1, 1, 1, (), 1), 0.0)
+    core.applied(1)
+    core.applied(1)
+    assert core.last_applied == 1
+
+
+def test_a_heartbeat_leaves_nothing_to_store():
+    core = server(term=1, log=(1,))
+    core.step(AppendEntries(2, 1, 1, 1, 1, (), 0), 0.0)
+    assert not core.ready(0.0).to_store
+
+
 def test_a_message_that_is_not_from_another_server_to_this_one_is_ignored():
     core = server()
     core.step(RequestVote(2, 3, 5, 0, 0), 0.0)

@@ -9,6 +9,7 @@ from raft.core.events import Role
 from raft.core.membership import AddLearner, AddVoter, Remove
 from raft.core.messages import AppendEntries, AppendEntriesReply, ServerId, TimeoutNow
 from raft.core.ready import Declined, Refusal
+from raft.core.rules import Rules
 from raft.testing.network import Network
 from tests.raft.core.scenes import arrive, change, heartbeat, lead, pick, reads, voters
 
@@ -104,6 +105,61 @@ def test_a_candidate_that_hears_of_it_gives_up() -> None:
     core.forget_promises(network.now)
     assert core.role is Role.FOLLOWER
     assert core.has_forgotten
+
+
+def test_a_candidate_whose_rules_ignore_the_loss_goes_on() -> None:
+    class NeverRecovers(Rules):
+        def recovers_from_forgetting(self) -> bool:
+            return False
+
+    network = Network(3, NeverRecovers())
+    network.fire(3)
+    network.core(3).forget_promises(network.now)
+    assert network.core(3).role is Role.CANDIDATE
+
+
+def rejoining() -> Network:
+    """S3 has lost its disk and received the log. Without S2, its no-op is not committed."""
+    network = led()
+    network.isolate(2)
+    lose_disk(network, 3)
+    for _ in range(5):
+        heartbeat(network, 1)
+    return network
+
+
+def test_only_a_request_with_its_rejoin_id_readmits_a_server() -> None:
+    def is_readmitted(server: int, rejoin_id: int) -> bool:
+        request = AppendEntries(1, server, 1, 0, 0, (), 0, recovered=rejoin_id)
+        return network.core(server).is_readmitted_by(request)
+
+    network = rejoining()
+    rejoin_id = network.core(1).progress[3].rejoin_id
+    assert is_readmitted(3, rejoin_id)
+    assert not is_readmitted(3, rejoin_id + 1)
+    assert not is_readmitted(2, 0), "it has lost nothing"
+
+
+def test_a_disconnection_discards_only_the_acknowledgements_of_a_rejoining_follower() -> None:
+    leader = rejoining().core(1)
+    stranger = 9
+    assert leader.progress[3].match_index == 3
+    for server in (2, 3, stranger):
+        leader.follower_disconnected(server)
+    assert [leader.progress[server].match_index for server in (2, 3)] == [2, 0]
+
+
+def test_a_disconnection_discards_nothing_once_the_no_op_is_committed() -> None:
+    network = rejoining()
+    network.heal()
+    network.isolate(3)
+    heartbeat(network, 1)
+    leader = network.core(1)
+    progress = leader.progress[3]
+    assert progress.rejoin_id
+    assert leader.commit_index == progress.first_new
+    leader.follower_disconnected(3)
+    assert progress.match_index == leader.commit_index
 
 
 def test_the_leader_ignores_its_earlier_acknowledgements() -> None:

@@ -11,9 +11,9 @@ from zlib import crc32
 
 from raft.core.log import Snapshot
 from raft.core.membership import Configuration
-from raft.core.messages import InstallSnapshot, InstallSnapshotReply
+from raft.core.messages import AppendEntries, InstallSnapshot, InstallSnapshotReply, Mismatch
 from raft.testing.network import Network
-from tests.raft.core.test_figure2 import append, hear, server, terms
+from tests.raft.core.test_figure2 import append, hear, leader, server, terms
 
 WHOLE = b"x=1 x=2"
 MEMBERS = Configuration((1, 2, 3, 4))
@@ -135,3 +135,17 @@ def test_install_snapshot_8_load_the_snapshots_cluster_configuration():
         hear(network, piece())
         core = network.core(1)
         assert (core.configuration, core.configuration_index) == (MEMBERS, 3)
+
+
+def test_the_consistency_check_applies_to_the_last_entry_of_a_snapshot():
+    network = follower()
+    hear(network, piece())
+    [answer] = hear(network, AppendEntries(2, 1, 3, 4, 3, (), 0))
+    assert isinstance(answer.outcome, Mismatch)
+
+
+def test_a_leader_ignores_a_request_for_more_of_a_snapshot_that_it_is_not_sending():
+    network = leader(term=3, log=(1, 1, 2, 2))
+    network.drop_all()
+    assert hear(network, InstallSnapshotReply(2, 1, 3, 4, 3, installed=False)) == []
+    assert network.core(1).progress[2].match_index == 0

@@ -16,6 +16,7 @@ from raft.core.messages import (
     Entry,
     Index,
     InstallSnapshot,
+    ReadIndex,
     ServerId,
     Term,
     TimeoutNow,
@@ -151,3 +152,15 @@ def test_a_crash_does_not_end_it() -> None:
         network.restart(2)
         assert network.core(2).recovering
         assert network.core(2).term == 2
+
+
+@pytest.mark.parametrize(
+    ("last_term", "new_terms", "asks"), [(4, [], True), (4, [5], False), (5, [], False)]
+)
+def test_it_asks_for_a_no_op_only_if_the_leader_has_no_entry_of_its_term(
+    last_term, new_terms, asks
+) -> None:
+    config = Config(2, (1, 2, 3), eager_noop=False)
+    core = Core(config, HardState(5, None, 5), entries_of([last_term]), Random(1), 0.0)
+    core.step(AppendEntries(1, 2, 5, 1, last_term, tuple(entries_of(new_terms)), 0), 0.0)
+    assert any(isinstance(message, ReadIndex) for message in core.ready(0.0).messages) == asks
