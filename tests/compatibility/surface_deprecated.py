@@ -9,6 +9,7 @@ row in the table, rewrite it from the repository's history::
 
 import subprocess
 import sys
+from collections import defaultdict
 from pathlib import Path
 from tempfile import TemporaryDirectory
 
@@ -23,6 +24,13 @@ INTERNAL = "raft.testing.sim."
 """The manual declares the simulator's submodules internal."""
 COVERS = "covers "
 """The start of a line that names a row for which the releases were examined."""
+SHARES = "shares "
+"""The start of ``shares A B``: each fact about a member of class B also holds for class A.
+
+So the file lists an inherited member once, and the tests still look for it in every subclass.
+"""
+MIN_SHARED = 20
+"""Fewer equal facts than this are a coincidence, and not inheritance."""
 
 
 def old_names():
@@ -35,7 +43,48 @@ def stored():
     """Return the names that the stored list covers, and its facts."""
     lines = set(STORED.read_text(encoding="utf-8").splitlines())
     covered = {line.removeprefix(COVERS) for line in lines if line.startswith(COVERS)}
-    return covered, {line for line in lines if not line.startswith(COVERS)}
+    return covered, expanded({line for line in lines if not line.startswith(COVERS)})
+
+
+def _facts_of_members(facts):
+    """Map each class to the facts about its members, each as the text before and after its name."""
+    members = defaultdict(set)
+    for fact in facts:
+        owner = fact.split()[1].rpartition(".")[0]
+        if f"name {owner}" in facts:
+            before, _, after = fact.partition(owner)
+            members[owner].add((before, after))
+    return members
+
+
+def _about(owner, members):
+    return {before + owner + after for before, after in members}
+
+
+def abridged(facts):
+    """Replace the facts that a class shares with an earlier one by a line that says so."""
+    members = _facts_of_members(facts)
+    classes = sorted(members, key=lambda name: (len(members[name]), name))
+    lines = set(facts)
+    for position, name in enumerate(classes):
+        models = [other for other in classes[:position] if members[other] <= members[name]]
+        model = max(models, key=lambda other: len(members[other]), default=None)
+        if model is not None and len(members[model]) >= MIN_SHARED:
+            lines -= _about(name, members[model])
+            lines.add(f"{SHARES}{name} {model}")
+    return lines
+
+
+def expanded(lines):
+    """Undo ``abridged``."""
+    models = dict(line.split()[1:] for line in lines if line.startswith(SHARES))
+    facts = {line for line in lines if not line.startswith(SHARES)}
+    members = _facts_of_members(facts)
+    for name in models:
+        model = name
+        while model := models.get(model):
+            facts |= _about(name, members[model])
+    return facts
 
 
 def facts_of(release):
@@ -48,9 +97,10 @@ def facts_of(release):
 
 
 def main():
-    lines = {COVERS + name for name in old_names()}
-    for release in surface.stored():
-        lines.update(facts_of(release))
+    facts = {fact for release in surface.stored() for fact in facts_of(release)}
+    lines = abridged(facts)
+    assert expanded(lines) == facts
+    lines |= {COVERS + name for name in old_names()}
     STORED.write_text("".join(f"{line}\n" for line in sorted(lines)), encoding="utf-8")
     print(f"{STORED}: {len(lines)} lines")
 

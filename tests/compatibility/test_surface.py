@@ -90,6 +90,16 @@ def test_deprecated_names_offer_what_they_did_in_every_release():
     assert sorted(broken) == []
 
 
+def test_an_inherited_member_that_one_subclass_loses_is_reported(monkeypatch):
+    mutant = "raft.testing.mutants.LogNotCompared"
+    inherited = f"call {mutant}.quorum plain"
+    assert inherited not in surface_deprecated.STORED.read_text(encoding="utf-8")
+    _, facts = surface_deprecated.stored()
+    promised = {fact for fact in facts if mutant in fact}
+    monkeypatch.setattr(surface.library.resolve(mutant), "quorum", None)
+    assert inherited in surface.broken(promised, set())
+
+
 def test_the_stored_facts_cover_every_deprecated_module_and_name():
     covered, _ = surface_deprecated.stored()
     remedy = "run: python -m tests.compatibility.surface_deprecated"
