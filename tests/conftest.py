@@ -22,13 +22,13 @@ import psutil
 import pytest
 
 from raft.system.sockets import MAX_UNIX_PATH
-from tests import environment
-from tests.deadline import DEADLINE
-from tests.late_accept import close_late_connections as close_late_connections
-from tests.pauses import steady_clock as steady_clock
-from tests.pauses import without_pauses as without_pauses
-from tests.workers import in_turn
-from tests.workers import run_folder as run_folder
+from tests.support import environment
+from tests.support.deadline import DEADLINE
+from tests.support.late_accept import close_late_connections as close_late_connections
+from tests.support.pauses import steady_clock as steady_clock
+from tests.support.pauses import without_pauses as without_pauses
+from tests.support.workers import in_turn
+from tests.support.workers import run_folder as run_folder
 
 collect_ignore = ["portable"]
 """The portable set runs only if the command line names it."""
@@ -248,7 +248,7 @@ def no_process_left_behind() -> Iterator[None]:
 
 
 def _does_not_end_with_us(process: psutil.Process) -> bool:
-    """All but what Python's own package starts for itself, which ``tests.warm`` uses."""
+    """All but what Python's own package starts for itself, which ``tests.support.warm`` uses."""
     try:
         return not any("from multiprocessing." in word for word in process.cmdline())
     except psutil.Error:

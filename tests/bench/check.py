@@ -19,8 +19,8 @@ from statistics import median
 from typing import NamedTuple
 
 from tests.bench.machine import describe
-from tests.paths import ROOT
 from tests.programs import BUGS, kv_raft
+from tests.support.paths import ROOT
 
 
 class TimedCheck(NamedTuple):

@@ -23,7 +23,7 @@ import psutil
 
 from tests.bench.idle import seconds_used
 from tests.bench.machine import describe
-from tests.bench.terminal import Program
+from tests.support.terminal import Program
 
 SIZES = (80, 24), (120, 30)
 SETTLING = 5.0

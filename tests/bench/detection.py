@@ -26,8 +26,8 @@ from raftviz.model.events import Program
 from raftviz.seeds.run import SeedJob, SeedResult, run
 from tests.bench.go_lab import job_for
 from tests.bench.machine import describe
-from tests.forked_programs import forking
 from tests.programs import BUGS, FOLDER, kv_raft, python_program
+from tests.support.forked_programs import forking
 
 EXTENDED_PROGRAMS = ("snapshots.py", "forwarding.py", "sessions.py")
 KEY_OF_BUG = re.compile(r'^    "([a-z-]+)": [A-Z]\w+,$', re.MULTILINE)

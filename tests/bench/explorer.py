@@ -19,8 +19,8 @@ from statistics import median
 
 from tests.bench.idle import seconds_used
 from tests.bench.machine import describe
-from tests.bench.terminal import Explorer
 from tests.bench.undo import megabytes
+from tests.support.terminal import Explorer
 
 HERE = Path(__file__).parents[2]
 FREE_PLAY = "--seed", "1"

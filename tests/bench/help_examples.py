@@ -25,8 +25,8 @@ from raft.cli import certs
 from raftviz.cli.main import main as raftviz
 from tests.bench.check import children_cpu_seconds
 from tests.bench.machine import describe
-from tests.paths import ROOT
 from tests.programs import kv_raft
+from tests.support.paths import ROOT
 
 MAX_SECONDS = 60
 STATED_MINUTES = re.compile(r"#.*\d min")

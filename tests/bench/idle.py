@@ -10,7 +10,7 @@ import time
 import psutil
 
 from tests.bench.machine import asked, describe
-from tests.bench.terminal import Explorer
+from tests.support.terminal import Explorer
 
 
 def seconds_used(processes: list[psutil.Process]) -> float:

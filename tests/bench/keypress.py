@@ -10,7 +10,7 @@ from __future__ import annotations
 import psutil
 
 from tests.bench.machine import asked, describe, spread
-from tests.bench.terminal import Explorer
+from tests.support.terminal import Explorer
 
 
 def is_dead(process: psutil.Process) -> bool:

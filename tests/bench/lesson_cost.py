@@ -21,8 +21,8 @@ from raftviz.tui.teaching.guides.demonstration import FINISH
 from tests.bench.explorer import both_explorers, watch
 from tests.bench.idle import seconds_used
 from tests.bench.machine import describe
-from tests.bench.terminal import Explorer
-from tests.deadline import DEADLINE
+from tests.support.deadline import DEADLINE
+from tests.support.terminal import Explorer
 
 LESSONS = "figure-8", "elections"
 SIZES = (120, 30), (200, 50)

@@ -17,7 +17,7 @@ import psutil
 
 from tests.bench.idle import seconds_used
 from tests.bench.machine import asked, describe
-from tests.bench.terminal import Explorer
+from tests.support.terminal import Explorer
 
 CLOCK = re.compile(r"(\d+)\.\d+ s\b")
 """The simulated time in the header."""

@@ -16,7 +16,7 @@ from pathlib import Path
 
 from raftviz.web import build
 from tests.bench.machine import describe
-from tests.paths import ROOT
+from tests.support.paths import ROOT
 
 COURSE = {"week-1.md": "timeouts.md", "week-2.md": "wire.md"}
 

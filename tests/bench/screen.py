@@ -44,8 +44,8 @@ from raft.core.messages import (
 from raft.machine.kv import Put, encode_command
 from raftviz.model.events import ClockChanged, Event, MessageDelivered, MessageSent
 from tests.bench.machine import asked, describe, spread
-from tests.bench.terminal import Program
-from tests.fake_lab import Emitted, FakeLab, Stream, cluster
+from tests.support.fake_lab import Emitted, FakeLab, Stream, cluster
+from tests.support.terminal import Program
 
 SIZE = (160, 48)
 ROUND = 0.050

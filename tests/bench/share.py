@@ -19,8 +19,8 @@ from websockets.exceptions import ConnectionClosed
 from raftviz.share.endpoint import ShareEndpoint
 from tests.bench.idle import seconds_used
 from tests.bench.machine import asked, describe
-from tests.bench.terminal import Explorer
 from tests.raftviz.share.guest import line_to
+from tests.support.terminal import Explorer
 
 SECONDS = 15.0
 

@@ -23,9 +23,9 @@ from typing import Any
 
 from raft import Config, KeyValue, Member, Raft, ServerConfig, SnapshotPolicy, Wal
 from raft.machine.kv import Put, encode_command
-from tests.cluster import free_addresses
 from tests.docs.pages import Page
-from tests.paths import ROOT
+from tests.support.cluster import free_addresses
+from tests.support.paths import ROOT
 
 SECRET = b"s" * 32
 FOUNDERS = (1, 2, 3)

@@ -15,7 +15,7 @@ from statistics import median
 from raftviz.api.client import LabClient
 from raftviz.api.options import LabOptions
 from tests.bench.machine import asked, describe, spread
-from tests.bench.terminal import Explorer
+from tests.support.terminal import Explorer
 
 
 def once(method: str) -> tuple[float, float]:

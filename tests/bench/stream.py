@@ -39,8 +39,8 @@ from raftviz.lab.laboratory import LabHandle
 from raftviz.lab.launch.viewers import Viewers
 from raftviz.model.events import LabStarted
 from tests.bench.machine import asked, describe
-from tests.fake_lab import server_state, spawned
 from tests.raft.client.scripted import CLUSTER, SECRET, Scripted, silent
+from tests.support.fake_lab import server_state, spawned
 
 SERVERS = 5
 EVENTS = 100_000

@@ -24,7 +24,7 @@ from pathlib import Path
 
 from tests.bench.check import children_cpu_seconds
 from tests.bench.machine import describe
-from tests.paths import ROOT
+from tests.support.paths import ROOT
 
 PR_SET_CHILD_SUBREAPER = 36
 

@@ -23,7 +23,7 @@ from tests.bench.cluster import running
 from tests.bench.machine import describe
 from tests.bench.throughput import drive, run_on_fastest_loop, writes
 from tests.compatibility.releases import extract_library, is_available
-from tests.paths import ROOT
+from tests.support.paths import ROOT
 
 TURN_SECONDS = 0.04
 TURNS = 30

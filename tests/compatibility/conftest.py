@@ -1,1 +1,1 @@
-from tests.parsed_lessons import pytest_configure as pytest_configure
+from tests.support.parsed_lessons import pytest_configure as pytest_configure

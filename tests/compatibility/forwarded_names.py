@@ -16,7 +16,7 @@ from raft.deprecated.rows import Module
 from raft.deprecated.table import DEPRECATED
 from tests.compatibility import surface
 from tests.compatibility.releases import extract_library
-from tests.paths import ROOT
+from tests.support.paths import ROOT
 
 STORED = ROOT / "raft" / "deprecated" / "forwarded.json"
 SCRIPT = Path(__file__).with_name("names_of_release.py")

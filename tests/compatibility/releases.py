@@ -2,7 +2,7 @@
 
 import subprocess
 
-from tests.paths import ROOT
+from tests.support.paths import ROOT
 
 
 def is_available(release):

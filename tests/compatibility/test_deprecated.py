@@ -31,7 +31,7 @@ from raft.testing import Network
 from raft.transport import Identity, Listener, PeerLink
 from raft.wire.encoding import encode
 from raftviz.lesson import Advice, Step
-from tests.deadline import DEADLINE
+from tests.support.deadline import DEADLINE
 
 SETTINGS = (Config(1, (1,)), "cluster", b"s" * 32, "127.0.0.1:0")
 MOVED_MODULES = [row.old for row in DEPRECATED if isinstance(row, Module)]

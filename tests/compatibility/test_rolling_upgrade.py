@@ -10,11 +10,11 @@ import pytest
 
 from raft import Consistency
 from raft.errors import DeclinedError, OutcomeUnknownError
-from tests.cluster import NAME, RealCluster, eventually
 from tests.compatibility.releases import extract_library, is_available
-from tests.deadline import DEADLINE
-from tests.paths import ROOT
 from tests.raft.security.test_tls_cluster import EncryptedCluster
+from tests.support.cluster import NAME, RealCluster, eventually
+from tests.support.deadline import DEADLINE
+from tests.support.paths import ROOT
 
 WITHOUT_HISTORY_IDS = "3e46f83e"
 WITHOUT_GENERATIONS = "ba288a88"

@@ -35,10 +35,10 @@ from raftviz.script.loader import load_script
 from raftviz.tui.explorer import Explorer
 from raftviz.web.address import parse_link
 from raftviz.web.lab import PageLab
-from tests.fake_lab import FakeLab
 from tests.raftviz.cli.test_main import raftviz
 from tests.raftviz.tui.harness import promise
-from tests.traces import trace_of
+from tests.support.fake_lab import FakeLab
+from tests.support.traces import trace_of
 
 GOLDEN = Path(__file__).parent / "golden" / "sessions" / "9a1ba67"
 FOLDERS = pytest.mark.parametrize(

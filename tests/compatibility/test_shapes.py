@@ -6,7 +6,7 @@ import pytest
 
 from raftviz.tui.state.preferences import document
 from tests.compatibility import shapes
-from tests.paths import ROOT
+from tests.support.paths import ROOT
 
 each_format = pytest.mark.parametrize("versioned", shapes.FORMATS, ids=lambda found: found.name)
 LINK = re.compile(r"\[(?P<text>.*?)\]\(.*?\)")

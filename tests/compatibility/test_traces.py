@@ -25,7 +25,7 @@ from raftviz.model.simulation import SIMULATION_VERSION, SIMULATIONS
 from raftviz.model.trace import TraceCheck
 from raftviz.recording.chapters import open_recording, recorded_events
 from tests.raftviz.cli.test_main import raftviz
-from tests.traces import parse_change, trace_of
+from tests.support.traces import parse_change, trace_of
 
 GOLDEN = Path(__file__).parent / "golden" / "traces"
 SAME_TRACES_AS = {2: 1}

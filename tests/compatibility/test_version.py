@@ -7,7 +7,7 @@ import pytest
 from raftviz import __version__
 from raftviz.model.simulation import SIMULATION_VERSION
 from tests.compatibility import releases, shapes, surface
-from tests.paths import ROOT
+from tests.support.paths import ROOT
 
 SURFACES = surface.stored()
 

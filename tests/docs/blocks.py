@@ -24,11 +24,11 @@ from dataclasses import replace
 from itertools import pairwise
 from pathlib import Path
 
-from tests.cluster import free_ports
 from tests.docs import development
 from tests.docs.pages import Block, Page, PageError
 from tests.docs.shell import Shell
-from tests.paths import ROOT
+from tests.support.cluster import free_ports
+from tests.support.paths import ROOT
 
 SHELLS = ("sh", "bash")
 MISSPELLED = ("shell", "console", "zsh", "py", "python3", "pycon")

@@ -14,7 +14,7 @@ import sys
 from dataclasses import replace
 
 from tests.docs.pages import Block, Page, PageError
-from tests.paths import ROOT
+from tests.support.paths import ROOT
 
 PAGES = ("tests/README.md", "docs/contributing.md", "docs/performance.md")
 """The pages to which this applies. On other pages, these commands run like any other."""

@@ -11,7 +11,7 @@ from pathlib import Path
 from markdown_it import MarkdownIt
 from markdown_it.token import Token
 
-from tests.paths import ROOT
+from tests.support.paths import ROOT
 
 DIRECTIVES = ("file", "patch", "prints", "output", "status", "screen", "slow", "tested")
 """The comments that may precede a code block. ``tests.docs.blocks`` describes them."""

@@ -30,7 +30,7 @@ from raftviz.model.text.messages import MessageKind
 from raftviz.tui.state.keys import KEYS, LESSON_KEYS
 from tests.docs.limits import limits
 from tests.docs.parsers import Command, Parameter, programs
-from tests.paths import ROOT
+from tests.support.paths import ROOT
 
 PUBLIC_MODULES = (
     "raft",

@@ -14,8 +14,8 @@ from pathlib import Path
 
 import psutil
 
-from tests.bench.terminal import Program
-from tests.deadline import DEADLINE
+from tests.support.deadline import DEADLINE
+from tests.support.terminal import Program
 
 # Like `set -e`, but the shell survives, and the expected status does not end the block.
 _BLOCK = """\

@@ -6,8 +6,8 @@ from functools import cache
 
 import pytest
 
-from tests.test_borders import MODULES, ROOT, nodes
-from tests.test_layers import LAYERS, SIDE_PACKAGES
+from tests.repository.test_borders import MODULES, ROOT, nodes
+from tests.repository.test_layers import LAYERS, SIDE_PACKAGES
 
 PAGE = (ROOT / "docs" / "architecture.md").read_text(encoding="utf-8")
 PATH = re.compile(r"`([\w.]+/[\w./]*)`")

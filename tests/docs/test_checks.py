@@ -7,7 +7,6 @@ from contextlib import suppress
 import psutil
 import pytest
 
-from tests.deadline import DEADLINE
 from tests.docs import development, generate
 from tests.docs.blocks import run_page
 from tests.docs.inline import wrong_commands
@@ -15,6 +14,7 @@ from tests.docs.links import broken_links
 from tests.docs.pages import Block, Page, PageError
 from tests.docs.parsers import programs
 from tests.docs.references import REFERENCES
+from tests.support.deadline import DEADLINE
 
 
 @pytest.fixture

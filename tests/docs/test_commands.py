@@ -2,7 +2,7 @@
 
 from raftviz.commands.language import parse
 from tests.docs.pages import Page
-from tests.paths import ROOT
+from tests.support.paths import ROOT
 
 
 def test_every_example_parses_to_a_command_that_can_be_written_again():

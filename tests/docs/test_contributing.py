@@ -3,7 +3,7 @@
 import re
 
 from tests.docs.test_architecture import PATH
-from tests.paths import ROOT
+from tests.support.paths import ROOT
 
 PAGE = (ROOT / "docs" / "contributing.md").read_text(encoding="utf-8")
 

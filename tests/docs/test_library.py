@@ -14,11 +14,11 @@ import pytest
 from raft import StorageError
 from raft.machine.steps import restore_steps, snapshot_of
 from raft.security.secret import write_secret
-from tests.cluster import free_ports
-from tests.deadline import DEADLINE
 from tests.docs.blocks import with_free_ports
 from tests.docs.pages import Page
-from tests.paths import ROOT
+from tests.support.cluster import free_ports
+from tests.support.deadline import DEADLINE
+from tests.support.paths import ROOT
 
 PAGE = Page(ROOT / "docs/library.md")
 PYTHON = (sys.executable, "-W", "error")

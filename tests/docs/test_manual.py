@@ -12,7 +12,7 @@ from tests.docs.generate import regenerated
 from tests.docs.inline import wrong_commands
 from tests.docs.links import broken_links
 from tests.docs.pages import Page, manual
-from tests.paths import ROOT
+from tests.support.paths import ROOT
 
 each_page = pytest.mark.parametrize("page", manual(), ids=str)
 

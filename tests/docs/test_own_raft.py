@@ -2,7 +2,7 @@
 
 from tests.docs.blocks import patched
 from tests.docs.pages import Page
-from tests.paths import ROOT
+from tests.support.paths import ROOT
 
 
 def test_the_fixed_program_is_the_tested_election():

@@ -6,7 +6,7 @@ import pytest
 
 from tests.docs.blocks import run_page
 from tests.docs.pages import Page
-from tests.paths import ROOT
+from tests.support.paths import ROOT
 
 LESSON = Page(ROOT / "lessons/production.md")
 BLOCKS = [block for block in LESSON.blocks if block.language == "sh"]

@@ -9,9 +9,9 @@ import pytest
 from raftviz.lab.backends.own_machine import NOT_COPIED_WHOLE
 from tests.docs.pages import Page, manual
 from tests.docs.shell import Shell
-from tests.paths import ROOT
 from tests.portable.installation import Installation, built_wheel
-from tests.ports import free_addresses
+from tests.support.paths import ROOT
+from tests.support.ports import free_addresses
 
 README = Page(ROOT / "README.md")
 INSTALL = Page(ROOT / "docs" / "install.md")

@@ -10,7 +10,7 @@ import re
 import time
 from collections import Counter
 
-from tests import sample
+from tests.support import sample
 
 MAX_CPU_SECONDS = 5.0
 """An input that takes longer counts as a hang. ``conftest.py`` ends a reader that never returns."""

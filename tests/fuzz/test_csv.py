@@ -11,9 +11,9 @@ from raftviz.experiments.results_file import ResultsFile
 from raftviz.experiments.spreadsheet import CsvError
 from raftviz.experiments.trials import Results, Trial, TrialJob
 from raftviz.model.simulation import SIMULATION_VERSION
-from tests import sample
-from tests.cases import slow
 from tests.fuzz.mutations import fuzz
+from tests.support import sample
+from tests.support.cases import slow
 
 SERIES = tuple(
     Series(line, None, f"servers {servers}", (), "kill 1", "leader > 1", "", 0, 60)

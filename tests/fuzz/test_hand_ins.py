@@ -9,9 +9,9 @@ from raft.printable import printable
 from raftviz.exam.homework import Assignment, HandIn, HomeworkError
 from raftviz.lesson.grading.archive import ArchiveReader
 from raftviz.lesson.homework import SavedAnswers, read_hand_in
-from tests import sample
-from tests.cases import slow
 from tests.fuzz.mutations import JSON, fuzz
+from tests.support import sample
+from tests.support.cases import slow
 
 WEEK = Assignment("week3", 2, 1)
 SAMPLES = [HandIn(WEEK, "zoë", answers).serialize().encode() for answers in ({}, {0: 1, 1: 0})]

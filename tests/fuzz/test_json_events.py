@@ -8,10 +8,10 @@ import pytest
 from raftviz.api.lab import RecordingError
 from raftviz.export.json_events import read_json_events
 from raftviz.model.text.json import event_json
-from tests import sample
-from tests.cases import slow
 from tests.fuzz.event_streams import consume, mutate_events, streams
 from tests.fuzz.mutations import TEXT, fuzz, replace_json_value
+from tests.support import sample
+from tests.support.cases import slow
 
 
 def file_of(events):

@@ -5,9 +5,9 @@ from urllib.parse import quote_from_bytes
 import pytest
 
 from raftviz.web.address import AddressError, at_step, parse_link
-from tests import sample
-from tests.cases import slow
 from tests.fuzz.mutations import NUMBERS, TEXT, TOKENS, fuzz
+from tests.support import sample
+from tests.support.cases import slow
 
 SAMPLES = (
     b"?seed=7&servers=3&pre-vote&check-quorum&one-entry&rate=1/5&utm_source=course",

@@ -4,10 +4,10 @@ import pytest
 
 from raftviz.exam.logs import LogsError
 from raftviz.exam.reading import format_table, read_logs
-from tests import sample
-from tests.cases import slow
 from tests.fuzz.mutations import fuzz
 from tests.raftviz.exam.test_reading import FORMS
+from tests.support import sample
+from tests.support.cases import slow
 
 
 def read(data):

@@ -5,9 +5,9 @@ import json
 import pytest
 
 from raftviz.lesson.saved_progress import VERSION, LessonProgress, ProgressStore
-from tests import sample
-from tests.cases import slow
 from tests.fuzz.mutations import JSON, fuzz
+from tests.support import sample
+from tests.support.cases import slow
 
 ENTRIES = {
     "elections": {"at": "Two", "done": ["One", "Two"], "answers": {"One": 1, "Two": 0}},

@@ -27,10 +27,10 @@ from raftviz.recording.chapters import (
 )
 from raftviz.recording.log_parts import LogPacker
 from raftviz.tui.state.moment import Moment
-from tests import sample
-from tests.cases import slow
 from tests.fuzz.event_streams import consume, mutate_events, streams
 from tests.fuzz.mutations import BINARY, flip_bit, fuzz, mutate, randomize_span
+from tests.support import sample
+from tests.support.cases import slow
 
 IN_PLACE = (flip_bit, flip_bit, randomize_span, *BINARY)
 

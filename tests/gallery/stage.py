@@ -15,10 +15,10 @@ from raftviz.model.events import CommandGiven
 from raftviz.script.loader import load_script
 from raftviz.script.walkthrough import parse_walkthrough
 from raftviz.tui.explorer import Explorer
-from tests.deadline import DEADLINE
-from tests.fake_lab import FakeLab
 from tests.gallery.scenes import Run
 from tests.raftviz.tui.harness import promise, show
+from tests.support.deadline import DEADLINE
+from tests.support.fake_lab import FakeLab
 
 FRAME = 1 / 30
 """Seconds between two frames."""

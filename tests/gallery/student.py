@@ -13,10 +13,10 @@ from raftviz.lab.launch.embedded import EmbeddedLab
 from raftviz.tui.explorer import Explorer
 from raftviz.tui.output.screenshot import rows_of
 from raftviz.tui.teaching.buttons import MORE
-from tests.deadline import DEADLINE
 from tests.gallery.stage import settle
 from tests.raftviz.tui.fast_textual import speed_up
 from tests.raftviz.tui.harness import promise, show
+from tests.support.deadline import DEADLINE
 
 WAIT_SECONDS = 12.0
 """The simulated seconds that the student waits for an answer or a goal."""

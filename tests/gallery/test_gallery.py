@@ -3,9 +3,9 @@
 import pytest
 from PIL import Image
 
-from tests.cases import only
 from tests.gallery.__main__ import arguments, draw_scenes, main
 from tests.gallery.scenes import SCENES
+from tests.support.cases import only
 
 EXPECTED = {
     "first-screen": "Kill the leader",

@@ -12,8 +12,8 @@ from pathlib import Path
 
 from packaging.requirements import Requirement
 
-from tests.deadline import DEADLINE
-from tests.paths import ROOT
+from tests.support.deadline import DEADLINE
+from tests.support.paths import ROOT
 
 WHEEL = "RAFTVIZ_WHEEL"
 """The environment variable that names a wheel to test instead of a new one."""

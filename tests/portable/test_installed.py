@@ -10,9 +10,9 @@ import psutil
 import pytest
 
 from raft.system import shell
-from tests.deadline import DEADLINE
-from tests.paths import ROOT
 from tests.portable.installation import outside_variables, run
+from tests.support.deadline import DEADLINE
+from tests.support.paths import ROOT
 from tests.windows.wine import eventually
 
 FAILOVER = """\

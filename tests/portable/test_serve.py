@@ -6,9 +6,9 @@ from contextlib import ExitStack, contextmanager, suppress
 
 import psutil
 
-from tests.deadline import DEADLINE
 from tests.portable.installation import run
-from tests.ports import free_addresses
+from tests.support.deadline import DEADLINE
+from tests.support.ports import free_addresses
 from tests.windows.wine import eventually
 
 CLUSTER = ("--cluster=demo", "--secret-file=secret")

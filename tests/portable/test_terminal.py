@@ -7,7 +7,7 @@ from contextlib import closing
 import psutil
 import pytest
 
-from tests.deadline import DEADLINE
+from tests.support.deadline import DEADLINE
 
 LEADER = re.compile(r"★ leader S(\d)")
 
@@ -24,7 +24,7 @@ def shown_leader(terminal, other_than=None):
 
 @pytest.mark.skipif(sys.platform == "win32", reason="Python has no pseudo-terminals on Windows")
 def test_a_key_kills_the_leader_and_the_terminal_shows_its_successor(installed):
-    from tests.bench.terminal import Program  # imports termios
+    from tests.support.terminal import Program  # imports termios
 
     options = ["--servers", "3", "--seed", "7", "--rate", "1"]
     with closing(Program(installed.raftviz, *options, PYTHONUTF8="1")) as terminal:

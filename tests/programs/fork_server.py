@@ -1,4 +1,4 @@
-"""Runs Python files in forks of itself, for ``tests.forked_programs``.
+"""Runs Python files in forks of itself, for ``tests.support.forked_programs``.
 
 Standard input is a socket. Each request on it is a line of JSON, with a command line, a working
 directory and an environment, and four descriptors: the program's standard streams, and a pipe for

@@ -9,7 +9,7 @@ from hypothesis import example, given
 from hypothesis import strategies as st
 
 from raft.printable import MAX_MARKS, printable
-from tests.cases import only
+from tests.support.cases import only
 
 ANY_TEXT = st.text(st.characters(exclude_categories=()))
 NASTY = st.text(

@@ -9,10 +9,10 @@ from raftviz.api.client import LabClient
 from raftviz.api.options import LabOptions
 from raftviz.lab.launch.embedded import EmbeddedLab
 from raftviz.model.view import ClusterView
-from tests.deadline import DEADLINE
-from tests.forked_programs import forked_programs as forked_programs
-from tests.forked_programs import no_zygote as no_zygote
-from tests.parsed_lessons import pytest_configure as pytest_configure
+from tests.support.deadline import DEADLINE
+from tests.support.forked_programs import forked_programs as forked_programs
+from tests.support.forked_programs import no_zygote as no_zygote
+from tests.support.parsed_lessons import pytest_configure as pytest_configure
 
 
 class WatchedLab:

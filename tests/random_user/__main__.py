@@ -9,10 +9,10 @@ from collections import Counter
 from concurrent.futures import ThreadPoolExecutor, as_completed
 from pathlib import Path
 
-from tests.paths import ROOT
 from tests.random_user.drawing import draw
 from tests.random_user.plan import from_text, to_text
 from tests.random_user.session import play
+from tests.support.paths import ROOT
 
 COMMAND = "python -m tests.random_user"
 

@@ -14,13 +14,13 @@ from typing import NamedTuple
 
 import psutil
 
-from tests import processes
-from tests.deadline import DEADLINE
-from tests.paths import ROOT
 from tests.random_user import reports, verdicts
 from tests.random_user.plan import Plan
 from tests.random_user.terminal import Terminal
 from tests.random_user.verdicts import Fault, SessionError
+from tests.support import processes
+from tests.support.deadline import DEADLINE
+from tests.support.paths import ROOT
 
 POLL_SECONDS = 0.01
 REPEAT_SECONDS = 0.5

@@ -2,11 +2,11 @@
 
 import pytest
 
-from tests import sample
 from tests.random_user.drawing import OPENINGS, draw
 from tests.random_user.plan import to_text
 from tests.random_user.session import play
-from tests.systems import linux_only
+from tests.support import sample
+from tests.support.systems import linux_only
 
 pytestmark = linux_only("elsewhere, a pseudo-terminal is revoked when its program exits")
 REPLAY = "To replay, save these lines and run `python -m tests.random_user --replay FILE`:"

@@ -4,14 +4,14 @@ import pytest
 
 from raftviz.model import events as ev
 from raftviz.model.view import ClusterView
-from tests.deadline import DEADLINE
 from tests.random_user import verdicts
 from tests.random_user.drawing import pasted
 from tests.random_user.plan import Action, Plan
 from tests.random_user.session import play
 from tests.random_user.tables import ENTER, shortcut
 from tests.random_user.verdicts import Alarms, Fault
-from tests.systems import linux_only
+from tests.support.deadline import DEADLINE
+from tests.support.systems import linux_only
 
 needs_terminal = linux_only("elsewhere, a pseudo-terminal is revoked when its program exits")
 F9 = "\x1b[20~"

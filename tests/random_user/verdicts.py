@@ -8,8 +8,8 @@ from raftviz.commands.hosts import Disk, DiskFault
 from raftviz.commands.language import try_parse
 from raftviz.commands.rules import Break
 from raftviz.model import events as ev
-from tests import processes
-from tests.deadline import DEADLINE
+from tests.support import processes
+from tests.support.deadline import DEADLINE
 
 TRACEBACK = b"(most recent call last)"
 """What Python's tracebacks and Rich's have in common."""

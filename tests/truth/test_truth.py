@@ -10,14 +10,14 @@ import pytest
 from raftviz.lesson import names
 from raftviz.lesson.curriculum import core_path
 from raftviz.model.events import Outcome
-from tests.cases import slow
+from tests.support.cases import slow
+from tests.support.workers import in_turn
 from tests.truth.audit import Audit, audit, audit_lesson
 from tests.truth.claims import CLAIMS, claimed_clauses, verdicts
 from tests.truth.of_stalls import BLAMED, HARMLESS, faults_under
 from tests.truth.runs import ELECTED, FAULTS, NEXT, STAGED, STALLS, seeded, staged
 from tests.truth.unaudited import UNAUDITED
 from tests.truth.wordings import Module, wordings, wordings_in
-from tests.workers import in_turn
 
 USUAL_RUNS = {
     "classic demo",

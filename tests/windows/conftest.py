@@ -4,8 +4,8 @@ import shutil
 
 import pytest
 
+from tests.support.workers import in_turn
 from tests.windows.wine import HOME, Windows
-from tests.workers import in_turn
 
 
 @pytest.fixture(scope="module")

@@ -3,7 +3,7 @@
 import json
 from types import SimpleNamespace
 
-from tests.paths import ROOT
+from tests.support.paths import ROOT
 from tests.windows.wine import eventually, windows_path
 
 

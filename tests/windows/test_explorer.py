@@ -2,7 +2,7 @@
 
 import pytest
 
-from tests.deadline import DEADLINE
+from tests.support.deadline import DEADLINE
 from tests.windows.remote import RemoteExplorer
 from tests.windows.wine import eventually
 

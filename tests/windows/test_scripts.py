@@ -7,9 +7,9 @@ from pathlib import Path
 import pytest
 
 from raftviz import scenarios
-from tests.deadline import DEADLINE
-from tests.paths import ROOT
 from tests.programs import python_program
+from tests.support.deadline import DEADLINE
+from tests.support.paths import ROOT
 from tests.windows.wine import HOME, windows_path
 
 pytestmark = pytest.mark.slow

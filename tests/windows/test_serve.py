@@ -13,8 +13,8 @@ import pytest
 from raft import Raft, RaftError, read_secret
 from raft.machine.kv import Get, Put, decode_answer, encode_command, encode_query
 from raft.security.secret import write_secret
-from tests.cluster import free_addresses
-from tests.deadline import DEADLINE
+from tests.support.cluster import free_addresses
+from tests.support.deadline import DEADLINE
 
 pytestmark = pytest.mark.slow
 

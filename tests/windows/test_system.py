@@ -2,8 +2,8 @@
 
 import pytest
 
-from tests.paths import ROOT
 from tests.portable.installation import WHEEL, built_wheel
+from tests.support.paths import ROOT
 from tests.windows.wine import windows_path
 
 pytestmark = pytest.mark.slow

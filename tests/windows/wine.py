@@ -14,8 +14,8 @@ from typing import IO, TypeVar
 
 import psutil
 
-from tests.deadline import DEADLINE
-from tests.paths import ROOT
+from tests.support.deadline import DEADLINE
+from tests.support.paths import ROOT
 
 HOME = Path(os.environ.get("XDG_CACHE_HOME") or Path.home() / ".cache") / "raftviz-ci" / "windows"
 STARTUP = Path(__file__).with_name("startup")

@@ -3,9 +3,9 @@
 import signal
 from dataclasses import replace
 
-from tests.cluster import Relay
 from tests.compatibility.procedures.site import VOTERS
-from tests.ports import free_addresses
+from tests.support.cluster import Relay
+from tests.support.ports import free_addresses
 
 LEARNER = 4
 STORAGE_UNUSABLE = 3

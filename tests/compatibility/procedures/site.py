@@ -11,7 +11,7 @@ from raft import Raft, RaftError
 from raft.client.health import why_unhealthy
 from raft.machine.kv import Get, Put, decode_answer, encode_command, encode_query
 from raft.security.secret import read_secret, write_secret
-from tests.ports import free_addresses
+from tests.support.ports import free_addresses
 
 VOTERS = 1, 2, 3
 FOUNDERS_DIRECTORIES = "dc"

@@ -5,8 +5,8 @@ import pytest
 from tests.compatibility.procedures import procedures
 from tests.compatibility.procedures.site import Site
 from tests.compatibility.test_rolling_upgrade import library_of
-from tests.deadline import DEADLINE
-from tests.paths import ROOT
+from tests.support.deadline import DEADLINE
+from tests.support.paths import ROOT
 
 RELEASES = OLDEST, OLDER, LATEST = "3e46f83e", "ba288a88", "9e85b536"
 KNOWN_STALL_SECONDS = 20  # not a deadline: how long a procedure that must fail is watched

@@ -8,8 +8,8 @@ import pytest
 
 from raft.core.messages import ServerId
 from raft.storage.formats.founding import CONFIRMATION, history_text
-from tests.cluster import RealCluster, eventually, run
-from tests.deadline import DEADLINE
+from tests.support.cluster import RealCluster, eventually, run
+from tests.support.deadline import DEADLINE
 
 ONE, TWO = ServerId(1), ServerId(2)
 

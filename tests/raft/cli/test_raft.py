@@ -33,9 +33,9 @@ from raft.storage.disk import RealDisk
 from raft.storage.formats.founders import read_founders
 from raft.storage.formats.log_file import used_bytes
 from raft.storage.wal import Wal
-from tests import warm
-from tests.cluster import RealCluster, eventually, run
-from tests.deadline import DEADLINE
+from tests.support import warm
+from tests.support.cluster import RealCluster, eventually, run
+from tests.support.deadline import DEADLINE
 
 ONE = ServerId(1)
 

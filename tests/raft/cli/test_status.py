@@ -11,8 +11,8 @@ from raft.client.health import why_unhealthy
 from raft.core.events import Role
 from raft.transport.listener import MAX_CALLERS
 from raft.wire.frames import Problem, Status
-from tests.cluster import NAME, eventually
-from tests.deadline import DEADLINE
+from tests.support.cluster import NAME, eventually
+from tests.support.deadline import DEADLINE
 
 LEADER = Status(1, Role.LEADER, 4, 1, 1, 9, 4, 9, 9, 0, 3, (1, 2), (), ())
 FOLLOWER = replace(LEADER, server=2, role=Role.FOLLOWER)

@@ -26,7 +26,7 @@ from raft.wire.frames import (
     Request,
     Status,
 )
-from tests.deadline import DEADLINE
+from tests.support.deadline import DEADLINE
 
 CLUSTER = "test"
 SECRET = b"s" * 32

@@ -21,8 +21,6 @@ from raft.errors import (
 )
 from raft.events import Event
 from raft.wire.frames import NotLeader, Observation, OutcomeUnknown, Result, SnapshotTaken
-from tests.cluster import free_addresses
-from tests.deadline import DEADLINE
 from tests.raft.client.scripted import (
     CLUSTER,
     ONE,
@@ -35,6 +33,8 @@ from tests.raft.client.scripted import (
     silent,
     until,
 )
+from tests.support.cluster import free_addresses
+from tests.support.deadline import DEADLINE
 
 TIME = 0.08
 

@@ -21,8 +21,6 @@ from raft.machine.register import Write, encode_command
 from raft.machine.sessions import Sessions
 from raft.transport import Connection
 from raft.wire.frames import ClientRequest, NotLeader, Propose, Result
-from tests.cluster import free_addresses
-from tests.deadline import DEADLINE
 from tests.raft.client.scripted import (
     CLUSTER,
     ONE,
@@ -37,6 +35,8 @@ from tests.raft.client.scripted import (
     silent,
     status,
 )
+from tests.support.cluster import free_addresses
+from tests.support.deadline import DEADLINE
 
 OURS, THEIRS = 0xA, 0xB
 ANSWERS = says(Result(b"answer"))

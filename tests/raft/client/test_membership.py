@@ -44,7 +44,6 @@ from raft.wire.frames import (
     TransferLeadership,
     Transferred,
 )
-from tests.deadline import DEADLINE
 from tests.raft.client.scripted import (
     ONE,
     THREE,
@@ -58,6 +57,7 @@ from tests.raft.client.scripted import (
     status,
     until,
 )
+from tests.support.deadline import DEADLINE
 
 
 def members(index: int = 0, *, committed: bool = True, **where: str) -> Members:

@@ -34,7 +34,6 @@ from raft.wire.frames import (
     Reply,
     Result,
 )
-from tests.deadline import DEADLINE
 from tests.raft.client.scripted import (
     CLUSTER,
     ONE,
@@ -49,6 +48,7 @@ from tests.raft.client.scripted import (
     silent,
     status,
 )
+from tests.support.deadline import DEADLINE
 
 Ask = Callable[[Raft], Awaitable[bytes]]
 BOTH = pytest.mark.parametrize(

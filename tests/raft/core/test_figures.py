@@ -11,7 +11,7 @@ from raft.testing.mutants.rules import MUTANTS, HintNotUsed, fails_with
 from raft.testing.network import Network, entries_of
 from raft.testing.safety import Safety, SafetyViolation, Strict
 from raft.testing.transcripts.transcript import play
-from tests.paths import ROOT
+from tests.support.paths import ROOT
 
 TRANSCRIPTS = ROOT / "tests" / "raft" / "transcripts"
 

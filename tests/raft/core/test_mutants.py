@@ -12,7 +12,7 @@ from raft.core.rules import Rules
 from raft.testing.mutants.rules import MUTANTS, fails_with
 from raft.testing.safety import Safety, SafetyViolation
 from raft.testing.transcripts.transcript import TranscriptMismatch, check, play
-from tests.paths import ROOT
+from tests.support.paths import ROOT
 
 TRANSCRIPTS = ROOT / "tests" / "raft" / "transcripts"
 

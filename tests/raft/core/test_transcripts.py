@@ -17,7 +17,7 @@ from raft.testing.transcripts.transcript import (
     play,
     rewrite,
 )
-from tests.paths import ROOT
+from tests.support.paths import ROOT
 
 TRANSCRIPTS = sorted((ROOT / "tests" / "raft" / "transcripts").glob("*.txt"))
 

@@ -10,8 +10,8 @@ from pathlib import Path
 import pytest
 
 from raft.process.streams import PLAIN, PLAIN_CELLS
-from tests.paths import ROOT
-from tests.test_borders import nodes
+from tests.repository.test_borders import nodes
+from tests.support.paths import ROOT
 
 TABLES_OF_INPUT = {"printable.py", "typography.py", "shortcuts.py"}
 ONLY_IN_INPUT = set("¡¿Ú′\ufffd\ufeff\xa0\uf0e0≠⩽⩾µμ’∅➔➜⟶🡪⋯✔✘＋－＝＠\ufe0f")

@@ -40,10 +40,10 @@ from raft.wire.frames import (
     StatusQuery,
     Welcome,
 )
-from tests.cluster import eventually
-from tests.deadline import DEADLINE
 from tests.raft.security.certificates import DAY, Certs, calling, now
 from tests.raft.transport.site import News, Recorder
+from tests.support.cluster import eventually
+from tests.support.deadline import DEADLINE
 
 CLUSTER = "test"
 HEARTBEAT = AppendEntries(2, 1, 3, 9, 2, (), 8, 77)

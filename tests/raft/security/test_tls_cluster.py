@@ -21,9 +21,9 @@ from raft.security.tls import Tls
 from raft.server.server import ServerConfig
 from raft.storage.memory import MemoryStore
 from raft.transport import parse_address
-from tests.cluster import NAME, RealCluster, eventually, free_addresses, run
-from tests.deadline import DEADLINE
 from tests.raft.security.certificates import Certs, calling
+from tests.support.cluster import NAME, RealCluster, eventually, free_addresses, run
+from tests.support.deadline import DEADLINE
 
 MIB = 1024 * 1024
 

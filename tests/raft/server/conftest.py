@@ -1,4 +1,4 @@
 """Real servers for tests that need some."""
 
-from tests.cluster import alone as alone
-from tests.cluster import cluster as cluster
+from tests.support.cluster import alone as alone
+from tests.support.cluster import cluster as cluster

@@ -9,8 +9,8 @@ import pytest
 
 from raft import Consistency, InvalidRequestError
 from raft.machine import watch
-from tests.deadline import DEADLINE
 from tests.raft.server.test_member import Journal, alone
+from tests.support.deadline import DEADLINE
 
 
 class UnspeakableError(Exception):

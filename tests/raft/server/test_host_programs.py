@@ -13,8 +13,8 @@ import pytest
 from raft import Config, Member, NoLeaderError, Raft, RaftError, Register, ServerConfig, Wal
 from raft.system import tcp
 from raft.transport import Identity, Listener, PeerLink
-from tests.cluster import eventually, free_addresses
-from tests.deadline import DEADLINE
+from tests.support.cluster import eventually, free_addresses
+from tests.support.deadline import DEADLINE
 
 SECRET = b"s" * 32
 

@@ -20,11 +20,11 @@ from raft.core.ready import Ready
 from raft.server import applier
 from raft.server.applier import Applier, SnapshotPolicy
 from raft.server.links.keepalive import KeepAlive
-from tests.cluster import eventually, free_addresses
-from tests.deadline import DEADLINE
 from tests.raft.machine.test_steps import Words, wrapped
 from tests.raft.server.test_applier import Committed
 from tests.raft.server.test_member import ONE, SECRET, TWO
+from tests.support.cluster import eventually, free_addresses
+from tests.support.deadline import DEADLINE
 
 HOUR = 3600.0
 

@@ -34,8 +34,8 @@ from raft.machine.kv import (
     encode_query,
 )
 from raft.wire.frames import Consistency, Status
-from tests.cluster import RealCluster, Relay, eventually, free_addresses
-from tests.deadline import DEADLINE
+from tests.support.cluster import RealCluster, Relay, eventually, free_addresses
+from tests.support.deadline import DEADLINE
 
 JOURNAL = "tests.raft.server.journal"
 

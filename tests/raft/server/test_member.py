@@ -55,10 +55,10 @@ from raft.machine.base import MAX_ANSWER_BYTES, MAX_COMMAND_BYTES
 from raft.server import server as server_module
 from raft.transport import listener
 from raft.wire.frames import ObservationsLost
-from tests.cluster import eventually, free_addresses
-from tests.deadline import DEADLINE
 from tests.raft.security.certificates import Certs
 from tests.raft.server.far_away import FarAway
+from tests.support.cluster import eventually, free_addresses
+from tests.support.deadline import DEADLINE
 
 SECRET = b"s" * 32
 ONE, TWO, THREE, FOUR = map(ServerId, (1, 2, 3, 4))

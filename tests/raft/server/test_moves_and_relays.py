@@ -12,9 +12,9 @@ from raft import Config, MemoryStore, Raft, ServerConfig, ServerId
 from raft.core.core import Core
 from raft.deterministic.loop import simulate
 from raft.server.server import Server
-from tests.cluster import Relay, eventually
-from tests.deadline import DEADLINE
 from tests.raft.server.journal import Journal
+from tests.support.cluster import Relay, eventually
+from tests.support.deadline import DEADLINE
 
 SECRET = b"s" * 32
 VOTERS = ONE, TWO, THREE = ServerId(1), ServerId(2), ServerId(3)

@@ -15,10 +15,10 @@ from raft.machine.batch import decode_batch
 from raft.security import handshake
 from raft.server import proposals
 from raft.wire.frames import AnswerTooLong, Consistency, Proposals, Rejected, Result, Welcome
-from tests.cluster import eventually
-from tests.deadline import DEADLINE
 from tests.raft.server.test_member import ONE, THREE, applied, steady_members
 from tests.raft.server.test_server import Journal, Seat, is_leader, seat
+from tests.support.cluster import eventually
+from tests.support.deadline import DEADLINE
 
 
 def appended(node: Seat) -> list[Entry]:

@@ -7,7 +7,7 @@ from pathlib import Path
 
 from raft.storage.formats import known_disks
 from raft.storage.formats.log_file import used_bytes
-from tests.cluster import RealCluster, eventually
+from tests.support.cluster import RealCluster, eventually
 
 
 def flip_in_the_log(directory: Path) -> Path:

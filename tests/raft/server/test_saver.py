@@ -17,7 +17,7 @@ from raft.core.ready import Ready
 from raft.server.saver import Save, Saver
 from raft.storage.base import StorageError
 from raft.storage.memory import MemoryStore
-from tests.deadline import DEADLINE
+from tests.support.deadline import DEADLINE
 
 NOTHING = Save(None, Index(0), (), None)
 

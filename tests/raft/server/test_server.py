@@ -67,8 +67,8 @@ from raft.wire.frames import (
     Status,
     StatusQuery,
 )
-from tests.deadline import DEADLINE
-from tests.ports import free_addresses
+from tests.support.deadline import DEADLINE
+from tests.support.ports import free_addresses
 
 SECRET = b"s" * 32
 CLUSTER = "test"

@@ -56,8 +56,8 @@ from raft.wire.frames import (
     ObservedEvent,
     TransferLeadership,
 )
-from tests.cluster import free_addresses
-from tests.deadline import DEADLINE
+from tests.support.cluster import free_addresses
+from tests.support.deadline import DEADLINE
 
 SECRET = b"s" * 32
 CLUSTER = "test"
@@ -504,7 +504,7 @@ async def test_a_leader_that_leaves_hands_over_and_answers_its_clients_first(pau
         writes = [asyncio.ensure_future(cluster.raft.propose(b"%d" % n)) for n in range(20)]
         await leader.until(lambda: leader.server.core.log.last_index > 4)
         leader.server.leave()
-        time.sleep(pause)  # The whole process is blocked: see ``tests.pauses``.
+        time.sleep(pause)  # The whole process is blocked: see ``tests.support.pauses``.
         await asyncio.wait_for(leader.running, DEADLINE)
         assert all(isinstance(answer, bytes) for answer in await asyncio.gather(*writes))
         told = [event for follower in followers for event in follower.seen]

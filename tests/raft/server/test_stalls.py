@@ -10,9 +10,9 @@ import pytest
 from raft import Config, Member, MemoryStore, ServerConfig
 from raft.machine import watch
 from raft.server import applier, proposals, requests
-from tests.cluster import eventually
-from tests.deadline import DEADLINE
 from tests.raft.server.test_member import ONE, SECRET, TWO, Journal, alone
+from tests.support.cluster import eventually
+from tests.support.deadline import DEADLINE
 
 STALL = 0.4
 

@@ -17,7 +17,7 @@ from raft.storage import StorageError, Wal
 from raft.storage.disk import RealDisk
 from raft.storage.faulty import FaultyDisk
 from raft.testing.disk import SimulatedDisk
-from tests.systems import linux_only
+from tests.support.systems import linux_only
 
 ENTRY = Entry(1, data=b"x" * 600)
 SEGMENT_BYTES = 1024

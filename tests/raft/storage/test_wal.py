@@ -28,7 +28,7 @@ from raft.storage.formats.log_file import used_bytes
 from raft.storage.formats.vote_file import decode_file
 from raft.storage.reading import numbers
 from raft.testing.disk import Fate, PowerCut, SimulatedDisk
-from tests.systems import linux_only
+from tests.support.systems import linux_only
 
 ONE = ServerId(1)
 HOME = Path("/data")

@@ -27,8 +27,8 @@ from raft.storage.formats.checksums import flip
 from raft.storage.formats.log_file import used_bytes
 from raft.testing.disk import Fate, PowerCut, SimulatedDisk
 from raft.testing.mutants.store import STORE_MUTANTS
-from tests import sample
-from tests.cases import slow
+from tests.support import sample
+from tests.support.cases import slow
 
 ONE = ServerId(1)
 HOME = Path("/data")

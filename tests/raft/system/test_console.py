@@ -5,7 +5,7 @@ import sys
 
 import pytest
 
-from tests.deadline import DEADLINE
+from tests.support.deadline import DEADLINE
 
 pytestmark = pytest.mark.skipif(sys.platform != "win32", reason="only Windows has console events")
 

@@ -7,7 +7,7 @@ from types import SimpleNamespace
 import pytest
 
 from raft.system.children.streams import DirectReader
-from tests.systems import linux_only
+from tests.support.systems import linux_only
 
 pytestmark = linux_only("poll on pipes")
 

@@ -8,7 +8,7 @@ import sys
 import pytest
 
 from raft.system.loop import run_loop
-from tests.deadline import DEADLINE
+from tests.support.deadline import DEADLINE
 
 windows_only = pytest.mark.skipif(sys.platform != "win32", reason="only Windows has a proactor")
 

@@ -6,7 +6,7 @@ import sys
 
 import pytest
 
-from tests.deadline import DEADLINE
+from tests.support.deadline import DEADLINE
 
 PROGRAM = """
 import asyncio, signal, time

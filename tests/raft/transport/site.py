@@ -8,7 +8,7 @@ import pytest
 
 from raft.transport import Listener
 from raft.wire.frames import ClientReply, Rejected
-from tests.deadline import DEADLINE
+from tests.support.deadline import DEADLINE
 
 
 class News:

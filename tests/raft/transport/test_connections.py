@@ -53,11 +53,11 @@ from raft.wire.frames import (
     StatusQuery,
     Welcome,
 )
-from tests.deadline import DEADLINE
-from tests.paths import ROOT
 from tests.raft.transport.site import News, Recorder
 from tests.raft.wire.samples import SAMPLES
-from tests.systems import linux_only
+from tests.support.deadline import DEADLINE
+from tests.support.paths import ROOT
+from tests.support.systems import linux_only
 
 needs_loopback_range = linux_only("only there is all of 127.0.0.0/8 on the loopback interface")
 

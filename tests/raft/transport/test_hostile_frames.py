@@ -37,14 +37,14 @@ from raft.wire.frames import (
     StatusQuery,
 )
 from raft.wire.schema import load_schema
-from tests import sample
-from tests.cases import slow
-from tests.cluster import free_addresses
-from tests.deadline import DEADLINE
-from tests.paths import ROOT
-from tests.pycapnp import needs_pycapnp
 from tests.raft.security.certificates import Certs
 from tests.raft.wire.samples import SAMPLES
+from tests.support import sample
+from tests.support.cases import slow
+from tests.support.cluster import free_addresses
+from tests.support.deadline import DEADLINE
+from tests.support.paths import ROOT
+from tests.support.pycapnp import needs_pycapnp
 
 SCHEMAS = ROOT / "schemas"
 SECRET = b"hostile frames know this secret!"

@@ -10,7 +10,7 @@ import socket
 import pytest
 
 from raft.transport import Connection
-from tests.deadline import DEADLINE
+from tests.support.deadline import DEADLINE
 
 FRAMES = [b"frame %d" % number for number in range(10)]
 

@@ -50,9 +50,9 @@ from raft.wire.frames import (
 from raft.wire.schema import load_schema
 from raftviz.api.frames import VIEWER_FRAMES, ViewerFrame
 from raftviz.model.events import Event
-from tests.paths import ROOT
-from tests.pycapnp import needs_pycapnp
 from tests.raft.wire.samples import GOLDEN, GROWN, SAMPLES, any_value, golden_file, golden_lines
+from tests.support.paths import ROOT
+from tests.support.pycapnp import needs_pycapnp
 
 SCHEMAS = ROOT / "schemas"
 

@@ -14,10 +14,10 @@ from raft.wire.codec import DecodeError, UnionCodec
 from raft.wire.encoding import decode, encode
 from raft.wire.frames import Frame
 from raftviz.api.frames import VIEWER_FRAMES, ViewerFrame
-from tests import sample
-from tests.fake_lab import Stream, cluster
 from tests.raft.wire.generate import USES_PYCAPNP, layouts
 from tests.raft.wire.samples import ENTRIES, SAMPLES, any_value
+from tests.support import sample
+from tests.support.fake_lab import Stream, cluster
 
 if not USES_PYCAPNP:
     pytest.skip("these tests compare the codec with pycapnp", allow_module_level=True)

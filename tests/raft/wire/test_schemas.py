@@ -14,8 +14,8 @@ from raft.transport import peer_link as link
 from raft.wire.encoding import MAX_FRAME, MAX_OBSERVATION
 from raft.wire.frames import PROTOCOL_VERSION
 from raft.wire.schema import load_schema
-from tests.paths import ROOT
-from tests.pycapnp import needs_pycapnp
+from tests.support.paths import ROOT
+from tests.support.pycapnp import needs_pycapnp
 
 SCHEMAS = ROOT / "schemas"
 NAMES = sorted(path.stem for path in SCHEMAS.glob("*.capnp"))

@@ -51,8 +51,8 @@ from raftviz.model.events import (
     Warned,
 )
 from raftviz.model.view import ClusterView
-from tests.deadline import DEADLINE
-from tests.systems import needs_zygote
+from tests.support.deadline import DEADLINE
+from tests.support.systems import needs_zygote
 
 pytestmark = pytest.mark.processes
 

@@ -28,7 +28,7 @@ from raftviz.web.lab import PageLab
 from tests.raftviz.cli.test_main import raftviz
 from tests.raftviz.tui.harness import explorer, lab_of
 from tests.raftviz.tui.scenes import replication
-from tests.test_borders import MODULES, name, nodes
+from tests.repository.test_borders import MODULES, name, nodes
 
 PROGRAM = "sh -c 'touch STARTED' x"
 PORT = 28_999

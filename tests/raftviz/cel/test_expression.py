@@ -12,7 +12,7 @@ from raftviz.cel.operations import MISSING
 from raftviz.cel.time import Duration, Timestamp
 from raftviz.model.conditions.condition import Condition
 from raftviz.model.view import ClusterView
-from tests import sample
+from tests.support import sample
 
 VALUES = {
     "n": 3,

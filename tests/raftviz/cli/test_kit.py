@@ -6,10 +6,10 @@ from pathlib import Path
 import pytest
 
 from raftviz.cli.kit import NEXT_COMMANDS
-from tests.paths import ROOT
 from tests.programs import python_program
 from tests.raftviz.cli.test_main import raftviz
 from tests.raftviz.kits.driver import driven
+from tests.support.paths import ROOT
 
 
 @pytest.fixture(autouse=True)

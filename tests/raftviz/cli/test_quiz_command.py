@@ -13,9 +13,9 @@ from raftviz.exam.questions import generate
 from raftviz.lesson import outlines
 from raftviz.lesson.quiz.questions import draw, eligible
 from raftviz.lesson.saved_progress import LessonProgress, ProgressStore
-from tests.deadline import DEADLINE
 from tests.raft.cli.test_current_directory import DELETED
 from tests.raftviz.cli.test_main import raftviz
+from tests.support.deadline import DEADLINE
 
 HOMEWORK = "quiz", "--homework", "week3.q2.v1"
 

@@ -16,11 +16,11 @@ import pytest
 from click.testing import CliRunner
 
 from raftviz.cli.main import main
-from tests.cases import few
-from tests.deadline import DEADLINE
-from tests.paths import ROOT
-from tests.processes import assert_all_exit, of_run
-from tests.systems import linux_only
+from tests.support.cases import few
+from tests.support.deadline import DEADLINE
+from tests.support.paths import ROOT
+from tests.support.processes import assert_all_exit, of_run
+from tests.support.systems import linux_only
 
 COMMAND = [sys.executable, "-m", "raftviz", "run"]
 

@@ -9,8 +9,8 @@ from raftviz.api.options import LabOptions
 from raftviz.commands import language
 from raftviz.lab.launch.embedded import EmbeddedLab
 from raftviz.model.events import CommandBegun, CommandGiven
-from tests.fake_lab import FakeLab, cluster
 from tests.raftviz.tui.harness import explorer, show, text_of
+from tests.support.fake_lab import FakeLab, cluster
 
 
 @pytest.fixture

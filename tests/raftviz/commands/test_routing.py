@@ -12,8 +12,8 @@ from raftviz.lab import run
 from raftviz.lab.commands.dispatch import Dispatcher
 from raftviz.lab.launch.embedded import EmbeddedLab
 from raftviz.tui.actions import commands
-from tests.fake_lab import FakeLab, cluster
 from tests.raftviz.tui.harness import explorer
+from tests.support.fake_lab import FakeLab, cluster
 
 
 async def test_every_command_on_the_cluster_has_a_handler_in_the_dispatcher(monkeypatch):

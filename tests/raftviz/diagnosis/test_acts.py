@@ -7,9 +7,9 @@ import pytest
 from raft.core import events as core
 from raft.wire.frames import JsonMessage
 from raftviz.model import events as ev
-from tests.fake_lab import entries
 from tests.raftviz.diagnosis.test_reports import Programs, working
 from tests.raftviz.diagnosis.test_trust import LOG, names
+from tests.support.fake_lab import entries
 
 
 class Exchanges(Programs):

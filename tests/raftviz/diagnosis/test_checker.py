@@ -8,7 +8,7 @@ from raftviz.model.checkers import linearizability
 from raftviz.model.events import OperationInvoked, OperationKind, OperationReturned, Outcome
 from raftviz.model.text.events import verdict_text
 from raftviz.model.view import ClusterView
-from tests.fake_lab import Stream, cluster, entries
+from tests.support.fake_lab import Stream, cluster, entries
 
 LOG = entries(1, 1)
 WRITE = (

@@ -7,10 +7,10 @@ from raftviz.diagnosis.programs.followers import FOLLOW_LEADER_COMMIT
 from raftviz.diagnosis.source_lines import ActAtIndex, LogAct
 from raftviz.model import events as ev
 from raftviz.model.faults import DiskDamaged
-from tests.fake_lab import entries
 from tests.raftviz.diagnosis.test_acts import Exchanges, deliver, steps
 from tests.raftviz.diagnosis.test_reports import working
 from tests.raftviz.diagnosis.test_trust import names
+from tests.support.fake_lab import entries
 
 
 def send_entry(programs, follower, commit=0):

@@ -17,7 +17,7 @@ from raftviz.model.faults import DiskDamaged
 from raftviz.model.maelstrom import reported_entry
 from raftviz.model.text.values import clock_text
 from raftviz.model.view import ClusterView
-from tests.fake_lab import Stream, entries, server_state, spawned, started
+from tests.support.fake_lab import Stream, entries, server_state, spawned, started
 
 
 class Programs:

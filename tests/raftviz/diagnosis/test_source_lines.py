@@ -7,8 +7,8 @@ import pytest
 from raft.core import events as core
 from raft.core.messages import Granted
 from raftviz.diagnosis.source_lines import ActAtIndex, LogAct
-from tests.fake_lab import entries, server_state
 from tests.raftviz.diagnosis.test_reports import working
+from tests.support.fake_lab import entries, server_state
 
 LINE = "raft.go:7"
 

@@ -10,7 +10,6 @@ from raftviz.diagnosis.stalls.detector import StallDetector
 from raftviz.model import events as ev
 from raftviz.model.faults import ServerClockChanged
 from raftviz.model.view import ClusterView
-from tests.fake_lab import Stream, cluster, entries
 from tests.raftviz.model.explain.views import (
     LED,
     UNCOMMITTED,
@@ -21,6 +20,7 @@ from tests.raftviz.model.explain.views import (
     returned,
     sent,
 )
+from tests.support.fake_lab import Stream, cluster, entries
 
 
 def stall_after(seconds, events, after_a_second=()):

@@ -8,7 +8,6 @@ from raft.core.messages import Granted
 from raft.wire.frames import JsonMessage
 from raftviz.model import events as ev
 from raftviz.model.faults import DiskDamaged
-from tests.fake_lab import entries, server_state
 from tests.raftviz.diagnosis.test_reports import (
     Programs,
     commits_alone,
@@ -17,6 +16,7 @@ from tests.raftviz.diagnosis.test_reports import (
     votes_for_a_shorter_log,
     working,
 )
+from tests.support.fake_lab import entries, server_state
 
 LOG = entries(1, 1, 1)
 """The log of every server of ``working()``."""

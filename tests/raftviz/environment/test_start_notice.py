@@ -2,8 +2,8 @@
 
 import pytest
 
-from tests.grid import Grid
 from tests.raftviz.tui.output.pseudo_terminal import explorer_on_pty
+from tests.support.grid import Grid
 
 NOTICE = "Starting raftviz..."
 ENTERS_ITS_SCREEN = "\x1b[?1049h"

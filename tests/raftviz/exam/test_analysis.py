@@ -12,8 +12,8 @@ from raftviz.exam.analysis import analyse, analyse_possible
 from raftviz.exam.logs import LogsError
 from raftviz.exam.reading import read_logs
 from raftviz.exam.terms import LeaderTerm
-from tests import sample
 from tests.raftviz.exam import brute_force as brute
+from tests.support import sample
 
 thorough, slow = pytest.mark.thorough, pytest.mark.slow
 

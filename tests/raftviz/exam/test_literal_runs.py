@@ -15,8 +15,8 @@ from raftviz.exam.questions import KINDS, generate
 from raftviz.exam.script import settings_of
 from raftviz.lab.launch.batch import run_batch
 from raftviz.model.view import ClusterView
-from tests import sample
 from tests.raftviz.exam import brute_force
+from tests.support import sample
 
 MAX_DELIVERIES = 40
 MAX_NEW_INDEXES = 3

@@ -14,8 +14,8 @@ from raftviz.exam.logs import LogsError, format_logs
 from raftviz.lab.launch.batch import run_batch
 from raftviz.model.view import ClusterView
 from raftviz.script.logs import logs_walkthrough
-from tests import sample
 from tests.raftviz.exam.test_script import FIGURE_7, random_logs, start_of_conclusions, terms_of
+from tests.support import sample
 
 
 def check(text):

@@ -15,7 +15,7 @@ from raftviz.experiments.report import table
 from raftviz.experiments.trials import Results, Trial
 from raftviz.lesson.lesson import LessonError
 from raftviz.model.simulation import SIMULATION_VERSION
-from tests import sample
+from tests.support import sample
 
 FAILOVER = """
 title = "How long nobody leads"

@@ -24,9 +24,9 @@ from raftviz.lesson.run import LessonRun
 from raftviz.model.events import Program
 from raftviz.model.view import ClusterView
 from raftviz.recording.chapters import last_cluster, open_recording, recorded_events
-from tests.fake_lab import Stream, cluster
 from tests.raftviz.cli.test_main import raftviz
 from tests.raftviz.tui.scenes import put
+from tests.support.fake_lab import Stream, cluster
 
 STORY = "wait leader != 0\nput x 1\nkill leader\nwait leader != 0\nput x 2\nwait 300ms"
 

@@ -8,8 +8,8 @@ from raftviz.export.comparison import ComparedRun, compare
 from raftviz.export.json_events import is_json_events, open_json_events
 from raftviz.export.shiviz import shiviz_log
 from raftviz.model.text.json_reader import event_of
-from tests.paths import ROOT
 from tests.raftviz.cli.test_main import raftviz
+from tests.support.paths import ROOT
 
 GOLDEN = ROOT / "tests" / "compatibility" / "golden" / "json-events" / "9a1ba67"
 LINES = (GOLDEN / "failover.jsonl").read_text().splitlines()

@@ -11,7 +11,7 @@ from raftviz.model.events import (
     OperationReturned,
     Outcome,
 )
-from tests.fake_lab import Stream, cluster
+from tests.support.fake_lab import Stream, cluster
 
 ROWS = {
     Outcome.OK: "writes acknowledged",

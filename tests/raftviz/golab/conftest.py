@@ -10,10 +10,10 @@ from raftviz.golab import overlay
 from raftviz.golab.build import OLDEST, build_lab
 from raftviz.lab.backends import process
 from raftviz.lab.maelstrom.adapter import Adapter
-from tests.deadline import DEADLINE
 from tests.raftviz.golab.trees import write_tree
-from tests.systems import require_go
-from tests.workers import in_turn
+from tests.support.deadline import DEADLINE
+from tests.support.systems import require_go
+from tests.support.workers import in_turn
 
 
 @pytest.fixture(autouse=True)

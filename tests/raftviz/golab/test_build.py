@@ -11,10 +11,10 @@ import pytest
 from raftviz.golab.build import _Go, build_lab
 from raftviz.golab.overlay import HARNESS, go_overlay, lab_overlay
 from raftviz.golab.skeleton import Skeleton
-from tests.paths import ROOT
 from tests.raftviz.cli.test_main import raftviz
 from tests.raftviz.golab.runs import findings, passes
 from tests.raftviz.golab.trees import LAYOUTS, SOURCES, contents, edit, write_tree
+from tests.support.paths import ROOT
 
 pytestmark = pytest.mark.thorough
 

@@ -12,10 +12,10 @@ from raftviz.lab.clock.scheduler import Scheduler
 from raftviz.lab.maelstrom.adapter import Adapter
 from raftviz.lab.maelstrom.process import MaelstromProcess
 from raftviz.seeds.blocks.layout import SCREEN_ROWS, height
-from tests.deadline import DEADLINE
 from tests.raftviz.cli.test_main import raftviz
 from tests.raftviz.golab.runs import findings, passes
 from tests.raftviz.tui.harness import explorer, show, text_of
+from tests.support.deadline import DEADLINE
 
 pytestmark = pytest.mark.thorough
 

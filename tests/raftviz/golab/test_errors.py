@@ -8,10 +8,10 @@ import pytest
 
 from raftviz.golab import build
 from raftviz.web.address import AddressError, parse_link
-from tests.paths import ROOT
 from tests.raftviz.cli.test_main import raftviz
 from tests.raftviz.golab.runs import findings
 from tests.raftviz.golab.trees import edit, write_tree
+from tests.support.paths import ROOT
 
 SUPPORTED = "Go {}.{} to {}.{}".format(*build.OLDEST, *build.NEWEST)
 TOO_NEW = f"go{build.NEWEST[0]}.{build.NEWEST[1] + 1}.0"

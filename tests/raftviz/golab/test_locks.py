@@ -6,10 +6,10 @@ from itertools import pairwise
 import pytest
 
 from raftviz.lab.backends import process
-from tests.deadline import DEADLINE
 from tests.raftviz.cli.test_main import raftviz
 from tests.raftviz.golab.runs import passes, run
 from tests.raftviz.golab.trees import place
+from tests.support.deadline import DEADLINE
 
 pytestmark = pytest.mark.thorough
 

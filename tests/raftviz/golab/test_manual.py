@@ -7,10 +7,10 @@ from pathlib import Path
 import pytest
 
 from tests.docs.pages import Page
-from tests.paths import ROOT
 from tests.raftviz.cli.test_main import raftviz
 from tests.raftviz.golab.runs import findings
 from tests.raftviz.golab.trees import edit, place, write_tree
+from tests.support.paths import ROOT
 
 pytestmark = pytest.mark.thorough
 

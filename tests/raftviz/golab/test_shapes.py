@@ -3,7 +3,7 @@
 import pytest
 
 from tests.raftviz.golab.runs import findings, passes
-from tests.sample import seeds
+from tests.support.sample import seeds
 
 pytestmark = pytest.mark.thorough
 

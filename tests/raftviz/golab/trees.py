@@ -2,7 +2,7 @@
 
 import shutil
 
-from tests.paths import ROOT
+from tests.support.paths import ROOT
 
 SOURCES = ROOT / "tests" / "programs" / "golab"
 

@@ -15,8 +15,8 @@ from raftviz.model.events import Program
 from raftviz.seeds.run import NO_RECOVERY, SeedJob, run
 from raftviz.staged_check.course import STAGES
 from raftviz.staged_check.run import StageStatus, check_stages
-from tests import sample
 from tests.programs import BUGS, FOLDER, kv_raft
+from tests.support import sample
 
 pytestmark = pytest.mark.usefixtures("forked_programs")
 

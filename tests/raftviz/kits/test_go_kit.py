@@ -8,10 +8,10 @@ from functools import cache
 import pytest
 
 from raft.system.shell import quote_path
-from tests.paths import ROOT
 from tests.raftviz.cli.test_main import raftviz
 from tests.raftviz.kits.driver import driven
-from tests.systems import require_go
+from tests.support.paths import ROOT
+from tests.support.systems import require_go
 
 PROGRAMS = ROOT / "tests" / "programs" / "go"
 

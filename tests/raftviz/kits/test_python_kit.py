@@ -7,9 +7,9 @@ import sys
 
 import pytest
 
-from tests.paths import ROOT
 from tests.programs import kv_raft, python_program
 from tests.raftviz.kits.driver import driven
+from tests.support.paths import ROOT
 
 KIT = ROOT / "raftviz" / "kits" / "python" / "node.py"
 

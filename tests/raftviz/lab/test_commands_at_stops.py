@@ -18,9 +18,9 @@ from raftviz.lab.launch.batch import run_batch
 from raftviz.model.events import Verdict
 from raftviz.script.loader import load_script
 from raftviz.script.runner import ScriptRunner
-from tests import sample
 from tests.raftviz.lab.test_holds import trace_of
 from tests.raftviz.lab.test_one_run import Driver
+from tests.support import sample
 
 NEXT = str(NextStop())
 STATED_BOUND = 10.0

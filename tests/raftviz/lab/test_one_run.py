@@ -18,7 +18,7 @@ from raftviz.lab.launch.batch import run_batch
 from raftviz.model.events import CommandGiven, OperationReturned
 from raftviz.model.trace import change_of
 from raftviz.model.view import ClusterView
-from tests import sample
+from tests.support import sample
 
 FAULTS = [
     *(

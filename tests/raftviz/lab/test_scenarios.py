@@ -8,7 +8,7 @@ from raft.core.events import Role
 from raft.core.messages import EntryKind
 from raft.machine.kv import describe
 from raftviz.model.events import Outcome
-from tests.cases import few
+from tests.support.cases import few
 
 
 def roles(view):

@@ -7,7 +7,7 @@ from raftviz import scenarios
 from raftviz.cli.main import main
 from raftviz.commands.scripts import Expect
 from raftviz.script.parser import options, read_script
-from tests import sample
+from tests.support import sample
 
 OFTEN = {"figure-8", "rolling-replacement"}
 """Played on processes in every run; the others in the longer one, and within one process always

@@ -17,7 +17,7 @@ from raftviz.lab.launch.batch import run_batch
 from raftviz.model.events import ServerExited, Verdict
 from raftviz.model.presentation import MarkKind
 from raftviz.model.view import ClusterView
-from tests import sample
+from tests.support import sample
 
 STOPS = "a server stops, for it finds itself in a state that cannot be"
 LED = "timeout 1; wait settled"

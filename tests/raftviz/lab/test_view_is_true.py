@@ -10,8 +10,8 @@ from raft.core.events import Role
 from raftviz.lab.launch.batch import run_batch
 from raftviz.model.checkers.safety import SafetyChecker
 from raftviz.model.view import ClusterView
-from tests.cases import few
 from tests.raftviz.lab.commands.test_every_command_ends import OPTIONS, any_command
+from tests.support.cases import few
 
 CLIENTS = ("put x 1", "put y 2", "load 50/s", "restart all", "resume all")
 """Besides, so that there is something to see."""

@@ -7,8 +7,8 @@ from raftviz.exam.homework import MAX_COMMANDS, MAX_SECONDS, Solution
 from raftviz.lesson import Step
 from raftviz.lesson.challenge.rules import ChallengeRules, allowed_text, count
 from raftviz.model.events import CommandBegun, CommandGiven, Event, Warned
-from tests.fake_lab import cluster, started
 from tests.raftviz.model.test_whole_protocol import folded
+from tests.support.fake_lab import cluster, started
 
 VIEW = folded(*cluster(3, leader=1, term=1))
 CHALLENGE = Step("Step", "Text", par=2, revision=3)

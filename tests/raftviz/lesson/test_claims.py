@@ -22,9 +22,9 @@ from raftviz.model.conditions.variables import variables
 from raftviz.model.events import MessageSent
 from raftviz.model.text.messages import kind_of
 from raftviz.model.view import ClusterView
-from tests.cases import only
 from tests.raftviz.lesson.claims import CLAIMS, UNDECIDED
 from tests.raftviz.lesson.claims.vocabulary import ExplainedInWhy
+from tests.support.cases import only
 
 USUAL_LESSONS = *core_path.LESSONS, "members", "lost-disk"
 """The lessons whose proofs are played without the slow tests."""

@@ -17,7 +17,7 @@ from raftviz.lesson.quiz.score import Score
 from raftviz.lesson.watched_run import WatchedRun
 from raftviz.model.conditions.variables import variables
 from raftviz.model.view import ClusterView
-from tests import sample
+from tests.support import sample
 
 generate_once = cache(generate)
 

@@ -13,8 +13,8 @@ from PIL.ImageColor import colormap
 from raftviz import lesson
 from raftviz.lesson.ids import former_steps
 from raftviz.lesson.rehearsal import rehearse
-from tests import sample
-from tests.paths import ROOT
+from tests.support import sample
+from tests.support.paths import ROOT
 
 
 def wrong_with(

@@ -9,7 +9,7 @@ from raftviz import scenarios
 from raftviz.lesson import LessonError, names
 from raftviz.lesson.library import folder, read
 from raftviz.script.parser import ScriptError, read_script
-from tests import sample
+from tests.support import sample
 
 LESSONS = {name: (folder() / f"{name}.md").read_bytes() for name in names()}
 SCRIPTS = {name: scenarios.path(name).read_bytes() for name in scenarios.names()}

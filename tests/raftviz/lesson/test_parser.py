@@ -15,7 +15,7 @@ from raftviz.lesson.library import MAX_BYTES
 from raftviz.lesson.parsing.commands import MAX_COMMANDS
 from raftviz.lesson.parsing.parser import MAX_STEPS, parse
 from raftviz.lesson.table import MAX_TABLE
-from tests.paths import ROOT
+from tests.support.paths import ROOT
 
 WHOLE = """\
 +++

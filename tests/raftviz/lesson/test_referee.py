@@ -15,8 +15,8 @@ from raftviz.lesson.referee.effects import effects
 from raftviz.lesson.referee.moves import Pattern, Task
 from raftviz.model.events import ServerExited
 from raftviz.model.view import ClusterView
-from tests.deadline import DEADLINE
-from tests.fake_lab import Stream, cluster, entries
+from tests.support.deadline import DEADLINE
+from tests.support.fake_lab import Stream, cluster, entries
 
 CRASH = {"goal": "leader > 1", "solution": ("kill 1",)}
 VOTE = {

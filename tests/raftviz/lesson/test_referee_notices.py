@@ -6,9 +6,9 @@ from raftviz.lesson.lesson import Advice
 from raftviz.lesson.notices import NoticeKind
 from raftviz.lesson.referee.states import change_of_logs, state_of
 from raftviz.model.events import Event, Verdict
-from tests.fake_lab import cluster, entries, server_state
 from tests.raftviz.lesson.test_referee import CRASH, VOTE, play
 from tests.raftviz.model.test_whole_protocol import folded
+from tests.support.fake_lab import cluster, entries, server_state
 
 WRITE = {"goal": "s3.last_index == 2", "solution": ("put x 1",)}
 

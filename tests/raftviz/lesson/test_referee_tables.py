@@ -11,9 +11,9 @@ from raftviz.lesson.referee.reads import may_change_logs
 from raftviz.lesson.referee.referee import waits_of
 from raftviz.lesson.referee.states import ServerState, change_of_roles, state_of
 from raftviz.model.events import LinkChanged, ServerPaused
-from tests.fake_lab import cluster, entries, server_state
 from tests.raftviz.lesson.test_referee import CRASH, VOTE, play
 from tests.raftviz.model.test_whole_protocol import folded
+from tests.support.fake_lab import cluster, entries, server_state
 
 VIEW = folded(*cluster(3, leader=1, term=1, log=entries(1)))
 LEFT_SCENE = "The fork has left this step's scene."

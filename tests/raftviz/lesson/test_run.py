@@ -15,8 +15,8 @@ from raftviz.model.events import (
     ServerExited,
 )
 from raftviz.model.view import ClusterView
-from tests.deadline import DEADLINE
-from tests.fake_lab import (
+from tests.support.deadline import DEADLINE
+from tests.support.fake_lab import (
     Emitted,
     FakeLab,
     Stream,

@@ -10,7 +10,7 @@ from click.testing import CliRunner
 from raftviz.cli.main import main
 from raftviz.manual.pages import Manual
 from raftviz.tui.manual.pager import ManualPager
-from tests.test_borders import MODULES, ROOT, nodes
+from tests.repository.test_borders import MODULES, ROOT, nodes
 
 MANUAL = Manual()
 FILE_OF_A_CLONE = re.compile(r"\b(docs|tests|schemas|lessons)/[\w/-]+\.\w+|README\.md\b|install -e")

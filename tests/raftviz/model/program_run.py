@@ -9,7 +9,7 @@ from raft.core.messages import Granted
 from raft.wire.frames import JsonMessage
 from raftviz.model import events as ev
 from raftviz.model.maelstrom import reported_entry
-from tests.fake_lab import Stream, server_state, spawned, started
+from tests.support.fake_lab import Stream, server_state, spawned, started
 
 WRITE = reported_entry(1, {"type": "write", "key": "x", "value": 2})
 CAS = reported_entry(1, {"body": {"type": "cas", "key": "x", "from": 2, "to": 3}})

@@ -31,7 +31,7 @@ from raftviz.model.events import (
     ServerPaused,
     ServerResumed,
 )
-from tests.fake_lab import Emitted, Stream, spawned, started
+from tests.support.fake_lab import Emitted, Stream, spawned, started
 
 
 class NoChecker:

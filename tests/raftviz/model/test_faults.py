@@ -27,7 +27,7 @@ from raftviz.model.text.events import describe, noteworthy
 from raftviz.model.text.faults import broken_text, disk_mark
 from raftviz.model.text.json import event_json
 from raftviz.model.view import ClusterView, LinkView
-from tests.fake_lab import Emitted, Stream, cluster, spawned, started
+from tests.support.fake_lab import Emitted, Stream, cluster, spawned, started
 
 S2, S3, S6 = map(ServerId, (2, 3, 6))
 SLOW = DiskChanged(S3, delay=0.05)

@@ -12,7 +12,7 @@ from raftviz.diagnosis.rpcs.history import RpcHistory
 from raftviz.model import events as ev
 from raftviz.model.journal import Flight, Journal
 from raftviz.model.view import ClusterView
-from tests.fake_lab import Stream
+from tests.support.fake_lab import Stream
 
 
 def view_after(*emitted, kept=100):

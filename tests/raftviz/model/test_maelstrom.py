@@ -27,8 +27,8 @@ from raftviz.model.text.json import event_json
 from raftviz.model.text.json_reader import event_of
 from raftviz.model.text.messages import MessageKind, kind_of, message_name, message_text
 from raftviz.model.view import ClusterView
-from tests.fake_lab import Stream
 from tests.raftviz.model.program_run import CAS, WRITE, message, opening, program_run, role
+from tests.support.fake_lab import Stream
 
 GUESS = (1, ev.RoleGuessed(Role.LEADER, 2))
 LEADS = [(1, role(Role.LEADER, 1)), (1, core.EntriesAppended(1, (WRITE, CAS)))]

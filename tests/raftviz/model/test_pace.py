@@ -28,8 +28,8 @@ from raftviz.model.pace import (
 )
 from raftviz.model.text.messages import MessageKind, kind_of
 from raftviz.model.view import ClusterView
-from tests.cases import only
-from tests.fake_lab import started
+from tests.support.cases import only
+from tests.support.fake_lab import started
 
 ELECTED = "timeout 1; wait settled; wait 100ms"
 

@@ -6,7 +6,7 @@ from raft.core.events import EntriesAppended, Role, RoleChanged, RoleReason
 from raft.core.messages import Entry, EntryKind
 from raftviz.model.events import Event, Warned
 from raftviz.model.trace import TraceCheck, TraceEntry
-from tests.traces import parse_change, trace_of
+from tests.support.traces import parse_change, trace_of
 
 CANDIDATE, LEADER = TraceEntry(0.1, 1, "candidate term 1"), TraceEntry(0.2, 1, "leader term 1")
 

@@ -74,8 +74,8 @@ from raftviz.model.key_value import KnownMachine, command_text
 from raftviz.model.link_rules import LinkRules
 from raftviz.model.storage import prefix
 from raftviz.model.view import OPERATIONS_KEPT, ClusterView, LinkView
-from tests.fake_lab import Emitted, Stream, cluster, entries, server_state, spawned, started
 from tests.raftviz.model.simulated import SimulatedLab
+from tests.support.fake_lab import Emitted, Stream, cluster, entries, server_state, spawned, started
 
 S1, S2, S3 = ServerId(1), ServerId(2), ServerId(3)
 

@@ -50,7 +50,7 @@ from raftviz.model.key_value import command_text
 from raftviz.model.text.events import describe, noteworthy
 from raftviz.model.view import ClusterView
 from raftviz.tui.state.messages import look_of
-from tests.fake_lab import Emitted, Stream, cluster, entries, server_state, spawned
+from tests.support.fake_lab import Emitted, Stream, cluster, entries, server_state, spawned
 
 S1, S2, S3 = ServerId(1), ServerId(2), ServerId(3)
 T1, T3, T4 = Term(1), Term(3), Term(4)

@@ -16,9 +16,9 @@ from raftviz.model.events import CommandBegun
 from raftviz.model.explain.situation import situation_of
 from raftviz.model.key_value import command_text
 from raftviz.model.view import ClusterView
-from tests.deadline import DEADLINE
 from tests.raftviz.cli.test_main import raftviz
 from tests.raftviz.own_machine.replicas import MACHINES, line_of
+from tests.support.deadline import DEADLINE
 
 pytestmark = pytest.mark.processes
 

@@ -39,7 +39,7 @@ from raftviz.recording.chapters import (
     recorded_events,
 )
 from raftviz.recording.replay_plan import FORK_CANCELLED
-from tests.cases import slow
+from tests.support.cases import slow
 
 
 def folded(events):

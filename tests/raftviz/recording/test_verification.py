@@ -16,7 +16,7 @@ from raftviz.lab.launch.playback import RecordedLab
 from raftviz.recording.chapters import open_recording, recorded_events
 from raftviz.recording.verification import RecordedTrace, Verifier
 from tests.raftviz.cli.test_main import raftviz
-from tests.traces import trace_of
+from tests.support.traces import trace_of
 
 SCRIPT = "wait leader != 0\nput x 1\nkill leader\nwait leader != 0\nget x"
 DIVERGES = (

@@ -32,7 +32,7 @@ from raftviz.model.faults import RuleBroken, RuleMended
 from raftviz.model.text.answers import PENDING
 from raftviz.script.parser import read_script
 from raftviz.script.runner import ScriptRunner, Transcript
-from tests.fake_lab import Emitted, FakeLab, cluster, entries, server_state
+from tests.support.fake_lab import Emitted, FakeLab, cluster, entries, server_state
 
 FIVE = cluster(5, leader=2, term=3)
 
@@ -333,7 +333,7 @@ def test_headless_code_loads_nothing_for_terminals() -> None:
         "import asyncio, io, sys\n"
         "from raftviz.script.runner import ScriptRunner, Transcript\n"
         "from raftviz.script.parser import read_script\n"
-        "from tests.fake_lab import FakeLab, cluster\n"
+        "from tests.support.fake_lab import FakeLab, cluster\n"
         "async def play():\n"
         "    lab = FakeLab(*cluster(5, leader=2, term=3))\n"
         "    lines = read_script(b'kill 1\\nexpect leader == 2 within 9s', 5)\n"

@@ -32,13 +32,13 @@ from raftviz.seeds.blocks.layout import SCREEN_ROWS, height
 from raftviz.seeds.program_plan import TimedStep
 from raftviz.seeds.run import NO_RECOVERY, SeedJob, SeedResult, run, serves
 from raftviz.seeds.workload import CAS, EXTRAS
-from tests import sample
-from tests.cases import slow
-from tests.deadline import DEADLINE
 from tests.programs import ELECTION, FOLDER, kv_raft, python_program
 from tests.raftviz.tui.harness import WIDE
 from tests.raftviz.tui.output.test_terminal import Terminal
-from tests.systems import needs_zygote
+from tests.support import sample
+from tests.support.cases import slow
+from tests.support.deadline import DEADLINE
+from tests.support.systems import needs_zygote
 
 pytestmark = pytest.mark.usefixtures("forked_programs")
 

@@ -15,7 +15,7 @@ from raftviz.cli.main import main
 from raftviz.script.parser import options, read_script
 from raftviz.seeds.plan import planned
 from raftviz.seeds.run import SeedJob, run
-from tests import sample
+from tests.support import sample
 
 CAUGHT = {
     "half-is-a-quorum": "Majority of Votes",

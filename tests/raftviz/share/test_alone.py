@@ -27,10 +27,10 @@ from raftviz.share.server import EXPLORER_PATH, ShareServer
 from raftviz.tui import sharing
 from raftviz.web import watched
 from raftviz.web.watched import WatchedLab
-from tests.deadline import DEADLINE
-from tests.fake_lab import FakeLab, Stream, cluster
 from tests.raftviz.share.guest import line_to
 from tests.raftviz.tui.harness import explorer, show
+from tests.support.deadline import DEADLINE
+from tests.support.fake_lab import FakeLab, Stream, cluster
 
 TEXT = "what a page has in it, " * 40_000
 

@@ -13,12 +13,12 @@ import pytest
 
 from raftviz.lesson import load
 from raftviz.share.endpoint import ShareEndpoint
-from tests import sample
-from tests.bench.terminal import Explorer
 from tests.raftviz.share.guest import Guest, guest
 from tests.raftviz.share.test_server import GARBAGE, send
 from tests.raftviz.web.browser import CHROMIUM, browser
 from tests.raftviz.web.firefox import FIREFOX, firefox
+from tests.support import sample
+from tests.support.terminal import Explorer
 
 QUESTION = load("elections").steps[0].question
 GUESTS = 200

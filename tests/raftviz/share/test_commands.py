@@ -12,11 +12,11 @@ from raftviz.commands.language import CommandText
 from raftviz.share import commands, tls
 from raftviz.share.endpoint import ShareError, listen
 from raftviz.share.server import ShareServer
-from tests.fake_lab import FakeLab, cluster
 from tests.raftviz.share.guest import line_to
 from tests.raftviz.share.test_page import RED
 from tests.raftviz.tui.harness import explorer, show, text_of
 from tests.raftviz.web.browser import CHROMIUM, browser
+from tests.support.fake_lab import FakeLab, cluster
 
 
 @pytest.fixture

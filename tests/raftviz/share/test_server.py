@@ -17,9 +17,9 @@ from raftviz.model.poll import Poll
 from raftviz.share.endpoint import ShareEndpoint, ShareError, listen
 from raftviz.share.guests import BURST, MAX_ADDRESSES, MAX_RECEIVED, ConnectionLimiter
 from raftviz.share.server import CLASS_ENDED, ShareServer
-from tests import sample
-from tests.deadline import DEADLINE
 from tests.raftviz.share.guest import Guest, guest, line_to
+from tests.support import sample
+from tests.support.deadline import DEADLINE
 
 ENTER = (
     b"GET /{secret} HTTP/1.1\r\nHost: {host}\r\nOrigin: http://{host}\r\nConnection: Upgrade\r\n"

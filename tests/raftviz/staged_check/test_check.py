@@ -20,8 +20,8 @@ from raftviz.script.walkthrough import parse_walkthrough
 from raftviz.seeds.blocks.layout import SCREEN_ROWS, height
 from raftviz.seeds.run import play
 from raftviz.staged_check.course import STAGES, Need
-from tests import sample
 from tests.programs import ELECTION, FOLDER, kv_raft, python_program
+from tests.support import sample
 
 LISTED = [scenario for stage in STAGES.values() for scenario in stage]
 PLAYED = [*LISTED, *(scenario.substitute for scenario in LISTED if scenario.substitute)]

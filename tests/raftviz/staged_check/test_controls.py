@@ -13,9 +13,9 @@ from raft.system import shell
 from raftviz.cli.main import main
 from raftviz.cli.seed_search.output import NOT_DETERMINISTIC
 from raftviz.environment.exit_status import INCOMPLETE, PASSED
-from tests import sample
-from tests.paths import ROOT
 from tests.programs import FOLDER, python_program
+from tests.support import sample
+from tests.support.paths import ROOT
 
 pytestmark = pytest.mark.slow
 

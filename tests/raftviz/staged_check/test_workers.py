@@ -15,9 +15,9 @@ from click.testing import CliRunner
 from raftviz.api.lab import LabError
 from raftviz.cli.main import main
 from raftviz.staged_check import run, workers
-from tests.deadline import DEADLINE
 from tests.programs import kv_raft
 from tests.raftviz.staged_check.test_check import changed, check
+from tests.support.deadline import DEADLINE
 
 NAMES = ["election", "unreliable-network"]
 

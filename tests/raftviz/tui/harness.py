@@ -15,8 +15,8 @@ from raftviz.script.walkthrough import Walkthrough
 from raftviz.tui.explorer import Explorer
 from raftviz.tui.state.redraw import watched_fields
 from raftviz.tui.state.screen import ScreenState
-from tests.fake_lab import FakeLab
 from tests.raftviz.tui.scenes import Moment
+from tests.support.fake_lab import FakeLab
 
 WIDE, MIDDLE, NARROW, TINY = (160, 48), (100, 30), (80, 24), (60, 24)
 

@@ -44,7 +44,7 @@ from raftviz.model.events import (
     ServerExited,
     ServerPaused,
 )
-from tests.fake_lab import Emitted, cluster, server_state
+from tests.support.fake_lab import Emitted, cluster, server_state
 
 AT = 12.340
 """The moment of every scene, in virtual seconds; the machine's clock stands at 0."""

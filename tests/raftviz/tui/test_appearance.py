@@ -13,9 +13,9 @@ from raftviz.tui.draw.theme import THEMES
 from raftviz.tui.explorer import Explorer
 from raftviz.tui.state.preferences.document import Preferences
 from raftviz.tui.state.preferences.store import MemoryStore
-from tests.fake_lab import cluster
 from tests.raftviz.tui.harness import NARROW, lab_of, promise, show, text_of
 from tests.raftviz.tui.scenes import replication
+from tests.support.fake_lab import cluster
 
 SAVED = 'theme = "light"\nlayout = "logs"\n'
 

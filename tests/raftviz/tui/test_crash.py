@@ -7,8 +7,8 @@ from textual.drivers.headless_driver import HeadlessDriver
 
 from raftviz.tui import app
 from raftviz.tui.explorer import Explorer
-from tests.fake_lab import FakeLab
 from tests.raftviz.tui.harness import promise
+from tests.support.fake_lab import FakeLab
 
 
 def input_thread_crashes(explorer):

@@ -16,10 +16,10 @@ from raftviz.api.lab import Ending, Lab, LabError
 from raftviz.model.events import Verdict, Warned
 from raftviz.tui.explorer import BATCH_SIZE, Explorer
 from raftviz.tui.output.frame_rate import FrameRate
-from tests.deadline import DEADLINE
-from tests.fake_lab import FakeLab, cluster, started
 from tests.raftviz.tui.harness import WIDE, explorer, lab_of, show, text_of
 from tests.raftviz.tui.scenes import frozen, replication
+from tests.support.deadline import DEADLINE
+from tests.support.fake_lab import FakeLab, cluster, started
 
 
 @pytest.mark.thorough

@@ -19,9 +19,9 @@ from raftviz.model.faults import (
     ServerAdded,
     ServerClockChanged,
 )
-from tests.fake_lab import FakeLab, cluster
 from tests.raftviz.tui.harness import NARROW, WIDE, explorer, lab_of, show, text_of
 from tests.raftviz.tui.scenes import AT, replication
+from tests.support.fake_lab import FakeLab, cluster
 
 S2, S3, S4 = map(ServerId, (2, 3, 4))
 

@@ -7,11 +7,11 @@ import pytest
 from raftviz.model.events import ServerExited
 from raftviz.tui.scene.offers.menus import OfCluster, OfLink, OfServer, OfStall, menu_of, notes_of
 from raftviz.tui.state.lab import LabEnding, LabStatus
-from tests.fake_lab import FakeLab, cluster
 from tests.raftviz.tui.harness import NARROW, explorer, show, text_of
 from tests.raftviz.tui.output.test_ordered_input import burst
 from tests.raftviz.tui.test_mouse import click, click_card, seats_of
 from tests.raftviz.tui.test_new_lab import explorer_with_new_labs, until
+from tests.support.fake_lab import FakeLab, cluster
 
 CLASSIC_DEMO = {
     "keys": (["%", "enter"], ["w", "enter"], ["h"]),

@@ -21,9 +21,9 @@ from raftviz.model.events import (
     ServerExited,
     Warned,
 )
-from tests.fake_lab import FakeLab
 from tests.raftviz.tui.harness import NARROW, WIDE, explorer, lab_of, show, text_of
 from tests.raftviz.tui.scenes import AT, replication
+from tests.support.fake_lab import FakeLab
 
 HOSTILE = [
     b"\x1b]52;c;aGk=\x1b\\",

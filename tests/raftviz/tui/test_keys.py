@@ -18,9 +18,9 @@ from raftviz.tui.explorer import Explorer
 from raftviz.tui.screens.palette import PaletteScreen
 from raftviz.tui.state.bindings import CHOICES
 from raftviz.tui.state.keys import KEYS, KEYS_BY_NAME, PROGRAM_KEYS
-from tests.fake_lab import FakeLab
 from tests.raftviz.tui.harness import NARROW, WIDE, explorer, lab_of, show, text_of
 from tests.raftviz.tui.scenes import AT, beat, clock, frozen, replication
+from tests.support.fake_lab import FakeLab
 
 PLAIN = {
     "k": "kill 2",

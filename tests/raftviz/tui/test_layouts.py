@@ -6,10 +6,10 @@ import pytest
 
 from raftviz.model.faults import LoadChanged
 from raftviz.tui.widgets.invitation import sentence
-from tests.fake_lab import cluster
 from tests.raftviz.tui.harness import NARROW, WIDE, explorer, lab_of, show, text_of
 from tests.raftviz.tui.scenes import partition, replication
 from tests.raftviz.tui.test_mouse import click
+from tests.support.fake_lab import cluster
 
 BARS = {"header", "caption", "status", "keys"}
 

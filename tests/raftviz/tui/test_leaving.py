@@ -16,11 +16,11 @@ import pytest
 
 from raftviz.tui.output import terminal
 from raftviz.tui.output.terminal import Output
-from tests.bench.terminal import Explorer
-from tests.cases import few, slow
-from tests.deadline import DEADLINE
-from tests.processes import assert_all_exit
-from tests.systems import linux_only
+from tests.support.cases import few, slow
+from tests.support.deadline import DEADLINE
+from tests.support.processes import assert_all_exit
+from tests.support.systems import linux_only
+from tests.support.terminal import Explorer
 
 needs_lasting_terminal = linux_only("a terminal keeps its output and settings after its program")
 

@@ -9,9 +9,9 @@ from raft.core.messages import ServerId
 from raftviz.model.events import LinkChanged, ServerPaused
 from raftviz.tui.explorer import Explorer
 from raftviz.tui.scene.wires.routes import wiring
-from tests.fake_lab import FakeLab
 from tests.raftviz.tui.harness import NARROW, WIDE, explorer, lab_of, show, text_of
 from tests.raftviz.tui.scenes import clock, frozen, replication
+from tests.support.fake_lab import FakeLab
 
 
 async def click(pilot: Pilot[None], text: str, *, shift: int = 0, panel: str = "") -> None:

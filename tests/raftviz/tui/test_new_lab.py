@@ -14,11 +14,11 @@ from raftviz.lab.launch.embedded import EmbeddedLab
 from raftviz.lesson import load
 from raftviz.script.logs import logs_walkthrough
 from raftviz.tui.explorer import Explorer
-from tests.deadline import DEADLINE
 from tests.raftviz.tui.harness import NARROW, explorer, lab_of, show, text_of
 from tests.raftviz.tui.output.pseudo_terminal import explorer_on_pty
 from tests.raftviz.tui.scenes import replication
-from tests.systems import needs_zygote
+from tests.support.deadline import DEADLINE
+from tests.support.systems import needs_zygote
 
 BUGGY_LAB = """
 from raftviz.__main__ import main

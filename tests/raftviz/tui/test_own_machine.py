@@ -13,8 +13,8 @@ from raftviz.model.explain.news.own_machine import divergence_of_replicas, of_di
 from raftviz.text_search import catalogue
 from raftviz.text_search.results import InLesson, InWalkthrough, OnCommandLine
 from raftviz.tui.widgets.caption import form_that_fits
-from tests.fake_lab import FakeLab, cluster, spawned
 from tests.raftviz.tui.harness import NARROW, WIDE, explorer, show, text_of
+from tests.support.fake_lab import FakeLab, cluster, spawned
 
 SIZES = [NARROW, (120, 30)]
 FINDING = 'answer to entry 1 (Ann) is "A1" on S1, but "A3" on S3'

@@ -16,10 +16,10 @@ from raftviz.tui import explorer as explorer_module
 from raftviz.tui.state import time_travel
 from raftviz.tui.teaching import walkthrough
 from raftviz.tui.widgets.invitation import WATCH
-from tests.fake_lab import FakeLab, cluster, entries, server_state, started
 from tests.raftviz.tui.harness import NARROW, explorer, show, text_of
 from tests.raftviz.tui.teaching.test_lesson_panel import settle
 from tests.raftviz.tui.teaching.test_walkthrough import story
+from tests.support.fake_lab import FakeLab, cluster, entries, server_state, started
 
 AUTOMATIC = ClockChanged(0.0, 0.0, NOMINAL_RATE, auto_rate=True)
 KILLED = ServerExited(ServerId(1), 81, "killed (SIGKILL)", expected=True)

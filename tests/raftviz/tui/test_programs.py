@@ -44,8 +44,8 @@ from raftviz.tui.state.messages import LookKind, look_of
 from raftviz.tui.state.screen import ScreenState
 from raftviz.tui.state.time_travel import RUN_UP, TimeTravel
 from raftviz.tui.teaching.walkthrough import NO_FAILURE
-from tests.fake_lab import FakeLab, cluster
 from tests.raftviz.tui.harness import NARROW, WIDE, explorer, show, text_of
+from tests.support.fake_lab import FakeLab, cluster
 
 
 def programs(*, real_time=False):

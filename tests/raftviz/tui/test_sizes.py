@@ -9,10 +9,10 @@ import pytest
 
 from raftviz.lesson import load
 from raftviz.tui.draw.arrangement import LAYOUTS
-from tests.cases import only
-from tests.fake_lab import cluster
 from tests.raftviz.tui.harness import NARROW, WIDE, explorer, lab_of, show, text_of
 from tests.raftviz.tui.scenes import replication, split_vote
+from tests.support.cases import only
+from tests.support.fake_lab import cluster
 
 USUAL = [NARROW, (100, 28), (120, 30), WIDE]
 SIZES = [

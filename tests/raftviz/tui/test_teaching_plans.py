@@ -16,9 +16,9 @@ from raftviz.lesson.library import with_lesson
 from raftviz.model.pace import AUTO, rate_fields
 from raftviz.tui.explorer import Explorer
 from raftviz.tui.output.frame_rate import FrameRate
-from tests.deadline import DEADLINE
 from tests.journeys.plans import read_plan
 from tests.raftviz.tui.harness import show, text_of
+from tests.support.deadline import DEADLINE
 
 pytestmark = [pytest.mark.slow, pytest.mark.processes]
 

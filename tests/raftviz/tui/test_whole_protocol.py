@@ -25,8 +25,8 @@ from raft.core.messages import (
     Term,
 )
 from raftviz.model.events import MessageSent
-from tests.fake_lab import Emitted, FakeLab, cluster, entries, server_state
 from tests.raftviz.tui.harness import NARROW, WIDE, explorer, show, text_of
+from tests.support.fake_lab import Emitted, FakeLab, cluster, entries, server_state
 
 S1, S2, S3 = ServerId(1), ServerId(2), ServerId(3)
 MEMBERS = Entry(Term(1), EntryKind.CONFIGURATION, Configuration((S1, S2, S3)).encode())

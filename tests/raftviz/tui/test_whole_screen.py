@@ -17,11 +17,11 @@ from raftviz.tui.draw.theme import THEMES
 from raftviz.tui.output.screenshot import rows_of
 from raftviz.tui.scene.cards.face import CardStatus, face_of, status_of
 from raftviz.tui.scene.cards.full import block_digits
-from tests.cases import only
 from tests.gallery.scenes import Run
 from tests.gallery.stage import prepare
 from tests.raftviz.tui.colour import contrast
 from tests.raftviz.tui.harness import NARROW, show
+from tests.support.cases import only
 
 ALLOWED = re.compile("[ -~\u2500-\u259f★✓×●○◇■▲▼◄►…–·§]")
 """ASCII, box drawing, block elements, and the symbols that common terminal fonts have."""

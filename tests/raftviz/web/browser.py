@@ -12,7 +12,7 @@ from contextlib import contextmanager
 from pathlib import Path
 from typing import Any
 
-from tests.deadline import DEADLINE
+from tests.support.deadline import DEADLINE
 
 # Chrome first: Ubuntu's AppArmor denies an unpackaged Chromium its sandbox, and confines the snap.
 CHROMIUM = shutil.which("google-chrome") or shutil.which("chromium")

@@ -5,7 +5,7 @@ from pathlib import Path
 import pytest
 
 from raftviz.web.build import INDEX, build
-from tests.workers import in_turn
+from tests.support.workers import in_turn
 
 
 @pytest.fixture(scope="session")

@@ -14,7 +14,7 @@ from raftviz.cli.main import main
 from raftviz.web import build as building
 from raftviz.web import pack, start
 from raftviz.web.build import LOCK, PARTS, BuildError, build
-from tests.paths import ROOT
+from tests.support.paths import ROOT
 
 LEGACY_INDEX = ROOT / "tests" / "compatibility/golden/page/9a1ba67/index.html"
 COMPILE = building._compile

@@ -12,7 +12,7 @@ from raftviz.lesson import library
 from raftviz.lesson.curriculum.listing import following
 from raftviz.web.address import parse_link
 from raftviz.web.start import Page
-from tests.deadline import DEADLINE
+from tests.support.deadline import DEADLINE
 
 TITLE = "<img src=x onerror=alert(1)> [red]Ours"
 LESSON = f"""\

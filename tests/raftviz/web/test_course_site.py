@@ -7,11 +7,11 @@ import pytest
 from click.testing import CliRunner
 
 from raftviz.cli.main import main
-from tests.deadline import DEADLINE
 from tests.raftviz.web.browser import CHROMIUM, browser, drawn
 from tests.raftviz.web.host import served
 from tests.raftviz.web.test_course_page import LESSON, TITLE
 from tests.raftviz.web.test_page import SMALL_BUTTONS, written
+from tests.support.deadline import DEADLINE
 
 pytestmark = [
     pytest.mark.slow,

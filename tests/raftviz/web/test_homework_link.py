@@ -8,7 +8,7 @@ import pytest
 from raftviz.exam.homework import Assignment, HandIn, Solution
 from raftviz.web.address import AddressError, parse_link
 from raftviz.web.start import Page, sign_in
-from tests.deadline import DEADLINE
+from tests.support.deadline import DEADLINE
 
 WEEK = Assignment("week3", 2, 1)
 LINK = f"?homework={WEEK}"

@@ -10,7 +10,7 @@ import pytest
 from tests.raftviz.web.browser import CHROMIUM, HAS_PICTURE, browser, drawn
 from tests.raftviz.web.host import STOCK_SERVERS, Link, served, served_by
 from tests.raftviz.web.test_opening import LIVE, reads
-from tests.systems import linux_only
+from tests.support.systems import linux_only
 
 pytestmark = [
     pytest.mark.slow,

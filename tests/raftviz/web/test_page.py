@@ -22,7 +22,6 @@ from raftviz.share.endpoint import listen
 from raftviz.share.files import PageFiles
 from raftviz.share.server import ShareServer
 from raftviz.web.start import REPLAYING
-from tests.fake_lab import Stream, cluster
 from tests.raftviz.web.browser import (
     CHROMIUM,
     CTRL,
@@ -37,6 +36,7 @@ from tests.raftviz.web.browser import (
 from tests.raftviz.web.firefox import FIREFOX, firefox
 from tests.raftviz.web.host import served
 from tests.raftviz.web.test_program import record
+from tests.support.fake_lab import Stream, cluster
 
 MOST_BYTES = 9_000_000
 """What a first visit may load, compressed."""

@@ -7,9 +7,9 @@ from multiprocessing import get_context
 import pytest
 
 from raftviz.web.start import Page
-from tests.deadline import DEADLINE
 from tests.raftviz.web.browser import CHROMIUM, browser, drawn
 from tests.raftviz.web.test_page import address, written  # noqa: F401 (fixtures)
+from tests.support.deadline import DEADLINE
 
 LINK = "?lesson=figure-8&step=1"
 

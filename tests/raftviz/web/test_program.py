@@ -16,7 +16,7 @@ from raftviz.api.options import LabOptions
 from raftviz.api.trust import Trusted
 from raftviz.lab.launch.batch import run_batch
 from raftviz.web.build import gather
-from tests.deadline import DEADLINE
+from tests.support.deadline import DEADLINE
 
 PLAY = """
 import asyncio, json, os, socket, subprocess, sys, threading, time, traceback

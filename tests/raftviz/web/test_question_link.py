@@ -8,7 +8,7 @@ from raftviz.exam.bank.contents import draw_items
 from raftviz.exam.questions import KINDS
 from raftviz.web.address import AddressError, corrected_link, parse_link
 from raftviz.web.start import Page
-from tests.deadline import DEADLINE
+from tests.support.deadline import DEADLINE
 
 SEED = "0123456789abcdef"
 

@@ -7,7 +7,7 @@ import pytest
 from raftviz.web.build import gather
 from raftviz.web.pack import needed_files, read_folder
 from raftviz.web.reach import ENTRY_POINTS, OWN_PACKAGES, ImportGraph
-from tests.paths import ROOT
+from tests.support.paths import ROOT
 
 LIBRARY = {
     "kit/__init__.py": b"if TYPE_CHECKING:\n from ._a import A\n from ._b import B",

@@ -7,7 +7,6 @@ import pytest
 
 from raft import MemoryStore, NoLeaderError
 from raft.deterministic.loop import simulate
-from tests.cluster import Relay
 from tests.raft.server.identity.hosts import (
     ELSEWHERE,
     ORIGINAL,
@@ -18,6 +17,7 @@ from tests.raft.server.identity.hosts import (
     hosts,
     until,
 )
+from tests.support.cluster import Relay
 
 RESTART = 0.01
 """The simulated seconds for which a restarting server is down."""

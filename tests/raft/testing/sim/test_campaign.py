@@ -17,7 +17,7 @@ import pytest
 from raft.cli import command_line
 from raft.testing.sim.search import campaign as search
 from raft.testing.sim.search.order import Order
-from tests.deadline import DEADLINE
+from tests.support.deadline import DEADLINE
 
 SIM = (sys.executable, "-m", "raft", "sim", "--seeds", "1..100000")
 

@@ -19,7 +19,7 @@ from raft.testing.sim.search import command
 from raft.testing.sim.search.campaign import run_seeds
 from raft.testing.sim.search.command import ALL_MUTANTS, MUTANT_SEEDS, MUTANTS_HEAD
 from raft.testing.sim.search.order import Order
-from tests.paths import ROOT
+from tests.support.paths import ROOT
 
 MUTANT = "half-is-a-quorum"
 CAUGHT = (ROOT / "tests/raft/testing/sim/caught_mutants.txt").read_text().splitlines()

@@ -25,8 +25,8 @@ from raft.testing.sim.run import planned, run
 from raft.testing.sim.scenario import scenario
 from raft.testing.sim.search.order import Order
 from raft.testing.sim.world import World
-from tests import sample
-from tests.cases import slow
+from tests.support import sample
+from tests.support.cases import slow
 
 S1, S2 = ServerId(1), ServerId(2)
 PLAIN = replace(scenario(1), codec=False, jitter=0.0)

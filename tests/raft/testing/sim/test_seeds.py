@@ -9,7 +9,7 @@ from raft.testing.sim import LONG
 from raft.testing.sim.search.campaign import run_seeds
 from raft.testing.sim.search.order import Order
 from raft.testing.sim.search.report import command
-from tests.cases import few, slow
+from tests.support.cases import few, slow
 
 BLOCK = 25
 

@@ -21,7 +21,7 @@ from raft.testing.sim.search.order import Order
 from raft.testing.sim.search.report import command, format_replay
 from raft.testing.sim.search.shrink import shrink
 from raft.testing.sim.world import World
-from tests.cases import slow
+from tests.support.cases import slow
 
 TRACES = """
 import sys

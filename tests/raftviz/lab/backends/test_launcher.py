@@ -6,7 +6,7 @@ from click.testing import CliRunner
 from raftviz.cli.main import main
 from raftviz.lab.backends import spawner
 from raftviz.lab.backends.launcher import START_METHOD, start_method
-from tests.systems import needs_zygote
+from tests.support.systems import needs_zygote
 
 SCRIPT = """
     put x 1

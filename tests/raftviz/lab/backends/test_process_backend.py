@@ -22,8 +22,8 @@ from raftviz.lab.backends.launcher import start_launcher
 from raftviz.lab.backends.process_backend import ProcessBackend
 from raftviz.lab.backends.run_directory import RunDirectory
 from raftviz.lab.clock.scheduler import Scheduler
-from tests.deadline import DEADLINE
-from tests.systems import needs_zygote
+from tests.support.deadline import DEADLINE
+from tests.support.systems import needs_zygote
 
 PEERS = {1: "127.0.0.1:1", 2: "127.0.0.1:2", 3: "127.0.0.1:3"}
 

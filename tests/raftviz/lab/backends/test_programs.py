@@ -13,7 +13,7 @@ from raftviz.api.trust import Trusted
 from raftviz.cli.main import main
 from raftviz.lab.backends import process
 from raftviz.model.events import Program
-from tests.pycapnp import needs_pycapnp
+from tests.support.pycapnp import needs_pycapnp
 
 
 def python(*arguments):

@@ -9,7 +9,7 @@ from raftviz.api.trust import Trusted
 from raftviz.lab.backends import stops
 from raftviz.model.events import Program, ServerPaused, ServerResumed, Warned
 from tests.programs import kv_raft
-from tests.systems import linux_only
+from tests.support.systems import linux_only
 
 PTRACE_SEIZE, PTRACE_INTERRUPT, PTRACE_DETACH = 0x4206, 0x4207, 17
 

@@ -31,9 +31,9 @@ from raftviz.lab.cluster.stream import Stream
 from raftviz.lab.cluster.supervisor import Cluster
 from raftviz.lab.network.fabric import Fabric
 from raftviz.model.events import LabStarted, Warned
-from tests.deadline import DEADLINE
-from tests.fake_lab import server_state, spawned
 from tests.raft.client.scripted import CLUSTER, ONE, SECRET, Scripted, silent
+from tests.support.deadline import DEADLINE
+from tests.support.fake_lab import server_state, spawned
 
 
 class Rogue(Scripted):

@@ -22,7 +22,7 @@ from raftviz.model.events import (
     Warned,
 )
 from raftviz.model.key_value import command_text
-from tests.systems import needs_zygote
+from tests.support.systems import needs_zygote
 
 
 def cut_links(view):

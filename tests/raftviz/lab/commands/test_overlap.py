@@ -17,8 +17,8 @@ from raftviz.lab.launch.embedded import EmbeddedLab
 from raftviz.lab.run import REPLACED
 from raftviz.model.events import ServerSpawned
 from raftviz.recording.replay_plan import FORK_CANCELLED
-from tests.cases import few
-from tests.deadline import DEADLINE
+from tests.support.cases import few
+from tests.support.deadline import DEADLINE
 
 COMMANDS = (
     "begin",

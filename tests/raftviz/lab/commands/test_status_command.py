@@ -9,9 +9,9 @@ from raftviz.lesson.referee.effects import parse_action
 from raftviz.model.screen_parts import ScreenPart
 from raftviz.recording.changes import is_undoable
 from raftviz.share.commands import ALLOWED
-from tests.fake_lab import FakeLab, cluster
 from tests.raftviz.tui.harness import explorer
 from tests.raftviz.tui.presenting import present
+from tests.support.fake_lab import FakeLab, cluster
 
 
 def test_status_lists_roles_terms_and_logs():

@@ -28,8 +28,8 @@ from raftviz.model.events import ClockChanged, CommandBegun, CommandGiven, Opera
 from raftviz.model.text.json import event_json
 from raftviz.model.view import ClusterView
 from raftviz.recording.replay_plan import FORK_CANCELLED, ReplayPlan
-from tests.cases import few, slow
-from tests.deadline import DEADLINE
+from tests.support.cases import few, slow
+from tests.support.deadline import DEADLINE
 
 SCRIPT = "wait leader != 0 && settled\nput x 1\nkill leader\nwait leader != 0\nload 50/s\nwait 1s"
 

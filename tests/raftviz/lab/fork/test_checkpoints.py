@@ -28,7 +28,7 @@ from raftviz.recording import chapters
 from raftviz.recording.chapters import Recorder, open_recording, recorded_events
 from raftviz.tui.actions.undo import _last_change
 from tests.raftviz.lab.fork.test_begin import cluster_events
-from tests.systems import needs_zygote
+from tests.support.systems import needs_zygote
 
 SCRIPT = "timeout 1\nwait 100ms\nput x 1\nwait 400ms\nkill 3\nwait 1s\nput y 2\nwait 50ms\nfreeze"
 

@@ -9,9 +9,9 @@ from raftviz.api.trust import Trusted
 from raftviz.lab.launch.batch import run_batch
 from raftviz.model.events import Program
 from raftviz.tui import app
-from tests.pycapnp import needs_pycapnp
 from tests.raftviz.cli.test_main import raftviz
 from tests.raftviz.lab.backends.test_programs import OWN_SERVER
+from tests.support.pycapnp import needs_pycapnp
 
 SCRIPT = "wait leader != 0\nput x 1\nwait 100ms"
 

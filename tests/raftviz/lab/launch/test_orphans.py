@@ -14,9 +14,9 @@ import pytest
 from raftviz.api.client import LabClient
 from raftviz.api.frames import Attach, encode_frame
 from raftviz.lab.backends.run_directory import running_labs
-from tests.cases import few, only
-from tests.deadline import DEADLINE
-from tests.processes import assert_all_exit, of_run
+from tests.support.cases import few, only
+from tests.support.deadline import DEADLINE
+from tests.support.processes import assert_all_exit, of_run
 
 OWNER = Path(__file__).parent / "owner.py"
 

@@ -20,7 +20,7 @@ from raftviz.model import events as ev
 from raftviz.model.capabilities import capabilities
 from tests.programs import kv_raft
 from tests.raftviz.lab.maelstrom.driver import options_for, play, puppet, say, to
-from tests.systems import START_METHODS, needs_zygote
+from tests.support.systems import START_METHODS, needs_zygote
 
 
 @pytest.mark.thorough

@@ -27,7 +27,7 @@ from raftviz.model.events import (
     MessageSent,
     Warned,
 )
-from tests.deadline import DEADLINE
+from tests.support.deadline import DEADLINE
 
 
 class End(asyncio.Protocol):

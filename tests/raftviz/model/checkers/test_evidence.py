@@ -9,8 +9,8 @@ from raftviz.model.checkers.properties import SafetyProperty
 from raftviz.model.checkers.safety import Violation
 from raftviz.model.events import Event, Warned
 from raftviz.model.view import ClusterView
-from tests.fake_lab import Stream, cluster, entries, server_state
 from tests.raftviz.model.checkers.test_safety import appends, commits, leads
+from tests.support.fake_lab import Stream, cluster, entries, server_state
 
 MATCHING, COMPLETENESS = SafetyProperty.LOG_MATCHING, SafetyProperty.LEADER_COMPLETENESS
 FOLLOWS = 1, core.RoleChanged(core.Role.FOLLOWER, 2, core.RoleReason.HIGHER_TERM)

@@ -24,8 +24,8 @@ from raftviz.model.events import (
     Outcome,
     Payload,
 )
-from tests import sample
-from tests.fake_lab import entries, server_state
+from tests.support import sample
+from tests.support.fake_lab import entries, server_state
 
 PUT, GET, DELETE = OperationKind.PUT, OperationKind.GET, OperationKind.DELETE
 LINEARIZABLE = Consistency.LINEARIZABLE

@@ -3,7 +3,7 @@
 import pytest
 
 from raftviz.model.checkers.prefixes import EMPTY, KnownLog, Prefixes
-from tests.fake_lab import entries
+from tests.support.fake_lab import entries
 
 ONE, TWO, THREE = entries(1, 2, 3)
 (OTHER_ONE,) = entries(1, data=b"x")

@@ -10,8 +10,8 @@ from raft.core.events import Role, RoleReason
 from raftviz.model import events as ev
 from raftviz.model.checkers import protocol
 from raftviz.model.faults import DiskDamaged, ServerClockChanged
-from tests.fake_lab import cluster, entries, server_state, spawned
 from tests.raftviz.diagnosis.test_checker import verdicts
+from tests.support.fake_lab import cluster, entries, server_state, spawned
 
 
 def found(*emitted):

@@ -31,8 +31,8 @@ from raftviz.model.checkers.safety import KEPT_PREFIXES, SafetyChecker, Violatio
 from raftviz.model.events import Event, ServerExited
 from raftviz.model.faults import ServerRemoved
 from raftviz.model.view import ClusterView
-from tests.fake_lab import Emitted, Stream, cluster, entries, server_state, spawned, started
 from tests.raftviz.model.simulated import SimulatedLab
+from tests.support.fake_lab import Emitted, Stream, cluster, entries, server_state, spawned, started
 
 
 def check(events: list[Event], *, view_first: bool = False) -> list[Violation]:

@@ -41,7 +41,7 @@ from raftviz.model.events import (
     ServerPaused,
 )
 from raftviz.model.view import ClusterView
-from tests.fake_lab import Emitted, Stream, cluster, entries, server_state
+from tests.support.fake_lab import Emitted, Stream, cluster, entries, server_state
 
 S2, S3, S5 = ServerId(2), ServerId(3), ServerId(5)
 PUT = Entry(Term(3), EntryKind.COMMAND, encode_command(Put(b"x", b"9")))

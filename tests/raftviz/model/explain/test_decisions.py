@@ -13,7 +13,7 @@ from raft.core.events import (
     TermChanged,
 )
 from raftviz.tui.state.moment import Moment
-from tests.fake_lab import Stream, cluster, entries
+from tests.support.fake_lab import Stream, cluster, entries
 
 
 @pytest.mark.parametrize(

@@ -10,7 +10,7 @@ from raftviz.cli.attach import narrate
 from raftviz.lab.launch.batch import run_batch
 from raftviz.model.events import ServerExited, StepTaught, Verdict
 from raftviz.model.explain.narrator import WORDS_PER_SECOND, Narrator
-from tests.fake_lab import Stream, cluster
+from tests.support.fake_lab import Stream, cluster
 
 
 @pytest.mark.thorough

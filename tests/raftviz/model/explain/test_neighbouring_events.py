@@ -9,9 +9,9 @@ from raftviz.model.explain.news.dispatch import statement_of
 from raftviz.model.explain.news.reader import NewsReader
 from raftviz.model.faults import RuleBroken
 from raftviz.model.view import ClusterView
-from tests.fake_lab import Stream
 from tests.raftviz.model.explain.test_news import APPEND, APPENDED, ELECTION
 from tests.raftviz.model.explain.views import LED, UNCOMMITTED, killed
+from tests.support.fake_lab import Stream
 from tests.truth.audit import audit
 
 

@@ -8,7 +8,6 @@ from raft.core.events import Role
 from raftviz.model import events as ev
 from raftviz.model.faults import RuleBroken, ServerClockChanged
 from raftviz.model.presentation import Weight
-from tests.fake_lab import cluster, entries
 from tests.raftviz.model.explain.test_statements import reported
 from tests.raftviz.model.explain.views import (
     LED,
@@ -21,6 +20,7 @@ from tests.raftviz.model.explain.views import (
     sent,
     unsynced,
 )
+from tests.support.fake_lab import cluster, entries
 
 ELECTION = [*cluster(3, term=1), candidate(1)]
 PRE_VOTE = [*cluster(3, term=1), candidate(1, role=Role.PRE_CANDIDATE)]

@@ -12,7 +12,6 @@ from raftviz.model.explain.in_flight import replication_in_flight
 from raftviz.model.explain.requests import missed_write
 from raftviz.model.explain.situation import situation_of, uncommittable
 from raftviz.model.faults import RuleBroken
-from tests.fake_lab import cluster, entries
 from tests.raftviz.model.explain.views import (
     LED,
     UNCOMMITTED,
@@ -29,6 +28,7 @@ from tests.raftviz.model.explain.views import (
     unsynced,
 )
 from tests.raftviz.model.test_whole_protocol import folded
+from tests.support.fake_lab import cluster, entries
 
 OLD_ENTRY = cluster(3, leader=1, term=2, log=entries(1), commit=0)
 FIGURE_8 = {

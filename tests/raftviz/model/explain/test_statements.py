@@ -11,8 +11,8 @@ from raftviz.model.explain.news.dispatch import news_of, statement_of
 from raftviz.model.explain.situation import situation_of
 from raftviz.model.faults import RuleBroken, ServerRemoved
 from raftviz.model.presentation import Weight
-from tests.fake_lab import Stream, cluster, entries, server_state
 from tests.raftviz.model.test_whole_protocol import folded
+from tests.support.fake_lab import Stream, cluster, entries, server_state
 
 LED = cluster(3, leader=1, term=1)
 ALONE = "S1 cannot commit: it {verb} no other voter."

@@ -5,7 +5,7 @@ import pytest
 from raftviz.model.events import CommandGiven, LinkChanged, Verdict
 from raftviz.model.explain.timeline import mark_of
 from raftviz.model.presentation import MarkKind
-from tests.fake_lab import Stream
+from tests.support.fake_lab import Stream
 
 
 @pytest.mark.parametrize(

@@ -3,7 +3,7 @@
 from raft.core.events import Role
 from raft.wire.frames import DiskSynced
 from raftviz.model import events as ev
-from tests.fake_lab import cluster, entries, server_state
+from tests.support.fake_lab import cluster, entries, server_state
 
 LED = cluster(3, leader=1, term=1)
 UNCOMMITTED = cluster(3, leader=1, term=1, log=entries(1), commit=0)

@@ -75,8 +75,8 @@ from raftviz.model.text.events import describe, noteworthy, weight_of
 from raftviz.model.text.messages import MessageKind, kind_of
 from raftviz.model.text.values import clock_text
 from raftviz.model.view import ClusterView
-from tests.fake_lab import Emitted, Stream, cluster, entries, server_state, spawned, started
 from tests.raftviz.model.simulated import SimulatedLab
+from tests.support.fake_lab import Emitted, Stream, cluster, entries, server_state, spawned, started
 
 S1, S2, S3, S4, S5, NOBODY = (ServerId(number) for number in (1, 2, 3, 4, 5, 0))
 T3, T4 = Term(3), Term(4)

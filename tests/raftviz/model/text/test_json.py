@@ -30,8 +30,8 @@ from raftviz.model.events import (
 )
 from raftviz.model.text.json import event_json
 from raftviz.model.text.json_reader import event_of
-from tests.fake_lab import Emitted, server_state, started
 from tests.raftviz.model.simulated import SimulatedLab
+from tests.support.fake_lab import Emitted, server_state, started
 
 COMMAND = encode_command(Put(b"x", b"9"))
 ENTRY = Entry(Term(3), EntryKind.COMMAND, COMMAND)

@@ -20,7 +20,7 @@ from raftviz.model.text.json_reader import event_of
 from raftviz.model.text.messages import MessageKind, kind_of
 from raftviz.model.view import ClusterView
 from raftviz.tui.state.concealment import concealed
-from tests.fake_lab import Stream, cluster
+from tests.support.fake_lab import Stream, cluster
 
 PAYLOADS = typing.get_args(ev.Payload)
 every_kind = pytest.mark.parametrize("kind", PAYLOADS, ids=lambda kind: kind.__name__)

@@ -16,8 +16,8 @@ from raftviz.model.events import (
 from raftviz.model.view import ClusterView
 from raftviz.tui.bars.header import Header
 from raftviz.tui.state.screen import ScreenState
-from tests.fake_lab import FakeLab, cluster, entries
 from tests.raftviz.tui.bars.drawing import drawn, words
+from tests.support.fake_lab import FakeLab, cluster, entries
 
 LEADS = 1, RoleChanged(Role.LEADER, 1, RoleReason.REPORTED)
 LEADS_WITHOUT_TERM = 1, RoleChanged(Role.LEADER, 0, RoleReason.REPORTED)

@@ -12,7 +12,7 @@ from textual.geometry import Region
 from raftviz.tui.draw.arrangement import LAYOUTS, Situation
 from raftviz.tui.draw.cutter import CLUSTER_ROWS
 from raftviz.tui.draw.layout import MIN_HEIGHT, MIN_WIDTH, arrange, resolve
-from tests import sample
+from tests.support import sample
 
 USUAL = [(80, 24), (100, 28), (120, 30), (160, 48)]
 PANELS = ["cluster", "logs", "feed", "server", "why", "diagram"]

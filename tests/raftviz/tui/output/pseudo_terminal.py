@@ -9,8 +9,8 @@ import termios
 import time
 from contextlib import contextmanager
 
-from tests.deadline import DEADLINE
-from tests.grid import Grid
+from tests.support.deadline import DEADLINE
+from tests.support.grid import Grid
 
 
 class Emulator:

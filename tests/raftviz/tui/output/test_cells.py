@@ -13,9 +13,9 @@ from raft.core.events import Role, RoleChanged, RoleReason
 from raft.core.messages import Term
 from raftviz.lesson import Lesson, Step
 from raftviz.tui.explorer import Explorer
-from tests.grid import Grid
 from tests.raftviz.tui import scenes
 from tests.raftviz.tui.harness import MIDDLE, NARROW, WIDE, lab_of, promise
+from tests.support.grid import Grid
 
 
 @pytest.fixture

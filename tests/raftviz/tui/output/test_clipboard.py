@@ -5,8 +5,8 @@ import os
 import pytest
 
 from raft.system import clipboard
-from tests.deadline import DEADLINE
 from tests.raftviz.tui.output.pseudo_terminal import explorer_on_pty
+from tests.support.deadline import DEADLINE
 
 DRAG_OVER_THE_HEADER = "\x1b[<0;2;1M\x1b[<32;40;1M\x1b[<32;78;1M\x1b[<0;78;1m"
 

@@ -7,7 +7,7 @@ from textual.app import App
 from textual.widgets import Static
 
 from raftviz.tui.output.page import PageDriver, PageTerminal
-from tests.deadline import DEADLINE
+from tests.support.deadline import DEADLINE
 
 TEXT = "the first row"
 

@@ -5,8 +5,8 @@ from textual import _time
 from textual.events import Key, Paste
 
 from raftviz.tui.output.paste import PASTE_PAUSE, PasteParser
-from tests.deadline import DEADLINE
 from tests.raftviz.tui.output.pseudo_terminal import explorer_on_pty
+from tests.support.deadline import DEADLINE
 
 START, END = "\x1b[200~", "\x1b[201~"
 CTRL_C, KITTY_CTRL_C = "\x03", "\x1b[99;5u"

@@ -13,7 +13,7 @@ from pathlib import Path
 import pytest
 from textual.widget import Widget
 
-from tests.test_borders import MODULES, imports, name, nodes
+from tests.repository.test_borders import MODULES, imports, name, nodes
 
 OUTPUT = "raftviz.tui.output"
 NAMED_TUPLE = {"_asdict", "_fields", "_make", "_replace"}

@@ -7,9 +7,9 @@ from textual.app import App
 
 from raftviz.tui.output.page import PageDriver, PageTerminal
 from raftviz.tui.output.sequences import SequenceParser
-from tests.deadline import DEADLINE
 from tests.raftviz.tui.output.pseudo_terminal import python_on_pty
 from tests.raftviz.tui.output.slow_input import AT_ONCE, LOST, TYPING, keys_of
+from tests.support.deadline import DEADLINE
 
 BRACKET = "left_square_bracket"
 STRAY = {

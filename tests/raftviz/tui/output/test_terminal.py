@@ -16,8 +16,8 @@ from pathlib import Path
 import psutil
 import pytest
 
-from tests.deadline import DEADLINE
 from tests.raftviz.tui.harness import NARROW, WIDE
+from tests.support.deadline import DEADLINE
 
 pytestmark = pytest.mark.skipif(shutil.which("tmux") is None, reason="there is no tmux")
 

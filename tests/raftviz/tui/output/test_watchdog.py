@@ -5,8 +5,8 @@ from pathlib import Path
 
 import pytest
 
-from tests.deadline import DEADLINE
 from tests.raftviz.tui.output.pseudo_terminal import explorer_on_pty
+from tests.support.deadline import DEADLINE
 
 PROGRAM = """
 import asyncio, os, threading

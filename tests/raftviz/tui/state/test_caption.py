@@ -14,9 +14,9 @@ from raftviz.tui.state.caption import MIN_CAPTION_SECONDS, Caption
 from raftviz.tui.state.moment import Moment
 from raftviz.tui.state.screen import ScreenState
 from raftviz.tui.widgets.caption import TEXT_COLUMN, form_that_fits
-from tests.cases import only
 from tests.raftviz.lab.commands.test_every_command_ends import OPTIONS, with_lab
 from tests.raftviz.tui.presenting import present
+from tests.support.cases import only
 
 FRAME = 1 / 30
 ELECTED = "rate 1; timeout 1; wait settled; put x 1"

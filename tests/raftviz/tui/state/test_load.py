@@ -20,7 +20,7 @@ from raftviz.model.faults import LoadChanged
 from raftviz.tui.state.load import PENDING_KEPT, SAMPLES_KEPT, LoadHistory, lag_of
 from raftviz.tui.state.moment import Moment
 from raftviz.tui.widgets.graphs import figure, graphs_of
-from tests.fake_lab import cluster, entries, server_state
+from tests.support.fake_lab import cluster, entries, server_state
 
 TICK = Warned("time passes")
 

@@ -33,10 +33,10 @@ from raftviz.model.journal import Flight
 from raftviz.model.link_rules import CLIENT
 from raftviz.tui.state.messages import LINGER, LOST, look_of, next_due, progress
 from raftviz.tui.state.screen import ScreenState
-from tests.fake_lab import Emitted, Stream, spawned
 from tests.raftviz.conftest import start_lab as start_lab
 from tests.raftviz.tui import scenes
 from tests.raftviz.tui.scenes import LOG, append, ask, beat, replication, stored, vote
+from tests.support.fake_lab import Emitted, Stream, spawned
 
 
 def watched(*told: Emitted, at: float = scenes.AT) -> ScreenState:

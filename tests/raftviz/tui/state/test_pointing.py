@@ -12,7 +12,6 @@ from raftviz.tui.state.moment import Moment
 from raftviz.tui.state.screen import ScreenState
 from raftviz.tui.state.split import PendingSplit
 from raftviz.tui.state.user import CommandStatus, PromptState
-from tests.fake_lab import cluster
 from tests.raftviz.model.explain.views import (
     LED,
     get,
@@ -20,6 +19,7 @@ from tests.raftviz.model.explain.views import (
     put,
 )
 from tests.raftviz.model.test_whole_protocol import folded
+from tests.support.fake_lab import cluster
 
 
 def screen(*events, **fields):

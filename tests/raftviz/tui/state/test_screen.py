@@ -44,7 +44,6 @@ from raftviz.tui.state.feed import History
 from raftviz.tui.state.moment import Moment
 from raftviz.tui.state.screen import ScreenState
 from raftviz.tui.state.user import CommandStatus
-from tests.fake_lab import Emitted, Stream, cluster, server_state
 from tests.raftviz.tui.harness import explorer, lab_of, show, text_of
 from tests.raftviz.tui.scenes import (
     AT,
@@ -58,6 +57,7 @@ from tests.raftviz.tui.scenes import (
     replication,
     split_vote,
 )
+from tests.support.fake_lab import Emitted, Stream, cluster, server_state
 
 
 def test_how_things_stood_when_one_comes_is_no_news() -> None:

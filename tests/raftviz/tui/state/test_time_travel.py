@@ -22,9 +22,9 @@ from raftviz.tui.state.messages import LINGER
 from raftviz.tui.state.moment import Moment
 from raftviz.tui.state.screen import ScreenState
 from raftviz.tui.state.time_travel import TimeTravel
-from tests.fake_lab import FakeLab, Stream, cluster
 from tests.raftviz.tui import scenes
 from tests.raftviz.tui.harness import NARROW, WIDE, explorer, lab_of, show, text_of
+from tests.support.fake_lab import FakeLab, Stream, cluster
 
 FRAME_SECONDS = 1 / 60
 

@@ -20,7 +20,7 @@ from raftviz.tui.scene.lanes import labels_for
 from raftviz.tui.scene.logs.labels import entry_text
 from raftviz.tui.state.feed import FeedFilter
 from raftviz.tui.state.moment import Moment
-from tests.fake_lab import Stream, cluster
+from tests.support.fake_lab import Stream, cluster
 
 FRAGMENTS = (
     *("S1", "S2", "S3", " ", ", ", ": ", "=", "?", "x=1", "del ", "S1 → S2  ", "» "),

@@ -9,7 +9,7 @@ from raftviz.tui.teaching.pages.box import MIN_COLUMN, Box, draw_page, paginate,
 from raftviz.tui.teaching.pages.typeset import typeset
 from raftviz.tui.teaching.sheet import Block, Kind, LessonSheet
 from raftviz.tui.teaching.stages import Reading, Stage, closing, for_class, for_reader
-from tests.cases import slow
+from tests.support.cases import slow
 
 PALETTE = Palette.of(DARK)
 

@@ -10,7 +10,6 @@ from raftviz.commands.language import parse
 from raftviz.commands.teach import Teach
 from raftviz.lesson import Step
 from raftviz.model.events import StepTaught
-from tests.cases import slow
 from tests.raftviz.tui.harness import MIDDLE, NARROW, WIDE, explorer, text_of
 from tests.raftviz.tui.teaching.test_lesson_panel import (
     LESSON,
@@ -19,6 +18,7 @@ from tests.raftviz.tui.teaching.test_lesson_panel import (
     settle,
     whole_cluster,
 )
+from tests.support.cases import slow
 
 STEP = Step(
     "Title",

@@ -13,10 +13,10 @@ from raftviz.script.walkthrough import parse_walkthrough
 from raftviz.tui.explorer import Explorer
 from raftviz.tui.output.screenshot import rows_of
 from raftviz.tui.widgets.votes import VotesPanel
-from tests.fake_lab import FakeLab, cluster
 from tests.raftviz.tui.harness import NARROW, explorer, show, text_of
 from tests.raftviz.tui.teaching.stacked import with_entries_on_one_line
 from tests.raftviz.tui.test_new_lab import until
+from tests.support.fake_lab import FakeLab, cluster
 
 SIZES = [(80, 24), (120, 30)]
 ARRIVED = re.compile("With these logs|is the leader of term|The leader is in term")

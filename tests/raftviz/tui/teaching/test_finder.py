@@ -13,13 +13,13 @@ from raftviz.text_search import catalogue
 from raftviz.text_search.results import InLesson, InWalkthrough
 from raftviz.tui.screens.palette import LOADING
 from raftviz.tui.teaching.finder import REPLACES_CLUSTER, SETTING_REPLACES_CLUSTER
-from tests.deadline import DEADLINE
 from tests.gallery.stage import settle
 from tests.gallery.student import student_of
 from tests.raftviz.exam.test_one_text import explorer as live_explorer
 from tests.raftviz.tui.harness import NARROW, WIDE, explorer, lab_of, show, text_of
 from tests.raftviz.tui.scenes import replication
 from tests.raftviz.tui.screens.test_palette import burst
+from tests.support.deadline import DEADLINE
 
 OF_A_STEP = "S1 has crashed, and S5 has timed out first"
 FIRST_USE = """

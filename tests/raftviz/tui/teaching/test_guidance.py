@@ -14,10 +14,10 @@ from raftviz.tui.state.concealment import concealed
 from raftviz.tui.teaching.guides.proofs import ProofPlayback
 from raftviz.tui.teaching.guides.solutions import WORKERS
 from raftviz.web.menus import Menus
-from tests.cases import slow
-from tests.fake_lab import Stream
 from tests.gallery.student import student_of
 from tests.raftviz.tui.harness import NARROW, WIDE
+from tests.support.cases import slow
+from tests.support.fake_lab import Stream
 
 QUESTION = Question("Does S1 still lead?", ("No.", "Yes."), 1, "Four are a majority.")
 STEP = Step(

@@ -10,10 +10,10 @@ import pytest
 from raft.core.messages import Entry, EntryKind, Term
 from raftviz.lesson import Step, load
 from raftviz.lesson.lesson import PARTS
-from tests.cases import slow
-from tests.fake_lab import FakeLab, cluster
 from tests.raftviz.tui.harness import NARROW, WIDE, explorer, text_of
 from tests.raftviz.tui.teaching.test_lesson_panel import LESSON, press, settle
+from tests.support.cases import slow
+from tests.support.fake_lab import FakeLab, cluster
 
 SIGNS = {
     "roles": r"LEADER|follower|★",

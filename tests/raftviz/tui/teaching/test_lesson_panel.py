@@ -17,9 +17,9 @@ from raftviz.model.events import ClockChanged, CommandGiven, ServerExited
 from raftviz.tui.explorer import Explorer
 from raftviz.tui.state.bindings import CHOICES
 from raftviz.tui.state.keys import KEYS, LESSON_KEYS
-from tests.cases import slow
-from tests.fake_lab import FakeLab, cluster, server_state, started
 from tests.raftviz.tui.harness import MIDDLE, NARROW, TINY, WIDE, explorer, show, text_of
+from tests.support.cases import slow
+from tests.support.fake_lab import FakeLab, cluster, server_state, started
 
 QUESTION = Question("Who leads next?", ("nobody", "another", "the same"), 1, "A majority decides.")
 LESSON = Lesson(

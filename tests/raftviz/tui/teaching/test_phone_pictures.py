@@ -8,7 +8,6 @@ from raftviz.lesson import load
 from raftviz.lesson.library import TOUR, names
 from raftviz.tui.draw.arrangement import CLUSTER, LOGS
 from raftviz.tui.sharing import PHONE_WIDTH, PhonePictures
-from tests.cases import slow
 from tests.raftviz.tui.teaching.test_core_path_pictures import (
     CORE_PARTS,
     PHONE,
@@ -16,6 +15,7 @@ from tests.raftviz.tui.teaching.test_core_path_pictures import (
     open_step,
     studying,
 )
+from tests.support.cases import slow
 
 SCREENS = {"page": PHONE, "guest": (120, 30)}
 """The size of the explorer. A guest's pictures are drawn by the teacher's."""

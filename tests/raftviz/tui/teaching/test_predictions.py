@@ -22,11 +22,11 @@ from raftviz.tui.teaching.pages.box import Box, paginate
 from raftviz.tui.teaching.sheet import LessonSheet
 from raftviz.tui.teaching.sheet_json import encode_sheet
 from raftviz.tui.teaching.stages import Reading, Stage, heading_of
-from tests.cases import slow
-from tests.deadline import DEADLINE
 from tests.gallery.student import student_of
 from tests.raftviz.tui.harness import NARROW
 from tests.raftviz.tui.teaching import test_guidance
+from tests.support.cases import slow
+from tests.support.deadline import DEADLINE
 
 QUESTION = replace(test_guidance.QUESTION, is_prediction=True)
 STEP = replace(

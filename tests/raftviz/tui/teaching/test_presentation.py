@@ -6,8 +6,8 @@ from raftviz.tui.state.screen import ScreenState
 from raftviz.tui.teaching.guides.guide import LessonGuide
 from raftviz.tui.teaching.presentation import presentation_of
 from raftviz.tui.teaching.situation import ReaderSituation
-from tests.fake_lab import FakeLab
 from tests.raftviz.tui.teaching.test_guidance import LESSON
+from tests.support.fake_lab import FakeLab
 
 
 def test_the_cluster_of_a_failed_scene_is_shown_without_the_steps_subject():

@@ -6,8 +6,8 @@ from raft.core.messages import ServerId
 from raftviz.model.events import ClockChanged, ServerExited
 from raftviz.script.parser import read_script
 from raftviz.script.walkthrough import parse_walkthrough
-from tests.fake_lab import FakeLab, cluster
 from tests.raftviz.tui.harness import NARROW, explorer, show, text_of
+from tests.support.fake_lab import FakeLab, cluster
 
 PLAIN = """\
 # A title.

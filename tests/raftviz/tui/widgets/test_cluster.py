@@ -22,7 +22,6 @@ from raftviz.tui.scene.seats import in_seating_order, seating
 from raftviz.tui.scene.sizes import TINY_CARD
 from raftviz.tui.state.animation import AnimationState
 from raftviz.tui.state.user import ServerSelection
-from tests import sample
 from tests.raftviz.nested import set_nested
 from tests.raftviz.tui.colour import contrast
 from tests.raftviz.tui.presenting import present
@@ -39,6 +38,7 @@ from tests.raftviz.tui.scene.clusters import (
     split,
     text_in,
 )
+from tests.support import sample
 
 PALETTES = [Palette.of(theme) for theme in THEMES] + [Palette.of(DARK, ascii=True)]
 GRAPHICS = re.compile("[ \u2500-\u259f▲▼◄►]*")

@@ -35,11 +35,11 @@ from raftviz.model.maelstrom import rpc_of
 from raftviz.model.rpc import REPLIES
 from raftviz.tui.state.screen import ScreenState
 from raftviz.tui.widgets.diagram import Diagram
-from tests.fake_lab import Emitted, FakeLab, cluster
 from tests.raftviz.tui.bars.drawing import drawn, rows_of
 from tests.raftviz.tui.harness import MIDDLE, NARROW, WIDE, explorer, show, text_of
 from tests.raftviz.tui.scenes import append, ask, put, stored, vote
 from tests.raftviz.tui.seeded_runs import SEEDS, played, random_commands
+from tests.support.fake_lab import Emitted, FakeLab, cluster
 
 ENTRY = put(4, "k", "5")
 

@@ -3,9 +3,9 @@
 import pytest
 from textual.geometry import Offset
 
-from tests.fake_lab import cluster, server_state
 from tests.raftviz.tui.harness import explorer, lab_of, show
 from tests.raftviz.tui.scenes import frozen, put
+from tests.support.fake_lab import cluster, server_state
 
 LOG = [put(1, "x", str(number)) for number in range(1, 21)]
 

@@ -15,9 +15,9 @@ from raft.core.events import (
 )
 from raft.core.messages import Granted, LogBehind, Term
 from raftviz.tui.state.user import JUST_SELECTED_SECONDS, SelectionTime
-from tests.fake_lab import FakeLab, cluster
 from tests.raftviz.tui.harness import MIDDLE, NARROW, WIDE, explorer, lab_of, show, text_of
 from tests.raftviz.tui.scenes import clock
+from tests.support.fake_lab import FakeLab, cluster
 
 VALUES = tuple(
     map(RuleValue, ("last_term", "last_index", "own_last_term", "own_last_index"), "1724")

@@ -32,7 +32,6 @@ from raftviz.tui.scene.logs.drawing import draw_grid
 from raftviz.tui.scene.logs.labels import entry_text, shortened
 from raftviz.tui.scene.logs.table import has_commit_below_name, name_of
 from raftviz.tui.state.screen import ScreenState
-from tests import sample
 from tests.raftviz.tui.colour import contrast
 from tests.raftviz.tui.presenting import present
 from tests.raftviz.tui.scene.logs.pictures import (
@@ -46,6 +45,7 @@ from tests.raftviz.tui.scene.logs.pictures import (
     text_at,
 )
 from tests.raftviz.tui.scenes import noop, put
+from tests.support import sample
 
 PALETTES = [Palette.of(theme) for theme in THEMES]
 STEMS = ("", "a" * 9, "a" * 60, "日本語" * 8, "e\u0301" * 20, "\x1b[31m")

@@ -8,11 +8,11 @@ import pytest
 from raft.core.events import EntriesAppended, EntriesTruncated, TimerKind
 from raftviz.tui.output.screenshot import rows_of
 from raftviz.tui.state.screen import ScreenState
-from tests.fake_lab import Stream
 from tests.gallery.scenes import RIVAL_WRITES, SCENES, Run
 from tests.gallery.stage import prepare, record
 from tests.raftviz.tui.scene.logs.pictures import drawn, lines_of, state_of, text_at
 from tests.raftviz.tui.scenes import noop, put
+from tests.support.fake_lab import Stream
 
 
 @pytest.mark.thorough

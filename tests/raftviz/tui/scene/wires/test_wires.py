@@ -39,10 +39,10 @@ from raftviz.tui.scene.wires.routes import Wiring, wiring
 from raftviz.tui.scene.wires.traffic import traffic_of
 from raftviz.tui.state.messages import LOST
 from raftviz.tui.state.screen import ScreenState
-from tests import sample
-from tests.fake_lab import Stream
 from tests.raftviz.tui.scene.clusters import members
 from tests.raftviz.tui.scenes import LOG, append, ask, beat, stored, vote
+from tests.support import sample
+from tests.support.fake_lab import Stream
 
 SIZES = [(54, 13), (54, 20), (62, 24), (64, 14), (77, 25), (106, 21), (158, 42), (50, 20)]
 LOW_SIZES = [(80, 11), (80, 13), (120, 18)]

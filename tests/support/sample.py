@@ -1,6 +1,6 @@
 """A pytest plugin that runs a sample of the slow tests, chosen by a seed. ``.ci/slow`` uses it::
 
-    pytest -p tests.sample -m slow --sample SEED [PATH ...]
+    pytest -p tests.support.sample -m slow --sample SEED [PATH ...]
 
 The sample has one case of every slow test function, so a new test needs no registration. A test
 that loops over many random inputs also passes them through ``size``, ``seed`` or ``seeds``, which

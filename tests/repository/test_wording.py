@@ -5,7 +5,7 @@ import re
 
 import pytest
 
-from tests.test_borders import MODULES, name, nodes
+from tests.repository.test_borders import MODULES, name, nodes
 
 MESSAGE = re.compile(r"(\.(text|headline|reason|notice|label)|^str\(error\))(\.lower\(\))?$")
 """The expressions that hold a text for the user."""

@@ -10,7 +10,7 @@ from graphlib import CycleError, TopologicalSorter
 
 import pytest
 
-from tests.test_borders import MODULES, imported_by, imports, name, nodes, within
+from tests.repository.test_borders import MODULES, imported_by, imports, name, nodes, within
 
 LAYERS = {
     "raftviz": [

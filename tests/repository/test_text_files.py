@@ -2,7 +2,7 @@
 
 import ast
 
-from tests.test_borders import MODULES, name, nodes
+from tests.repository.test_borders import MODULES, name, nodes
 
 OPENERS = ("open", "fdopen", "TemporaryFile", "NamedTemporaryFile")
 NOT_FILES = ("raft.process.streams", "raftviz.lab.backends.zygote")

@@ -13,12 +13,12 @@ from pathlib import Path
 import pytest
 
 from raftviz import lesson
-from tests.deadline import DEADLINE
-from tests.newcomer import Newcomer
-from tests.paths import ROOT
 from tests.portable.installation import built_wheel, run
 from tests.raftviz.tui.harness import WIDE
 from tests.raftviz.tui.output.test_terminal import Terminal
+from tests.support.deadline import DEADLINE
+from tests.support.newcomer import Newcomer
+from tests.support.paths import ROOT
 
 pytestmark = pytest.mark.skipif(sys.platform != "linux", reason="the newcomer is a user of Linux")
 

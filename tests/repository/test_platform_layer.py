@@ -10,7 +10,7 @@ import sys
 
 import pytest
 
-from tests.test_borders import MODULES, imports, modules_of, name, nodes, within
+from tests.repository.test_borders import MODULES, imports, modules_of, name, nodes, within
 
 PLATFORM_MODULES = {
     *("fcntl", "grp", "posix", "pty", "pwd", "resource", "termios", "tty"),

@@ -6,13 +6,13 @@ import sys
 
 import pytest
 
-from tests import sample
+from tests.support import sample
 
 TESTS = """
 import pytest
 from hypothesis import given, settings, strategies
-from tests import sample
-from tests.cases import few
+from tests.support import sample
+from tests.support.cases import few
 
 @pytest.mark.parametrize("case", few(range(100), 10))
 def test_cases(case):
@@ -35,7 +35,15 @@ def test_usual():
 def run(folder, seed, *options):
     """Return the output of a sample of ``TESTS``, and what its tests printed, by kind."""
     (folder / "test_inner.py").write_text(TESTS)
-    command = [sys.executable, "-m", "pytest", "-p", "tests.sample", f"--sample={seed}", "-s"]
+    command = [
+        sys.executable,
+        "-m",
+        "pytest",
+        "-p",
+        "tests.support.sample",
+        f"--sample={seed}",
+        "-s",
+    ]
     command += ["-o", "markers=slow", "-m", "slow", "-p", "tests.conftest", *options]
     command += ["--disable-plugin-autoload", "-p", "_hypothesis_pytestplugin"]  # others load slowly
     output = subprocess.run(command, cwd=folder, capture_output=True, text=True, check=True).stdout

@@ -9,7 +9,7 @@ from pathlib import Path
 
 import pytest
 
-ROOT = Path(__file__).parent.parent
+ROOT = Path(__file__).parents[2]
 MODULES = sorted([*ROOT.glob("raft/**/*.py"), *ROOT.glob("raftviz/**/*.py")])
 
 MAX_FUNCTION_LINES = 60

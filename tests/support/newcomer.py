@@ -10,8 +10,8 @@ import subprocess
 import sys
 from pathlib import Path
 
-from tests.deadline import DEADLINE
 from tests.portable.installation import run
+from tests.support.deadline import DEADLINE
 
 NOBODY = 65534
 """The user and group that stand in for the newcomer when the tests run as root."""

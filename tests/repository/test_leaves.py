@@ -10,7 +10,7 @@ import pytest
 
 from tests.raftviz.tui.harness import WIDE
 from tests.raftviz.tui.output.test_terminal import Terminal
-from tests.test_layers import SIDE_PACKAGES
+from tests.repository.test_layers import SIDE_PACKAGES
 
 pytestmark = pytest.mark.skipif(shutil.which("tmux") is None, reason="there is no tmux")
 

@@ -7,7 +7,7 @@ from pathlib import Path
 
 import psutil
 
-from tests.deadline import DEADLINE
+from tests.support.deadline import DEADLINE
 
 
 def of_run(temporary: Path) -> list[psutil.Process]:

@@ -18,8 +18,8 @@ from pathlib import Path
 
 import psutil
 
-from tests.deadline import DEADLINE
-from tests.grid import Grid
+from tests.support.deadline import DEADLINE
+from tests.support.grid import Grid
 
 COLUMNS, ROWS = 160, 48
 

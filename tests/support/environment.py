@@ -8,7 +8,7 @@ import sys
 import tempfile
 from contextlib import suppress
 
-from tests.paths import ROOT
+from tests.support.paths import ROOT
 
 _USERS_SETTINGS = re.compile(
     r"""

@@ -12,8 +12,8 @@ import pytest
 
 from raftviz.cli.course import _is_content
 from tests.docs.pages import Page
-from tests.paths import ROOT
-from tests.systems import linux_only
+from tests.support.paths import ROOT
+from tests.support.systems import linux_only
 
 SCRIPTS = sorted(path for path in (ROOT / ".ci").iterdir() if path.is_file())
 WORKFLOWS = sorted((ROOT / ".github" / "workflows").iterdir())

@@ -3,8 +3,8 @@
 import zipfile
 
 from raftviz import __version__, lesson
-from tests.paths import ROOT
 from tests.portable.installation import Installation, built_wheel, run
+from tests.support.paths import ROOT
 
 
 def test_the_wheel_has_its_data_and_finds_it_without_the_checkout(tmp_path):

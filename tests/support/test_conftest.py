@@ -11,11 +11,11 @@ from pathlib import Path
 import psutil
 import pytest
 
-from tests.bench.terminal import Explorer
-from tests.deadline import DEADLINE
-from tests.systems import linux_only
+from tests.support.deadline import DEADLINE
+from tests.support.systems import linux_only
+from tests.support.terminal import Explorer
 
-ROOT = Path(__file__).parent.parent
+ROOT = Path(__file__).parents[2]
 
 CHILD = """
 import signal, subprocess, sys
@@ -54,7 +54,8 @@ def test_environment(tmp_path):
     assert not {"NO_COLOR", "RAFT_SERVERS", "TEXTUAL_THEME", "PYTHONUNBUFFERED"} & os.environ.keys()
     assert " " not in str(tmp_path)
     assert urllib.request.proxy_bypass_environment("127.0.0.1")
-    subprocess.run([sys.executable, "-S", "-c", "import tests.paths"], cwd=tmp_path, check=True)
+    imports = [sys.executable, "-S", "-c", "import tests.support.paths"]
+    subprocess.run(imports, cwd=tmp_path, check=True)
     assert locale.getencoding() == "UTF-8"
     ask = "import locale; print(locale.getencoding())"
     assert subprocess.check_output([sys.executable, "-c", ask], text=True) == "UTF-8\\n"

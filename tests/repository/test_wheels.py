@@ -7,7 +7,7 @@ from collections.abc import Iterable
 
 import pytest
 
-from tests.paths import ROOT
+from tests.support.paths import ROOT
 
 SYSTEMS = ("pc-windows-msvc", "apple-darwin", "unknown-linux-gnu", "unknown-linux-musl")
 WINDOWS_ON_ARM = ("pc-windows-msvc", "aarch64")

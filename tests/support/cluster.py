@@ -28,11 +28,11 @@ from raft.security.certificate import Certificate
 from raft.security.secret import read_secret, write_secret
 from raft.transport import format_address, parse_address
 from raft.wire.frames import Status
-from tests import warm
-from tests.deadline import DEADLINE
-from tests.ports import free_addresses as free_addresses
-from tests.ports import free_ports as free_ports
-from tests.warm import WarmProcess
+from tests.support import warm
+from tests.support.deadline import DEADLINE
+from tests.support.ports import free_addresses as free_addresses
+from tests.support.ports import free_ports as free_ports
+from tests.support.warm import WarmProcess
 
 NAME = "test"
 

@@ -1,11 +1,11 @@
-"""No test has a deadline of its own: each waits for ``tests.deadline.DEADLINE``."""
+"""No test has a deadline of its own: each waits for ``tests.support.deadline.DEADLINE``."""
 
 import ast
 import re
 
 import pytest
 
-from tests.paths import ROOT
+from tests.support.paths import ROOT
 
 TESTS = ROOT / "tests"
 NOT_TESTS = ("bench/", "programs/", "compatibility/golden/")
@@ -69,7 +69,7 @@ def test_no_test_has_a_deadline_of_its_own():
         if not name.startswith(NOT_TESTS):
             numbers = literal_deadlines(path.read_text(encoding="utf-8"))
             found += [f"tests/{name}:{number.lineno}" for number in numbers]
-    assert not found, "use tests.deadline.DEADLINE in\n" + "\n".join(found)
+    assert not found, "use tests.support.deadline.DEADLINE in\n" + "\n".join(found)
 
 
 @pytest.mark.parametrize(

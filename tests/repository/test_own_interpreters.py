@@ -5,7 +5,7 @@ import sys
 
 import pytest
 
-from tests.systems import START_METHODS
+from tests.support.systems import START_METHODS
 
 EXPERIMENT = 'title = "t"\ntrials = 2\naction = "wait 1ms"\n[[lines]]\nname = "a"\n'
 COMMAND = """

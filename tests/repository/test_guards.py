@@ -3,9 +3,9 @@
 import re
 from pathlib import Path
 
-from tests.test_borders import functions
+from tests.repository.test_borders import functions
 
-TESTS = Path(__file__).parent
+TESTS = Path(__file__).parent.parent
 GUARD = re.compile(r"`(?P<file>[\w/]+\.py)`: `(?P<test>test_\w+)`")
 
 
