@@ -80,6 +80,21 @@ def test_servers_move_one_by_one_and_restart_with_their_first_lists_of_peers():
     simulate(main())
 
 
+def test_a_member_that_stays_in_place_connects_to_a_moved_majority_within_seconds():
+    async def main():
+        async with hosts() as cluster:
+            await cluster.found()
+            await cluster.stop(1, 2)
+            for server in (1, 2):
+                await cluster.start(server, ports=ELSEWHERE, via={3: address(3)})
+            await asyncio.sleep(SEVERAL_REDIALS)
+            await cluster.stop(1, ports=ELSEWHERE)
+            await cluster.write(b"needs S3", ELSEWHERE)
+            assert cluster[3].core.configuration.address(2) == address(2, ELSEWHERE)
+
+    simulate(main())
+
+
 def test_the_directory_that_a_move_left_behind_does_not_count():
     async def main():
         async with hosts() as cluster:
