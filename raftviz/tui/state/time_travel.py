@@ -29,6 +29,7 @@ from raftviz.model.events import (
     CommandGiven,
     Event,
     LabStarted,
+    Warned,
 )
 from raftviz.model.explain.instants import begins_instant, instants
 from raftviz.model.explain.timeline import MAX_MARKS, Mark, mark_of
@@ -173,8 +174,17 @@ class TimeTravel:
         if not past.events:
             return
         self._merge_marks(past, asked)
-        if live.view.time > 0 and not self._state.lab.recorded:
+        if self._state.lab.recorded:
+            return
+        self._restore_warning(past.events)
+        if live.view.time > 0:
             await self._restore_history(FetchedChapter(past.events))
+
+    def _restore_warning(self, missed: tuple[Event, ...]) -> None:
+        """Keep the last missed warning, because a lab starts before its first viewer attaches."""
+        warnings = [event.what.text for event in missed if isinstance(event.what, Warned)]
+        if warnings and not self._state.lab.warning:
+            self._state.lab.warning = warnings[-1]
 
     async def _restore_history(self, chapter: FetchedChapter) -> None:
         """Give the present the history that led to it, unless it has left the chapter behind."""
