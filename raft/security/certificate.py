@@ -137,7 +137,8 @@ class Certificate:
 
     def new_end(self, *, server_side: bool) -> Tls:
         """Return the TLS state for a new connection, reloading the file if it has changed."""
-        self.remind()
+        self._reload_if_changed()
+        self._warn_of_expiry()
         contents = self._contents
         context = contents.accepting if server_side else contents.dialing
         return Tls(context, server_side=server_side)
@@ -145,6 +146,9 @@ class Certificate:
     def remind(self) -> None:
         """Reload a changed file. Warn if the certificate expires soon, at most once a day."""
         self._reload_if_changed()
+        self._warn_of_expiry()
+
+    def _warn_of_expiry(self) -> None:
         left = self.until.timestamp() - time.time()
         if left < WARN_SECONDS and time.monotonic() > self._reminded + _REMIND_SECONDS:
             self._reminded = time.monotonic()

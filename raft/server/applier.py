@@ -174,7 +174,7 @@ class Applier:
             self._thread.close(is_busy=self._snapshot_task is not None)
 
     async def wait_for_snapshot(self, seconds: float) -> bool:
-        """Wait at most ``seconds`` until the thread takes no snapshot. Return whether it is so."""
+        """Wait at most ``seconds`` for a running snapshot. Return whether it has ended."""
         if self._thread is None or self._snapshot_task is None:
             return True
         _, running = await asyncio.wait([self._snapshot_task], timeout=seconds)

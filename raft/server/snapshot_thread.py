@@ -11,7 +11,7 @@ from collections.abc import Callable
 from concurrent.futures import Future
 from contextlib import suppress
 from queue import SimpleQueue
-from threading import Thread
+from threading import Thread, current_thread
 from typing import Generic, TypeVar
 
 _Result = TypeVar("_Result")
@@ -27,6 +27,8 @@ class SnapshotThread(Generic[_Result]):
         # A daemon, or a program that never stops its server could not exit.
         self._thread = Thread(target=self._work, name="snapshot", daemon=True)
         self._thread.start()
+        # A thread that the machine starts inherits this flag, and must not die at the exit.
+        self._thread._daemonic = current_thread().daemon  # type: ignore[attr-defined]
 
     def begin(self) -> asyncio.Future[_Result]:
         """Start a snapshot, and return its future result."""

@@ -360,6 +360,7 @@ async def test_all_snapshots_share_one_thread_which_ends_with_the_block() -> Non
     class Watched(Journal):
         def snapshot(self) -> bytes:
             threads.add(threading.current_thread())
+            assert not threading.Thread().daemon, "the program's exit would not wait for it"
             return b""
 
     threads_before = set(threading.enumerate())
@@ -371,24 +372,39 @@ async def test_all_snapshots_share_one_thread_which_ends_with_the_block() -> Non
     assert set(threading.enumerate()) <= threads_before
 
 
-AFTER_THE_MAIN_THREAD = """
+TAKES_A_SNAPSHOT = """
 import asyncio, threading
 from raft import Config, Member, MemoryStore, ServerConfig
 from raft.machine.kv import KeyValue
 
-async def serve():
+async def serve(for_ever):
     config = ServerConfig(Config(1, (1,)), "test", b"s" * 32, listen="127.0.0.1:0")
     async with Member(config, MemoryStore(), KeyValue()) as member:
         await member.wait(lambda status: status.last_applied > 0)
         await member.snapshot(1)
         print("taken")
-
+        if for_ever:
+            asyncio.get_running_loop().stop()
+            await member.run()
+"""
+AFTER_THE_MAIN_THREAD = """
 def work():
     threading.main_thread().join()
-    asyncio.run(serve())
+    asyncio.run(serve(for_ever=False))
 
 threading.Thread(target=work).start()
 """
+WITHOUT_STOPPING = """
+loop = asyncio.new_event_loop()
+serving = loop.create_task(serve(for_ever=True))
+loop.run_forever()
+"""
+
+
+@pytest.mark.thorough
+def test_the_snapshot_thread_does_not_keep_a_program_from_exiting() -> None:
+    command = [sys.executable, "-c", TAKES_A_SNAPSHOT + WITHOUT_STOPPING]
+    assert subprocess.check_output(command, text=True, timeout=DEADLINE) == "taken\n"
 
 
 @pytest.mark.thorough
@@ -396,7 +412,7 @@ threading.Thread(target=work).start()
     (3, 12) <= sys.version_info < (3, 12, 3), reason="no thread starts after the main one has ended"
 )
 def test_a_member_takes_a_snapshot_after_the_main_thread_has_ended() -> None:
-    command = [sys.executable, "-c", AFTER_THE_MAIN_THREAD]
+    command = [sys.executable, "-c", TAKES_A_SNAPSHOT + AFTER_THE_MAIN_THREAD]
     assert subprocess.check_output(command, text=True, timeout=DEADLINE) == "taken\n"
 
 
