@@ -23,12 +23,11 @@ class SnapshotThread(Generic[_Result]):
     def __init__(self, take: Callable[[], _Result]) -> None:
         self._take = take
         self._loop = asyncio.get_running_loop()
+        self._is_creator_daemon = current_thread().daemon
         self._requests: SimpleQueue[Future[_Result] | None] = SimpleQueue()
         # A daemon, or a program that never stops its server could not exit.
         self._thread = Thread(target=self._work, name="snapshot", daemon=True)
         self._thread.start()
-        # A thread that the machine starts inherits this flag, and must not die at the exit.
-        self._thread._daemonic = current_thread().daemon  # type: ignore[attr-defined]
 
     def begin(self) -> asyncio.Future[_Result]:
         """Start a snapshot, and return its future result."""
@@ -49,7 +48,18 @@ class SnapshotThread(Generic[_Result]):
     def _work(self) -> None:
         while (request := self._requests.get()) is not None:
             try:
-                request.set_result(self._take())
+                request.set_result(self._take_as_creator())
             except BaseException as error:
                 request.set_exception(error)
             del request  # or the idle thread would keep the snapshot in memory
+
+    def _take_as_creator(self) -> _Result:
+        """Keep a thread that the machine starts from inheriting this one's status as a daemon.
+
+        The exit would kill it. ``Thread.daemon`` cannot be set once a thread runs.
+        """
+        self._thread._daemonic = self._is_creator_daemon  # type: ignore[attr-defined]
+        try:
+            return self._take()
+        finally:
+            self._thread._daemonic = True  # type: ignore[attr-defined]

@@ -368,7 +368,8 @@ async def test_all_snapshots_share_one_thread_which_ends_with_the_block() -> Non
         for _ in range(3):
             await member.propose(b"x", DEADLINE)
             await member.snapshot(ONE, DEADLINE)
-    assert len(threads) == 1
+        [thread] = threads
+        assert thread.daemon, "a program that joins its other threads must skip this one"
     assert set(threading.enumerate()) <= threads_before
 
 
