@@ -216,8 +216,6 @@ def tally_spans(face: Face, styles: CardStyles, width: int) -> Pieces:
             [words(f"{fraction} "), dots(votes)],
             [words(f"{fraction} {face.vote_noun}s")],
         ]
-        if face.status is CardStatus.PRE_CANDIDATE:  # the dots alone would read as votes
-            forms.insert(1, [words(f"{votes.have} {noun}")])
     else:
         old, new = face.tally
         forms = [
