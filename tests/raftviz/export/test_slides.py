@@ -328,7 +328,8 @@ def test_the_partition_demo_tells_its_story_without_an_undone_crash(shots, pause
         ("loss all 10%\nheal all", ["Fault: .*10", "heals"]),
         ("freeze\ntimeout followers\ndrop all", ["Split vote", "messages dropped"]),
         ("remove 5", ["new configuration: voters S1 S2 S3 S4", "The end"]),
-        ("kill all", ["S1 crashed.*S2 crashed.*3 more events"]),
+        ("kill all", ["5 servers crashed: that leaves 0 of 5 voters"]),
+        ("clock all x2", ["S1's clock.*S3's clock.*2 more events"]),
         ("begin\nwait leader != 0", ["wins term 1"]),
     ],
 )

@@ -74,7 +74,7 @@ def test_a_process_is_refused_after_the_probes(command, module, name, monkeypatc
     play = getattr(module, name)
 
     def play_at_limit(*arguments, **options):
-        refuse(monkeypatch, process_groups, "ProcessGroup", NO_PROCESS, after=1)
+        refuse(monkeypatch, process_groups.subprocess, "Popen", NO_PROCESS, after=1)
         return play(*arguments, **options)
 
     monkeypatch.setattr(module, name, play_at_limit)
