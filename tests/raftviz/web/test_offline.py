@@ -7,7 +7,7 @@ import pytest
 
 from raftviz import lesson
 from raftviz.tui.teaching.finder import REPLACES_CLUSTER
-from tests.raftviz.web.browser import CHROMIUM, CTRL, browser, drawn
+from tests.raftviz.web.browser import CHROMIUM, CTRL, ROWS, browser, drawn
 from tests.raftviz.web.host import served
 from tests.raftviz.web.test_hands_on import CLUSTER, LIVE, SCREENS, User, play_classic_demo
 from tests.raftviz.web.test_page import SMALL_BUTTONS, locate, press_in_menu, written
@@ -133,7 +133,8 @@ def test_a_tap_on_a_message_shows_its_fields(user, page_folder):
     page = user.page
     with served(page_folder) as address:
         user.open(f"{address}?seed=7&do=freeze%0Atimeout 1%0Aadvance 5ms")
-    page.until(drawn("S2 in 5 ms"))
+    followers = 4
+    page.until(f"{ROWS}.filter((row) => row.includes('RequestVote')).length === {followers}")
     user.click_at(locate(page, "RequestVote", offset=4))
     page.until(f"{written('#menu dl', 'lastLogTerm')} && {in_sight('#menu :is(dt, button)')}")
     user.click("#menu [name=drop]")
