@@ -26,8 +26,11 @@ Point = tuple[float, float]
 KEY_CODES = {"Enter": 13, "Escape": 27, "ArrowLeft": 37, "ArrowRight": 39}
 ROWS = """Array.from({ length: globalThis.terminal?.rows ?? 0 },
     (_, row) => terminal.buffer.active.getLine(terminal.buffer.active.baseY + row)
-        .translateToString())"""
-"""A JavaScript expression for the text of each row of the web explorer's terminal."""
+        .translateToString(false, 0, terminal.cols))"""
+"""A JavaScript expression for the text of each row of the web explorer's terminal.
+
+After a resize, xterm.js keeps the cells beyond the last column, which the page does not paint.
+"""
 HAS_PICTURE = """((canvas) => {
     if (!canvas?.checkVisibility() || !canvas.width) return false;
     const copy = new OffscreenCanvas(canvas.width, canvas.height).getContext("2d");

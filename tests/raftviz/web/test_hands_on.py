@@ -251,6 +251,7 @@ def test_the_tours_buttons_are_in_sight_and_the_next_lesson_keeps_its_look(user)
     user.click("#continue")
     page.until(written("#sheet", lesson.load("elections").steps[0].question.text))
     page.until(in_sight(f"{WHOLE_SHEET}, #steps button"))
+    page.until(f"{ROWS}.every((row) => row.length === terminal.cols)")
     is_centred = "(row) => Math.abs(row.indexOf('LEADER') / row.length - 0.5) < 0.1"
     page.until(f"{ROWS}.some({is_centred})")
     page.press("a")
