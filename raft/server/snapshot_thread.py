@@ -7,14 +7,34 @@ belongs to the application, which may keep it full.
 from __future__ import annotations
 
 import asyncio
+import atexit
 from collections.abc import Callable
 from concurrent.futures import Future
 from contextlib import suppress
 from queue import SimpleQueue
-from threading import Thread, current_thread
+from threading import Event, Thread, current_thread
 from typing import Generic, TypeVar
 
 _Result = TypeVar("_Result")
+
+
+class _Daemon(Thread):
+    """A daemon whose children inherit its creator's status, or the exit would kill them."""
+
+    def __init__(self, work: Callable[[], None]) -> None:
+        self._is_creator_daemon = current_thread().daemon
+        self._has_begun = False
+        super().__init__(target=work, name="snapshot", daemon=True)
+
+    def run(self) -> None:
+        self._has_begun = True  # before this, Python decides whether the exit joins the thread
+        super().run()
+
+    @property
+    def daemon(self) -> bool:  # type: ignore[override]
+        """A new thread copies this from the thread that creates it."""
+        is_read_by_work = self._has_begun and current_thread() is self
+        return self._is_creator_daemon if is_read_by_work else True
 
 
 class SnapshotThread(Generic[_Result]):
@@ -23,16 +43,19 @@ class SnapshotThread(Generic[_Result]):
     def __init__(self, take: Callable[[], _Result]) -> None:
         self._take = take
         self._loop = asyncio.get_running_loop()
-        self._is_creator_daemon = current_thread().daemon
+        self._idle = Event()
+        self._idle.set()
         self._requests: SimpleQueue[Future[_Result] | None] = SimpleQueue()
         # A daemon, or a program that never stops its server could not exit.
-        self._thread = Thread(target=self._work, name="snapshot", daemon=True)
+        self._thread = _Daemon(self._work)
         self._thread.start()
+        atexit.register(self._wait_until_idle)
 
     def begin(self) -> asyncio.Future[_Result]:
         """Start a snapshot, and return its future result."""
         request: Future[_Result] = Future()
         request.set_running_or_notify_cancel()  # a snapshot cannot be cancelled
+        self._idle.clear()
         self._requests.put(request)
         return asyncio.wrap_future(request)
 
@@ -48,18 +71,19 @@ class SnapshotThread(Generic[_Result]):
     def _work(self) -> None:
         while (request := self._requests.get()) is not None:
             try:
-                request.set_result(self._take_as_creator())
+                request.set_result(self._take_and_become_idle())
             except BaseException as error:
                 request.set_exception(error)
             del request  # or the idle thread would keep the snapshot in memory
+        atexit.unregister(self._wait_until_idle)
 
-    def _take_as_creator(self) -> _Result:
-        """Keep a thread that the machine starts from inheriting this one's status as a daemon.
-
-        The exit would kill it. ``Thread.daemon`` cannot be set once a thread runs.
-        """
-        self._thread._daemonic = self._is_creator_daemon  # type: ignore[attr-defined]
+    def _take_and_become_idle(self) -> _Result:
         try:
             return self._take()
         finally:
-            self._thread._daemonic = True  # type: ignore[attr-defined]
+            self._idle.set()
+
+    def _wait_until_idle(self) -> None:
+        """Delay the exit, which would kill a machine in the middle of writing its files."""
+        if self._thread.is_alive():  # not in a forked process
+            self._idle.wait()

@@ -322,6 +322,7 @@ async def test_the_end_of_a_block_waits_for_a_short_snapshot(monkeypatch, caplog
     machine = Gated()
     async with alone(machine=machine) as member:
         thread = await machine.begin_snapshot(member)
+        assert thread.daemon, "a program that joins its other threads must skip a busy one too"
         wait = member._server.wait_for_snapshot
 
         def release_during_wait(seconds):
@@ -400,11 +401,29 @@ loop = asyncio.new_event_loop()
 serving = loop.create_task(serve(for_ever=True))
 loop.run_forever()
 """
+DURING_A_SNAPSHOT = """
+import sys, time
+
+def snapshot(machine):
+    loop.call_soon_threadsafe(loop.stop)
+    main = threading.main_thread()
+    main.join()
+    while True:
+        frame = sys._current_frames().get(main.ident)
+        if frame and frame.f_code.co_name == "wait":
+            print("taken")
+            return b""
+        time.sleep(0.01)
+
+KeyValue.snapshot = snapshot
+"""
+"""Ends the main thread during a snapshot, which returns only once the exit waits."""
 
 
 @pytest.mark.thorough
-def test_the_snapshot_thread_does_not_keep_a_program_from_exiting() -> None:
-    command = [sys.executable, "-c", TAKES_A_SNAPSHOT + WITHOUT_STOPPING]
+@pytest.mark.parametrize("moment", ["", DURING_A_SNAPSHOT], ids=["idle", "busy"])
+def test_the_exit_waits_for_the_snapshot_thread_only_while_it_is_busy(moment) -> None:
+    command = [sys.executable, "-c", TAKES_A_SNAPSHOT + moment + WITHOUT_STOPPING]
     assert subprocess.check_output(command, text=True, timeout=DEADLINE) == "taken\n"
 
 
