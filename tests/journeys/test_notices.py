@@ -54,6 +54,7 @@ def test_a_tour_that_starts_over_is_not_said_to_play():
         ("timeouts", "rejected-candidate", "× denial in flight", "vote denied"),
         ("debugging", "who-starts-it", "S4", "delay 0 ms"),
         ("pre-vote", "pre-vote-deadlock", "2/3 ●●○", "2 votes"),
+        ("pre-vote", "pre-vote-deadlock", "● pre-vote received", "● vote received"),
         ("snapshots", "delayed-snapshot", "Snapshot", "held S1"),
         ("wire", "duplicates", "AppendEntries", "✓ ok"),
     ],

@@ -118,8 +118,9 @@ def draw_legend(canvas: Canvas, region: Region, faces: Sequence[Face], palette: 
     strong = palette.term(latest_term, bold=True)
     if any(face.doubt for face in faces):
         items.append([("?", strong), (" = guessed from messages", palette.dim)])
-    elif any(face.tally for face in faces):
-        received = [("●", strong), (" vote received  ", palette.dim)]
+    elif nouns := {face.vote_noun for face in faces if face.tally}:
+        noun = nouns.pop() if len(nouns) == 1 else "vote"
+        received = [("●", strong), (f" {noun} received  ", palette.dim)]
         needed = [("○", strong), (" still needed", palette.dim)]
         items.append(received + needed)
     if _width(items) <= region.width:
