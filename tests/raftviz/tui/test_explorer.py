@@ -93,6 +93,17 @@ async def test_a_flood_of_events_is_taken_in_portions() -> None:
         assert screen.state.lab.warning == "last"
 
 
+@pytest.mark.parametrize(("watching", "status"), [(False, "a warning"), (True, "can only watch")])
+async def test_only_a_viewer_who_can_dismiss_it_keeps_a_machines_warning(watching, status) -> None:
+    start, *rest = cluster(5)
+    lab = FakeLab(replace(start, machine="seats.py:Seats"), *rest, Warned("a warning"))
+    lab.watching = watching
+    async with explorer(lab) as pilot:
+        pilot.app.state.prompt.notice = ""
+        await show(pilot)
+        assert status in text_of(pilot).splitlines()[-2]
+
+
 async def test_a_broken_property_is_seen_at_once() -> None:
     lab = FakeLab(*cluster(5, leader=1, term=3))
     async with explorer(lab) as pilot:
