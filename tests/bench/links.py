@@ -1,6 +1,6 @@
 """What TLS costs a connection: to open it, to send a request and get its reply, and to move bytes.
 
-    python -m tests.bench.links [--rounds 2000]
+    python -m tests.bench.links [--rounds 500]
 
 One process has both ends, so each number is what both pay together. Plain and encrypted take turns,
 so that whatever else the machine does, it does to both.

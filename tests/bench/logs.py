@@ -1,5 +1,7 @@
 """The longest time that ``analyse`` takes for five servers with up to eight entries each.
 
+    python -m tests.bench.logs [--servers 5] [--entries 8] [--seconds 30] [--seed 1]
+
 Random logs are nearly all easy. So for each kind of answer, the benchmark keeps the slowest logs
 that it has found and mutates them. Times are CPU times, and the worst is measured again.
 """
