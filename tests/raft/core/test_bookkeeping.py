@@ -101,7 +101,7 @@ def test_a_window_is_full_at_its_limit_of_bytes():
     assert window.full
 
 
-def test_a_followers_first_reply_to_a_round_states_its_promise_for_the_lease():
+def test_a_second_reply_to_a_round_does_not_change_the_followers_lease_timeout():
     network = leader()
     network.fire(1)
     for patience in (150, 900):
@@ -109,7 +109,7 @@ def test_a_followers_first_reply_to_a_round_states_its_promise_for_the_lease():
     assert network.core(1).progress[2].patience == 150
 
 
-def test_a_leader_reports_no_advance_until_a_majority_stores_more():
+def test_a_leader_reports_no_advance_for_an_entry_that_only_it_stores():
     network = Network(3)
     lead(network, 1, 2)
     network.propose(1, b"x=1")

@@ -1,5 +1,7 @@
 """The hooks for deprecated names. ``tests/compatibility/test_deprecated.py`` tries each name."""
 
+from importlib import import_module
+
 import pytest
 
 from raft.core.compat import old_names
@@ -22,6 +24,7 @@ def test_only_a_name_that_may_be_deprecated_is_looked_up(monkeypatch, module, na
         looked_up.append(name)
         raise AttributeError(name)
 
+    import_module("raft.deprecated.modules")  # if the hook loaded it, it would keep the mock
     monkeypatch.setattr("raft.deprecated.lookup.module_attribute", find_nothing)
     with pytest.raises(AttributeError):
         old_names(module)(name)

@@ -140,7 +140,7 @@ def test_only_a_request_with_its_rejoin_id_readmits_a_server() -> None:
     assert not is_readmitted(2, 0), "it has lost nothing"
 
 
-def test_a_disconnection_discards_only_the_acknowledgements_of_a_rejoining_follower() -> None:
+def test_only_a_rejoining_follower_loses_its_acknowledgements_on_disconnection() -> None:
     leader = rejoining().core(1)
     stranger = 9
     assert leader.progress[3].match_index == 3

@@ -157,7 +157,7 @@ def test_a_crash_does_not_end_it() -> None:
 @pytest.mark.parametrize(
     ("last_term", "new_terms", "asks"), [(4, [], True), (4, [5], False), (5, [], False)]
 )
-def test_it_asks_for_a_no_op_only_if_the_leader_has_no_entry_of_its_term(
+def test_a_recovering_server_asks_for_a_no_op_only_if_the_leader_has_no_entry_of_its_term(
     last_term, new_terms, asks
 ) -> None:
     config = Config(2, (1, 2, 3), eager_noop=False)
