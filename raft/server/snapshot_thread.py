@@ -7,22 +7,23 @@ belongs to the application, which may keep it full.
 from __future__ import annotations
 
 import asyncio
-import atexit
+import threading
 from collections.abc import Callable
 from concurrent.futures import Future
 from contextlib import suppress
 from queue import SimpleQueue
-from threading import Event, Thread, current_thread
 from typing import Generic, TypeVar
 
 _Result = TypeVar("_Result")
 
 
-class _Daemon(Thread):
+class _Daemon(threading.Thread):
     """A daemon whose children inherit its creator's status, or the exit would kill them."""
 
     def __init__(self, work: Callable[[], None]) -> None:
-        self._is_creator_daemon = current_thread().daemon
+        self.idle = threading.Event()
+        self.idle.set()
+        self._is_creator_daemon = threading.current_thread().daemon
         self._has_begun = False
         super().__init__(target=work, name="snapshot", daemon=True)
 
@@ -33,8 +34,20 @@ class _Daemon(Thread):
     @property
     def daemon(self) -> bool:  # type: ignore[override]
         """A new thread copies this from the thread that creates it."""
-        is_read_by_work = self._has_begun and current_thread() is self
+        is_read_by_work = self._has_begun and threading.current_thread() is self
         return self._is_creator_daemon if is_read_by_work else True
+
+
+def _wait_for_snapshots() -> None:
+    """Delay the program's exit, which would kill a machine in the middle of writing its files."""
+    for thread in threading.enumerate():
+        if isinstance(thread, _Daemon):
+            thread.idle.wait()
+
+
+# Python's executors use this hook too. ``atexit`` would wait only after the program's own cleanup.
+with suppress(RuntimeError):  # the main thread has already ended
+    threading._register_atexit(_wait_for_snapshots)  # type: ignore[attr-defined]
 
 
 class SnapshotThread(Generic[_Result]):
@@ -43,19 +56,16 @@ class SnapshotThread(Generic[_Result]):
     def __init__(self, take: Callable[[], _Result]) -> None:
         self._take = take
         self._loop = asyncio.get_running_loop()
-        self._idle = Event()
-        self._idle.set()
         self._requests: SimpleQueue[Future[_Result] | None] = SimpleQueue()
         # A daemon, or a program that never stops its server could not exit.
         self._thread = _Daemon(self._work)
         self._thread.start()
-        atexit.register(self._wait_until_idle)
 
     def begin(self) -> asyncio.Future[_Result]:
         """Start a snapshot, and return its future result."""
         request: Future[_Result] = Future()
         request.set_running_or_notify_cancel()  # a snapshot cannot be cancelled
-        self._idle.clear()
+        self._thread.idle.clear()
         self._requests.put(request)
         return asyncio.wrap_future(request)
 
@@ -75,15 +85,9 @@ class SnapshotThread(Generic[_Result]):
             except BaseException as error:
                 request.set_exception(error)
             del request  # or the idle thread would keep the snapshot in memory
-        atexit.unregister(self._wait_until_idle)
 
     def _take_and_become_idle(self) -> _Result:
         try:
             return self._take()
         finally:
-            self._idle.set()
-
-    def _wait_until_idle(self) -> None:
-        """Delay the exit, which would kill a machine in the middle of writing its files."""
-        if self._thread.is_alive():  # not in a forked process
-            self._idle.wait()
+            self._thread.idle.set()

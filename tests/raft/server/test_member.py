@@ -402,18 +402,20 @@ serving = loop.create_task(serve(for_ever=True))
 loop.run_forever()
 """
 DURING_A_SNAPSHOT = """
-import sys, time
+import atexit, sys, time
+
+def exit_waits():
+    frame = sys._current_frames().get(threading.main_thread().ident)
+    return frame and frame.f_code.co_name == "wait" and not loop.is_running()
 
 def snapshot(machine):
+    atexit.register(print, "cleaned up too early")
     loop.call_soon_threadsafe(loop.stop)
-    main = threading.main_thread()
-    main.join()
-    while True:
-        frame = sys._current_frames().get(main.ident)
-        if frame and frame.f_code.co_name == "wait":
-            print("taken")
-            return b""
+    while not exit_waits():
         time.sleep(0.01)
+    atexit.unregister(print)
+    print("taken")
+    return b""
 
 KeyValue.snapshot = snapshot
 """
