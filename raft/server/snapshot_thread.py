@@ -41,7 +41,8 @@ class _Daemon(threading.Thread):
 def _wait_for_snapshots() -> None:
     """Delay the program's exit, which would kill a machine in the middle of writing its files."""
     for thread in threading.enumerate():
-        if isinstance(thread, _Daemon):
+        # In a process that a snapshot has forked, the snapshot's own thread runs this.
+        if isinstance(thread, _Daemon) and thread is not threading.current_thread():
             thread.idle.wait()
 
 

@@ -420,6 +420,26 @@ def snapshot(machine):
 KeyValue.snapshot = snapshot
 """
 """Ends the main thread during a snapshot, which returns only once the exit waits."""
+WITH_A_FORK = f"""
+import multiprocessing
+
+def snapshot(machine):
+    child = multiprocessing.get_context("fork").Process(daemon=True)
+    child.start()
+    child.join({DEADLINE / 2})
+    assert child.exitcode == 0
+    return b""
+
+KeyValue.snapshot = snapshot
+asyncio.run(serve(for_ever=False))
+"""
+
+
+@pytest.mark.thorough
+@pytest.mark.skipif(sys.platform != "linux", reason="forks a process that has threads")
+def test_a_process_that_a_snapshot_forks_can_exit() -> None:
+    command = [sys.executable, "-c", TAKES_A_SNAPSHOT + WITH_A_FORK]
+    assert subprocess.check_output(command, text=True, timeout=DEADLINE) == "taken\n"
 
 
 @pytest.mark.thorough
