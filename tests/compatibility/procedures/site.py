@@ -143,14 +143,26 @@ class Site:
     async def require_listed(self, server, cluster=None):
         """Wait until a committed configuration has a server's present address."""
         cluster = cluster or self.cluster
+        address = cluster.addresses[server]
 
         async def is_listed(client):
             members = await client.members(ATTEMPT_SECONDS)
             listed = {known.server: known.address for known in members.addresses}
-            return members.committed and listed[server] == cluster.addresses[server]
+            return members.committed and listed[server] == address
 
+        # The leader lists an announced address at once, but appends it only at its next heartbeat.
+        await self.until(lambda: self._is_stored(server, address), f"{address} is stored")
         await self.ask(is_listed, f"server {server} is listed at its address", cluster)
         await self.write(cluster)
+
+    def _is_stored(self, server, address):
+        """Return whether a configuration in any log or snapshot has this address."""
+        pair = f'"{server}":"{address}"'.encode()
+        for file in (*self.folder.glob("*/log*"), *self.folder.glob("*/snapshot*")):
+            with suppress(FileNotFoundError):  # compacted meanwhile
+                if pair in file.read_bytes():
+                    return True
+        return False
 
     async def require_health(self, cluster=None):
         """Require that every member counts, and has every acknowledged write."""
