@@ -110,6 +110,16 @@ def draw_legend(canvas: Canvas, region: Region, faces: Sequence[Face], palette: 
 
     ``faces`` are the contents of the cards. In a narrow region, each explanation gets its own row.
     """
+    items = _legend_items(faces, palette)
+    if _width(items) <= region.width:
+        _draw_items(canvas, region, items, ellipsis=())
+        return
+    for y, item in zip(region.line_range, items, strict=False):
+        _draw_items(canvas, region._replace(y=y), [item], ellipsis=())
+
+
+def _legend_items(faces: Sequence[Face], palette: Palette) -> list[Pieces]:
+    """Return the explanations that the legend gives for these cards."""
     latest_term = max((face.term for face in faces), default=0)
     items: list[Pieces] = []
     if any(face.has_timer for face in faces):
@@ -123,11 +133,7 @@ def draw_legend(canvas: Canvas, region: Region, faces: Sequence[Face], palette: 
         received = [("●", strong), (f" {noun} received  ", palette.dim)]
         needed = [("○", strong), (" still needed", palette.dim)]
         items.append(received + needed)
-    if _width(items) <= region.width:
-        _draw_items(canvas, region, items, ellipsis=())
-        return
-    for y, item in zip(region.line_range, items, strict=False):
-        _draw_items(canvas, region._replace(y=y), [item], ellipsis=())
+    return items
 
 
 def draw_summary(canvas: Canvas, region: Region, faces: Sequence[Face], palette: Palette) -> None:
