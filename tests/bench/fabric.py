@@ -22,7 +22,7 @@ from raftviz.api.client import LabClient
 from raftviz.api.options import LabOptions
 from raftviz.lab.cluster.stream import Stream
 from raftviz.lab.network.fabric import Fabric
-from raftviz.model.events import ClockChanged, LabStarted, MessageDelivered, Payload
+from raftviz.model.events import LabStarted, MessageDelivered, Payload
 from tests.bench.machine import asked, describe, quantile
 from tests.raftviz.lab.network.test_fabric import PROOF, WELCOME, End, ServerEnd, preamble
 
@@ -178,19 +178,18 @@ async def throughputs() -> None:
 
 
 async def changes(lab: LabClient) -> None:
-    """Freezing is answered once every server has said something after it was told."""
+    """Print the real time from the command `freeze` to its answer."""
     late = []
     for _ in range(CHANGES):
         await lab.command("rate 1")
         await lab.next_events()
+        began = time.perf_counter()
         await lab.command("freeze")
-        answered = time.monotonic()
-        told = [event.what for event in await lab.next_events()]
-        frozen = next(what for what in told if isinstance(what, ClockChanged) and not what.rate)
-        late.append(1000 * (answered - frozen.monotonic))
+        late.append(1000 * (time.perf_counter() - began))
+        await lab.next_events()
     late.sort()
     print(
-        f"a change of time is with all of 5 servers within {statistics.median(late):.1f} ms "
+        f"a lab of 5 servers answers `freeze` within {statistics.median(late):.1f} ms "
         f"(p50), {quantile(late, 0.9):.1f} ms (p90), {late[-1]:.1f} ms (most)"
     )
 
@@ -206,7 +205,7 @@ async def standstill(lab: LabClient, seconds: float) -> None:
     before = used()
     await asyncio.sleep(seconds)
     share = 100 * (used() - before) / seconds
-    print(f"a frozen lab of {len(processes) - 1} servers: {share:.2f} % of a core")
+    print(f"a frozen lab of {len(processes)} processes: {share:.2f} % of a core")
 
 
 async def labs(seconds: float) -> None:

@@ -35,7 +35,11 @@ from raftviz.seeds.run import SeedJob, play
 from tests.bench.machine import describe
 
 HERE = Path(__file__).parents[2]
-UNCOMPARED_FIELDS = {"LabStarted": ("programs", "version"), "CommandGiven": ("answer",)}
+UNCOMPARED_FIELDS = {
+    "LabStarted": ("programs", "version"),
+    "CommandGiven": ("answer",),
+    "OperationReturned": ("detail",),
+}
 """For a type of event, the fields that name the binary or the release, or are mere wording."""
 
 

@@ -80,9 +80,9 @@ class Student:
             self.played.problems.add("misses its goal")
         self.played.seconds = time.monotonic() - began
         await self.read("end")
-        if not self.run.explains:
-            await self.pilot.press("n")  # skips the task
-            await self.turn_pages("skipped")
+        while not self.run.explains:
+            await self.pilot.press("n")  # leaves the result, or plays a task that is still open
+            await self.turn_pages("after the task")
         if self.step.has_prediction and self.step.explanation:
             await self.pilot.press("n")  # leaves the verdict
             await self.read("explanation")
@@ -134,7 +134,7 @@ class Student:
                     await self.type(line)
                     if awaits_reply and not (following and isinstance(parse(following), Until)):
                         await self.until(lambda: self.run.goal_met or self.is_answered())
-        await self.until(lambda: self.run.explains)
+        await self.until(lambda: self.run.explains or self.run.shows_result)
 
     async def type(self, line):
         self.played.commands += 1

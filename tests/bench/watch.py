@@ -1,6 +1,6 @@
 """For how long the real explorer shows things at its default settings, in real seconds.
 
-Run it with `python -m tests.bench.watch [SEEDS]`; a seed takes about 35 s, and three run at once.
+Run it with `python -m tests.bench.watch [SEEDS]`; a seed takes about 200 s, and three run at once.
 On server processes and 80×24 cells, each run watches the first election, writes once, presses `k`,
 and writes to a leader that it has isolated. Every frame's chips and caption are noted as drawn.
 """
