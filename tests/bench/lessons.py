@@ -80,14 +80,24 @@ class Student:
             self.played.problems.add("misses its goal")
         self.played.seconds = time.monotonic() - began
         await self.read("end")
-        while not self.run.explains:
-            await self.pilot.press("n")  # leaves the result, or plays a task that is still open
-            await self.turn_pages("after the task")
+        if self.run.shows_result:
+            await self.pilot.press("n")
+            await self.read("verdict")
+        if not self.run.explains:
+            self.skip_step()
+            return self.played
         if self.step.has_prediction and self.step.explanation:
             await self.pilot.press("n")  # leaves the verdict
             await self.read("explanation")
         await self.pilot.press("n")
         return self.played
+
+    def skip_step(self):
+        """Open the following step, if there is one. At an open task, `n` plays the solution."""
+        self.played.problems.add("is skipped")
+        following = self.run.index + 1
+        if following < len(self.navigator.lesson.steps):
+            self.navigator.open_step(following)
 
     def is_set_up(self):
         return not any(
