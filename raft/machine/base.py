@@ -106,6 +106,11 @@ class StateMachine(Protocol):
         meanwhile, but may call ``query`` and ``check``. A long call into C, such as ``json.dumps``
         of a large state, holds the interpreter lock and so stops the server's heartbeats. Yield
         such a state in pieces that take about a millisecond each; the server joins them.
+
+        All snapshots of a server run in one thread. A database connection that stays open there can
+        show an old state, and a restart from such a snapshot loses data. So open a connection in
+        each call, and close it before the call ends. ``raft.testing.StateMachineConformance``
+        detects a stale snapshot.
         """
 
     def restore(self, snapshot: bytes) -> Iterator[None] | None:

@@ -521,6 +521,36 @@ class StateMachineConformance:
         rule = "another thread may take the snapshot"
         self._expect_restored(self.create(), snapshot, 1, rule)
 
+    def test_a_later_snapshot_is_current(self) -> None:
+        """A server takes all snapshots in one thread, where an open connection can become stale."""
+        self._expect_current_snapshots(by_restoring=False)
+        self._expect_current_snapshots(by_restoring=True)
+
+    def _expect_current_snapshots(self, *, by_restoring: bool) -> None:
+        """Advance a machine by one command at a time, and check its snapshot after each."""
+        rule = (
+            f"a snapshot after {'restore' if by_restoring else 'apply'} holds the current state. "
+            "The likely cause is a connection or a file that an earlier snapshot() left open: "
+            "open it in each call of snapshot(), and close it before that call ends"
+        )
+        machine = self.create()
+        with ThreadPoolExecutor(1) as thread:
+            thread.submit(snapshot_of, machine).result()
+            for position, command in enumerate(self._history[: len(self.commands) + 1]):
+                current = snapshot_of(self._after(position + 1))
+                if by_restoring:
+                    restore_now(machine, current)
+                else:
+                    machine.apply(2 * position + 1, command)
+                taken = thread.submit(snapshot_of, machine).result()
+                _expect(self._query_snapshot(taken), self._query_snapshot(current), rule)
+
+    def _query_snapshot(self, snapshot: bytes) -> list[bytes]:
+        """Return the results of all ``queries``, because equal states may differ in their bytes."""
+        machine = self.create()
+        restore_now(machine, snapshot)
+        return self._query_all(machine)
+
     def _after(self, count: int) -> StateMachine:
         """Return a new state machine that has applied the test's first ``count`` commands."""
         machine = self.create()

@@ -1,19 +1,21 @@
 """The conformance suite: what we ship passes it, and each of its rules can fail.
 
 For every rule there is a store, or a machine, that is wrong in one way, and that no other rule
-catches.
+catches, apart from the listed overlaps.
 """
 
 from __future__ import annotations
 
 import pickle
 import random
+import sqlite3
 import subprocess
 import sys
 import threading
-from collections.abc import Iterator, Sequence
-from contextlib import suppress
+from collections.abc import Callable, Iterator, Sequence
+from contextlib import ExitStack, suppress
 from dataclasses import replace
+from itertools import count
 from pathlib import Path
 
 import pytest
@@ -549,6 +551,16 @@ class RestoresInPlace(Tally):
             yield
 
 
+class RepeatsItsThreadsFirstSnapshot(Tally):
+    def __init__(self) -> None:
+        super().__init__()
+        self.local = threading.local()
+
+    def snapshot(self) -> bytes:
+        return vars(self.local).setdefault("first", super().snapshot())
+
+
+LATER_SNAPSHOT = "test_a_later_snapshot_is_current"
 WRONG_MACHINES = {
     "test_an_unfinished_restore_shows_a_whole_state": RestoresInPlace,
     "test_answers_are_bytes": AnswersText,
@@ -561,10 +573,13 @@ WRONG_MACHINES = {
     "test_restoring_replaces_the_whole_state": AddsWhatItRestores,
     "test_the_first_state_is_a_state": RestoresNothingFromNothing,
     "test_another_thread_takes_the_snapshot": KnowsItsThread,
+    LATER_SNAPSHOT: RepeatsItsThreadsFirstSnapshot,
 }
+OVERLAPS = {CountsSnapshots: {LATER_SNAPSHOT}, KnowsItsThread: {LATER_SNAPSHOT}}
+"""The further rules that a wrong machine breaks."""
 
 
-def suite_of(machine: type[StateMachine]) -> type[StateMachineConformance]:
+def suite_of(machine: Callable[[], StateMachine]) -> type[StateMachineConformance]:
     class Suite(StateMachineConformance):
         commands = (b"add a 1", b"add b 20")
         queries = (b"a", b"b")
@@ -590,7 +605,7 @@ def test_each_wrong_machine_is_caught_by_its_rule_alone(rule: str) -> None:
         # Randomness fails every rule that compares two machines.
         assert rule in caught
     else:
-        assert {*caught} == {rule}
+        assert {*caught} == {rule, *OVERLAPS.get(WRONG_MACHINES[rule], ())}
 
 
 class KeepsTheLatest(Tally):
@@ -611,6 +626,94 @@ def test_the_suite_catches_a_faulty_restore_that_later_commands_hide() -> None:
         "test_restoring_replaces_the_whole_state",
         "test_the_first_state_is_a_state",
     }
+
+
+class KeepsConnections(StateMachine):
+    """A right machine: a set of commands in SQLite, with a lasting connection for each thread."""
+
+    def __init__(self, path, cleanup):
+        self.path = path
+        self.cleanup = cleanup
+        self.local = threading.local()
+
+    @property
+    def db(self):
+        if not hasattr(self.local, "db"):
+            self.local.db = sqlite3.connect(
+                self.path, isolation_level=None, check_same_thread=False
+            )
+            self.cleanup.callback(self.local.db.close)
+            self.local.db.executescript("""
+                PRAGMA synchronous = OFF;
+                PRAGMA journal_mode = WAL;
+                CREATE TABLE IF NOT EXISTS commands (command UNIQUE);
+            """)
+        return self.local.db
+
+    def disconnect(self):
+        self.db.close()
+        del self.local.db
+
+    def rows(self):
+        return self.db.execute("SELECT command FROM commands").fetchall()
+
+    def apply(self, index, command):
+        self.db.execute("INSERT OR IGNORE INTO commands VALUES (?)", [command])
+        return b""
+
+    def query(self, query):
+        return b"%d" % len(self.rows())
+
+    def snapshot(self):
+        return pickle.dumps(self.rows())
+
+    def restore(self, snapshot):
+        self.db.execute("DELETE FROM commands")
+        self.db.executemany("INSERT INTO commands VALUES (?)", pickle.loads(snapshot))
+
+
+class StaysInTransaction(KeepsConnections):
+    def snapshot(self):
+        if not self.db.in_transaction:
+            self.db.execute("BEGIN")
+        return super().snapshot()
+
+
+class RestoresToNewFile(KeepsConnections):
+    def restore(self, snapshot):
+        self.disconnect()
+        self.path += ".new"
+        super().restore(snapshot)
+
+
+class ClosesItsConnection(StaysInTransaction, RestoresToNewFile):
+    """The remedy cures both faults."""
+
+    def snapshot(self):
+        state = super().snapshot()
+        self.disconnect()
+        return state
+
+
+def check_later_snapshots(machine, folder):
+    paths = (str(folder / f"{number}.db") for number in count())
+    with ExitStack() as cleanup:
+        suite = suite_of(lambda: machine(next(paths), cleanup))()
+        suite.setup_method()
+        suite.test_a_later_snapshot_is_current()
+
+
+@pytest.mark.parametrize(
+    ("machine", "method"), [(StaysInTransaction, "apply"), (RestoresToNewFile, "restore")]
+)
+def test_a_stale_connection_is_reported_with_its_remedy(machine, method, tmp_path) -> None:
+    with pytest.raises(AssertionError, match=f"after {method} .* left open: .* close it"):
+        check_later_snapshots(machine, tmp_path)
+
+
+@pytest.mark.parametrize("machine", [KeepsConnections, ClosesItsConnection])
+def test_a_connection_that_shows_the_current_state_passes(machine, tmp_path) -> None:
+    check_later_snapshots(machine, tmp_path)
 
 
 # --- Used wrongly, and without pytest ---------------------------------------------------------
