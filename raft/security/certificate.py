@@ -122,6 +122,8 @@ class Certificate:
     def __init__(self, path: str | os.PathLike[str]) -> None:
         self.path = Path(path)
         self._stamp = _stamp(self.path)
+        self._was_unreadable = False
+        """Whether the last reload met an OSError, which can end while the file stays unchanged."""
         self._contents = _read(self.path)
         self._reminded = float("-inf")
 
@@ -160,15 +162,20 @@ class Certificate:
 
     def _reload_if_changed(self) -> None:
         stamp = _stamp(self.path)
-        if stamp == self._stamp:
+        is_unchanged = stamp == self._stamp
+        if is_unchanged and not self._was_unreadable:
             return
         self._stamp = stamp
+        self._was_unreadable = False
         try:
             contents = _read(self.path)
             if contents.subject != self.subject:
                 raise ValueError(f"{self.path}: the certificate belongs to {contents.subject}")
         except (OSError, ValueError) as error:
-            _log.warning("keeping the current certificate of %s: %s", self.subject, error)
+            self._was_unreadable = isinstance(error, OSError)
+            has_warned = is_unchanged and self._was_unreadable
+            if not has_warned:
+                _log.warning("keeping the current certificate of %s: %s", self.subject, error)
             return
         self._contents = contents
         _log.info("%s: reloaded the certificate, valid until %s", self.path, in_words(self.until))

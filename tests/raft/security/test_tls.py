@@ -2,8 +2,11 @@
 
 import asyncio
 import dataclasses
+import errno
 import logging
+import os
 import ssl
+from unittest import mock
 
 import pytest
 from cryptography import x509
@@ -707,6 +710,21 @@ class TestRenewal:
         certs.file(Holder.SERVER, 1, days=200)
         assert await is_served(site, client)
         assert "reloaded the certificate, valid until" in log.text
+
+    def test_a_renewed_file_that_could_not_be_opened_is_loaded_later(self, certs, log):
+        certificate = certs.server(1, days=40)
+        before = certificate.until
+        certs.file(Holder.SERVER, 1, days=200)
+        no_descriptor = OSError(errno.EMFILE, os.strerror(errno.EMFILE))
+        with mock.patch("raft.security.certificate.read_private", side_effect=no_descriptor):
+            certificate.remind()
+            certificate.new_end(server_side=True)
+        assert certificate.until == before
+        for _ in range(2):
+            certificate.remind()
+        assert certificate.until > before
+        assert log.text.count("keeping the current certificate") == 1
+        assert log.text.count("reloaded the certificate") == 1
 
     async def test_an_approaching_expiry_is_logged_once_a_day(
         self, certs, cleanup, log, monkeypatch
