@@ -37,6 +37,10 @@ class _Daemon(threading.Thread):
         is_read_by_work = self._has_begun and threading.current_thread() is self
         return self._is_creator_daemon if is_read_by_work else True
 
+    @daemon.setter
+    def daemon(self, _: bool) -> None:
+        """Ignore the value: some programs set one on every thread that starts."""
+
 
 def _wait_for_snapshots() -> None:
     """Delay the program's exit, which would kill a machine in the middle of writing its files."""
@@ -47,7 +51,7 @@ def _wait_for_snapshots() -> None:
 
 
 # Python's executors use this hook too. ``atexit`` would wait only after the program's own cleanup.
-with suppress(RuntimeError):  # the main thread has already ended
+with suppress(RuntimeError, AttributeError):  # the main thread has ended, or Python has no hook
     threading._register_atexit(_wait_for_snapshots)  # type: ignore[attr-defined]
 
 

@@ -433,6 +433,29 @@ def snapshot(machine):
 KeyValue.snapshot = snapshot
 asyncio.run(serve(for_ever=False))
 """
+WITH_ONLY_DAEMONS = """
+import threading
+
+def start(thread, original=threading.Thread.start):
+    thread.daemon = True
+    original(thread)
+
+threading.Thread.start = start
+"""
+WITHOUT_THE_EXIT_HOOK = """
+import concurrent.futures.thread, threading  # the executors use the hook when they are imported
+
+vars(threading).pop("_register_atexit", None)
+"""
+
+
+@pytest.mark.parametrize(
+    "change", [WITH_ONLY_DAEMONS, WITHOUT_THE_EXIT_HOOK], ids=["only daemons", "no exit hook"]
+)
+def test_a_member_takes_a_snapshot_with_a_changed_threading_module(change) -> None:
+    program = change + TAKES_A_SNAPSHOT + "asyncio.run(serve(for_ever=False))"
+    command = [sys.executable, "-c", program]
+    assert subprocess.check_output(command, text=True, timeout=DEADLINE) == "taken\n"
 
 
 @pytest.mark.thorough
