@@ -44,6 +44,8 @@ _NOT_THE_USERS = (
 """How the names of the files begin that the user has not written."""
 _STACK_DUMP = re.compile(r"^Timeout \(\d+:\d+:(?P<seconds>\d+)\)!$(?P<stacks>.*)", re.M | re.S)
 _DUMPED_FRAME = re.compile(r'^  File "(?P<file>.*)", line (?P<line>\d+) in ', re.M)
+_DUMPED_ESCAPE = re.compile(r"\\(x[a-f][0-9a-f]|u[0-9a-f]{4}|U000[0-9a-f]{5})")
+"""How ``faulthandler`` writes a printable character that is not ASCII."""
 
 
 class MachineError(Exception):
@@ -63,10 +65,18 @@ def finding_in_stack_dump(errors: str) -> str | None:
     dump = _STACK_DUMP.search(errors)
     if dump is None:
         return None
-    frames = _DUMPED_FRAME.finditer(dump["stacks"])
-    users = (frame for frame in frames if _is_users(frame["file"]))
-    place = next((_at(frame["file"], int(frame["line"])) for frame in users), "")
-    return f"is stuck in native code: it has not returned in {int(dump['seconds'])} s{place}"
+    finding = f"is stuck in native code: it has not returned in {int(dump['seconds'])} s"
+    for frame in _DUMPED_FRAME.finditer(dump["stacks"]):
+        file = _unescaped(frame["file"])
+        if _is_users(file):
+            return finding + printable(_at(file, int(frame["line"])))
+    return finding
+
+
+def _unescaped(dumped_path: str) -> str:
+    if os.path.exists(dumped_path):  # a part of C:\Users\u1234567 only looks like an escape
+        return dumped_path
+    return _DUMPED_ESCAPE.sub(lambda escape: chr(int(escape[0][2:], 16)), dumped_path)
 
 
 @dataclass(slots=True)

@@ -1,12 +1,13 @@
 """A state machine that cannot be loaded, or that fails, is reported with the user's line."""
 
+import faulthandler
 import sys
 
 import pytest
 
 from raft.machine.base import StateMachineError
 from raft.machine.checked import CheckedMachine
-from raftviz.own_machine.guard import Guard, GuardedMachine, MachineError
+from raftviz.own_machine.guard import Guard, GuardedMachine, MachineError, finding_in_stack_dump
 from raftviz.own_machine.loading import load_class
 from raftviz.own_machine.mirror import MirrorWithoutLinks
 from tests.raftviz.own_machine import machines
@@ -99,3 +100,37 @@ def test_a_snapshot_that_needs_its_thread_gets_a_warning(capsys):
     printed = capsys.readouterr().out
     assert "a Member would stop" in printed
     assert "ProgrammingError" in printed
+
+
+def finding_of_dump_in(file, folder):
+    """Return the finding for a real stack dump, whose innermost frame is in ``file``."""
+    with (folder / "dump").open("w+") as dump:
+        code = compile("dump_traceback(dump, all_threads=False)", file, "exec")
+        exec(code, {"dump_traceback": faulthandler.dump_traceback, "dump": dump})
+        dump.seek(0)
+        return finding_in_stack_dump(f"Timeout (0:00:05)!\n{dump.read()}")
+
+
+@pytest.mark.parametrize(
+    ("file", "shown"),
+    [
+        ("/Übungen/größe.py", "größe.py"),
+        ("/課題/𠮷田.py", "𠮷田.py"),
+        ("/latin-1/gr\udcfcn.py", r"gr\udcfcn.py"),
+        (r"C:\x86\x86.py", "x86.py"),
+    ],
+    ids=["umlaut", "kanji", "not UTF-8", "Windows"],
+)
+def test_a_stack_dump_names_the_users_file(file, shown, tmp_path):
+    assert finding_of_dump_in(file, tmp_path).endswith(f"{shown}:1")
+
+
+def test_an_existing_path_that_looks_escaped_is_not_decoded(tmp_path):
+    file = tmp_path / r"Users\u1234567.py"
+    file.touch()
+    assert finding_of_dump_in(str(file), tmp_path).endswith("u1234567.py:1")
+
+
+def test_a_stack_dump_does_not_blame_raftviz_in_a_folder_with_an_umlaut(tmp_path, monkeypatch):
+    monkeypatch.setattr("raftviz.own_machine.guard._NOT_THE_USERS", ("/Übungen/raftviz/",))
+    assert " at test_failures.py:" in finding_of_dump_in("/Übungen/raftviz/guard.py", tmp_path)
