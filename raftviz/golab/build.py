@@ -100,13 +100,18 @@ def _build_into(cache: Path, go: _Go, progress: Callable[[str], None]) -> Path:
         digest = hashlib.sha256(built.read_bytes()).hexdigest()
         binary = cache / f"raft-{digest[:12]}"
         saved_findings = binary.with_suffix(".json")
-        if not saved_findings.exists():
+        if not _has_study_started(saved_findings):
             new_findings = built.with_suffix(".json")
             new_findings.write_bytes(f"{go.study(built).line}\n".encode())
             new_findings.replace(saved_findings)
             progress("built it, and measured its timeouts")  # stays true while a seed runs
         built.replace(binary)
     return binary
+
+
+def _has_study_started(saved_findings: Path) -> bool:
+    """Return whether an earlier study ran. One that failed to start says nothing about the lab."""
+    return saved_findings.exists() and StudyFindings(read(saved_findings)).has_started
 
 
 class _Go:

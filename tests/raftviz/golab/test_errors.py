@@ -183,6 +183,18 @@ def test_the_cache_keeps_only_the_latest_binaries(raft, fake_go, monkeypatch):
     assert binaries[2] in kept
 
 
+def test_only_a_study_that_failed_to_start_is_repeated(raft, fake_go, monkeypatch):
+    fake_go(program(f"$CAN_START && {ELECTS}"))
+
+    def elects(can_start):
+        monkeypatch.setenv("CAN_START", can_start)
+        return build.build_lab(raft, print).findings.elects
+
+    assert not elects(can_start="false")
+    assert elects(can_start="true")
+    assert elects(can_start="false"), "the cache has the findings"
+
+
 def test_a_tree_cannot_make_go_fetch_another_toolchain(raft, fake_go, monkeypatch):
     monkeypatch.setenv("GOTOOLCHAIN", "auto")
     fake_go(program(ELECTS))
