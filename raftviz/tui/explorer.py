@@ -244,6 +244,7 @@ class Explorer(OrderedInputApp, WatchdogApp, ObservedApp):
 
     def on_resize(self, event: Resize) -> None:
         self.panels.arrange(event.size)
+        self.call_after_refresh(self.panels.status.repaint)  # its advice depends on the height
 
     # --- Events and frames -------------------------------------------------------------------
 

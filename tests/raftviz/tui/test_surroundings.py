@@ -6,8 +6,10 @@ from rich.console import Console
 from raftviz.lesson.saved_progress import LessonProgress, ProgressStore
 from raftviz.model.events import Warned
 from raftviz.tui.output.drivers import terminal_driver
+from tests.gallery.student import student_of
 from tests.raftviz.tui.harness import explorer, lab_of, show, text_of
 from tests.raftviz.tui.scenes import AT, frozen
+from tests.raftviz.tui.teaching.test_guidance import LESSON
 
 PANEL = 90, 13
 
@@ -43,6 +45,25 @@ async def test_a_terminal_that_is_too_small_is_told_the_remedy(program, remedy, 
     async with explorer(lab_of(frozen()), (81, 11)) as pilot:
         await move_to_terminal(pilot)
         assert remedy in text_of(pilot)
+
+
+async def test_the_advice_follows_the_height_in_a_lesson():
+    async with student_of(LESSON, PANEL) as student:
+        await move_to_terminal(student.pilot)
+        assert "taller" in student.text()
+        for size in ((90, 40), PANEL):
+            await student.pilot.resize_terminal(*size)
+            await student.pilot.pause()
+            assert ("taller" in student.text()) == (size == PANEL)
+
+
+@pytest.mark.parametrize(("program", "key"), [("tmux", "^P"), ("vscode", "#")])
+async def test_the_footer_offers_a_search_key_that_the_terminal_passes(program, key, monkeypatch):
+    monkeypatch.setenv("TERM_PROGRAM", program)
+    async with explorer(lab_of(frozen()), (120, 30)) as pilot:
+        assert "^P more" in text_of(pilot), "a picture does not depend on where it is exported"
+        await move_to_terminal(pilot)
+        assert f"{key} more" in text_of(pilot)
 
 
 async def test_a_screenshot_omits_the_advice(tmp_path, monkeypatch):
