@@ -215,3 +215,14 @@ async def test_after_an_early_press_the_next_sentence_appears_with_its_own_pictu
             while sentence not in text_of(pilot):
                 await show(pilot)
         assert "× crashed" in text_of(pilot)
+
+
+async def test_the_footer_names_esc_while_a_panel_is_enlarged():
+    async with touring("servers", size=(90, 13)) as (pilot, _):
+        await pilot.press("z", "n")
+        await settle(pilot)
+        assert "Esc all panels" in text_of(pilot).splitlines()[-1]
+        await pilot.press("escape")
+        await settle(pilot)
+        assert "Esc" not in text_of(pilot)
+        assert f"2/{len(IDS)}" in text_of(pilot)
