@@ -62,7 +62,8 @@ class AnswersRecord:
         return [index + 1 for index in range(len(self._quiz.steps)) if index not in self._answers]
 
     def resume(self, run: WatchedRun, requested: int | None) -> int:
-        """Return the index of the first unanswered question, or else of the last."""
+        """Mark the answered questions as done. Return the first other index, or else the last."""
+        run.set_done(self._answers)
         return min(self._unanswered, default=len(self._quiz.steps)) - 1
 
     def add(self, index: int, choice: int) -> bool:

@@ -39,6 +39,12 @@ async def test_homework_resumes_saves_before_the_proof_and_keeps_a_skipped_quest
     assert delivered == [answers.path]
 
 
+async def test_a_second_sitting_draws_the_answered_questions_as_done(answers):
+    answers.save({0: 2})
+    async with student_of(answers.quiz(), WIDE) as student:
+        assert re.search("●●○ +2/3", student.box)
+
+
 async def test_an_answer_is_chosen_and_then_confirmed(answers):
     async with student_of(answers.quiz(), WIDE) as student:
         await student.press("a", "b")
