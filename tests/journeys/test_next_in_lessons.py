@@ -254,7 +254,7 @@ def test_a_skipped_question_leaves_its_step_open_as_announced():
     with audience_of_lesson(SMALL, only("figure-8", "on-two-servers")) as audience:
         audience.wait_for("Question")
         audience.press("n")
-        audience.wait_for("Skipping leaves this step open")
+        audience.wait_for("Skipping leaves it open")
         while not audience.lesson.is_finished:
             audience.press("n")
         assert audience.run.goal_met

@@ -30,7 +30,7 @@ from raftviz.tui.teaching.sheet import SETTING_THE_SCENE, Blocks, Kind, LessonSh
 from raftviz.tui.teaching.situation import ReaderSituation
 from raftviz.tui.teaching.stages import Parts, Reading, Stage, block, heading_of
 
-SKIPPING_LEAVES_OPEN = "Skipping leaves this step open"
+SKIPPING_LEAVES_OPEN = "Skipping leaves it open"
 VOTE_CLOSED = "The vote is closed."
 
 

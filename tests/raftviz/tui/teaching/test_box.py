@@ -5,7 +5,9 @@ import pytest
 from raftviz.lesson import load, names
 from raftviz.tui.draw.canvas import Canvas, width_of
 from raftviz.tui.draw.theme import DARK, Palette
+from raftviz.tui.teaching.composition import SKIPPING_LEAVES_OPEN
 from raftviz.tui.teaching.pages.box import MIN_COLUMN, Box, draw_page, paginate, rows_needed
+from raftviz.tui.teaching.pages.page import BoxPage
 from raftviz.tui.teaching.pages.typeset import typeset
 from raftviz.tui.teaching.sheet import Block, Kind, LessonSheet
 from raftviz.tui.teaching.stages import Reading, Stage, closing, for_class, for_reader
@@ -50,6 +52,13 @@ def test_the_narrowest_left_column_is_used_at_80_columns():
     sheet = LessonSheet("Title", premise=(Block(Kind.TEXT, "word"),), prompt=tuple(lines))
     (page,) = paginate(sheet, Box(80, 5)).pages
     assert page.left_width == MIN_COLUMN
+
+
+def test_the_warning_about_skipping_fits_the_narrowest_column():
+    sheet = LessonSheet(SKIPPING_LEAVES_OPEN, step=10, steps=12)
+    canvas = Canvas(80, 2, PALETTE.text)
+    draw_page(canvas, PALETTE, sheet, BoxPage((), MIN_COLUMN))
+    assert SKIPPING_LEAVES_OPEN in canvas.read(0, 0, canvas.width)
 
 
 def test_a_wide_box_has_the_prompt_beside_the_premise():
