@@ -533,17 +533,20 @@ class StateMachineConformance:
             "The likely cause is a connection or a file that an earlier snapshot() left open: "
             "open it in each call of snapshot(), and close it before that call ends"
         )
-        machine = self.create()
+        commands = self._history[: len(self.commands) + 1]
+        states = [snapshot_of(self._after(position + 1)) for position in range(len(commands))]
+        machine = self.create()  # no other is created while it runs, in case they share a file
+        snapshots = []
         with ThreadPoolExecutor(1) as thread:
             thread.submit(snapshot_of, machine).result()
-            for position, command in enumerate(self._history[: len(self.commands) + 1]):
-                current = snapshot_of(self._after(position + 1))
+            for position, command in enumerate(commands):
                 if by_restoring:
-                    restore_now(machine, current)
+                    restore_now(machine, states[position])
                 else:
                     machine.apply(2 * position + 1, command)
-                taken = thread.submit(snapshot_of, machine).result()
-                _expect(self._query_snapshot(taken), self._query_snapshot(current), rule)
+                snapshots.append(thread.submit(snapshot_of, machine).result())
+        for snapshot, state in zip(snapshots, states, strict=True):
+            _expect(self._query_snapshot(snapshot), self._query_snapshot(state), rule)
 
     def _query_snapshot(self, snapshot: bytes) -> list[bytes]:
         """Return the results of all ``queries``, because equal states may differ in their bytes."""

@@ -716,6 +716,30 @@ def test_a_connection_that_shows_the_current_state_passes(machine, tmp_path) -> 
     check_later_snapshots(machine, tmp_path)
 
 
+def test_machines_that_reuse_one_file_pass(tmp_path) -> None:
+    journal = tmp_path / "journal"
+
+    class Journaled(Tally):
+        def __init__(self):
+            self.restore(b"")
+
+        def count(self, name, number):
+            super().count(name, number)
+            with journal.open("ab") as file:
+                file.write(b"add %s %d\n" % (name, number))
+
+        def snapshot(self):
+            return journal.read_bytes()
+
+        def restore(self, snapshot):
+            self.counts = {}
+            journal.write_bytes(b"")
+            for command in snapshot.splitlines():
+                self.count(*self.parse(command))
+
+    assert broken(suite_of(Journaled)) == {}
+
+
 # --- Used wrongly, and without pytest ---------------------------------------------------------
 
 
