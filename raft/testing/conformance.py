@@ -528,10 +528,12 @@ class StateMachineConformance:
 
     def _expect_current_snapshots(self, *, by_restoring: bool) -> None:
         """Advance a machine by one command at a time, and check its snapshot after each."""
+        method = "restore" if by_restoring else "apply"
         rule = (
-            f"a snapshot after {'restore' if by_restoring else 'apply'} holds the current state. "
+            f"a snapshot after {method}() must hold the current state. "
             "The likely cause is a connection or a file that an earlier snapshot() left open: "
-            "open it in each call of snapshot(), and close it before that call ends"
+            "open it in each call of snapshot(), and close it before that call ends. "
+            "If restore() replaces a database file, it must also empty any connection pool"
         )
         commands = self._history[: len(self.commands) + 1]
         states = [snapshot_of(self._after(position + 1)) for position in range(len(commands))]

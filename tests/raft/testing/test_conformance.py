@@ -707,7 +707,7 @@ def check_later_snapshots(machine, folder):
     ("machine", "method"), [(StaysInTransaction, "apply"), (RestoresToNewFile, "restore")]
 )
 def test_a_stale_connection_is_reported_with_its_remedy(machine, method, tmp_path) -> None:
-    with pytest.raises(AssertionError, match=f"after {method} .* left open: .* close it"):
+    with pytest.raises(AssertionError, match=f"after {method}.* left open: .* close it"):
         check_later_snapshots(machine, tmp_path)
 
 
