@@ -1,5 +1,7 @@
-"""The wheel brings its data and its manual along. ``tests/portable`` runs labs from it."""
+"""The wheel and the sdist have the files that they need. ``tests/portable`` runs the wheel."""
 
+import sys
+import tarfile
 import zipfile
 
 from raftviz import __version__, lesson
@@ -33,3 +35,11 @@ def test_the_wheel_has_its_data_and_finds_it_without_the_checkout(tmp_path):
     assert __version__ in run(installed.raftviz, "--version", cwd=elsewhere)
     readme = (ROOT / "README.md").read_text(encoding="utf-8")
     assert readme.strip() in run(installed.raftviz, "manual", "readme", cwd=elsewhere)
+
+
+def test_the_sdist_has_the_scripts_and_workflows_that_its_tests_read(tmp_path):
+    run(sys.executable, "-m", "hatchling", "build", "-t", "sdist", "-d", tmp_path, cwd=ROOT)
+    (sdist,) = tmp_path.glob("*.tar.gz")
+    with tarfile.open(sdist) as archive:
+        packed = {name.partition("/")[2] for name in archive.getnames()}
+    assert {".ci/run", ".github/workflows/tests.yml"} <= packed
