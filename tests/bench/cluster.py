@@ -29,6 +29,7 @@ class Cluster:
     processes: dict[ServerId, psutil.Process]
     addresses: dict[ServerId, str]
     secret: bytes | Certificate
+    logs: list[Path]
 
     def client(self) -> Raft:
         return Raft(self.addresses, NAME, self.secret)
@@ -59,7 +60,7 @@ def running(
                 server: psutil.Process(process.pid)
                 for server, process in zip(ids, started, strict=True)
             }
-            yield Cluster(processes, addresses, secret)
+            yield Cluster(processes, addresses, secret, sorted(home.glob("log-*")))
         finally:
             for process in started:
                 process.kill()

@@ -1,108 +1,132 @@
 """Side by side in one run: this library, PySyncObj, and etcd where Debian's packages are.
 
-    python -m tests.bench.compare [--windows 100,1000,4000] [--seconds 5] [--rounds 2]
+    python -m tests.bench.compare [--windows 100,1000,2000,4000] [--seconds 5] [--rounds 2]
 
 Three servers each, on loopback, a process each; values of 64 bytes. This library syncs its disks
 and is asked by a client over TCP, in a session; so is etcd (``etcdctl check perf --load=xl``, from
-1000 clients). PySyncObj keeps its log in memory, and its leader proposes to itself. The systems
-take turns, so that whatever else the machine does hits all of them.
+1000 clients). PySyncObj keeps its log in memory, and its leader proposes to itself. It runs with
+its defaults, and with ``SHORT_TIMERS``.
+
+A round measures one system at one window, on new servers. The systems take turns, so that whatever
+else the machine does hits all of them. After the given windows, the window doubles until no system
+exceeds its best rate. A round does not count if a server exits or logs an error, or a write fails.
 """
 
 from __future__ import annotations
 
 import argparse
 import contextlib
+import importlib.util
 import json
 import re
+import select
 import shutil
 import subprocess
 import sys
 import tempfile
 import time
 from collections.abc import Iterator
+from functools import partial
 from pathlib import Path
+from typing import Any
 
 import psutil
 
+from raft import RaftError
 from tests.bench.cluster import free_ports, running, seconds_used
-from tests.bench.machine import describe
-from tests.bench.throughput import measure, run_on_fastest_loop, writes
+from tests.bench.machine import describe, quantile
+from tests.bench.rounds import ROW, Result, RoundError, best_of, play_rounds, require_healthy
+from tests.bench.throughput import WARM_UP, measure, run_on_fastest_loop, writes
 
-ROW = "{:12}{:>8}{:>10}{:>10}{:>14}"
-
-
-def show(system: str, window: int, rate: float, p50: float, cost: float) -> float:
-    columns = (f"{rate:.0f}", f"{1000 * p50:.2f}", f"{1e6 * cost:.1f}")
-    print(ROW.format(system, window, *columns), flush=True)
-    return rate
+VALUE_BYTES = 64
+TIMEOUT_SECONDS = 30
+"""How long a round waits for a leader, and for the writes that are in flight at its end."""
+SHORT_TIMERS = {
+    "appendEntriesPeriod": 0.01,
+    "autoTickPeriod": 0.005,
+    "raftMinTimeout": 1,
+    "raftMaxTimeout": 2,
+}
+"""A tenth of PySyncObj's default periods, and the election timeout that our servers get."""
 
 
 # --- This library ----------------------------------------------------------------------------
 
 
-async def ours(windows: list[int], seconds: float, directory: Path) -> dict[int, float]:
-    """Return writes per second by window."""
-    rates = {}
+def ours(seconds: float, directory: Path, window: int) -> Result:
+    try:
+        return run_on_fastest_loop(_ours(seconds, directory, window))
+    except (RaftError, TimeoutError) as error:
+        raise RoundError(f"a request failed: {error}") from None
+
+
+async def _ours(seconds: float, directory: Path, window: int) -> Result:
     with running(3, directory, ["--election-timeout", "1s..2s"]) as cluster:
         async with cluster.client() as raft:
-            leader = (await raft.members(10.0)).leader
+            leader = (await raft.members(TIMEOUT_SECONDS)).leader
             assert leader is not None
-            for window in windows:
-                got = await measure(cluster, writes(raft, 64), leader, window, seconds)
-                half = got.latencies[len(got.latencies) // 2]
-                rates[window] = show("raft", window, got.rate, half, sum(got.cost.values()))
-    return rates
+            got = await measure(cluster, writes(raft, VALUE_BYTES), leader, window, seconds)
+        require_healthy(cluster.processes.values(), cluster.logs)
+    return Result(window, got.rate, quantile(got.latencies, 0.5), sum(got.cost.values()))
 
 
 # --- PySyncObj -------------------------------------------------------------------------------
 
 
 @contextlib.contextmanager
-def pysyncobj() -> Iterator[tuple[subprocess.Popen[str], list[psutil.Process]]]:
-    """Run three servers; yield the leader, and the processes of all."""
+def pysyncobj(
+    settings: dict[str, float],
+) -> Iterator[tuple[subprocess.Popen[str], list[psutil.Process]]]:
+    """Run three servers; yield the leader, and the processes of all. Raises RoundError."""
     addresses = [f"127.0.0.1:{port}" for port in free_ports(3)]
-    module = [sys.executable, "-m", "tests.bench.pysyncobj_node"]
-    started = [
-        subprocess.Popen(
-            [*module, me, *(other for other in addresses if other != me)],
-            stdin=subprocess.PIPE,
-            stdout=subprocess.PIPE,
-            text=True,
-        )
-        for me in addresses
-    ]
-    try:
-        leads = {process: _said(process)["leads"] for process in started}
-        leader = next(process for process in started if leads[process])
-        yield leader, [psutil.Process(process.pid) for process in started]
-    finally:
-        for process in started:
-            process.kill()
-        for process in started:
-            process.communicate()
+    module = [sys.executable, "-m", "tests.bench.pysyncobj_node", json.dumps(settings)]
+    with tempfile.NamedTemporaryFile() as log:
+        started = [
+            subprocess.Popen(
+                [*module, me, *(other for other in addresses if other != me)],
+                stdin=subprocess.PIPE,
+                stdout=subprocess.PIPE,
+                stderr=log,
+                text=True,
+            )
+            for me in addresses
+        ]
+        processes = [psutil.Process(process.pid) for process in started]
+        try:
+            leaders = [process for process in started if _said(process, TIMEOUT_SECONDS)["leads"]]
+            if len(leaders) != 1:
+                raise RoundError("the leader changed during the start")
+            yield leaders[0], processes
+            require_healthy(processes, [Path(log.name)])
+        finally:
+            for process in started:
+                process.kill()
+            for process in started:
+                process.communicate()
 
 
-def _said(process: subprocess.Popen[str]) -> dict[str, float]:
+def _said(process: subprocess.Popen[str], timeout: float) -> dict[str, Any]:
     assert process.stdout is not None
-    said: dict[str, float] = json.loads(process.stdout.readline())
+    readable, _, _ = select.select([process.stdout], [], [], timeout)
+    if not readable:
+        raise RoundError(f"a server did not answer in {timeout:.0f} s")
+    line = process.stdout.readline()
+    if not line:
+        raise RoundError("a server exited")
+    said: dict[str, Any] = json.loads(line)
     return said
 
 
-def theirs(windows: list[int], seconds: float) -> dict[int, float]:
-    """Return writes per second by window."""
-    rates = {}
-    with pysyncobj() as (leader, processes):
-        assert leader.stdin is not None
-        for window in windows:
-            for duration in (1.0, seconds):  # the first one is to warm up
-                before = sum(map(seconds_used, processes))
-                leader.stdin.write(f"{window} {duration} 64\n")
-                leader.stdin.flush()
-                got = _said(leader)
-            rate = got["writes"] / got["seconds"]
-            cost = (sum(map(seconds_used, processes)) - before) / got["writes"]
-            rates[window] = show("PySyncObj", window, rate, got["p50"], cost)
-    return rates
+def theirs(seconds: float, settings: dict[str, float], window: int) -> Result:
+    with pysyncobj(settings) as (leader, processes):
+        for duration in (WARM_UP, seconds):
+            before = sum(map(seconds_used, processes))
+            print(window, duration, VALUE_BYTES, file=leader.stdin, flush=True)
+            got = _said(leader, duration + TIMEOUT_SECONDS)
+            if got["failures"]:
+                raise RoundError(f"{got['failures']} writes failed")
+        cost = (sum(map(seconds_used, processes)) - before) / got["writes"]
+    return Result(window, got["writes"] / got["seconds"], got["p50"], cost)
 
 
 # --- etcd ------------------------------------------------------------------------------------
@@ -156,31 +180,36 @@ def check_perf(etcdctl: str, directory: Path) -> float:
     return rate
 
 
+def summarize(results: dict[str, list[Result]]) -> None:
+    """Print each system's best valid round, and our ratio to the best of the others."""
+    print("\nthe best valid rounds")
+    best = {system: best_of(rounds) for system, rounds in results.items() if rounds}
+    for system in results:
+        print(best[system].row(system) if system in best else f"{system} has none")
+    our_best = best.pop("raft", None)
+    if our_best and best:
+        print(f"{our_best.rate / best_of(best.values()).rate:.2f} × PySyncObj's best")
+
+
 def main() -> None:
     parser = argparse.ArgumentParser(description=(__doc__ or "").partition("\n")[0])
-    parser.add_argument("--windows", default="100,1000,4000")
+    parser.add_argument("--windows", default="100,1000,2000,4000", help="the first windows")
     parser.add_argument("--seconds", type=float, default=5.0)
     parser.add_argument("--rounds", type=int, default=2)
     parser.add_argument("--directory", type=Path, default=Path("."), help="where the logs are")
     parser.add_argument("--etcdctl", default=shutil.which("etcdctl"), help="etcd's client")
     options = parser.parse_args()
+    if importlib.util.find_spec("pysyncobj") is None:
+        parser.error("PySyncObj is missing: install the extra `bench`")
     windows = [int(window) for window in options.windows.split(",")]
+    systems = {
+        "raft": partial(ours, options.seconds, options.directory),
+        "PySyncObj, defaults": partial(theirs, options.seconds, {}),
+        "PySyncObj, short timers": partial(theirs, options.seconds, SHORT_TIMERS),
+    }
     print(describe())
     print(ROW.format("system", "window", "per s", "p50 ms", "all µs each"))
-    best: dict[str, dict[int, float]] = {"raft": {}, "PySyncObj": {}}
-    for _ in range(options.rounds):
-        rates = {
-            "raft": run_on_fastest_loop(ours(windows, options.seconds, options.directory)),
-            "PySyncObj": theirs(windows, options.seconds),
-        }
-        for system, by_window in rates.items():
-            for window, rate in by_window.items():
-                best[system][window] = max(best[system].get(window, 0.0), rate)
-    for window in windows:
-        ratio = best["raft"][window] / best["PySyncObj"][window]
-        print(f"window {window}: {ratio:.2f} × PySyncObj")
-    most = {system: max(by_window.values()) for system, by_window in best.items()}
-    print(f"best of any window: {most['raft'] / most['PySyncObj']:.2f} × PySyncObj")
+    summarize(play_rounds(systems, windows, options.rounds))
     if options.etcdctl and shutil.which("etcd"):
         check_perf(options.etcdctl, options.directory)
         print("etcd ran its own workload, so its rate is not comparable")

@@ -1,22 +1,24 @@
 """One PySyncObj server, and its load: proposals of its own while it leads.
 
-    python -m tests.bench.pysyncobj_node HOST:PORT HOST:PORT …
+    python -m tests.bench.pysyncobj_node SETTINGS HOST:PORT HOST:PORT …
 
-The first address is its own. Says on standard output, as JSON, whether it leads; then for each
-line ``WINDOW SECONDS SIZE`` on standard input how many writes ended, and how long they took. As
-its users do, it calls the replicated method of its own object, with no socket between; it does
-not sync its disk, or write to it at all.
+SETTINGS has the arguments of ``SyncObjConf``, as JSON. The first address is the server's own. It
+says on standard output, as JSON, whether it leads; then for each line ``WINDOW SECONDS SIZE`` on
+standard input how many writes succeeded and failed, and how long they took. As its users do, it
+calls the replicated method of its own object, with no socket between; it does not sync its disk,
+or write to it at all.
 """
 
 from __future__ import annotations
 
 import json
+import logging
 import sys
 import threading
 import time
 from functools import partial
 
-from pysyncobj import SyncObj, replicated
+from pysyncobj import SyncObj, SyncObjConf, replicated
 
 KEYS = 1000
 
@@ -24,8 +26,8 @@ KEYS = 1000
 class Store(SyncObj):
     """Keys and values."""
 
-    def __init__(self, me: str, others: list[str]) -> None:
-        super().__init__(me, others)
+    def __init__(self, me: str, others: list[str], settings: SyncObjConf) -> None:
+        super().__init__(me, others, settings)
         self.values: dict[bytes, bytes] = {}
 
     @replicated
@@ -45,13 +47,14 @@ class Load:
         self._idle = threading.Event()
         self._until = time.perf_counter() + seconds
         self.latencies: list[float] = []
+        self.failures = 0
         for _ in range(window):
             self._begin()
         self._idle.wait()
 
     def _begin(self) -> None:
         began = time.perf_counter()
-        if began >= self._until:
+        if began >= self._until or self.failures:
             self._running -= 1
             if not self._running:
                 self._idle.set()
@@ -61,24 +64,29 @@ class Load:
         self._store.put(key, self._value, callback=partial(self._end, began))
 
     def _end(self, began: float, _: object, error: int) -> None:
-        if not error:
+        if error:
+            self.failures += 1
+        else:
             self.latencies.append(time.perf_counter() - began)
         self._begin()
 
 
 def main() -> None:
-    me, *others = sys.argv[1:]
-    store = Store(me, others)
+    logging.basicConfig()  # so that each line names its level
+    settings, me, *others = sys.argv[1:]
+    store = Store(me, others, SyncObjConf(**json.loads(settings)))
     while not store.isReady() or store._getLeader() is None:
         time.sleep(0.05)
     print(json.dumps({"leads": store._isLeader()}), flush=True)
     for line in sys.stdin:
         window, seconds, size = line.split()
         began = time.perf_counter()
-        ordered = sorted(Load(store, int(window), float(seconds), int(size)).latencies)
+        load = Load(store, int(window), float(seconds), int(size))
         took = time.perf_counter() - began
+        ordered = sorted(load.latencies)
         half = ordered[len(ordered) // 2] if ordered else 0.0
-        print(json.dumps({"writes": len(ordered), "seconds": took, "p50": half}), flush=True)
+        report = {"writes": len(ordered), "failures": load.failures, "seconds": took, "p50": half}
+        print(json.dumps(report), flush=True)
 
 
 if __name__ == "__main__":

@@ -1,0 +1,71 @@
+"""The rounds of a comparison: which windows they have, and which of them count."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Callable, Iterable, Mapping
+from dataclasses import dataclass
+from pathlib import Path
+
+import psutil
+
+ROW = "{:24}{:>8}{:>10}{:>10}{:>14}"
+_LOGGED_ERROR = re.compile(r"\b(ERROR|CRITICAL|Traceback)\b.*")
+
+
+class RoundError(Exception):
+    """A server or a write has failed, so the round's rate is not that of a whole cluster."""
+
+
+@dataclass(frozen=True)
+class Result:
+    """A valid round. The times are in seconds."""
+
+    window: int
+    rate: float
+    median_latency: float
+    cpu_per_write: float
+
+    def row(self, system: str) -> str:
+        latency = f"{1000 * self.median_latency:.2f}"
+        cost = f"{1e6 * self.cpu_per_write:.1f}"
+        return ROW.format(system, self.window, f"{self.rate:.0f}", latency, cost)
+
+
+def best_of(results: Iterable[Result]) -> Result:
+    return max(results, key=lambda result: result.rate)
+
+
+def require_healthy(servers: Iterable[psutil.Process], logs: Iterable[Path]) -> None:
+    """Raise RoundError if a server has logged an error, or has exited."""
+    for log in logs:
+        if error := _LOGGED_ERROR.search(log.read_text(encoding="utf-8", errors="replace")):
+            raise RoundError(f"a server logged {error[0]}")
+    for server in servers:
+        if not server.is_running() or server.status() == psutil.STATUS_ZOMBIE:
+            raise RoundError("a server exited")
+
+
+def play_rounds(
+    systems: Mapping[str, Callable[[int], Result]], first_windows: list[int], rounds: int
+) -> dict[str, list[Result]]:
+    """Print every round, and return the valid ones. A system is a function of the window."""
+    results: dict[str, list[Result]] = {system: [] for system in systems}
+
+    def play(window: int) -> None:
+        for system in rounds * list(systems):
+            try:
+                result = systems[system](window)
+            except RoundError as error:
+                print(f"{system:24}{window:8}  does not count: {error}", flush=True)
+            else:
+                print(result.row(system), flush=True)
+                results[system].append(result)
+
+    for window in first_windows:
+        play(window)
+    largest = max(first_windows)
+    while any(best_of(valid).window == largest for valid in results.values() if valid):
+        largest *= 2
+        play(largest)
+    return results

@@ -1,0 +1,47 @@
+"""The comparison with PySyncObj finds each system's best rate, and counts no failed round."""
+
+import subprocess
+import sys
+
+import psutil
+import pytest
+
+from tests.bench.compare import summarize
+from tests.bench.rounds import Result, RoundError, play_rounds, require_healthy
+
+
+def levels_off_at(rate):
+    return lambda window: Result(window, min(window, rate), 0.001, 0.001)
+
+
+def fails(window):
+    raise RoundError("a server exited")
+
+
+def test_the_window_doubles_until_no_system_gains():
+    results = play_rounds({"raft": levels_off_at(10), "other": levels_off_at(400)}, [10, 100], 1)
+    assert [result.window for result in results["raft"]] == [10, 100, 200, 400, 800]
+
+
+def test_the_ratio_is_to_the_best_valid_round_of_any_setting(capsys):
+    settings = {"slow": levels_off_at(5), "fast": levels_off_at(20), "broken": fails}
+    summarize(play_rounds({"raft": levels_off_at(10), **settings}, [10], 2))
+    report = capsys.readouterr().out
+    assert "does not count: a server exited" in report
+    assert report.endswith("broken has none\n0.50 × PySyncObj's best\n")
+
+
+def test_a_logged_error_fails_a_round_but_a_warning_does_not(tmp_path):
+    log = tmp_path / "log"
+    log.write_text("12:00:00 WARNING a timer is late\n")
+    require_healthy([psutil.Process()], [log])
+    log.write_text("ERROR:pysyncobj.syncobj:failed to load full dump\n")
+    with pytest.raises(RoundError, match="failed to load full dump"):
+        require_healthy([psutil.Process()], [log])
+
+
+def test_an_exit_fails_a_round():
+    with subprocess.Popen([sys.executable, "-c", ""]) as process:
+        server = psutil.Process(process.pid)
+    with pytest.raises(RoundError, match="exited"):
+        require_healthy([server], [])
