@@ -42,6 +42,7 @@ from raft.core.ready import Declined, Refusal
 from raft.core.rules import Rules
 from raft.testing.mutants.rules import fails_with
 from raft.testing.network import Network, entries_of
+from tests.raft.core import driver
 from tests.raft.core.scenes import arrive, change, cluster, elect, exchange, heartbeat, lead, pick
 
 SHORTEST, LONGEST = 0.150, 0.300
@@ -206,6 +207,22 @@ def test_a_pre_candidate_adopts_the_higher_term_of_a_refusal() -> None:
     assert (network.core(1).term, network.core(1).role) == (7, Role.LEADER)
 
 
+def test_a_single_voter_wins_its_own_pre_vote():
+    core = driver.follower(members=(1,), pre_vote=True)
+    driver.fire(core)
+    assert core.role is Role.LEADER
+
+
+def test_a_pre_candidate_ignores_a_late_vote_for_its_previous_election():
+    core = driver.follower(term=0, pre_vote=True)
+    driver.fire(core)
+    driver.step(core, RequestPreVoteReply(2, 1, 0, 1, Granted()))
+    assert core.role is Role.CANDIDATE
+    driver.fire(core)
+    driver.step(core, RequestVoteReply(2, 1, 1, Granted()))
+    assert core.role is Role.PRE_CANDIDATE
+
+
 # --- Check-quorum --------------------------------------------------------------------------------
 
 
@@ -326,6 +343,15 @@ def test_a_leader_with_a_slow_disk_keeps_its_leadership() -> None:
     pass_time(network, 1.0)
     assert (network.leader, terms(network)) == (1, {1})
     assert network.core(1).commit_index == 2, "the followers' copies are enough"
+
+
+def test_a_denied_vote_does_not_name_a_forgotten_leader():
+    core = driver.follower(term=1, check_quorum=True)
+    driver.step(core, AppendEntries(3, 1, 1, 0, 0, (), 0))
+    core.forget_leader()
+    core.wait_anew(0.0)
+    (denial,) = driver.step(core, RequestVote(2, 1, 2, 0, 0))
+    assert denial.outcome == LeaderAlive(None)
 
 
 # --- Leadership transfer -------------------------------------------------------------------------

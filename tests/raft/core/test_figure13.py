@@ -9,10 +9,21 @@ from collections.abc import Iterable
 from dataclasses import replace
 from zlib import crc32
 
+import pytest
+
 from raft.core.log import Snapshot
 from raft.core.membership import Configuration
-from raft.core.messages import AppendEntries, InstallSnapshot, InstallSnapshotReply, Mismatch
+from raft.core.messages import (
+    AppendEntries,
+    AppendEntriesReply,
+    Entry,
+    EntryKind,
+    InstallSnapshot,
+    InstallSnapshotReply,
+    Mismatch,
+)
 from raft.testing.network import Network
+from tests.raft.core import driver
 from tests.raft.core.test_figure2 import append, hear, leader, server, terms
 
 WHOLE = b"x=1 x=2"
@@ -149,3 +160,56 @@ def test_a_leader_ignores_a_request_for_more_of_a_snapshot_that_it_is_not_sendin
     network.drop_all()
     assert hear(network, InstallSnapshotReply(2, 1, 3, 4, 3, installed=False)) == []
     assert network.core(1).progress[2].match_index == 0
+
+
+def test_each_chunk_resets_the_election_timer():
+    core = driver.follower()
+    for chunk in (piece(0, 3), piece(3)):
+        now = core.deadline - 0.001
+        driver.step(core, chunk, now=now)
+        assert core.deadline >= now + core.config.election_timeout_min
+    assert core.leader == 2
+
+
+def test_the_entries_to_apply_begin_after_an_installed_snapshot():
+    core = driver.follower()
+    core.step(piece(), 0.0)
+    core.step(append(3, 4, 2, [3], commit=5), 0.0)
+    ready = core.ready(0.0)
+    assert (ready.first_committed, len(ready.committed_entries)) == (5, 1)
+
+
+@pytest.mark.parametrize(
+    "chunk",
+    [replace(piece(), last_index=1, last_term=1), replace(piece(3), configuration=b"?")],
+    ids=["already committed", "malformed"],
+)
+def test_an_unusable_snapshot_discards_the_chunks_received_so_far(chunk):
+    core = driver.follower()
+    driver.step(core, append(3, 0, 0, [1], commit=1), piece(0, 3), chunk)
+    assert driver.step(core, piece(3)) == [reply(0)]
+
+
+def test_a_new_leader_sends_an_installed_snapshot_with_its_checksum():
+    core = driver.follower()
+    driver.step(core, replace(piece(), configuration=Configuration(driver.MEMBERS).encode()))
+    driver.elect(core)
+    has_empty_log = AppendEntriesReply(2, 1, core.term, Mismatch(4, 0, 1))
+    (chunk,) = driver.step(core, has_empty_log)
+    assert (chunk.data, chunk.checksum) == (WHOLE, crc32(WHOLE))
+
+
+@pytest.mark.parametrize("is_installed", [False, True], ids=["own", "installed"])
+def test_a_snapshot_supersedes_the_earlier_configurations(is_installed):
+    old, new = (replace(MEMBERS, addresses=((2, host),)).encode() for host in ("old:1", "new:1"))
+    entries = tuple(Entry(2, EntryKind.CONFIGURATION, data) for data in (old, new))
+    core = driver.follower([1])
+    driver.step(core, replace(append(3, 1, 1), entries=entries), append(3, 3, 2, [2]))
+    assert core.logged_addresses(2) == {"old:1", "new:1"}
+    if is_installed:
+        driver.step(core, replace(piece(), configuration=new))
+    else:
+        driver.step(core, append(3, 4, 2, commit=4))
+        core.applied(4)
+        core.compact(WHOLE)
+    assert core.logged_addresses(2) == {"new:1"}

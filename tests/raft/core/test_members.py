@@ -10,7 +10,7 @@ from raft.core.config import Config
 from raft.core.core import Core
 from raft.core.events import MessageIgnored, Role, RoleChanged, RoleReason
 from raft.core.log import HardState, InvariantViolation
-from raft.core.membership import AddLearner, AddVoter, Configuration, Demote, Move, Remove
+from raft.core.membership import AddLearner, AddVoter, Configuration, Demote, Move, Remove, Reserve
 from raft.core.messages import (
     Appended,
     AppendEntries,
@@ -28,6 +28,7 @@ from raft.core.ready import Declined, Refusal
 from raft.core.rules import Rules
 from raft.testing.mutants.rules import fails_with
 from raft.testing.network import Network
+from tests.raft.core import driver
 from tests.raft.core.scenes import (
     arrive,
     change,
@@ -340,6 +341,24 @@ def test_a_candidate_does_not_count_the_vote_of_a_known_learner() -> None:
     network.drop_all()
     arrive(network, RequestVoteReply(4, 2, network.core(2).term, Granted()))
     assert network.core(2).role is Role.CANDIDATE
+
+
+@pytest.mark.parametrize(
+    ("changes", "fields"),
+    [
+        ([AddLearner(4, "host:4")], {"learners": (4,), "addresses": ((4, "host:4"),)}),
+        ([AddLearner(4, "host:4"), Remove(4)], {"removed": (4,)}),
+        ([Reserve(4)], {"removed": (4,)}),
+    ],
+    ids=["a learner has its address", "a removed learner is gone", "a reserved id is used up"],
+)
+def test_the_log_records_a_change_that_keeps_the_voters(changes, fields):
+    core = driver.leader()
+    for proposed in changes:
+        driver.step(core, driver.acknowledgement(core.log.last_index))
+        core.propose_change([proposed], 0.0)
+    stored = core.log.entry(core.log.last_index)
+    assert Configuration.decode(stored.data) == Configuration(driver.MEMBERS, **fields)
 
 
 # --- Numbers -------------------------------------------------------------------------------------

@@ -7,11 +7,21 @@ import re
 
 import pytest
 
+from raft.core.events import Role
 from raft.core.log import InvariantViolation
+from raft.core.messages import RequestPreVote
 from raft.core.rules import Rules
-from raft.testing.mutants.rules import MUTANTS, fails_with
+from raft.testing.mutants.rules import (
+    MUTANTS,
+    PreVoteRaisesTerm,
+    TimerResetByAnyRequest,
+    fails_with,
+)
 from raft.testing.safety import Safety, SafetyViolation
 from raft.testing.transcripts.transcript import TranscriptMismatch, check, play
+from tests.raft.core import driver
+from tests.raft.core.test_figure2 import append
+from tests.raft.core.test_figure13 import piece
 from tests.support.paths import ROOT
 
 TRANSCRIPTS = ROOT / "tests" / "raft" / "transcripts"
@@ -143,3 +153,18 @@ def test_a_mistake_in_a_test_is_not_taken_for_a_catch() -> None:
 
     with pytest.raises(KeyError):
         fails_with("vote-twice")(mistaken)()
+
+
+@pytest.mark.parametrize("stale", [append(1, 0, 0), piece(term=1)], ids=["entries", "snapshot"])
+@pytest.mark.parametrize(("rules", "is_reset"), [(Rules, False), (TimerResetByAnyRequest, True)])
+def test_only_a_mutant_resets_its_timer_for_a_stale_leader(rules, is_reset, stale):
+    core = driver.follower(rules=rules())
+    deadline = core.deadline
+    driver.step(core, stale, now=deadline)
+    assert (core.deadline > deadline) == is_reset
+
+
+def test_a_leader_that_adopts_the_term_of_a_pre_vote_steps_down():
+    core = driver.leader(rules=PreVoteRaisesTerm())
+    driver.step(core, RequestPreVote(2, 1, core.term + 1, 0, 0))
+    assert core.role is Role.FOLLOWER

@@ -8,7 +8,7 @@ from typing import Any
 import pytest
 
 from raft.core.events import Role
-from raft.core.membership import AddVoter, Remove
+from raft.core.membership import AddLearner, AddVoter, Remove
 from raft.core.messages import (
     AppendEntries,
     AppendEntriesReply,
@@ -20,6 +20,7 @@ from raft.core.messages import (
 from raft.core.rules import Rules
 from raft.testing.mutants.rules import fails_with
 from raft.testing.network import Network
+from tests.raft.core import driver
 from tests.raft.core.scenes import (
     arrive,
     change,
@@ -160,6 +161,15 @@ def pick_append(network: Network, src: int, dst: int) -> AppendEntries:
     """A heartbeat that one server sends another now."""
     network.fire(src)
     return pick(network, AppendEntries, src, dst)
+
+
+def test_a_read_that_waited_for_the_first_commit_is_answered_once():
+    core = driver.leader()
+    core.propose(b"x=1")
+    driver.step(core, ReadIndex(2, 1, core.term, context=7))
+    driver.step(core, driver.acknowledgement(1), driver.acknowledgement(2))
+    answers = driver.step(core, driver.acknowledgement(2, round=2))
+    assert answers == [ReadIndexReply(1, 2, core.term, context=7, index=1)]
 
 
 # --- At a follower -------------------------------------------------------------------------------
@@ -411,3 +421,19 @@ def test_an_isolated_leader_does_not_accumulate_rounds() -> None:
     for _ in range(100):
         network.fire(1)
     assert len(network.core(1)._leadership._lease.unconfirmed) == 0
+
+
+def test_a_heartbeat_from_before_a_membership_change_grants_no_lease():
+    core = driver.leader(check_quorum=True)
+
+    def lease_after_reply_to(request):
+        patience = core.config.patience
+        driver.step(core, driver.acknowledgement(1, round=request.round, patience=patience))
+        return core.lease_read(core.deadline)
+
+    driver.step(core, driver.acknowledgement(1))
+    (before,) = driver.fire(core)
+    core.propose_change([AddLearner(4)], core.deadline)
+    (after,) = driver.fire(core)
+    assert lease_after_reply_to(before) is None
+    assert lease_after_reply_to(after) == 1
