@@ -41,8 +41,12 @@ HAS_PICTURE = """((canvas) => {
 
 
 def drawn(words: str) -> str:
-    """Return the condition that the web explorer's terminal shows these words."""
-    return f"{ROWS}.some((row) => row.includes({words!r}))"
+    """Return the condition that the web explorer's terminal shows these words.
+
+    The terminal has its first text one frame before the page uncovers it and accepts keys.
+    """
+    is_uncovered = "!document.querySelector('#screen[inert]')"
+    return f"({is_uncovered} && {ROWS}.some((row) => row.includes({words!r})))"
 
 
 class Page(ABC):
