@@ -1,5 +1,6 @@
 """The comparison with PySyncObj finds each system's best rate, and counts no failed round."""
 
+import os
 import subprocess
 import sys
 
@@ -8,6 +9,7 @@ import pytest
 
 from tests.bench.compare import summarize
 from tests.bench.rounds import Result, RoundError, play_rounds, require_healthy
+from tests.support.systems import linux_only
 
 
 def levels_off_at(rate):
@@ -40,8 +42,12 @@ def test_a_logged_error_fails_a_round_but_a_warning_does_not(tmp_path):
         require_healthy([psutil.Process()], [log])
 
 
-def test_an_exit_fails_a_round():
+@linux_only("waits for a child without reaping it")
+def test_an_exit_fails_a_round_before_and_after_the_server_is_reaped():
     with subprocess.Popen([sys.executable, "-c", ""]) as process:
         server = psutil.Process(process.pid)
+        os.waitid(os.P_PID, process.pid, os.WEXITED | os.WNOWAIT)
+        with pytest.raises(RoundError, match="exited"):
+            require_healthy([server], [])
     with pytest.raises(RoundError, match="exited"):
         require_healthy([server], [])

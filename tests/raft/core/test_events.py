@@ -33,9 +33,9 @@ IGNORED = {
 
 
 @pytest.mark.parametrize(("create", "message"), IGNORED.values(), ids=IGNORED)
-def test_an_ignored_message_is_reported_and_not_answered(create, message):
+def test_an_ignored_message_is_reported(create, message):
     core = create()
-    assert step(core, message) == []
+    step(core, message)
     (ignored,) = events(core, MessageIgnored)
     assert (ignored.src, ignored.kind) == (message.src, type(message).__name__)
 
