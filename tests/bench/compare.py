@@ -1,11 +1,11 @@
 """Side by side in one run: this library, PySyncObj, and etcd where Debian's packages are.
 
-    python -m tests.bench.compare [--windows 100,1000,2000,4000] [--seconds 5] [--rounds 2]
+    python -m tests.bench.compare [--windows 100,1000,4000] [--seconds 5] [--rounds 2]
 
 Three servers each, on loopback, a process each; values of 64 bytes. This library syncs its disks
 and is asked by a client over TCP, in a session; so is etcd (``etcdctl check perf --load=xl``, from
 1000 clients). PySyncObj keeps its log in memory, and its leader proposes to itself. It runs with
-its defaults, and with ``SHORT_TIMERS``.
+its defaults, with ``SHORT_TIMERS``, and ``TUNED`` further.
 
 A round measures one system at one window, on new servers. The systems take turns, so that whatever
 else the machine does hits all of them. After the given windows, the window doubles until no system
@@ -38,6 +38,7 @@ from tests.bench.machine import describe, quantile
 from tests.bench.rounds import ROW, Result, RoundError, best_of, play_rounds, require_healthy
 from tests.bench.throughput import WARM_UP, measure, run_on_fastest_loop, writes
 
+FIRST_WINDOWS = "100,500,1000,4000,8000,16000"
 VALUE_BYTES = 64
 TIMEOUT_SECONDS = 30
 """How long a round waits for a leader, and for the writes that are in flight at its end."""
@@ -48,6 +49,13 @@ SHORT_TIMERS = {
     "raftMaxTimeout": 2,
 }
 """A tenth of PySyncObj's default periods, and the election timeout that our servers get."""
+TUNED = SHORT_TIMERS | {
+    "appendEntriesBatchSizeBytes": 1024 * 1024,
+    "sendBufferSize": 1024 * 1024,
+    "recvBufferSize": 1024 * 1024,
+    "logCompactionMinEntries": 100_000,
+}
+"""With its default batches of 64 KiB, PySyncObj logs errors before it reaches its best rate."""
 
 
 # --- This library ----------------------------------------------------------------------------
@@ -66,7 +74,7 @@ async def _ours(seconds: float, directory: Path, window: int) -> Result:
             leader = (await raft.members(TIMEOUT_SECONDS)).leader
             assert leader is not None
             got = await measure(cluster, writes(raft, VALUE_BYTES), leader, window, seconds)
-        require_healthy(cluster.processes.values(), cluster.logs)
+        require_healthy(cluster.processes.values(), cluster.logs, got.rate)
     return Result(window, got.rate, quantile(got.latencies, 0.5), sum(got.cost.values()))
 
 
@@ -76,8 +84,8 @@ async def _ours(seconds: float, directory: Path, window: int) -> Result:
 @contextlib.contextmanager
 def pysyncobj(
     settings: dict[str, float],
-) -> Iterator[tuple[subprocess.Popen[str], list[psutil.Process]]]:
-    """Run three servers; yield the leader, and the processes of all. Raises RoundError."""
+) -> Iterator[tuple[subprocess.Popen[str], list[psutil.Process], Path]]:
+    """Run three servers; yield the leader, all processes and their log. Raises RoundError."""
     addresses = [f"127.0.0.1:{port}" for port in free_ports(3)]
     module = [sys.executable, "-m", "tests.bench.pysyncobj_node", json.dumps(settings)]
     with tempfile.NamedTemporaryFile() as log:
@@ -96,8 +104,7 @@ def pysyncobj(
             leaders = [process for process in started if _said(process, TIMEOUT_SECONDS)["leads"]]
             if len(leaders) != 1:
                 raise RoundError("the leader changed during the start")
-            yield leaders[0], processes
-            require_healthy(processes, [Path(log.name)])
+            yield leaders[0], processes, Path(log.name)
         finally:
             for process in started:
                 process.kill()
@@ -118,15 +125,17 @@ def _said(process: subprocess.Popen[str], timeout: float) -> dict[str, Any]:
 
 
 def theirs(seconds: float, settings: dict[str, float], window: int) -> Result:
-    with pysyncobj(settings) as (leader, processes):
+    with pysyncobj(settings) as (leader, processes, log):
         for duration in (WARM_UP, seconds):
             before = sum(map(seconds_used, processes))
             print(window, duration, VALUE_BYTES, file=leader.stdin, flush=True)
             got = _said(leader, duration + TIMEOUT_SECONDS)
             if got["failures"]:
                 raise RoundError(f"{got['failures']} writes failed")
+        rate = got["writes"] / got["seconds"]
+        require_healthy(processes, [log], rate)
         cost = (sum(map(seconds_used, processes)) - before) / got["writes"]
-    return Result(window, got["writes"] / got["seconds"], got["p50"], cost)
+    return Result(window, rate, got["p50"], cost)
 
 
 # --- etcd ------------------------------------------------------------------------------------
@@ -193,7 +202,7 @@ def summarize(results: dict[str, list[Result]]) -> None:
 
 def main() -> None:
     parser = argparse.ArgumentParser(description=(__doc__ or "").partition("\n")[0])
-    parser.add_argument("--windows", default="100,1000,2000,4000", help="the first windows")
+    parser.add_argument("--windows", default=FIRST_WINDOWS, help="the first windows")
     parser.add_argument("--seconds", type=float, default=5.0)
     parser.add_argument("--rounds", type=int, default=2)
     parser.add_argument("--directory", type=Path, default=Path("."), help="where the logs are")
@@ -206,6 +215,7 @@ def main() -> None:
         "raft": partial(ours, options.seconds, options.directory),
         "PySyncObj, defaults": partial(theirs, options.seconds, {}),
         "PySyncObj, short timers": partial(theirs, options.seconds, SHORT_TIMERS),
+        "PySyncObj, tuned": partial(theirs, options.seconds, TUNED),
     }
     print(describe())
     print(ROW.format("system", "window", "per s", "p50 ms", "all µs each"))

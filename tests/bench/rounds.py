@@ -36,14 +36,14 @@ def best_of(results: Iterable[Result]) -> Result:
     return max(results, key=lambda result: result.rate)
 
 
-def require_healthy(servers: Iterable[psutil.Process], logs: Iterable[Path]) -> None:
-    """Raise RoundError if a server has logged an error, or has exited."""
+def require_healthy(servers: Iterable[psutil.Process], logs: Iterable[Path], rate: float) -> None:
+    """Raise RoundError, with the round's rate, if a server has logged an error, or has exited."""
     for log in logs:
         if error := _LOGGED_ERROR.search(log.read_text(encoding="utf-8", errors="replace")):
-            raise RoundError(f"a server logged {error[0]}")
+            raise RoundError(f"at {rate:.0f} per s, a server logged {error[0]}")
     for server in servers:
         if not server.is_running() or server.status() == psutil.STATUS_ZOMBIE:
-            raise RoundError("a server exited")
+            raise RoundError(f"at {rate:.0f} per s, a server exited")
 
 
 def play_rounds(

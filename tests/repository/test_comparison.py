@@ -36,10 +36,10 @@ def test_the_ratio_is_to_the_best_valid_round_of_any_setting(capsys):
 def test_a_logged_error_fails_a_round_but_a_warning_does_not(tmp_path):
     log = tmp_path / "log"
     log.write_text("12:00:00 WARNING a timer is late\n")
-    require_healthy([psutil.Process()], [log])
+    require_healthy([psutil.Process()], [log], rate=100)
     log.write_text("ERROR:pysyncobj.syncobj:failed to load full dump\n")
-    with pytest.raises(RoundError, match="failed to load full dump"):
-        require_healthy([psutil.Process()], [log])
+    with pytest.raises(RoundError, match=r"at 100 per s, .*failed to load full dump"):
+        require_healthy([psutil.Process()], [log], rate=100)
 
 
 @linux_only("waits for a child without reaping it")
@@ -48,6 +48,6 @@ def test_an_exit_fails_a_round_before_and_after_the_server_is_reaped():
         server = psutil.Process(process.pid)
         os.waitid(os.P_PID, process.pid, os.WEXITED | os.WNOWAIT)
         with pytest.raises(RoundError, match="exited"):
-            require_healthy([server], [])
+            require_healthy([server], [], rate=100)
     with pytest.raises(RoundError, match="exited"):
-        require_healthy([server], [])
+        require_healthy([server], [], rate=100)
