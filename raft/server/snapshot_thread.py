@@ -32,7 +32,7 @@ class _Daemon(threading.Thread):
         super().run()
 
     @property
-    def daemon(self) -> bool:  # type: ignore[override]
+    def daemon(self) -> bool:
         """A new thread copies this from the thread that creates it."""
         is_read_by_work = self._has_begun and threading.current_thread() is self
         return self._is_creator_daemon if is_read_by_work else True
