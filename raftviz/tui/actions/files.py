@@ -15,6 +15,7 @@ from raftviz.api.lab import Answer, Lab, LabError, RecordingError
 from raftviz.api.trust import Trusted
 from raftviz.commands.language import CommandText
 from raftviz.commands.viewer import Save
+from raftviz.tui.bars.footer import KeysLine
 from raftviz.tui.bars.status import Status
 from raftviz.tui.state.screen import ScreenState
 
@@ -62,12 +63,14 @@ class FileActions:
         """
         from raftviz.tui.output.screenshot import ScreenshotError, save, svg_of
 
-        panel = None if part is None else self._app.screen_stack[0].query_one(f"#{part}")
+        screen = self._app.screen_stack[0]
+        panel = None if part is None else screen.query_one(f"#{part}")
         if panel is not None and not panel.display:
             self._state.prompt.notice = f"this layout does not show the {part}: try :layout {part}"
             return
         try:
-            with self._app.screen_stack[0].query_one(Status).exported():
+            with screen.query_one(Status).exported():
+                screen.query_one(KeysLine).repaint()  # its search key depends on the terminal too
                 svg = svg_of(self._app, None if panel is None else panel.content_region)
             path = self._deliver(save(self._state.virtual, svg))
             self._state.prompt.notice = _saved(path.name, path.parent, part)

@@ -76,6 +76,18 @@ async def test_a_screenshot_omits_the_advice(tmp_path, monkeypatch):
     assert "taller" not in screenshot.read_text(encoding="utf-8")
 
 
+async def test_a_screenshot_in_vs_code_has_the_usual_search_key(tmp_path, monkeypatch):
+    monkeypatch.chdir(tmp_path)
+    monkeypatch.setenv("TERM_PROGRAM", "vscode")
+    async with explorer(lab_of(frozen()), (120, 30)) as pilot:
+        await move_to_terminal(pilot)
+        await pilot.press("P")
+        await show(pilot)
+        assert "# more" in text_of(pilot)
+    (screenshot,) = tmp_path.glob("*.svg")
+    assert "^P" in screenshot.read_text(encoding="utf-8")
+
+
 async def test_a_warning_that_is_taller_than_the_events_names_the_key_that_shows_it():
     lab = lab_of(frozen())
     lab.feed(Warned("misconfiguration " * 11 + "finally"), at=AT)
