@@ -191,9 +191,18 @@ def test_a_release_is_refused(arguments, environment, message, refusal_of_releas
     assert message in refusal_of_release(arguments, environment)
 
 
+def pyproject_of_checkout():
+    """Return our ``pyproject.toml``. In a release's sdist, revert what ``.ci/describe.py`` did."""
+    text = (ROOT / "pyproject.toml").read_text(encoding="utf-8")
+    if tomllib.loads(text)["project"]["readme"] != "DESCRIPTION.md":
+        return text
+    without_urls, _, _ = text.rpartition("[project.urls]")
+    return without_urls.replace('readme = "DESCRIPTION.md"', 'readme = "README.md"')
+
+
 def describe(source, readme, monkeypatch, address=ADDRESS):
     """Run ``.ci/describe.py`` on a source with this README, and return the description's file."""
-    shutil.copy(ROOT / "pyproject.toml", source)
+    (source / "pyproject.toml").write_text(pyproject_of_checkout(), encoding="utf-8")
     (source / "README.md").write_text(readme, encoding="utf-8")
     monkeypatch.setattr("sys.argv", ["describe.py", str(source), address, "v1.2.3"])
     runpy.run_path(str(ROOT / ".ci" / "describe.py"), run_name="__main__")
