@@ -345,7 +345,7 @@ class Laboratory:
 
     def _recorded_plan_for(self, fork: Fork, recorder: Recorder) -> ReplayPlan:
         """Return the plan for a fork from the recording, adapted to this lab's backend."""
-        recorder.chapter(fork.event)  # flushes the newest events
+        recorder.flush()
         plan, own = ReplayPlan.recorded(recorder.chapters, fork), self._options
         plan = plan.with_programs(own.programs, maelstrom=own.maelstrom).with_machine(own.machine)
         options = replace(plan.options, in_process=own.in_process, record=own.record)

@@ -230,12 +230,12 @@ class Recorder:
             len(self._unpacked) > PIECE_BYTES
             or time.monotonic() - self._piece_started > PIECE_SECONDS
         ):
-            self._write_piece()
+            self.flush()
 
     def _start_chapter(
         self, first: int, at: float, state: Iterable[Event], mark: Mark | None = None
     ) -> None:
-        self._write_piece()
+        self.flush()
         self._write_marks()
         state, logs, encoded = self._log_packer.extract(state)
         marks = [] if mark is None else [mark]
@@ -245,7 +245,7 @@ class Recorder:
         self._packer = zlib.compressobj(1)
         self._state_bytes = encoded + sum(map(self._buffer, state))
         self._event_bytes = self._events = 0
-        self._write_piece()
+        self.flush()
         self._evict()
 
     def _append(self, chapter: Chapter) -> None:
@@ -270,7 +270,7 @@ class Recorder:
         self._unpacked += raw
         return len(raw)
 
-    def _write_piece(self) -> None:
+    def flush(self) -> None:
         """Compress and flush the buffered events, so that a reader can decode all of them."""
         self._piece_started = time.monotonic()
         if not self._unpacked:
@@ -316,7 +316,7 @@ class Recorder:
 
     def chapter(self, event: int) -> Chapter | None:
         """Flush the newest events. Return the chapter that contains ``event``, else the oldest."""
-        self._write_piece()
+        self.flush()
         return chapter_of(self.chapters, event)
 
     def recall(self, event: int, number: int = 0) -> Recalled:
@@ -349,7 +349,7 @@ class Recorder:
 
     def excerpt(self, last: int) -> list[Chapter]:
         """Return what is in memory of the last cluster, up to the sequence number ``last``."""
-        self._write_piece()
+        self.flush()
         known = last_cluster(list(self.chapters))
         chapters = [chapter for chapter in known if chapter.first < last]
         if chapters:
@@ -361,7 +361,7 @@ class Recorder:
 
         The caller must have renumbered ``view`` already.
         """
-        self._write_piece()
+        self.flush()
         self.chapters = deque(chapter.renumbered(by) for chapter in self.chapters)
         self._start_chapter(view.sequence, view.time, view.as_events(with_prints=True))
 
@@ -371,8 +371,8 @@ class Recorder:
         If this recorder lacks the beginning of its cluster, it drops the chapters of ``other``,
         which are older still. So the history has no gap.
         """
-        self._write_piece()
-        other._write_piece()
+        self.flush()
+        other.flush()
         recorded, self.chapters, self._size = self.chapters, deque(), 0
         if recorded[0].is_beginning:
             self.chapters, self._size = other.chapters, other._size
@@ -389,7 +389,7 @@ class Recorder:
 
     def close(self) -> None:
         """Flush the last chapter and close the file."""
-        self._write_piece()
+        self.flush()
         self._write_marks()
         self._close_file()
 

@@ -35,7 +35,7 @@ class PageLab(EmbeddedLab):
         recorder = self._current.handle.stream.recorder
         assert recorder is not None
         last = until or self._current.handle.stream.sequence
-        recorder.chapter(last)  # flushes the newest events
+        recorder.flush()
         chapters = last_cluster([chapter for chapter in recorder.chapters if chapter.first < last])
         events = [event for event in recorded_events(chapters) if event.sequence <= last]
         if not events or not isinstance(events[0].what, LabStarted):

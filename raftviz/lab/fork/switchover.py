@@ -242,7 +242,14 @@ class Switchover:
                 return
 
     async def close(self) -> None:
-        """Close the current lab, the checkpoints, and any fork in progress."""
+        """Close the current lab, the checkpoints, and any fork in progress.
+
+        The cleanup waits for any server that is starting or in a turn, and the process may be
+        killed meanwhile. So the recording is flushed first.
+        """
+        recorder = None if self.current is None else self.current.handle.stream.recorder
+        if recorder is not None:
+            recorder.flush()
         self.cancel_fork()
         if self._building is not None:
             await asyncio.wait({self._building})

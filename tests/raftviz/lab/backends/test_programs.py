@@ -1,5 +1,6 @@
 """A user's program as a server: what the protocol guarantees, and how errors are reported."""
 
+import asyncio
 import shlex
 import sys
 from pathlib import Path
@@ -13,6 +14,8 @@ from raftviz.api.trust import Trusted
 from raftviz.cli.main import main
 from raftviz.lab.backends import process
 from raftviz.model.events import Program
+from raftviz.recording.chapters import open_recording, recorded_events
+from tests.support.cluster import eventually
 from tests.support.pycapnp import needs_pycapnp
 
 
@@ -186,6 +189,21 @@ def test_a_silent_program_is_killed_with_all_that_it_started(monkeypatch):
     played = play("wait leader != 0", "--servers", "3", **{"3": "sh -c 'sleep 1000; true'"})
     assert played.exit_code == 0, played.output
     assert "S3 was terminated: no response in 0.2 s; is --maelstrom missing?" in played.output
+
+
+@pytest.mark.thorough
+@pytest.mark.processes
+async def test_the_recording_is_whole_if_a_silent_program_delays_the_exit(start_lab, tmp_path):
+    path, in_turn = tmp_path / "run.raftviz", tmp_path / "in-turn"
+    silent = Trusted((Program(4, f"sh -c 'head -c 1 >&2; touch {in_turn}; sleep 1000'"),))
+    lab = await start_lab(servers=3, seed=1, programs=silent, record=Trusted(path))
+    await lab.do("wait settled\nput x 1")
+    adding = asyncio.create_task(lab.client.command("add 4"))
+    await eventually(lambda: asyncio.to_thread(in_turn.exists), "S4 gets its first turn")
+    await lab.close()
+    assert not (await adding).ok
+    last_recorded = max(event.sequence for event in recorded_events(open_recording(path)))
+    assert last_recorded >= lab.view.sequence
 
 
 @pytest.mark.thorough
