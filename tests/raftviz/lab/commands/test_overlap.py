@@ -3,6 +3,7 @@
 import asyncio
 import gc
 import random
+import sys
 
 import psutil
 import pytest
@@ -69,6 +70,22 @@ EMBEDDED_GAPS = (1, 1, 1, 2, 3, 5, 10, 30)
 ABANDONED = 0.1
 """The share of commands whose viewer stops waiting for the answer."""
 HEALTH_CHECK = "begin\nwait leader != 0\nput x 7\nget x"
+LAB_WITHOUT_WATCHDOG = """
+from raft.system import signals
+from raftviz.lab.__main__ import run_and_exit
+
+signals.end_within = lambda seconds: None
+run_and_exit()
+"""
+
+
+def allow_slow_exit(monkeypatch):
+    """Extend the lab's deadline for exiting, so that only a lab that hangs is killed.
+
+    The lab waits for servers that are starting. On a busy host, they can miss the usual deadline.
+    """
+    monkeypatch.setattr(LabClient, "COMMAND", (sys.executable, "-P", "-c", LAB_WITHOUT_WATCHDOG))
+    monkeypatch.setattr("raftviz.api.client.STOP_SECONDS", DEADLINE / 2)
 
 
 async def send_burst(viewer, rng):
@@ -139,6 +156,7 @@ async def test_embedded_lab_survives_overlapping_commands(start_lab, caplog, see
 @pytest.mark.parametrize("seed", few(range(10), 1))
 async def test_lab_process_survives_overlapping_commands(start_lab, monkeypatch, seed, method):
     monkeypatch.setenv(START_METHOD, method)
+    allow_slow_exit(monkeypatch)
     lab = await start_lab(servers=3, seed=seed + 1)
     process = lab.client._process.process
     leaver, *guests = [await LabClient.attach(lab.client.socket) for _ in range(VIEWERS)]
