@@ -21,7 +21,7 @@ from raftviz.lab.backends.base import ServerStartError
 from raftviz.lab.fork.checkpoints import Checkpoints
 from raftviz.lab.fork.instance import LabEnvironment, LabInstance
 from raftviz.lab.laboratory import LabHandle, Laboratory
-from raftviz.recording.chapters import Recorder, recorder_for_fork
+from raftviz.recording.chapters import PIECE_SECONDS, Recorder, recorder_for_fork
 from raftviz.recording.replay_plan import FORK_CANCELLED, ForkRequest, ReplayPlan
 
 SUSPENDED_SPEED = 1e-9
@@ -57,6 +57,7 @@ class Switchover:
         """The number of labs that a fork has replaced, but that have not yet answered the ``fork``
         command. The new lab's time is on hold until this is 0."""
         self._retiring: set[asyncio.Task[None]] = set()
+        self._flush_timer: asyncio.TimerHandle | None = None
 
     async def start(
         self,
@@ -78,7 +79,24 @@ class Switchover:
             await _replay_or_close(lab, origin.plan, on_progress)
             self._on_switch(lab)
         self._make_current(lab)
+        if options.record is not None:
+            self._flush_periodically()
         lab.scheduler.release()
+
+    def _flush_periodically(self) -> None:
+        """Keep the recording's file up to date, also while no event arrives.
+
+        The lab cannot run, not even its cleanup, while a server is starting or in a turn. The
+        process may be killed meanwhile.
+        """
+        self._flush_recording()
+        loop = asyncio.get_running_loop()
+        self._flush_timer = loop.call_later(PIECE_SECONDS, self._flush_periodically)
+
+    def _flush_recording(self) -> None:
+        recorder = None if self.current is None else self.current.handle.stream.recorder
+        if recorder is not None:
+            recorder.flush()
 
     def _make_current(self, lab: LabInstance) -> None:
         self.current = lab
@@ -242,14 +260,10 @@ class Switchover:
                 return
 
     async def close(self) -> None:
-        """Close the current lab, the checkpoints, and any fork in progress.
-
-        The cleanup waits for any server that is starting or in a turn, and the process may be
-        killed meanwhile. So the recording is flushed first.
-        """
-        recorder = None if self.current is None else self.current.handle.stream.recorder
-        if recorder is not None:
-            recorder.flush()
+        """Close the current lab, the checkpoints, and any fork in progress."""
+        if self._flush_timer is not None:
+            self._flush_timer.cancel()
+        self._flush_recording()  # first, because a server can delay the cleanup
         self.cancel_fork()
         if self._building is not None:
             await asyncio.wait({self._building})

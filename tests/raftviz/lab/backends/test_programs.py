@@ -10,12 +10,15 @@ from click.testing import CliRunner
 
 from raft.wire.encoding import encode
 from raft.wire.frames import Resting, Turn
+from raftviz.api.options import LabOptions
 from raftviz.api.trust import Trusted
 from raftviz.cli.main import main
 from raftviz.lab.backends import process
-from raftviz.model.events import Program
+from raftviz.lab.launch.batch import run_batch
+from raftviz.model.events import CommandBegun, Program
 from raftviz.recording.chapters import open_recording, recorded_events
 from tests.support.cluster import eventually
+from tests.support.deadline import DEADLINE
 from tests.support.pycapnp import needs_pycapnp
 
 
@@ -193,7 +196,7 @@ def test_a_silent_program_is_killed_with_all_that_it_started(monkeypatch):
 
 @pytest.mark.thorough
 @pytest.mark.processes
-async def test_the_recording_is_whole_if_a_silent_program_delays_the_exit(start_lab, tmp_path):
+async def test_no_event_is_lost_if_a_silent_program_delays_the_exit(start_lab, tmp_path):
     path, in_turn = tmp_path / "run.raftviz", tmp_path / "in-turn"
     silent = Trusted((Program(4, f"sh -c 'head -c 1 >&2; touch {in_turn}; sleep 1000'"),))
     lab = await start_lab(servers=3, seed=1, programs=silent, record=Trusted(path))
@@ -204,6 +207,29 @@ async def test_the_recording_is_whole_if_a_silent_program_delays_the_exit(start_
     assert not (await adding).ok
     last_recorded = max(event.sequence for event in recorded_events(open_recording(path)))
     assert last_recorded >= lab.view.sequence
+
+
+@pytest.mark.thorough
+async def test_events_reach_the_recording_while_a_silent_program_blocks_a_script(
+    tmp_path, monkeypatch
+):
+    """Ctrl-C cannot end a blocked script, so the process dies without its cleanup."""
+    monkeypatch.setattr(process, "PROGRAM_SECONDS", 2 * DEADLINE)
+    path, in_turn = tmp_path / "run.raftviz", tmp_path / "in-turn"
+    silent = f"sh -c 'touch {in_turn}; while test -e {in_turn}; do sleep 0.1; done'"
+    options = LabOptions(3, seed=1, programs=Trusted((Program(4, silent),)), record=Trusted(path))
+
+    async def is_recorded():
+        events = [event.what for event in recorded_events(open_recording(path))]
+        return any(isinstance(what, CommandBegun) and what.text == "add 4" for what in events)
+
+    script = asyncio.create_task(run_batch(options, lambda lab: lab.command("wait settled\nadd 4")))
+    await eventually(lambda: asyncio.to_thread(in_turn.exists), "S4 starts")
+    try:
+        await eventually(is_recorded, "the recording has `add 4`")
+    finally:
+        in_turn.unlink()
+        await script
 
 
 @pytest.mark.thorough
