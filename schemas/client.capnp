@@ -258,7 +258,7 @@ struct Status {
   history @16 :UInt64;
   # The server's committed history id; 0: none is known.
   problems @17 :List(Problem);
-  # What the server currently finds wrong with its peers.
+  # What the server currently finds wrong with itself or its peers.
 }
 
 struct Problem {

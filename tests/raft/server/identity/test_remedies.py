@@ -31,6 +31,7 @@ from tests.raft.server.identity.hosts import (
     address,
     hosts,
 )
+from tests.raft.server.slow_saves import delay_saves
 
 UNUSED = 9000
 """The ports at which no server listens."""
@@ -209,6 +210,17 @@ async def restart_on_the_newer_disk(cluster, operator):
     await restart(cluster, 2, ports=ELSEWHERE, peers=ORIGINAL, advertise=address(2, UNUSED))
     await operator.reads("restart it on the newer one")
     await restart(cluster, 2, newer)
+
+
+@follows(Problems.hung_disk, Problems.disk_responded)
+async def stop_the_server_whose_disk_hangs(cluster, operator):
+    delay_saves(cluster.stores[1], GIVE_UP)
+    await operator.write(b"unsaved")
+    await operator.reads("server 1 reports: the disk", "Stop no other server", "stop that one")
+    await cluster.stop(1)
+    await operator.write(b"meanwhile")
+    await asyncio.sleep(GIVE_UP)
+    await cluster.start(1)
 
 
 # --- Addresses -----------------------------------------------------------------------------------
