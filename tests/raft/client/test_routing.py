@@ -123,6 +123,30 @@ async def test_a_server_that_accepts_but_stays_silent_is_skipped(
     two.stop()
 
 
+@pytest.mark.parametrize("sessions", [True, False])
+@pytest.mark.parametrize(
+    "ask",
+    [
+        lambda raft: raft.propose(b"c", 0.05),
+        lambda raft: raft.read(b"q", 0.05),
+        lambda raft: raft.members(0.05),
+        lambda raft: raft.status(timeout=0.05),
+    ],
+    ids=["propose", "read", "members", "status"],
+)
+async def test_the_error_names_the_server_at_which_the_time_ran_out(
+    ask: Ask, sessions: bool, mute: str
+) -> None:
+    two = Scripted(TWO, says(Result(b"done")))
+    servers = {ONE: mute, TWO: await two.start()}
+    async with Raft(servers, CLUSTER, SECRET, sessions=sessions) as raft:
+        with pytest.raises(NoLeaderError, match=r"server 1\b.*the time ran out") as raised:
+            await ask(raft)
+    two.stop()
+    assert "longer timeout" in raised.value.advice
+    assert two.requests == []
+
+
 @BOTH
 @pytest.mark.parametrize("has_led", [False, True])
 @pytest.mark.parametrize(
