@@ -138,6 +138,24 @@ def test_ctrl_z_suspends_the_whole_job_and_fg_resumes_it() -> None:
         terminal.close()
 
 
+@pytest.mark.thorough
+@pytest.mark.skipif(shutil.which("bash") is None, reason="there is no bash")
+def test_kill_ends_a_suspended_explorer_and_its_servers() -> None:
+    terminal = Terminal(NARROW, command="exec bash --norc +o history")
+    try:
+        terminal.press(shlex.join([sys.executable, "-m", "raftviz", "--servers", "1"]), "Enter")
+        terminal.until(lambda screen: "1 of 1 up" in screen)
+        running = terminal.processes()
+        assert len(running) >= 3, "an explorer, a lab and a server"
+        terminal.press("C-z")
+        terminal.until(lambda screen: "Stopped" in screen)
+        terminal.press("kill %1", "Enter")
+        _, alive = psutil.wait_procs(running, timeout=DEADLINE)
+        assert alive == []
+    finally:
+        terminal.close()
+
+
 def is_filled(size: tuple[int, int], screen: str) -> bool:
     """Return whether the header ends at the right margin, and the keys are on the last line."""
     columns, rows = size
