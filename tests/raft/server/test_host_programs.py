@@ -115,3 +115,15 @@ async def test_the_system_gives_up_on_a_link_to_a_dead_host(tmp_path):
         assert option(socket.SOL_SOCKET, socket.SO_KEEPALIVE)
         assert option(socket.IPPROTO_TCP, socket.TCP_USER_TIMEOUT) == tcp.DEAD_SECONDS * 1000
         link.close()
+
+
+async def test_both_ends_of_a_connection_send_without_delay(tmp_path, monkeypatch):
+    """On macOS, asyncio does not set TCP_NODELAY on accepted sockets."""
+    monkeypatch.setattr(asyncio.base_events, "_set_nodelay", lambda _: None)
+    ends = []
+    monkeypatch.setattr(tcp, "keep_alive", ends.append)
+    [address] = free_addresses(1)
+    async with member_in(tmp_path, address), Raft({1: address}, "test", SECRET) as client:
+        await client.members(DEADLINE)
+        assert len(ends) >= 2
+        assert all(end.getsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY) for end in ends)
