@@ -50,7 +50,7 @@ def test_each_hang_is_named_until_it_ends(new_store, caplog):
                 await asyncio.sleep(NAMED_AFTER_SECONDS)
                 while not write.done():
                     assert [REPORT in each.detail for each in server.status().problems] == [True]
-                    await asyncio.wait([write], timeout=7.0)
+                    await asyncio.wait([write], timeout=7.0)  # not a deadline: simulated time
                 assert server.status().problems == ()
                 assert caplog.text.count(REPORT) == hangs
                 assert caplog.text.count("the disk responds again") == hangs
