@@ -166,6 +166,7 @@ def test_logs_come_from_arguments_a_file_or_standard_input(tmp_path):
         (["1", "1", "2"], 2, "one pair of quotes"),
         (["missing.txt"], 2, "missing.txt: No such file"),
         (["1 | 1", "--json", "--open"], 2, "cannot be combined"),
+        (["1 | 1", "--open"], 2, "use: raftviz logs without --open"),
         ([IMPOSSIBLE, "--open"], 1, OBSTACLE),
         ([IMPOSSIBLE, "--open"], 1, "raftviz export FILE --to pdf"),
         (["1 | 2", "--servers", "2", "--open"], 1, "'; servers 3'"),
@@ -180,6 +181,13 @@ def test_unusable_input_is_explained(words, status, message):
     result = logs(*words)
     assert (result.exit_code, result.stdout) == (status, "")
     assert message in result.stderr
+
+
+def test_piped_logs_cannot_be_opened_and_the_error_says_to_name_the_file(monkeypatch):
+    monkeypatch.setattr("raftviz.cli.logs.is_terminal", lambda descriptor: descriptor == 1)
+    result = logs("--open", stdin="S1: 1 1\nS2: 1\n")
+    assert result.exit_code == 2
+    assert "name a file: raftviz logs FILE --open" in result.stderr
 
 
 def lesson_with(step, version=3):
