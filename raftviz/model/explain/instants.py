@@ -6,7 +6,7 @@ candidate may not have sent its requests yet. Each command begins an instant, ev
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Iterator
+from collections.abc import Iterable, Iterator, Sequence
 
 from raftviz.model.events import CommandBegun, Event, LabStarted
 from raftviz.model.pace import INSTANT
@@ -20,6 +20,11 @@ def is_later(event: Event, simulated_time: float) -> bool:
 def begins_instant(event: Event, previous_time: float) -> bool:
     """Return whether an event begins an instant, given the simulated time of the one before it."""
     return isinstance(event.what, CommandBegun | LabStarted) or is_later(event, previous_time)
+
+
+def starts_with_snapshot(events: Sequence[Event]) -> bool:
+    """Return whether the events begin with a cluster's state, whose events share one number."""
+    return len(events) > 1 and events[1].sequence == events[0].sequence
 
 
 def instants(events: Iterable[Event]) -> Iterator[list[Event]]:
