@@ -1,0 +1,165 @@
+"""``raftviz export --stops`` turns a rehearsed demo into its deck, and the explorer leads there."""
+
+import re
+import shlex
+from pathlib import Path
+
+import pytest
+
+from raftviz.api.trust import Trusted
+from raftviz.export.scenario import scenario
+from tests.journeys import demo
+from tests.journeys.audience import audience_of
+from tests.journeys.plans import PAGE, read_plan
+from tests.raftviz.cli.test_main import raftviz
+from tests.raftviz.export.test_slides import FAILOVER, export, text_of
+from tests.raftviz.export.test_slides import shots as shots
+from tests.raftviz.lab.test_holds import NEXT, run_of
+
+SMALL = 80, 24
+ELECTION = ["freeze", *[NEXT] * 5]
+ELECTION_TITLES = [
+    "S4 starts an election",
+    "4 servers grant S4 their votes",
+    "S4 wins term 1",
+    "5 servers store no-op",
+    "S4 commits index 1",
+]
+
+
+@pytest.fixture(autouse=True)
+def folder(tmp_path, monkeypatch):
+    monkeypatch.chdir(tmp_path)
+
+
+def save_session(*commands):
+    Path("a.txt").write_text("\n".join(scenario(run_of(7, commands))), encoding="utf-8")
+
+
+def titles_of(shots):
+    return [shot.title for shot in shots]
+
+
+def test_a_page_shows_the_messages_of_its_stop(shots):
+    save_session(*ELECTION)
+    export("a.txt --stops --to pdf")
+    assert titles_of(shots) == ELECTION_TITLES
+    assert all(shot.caption.startswith(f"{shot.title}:") for shot in shots)
+    requests, votes, *_ = map(text_of, shots)
+    assert requests.count("RequestVote") == votes.count("✓ vote") == 4
+
+
+@pytest.mark.thorough_variants
+@pytest.mark.parametrize(
+    ("commands", "titles"),
+    [
+        (["put x 1", "kill leader"], ["S4 appends x=1 at index 2", "S4 crashed"]),
+        (["delay 3 40ms"], ["delay 3 40ms"]),
+        (["get x"], ["get x"]),
+        (["heal", "status"], []),
+        ([NEXT] * 5, ["S4's followers commit index 1", "S4 sends heartbeats"]),
+    ],
+    ids=["reported", "not reported", "a read", "no effect", "idle"],
+)
+def test_the_pages_of_actions(shots, commands, titles):
+    save_session(*ELECTION, *commands)
+    export("a.txt --stops --to pdf")
+    assert titles_of(shots) == [*ELECTION_TITLES, *titles]
+
+
+@pytest.mark.thorough
+def test_a_milestone_between_stops_gets_a_page_if_it_says_something_new(shots):
+    """The test of the manual's demo has the other case: the write that is overwritten."""
+    save_session(*ELECTION, "chaos on seed 1 every 50ms kinds loss", "advance 60ms")
+    export("a.txt --stops --to pdf")
+    assert titles_of(shots)[-1] == "Fault: S5 → S1: loss 30 %"
+
+
+@pytest.mark.thorough
+def test_a_run_without_a_stop_gets_its_end(shots):
+    save_session("freeze")
+    export("a.txt --stops --to pdf")
+    assert titles_of(shots) == ["The end of the run"]
+
+
+def test_scene_lists_and_accepts_the_titles(shots):
+    save_session(*ELECTION)
+    contents = export("a.txt --stops --to pdf --scene 0", status=2)
+    assert re.findall(r"^ +\d+  (.*)$", contents, re.MULTILINE) == ELECTION_TITLES
+    raftviz("export", "a.txt", "--stops", "--to", "pdf", "--scene", "1,S4 wins term 1")
+    assert titles_of(shots) == ["S4 starts an election", "S4 wins term 1"]
+
+
+@pytest.mark.thorough
+def test_png_gets_a_file_for_each_page():
+    save_session("freeze", NEXT, NEXT)
+    export("a.txt --stops --output a.png")
+    assert sorted(map(str, Path().glob("*.png"))) == ["a-01.png", "a-02.png"]
+
+
+@pytest.mark.thorough_variants
+@pytest.mark.parametrize("options", ["--output a.pdf", "--to pdf", "--to pdf --output deck"])
+def test_a_script_with_scenes_is_refused_with_the_command_that_works(shots, options):
+    Path("my demo.txt").write_text(FAILOVER)
+    refusal = raftviz("export", "my demo.txt", "--stops", *options.split())
+    assert (refusal.exit_code, shots) == (2, [])
+    _, *command = shlex.split(refusal.stderr.partition("run: ")[2])
+    assert raftviz(*command).exit_code == 0
+    assert titles_of(shots) == ["A leader", "Failover"]
+
+
+@pytest.mark.parametrize(
+    ("options", "error"),
+    [("--to gif", "applies to png and pdf"), ("--to pdf --at 1s", "cannot be combined with --at")],
+)
+def test_stops_are_for_pages_of_the_whole_run(options, error):
+    assert error in export(f"figure-8 --stops {options}", status=2)
+
+
+@pytest.mark.thorough
+def test_the_deck_of_the_manuals_demo_has_the_screens_captions(shots):
+    """An undone kill leaves no page, neither in the saved session nor in the recording."""
+    manual = PAGE.read_text(encoding="utf-8")
+    (save,) = re.findall(r"type `(:save .*?)`", manual)
+    (command,) = re.findall(r"run `raftviz export (demo.*?)`", manual)
+    _, rows = read_plan(demo.HEADING)
+    captions = []
+    with audience_of(SMALL, seed=7, rate=0.0, record=Trusted(Path("a.raftviz"))) as audience:
+        audience.wait_for("frozen")
+        audience.press(":kill 2")
+        audience.wait_for("4 of 5 up")
+        audience.press(":undo")
+        audience.wait_for("undid")
+        for key in (key for keys, _ in rows for key in keys):
+            press = audience.next if key == demo.NEXT else audience.press
+            press(key)
+            audience.pause(demo.MAX_PAUSE_IN_ROW)
+            if key not in ("w", "%"):  # these wait for Enter
+                captions.append(audience.state.statement.text)
+        audience.press(save)
+        audience.wait_for("for slides: raftviz export", "--stops")
+    for arguments in (command, "a.raftviz --stops --to pdf"):
+        shots.clear()
+        export(arguments)
+        assert [shot.caption for shot in shots] == captions
+
+
+@pytest.mark.thorough_variants
+@pytest.mark.parametrize("word", ["slides", "export", "pdf"])
+def test_a_search_leads_to_save(word):
+    with audience_of(SMALL, seed=7, rate=0.0) as audience:
+        audience.wait_for("frozen")
+        audience.press("#", *word)
+        audience.wait_for("save … +save a scenario for slides")
+        audience.press("Enter")
+        audience.wait_for("raftviz export", ": save")
+
+
+@pytest.mark.thorough_variants
+@pytest.mark.parametrize("name", ["deck.pdf", "Deck.PNG", "deck.gif"])
+def test_save_writes_no_script_under_the_name_of_a_deck(name):
+    with audience_of(SMALL, seed=7, rate=0.0) as audience:
+        audience.wait_for("frozen")
+        audience.press(f":save {name}")
+        audience.wait_for("for slides: save demo.txt, then raftviz export")
+    assert not Path(name).exists()
