@@ -50,7 +50,7 @@ class Guest:
             self.pictures += 1
             self._looks = 0
         assert told["known"] <= self._looks
-        self._looks = told["known"] + len(told["looks"])
+        self._looks = max(self._looks, told["known"] + len(told["looks"]))
         runs = iter(told["runs"])
         for x, y, look, text in zip(runs, runs, runs, runs, strict=True):
             assert look < self._looks

@@ -8,6 +8,7 @@ import random
 from collections.abc import Callable
 from contextlib import AsyncExitStack, suppress
 from dataclasses import replace
+from types import SimpleNamespace
 
 import pytest
 from websockets.exceptions import InvalidStatus
@@ -53,6 +54,7 @@ async def test_each_guest_has_one_vote_and_sees_how_the_room_voted(room: ShareSe
             for cookie in [*cookies, cookies[0]]  # the first one has opened the link twice
         ]
         await until(lambda: room.guests == 4)
+        assert room.browsers == 3
         room.send_screen(lambda: picture("abcd"), None)
         for student in guests:
             await student.hear()
@@ -273,3 +275,30 @@ async def test_guests_are_told_that_the_class_has_ended(room: ShareServer) -> No
         await room.close()
         await line.wait_closed()
     assert line.close_code == CLASS_ENDED
+
+
+async def test_an_idle_screen_sends_a_heartbeat_every_five_seconds(monkeypatch) -> None:
+    now = 0
+    monkeypatch.setattr("raftviz.share.server.time", SimpleNamespace(monotonic=lambda: now))
+    room = await ShareServer.open(listen("127.0.0.1"))
+    async with guest(room.endpoint) as student:
+        await until(lambda: room.guests == 1)
+        room.send_screen(lambda: picture("abcd"), None)
+        for now in range(1, 12):  # noqa: B007 - the clock reads it
+            room.send_screen(lambda: picture("abcd"), "")
+        room.send_screen(lambda: picture("efgh"), change("efgh"))
+        texts = []
+        while "efgh" not in texts:
+            await student.hear()
+            texts.append(student.text)
+    await room.close()
+    assert texts == ["abcd"] * 4 + ["efgh"], "the picture, the status, two heartbeats, the change"
+    assert student.pictures == 1
+
+
+async def test_a_host_name_with_capitals_admits_guests() -> None:
+    room = await ShareServer.open(listen("LocalHost"))
+    as_browsers_send_it = replace(room.endpoint, address=room.endpoint.address.lower())
+    async with guest(as_browsers_send_it):
+        await until(lambda: room.guests == 1)
+    await room.close()

@@ -161,3 +161,12 @@ async def test_while_a_guest_watches_quitting_asks_first(confirmation: str) -> N
                 assert (len(app.screen_stack), app.return_code) == (1, None)
             await pilot.press("q", confirmation)
             assert app.return_code == 0
+
+
+async def test_a_browser_with_two_tabs_is_one_guest() -> None:
+    async with explorer(FakeLab(*cluster(5, leader=2, term=3))) as pilot:
+        room = await pilot.app.sharing.start("127.0.0.1")
+        cookie = "guest=" + "1" * 16
+        async with guest(room.endpoint, cookie), guest(room.endpoint, cookie) as second_tab:
+            await until(pilot, second_tab, lambda: second_tab.pictures)
+            assert (room.guests, pilot.app.state.sharing.guests) == (2, 1)
