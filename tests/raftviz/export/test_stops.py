@@ -57,9 +57,10 @@ def test_a_page_shows_the_messages_of_its_stop(shots):
         (["delay 3 40ms"], ["delay 3 40ms"]),
         (["get x"], ["get x"]),
         (["heal", "status"], []),
+        (["kill 4 5", "timeout 1 2", NEXT], ["S4 and S5 crashed", *["Split vote in term 2"] * 2]),
         ([NEXT] * 5, ["S4's followers commit index 1", "S4 sends heartbeats"]),
     ],
-    ids=["reported", "not reported", "a read", "no effect", "idle"],
+    ids=["reported", "not reported", "a read", "no effect", "the same news again", "idle"],
 )
 def test_the_pages_of_actions(shots, commands, titles):
     save_session(*ELECTION, *commands)
