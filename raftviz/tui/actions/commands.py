@@ -265,7 +265,10 @@ class CommandRunner:
     async def _save(self, line: Trusted[CommandText]) -> None:
         lab = self._current_lab()
         if lab is not None:
-            self._answers.report(line.value.text, await self._files.save(lab, line))
+            answer = await self._files.save(lab, line)
+            self._answers.report(line.value.text, answer)
+            if self._state.past is not None:  # there, the status line shows only notices
+                self._state.prompt.notice = answer.text
 
     async def _compare(self, text: str) -> None:
         """Compare the current run with the previous one."""

@@ -138,7 +138,9 @@ def test_the_deck_of_the_manuals_demo_has_the_screens_captions(shots):
             if key not in ("w", "%"):  # these wait for Enter
                 captions.append(audience.state.statement.text)
         audience.press(save)
-        audience.wait_for("for slides: raftviz export", "--stops")
+        audience.wait_for("slides: raftviz export demo.txt --stops")
+        audience.press("Enter")
+        audience.wait_for("--output", "to replay it: raftviz run")
     for arguments in (command, "a.raftviz --stops --to pdf"):
         shots.clear()
         export(arguments)
@@ -164,3 +166,19 @@ def test_save_writes_no_script_under_the_name_of_a_deck(name):
         audience.press(f":save {name}")
         audience.wait_for("for slides: save demo.txt, then raftviz export")
     assert not Path(name).exists()
+
+
+@pytest.mark.thorough
+def test_save_keeps_the_keys_working_and_answers_in_the_past():
+    with audience_of(SMALL, seed=7, rate=0.0) as audience:
+        audience.wait_for("frozen")
+        audience.next()
+        audience.press(":save demo.txt")
+        audience.wait_for("raftviz export demo.txt")
+        audience.next()
+        audience.wait_for("grant S4 their votes")
+        audience.next("N")
+        audience.press(":save past.pdf")
+        audience.wait_for("for slides: save demo.txt")
+        audience.press(":save past.txt")
+        audience.wait_for("raftviz export past.txt")

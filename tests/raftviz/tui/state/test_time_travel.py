@@ -315,14 +315,17 @@ async def test_a_late_recall_does_not_send_a_returned_viewer_to_the_past():
 @pytest.mark.thorough
 async def test_all_that_was_done_can_be_saved_as_a_scenario(tmp_path, monkeypatch):
     monkeypatch.chdir(tmp_path)
+    answers = []
     async with explorer(lab_of(scenes.replication()), WIDE) as pilot:
-        for said in (f"raftviz run {tmp_path}"[:60], "demo.txt: File exists"):
+        for said in ("raftviz export demo.txt --stops", "demo.txt: File exists"):
             pilot.app.actions.commands.run_typed(Trusted(CommandText("save demo.txt")))
             await pilot.app.workers.wait_for_complete(
                 [worker for worker in pilot.app.workers if worker.group == "save"]
             )
             await show(pilot)
             assert said in text_of(pilot)
+            answers.append(pilot.app.state.prompt.last_command.answer.text)
+    assert answers[0].endswith(f"raftviz run {tmp_path / 'demo.txt'}")
     first, *_ = (tmp_path / "demo.txt").read_text().splitlines()
     assert first.startswith("#!/usr/bin/env -S raftviz run --servers 5")
 
