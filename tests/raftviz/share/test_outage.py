@@ -144,12 +144,14 @@ async def test_an_idle_screen_and_a_stall_keep_the_connection(tmp_path, monkeypa
     monkeypatch.setattr(server, "HEARTBEAT_SECONDS", 0.0)
     gaps = [HEARTBEAT_SECONDS] * 12 + [HEARTBEAT_SECONDS + STALL_SECONDS]
     async with classroom(tmp_path) as (_, _, phone):
+        await phone.until("size[0]")
+        await phone.evaluate("void (updateText = () => probe.redraws++, probe.redraws = 0)")
         for gap in gaps:
             await phone.wait(gap)
             assert not await phone.evaluate(HAS_NOTICE)
             await phone.receive_idle_frame()
         assert await phone.evaluate("probe.connections") == 1
-        assert await phone.evaluate("grid[1][0]") == "\u2588", "a heartbeat keeps the picture"
+        assert await phone.evaluate("probe.redraws") == 0, "a redraw would clear selected text"
 
 
 async def test_the_page_reconnects_after_an_outage_and_its_last_choice_counts(tmp_path):
