@@ -187,7 +187,7 @@ def test_piped_logs_cannot_be_opened_and_the_error_says_to_name_the_file(monkeyp
     monkeypatch.setattr("raftviz.cli.logs.is_terminal", lambda descriptor: descriptor == 1)
     result = logs("--open", stdin="S1: 1 1\nS2: 1\n")
     assert result.exit_code == 2
-    assert "name a file: raftviz logs FILE --open" in result.stderr
+    assert "name a file instead: raftviz logs FILE --open" in result.stderr
 
 
 def lesson_with(step, version=3):
