@@ -100,7 +100,7 @@ class Phone:
     async def until(self, condition):
         await asyncio.to_thread(self._page.until, condition)
 
-    async def wait(self, seconds):
+    async def advance_clock(self, seconds):
         await self.evaluate(f"probe.advance({seconds})")
 
     async def choose(self, choice):
@@ -147,7 +147,7 @@ async def test_an_idle_screen_and_a_stall_keep_the_connection(tmp_path, monkeypa
         await phone.until("size[0]")
         await phone.evaluate("void (updateText = () => probe.redraws++, probe.redraws = 0)")
         for gap in gaps:
-            await phone.wait(gap)
+            await phone.advance_clock(gap)
             assert not await phone.evaluate(HAS_NOTICE)
             await phone.receive_idle_frame()
         assert await phone.evaluate("probe.connections") == 1
@@ -159,11 +159,11 @@ async def test_the_page_reconnects_after_an_outage_and_its_last_choice_counts(tm
         (abandoned,) = room.screen_audience
         network.silence_open_connections()
         await phone.choose(0)  # this vote stays in the network
-        await phone.wait(NOTICE_SECONDS)
+        await phone.advance_clock(NOTICE_SECONDS)
         assert await phone.evaluate(HAS_NOTICE)
         await phone.choose(1)
 
-        await phone.wait(RECONNECT_SECONDS)
+        await phone.advance_clock(RECONNECT_SECONDS)
         await until(lambda: any(guest is not abandoned for guest in room.screen_audience))
         await phone.receive_idle_frame()
         await phone.until(f"!{HAS_NOTICE}")
