@@ -14,6 +14,7 @@ from typing import Literal, Protocol
 
 from raft.printable import printable
 from raft.system.children import CAN_FORK, FORK_IS_SAFE, SignalName
+from raft.system.limits import raise_open_file_limit
 
 START_METHOD = "RAFTVIZ_START_METHOD"
 """The environment variable that overrides the platform's start method."""
@@ -88,6 +89,7 @@ def start_launcher(*, spares: bool = True) -> Launcher:
     Call this early: before a thread or an event loop exists, and before slow imports. Without
     ``spares``, the spawner does not prepare for ``raft serve``, which programs do not need.
     """
+    raise_open_file_limit()  # first, because the servers inherit the launcher's limit
     if start_method() == "spawn":
         from raftviz.lab.backends.spawner import Spawner
 

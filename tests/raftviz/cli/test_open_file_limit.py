@@ -39,3 +39,10 @@ def test_a_low_hard_limit_is_named():
     finished = run(64, *REAL_TIME)
     assert finished.returncode == 1
     assert "the lab needs 97 open files, and the limit is 64" in finished.stderr
+
+
+def test_a_server_inherits_the_raised_limit(tmp_path):
+    report = tmp_path / "limit"
+    program = shlex.join(["sh", "-c", f"ulimit -Sn > {shlex.quote(str(report))}"])
+    run(97, "--program", f"1={program}")
+    assert report.read_text() == "97\n"
