@@ -19,10 +19,12 @@ def lost_disk(server: ServerId) -> str:
         f"server {server} lost its disk, including its votes and the entries it acknowledged, or "
         "runs on a disk that was replaced, as when a copy has taken over. It receives the log "
         "again, but neither votes nor counts toward a quorum until the other servers have "
-        "committed an entry without it. Restart any of them that are down. If that is not enough, "
-        "restart it on the directory with which it last counted: the copy's, if one took over. "
-        "An older directory or a backup can lose acknowledged writes. If that directory is gone "
-        "too, see raft new-cluster --help, which can also lose them."
+        "committed an entry without it. If a copy of the cluster has run, and one of its servers "
+        "logged 'we lead' or you cannot tell, restart nothing, and follow 'Run a copy' in raftviz "
+        "manual operations. Otherwise, restart any voters that are down. If that is not enough, "
+        "restart this one on the directory with which it last counted: the copy's, if one took "
+        "over. An older directory or a backup can lose acknowledged writes. If that directory is "
+        "gone too, see raft new-cluster --help, which can also lose them."
     )
 
 

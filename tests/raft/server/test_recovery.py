@@ -74,7 +74,7 @@ async def test_a_server_without_its_disk_does_not_vote_until_it_has_recovered(
     await eventually(detected, "it detects that it lost its disk")
     listed = (await cluster.command("status")).out.decode()
     assert "follower, does not count" in listed
-    assert "Restart any of them that are down" in listed
+    assert "restart any voters that are down" in listed
     await cluster.start(leader)
     assert await cluster.get(b"key") == b"value"
 

@@ -159,6 +159,7 @@ async def restart_on_the_copies_that_took_over(cluster, operator):
     await cluster.stop(*copies, ports=ELSEWHERE)
     remarks = await operator.reads("server 2 lost", "server 3 lost", "the copy's, if one took over")
     assert "raft remove" not in remarks
+    assert remarks.index("restart nothing, and follow 'Run a copy'") < remarks.index("restart any")
     for server, copy in copies.items():
         await restart(cluster, server, copy)
 
@@ -182,7 +183,7 @@ async def restart_a_member_on_its_own_directory(cluster, operator):
 async def restart_the_voter_that_is_down(cluster, operator):
     await cluster.stop(3)
     await restart(cluster, 2, StoreWithDiskIds(), join=True)
-    assert "raft remove" not in await operator.reads("Restart any of them that are down")
+    assert "raft remove" not in await operator.reads("restart any voters that are down")
     await cluster.start(3)
 
 
