@@ -164,7 +164,7 @@ _EFFECTS = {
         type=click.Path(dir_okay=False, writable=True, path_type=Path),
         callback=_trust_path,
         metavar="FILE",
-        help="Record the run in FILE, for `raftviz replay`.",
+        help="Record the run in FILE, for `raftviz replay`. This replaces an existing FILE.",
     ),
     "--machine": machine_option(
         **_OWN_CODE,

@@ -44,7 +44,8 @@ _file = click.Path(exists=True, dir_okay=False, path_type=Path)
     "--record",
     type=click.Path(dir_okay=False, writable=True, path_type=Path),
     metavar="FILE",
-    help="With --if: record the changed run in FILE, for `raftviz replay`.",
+    help="With --if: record the changed run in FILE, for `raftviz replay`. "
+    "This replaces an existing FILE.",
 )
 @program_option(help="With --if: the programs that A was recorded with.")
 @maelstrom_option(help=RECORDED_PROTOCOL)
