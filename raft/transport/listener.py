@@ -384,7 +384,8 @@ class Listener:
         if caller is None:
             self._unproven_log.closed(who, reason)
         else:
-            is_news = caller is not Caller.CLIENT or reason != GOODBYE
+            has_left = reason == GOODBYE or connection.was_reset
+            is_news = caller is not Caller.CLIENT or not has_left
             level = logging.INFO if is_news else logging.DEBUG
             _log.log(level, "%s %s: connection closed: %s", caller.name.lower(), who, reason)
 

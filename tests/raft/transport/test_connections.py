@@ -5,8 +5,10 @@ import contextlib
 import dataclasses
 import errno
 import logging
+import os
 import shutil
 import socket
+import struct
 import subprocess
 import sys
 import tracemalloc
@@ -758,6 +760,25 @@ class TestWhatCallersMaySay:
         await site.until(lambda: site.lost)
         levels = [r.levelname for r in caplog.records if "connection closed" in r.getMessage()]
         assert levels == ["DEBUG"]
+
+    @pytest.mark.parametrize(("is_peer", "level"), [(False, "DEBUG"), (True, "INFO")])
+    async def test_a_reset_is_news_only_from_a_peer(self, site, dial, caplog, is_peer, level):
+        caplog.set_level(logging.DEBUG)
+        end = await dial(site)
+        if is_peer:
+            await end.prove(src=2)
+            await site.until(lambda: site.attached)
+        else:
+            await end.prove(Caller.CLIENT, src=None, then=[ClientRequest(1, StatusQuery())])
+            await end.until(lambda: end.frames)
+        no_lingering = struct.pack("ii", 1, 0)
+        own_socket = end.transport.get_extra_info("socket")
+        own_socket.setsockopt(socket.SOL_SOCKET, socket.SO_LINGER, no_lingering)
+        end.transport.abort()
+        await site.until(lambda: site.lost or site.gone)
+        (record,) = [r for r in caplog.records if "connection closed" in r.getMessage()]
+        assert record.getMessage().endswith(os.strerror(errno.ECONNRESET))
+        assert record.levelname == level
 
     async def test_a_server_may_only_answer(self, site, cleanup):
         closed = asyncio.get_running_loop().create_future()
