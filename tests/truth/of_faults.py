@@ -131,7 +131,7 @@ def some_restarted_after_damage(real, names):
     return names.among(set(numbers_in(" ".join(damages))))
 
 
-@claim("(?:it|they|{names}) restarted(?:, which reset commitIndex)?")
+@claim("this change restarted (?:it|them|{names})(?:, which reset commitIndex)?")
 def restarted_for_rules(real, server):
     return server.alive and server.starts > 1 and server.started_without_commits
 

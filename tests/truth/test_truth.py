@@ -261,7 +261,10 @@ POINTS = [
     ("power cut of two", "S1 and S4 lost power: they had synced everything; S1 was the leader."),
     ("outvoted denial", "S3 and S4 grant S2 their votes."),
     ("mixed denials", "S1 and S2 deny S3 their votes: each has already voted or has a newer log."),
-    ("one broken server", "S1 breaks a rule on purpose: it restarted, which reset commitIndex."),
+    (
+        "one broken server",
+        "S1 breaks a rule on purpose: this change restarted it, which reset commitIndex.",
+    ),
     (
         "acknowledged entry",
         "S2 cannot tell yet that index 2 is committed: the entry's term is old.",

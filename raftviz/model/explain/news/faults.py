@@ -250,8 +250,8 @@ def _restart_for_rules(broken: Group, at: NewsContext) -> Reason:
     restarted = Group(news.server for news in changes if news.was_alive and news.server in alive)
     if not restarted:
         return Reason("", "")
-    subject = restarted.they if restarted == broken else str(restarted)
-    brief = f"{subject} restarted"
+    servers = restarted.agree("it", "them") if restarted == broken else str(restarted)
+    brief = f"this change restarted {servers}"
     return Reason(f"{brief}, which reset commitIndex", brief)
 
 

@@ -80,7 +80,11 @@ def test_deniers_name_a_leader_only_if_all_know_the_same(leaders, reason):
 
 @pytest.mark.parametrize(
     ("down", "reason"),
-    [((), "they restarted"), ((3,), "S2 restarted"), ((2, 3), "Raft's guarantees")],
+    [
+        ((), "this change restarted them"),
+        ((3,), "this change restarted S2"),
+        ((2, 3), "Raft's guarantees"),
+    ],
 )
 def test_a_broken_rule_restarts_only_live_servers(down, reason):
     breaks = [RuleBroken(server, "vote-twice") for server in (2, 3)]
