@@ -23,6 +23,7 @@ HEARTBEAT_SECONDS = 5
 STALL_SECONDS = 10
 NOTICE_SECONDS = 30
 RECONNECT_SECONDS = 3
+SLEEP_SECONDS = 600
 HAS_NOTICE = "document.body.innerText.includes('No connection')"
 INSTRUMENTS = """
     const probe = globalThis.probe = { now: 0, timers: new Set(), connections: 0, messages: 0 };
@@ -34,11 +35,14 @@ INSTRUMENTS = """
         return timer;
     };
     globalThis.clearTimeout = (timer) => probe.timers.delete(timer) || realClear(timer);
-    probe.advance = (seconds) => {
+    probe.jump = (seconds) => {
         probe.now += 1000 * seconds;
         for (const timer of [...probe.timers]) {
             if (timer.due <= probe.now && probe.timers.delete(timer)) timer.run();
         }
+    };
+    probe.advance = (seconds) => {
+        for (let second = 0; second < seconds; second++) probe.jump(1);
     };
     globalThis.WebSocket = class extends WebSocket {
         constructor(address) {
@@ -103,6 +107,10 @@ class Phone:
     async def advance_clock(self, seconds):
         await self.evaluate(f"probe.advance({seconds})")
 
+    async def sleep(self, seconds):
+        """Run the timers only after this time, and before any message, as on waking up."""
+        await self.evaluate(f"probe.jump({seconds})")
+
     async def choose(self, choice):
         await self.evaluate(f"document.querySelectorAll('button')[{choice}].click()")
 
@@ -152,6 +160,22 @@ async def test_an_idle_screen_and_a_stall_keep_the_connection(tmp_path, monkeypa
             await phone.receive_idle_frame()
         assert await phone.evaluate("probe.connections") == 1
         assert await phone.evaluate("probe.redraws") == 0, "a redraw would clear selected text"
+
+
+async def test_a_page_that_wakes_drops_only_a_dead_connection(tmp_path, monkeypatch):
+    monkeypatch.setattr(server, "HEARTBEAT_SECONDS", 0.0)
+    async with classroom(tmp_path) as (_, network, phone):
+        await phone.sleep(SLEEP_SECONDS)
+        assert not await phone.evaluate(HAS_NOTICE)
+        await phone.receive_idle_frame()
+        await phone.advance_clock(HEARTBEAT_SECONDS)
+        assert not await phone.evaluate(HAS_NOTICE)
+        assert await phone.evaluate("probe.connections") == 1
+
+        network.silence_open_connections()
+        await phone.sleep(SLEEP_SECONDS)
+        await phone.advance_clock(HEARTBEAT_SECONDS)
+        assert await phone.evaluate(HAS_NOTICE)
 
 
 async def test_the_page_reconnects_after_an_outage_and_its_last_choice_counts(tmp_path):
