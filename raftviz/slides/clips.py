@@ -31,6 +31,8 @@ class Clip:
     start: float
     end: float
     scene: Scene = field(default_factory=Scene)
+    is_rehearsed: bool = False
+    """Whether it is a page of ``--stops``, which has no earlier event's caption or reply."""
 
 
 def check_event_count(events: int) -> None:

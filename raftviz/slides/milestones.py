@@ -58,6 +58,8 @@ class Milestone(NamedTuple):
     title: str
     caption: str = ""
     """Empty for the end of the run, which has the script's comment or the explorer's caption."""
+    is_rehearsed: bool = False
+    """Whether it is a page of ``--stops``, whose caption may also be empty."""
 
 
 class _Topic(NamedTuple):
@@ -99,10 +101,10 @@ def milestone_clips(
         start = view.time
         played = list(_applied(remaining, view, until=milestone.sequence))
         scene = replace(setting, title=setting.example.relabel(milestone.title))
-        if milestone.caption:
+        if milestone.caption or milestone.is_rehearsed:
             caption = setting.example.relabel(milestone.caption)
             scene = replace(scene, caption=caption, subject=subject)
-        clips.append(Clip(before, played, start, view.time, scene))
+        clips.append(Clip(before, played, start, view.time, scene, milestone.is_rehearsed))
     return clips
 
 

@@ -38,7 +38,8 @@ def page_shots(clips: Sequence[Clip], theme: str, pictures: tuple[str, ...]) -> 
                 picture = _figure(clip, state)
             else:
                 picture = recorder.screen()
-            shots.append(Shot(scene.title, picture, scene.caption or narration(state)))
+            caption = scene.caption if clip.is_rehearsed else scene.caption or narration(state)
+            shots.append(Shot(scene.title, picture, caption))
     return _with_one_layout(shots)
 
 

@@ -82,6 +82,7 @@ class ClipPlayback:
             example=clip.scene.example,
             bands=bands,
             in_walkthrough=True,
+            is_rehearsed=clip.is_rehearsed,
         )
         state.update_lesson()
         self._jump(clip.before, clip.start)

@@ -35,8 +35,8 @@ BOX_PADDING = Spacing(top=1, right=1, bottom=1, left=2)
 """From the edges of a box to its text: the border, and a blank column on the left."""
 REPLY_SECONDS = 0.4
 """How long the wire of a reply stays, in simulated seconds."""
-TOUR_REPLY_SECONDS = 0.02
-"""What replaces ``REPLY_SECONDS`` in a tour, where the wire would outlast several scenes."""
+BRIEF_REPLY_SECONDS = 0.02
+"""What replaces ``REPLY_SECONDS`` where the wire would outlast several scenes or pages."""
 LONGEST_TEXT = 80
 """The most characters of a request to the user's own state machine, or of its answer."""
 LONGEST_VALUE = 40
@@ -202,7 +202,7 @@ def _server(view: ClusterView, operation: OperationView) -> ServerId | None:
 
 
 def wire_of(
-    client: Client, view: ClusterView, virtual: float, *, is_touring: bool = False
+    client: Client, view: ClusterView, virtual: float, *, has_brief_reply: bool = False
 ) -> Wire | None:
     """Return the wire of the client's latest request, while it is pending or just answered.
 
@@ -220,7 +220,7 @@ def wire_of(
     request = Wire(server.id, is_reply=False, is_lost=is_blocked or not server.process.alive)
     if operation.returned is None:
         return request
-    if virtual - operation.returned > (TOUR_REPLY_SECONDS if is_touring else REPLY_SECONDS):
+    if virtual - operation.returned > (BRIEF_REPLY_SECONDS if has_brief_reply else REPLY_SECONDS):
         return None
     if server.process.spawned_in > operation.returned_in:
         return None  # the request went to an earlier process

@@ -173,8 +173,9 @@ class ClusterPanel(Panel):
             self._draw_cards(canvas, frame, faces)
             return
         draw_wires(canvas, frame)
+        has_brief_reply = state.lesson.is_touring or state.lesson.is_rehearsed
         for client in clients:
-            wire = wire_of(client, view, frame.virtual, is_touring=state.lesson.is_touring)
+            wire = wire_of(client, view, frame.virtual, has_brief_reply=has_brief_reply)
             if wire is not None and not (wire.is_reply and self._was_answered_in_set_up(client)):
                 draw_client_wire(canvas, frame, client.region, wire)
         self._draw_cards(canvas, frame, faces)

@@ -8,6 +8,7 @@ import pytest
 
 from raftviz.api.trust import Trusted
 from raftviz.export.scenario import scenario
+from raftviz.tui.widgets import cluster
 from tests.journeys import demo
 from tests.journeys.audience import audience_of
 from tests.journeys.plans import PAGE, read_plan
@@ -66,6 +67,67 @@ def test_the_pages_of_actions(shots, commands, titles):
     save_session(*ELECTION, *commands)
     export("a.txt --stops --to pdf")
     assert titles_of(shots) == [*ELECTION_TITLES, *titles]
+
+
+@pytest.mark.thorough_variants
+@pytest.mark.parametrize(
+    ("commands", "caption"),
+    [
+        (["get x"], ""),
+        (["delay 3 40ms"], ""),
+        (["loss 1 2 20%"], ""),
+        (["chaos on"], ""),
+        (["loss 4 2 20%"], "S4 sends heartbeats: those to S2 may not arrive."),
+        (
+            ["isolate 4", "get x"],
+            "get x waits: S4 reaches no majority to confirm that it still leads.",
+        ),
+        (["add 6"], "The operator asks the cluster to add S6."),
+        (["add 6 as learner"], "The operator asks the cluster to add S6 as a learner."),
+        (["remove leader"], "The operator asks the cluster to remove S4."),
+        (["demote 2 by force"], "The operator asks the cluster to demote S2."),
+        (["replace 2 6"], "The operator asks the cluster to replace S2 with S6."),
+    ],
+    ids=lambda value: value[-1] if isinstance(value, list) else "",
+)
+def test_the_caption_of_an_action_is_about_that_action(shots, commands, caption):
+    save_session(*ELECTION, *commands)
+    export("a.txt --stops --to pdf")
+    assert (shots[-1].title, shots[-1].caption) == (commands[-1], caption)
+
+
+@pytest.mark.thorough_variants
+@pytest.mark.parametrize(
+    ("commands", "title", "outcome"),
+    [
+        (["remove 2", "advance 1s"], "S4 commits index 2", "S2 has left the cluster"),
+        (["thaw", "remove 2", "wait 100ms"], "S4 commits index 2", "S2 has left the cluster"),
+        (["add 6", "advance 1s"], "S4 commits index 3", "S6 is a voter now."),
+        (["kill 1 2 3", "add 6", "advance 5100ms"], "add 6", "It is not known whether S6 is"),
+    ],
+    ids=["left", "while time runs", "joined", "timed out"],
+)
+def test_one_page_has_the_outcome_of_a_membership_change(shots, commands, title, outcome):
+    save_session(*ELECTION, *commands)
+    export("a.txt --stops --to pdf")
+    assert [shot.title for shot in shots if outcome in shot.caption] == [title]
+
+
+@pytest.mark.thorough_variants
+@pytest.mark.parametrize(
+    ("options", "is_drawn"),
+    [
+        ("--stops --scene 'S2 crashed'", False),
+        ("--stops --scene 'S4 commits index 2'", True),
+        ("--scene 'S2 crashed'", True),
+    ],
+)
+def test_with_stops_an_old_reply_is_not_drawn(shots, monkeypatch, options, is_drawn):
+    wires = []
+    monkeypatch.setattr(cluster, "draw_client_wire", lambda *arguments: wires.append(arguments[-1]))
+    save_session(*ELECTION, "put x 1", "advance 200ms", "kill 2")
+    assert raftviz("export", "a.txt", "--to", "pdf", *shlex.split(options)).exit_code == 0
+    assert any(wire.is_reply for wire in wires) == is_drawn
 
 
 @pytest.mark.thorough
