@@ -77,7 +77,7 @@ def test_the_pages_of_actions(shots, commands, titles):
         (["delay 3 40ms"], ""),
         (["loss 1 2 20%"], ""),
         (["chaos on"], ""),
-        (["loss 4 2 20%"], "S4 sends heartbeats: those to S2 may not arrive."),
+        (["loss 4 2 20%"], ""),
         (
             ["isolate 4", "get x"],
             "get x waits: S4 reaches no majority to confirm that it still leads.",
@@ -103,9 +103,14 @@ def test_the_caption_of_an_action_is_about_that_action(shots, commands, caption)
         (["remove 2", "advance 1s"], "S4 commits index 2", "S2 has left the cluster"),
         (["thaw", "remove 2", "wait 100ms"], "S4 commits index 2", "S2 has left the cluster"),
         (["add 6", "advance 1s"], "S4 commits index 3", "S6 is a voter now."),
-        (["kill 1 2 3", "add 6", "advance 5100ms"], "add 6", "It is not known whether S6 is"),
+        (["kill 1 2 3", "add 6", "advance 5100ms"], "S4 cannot commit", "not known whether S6"),
+        (
+            ["thaw", "remove 4 by force", "wait 100ms"],
+            "The outcome of remove 4 by force",
+            "S4 has left the cluster",
+        ),
     ],
-    ids=["left", "while time runs", "joined", "timed out"],
+    ids=["left", "while time runs", "joined", "timed out", "between stops"],
 )
 def test_one_page_has_the_outcome_of_a_membership_change(shots, commands, title, outcome):
     save_session(*ELECTION, *commands)
