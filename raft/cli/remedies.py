@@ -8,6 +8,7 @@ from __future__ import annotations
 from collections.abc import Mapping
 
 from raft.core.messages import ServerId
+from raft.security.problems import COPY_WARNING
 
 
 def lost_disk(server: ServerId) -> str:
@@ -19,12 +20,11 @@ def lost_disk(server: ServerId) -> str:
         f"server {server} lost its disk, including its votes and the entries it acknowledged, or "
         "runs on a disk that was replaced, as when a copy has taken over. It receives the log "
         "again, but neither votes nor counts toward a quorum until the other servers have "
-        "committed an entry without it. If a copy of the cluster has run, and one of its servers "
-        "logged 'we lead' or you cannot tell, restart nothing, and follow 'Run a copy' in raftviz "
-        "manual operations. Otherwise, restart any voters that are down. If that is not enough, "
-        "restart this one on the directory with which it last counted: the copy's, if one took "
-        "over. An older directory or a backup can lose acknowledged writes. If that directory is "
-        "gone too, see raft new-cluster --help, which can also lose them."
+        f"committed an entry without it. {COPY_WARNING}. Otherwise, restart any voters that are "
+        "down. If that is not enough, restart this one on the directory with which it last "
+        "counted: the copy's, if one took over. An older directory or a backup can lose "
+        "acknowledged writes. If that directory is gone too, see raft new-cluster --help, which "
+        "can also lose them."
     )
 
 

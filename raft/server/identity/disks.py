@@ -27,7 +27,7 @@ from raft.core.core import Core
 from raft.core.log import HardState
 from raft.core.messages import AppendEntries, ServerId
 from raft.core.rules import Rules
-from raft.security.problems import Vocabulary
+from raft.security.problems import COPY_WARNING, Vocabulary
 from raft.server.saver import Saver
 from raft.storage.base import KeepsDiskIds, LogStore, Recovered
 from raft.storage.formats.known_disks import KnownDisks, decode
@@ -170,9 +170,11 @@ class OwnDisk:
                 "this server has lost its disk, including its votes and the entries it "
                 "acknowledged, or runs on a disk that was replaced. It receives the log again, but "
                 "neither votes nor counts toward a quorum until the other servers have committed "
-                "an entry without it. If too few of them remain, restart it on the directory with "
-                "which it last counted. If that is gone, run raft new-cluster, which can lose "
-                "acknowledged writes, and add servers with new ids (%s)",
+                "an entry without it. %s. Otherwise, if too few other servers remain, restart this "
+                "one on the directory with which it last counted. If that is gone, run raft "
+                "new-cluster, which can lose acknowledged writes, and add servers with new ids "
+                "(%s)",
+                COPY_WARNING,
                 self._words.add,
             )
         else:

@@ -75,6 +75,7 @@ async def test_a_server_without_its_disk_does_not_vote_until_it_has_recovered(
     listed = (await cluster.command("status")).out.decode()
     assert "follower, does not count" in listed
     assert "restart any voters that are down" in listed
+    assert "follow 'Run a copy'" in cluster.log(emptied)
     await cluster.start(leader)
     assert await cluster.get(b"key") == b"value"
 

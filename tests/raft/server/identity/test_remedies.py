@@ -130,7 +130,7 @@ async def stop_the_refused_process(cluster, operator):
 @follows(Problems.duplicate)
 async def stop_the_kept_process(cluster, operator):
     await start_copy(cluster, 2)
-    await operator.reads("stop the kept one instead")
+    await operator.reads("follow 'Run a copy'", "stop the kept one instead")
     await operator.write(b"overlap")
     await cluster.stop(2)
 
@@ -172,7 +172,9 @@ async def restart_a_member_on_its_own_directory(cluster, operator):
     await asyncio.sleep(SEVERAL_REDIALS)
     await cluster.stop(*THREE, ports=ELSEWHERE)
     await restart(cluster, 3, copies[3])
-    await operator.reads("the copy can take over", "Restart a member on its own directory")
+    await operator.reads(
+        "the copy can take over", "Keep that directory", "Restart a member on its own directory"
+    )
     await restart(cluster, 3)
 
 
