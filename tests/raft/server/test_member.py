@@ -895,7 +895,8 @@ async def test_the_leader_is_logged_once_a_term(caplog: pytest.LogCaptureFixture
             await member.propose(b"x", DEADLINE)
     lines = [record.message for record in caplog.records if record.name == "raft.server.server"]
     first = next(line for line in lines if line.endswith("we lead")).removesuffix("we lead")
-    assert len([line for line in lines if line.startswith(first)]) <= 3, "once for each server"
+    naming_a_leader = [line for line in lines if line.endswith(("we lead", "leads"))]
+    assert sum(line.startswith(first) for line in naming_a_leader) <= 3, "once for each server"
     assert any("server" in line and line.endswith("leads") for line in lines)
 
 
