@@ -12,7 +12,7 @@ trace. ``links.txt`` holds what "Copy link" gave for that run and for steps of o
 Release dc82badc ran the same commands, with the same trace. Release 1a2f8034 writes the same files
 as dc82badc, and the same link to the run: that of 9a1ba67 with ``simulation=1`` added.
 Release 348488fd writes the lesson in format 4, and release 960b5793 states simulation version 2.
-Releases 9fb9148c, 88a1bab4, 74f6a3e6 and 05876d38 write the same files as 960b5793.
+Releases 9fb9148c, 88a1bab4, 74f6a3e6, 05876d38 and fd2aa89e write the same files as 960b5793.
 """
 
 import asyncio
