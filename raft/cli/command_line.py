@@ -109,6 +109,15 @@ class _Parser(argparse.ArgumentParser):
     def error(self, message: str) -> NoReturn:
         super().error(abridged(message, MAX_COMPLAINT))
 
+    def _get_values(self, action: argparse.Action, arg_strings: list[str]) -> object:
+        """Keep an argument that is ``--``. Older versions of argparse turn it into ``[]``."""
+        takes_one_argument = action.nargs is None
+        if takes_one_argument and arg_strings == ["--"]:
+            argument = self._get_value(action, "--")
+            self._check_value(action, argument)
+            return argument
+        return super()._get_values(action, arg_strings)
+
 
 class _PrintVersion(argparse.Action):
     """Looks the version up only on request, because ``importlib.metadata`` is slow to import."""

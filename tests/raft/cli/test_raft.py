@@ -83,6 +83,12 @@ async def test_cas_append_incr_scan(alone: RealCluster) -> None:
     assert await said("scan", "y", "--stale") == (0, "y\ta\\tb\\n\n")
     assert await said("scan", "--limit", "1") == (0, "x\t39\n")
     assert await said("scan", "nothing") == (0, "")
+    assert await said("cas", "--", "x", "39", "--") == (0, "")
+    assert await said("append", "--", "x", "--") == (0, "")
+    assert await said("get", "x") == (0, "----")
+    assert await said("put", "--", "--", "--") == (0, "")
+    assert await said("cas", "--", "--", "--", "new") == (0, "")
+    assert await said("get", "--", "--") == (0, "new")
 
 
 async def test_a_scan_is_printed_page_after_page(
@@ -606,6 +612,8 @@ CLUSTER = ["--cluster", "test", "--server", "1=127.0.0.1:1"]
         (["serve", "--advertise", "here"], "'here' is not an address"),
         (["add", "4", *CLUSTER], "the following arguments are required: HOST:PORT"),
         (["add", "4", "here", *CLUSTER], "'here' is not an address"),
+        (["add", *CLUSTER, "--", "4", "--"], "'--' is not an address"),
+        (["get", "x", "--timeout=--"], "'--' is not a duration"),
         (["remove", "all", *CLUSTER], "'all' is not a server id"),
         (["get", "x", "--stale", "--lease"], "not allowed with argument --stale"),
         (["frobnicate"], "invalid choice: 'frobnicate'"),
