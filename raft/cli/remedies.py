@@ -8,24 +8,12 @@ from __future__ import annotations
 from collections.abc import Mapping
 
 from raft.core.messages import ServerId
-from raft.security.problems import COPY_WARNING
+from raft.security.problems import LOST_DISK
 
 
 def lost_disk(server: ServerId) -> str:
-    """Explain why a server does not count.
-
-    Its removal is no remedy: that needs the same majority as its recovery.
-    """
-    return (
-        f"server {server} lost its disk, including its votes and the entries it acknowledged, or "
-        "runs on a disk that was replaced, as when a copy has taken over. It receives the log "
-        "again, but neither votes nor counts toward a quorum until the other servers have "
-        f"committed an entry without it. {COPY_WARNING}. Otherwise, restart any voters that are "
-        "down. If that is not enough, restart this one on the directory with which it last "
-        "counted: the copy's, if one took over. An older directory or a backup can lose "
-        "acknowledged writes. If that directory is gone too, see raft new-cluster --help, which "
-        "can also lose them."
-    )
+    """Explain why a server does not count."""
+    return f"server {server} {LOST_DISK}."
 
 
 def left_out(server: ServerId, leader: ServerId) -> str:

@@ -27,7 +27,7 @@ from raft.core.core import Core
 from raft.core.log import HardState
 from raft.core.messages import AppendEntries, ServerId
 from raft.core.rules import Rules
-from raft.security.problems import COPY_WARNING, Vocabulary
+from raft.security.problems import LOST_DISK
 from raft.server.saver import Saver
 from raft.storage.base import KeepsDiskIds, LogStore, Recovered
 from raft.storage.formats.known_disks import KnownDisks, decode
@@ -73,13 +73,11 @@ class OwnDisk:
         core: Core,
         rules: Rules,
         disks: KnownDisks,
-        words: Vocabulary,
         announce: Callable[[], None] | None,
     ) -> None:
         self._core = core
         self._rules = rules
         self._disks = disks
-        self._words = words
         self._announce = announce if disks.mine else None
         self._superseded = disks.generation
         """The highest generation of this server that must not count after a loss."""
@@ -166,17 +164,7 @@ class OwnDisk:
             return
         self._was_lost = self._core.has_forgotten
         if self._was_lost:
-            _log.warning(
-                "this server has lost its disk, including its votes and the entries it "
-                "acknowledged, or runs on a disk that was replaced. It receives the log again, but "
-                "neither votes nor counts toward a quorum until the other servers have committed "
-                "an entry without it. %s. Otherwise, if too few other servers remain, restart this "
-                "one on the directory with which it last counted. If that is gone, run raft "
-                "new-cluster, which can lose acknowledged writes, and add servers with new ids "
-                "(%s)",
-                COPY_WARNING,
-                self._words.add,
-            )
+            _log.warning("this server has %s", LOST_DISK)
         else:
             self._superseded = self._disks.generation
             self._disks.complete_it()

@@ -347,6 +347,21 @@ def test_a_remedy_leads_to_a_healthy_cluster(case, tmp_path, monkeypatch):
     simulate(main())
 
 
+def test_the_log_and_the_status_give_the_same_steps_after_a_lost_disk(caplog):
+    async def main():
+        async with hosts() as cluster:
+            await cluster.found()
+            await cluster.stop(3)
+            await restart(cluster, 2, StoreWithDiskIds(), join=True)
+            return await Operator(cluster).reads("server 2 lost its disk")
+
+    status = simulate(main())
+    (logged,) = [message for message in caplog.messages if "lost its disk" in message]
+    assert logged.removeprefix("this server has ") in status
+    steps = "If anyone has started a copy", "restart any voters that are down", "raft new-cluster"
+    assert sorted(steps, key=logged.index) == list(steps)
+
+
 def wordings_in(owner):
     """Yield the public functions and properties that a module or a class defines."""
     for name, member in vars(owner).items():
