@@ -163,8 +163,11 @@ class Roster:
         server = refused.src
         kept = self._duplicates[server, refused.process]
         self._problems.duplicate(server, _address_of(kept), _address_of(refused))
-        detail = f"another process, at {_address_of(kept)}, was kept as server {server}"
-        return Refused(RefusalReason.DUPLICATE, f"{detail}: stop one of the two", has_copied_disk)
+        detail = (
+            f"another process, at {_address_of(kept)}, was kept as server {server}: stop the "
+            f"refused one, at {_address_of(refused)}, and keep its directory"
+        )
+        return Refused(RefusalReason.DUPLICATE, detail, has_copied_disk)
 
     def _was_duplicate(self, preamble: Preamble) -> bool:
         """Return whether a process has run beside the member, on a disk with the same id."""

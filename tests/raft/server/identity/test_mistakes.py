@@ -355,6 +355,9 @@ def test_a_second_process_is_refused_and_takes_over_by_a_recovery(is_copy, caplo
             assert both in problems_of(cluster[1])
             assert caplog.text.count(both) == 2, "once by each peer"
             assert f"another process, at {address(2)}, was kept as server 2" in caplog.text
+            advice = f"stop the refused one, at {address(2, ELSEWHERE)}, and keep its directory"
+            assert advice in caplog.text
+            assert advice in problems_of(second)
             assert cluster[1].core.log.last_index == last_index
             assert not cluster[2].core.has_forgotten
             assert second.core.has_forgotten == is_copy
