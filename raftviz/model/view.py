@@ -29,6 +29,7 @@ from raftviz.model.faults import (
 )
 from raftviz.model.journal import Flight, Journal, Transmission
 from raftviz.model.link_rules import CLIENT, LinkRules
+from raftviz.model.replies import replying_server
 from raftviz.model.rpc import Rpc
 from raftviz.model.server_view import (
     CORE_HANDLERS,
@@ -90,6 +91,8 @@ class OperationView:
     mismatch: ev.Mismatch = ev.Mismatch.NONE
     asked: ServerId | None = field(default=None, compare=False, repr=False)
     """The server that the client asked, as far as a viewer can tell; None without a leader."""
+    replied_by: ServerId | None = field(default=None, compare=False, repr=False)
+    """The sender of the reply, if the operation has one; None if the sender is unknown."""
     returned_in: int = field(default=0, compare=False, repr=False)
     """The ``sequence`` of the event that set ``outcome``."""
     invoked_in: int = field(default=0, compare=False, repr=False)
@@ -550,12 +553,16 @@ class ClusterView:
             expected=known.expected,
             mismatch=what.mismatch,
             asked=asked,
+            replied_by=replying_server(known, event, self),
             returned_in=event.sequence,
             invoked_in=known.invoked_in,
         )
 
     def answerer(self, named: ServerId | None, first_asked: ServerId | None) -> ServerId | None:
-        """Return the server that answered. A client that names none follows a change of leader."""
+        """Return the server to which texts and conditions attribute a request.
+
+        If the client has named none, that is a leader, even if ``replying_server`` knows better.
+        """
         if named:
             return named
         asked = self.servers.get(first_asked or LAB)

@@ -45,7 +45,7 @@ LONGEST_VALUE = 40
 
 @value
 class Wire:
-    """The wire between a client and the server that it asked."""
+    """The wire between a client and the server that has or had its request."""
 
     server: ServerId
     is_reply: bool
@@ -189,10 +189,12 @@ def _pending(operations: Sequence[OperationView]) -> int:
 def _server(view: ClusterView, operation: OperationView) -> ServerId | None:
     """Return the server that has or had a request, or None if that is unknown.
 
-    That is the server that the client asked, with one exception: if a pending request is addressed
-    to the leader and the server that was asked is dead, the request is shown going to the current
-    leader, if there is one.
+    That is the server that has answered, or else the one that the client asked. If a pending
+    request is addressed to the leader and the server that was asked is dead, the request is
+    presumed to go to the current leader, if there is one.
     """
+    if _has_answer(operation) and operation.replied_by:
+        return operation.replied_by
     if operation.outcome is not None or operation.server:
         return operation.asked
     asked = view.servers.get(operation.asked) if operation.asked else None
@@ -206,7 +208,8 @@ def wire_of(
 ) -> Wire | None:
     """Return the wire of the client's latest request, while it is pending or just answered.
 
-    ``virtual`` is the present simulated time. Only a dead server or a blocked link gets a ×.
+    ``virtual`` is the present simulated time. Only a dead server or a blocked link gets a ×. A
+    reply whose sender is unknown has no wire.
     """
     if not client.operations:
         return None
@@ -219,7 +222,8 @@ def wire_of(
     is_blocked = link is not None and link.blocked
     request = Wire(server.id, is_reply=False, is_lost=is_blocked or not server.process.alive)
     if operation.returned is None:
-        return request
+        may_be_elsewhere = operation.kind.is_read and server.id != operation.asked
+        return None if may_be_elsewhere else request  # a follower can serve a retried read
     if virtual - operation.returned > (BRIEF_REPLY_SECONDS if has_brief_reply else REPLY_SECONDS):
         return None
     if server.process.spawned_in > operation.returned_in:
@@ -231,7 +235,9 @@ def wire_of(
             return request
         if not _is_prompt_refusal(operation):
             return None
-    return Wire(server.id, is_reply=True, is_lost=False) if server.process.alive else None
+    if server.id != operation.replied_by or not server.process.alive:
+        return None
+    return Wire(server.id, is_reply=True, is_lost=False)
 
 
 def _has_answer(operation: OperationView) -> bool:

@@ -88,6 +88,15 @@ def test_a_request_to_a_dead_server_is_lost():
     assert wires(view) == [Wire(2, False, True)]
 
 
+@pytest.mark.parametrize(("kind", "wire"), [(PUT, Wire(2, False, False)), (GET, None)])
+def test_only_a_write_is_presumed_to_go_to_the_successor_of_a_dead_leader(kind, wire):
+    view = cluster()
+    ask(view, kind=kind)
+    kill(view.servers[1])
+    view.servers[2].role, view.servers[2].term = Role.LEADER, 2
+    assert wires(view) == [wire]
+
+
 @pytest.mark.parametrize("outcome", [ev.Outcome.UNKNOWN, ev.Outcome.FAILED])
 def test_a_timeout_on_a_healthy_link_is_drawn_as_neither_a_loss_nor_a_reply(outcome):
     view = cluster()
