@@ -4,10 +4,12 @@ import pytest
 
 from raft.client.routing import Router
 from raft.wire.frames import Result
+from raftviz.api.options import LabOptions
 from raftviz.api.trust import Trusted
+from raftviz.lab.launch.batch import run_batch
 from raftviz.model.events import OperationInvoked, OperationReturned, Program
 from raftviz.tui.state.moment import Moment
-from tests.programs import FOLDER, python_program
+from tests.programs import FOLDER, kv_raft, python_program
 from tests.raftviz.tui.scene.test_clients import wires
 from tests.support.paths import ROOT
 
@@ -15,11 +17,11 @@ LATE_MAJORITY = (
     "delay followers -> leader 700ms; put y 2; advance 12ms; delay leader -> followers 2s"
 )
 """The leader commits with replies that arrive after the election of its successor."""
-SEATS = {"machine": Trusted(f"{ROOT / 'examples' / 'seats.py'}:Seats")}
+SEATS = {"in_process": False, "machine": Trusted(f"{ROOT / 'examples' / 'seats.py'}:Seats")}
 
 
-def program(name):
-    return {"maelstrom": True, "programs": Trusted((Program(0, python_program(FOLDER / name)),))}
+def program(command):
+    return {"in_process": False, "maelstrom": True, "programs": Trusted((Program(0, command),))}
 
 
 @pytest.fixture
@@ -38,17 +40,19 @@ def answerers(monkeypatch):
     return servers
 
 
-@pytest.fixture
-def events_until_reply(start_lab):
-    """Return a function that gives commands with one request, and returns the run up to its end."""
+async def events_until_reply(commands, **options):
+    """Give commands with one request in frozen time, and return the run until the request ends."""
+    events = []
 
-    async def run(commands, **options):
-        lab = await start_lab(seed=1, rate=0, **options)
+    async def main(lab):
         for command in ("advance 600ms", *commands.split("; "), "advance 3s"):
-            await lab.do(command)
-        return lab.events[: position_of(OperationReturned, lab.events) + 1]
+            answer = await lab.command(command)
+            assert answer.ok, answer.text
+        while not events or events[-1].sequence < answer.sequence:
+            events.extend(await lab.next_events())
 
-    return run
+    await run_batch(LabOptions(**{"seed": 1, "rate": 0, "in_process": True, **options}), main)
+    return events[: position_of(OperationReturned, events) + 1]
 
 
 def position_of(kind, events):
@@ -84,16 +88,14 @@ def drawn_sender(events):
         ("isolate leader; get x", {"broken": ("read-without-quorum",)}),
         ("kill leader; get x", {"broken": ("read-before-noop",)}),
         ("isolate leader; put x 1", {"broken": ("next-taken-for-match",)}),
-        ("kill leader; put 1 2", program("kv_raft.py")),
-        ("isolate leader; get 1", program("kv_raft.py")),
-        ("isolate leader; get 1", program("forwarding.py")),
+        ("kill leader; put 1 2", program(kv_raft())),
+        ("isolate leader; get 1", program(kv_raft())),
+        ("isolate leader; get 1", program(python_program(FOLDER / "forwarding.py"))),
         ("isolate leader; query A7", SEATS),
     ],
-    ids=lambda value: value if isinstance(value, str) else "-".join(value),
+    ids=lambda value: value if isinstance(value, str) else next(reversed(value), ""),
 )
-async def test_a_reply_comes_from_the_server_that_answered(
-    events_until_reply, answerers, commands, options
-):
+async def test_a_reply_comes_from_the_server_that_answered(answerers, commands, options):
     events = await events_until_reply(commands, **options)
     assert drawn_sender(events) == answerers[-1]
 
@@ -107,13 +109,11 @@ async def test_a_reply_comes_from_the_server_that_answered(
         "delay client all 30ms; isolate leader; get x",
     ],
 )
-async def test_a_reply_from_an_unknown_server_is_not_drawn(events_until_reply, commands):
+async def test_a_reply_from_an_unknown_server_is_not_drawn(commands):
     assert drawn_sender(await events_until_reply(commands)) is None
 
 
-async def test_a_rebuilt_view_draws_a_reply_only_if_it_has_seen_it_arrive(
-    events_until_reply, answerers
-):
+async def test_a_rebuilt_view_draws_a_reply_only_if_it_has_seen_it_arrive(answerers):
     events = await events_until_reply("isolate leader; get x")
 
     def rebuilt_after(count):
