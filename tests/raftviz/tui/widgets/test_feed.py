@@ -4,7 +4,14 @@ import re
 
 import pytest
 
-from raft.core.events import CommitAdvanced, EntriesAppended
+from raft.core.events import (
+    CommitAdvanced,
+    EntriesAppended,
+    EntriesTruncated,
+    Role,
+    RoleChanged,
+    RoleReason,
+)
 from raftviz.model.events import CommandBegun, CommandGiven, ServerExited
 from raftviz.model.faults import LoadChanged
 from raftviz.tui.bars.footer import KeysLine
@@ -18,11 +25,36 @@ from tests.raftviz.tui.bars.drawing import drawn, state_of, words
 from tests.raftviz.tui.scenes import frozen, partition, put, replication, split_vote
 
 FOREIGN = re.compile(r"[^ -~\u2500-\u259f★✓×●○◇■▲▼◄►…–·§]")
+STEPS_DOWN = RoleChanged(Role.FOLLOWER, 3, RoleReason.HIGHER_TERM)
+DELETES = EntriesTruncated(7)
+APPENDS = EntriesAppended(7, (put(3, "x", "1"),))
+COMMITS = CommitAdvanced(7)
 
 
 def test_a_step_that_several_servers_take_at_once_is_one_line():
     state = state_of(replication(), *((server, CommitAdvanced(7)) for server in (1, 3)))
     assert drawn(Feed, state, 50)[0].endswith("✓ S1 S3 commit up to 7")
+
+
+@pytest.mark.parametrize(
+    ("steps_of_s3", "steps_of_s5", "lines"),
+    [
+        (
+            [DELETES, APPENDS, COMMITS],
+            [DELETES, APPENDS, COMMITS],
+            ["S3 S5 delete their entries from index 7", "S3 S5 append", "S3 S5 commit"],
+        ),
+        ([APPENDS], [DELETES, APPENDS], ["S3 appends", "S5 deletes", "S5 appends"]),
+        ([DELETES], [STEPS_DOWN, DELETES], ["S3 deletes", "S5 steps down", "S5 deletes"]),
+        ([APPENDS], [STEPS_DOWN, APPENDS], ["S3 appends", "S5 steps down", "S5 appends"]),
+        ([COMMITS], [APPENDS, COMMITS], ["S3 commits", "S5 appends", "S5 commits"]),
+    ],
+)
+def test_merged_lines_keep_each_servers_steps_in_order(steps_of_s3, steps_of_s5, lines):
+    steps = [(3, step) for step in steps_of_s3] + [(5, step) for step in steps_of_s5]
+    leads = 5, RoleChanged(Role.LEADER, 2, RoleReason.WON_ELECTION)
+    listed = list(state_of(replication(), leads, *steps).shown.history.notable)[-len(lines) :]
+    assert [line.text[: len(start)] for line, start in zip(listed, lines, strict=True)] == lines
 
 
 @pytest.mark.thorough_variants
