@@ -19,6 +19,7 @@ from tests.raftviz.lab.test_holds import NEXT, run_of
 
 SMALL = 80, 24
 ELECTION = ["freeze", *[NEXT] * 5]
+NO_ELECTION = "No leader can be elected: no server reaches a majority of the voters."
 ELECTION_TITLES = [
     "S4 starts an election",
     "4 servers grant S4 their votes",
@@ -82,6 +83,10 @@ def test_the_pages_of_actions(shots, commands, titles):
             ["isolate 4", "get x"],
             "get x waits: S4 reaches no majority to confirm that it still leads.",
         ),
+        (["kill 1 2 4", "advance 500ms", "put x 3"], NO_ELECTION),
+        (["kill 1 2 4", "advance 500ms", "get x"], NO_ELECTION),
+        (["kill 1 2 4", "advance 500ms", "delay 3 40ms"], ""),
+        (["isolate 4", "get x @4", "advance 500ms", "get y"], ""),
         (["add 6"], "The operator asks the cluster to add S6."),
         (["add 6 as learner"], "The operator asks the cluster to add S6 as a learner."),
         (["remove leader"], "The operator asks the cluster to remove S4."),
