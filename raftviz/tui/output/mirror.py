@@ -15,6 +15,7 @@ from rich.color import Color
 from rich.console import Console, RenderableType
 from rich.segment import ControlType
 from rich.style import Style
+from textual.geometry import Region
 
 from raftviz.tui.draw.canvas import Canvas, Span, cells_of
 
@@ -43,6 +44,10 @@ class Part(NamedTuple):
     y: int
     width: int
     height: int
+
+    @property
+    def region(self) -> Region:
+        return Region(self.x, self.y, self.width, self.height)
 
 
 class Mirror:

@@ -103,6 +103,30 @@ async def test_a_phone_hides_and_holds_what_the_lesson_does(monkeypatch) -> None
             await until(pilot, student, lambda: "CANDIDATE" in "".join(student.part("cluster")))
 
 
+@pytest.mark.thorough_variants
+@pytest.mark.parametrize(("typed", "covered"), [("partition 1 2", "caption"), ("", "feed")])
+async def test_a_phone_gets_no_panel_that_the_hint_covers(typed, covered) -> None:
+    async with explorer(FakeLab(*cluster(5, leader=2, term=3)), size=(120, 30)) as pilot:
+        server = await pilot.app.sharing.start("127.0.0.1:0")
+        async with guest(server.endpoint) as student:
+            await until(pilot, student, lambda: covered in student.parts)
+            await pilot.press(":", *typed)
+            await until(pilot, student, lambda: student.text == text_of(pilot))
+            assert covered not in student.parts
+            assert {"header", "cluster", "logs"} <= student.parts.keys()
+            await pilot.press("escape")
+            await until(pilot, student, lambda: covered in student.parts)
+
+
+@pytest.mark.parametrize(("mode", "has_code"), [("on", False), ("off", True)])
+async def test_ascii_mode_shows_the_link_without_a_qr_code(mode, has_code) -> None:
+    async with explorer(FakeLab(*cluster(5, leader=2, term=3))) as pilot:
+        await pilot.press(*f":ascii {mode}", "enter", *":share", "enter")
+        while "http://" not in text_of(pilot):
+            await pilot.pause()
+        assert bool(pilot.app.screen.query_one("#share-code").region) == has_code
+
+
 def lesson_of(student: Guest) -> str:
     return "\n".join(student.part("lesson"))
 
