@@ -6,60 +6,67 @@ A client that names no server asks the leader first. If that fails, it tries the
 
 from __future__ import annotations
 
-from collections.abc import Sequence
-from typing import TYPE_CHECKING
+from collections.abc import Iterator, Mapping
 
 from raft.core.events import Role
 from raft.core.messages import ReadIndexReply, ServerId
 from raft.wire.frames import Consistency
+from raftviz.model.events import Event
+from raftviz.model.journal import Journal
+from raftviz.model.operation_view import OperationView
+from raftviz.model.server_view import ServerView
 
-if TYPE_CHECKING:
-    from raftviz.model.events import Event
-    from raftviz.model.journal import Transmission
-    from raftviz.model.view import ClusterView, OperationView
 
+def replying_server(
+    operation: OperationView,
+    end: Event,
+    *,
+    servers: Mapping[ServerId, ServerView],
+    leader: ServerId | None,
+    journal: Journal,
+    may_relay: bool,
+) -> ServerId | None:
+    """Return the sender of the reply that causes an operation's ``end``; None if it is unknown.
 
-def replying_server(operation: OperationView, end: Event, view: ClusterView) -> ServerId | None:
-    """Return the sender of the reply that causes an operation's ``end``; None if it is unknown."""
+    The followers of a user's program ``may_relay`` any request to their leader.
+    """
     if operation.server:
         return operation.server
     if end.sequence == operation.invoked_in:
         return None  # a snapshot of the view restates the operation, without its messages
-    now = end.virtual_time
-    has_same_leader = operation.asked == view.leader
-    if has_same_leader and now == operation.invoked:
-        return view.leader  # there was no time for a retry
-    if has_same_leader and view.load:
-        return view.leader  # no reply is drawn under load, so spare the search for a rare retry
+    has_same_leader = operation.asked == leader
+    if has_same_leader and end.virtual_time == operation.invoked:
+        return leader  # there was no time for a retry
     if operation.consistency is Consistency.STALE:
         return None  # any server can answer, and needs no message for it
-    deliveries = [
-        transmission
-        for transmission in view.journal.recent
-        if transmission.is_delivered and transmission.ended_in > operation.invoked_in
-    ]
-    readers = _followers_with_read_index(operation, deliveries)
-    may_be_relayed = not view.settings.supports.raft_messages and not has_same_leader
-    candidates = set(view.servers) if may_be_relayed else readers | _leaders(view)
+    readers = _followers_with_read_index(operation, journal)
+    # A deposed leader can still commit with delayed replies.
+    leaders = {server.id for server in servers.values() if server.role is Role.LEADER}
+    candidates = set(servers) if may_relay and not has_same_leader else readers | leaders
     # A server replies as soon as it receives the last message that the operation needs.
-    receivers = {delivery.message.dst for delivery in deliveries if delivery.ended_at == now}
-    if ready := candidates & receivers:
+    if ready := candidates.intersection(_last_receivers(operation, end, journal)):
         return ready.pop() if len(ready) == 1 else None
     # The reply has needed no message, or has waited for a slow disk or link.
     needs_leader = operation.consistency is Consistency.LEASE
-    return view.leader if needs_leader or (has_same_leader and not readers) else None
+    return leader if needs_leader or (has_same_leader and not readers) else None
 
 
-def _followers_with_read_index(
-    operation: OperationView, deliveries: Sequence[Transmission]
-) -> set[ServerId]:
+def _followers_with_read_index(operation: OperationView, journal: Journal) -> set[ServerId]:
     """Return the followers that may have served an operation, because they got a read index."""
     if not operation.kind.is_read or operation.consistency is not Consistency.LINEARIZABLE:
         return set()
-    messages = (delivery.message for delivery in deliveries)
-    return {message.dst for message in messages if isinstance(message, ReadIndexReply)}
+    replies = (ended for ended in journal.recent if isinstance(ended.message, ReadIndexReply))
+    return {
+        reply.message.dst
+        for reply in replies
+        if reply.is_delivered and reply.ended_in > operation.invoked_in
+    }
 
 
-def _leaders(view: ClusterView) -> set[ServerId]:
-    """Return the leaders of all terms. A deposed one can still commit with delayed replies."""
-    return {server.id for server in view.servers.values() if server.role is Role.LEADER}
+def _last_receivers(operation: OperationView, end: Event, journal: Journal) -> Iterator[ServerId]:
+    """Yield the servers that have received a message at the time of an operation's ``end``."""
+    for ended in reversed(journal.recent):
+        if ended.ended_at < end.virtual_time or ended.ended_in < operation.invoked_in:
+            return
+        if ended.is_delivered:
+            yield ended.message.dst

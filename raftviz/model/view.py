@@ -17,7 +17,7 @@ from raft.core import events as core
 from raft.core.events import ConfigurationChanged, MessageIgnored, Role, VoteReceived
 from raft.core.messages import Index, InstallSnapshot, RequestVoteReply, ServerId, Term
 from raft.core.value import value
-from raft.wire.frames import Consistency, ObservationsLost, ServerState
+from raft.wire.frames import ObservationsLost, ServerState
 from raftviz.model import events as ev
 from raftviz.model.faults import (
     ChaosChanged,
@@ -29,6 +29,7 @@ from raftviz.model.faults import (
 )
 from raftviz.model.journal import Flight, Journal, Transmission
 from raftviz.model.link_rules import CLIENT, LinkRules
+from raftviz.model.operation_view import OperationView
 from raftviz.model.replies import replying_server
 from raftviz.model.rpc import Rpc
 from raftviz.model.server_view import (
@@ -65,38 +66,6 @@ class RequestFlight:
     sent: float
     due: float
     held: bool = False
-
-
-@value
-class OperationView:
-    """A client's operation and, once ``outcome`` is set, its result.
-
-    ``server`` is 0 if the operation was addressed to the leader. ``found`` and ``answer`` are the
-    result of a get. ``invoked`` and ``returned`` are simulated times.
-    """
-
-    id: int
-    kind: ev.OperationKind
-    key: bytes
-    value: bytes
-    server: ServerId
-    invoked: float
-    consistency: Consistency = Consistency.LINEARIZABLE
-    outcome: ev.Outcome | None = None
-    found: bool = False
-    answer: bytes = b""
-    detail: str = ""
-    returned: float | None = None
-    expected: bytes = b""
-    mismatch: ev.Mismatch = ev.Mismatch.NONE
-    asked: ServerId | None = field(default=None, compare=False, repr=False)
-    """The server that the client asked, as far as a viewer can tell; None without a leader."""
-    replied_by: ServerId | None = field(default=None, compare=False, repr=False)
-    """The sender of the reply, if the operation has one; None if the sender is unknown."""
-    returned_in: int = field(default=0, compare=False, repr=False)
-    """The ``sequence`` of the event that set ``outcome``."""
-    invoked_in: int = field(default=0, compare=False, repr=False)
-    """The ``sequence`` of the event that began the operation."""
 
 
 class _Timed(NamedTuple):
@@ -537,6 +506,14 @@ class ClusterView:
         asked = known.asked
         if what.outcome is ev.Outcome.OK:
             asked = self.answerer(known.server, asked)
+        replied_by = replying_server(
+            known,
+            event,
+            servers=self.servers,
+            leader=self.leader,
+            journal=self.journal,
+            may_relay=not self.settings.supports.raft_messages,
+        )
         return OperationView(
             known.id,
             known.kind,
@@ -553,7 +530,7 @@ class ClusterView:
             expected=known.expected,
             mismatch=what.mismatch,
             asked=asked,
-            replied_by=replying_server(known, event, self),
+            replied_by=replied_by,
             returned_in=event.sequence,
             invoked_in=known.invoked_in,
         )

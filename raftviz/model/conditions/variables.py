@@ -11,9 +11,10 @@ from raft.core.messages import AppendEntries, ServerId
 from raft.core.words import role_name
 from raftviz.model.journal import Flight
 from raftviz.model.key_value import command_text
+from raftviz.model.operation_view import OperationView
 from raftviz.model.server_view import ServerView
 from raftviz.model.text.messages import kind_of
-from raftviz.model.view import ClusterView, OperationView
+from raftviz.model.view import ClusterView
 
 SERVER_NAME = re.compile(r"s[1-9][0-9]{0,3}")
 """The pattern of the variable that names a server in a condition: ``s1`` is server 1."""

@@ -11,11 +11,12 @@ from raftviz.model import events as ev
 from raftviz.model.explain.requests import outcome_of
 from raftviz.model.explain.statement import Statement, is_connected_to_quorum
 from raftviz.model.key_value import Write, write_of, writes_in
+from raftviz.model.operation_view import OperationView
 from raftviz.model.presentation import Weight
 from raftviz.model.server_view import ServerView
 from raftviz.model.storage.overwrites import NEXT_ACTION
 from raftviz.model.text.values import operation_text
-from raftviz.model.view import ClusterView, OperationView
+from raftviz.model.view import ClusterView
 
 WRITES_KEPT = 20
 

@@ -19,10 +19,11 @@ from raftviz.model.explain.statement import (
     reaches_quorum,
 )
 from raftviz.model.link_rules import CLIENT
+from raftviz.model.operation_view import OperationView
 from raftviz.model.presentation import Weight
 from raftviz.model.text.messages import LONG, SHORT
 from raftviz.model.text.values import operation_text, value_text
-from raftviz.model.view import ClusterView, OperationView
+from raftviz.model.view import ClusterView
 
 LATEST_REQUESTS = 3
 """How many of the latest requests the user may still be following."""

@@ -7,9 +7,10 @@ import math
 from raft.printable import abridged, printable
 from raft.wire.frames import Consistency
 from raftviz.model import events as ev
+from raftviz.model.operation_view import OperationView
 from raftviz.model.text.durations import duration_text
 from raftviz.model.text.messages import LONG, SHORT
-from raftviz.model.view import ClusterView, OperationView
+from raftviz.model.view import ClusterView
 
 MAX_PRINTED = 1000
 """The maximum length of a line that a program printed."""

@@ -14,12 +14,12 @@ from raftviz.diagnosis.stalls.stall import StallKind
 from raftviz.model.checkers.coverage import Missing, gaps_in
 from raftviz.model.checkers.linearizability import LINEARIZABILITY
 from raftviz.model.events import Mismatch, Outcome
+from raftviz.model.operation_view import OperationView
 from raftviz.model.pace import PacePhase
 from raftviz.model.screen_parts import ScreenPart
 from raftviz.model.server_view import ServerView
 from raftviz.model.text.faults import broken_text
 from raftviz.model.text.values import enabled_options
-from raftviz.model.view import OperationView
 from raftviz.tui.draw.canvas import Canvas, Piece, Pieces, clip, width_of, width_of_pieces
 from raftviz.tui.scene.cards.face import doubt_of
 from raftviz.tui.scene.sides import is_stale

@@ -16,8 +16,9 @@ from raft.printable import printable
 from raftviz.model.events import Mismatch, OperationKind, Outcome
 from raftviz.model.explain.requests import missed_write
 from raftviz.model.link_rules import CLIENT
+from raftviz.model.operation_view import OperationView
 from raftviz.model.text.values import operation_text, value_text
-from raftviz.model.view import ClusterView, OperationView
+from raftviz.model.view import ClusterView
 from raftviz.tui.draw.box import ROUNDED, draw_box
 from raftviz.tui.draw.canvas import Canvas, fit_or_clip, width_of
 from raftviz.tui.draw.theme import Palette

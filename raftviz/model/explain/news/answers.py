@@ -8,7 +8,8 @@ from raft.wire.frames import Consistency
 from raftviz.model.events import OperationReturned, Outcome
 from raftviz.model.explain.requests import outcome_of
 from raftviz.model.explain.statement import Statement
-from raftviz.model.view import ClusterView, OperationView
+from raftviz.model.operation_view import OperationView
+from raftviz.model.view import ClusterView
 
 
 def of_answer(what: OperationReturned, view: ClusterView) -> Statement | None:
