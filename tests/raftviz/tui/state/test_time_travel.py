@@ -18,12 +18,14 @@ from raftviz.model.events import ClockChanged, CommandBegun, CommandGiven, Serve
 from raftviz.model.presentation import MarkKind
 from raftviz.recording.chapters import CHAPTER_EVENTS
 from raftviz.tui.explorer import Explorer
+from raftviz.tui.scene.clients import Wire
 from raftviz.tui.state.messages import LINGER
 from raftviz.tui.state.moment import Moment
 from raftviz.tui.state.screen import ScreenState
 from raftviz.tui.state.time_travel import TimeTravel
 from tests.raftviz.tui import scenes
 from tests.raftviz.tui.harness import NARROW, WIDE, explorer, lab_of, show, text_of
+from tests.raftviz.tui.scene.test_clients import wires
 from tests.support.fake_lab import FakeLab, Stream, cluster
 
 FRAME_SECONDS = 1 / 60
@@ -200,6 +202,19 @@ async def test_a_what_if_finds_its_command_in_an_earlier_chapter_and_an_earlier_
         for command in ("begin", "begin"):
             await app.actions.commands.perform(CommandText(command))  # a cluster without marks
         await caught_up(long_run)
+
+
+async def test_an_undo_keeps_the_sender_of_a_reply():
+    lab = await EmbeddedLab().start(LabOptions(servers=3, seed=1, rate=0.0))
+    await lab.command("timeout 1\nadvance 100ms")
+    async with explorer(lab, WIDE) as pilot:
+        for command in ("put x 1", "advance 50ms", "kill 2", "undo"):
+            pilot.app.actions.run(command)
+            await caught_up(pilot)
+        view = pilot.app.state.view
+        assert view.servers[2].process.alive
+        assert wires(view, view.time) == [Wire(1, is_reply=True, is_lost=False)]
+    await lab.close()
 
 
 @pytest.mark.thorough
