@@ -4,7 +4,7 @@ import asyncio
 import json
 import random
 from dataclasses import replace
-from itertools import zip_longest
+from itertools import cycle, zip_longest
 
 import pytest
 import pytest_asyncio
@@ -19,6 +19,7 @@ from raftviz.commands.language import parse
 from raftviz.export.comparison import ComparedRun, compare
 from raftviz.export.from_lab import clusters_of, comparison
 from raftviz.lab.backends import in_process
+from raftviz.lab.clock.scheduler import Scheduler
 from raftviz.lab.fork.instance import LabEnvironment
 from raftviz.lab.laboratory import FORK_IN_PROGRESS, NO_FORK
 from raftviz.lab.launch.batch import run_batch
@@ -308,6 +309,12 @@ async def long_lab(request):
         await lab.close()
 
 
+def end_slices_by_steps(monkeypatch):
+    """Make an embedded replay yield after each step, so that it outlasts a command on any host."""
+    is_over = cycle([False, True])
+    monkeypatch.setattr(Scheduler, "is_slice_over", property(lambda _: next(is_over)))
+
+
 async def until_forking(lab):
     async with asyncio.timeout(DEADLINE):
         while lab.forking == NOT_FORKING:
@@ -315,8 +322,9 @@ async def until_forking(lab):
 
 
 @pytest.mark.thorough_variants
-async def test_a_fork_reports_progress_and_can_be_cancelled(long_lab):
+async def test_a_fork_reports_progress_and_can_be_cancelled(long_lab, monkeypatch):
     await long_lab.command("\nthaw\nwait 8s\nfreeze")  # or it might be done before we stop it
+    end_slices_by_steps(monkeypatch)
     forked = asyncio.ensure_future(long_lab.command("fork 10s"))
     await until_forking(long_lab)
     assert 0 < long_lab.forking < 1
@@ -330,7 +338,7 @@ async def test_a_fork_reports_progress_and_can_be_cancelled(long_lab):
 
 
 @pytest.mark.thorough
-async def test_a_lab_can_end_while_a_fork_is_being_stopped():
+async def test_a_lab_can_end_while_a_fork_is_being_stopped(monkeypatch):
     environments = []
 
     def new_environment(options):
@@ -339,6 +347,7 @@ async def test_a_lab_can_end_while_a_fork_is_being_stopped():
 
     lab = await EmbeddedLab(new_environment).start(LabOptions(servers=3, seed=5))
     await lab.command("\nwait 2s\nfreeze")
+    end_slices_by_steps(monkeypatch)
     forked = asyncio.ensure_future(lab.command("fork 2s"))
     await until_forking(lab)
     stopped = asyncio.ensure_future(lab.command("fork off"))
