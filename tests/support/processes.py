@@ -9,6 +9,8 @@ import psutil
 
 from tests.support.deadline import DEADLINE
 
+POLL_SECONDS = 0.05
+
 
 def of_run(temporary: Path) -> list[psutil.Process]:
     """Return the processes of a run, identified by the TMPDIR that they all inherit."""
@@ -28,7 +30,7 @@ def assert_all_exit(temporary: Path) -> None:
     """Fail unless every process of a run exits."""
     end = time.monotonic() + DEADLINE
     while (left := of_run(temporary)) and time.monotonic() < end:
-        psutil.wait_procs(left, timeout=0.1)  # briefly, because it also waits for zombies
+        time.sleep(POLL_SECONDS)  # psutil.wait_procs would take a child's exit status from Popen
     for process in left:
         process.kill()
     assert left == []
