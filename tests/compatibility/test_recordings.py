@@ -4,8 +4,8 @@ Commit 4bdcea2 wrote recordings of format 1, releases 9a1ba67 and dc82badc of fo
 1a2f8034 of format 3, commit a71bf292 of format 4, release 0072c85c of format 5, release 348488fd
 of format 6, release ea8c7695 of format 7, release 3e46f83e of format 8, commit 88697107 of
 format 9, release 9e85b536 of format 10, and releases 9274d72e, 960b5793, 9fb9148c, 88a1bab4,
-74f6a3e6, 05876d38 and fd2aa89e of format 11. Each version ran these commands on the scripts in
-``golden/recordings``::
+74f6a3e6, 05876d38, fd2aa89e and f3829ddd of format 11. Each version ran these commands on the
+scripts in ``golden/recordings``::
 
     raftviz run failover.txt --servers 3 --seed 7 --in-process --record failover.raftviz \
         --json > failover.jsonl
@@ -97,6 +97,8 @@ def test_every_field_of_json_events_is_read(version):
         ("05876d38", "program", 11),
         ("fd2aa89e", "failover", 11),
         ("fd2aa89e", "program", 11),
+        ("f3829ddd", "failover", 11),
+        ("f3829ddd", "program", 11),
     ],
 )
 def test_a_recording_has_the_events_that_its_version_printed(version, name, number):
