@@ -4,6 +4,9 @@ import subprocess
 
 from tests.support.paths import ROOT
 
+LATEST_RELEASE = "f3829ddd"
+"""The one release with which the current code shares clusters."""
+
 
 def is_available(release):
     """Return whether this checkout has a release. A shallow clone or an sdist may lack it."""
