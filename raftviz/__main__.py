@@ -22,7 +22,7 @@ def main() -> NoReturn:
     # With arguments, a program may read the output, so each subcommand decides about the notice.
     is_explorer = len(sys.argv) == 1
     with start_notice.shown() if is_explorer else nullcontext():
-        from raft.process import streams
+        from raft.system import streams
         from raftviz.cli.main import main
 
     gc.freeze()  # or the first collection would still visit all that was imported

@@ -12,6 +12,7 @@ No module outside this package tests the platform or uses a call that a platform
 ``errors``     error numbers whose meaning or text differs
 ``loop``       an event loop that survives a peer's reset
 ``sockets``    connections between the processes of one user
+``streams``    standard streams that are closed or cannot encode Unicode
 ``terminal``   the terminal's output queue and job control
 ``shell``      splits and quotes command lines
 ``clipboard``  copies text with the desktop's own program

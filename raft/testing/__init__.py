@@ -36,7 +36,6 @@ The other modules:
 - ``disk``: an in-memory disk that simulates power cuts and IO errors
 - ``safety``: Raft's safety properties, checked after each step of a ``Network``
 - ``mutants``: Raft with one rule broken, to verify that a test detects it
-- ``transcripts``: data-driven tests, as text files of commands and expected output
 - ``sim``: seeded simulation of whole clusters under faults (``raft sim``)
 """
 

@@ -5,7 +5,7 @@ import ast
 from tests.repository.test_borders import MODULES, name, nodes
 
 OPENERS = ("open", "fdopen", "TemporaryFile", "NamedTemporaryFile")
-NOT_FILES = ("raft.process.streams", "raftviz.lab.backends.zygote")
+NOT_FILES = ("raft.system.streams", "raftviz.lab.backends.zygote")
 """These modules open only the null device, or the standard streams of a forked process."""
 
 

@@ -10,8 +10,8 @@ from raft.core.rules import Rules
 from raft.testing.mutants.rules import MUTANTS, HintNotUsed, fails_with
 from raft.testing.network import Network, entries_of
 from raft.testing.safety import Safety, SafetyViolation, Strict
-from raft.testing.transcripts.transcript import play
 from tests.support.paths import ROOT
+from tests.support.transcripts.transcript import play
 
 TRANSCRIPTS = ROOT / "tests" / "raft" / "transcripts"
 

@@ -18,11 +18,11 @@ from raft.testing.mutants.rules import (
     fails_with,
 )
 from raft.testing.safety import Safety, SafetyViolation
-from raft.testing.transcripts.transcript import TranscriptMismatch, check, play
 from tests.raft.core import driver
 from tests.raft.core.test_figure2 import append
 from tests.raft.core.test_figure13 import piece
 from tests.support.paths import ROOT
+from tests.support.transcripts.transcript import TranscriptMismatch, check, play
 
 TRANSCRIPTS = ROOT / "tests" / "raft" / "transcripts"
 

@@ -7,8 +7,9 @@ from pathlib import Path
 
 import pytest
 
-from raft.testing.transcripts.script import Script, ScriptError
-from raft.testing.transcripts.transcript import (
+from tests.support.paths import ROOT
+from tests.support.transcripts.script import Script, ScriptError
+from tests.support.transcripts.transcript import (
     TranscriptError,
     TranscriptMismatch,
     check,
@@ -17,7 +18,6 @@ from raft.testing.transcripts.transcript import (
     play,
     rewrite,
 )
-from tests.support.paths import ROOT
 
 TRANSCRIPTS = sorted((ROOT / "tests" / "raft" / "transcripts").glob("*.txt"))
 

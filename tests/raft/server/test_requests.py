@@ -17,7 +17,6 @@ from raft.machine.base import StateMachine
 from raft.machine.batch import EntryMachine
 from raft.server.requests import Requests
 from raft.testing.network import Network
-from raft.testing.transcripts.counter import Tally
 from raft.transport import Connection
 from raft.wire.encoding import decode
 from raft.wire.frames import (
@@ -35,6 +34,7 @@ from raft.wire.frames import (
     TransferLeadership,
 )
 from tests.raft.core.scenes import change, cluster, elect, heartbeat, lead
+from tests.support.transcripts.counter import Tally
 
 
 class Client:

@@ -14,7 +14,7 @@ from raft.testing.sim.checks.states import STATES
 from raft.testing.sim.faults import KINDS, Fault
 from raft.testing.sim.run import Outcome, run
 from raft.testing.sim.scenario import scenario
-from raft.testing.transcripts.words import happening_line
+from raft.testing.sim.words import happening_line
 
 REPLAY_LINES = 200
 """The number of lines that are printed from the end of a failed run's event trace.

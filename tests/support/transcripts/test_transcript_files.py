@@ -2,7 +2,7 @@
 
 import pytest
 
-from raft.testing.transcripts.transcript import MAX_FILE_BYTES, check, main, rewrite
+from tests.support.transcripts.transcript import MAX_FILE_BYTES, check, main, rewrite
 
 TRANSCRIPT = b"> servers 3\n> flight\nnothing is in flight\n\n"
 

@@ -1,4 +1,4 @@
-"""Formats events, messages and server state as the lines of a transcript."""
+"""Formats events, messages and server state as the lines of a trace."""
 
 from __future__ import annotations
 
@@ -62,7 +62,7 @@ _SHOWN = (
 
 
 def happening_line(happening: Happening) -> str | None:
-    """Format one item of a trace. Return None for items that transcripts omit."""
+    """Format one item of a trace. Return None for an item that has no line."""
     me = f"S{happening.server}"
     match happening.what:
         case message if isinstance(message, Message):

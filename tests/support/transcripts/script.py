@@ -65,8 +65,8 @@ from raft.machine.sessions import OpenSession, Perform, encode_request
 from raft.printable import printable
 from raft.testing.network import ImpossibleRequest, Network, Packet, entries_of
 from raft.testing.safety import Disk, Safety, Strict
-from raft.testing.transcripts.counter import answers
-from raft.testing.transcripts.words import cell, full_message_line, happening_lines, state_lines
+from raft.testing.sim.words import cell, full_message_line, happening_lines, state_lines
+from tests.support.transcripts.counter import answers
 
 KINDS = {kind.__name__: kind for kind in get_args(Message)}
 

@@ -9,7 +9,7 @@ from pathlib import Path
 
 import pytest
 
-from raft.process.streams import PLAIN, PLAIN_CELLS
+from raft.system.streams import PLAIN, PLAIN_CELLS
 from tests.repository.test_borders import nodes
 from tests.support.paths import ROOT
 

@@ -11,7 +11,7 @@ by its expected output, up to the next blank line or command::
     S1 → S2  RequestVote  term 1, its log ends at 0/0
     S1 → S3  RequestVote  term 1, its log ends at 0/0
 
-``python -m raft.testing.transcripts.transcript FILE …`` runs the files and reports the first
+``python -m tests.support.transcripts.transcript FILE …`` runs the files and reports the first
 difference in each. ``--rewrite`` replaces the expected output with the actual output. Review the
 diff, and keep it only if you understand why every line changed.
 """
@@ -30,7 +30,7 @@ from pathlib import Path
 from raft.core.log import InvariantViolation
 from raft.core.rules import Rules
 from raft.testing.safety import Safety, SafetyViolation, Strict
-from raft.testing.transcripts.script import Script, ScriptError
+from tests.support.transcripts.script import Script, ScriptError
 
 PROMPT = "> "
 
@@ -42,7 +42,7 @@ class TranscriptError(Exception):
     """Raised if a transcript cannot be read or has an invalid command. The message says where."""
 
 
-class TranscriptMismatch(AssertionError):  # noqa: N818 - a difference, not a mistake
+class TranscriptMismatch(AssertionError):
     """Raised if a command's output differs from the output that the transcript expects."""
 
 
@@ -148,7 +148,7 @@ def _difference(path: Path, block: Block, happened: list[str]) -> str:
 def main(arguments: Sequence[str] | None = None) -> int:
     """Run the command line. Return 0 if all files match, 1 if one differs, 2 if one is invalid."""
     parser = argparse.ArgumentParser(
-        prog="python -m raft.testing.transcripts.transcript",
+        prog="python -m tests.support.transcripts.transcript",
         description="Run transcripts of Raft servers and compare them with their expected output.",
     )
     parser.add_argument("files", nargs="+", type=Path, metavar="FILE")
