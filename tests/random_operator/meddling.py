@@ -101,4 +101,4 @@ class MeddlingOperator:
     def _mix_releases(self) -> None:
         cluster = self._cluster
         for server in cluster.founders:
-            cluster.releases[server] = self._rng.choice((cluster.newest, *earlier()))
+            cluster.releases[server] = self._rng.choice((cluster.newest, earlier()))

@@ -13,10 +13,11 @@ from pathlib import Path
 from types import ModuleType
 
 import raft
-from tests.compatibility.releases import extract_library, is_available
+from tests.compatibility.releases import LATEST_RELEASE, extract_library, is_available
 
 WITHOUT_GENERATIONS = "ba288a88"
 WITHOUT_RELOCATIONS = "9e85b536"
+"""Two releases with known faults, which serve as mutants."""
 _IMPORT = re.compile(r"^(?P<indent> *)from raft\b", re.MULTILINE)
 
 Release = ModuleType
@@ -24,9 +25,9 @@ Release = ModuleType
 CURRENT: Release = raft
 
 
-def earlier() -> tuple[Release, ...]:
-    """Return the releases with which the current one shares clusters."""
-    return release(WITHOUT_GENERATIONS), release(WITHOUT_RELOCATIONS)
+def earlier() -> Release:
+    """Return the release with which the current one shares clusters."""
+    return release(LATEST_RELEASE)
 
 
 @functools.cache

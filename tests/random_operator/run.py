@@ -70,7 +70,7 @@ def run_scenario(scenario: Scenario, seed: int) -> tuple[Checker, list[str]]:
     network.set_exception_handler(report)
     try:
         with ExitStack() as stack:
-            for release in dict.fromkeys((CURRENT, *earlier())):
+            for release in dict.fromkeys((CURRENT, earlier())):
                 stack.enter_context(_logging_to(handler, release))
             network.run_until_complete(scenario(site))
             network.run_until_complete(site.close())

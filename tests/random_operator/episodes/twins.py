@@ -30,7 +30,7 @@ async def start_id_twice(cluster: Cluster) -> None:
     is_copy = rng.random() < 0.5
     directory = first.directory.copy() if is_copy else cluster.empty_directory(server)
     ports = {**cluster.ports, server: first.command.port + TWIN_DISTANCE}
-    release = rng.choice((cluster.newest, cluster.newest, *earlier()))
+    release = rng.choice((cluster.newest, cluster.newest, earlier()))
     command = replace(cluster.full_command(server, ports), release=release)
     second = Process(cluster.site, command, directory, cluster.site.checker)
 

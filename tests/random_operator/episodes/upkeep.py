@@ -21,7 +21,7 @@ async def change_releases(cluster: Cluster) -> None:
     async with cluster.load():
         for server in cluster.rng.sample(cluster.members, count):
             if cluster.releases[server] is cluster.newest:
-                cluster.releases[server] = cluster.rng.choice(earlier())
+                cluster.releases[server] = earlier()
             else:
                 cluster.releases[server] = cluster.newest
             await cluster.restart([server])
