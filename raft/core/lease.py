@@ -49,7 +49,7 @@ class Lease:
         Those voters are a majority (of both C_old and C_new in a joint configuration), so another
         leader needs the vote of one of them, unless this leader transfers leadership. Each reply
         carries its sender's own duration, because servers differ while a cluster's settings are
-        being changed. Servers without check-quorum, and old versions, report 0.
+        being changed. Servers without check-quorum report 0.
         """
         state = self._state
         milliseconds = [

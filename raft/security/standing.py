@@ -4,9 +4,9 @@ The handshake proves only that a peer knows the cluster's name and secret. So do
 another founding, a copy, a second process with a member's id, and a disk that was replaced. Each
 function here is one rule, and ``standing_of`` is the table that combines them.
 
-A peer of an earlier release, or of a lab, omits some of these facts. It gets the benefit of the
-doubt, because a correct cluster must never refuse a member. ``raft.server.identity`` gathers the
-facts and acts on the decisions.
+A server in lockstep, or of another implementation, omits some of these facts. It gets the benefit
+of the doubt, because a correct cluster must never refuse a member. ``raft.server.identity`` gathers
+the facts and acts on the decisions.
 """
 
 from __future__ import annotations
@@ -34,9 +34,9 @@ class Peer:
     """What a process that connects under a server id says of itself."""
 
     history: HistoryClaim | None
-    """The history id in its log; None if its release keeps none."""
+    """The history id in its log; None if it keeps none."""
     process: int
-    """A random number that the process drew at its start; 0 if its release draws none."""
+    """A random number that the process drew at its start; 0 if it draws none."""
     generation: int | None
     """How recent its disk is (``KnownDisks.generation``); None if it keeps no generation."""
     address: str

@@ -99,7 +99,7 @@ class Links:
         self._probes: dict[ServerId, asyncio.Task[None]] = {}
         self._identity: Identity | None = None
         self._outdated: set[ServerId] = set()
-        """The peers whose release cannot read batch entries. Each is logged only once."""
+        """The peers whose protocol revision cannot read batch entries. Each is logged only once."""
         self._append_encoder = AppendEncoder()
 
     def start(self, identity: Identity) -> None:

@@ -1,9 +1,9 @@
 """Records a cluster's founding in its configuration.
 
-The record must survive compaction and membership changes in every log store, even on servers of
-releases that do not know it. Otherwise a half-upgraded cluster could lose its history id, draw a
-second one, and refuse its own members. One thing has always been kept for ever: the ids that a
-configuration lists as ``removed``, which no server may use. So the record is written as such ids::
+The record must survive compaction and membership changes in every log store. Otherwise a cluster
+could lose its history id, draw a second one, and refuse its own members. A configuration keeps one
+thing for ever: the ids that it lists as ``removed``, which no server may use. So the record is
+written as such ids::
 
     tag 0x7f4849 u24 │ position u8 │ word u32
 

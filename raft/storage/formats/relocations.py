@@ -2,7 +2,7 @@
 
 Such a *relocation* needs no server that has stayed in place, so it is also how a copy of a cluster
 begins. Its random id tells the copy's log from the original's. Like the history id
-(``raft.storage.formats.founding``), it is written as an id in ``removed``, which every release
+(``raft.storage.formats.founding``), it is written as an id in ``removed``, which every log store
 keeps::
 
     tag 0x7f4852 u24 │ number of earlier relocations u16 │ random u24
