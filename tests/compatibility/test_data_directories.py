@@ -14,6 +14,7 @@ These commands of a release wrote ``golden/data_directories/RELEASE``, where ``A
 ``together a b c`` is a program that passes ``a=A``, ``b=B`` and ``c=C`` to ``Raft.propose`` in one
 ``asyncio.gather``, then proposes ``last=c``, and exits without closing its session. Then the
 servers were killed. The directories are archives because a segment is megabytes of zeros.
+``test_moved_data_directories`` has those of release f3829ddd.
 """
 
 import tarfile
@@ -114,7 +115,10 @@ def server(request):
 
 @pytest.fixture
 def directory(release, server, tmp_path):
-    directory = tmp_path / "data"
+    return unpack(release, server, tmp_path / "data")
+
+
+def unpack(release, server, directory):
     directory.mkdir()
     with tarfile.open(GOLDEN / release / f"s{server}.tar.xz") as archive:
         for member in archive:
@@ -144,8 +148,8 @@ def test_log_snapshot_and_vote(release, server, directory):
     assert load(directory, server)[0] == found, "the first start rewrites the files"
 
 
-def test_values_and_sessions(server, directory):
-    found, _ = load(directory, server)
+def replayed(found):
+    """Apply a snapshot and a log. Return the store, its sessions and the last index."""
     store = kv.KeyValue()
     sessions = Sessions(store)
     machine, index = EntryMachine(sessions), 0
@@ -158,6 +162,12 @@ def test_values_and_sessions(server, directory):
             machine.apply(index, entry.data)
         elif entry.kind is EntryKind.BATCH:
             list(machine.apply_batch(index, entry.data))
+    return store, sessions, index
+
+
+def test_values_and_sessions(server, directory):
+    store, sessions, index = replayed(load(directory, server)[0])
+    machine = EntryMachine(sessions)
     assert store.values == VALUES
     assert sessions.open_sessions == 2
     for session, sequence in ((5, 4), (24, 3)):

@@ -19,7 +19,7 @@ from raftviz.cli.main import main
 GOLDEN = Path(__file__).parent / "golden" / "experiment"
 
 
-@pytest.fixture(params=["9a1ba67", "1a2f8034"])
+@pytest.fixture(params=["9a1ba67", "1a2f8034", "f3829ddd"])
 def release(request):
     return GOLDEN / request.param
 

@@ -2,7 +2,7 @@
 
 ``golden/hand-ins/1`` has format version 1. ``SavedAnswers.save`` wrote the files in its ``inbox``:
 one has every answer right, so that a change of any answer shows. The CSV file is the output of
-``raftviz grade week3.q12.v1 inbox``.
+``raftviz grade week3.q12.v1 inbox``. Release f3829ddd saves each stored hand-in unchanged.
 """
 
 import csv

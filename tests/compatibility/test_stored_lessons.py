@@ -9,7 +9,7 @@ files with::
 
 Release 1a2f8034 writes the same file as dc82badc, and release 348488fd the same as 2a751399.
 Release 960b5793 adds the simulation version, and release 9fb9148c writes format 7.
-Releases 88a1bab4, 74f6a3e6, 05876d38 and fd2aa89e write the same file as 9fb9148c.
+Releases 88a1bab4, 74f6a3e6, 05876d38, fd2aa89e and f3829ddd write the same file as 9fb9148c.
 """
 
 from pathlib import Path

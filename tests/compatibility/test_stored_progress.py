@@ -17,8 +17,8 @@ The following loop wrote the other files. Release 3349094 ran it for all its les
         run.index = 2
         save(name, run.reading)
 
-Releases dc82badc and 348488fd wrote ``progress.json`` with the same progress in all their lessons.
-Release 1a2f8034 writes the same file as dc82badc.
+Releases dc82badc, 348488fd and f3829ddd wrote ``progress.json`` with the same progress in all their
+lessons. Release 1a2f8034 writes the same file as dc82badc.
 
 A stored answer is the index of a choice in the release that stored it. ``choices.json`` has the
 ``choices`` and the ``answer`` of each question of release fa43432b, by lesson and step id. The
@@ -43,7 +43,13 @@ from tests.compatibility.renamed_values import with_current_values
 GOLDEN = Path(__file__).parent / "golden"
 RELEASED = json.loads((GOLDEN / "progress/3349094/lessons.json").read_text())
 BY_ID = GOLDEN / "progress/dc82badc/progress.json"
-LATEST = GOLDEN / "progress/348488fd/progress.json"
+KEPT_WHOLE = [
+    pytest.param(file, name, saved, id=f"{file.parent.name} {name}")
+    for file in (
+        GOLDEN / f"progress/{release}/progress.json" for release in ("348488fd", "f3829ddd")
+    )
+    for name, saved in json.loads(file.read_text())["lessons"].items()
+]
 CHOICES = GOLDEN / "progress/fa43432b/choices.json"
 QUESTIONS = json.loads(with_current_values(CHOICES.read_text(encoding="utf-8")))
 
@@ -124,10 +130,10 @@ def test_progress_by_id_leads_to_the_same_steps(name, saved):
     )
 
 
-@pytest.mark.parametrize(("name", "saved"), json.loads(LATEST.read_text())["lessons"].items())
-def test_the_latest_releases_progress_keeps_every_step_and_answer(name, saved):
+@pytest.mark.parametrize(("file", "name", "saved"), KEPT_WHOLE)
+def test_later_progress_keeps_every_step_and_answer(file, name, saved):
     lesson = as_answered(load(name), saved["answers"])
-    position = ProgressStore(LATEST).load(name).position_in(lesson)
+    position = ProgressStore(file).load(name).position_in(lesson)
     progress = LessonProgress.of(lesson, position)
     assert (progress.at, progress.answers) == (saved["at"], saved["answers"])
     assert progress.done >= set(saved["done"])
