@@ -44,7 +44,7 @@ from raft.wire.frames import (
     Welcome,
 )
 from tests.raft.security.certificates import DAY, Certs, calling, now
-from tests.raft.transport.site import News, Recorder
+from tests.raft.transport.site import SHORT_HANDSHAKE, News, Recorder, drip_until_closed
 from tests.support.cluster import eventually
 from tests.support.deadline import DEADLINE
 
@@ -438,7 +438,7 @@ class TestHandshakeLimits:
 
     @pytest.fixture
     def hasty(self, monkeypatch):
-        monkeypatch.setattr("raft.transport.listener.HANDSHAKE_SECONDS", 0.05)
+        monkeypatch.setattr("raft.transport.listener.HANDSHAKE_SECONDS", SHORT_HANDSHAKE)
         yield
         monkeypatch.undo()
 
@@ -479,19 +479,13 @@ class TestHandshakeLimits:
         """Of a first record that is as long as can be."""
         end = await dial(site)
         end.transport.write(b"\x16\x03\x01\x40\x00" + b"\x01\x00\x3f\xfc")
-        async with asyncio.timeout(DEADLINE):
-            while not end.closed:
-                end.transport.write(b"\x03")
-                await asyncio.sleep(0)
+        await drip_until_closed(end, lambda: end.transport.write(b"\x03"))
         assert "no handshake within" in log.text
 
     async def test_a_byte_now_and_then_under_tls(self, site, certs, dial, hasty, log):
         end = await (await dial(site, calling(certs.file(Holder.SERVER, 2)))).established()
         end.say(bytes(4) + (HANDSHAKE_FRAME // 8 - 1).to_bytes(4, "little"))
-        async with asyncio.timeout(DEADLINE):
-            while not end.closed:
-                end.say(b"\xff")
-                await asyncio.sleep(0)
+        await drip_until_closed(end, lambda: end.say(b"\xff"))
         assert "no handshake within" in log.text
 
     async def test_slow_but_in_time(self, site, certs, dial):

@@ -10,6 +10,19 @@ from raft.transport import Listener
 from raft.wire.frames import ClientReply, Rejected
 from tests.support.deadline import DEADLINE
 
+SHORT_HANDSHAKE = 0.05
+"""The listener's time limit for a handshake, in seconds, in tests that wait for it to expire."""
+DRIPS_PER_HANDSHAKE = 20
+"""Far fewer than the bytes of the frames and TLS records that the tests leave incomplete."""
+
+
+async def drip_until_closed(end, send_byte):
+    """Send bytes at the pace of the listener's clock, so that the host's speed does not matter."""
+    async with asyncio.timeout(DEADLINE):
+        while not end.closed:
+            send_byte()
+            await asyncio.sleep(SHORT_HANDSHAKE / DRIPS_PER_HANDSHAKE)
+
 
 class News:
     """Something to wait for until a condition holds."""

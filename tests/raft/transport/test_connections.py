@@ -55,7 +55,7 @@ from raft.wire.frames import (
     StatusQuery,
     Welcome,
 )
-from tests.raft.transport.site import News, Recorder
+from tests.raft.transport.site import SHORT_HANDSHAKE, News, Recorder, drip_until_closed
 from tests.raft.wire.samples import SAMPLES
 from tests.support.deadline import DEADLINE
 from tests.support.paths import ROOT
@@ -265,7 +265,7 @@ class TestHandshake:
         self, site, dial, said, monkeypatch, caplog
     ):
         caplog.set_level(logging.INFO)
-        monkeypatch.setattr("raft.transport.listener.HANDSHAKE_SECONDS", 0.05)
+        monkeypatch.setattr("raft.transport.listener.HANDSHAKE_SECONDS", SHORT_HANDSHAKE)
         end = await dial(site)
         end.say(said)
         await end.until(lambda: end.closed)
@@ -276,13 +276,10 @@ class TestHandshake:
     async def test_the_deadline_is_for_the_whole_handshake(self, site, dial, monkeypatch, caplog):
         """A byte now and then does not keep a connection open."""
         caplog.set_level(logging.INFO)
-        monkeypatch.setattr("raft.transport.listener.HANDSHAKE_SECONDS", 0.05)
+        monkeypatch.setattr("raft.transport.listener.HANDSHAKE_SECONDS", SHORT_HANDSHAKE)
         end = await dial(site)
         end.say(bytes(4) + (HANDSHAKE_FRAME // 8 - 1).to_bytes(4, "little"))
-        async with asyncio.timeout(DEADLINE):
-            while not end.closed:
-                end.say(b"\xff")
-                await asyncio.sleep(0.001)  # or a quick machine has sent the whole frame in time
+        await drip_until_closed(end, lambda: end.say(b"\xff"))
         assert "no handshake within" in caplog.text
 
     async def test_a_connection_accepted_as_the_server_stopped_is_ignored(self, monkeypatch):
