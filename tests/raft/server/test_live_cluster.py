@@ -44,9 +44,11 @@ def others(cluster: RealCluster, server: ServerId) -> list[ServerId]:
     return [other for other in cluster.processes if other != server]
 
 
-async def value_at(cluster: RealCluster, server: ServerId, how: Consistency) -> bytes:
+async def value_at(
+    cluster: RealCluster, server: ServerId, how: Consistency, timeout: float = DEADLINE
+) -> bytes:
     """What one server says that the key x holds; empty if nothing."""
-    reply = await cluster.raft.read(encode_query(Get(b"x")), 1.0, server, how)
+    reply = await cluster.raft.read(encode_query(Get(b"x")), timeout, server, how)
     answer = decode_answer(reply)
     assert isinstance(answer, Value)
     return answer.value
@@ -55,26 +57,26 @@ async def value_at(cluster: RealCluster, server: ServerId, how: Consistency) -> 
 # --- Snapshots -------------------------------------------------------------------------------
 
 
-async def test_a_server_that_was_down_catches_up_by_a_snapshot(cluster: RealCluster) -> None:
-    await cluster.put(b"x", b"before")
-    leader = await cluster.leader()
-    late = others(cluster, leader.server)[0]
-    await cluster.kill(late)
+async def test_a_server_that_was_down_catches_up_by_a_snapshot(steady: RealCluster) -> None:
+    await steady.put(b"x", b"before")
+    leader = await steady.leader()
+    late = others(steady, leader.server)[0]
+    await steady.kill(late)
     for number in range(50):
-        await cluster.put(b"x", b"%d" % number)
-    index = await cluster.raft.snapshot(leader.server)
+        await steady.put(b"x", b"%d" % number)
+    index = await steady.raft.snapshot(leader.server)
     assert index >= 50
-    await cluster.start(late)
+    await steady.start(late)
 
     async def caught_up() -> Status | None:
-        status = await cluster.status(late)
+        status = await steady.status(late)
         return status if status and status.last_applied >= index else None
 
     status = await eventually(caught_up, "the late server has what the leader has")
     assert status.snapshot_index == index, "it was sent the snapshot: the entries are gone"
-    assert await value_at(cluster, late, Consistency.STALE) == b"49"
-    await cluster.kill(late)
-    await cluster.start(late)
+    assert await value_at(steady, late, Consistency.STALE) == b"49"
+    await steady.kill(late)
+    await steady.start(late)
     assert await eventually(caught_up, "the snapshot is on its disk")
 
 
@@ -82,8 +84,7 @@ async def test_snapshots_are_taken_by_themselves_and_outlive_the_process(tmp_pat
     async with RealCluster(tmp_path, 1, options=["--snapshot-entries", "20"]) as cluster:
         for number in range(50):
             await cluster.put(b"x", b"%d" % number)
-        before = await cluster.leader()
-        assert before.snapshot_index >= 40
+        await cluster.raft.wait(lambda status: status.snapshot_index >= 40, DEADLINE, ServerId(1))
         await cluster.kill(ServerId(1))
         await cluster.start(ServerId(1))
         after = await cluster.leader()
@@ -174,20 +175,20 @@ async def test_a_leader_is_removed_and_the_others_continue(cluster: RealCluster)
         await cluster.raft.add(leader, cluster.addresses[leader])
 
 
-async def test_impossible_changes_are_declined_with_a_reason(cluster: RealCluster) -> None:
-    leader = (await cluster.leader()).server
+async def test_impossible_changes_are_declined_with_a_reason(steady: RealCluster) -> None:
+    leader = (await steady.leader()).server
     with pytest.raises(ImpossibleError, match="it is not a member of the cluster"):
-        await cluster.raft.promote(ServerId(9))
+        await steady.raft.promote(ServerId(9))
     with pytest.raises(ImpossibleError, match="S9 is not a voter"):
-        await cluster.raft.demote(ServerId(9))
+        await steady.raft.demote(ServerId(9))
     with pytest.raises(ImpossibleError, match=f"S{leader} is a member already"):
-        await cluster.raft.add_learner(leader, cluster.addresses[leader])
+        await steady.raft.add_learner(leader, steady.addresses[leader])
     with pytest.raises(ImpossibleError, match="S9 is not a voter"):
-        await cluster.raft.transfer_leadership(ServerId(9))
-    before = await cluster.raft.members()
+        await steady.raft.transfer_leadership(ServerId(9))
+    before = await steady.raft.members()
     with pytest.raises(ImpossibleError, match="'nowhere' is not an address; expected HOST:PORT"):
-        await cluster.raft.add(ServerId(9), "nowhere")
-    after = await cluster.raft.remove(ServerId(9))
+        await steady.raft.add(ServerId(9), "nowhere")
+    after = await steady.raft.remove(ServerId(9))
     assert replace(after, progress=before.progress) == before, "nothing was to be done"
 
 
@@ -457,7 +458,7 @@ async def test_reads_through_any_server_miss_no_write_while_the_leader_dies(
         while True:
             floor = written
             with suppress(NotLeaderError, UnreachableError):
-                value = await value_at(cluster, server, Consistency.LINEARIZABLE)
+                value = await value_at(cluster, server, Consistency.LINEARIZABLE, timeout=1.0)
                 assert int(value or b"0") >= floor, f"server {server} missed a write"
                 reads[server] += 1
             await asyncio.sleep(0)
@@ -484,24 +485,22 @@ async def test_reads_through_any_server_miss_no_write_while_the_leader_dies(
         assert isinstance(result, asyncio.CancelledError), repr(result)
 
 
-async def follows(cluster: RealCluster, server: ServerId, leader: ServerId) -> Status | None:
-    status = await cluster.status(server)
-    return status if status is not None and status.leader == leader else None
-
-
-async def test_lease_reads_need_the_leader_and_stale_reads_do_not(cluster: RealCluster) -> None:
-    await cluster.put(b"x", b"1")
-    leader = (await cluster.leader()).server
-    follower = others(cluster, leader)[0]
-    await eventually(lambda: follows(cluster, follower, leader), "a follower that knows its leader")
-    assert await value_at(cluster, leader, Consistency.LEASE) == b"1"
+async def test_lease_reads_need_the_leader_and_stale_reads_do_not(steady: RealCluster) -> None:
+    await steady.put(b"x", b"1")
+    written = await steady.leader()
+    leader = written.server
+    follower = others(steady, leader)[0]
+    await steady.raft.wait(
+        lambda status: status.last_applied >= written.last_applied, DEADLINE, follower
+    )
+    assert await value_at(steady, leader, Consistency.LEASE) == b"1"
     with pytest.raises(NotLeaderError) as refused:
-        await value_at(cluster, follower, Consistency.LEASE)
+        await value_at(steady, follower, Consistency.LEASE)
     assert refused.value.leader == leader
-    assert (await cluster.command("get", "x", "--lease")).out == b"1"
-    for server in others(cluster, follower):
-        await cluster.kill(server)
-    assert await value_at(cluster, follower, Consistency.STALE) == b"1"
-    assert (await cluster.command("get", "x", "--stale")).out == b"1"
+    assert (await steady.command("get", "x", "--lease")).out == b"1"
+    for server in others(steady, follower):
+        await steady.kill(server)
+    assert await value_at(steady, follower, Consistency.STALE) == b"1"
+    assert (await steady.command("get", "x", "--stale")).out == b"1"
     with pytest.raises(RaftError):
-        await value_at(cluster, follower, Consistency.LINEARIZABLE)
+        await value_at(steady, follower, Consistency.LINEARIZABLE, timeout=1.0)

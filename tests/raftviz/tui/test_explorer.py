@@ -5,7 +5,6 @@ from __future__ import annotations
 import asyncio
 import subprocess
 import sys
-import time
 from dataclasses import replace
 
 import pytest
@@ -206,8 +205,8 @@ async def test_lag_is_shown_until_the_screen_catches_up() -> None:
     async with screen.run_test(size=WIDE) as pilot:
         await show(pilot)
         assert "behind by" not in text_of(pilot)
-        now = time.monotonic() + 40
         lab.feed(Warned("this happened long ago"))
+        now = lab.emitted[-1].monotonic_time + 40
         await show(pilot)
         assert "behind by 40 s" in text_of(pilot)
         now += 2
