@@ -25,5 +25,10 @@ def text_of(release, path):
 
 def extract_library(release, directory):
     """Write the package ``raft`` of a release into a directory."""
-    archive = subprocess.check_output(["git", "archive", release, "raft", "schemas"], cwd=ROOT)
+    extract(release, ("raft", "schemas"), directory)
+
+
+def extract(release, paths, directory):
+    """Write some files and folders of a release into a directory."""
+    archive = subprocess.check_output(["git", "archive", release, *paths], cwd=ROOT)
     subprocess.run(["tar", "-x"], input=archive, cwd=directory, check=True)

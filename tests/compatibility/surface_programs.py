@@ -102,7 +102,7 @@ def _click(path, command):
         if isinstance(parameter, click.Argument):
             positional += 1
             yield f"cli {path} argument-{positional}"
-        else:
+        elif not parameter.hidden:
             yield from (f"cli {path} {flag}" for flag in parameter.opts + parameter.secondary_opts)
             for choice in getattr(parameter.type, "choices", ()):
                 yield f"cli {path} {parameter.opts[0]} choice {choice}"
