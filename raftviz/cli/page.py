@@ -35,8 +35,7 @@ def page(folder: Path, course: Path | None) -> None:
     Any static host can serve DIR, and visitors need only a browser. A link can select what opens:
     ?lesson=figure-8, ?play=split-vote or ?seed=7&simulation=2. Add &class for a projector.
 
-    Building needs the extra `page`; if it is missing, the error gives the command that installs
-    it. The first build downloads Pyodide and xterm.js.
+    Building needs the extra `page`. The first build downloads Pyodide and xterm.js.
     """
     build_page(folder, None, FAILED, course)
 
