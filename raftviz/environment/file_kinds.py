@@ -2,9 +2,10 @@
 
 from __future__ import annotations
 
-import codecs
 import os
 from typing import NamedTuple
+
+from raft.decoding import preview
 
 HEAD_SIZE = 64
 """The number of bytes at the start of a file that decide its kind."""
@@ -35,7 +36,7 @@ SCRIPT = FileKind("script", (b"#!/usr/bin/env -S raftviz run", b"#!raftviz run")
 
 def kind_of(head: bytes) -> FileKind | None:
     """Return the kind of the file that starts with these bytes, or None if they do not tell."""
-    head = head.removeprefix(codecs.BOM_UTF8).lstrip()
+    head = preview(head).encode().lstrip()
     for kind in (RECORDING, LESSON, SCRIPT):
         if head.startswith(kind.starts):
             return kind

@@ -47,13 +47,16 @@ class ResultsFile:
 
         The key is the row's cells in the columns ``line`` and ``x``.
         """
+        self._ansi_names: dict[str, str] = {}
+        """How a file in a code page spells each curve's name, so that new rows can repeat it."""
         self._stored = 0
         self.known: dict[Key, float] = {}
         self.versions: set[int] = set()
         """The simulation versions that produced the trials loaded from the file."""
 
         if file.is_file():
-            self._sheet = Sheet.read(file, MAX_BYTES, COLUMNS)
+            # A checksum identifies each row, so its name need not be readable.
+            self._sheet = Sheet.read(file, MAX_BYTES, COLUMNS, allows_ansi=True)
         else:
             self._sheet = Sheet(b"", MAX_BYTES, COLUMNS)
         self._pending = self._sheet.missing_newline()
@@ -88,6 +91,8 @@ class ResultsFile:
         if series is None:
             raise CsvError(line, "the checksum does not match this experiment; remove the line")
         self.known[series.name, number] = measured
+        if self._sheet.is_ansi and not name.isascii():
+            self._ansi_names.setdefault(series.line, name)
         simulation = parsed["simulation"] if parsed else None
         self.versions.add(int(simulation) if simulation else UNSTATED_VERSION)
 
@@ -144,8 +149,9 @@ class ResultsFile:
 
     def _row(self, trial: Trial) -> list[str]:
         series = self._series[trial.series]
+        name = self._ansi_names.get(series.line) or self._sheet.format_name(series.line)
         return [
-            quote_formula(series.line),
+            quote_formula(name),
             "" if series.x is None else self._sheet.format_number(number_text(series.x)),
             str(trial.number),
             self._sheet.format_number(f"{trial.value:.6f}"),

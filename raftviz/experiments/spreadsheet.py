@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import codecs
 import csv
 import io
 import re
@@ -11,8 +10,9 @@ from contextlib import suppress
 from itertools import islice
 from pathlib import Path
 
+from raft.decoding import encoding_of, mark_of
 from raft.printable import printable
-from raftviz.environment.text_file import EncodingError, TextError, text_of
+from raftviz.environment.text_file import TextError, text_of
 
 MAX_LINES = 1_500_000
 MAX_ROW = 65_536
@@ -21,12 +21,15 @@ HEADER_WITHIN = 50
 """How many leading rows are searched for the header, which a title or comments may precede."""
 DELIMITERS = ",;\t|"
 
-_WIDE_ENCODINGS = ("utf-32-le", "utf-32-be", "utf-16-le", "utf-16-be")
+_ANSI_BYTE = re.compile("[\udc80-\udcff]")
+"""A byte that is not UTF-8, as the error handler ``surrogateescape`` keeps it."""
 _LINE = re.compile(rf"[^\r\n]{{1,{MAX_ROW + 1}}}(?:\r\n|[\r\n])?|\r\n|[\r\n]")
 _FORMULA_START = re.compile(rf'(?:^|(?<=[{DELIMITERS}]))(?=[\s"]*[-=+@＝＋－＠])')
+_GROUPING = r"\s'’\udca0\udc92"
+"""The thousands separators besides point and comma. The last two are their bytes in "ANSI"."""
 _NUMBERS = {
     mark: re.compile(
-        rf"[+-]?(\d*|[1-9]\d{{0,2}}([{group}\s'’]\d{{3}})+)([{mark}]\d*)?(e[+-]?\d+)?|inf",
+        rf"[+-]?(\d*|[1-9]\d{{0,2}}([{group}{_GROUPING}]\d{{3}})+)([{mark}]\d*)?(e[+-]?\d+)?|inf",
         re.IGNORECASE,
     )
     for mark, group in (".,", ",.")
@@ -43,13 +46,29 @@ class CsvError(Exception):
 class Sheet:
     """The rows of a CSV file, and the conventions that new rows must follow."""
 
-    def __init__(self, raw: bytes, limit: int, columns: Sequence[str], comment: str = "") -> None:
+    def __init__(
+        self,
+        raw: bytes,
+        limit: int,
+        columns: Sequence[str],
+        comment: str = "",
+        *,
+        allows_ansi: bool = False,
+    ) -> None:
         """Decode a file of at most ``limit`` bytes and find its header. Raises CsvError.
 
         The header has ``columns`` in any order and case, possibly among others. Lines that
-        start with ``comment`` are skipped.
+        start with ``comment`` are skipped. With ``allows_ansi``, a file without a byte-order mark
+        may be in a code page, as Excel saves it. Its other bytes than ASCII are kept, but not read.
         """
-        self._text, self._encoding = _decode(raw, limit)
+        keeps_bytes = allows_ansi and not mark_of(raw)
+        try:
+            self._text = text_of(raw, limit, "surrogateescape" if keeps_bytes else "strict")
+        except TextError as error:
+            raise CsvError(error.line, str(error)) from None
+        self._encoding = encoding_of(raw)
+        self.is_ansi = _ANSI_BYTE.search(self._text) is not None
+        """Whether the file is in a code page, which it does not name."""
         if self._text.count("\n") + self._text.count("\r") > MAX_LINES:
             raise CsvError(MAX_LINES + 1, f"the file has more than {MAX_LINES:,} lines; split it")
         endings = (end for end in ("\r\n", "\n", "\r") if end.encode(self._encoding) in raw)
@@ -66,10 +85,18 @@ class Sheet:
         self._marks = self._decimal_marks()
 
     @classmethod
-    def read(cls, file: Path, limit: int, columns: Sequence[str], comment: str = "") -> Sheet:
+    def read(
+        cls,
+        file: Path,
+        limit: int,
+        columns: Sequence[str],
+        comment: str = "",
+        *,
+        allows_ansi: bool = False,
+    ) -> Sheet:
         """Read a file. Raises OSError and CsvError."""
         with file.open("rb") as stream:
-            return cls(stream.read(limit + 1), limit, columns, comment)
+            return cls(stream.read(limit + 1), limit, columns, comment, allows_ansi=allows_ansi)
 
     @property
     def is_blank(self) -> bool:
@@ -147,6 +174,10 @@ class Sheet:
         """Replace the decimal point in ``digits`` with the decimal mark that the file uses."""
         return digits.replace(".", self._marks[-1])
 
+    def format_name(self, name: str) -> str:
+        """Escape what the file cannot hold: in an unknown code page, only ASCII is safe."""
+        return name.encode("ascii", "backslashreplace").decode() if self.is_ansi else name
+
     def encode(self, rows: Iterable[Sequence[str]]) -> bytes:
         """Return rows of ``columns`` with the file's column order, delimiter and encoding."""
         text = io.StringIO()
@@ -154,7 +185,7 @@ class Sheet:
         for row in rows:
             cells = dict(zip(self._columns, row, strict=True))
             writer.writerow(cells.pop(name, "") for name in self._header)
-        return text.getvalue().encode(self._encoding, errors="replace")
+        return text.getvalue().encode(self._encoding, errors="surrogateescape")
 
     def missing_newline(self) -> bytes:
         """Return the newline to write before appending rows, or nothing if the file ends in one."""
@@ -169,28 +200,6 @@ def quote_formula(text: str) -> str:
     then does not honour the quotation marks of a file with another delimiter.
     """
     return _FORMULA_START.sub("'", text)
-
-
-def _decode(raw: bytes, limit: int) -> tuple[str, str]:
-    """Decode a file. Return its text, and the encoding to use for appended rows."""
-    encoding = next((name for name in _WIDE_ENCODINGS if raw.startswith("\ufeff".encode(name))), "")
-    if not encoding:
-        encoding = "utf-8" if raw.startswith(codecs.BOM_UTF8) or _is_utf8(raw) else "cp1252"
-    try:
-        return text_of(raw, limit), encoding
-    except TextError as error:
-        if not isinstance(error, EncodingError) or encoding != "cp1252" or b"\0" in raw:
-            raise CsvError(error.line, str(error)) from None
-    # Excel saves CSV in the system's code page. The wrong one garbles names, but no number.
-    return text_of(raw.decode(encoding, errors="replace").encode()), encoding
-
-
-def _is_utf8(raw: bytes) -> bool:
-    try:
-        raw.decode()
-    except UnicodeDecodeError:
-        return False
-    return True
 
 
 def _number(cell: str, mark: str) -> float | None:

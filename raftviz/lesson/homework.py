@@ -44,8 +44,9 @@ def read_hand_in(path: Path, assignment: Assignment) -> HandIn:
         return HandIn.parse(read_text(path, MAX_BYTES), assignment)
     except OSError as error:
         raise HomeworkError(error.strerror) from None
-    except EncodingError:
-        raise HomeworkError("not a hand-in: expected JSON in UTF-8") from None
+    except EncodingError as error:
+        cause = f"line {error.line}: {error.reason}"
+        raise HomeworkError(f"not a hand-in: expected JSON in UTF-8; {cause}") from None
     except TextError as error:
         raise HomeworkError(f"not a hand-in: {error.reason}") from None
 

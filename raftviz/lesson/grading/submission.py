@@ -47,8 +47,9 @@ class Submission:
         _refuse_known_content(self.content)
         try:
             text = text_of(self.content, MAX_BYTES)
-        except EncodingError:
-            raise HomeworkError("not a hand-in: expected a JSON file") from None
+        except EncodingError as error:
+            cause = f"line {error.line}: {error.reason}"
+            raise HomeworkError(f"not a hand-in: expected a JSON file; {cause}") from None
         except TextError as error:
             raise HomeworkError(f"not a hand-in: {error.reason}") from None
         return HandIn.parse(text, assignment)

@@ -15,6 +15,8 @@ SAVED = [
     ("\ufeff{}\r\n", "utf-16-le", "saved as UTF-16"),
     ("\ufeff{}\n", "utf-16-be", "saved as UTF-16"),
     ("{}\n", "utf-16-le", "saved as UTF-16"),
+    ("{}\r\n", "utf-16-be", "saved as UTF-16"),
+    ("\ufeff「{}」\r\n", "utf-16-le", "saved as UTF-16"),
     ("\ufeff{}\n", "utf-32-le", "saved as UTF-32"),
     ("{}\u00a0\n", "utf-8", r"extra character U+00A0"),
     ('"{}" \r\n', "utf-8", r"extra character U+0022"),
@@ -47,17 +49,25 @@ def test_a_clients_secret_is_the_same_however_it_is_saved(save, caplog, form, en
 
 @pytest.mark.parametrize(
     "secret",
-    [SECRET.encode(), b"\xff\xfe" + bytes(range(128, 160)), "a long passé phrase".encode()],
+    [
+        SECRET.encode(),
+        b"\xff\xfe" + bytes(range(128, 160)),
+        b"\0" + bytes(range(128, 160)),
+        bytes(32),
+        "a long passé phrase".encode(),
+        "a long passé phrase".encode("cp1252"),
+    ],
 )
 def test_other_secrets_get_no_warning(save, caplog, secret):
     assert read_secret(save(secret + b"\r\n")) == secret
     assert caplog.text == ""
 
 
+@pytest.mark.parametrize("blank", ["", "\n", "\r\n"])
 @pytest.mark.parametrize("encoding", ["utf-8-sig", "utf-16"])
-def test_a_byte_order_mark_alone_is_no_secret(save, encoding):
+def test_a_byte_order_mark_alone_is_no_secret(save, encoding, blank):
     with pytest.raises(ValueError, match="holds no secret"):
-        read_secret(save("".encode(encoding)))
+        read_secret(save(blank.encode(encoding)))
 
 
 @pytest.fixture

@@ -208,7 +208,7 @@ def test_a_file_beyond_its_limit_is_refused(tmp_path, monkeypatch, large, limit)
     Path(large).unlink()
 
 
-@pytest.mark.parametrize("encoding", ["utf-8-sig", "utf-16", "cp1252"])
+@pytest.mark.parametrize("encoding", ["utf-8-sig", "utf-16"])
 def test_an_experiment_saved_on_windows_is_the_same(tmp_path, encoding):
     text = FAILOVER.replace("slow", "150–300 ms")
     (tmp_path / "mine.toml").write_text(text, encoding, newline="\r\n")

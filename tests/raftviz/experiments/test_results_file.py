@@ -9,7 +9,7 @@ from itertools import count
 
 import pytest
 
-from raftviz.experiments.experiment import Experiment, Series
+from raftviz.experiments.experiment import Experiment, Series, read_curves
 from raftviz.experiments.results_file import COLUMNS, ResultsFile
 from raftviz.experiments.spreadsheet import MAX_LINES, MAX_ROW, CsvError
 from raftviz.experiments.trials import Results, Trial, TrialJob
@@ -103,6 +103,63 @@ def test_a_resaved_file_resumes_like_the_clean_one(file, clean, form, encoding):
     resumed.add(Results(FIRST + SECOND))
     assert file.read_bytes().startswith(saved)
     assert ResultsFile(file, ORDER).known == known(FIRST + SECOND)
+
+
+@pytest.mark.parametrize("encoding", ["utf-8", "utf-16-le", "utf-16-be", "utf-32-le", "utf-32-be"])
+def test_new_rows_have_the_encoding_that_the_mark_states(file, clean, encoding):
+    ResultsFile(file, ORDER).add(Results(SECOND))
+    complete = file.read_bytes().decode()
+    file.write_bytes(f"\ufeff{clean.rstrip()}".encode(encoding))
+    ResultsFile(file, ORDER).add(Results(SECOND))
+    assert file.read_bytes() == f"\ufeff{complete}".encode(encoding)
+
+
+@pytest.mark.parametrize(
+    ("name", "code_page"), [("150–300 ms, café", "cp1252"), ("да", "cp1251"), ("表", "cp932")]
+)
+def test_new_rows_repeat_a_name_as_excel_saved_it(file, name, code_page):
+    order = order_of(name)
+    first, second = (Trial(series.name, 1, 5.0) for series in order.experiment.series)
+    ResultsFile(file, order).add(Results([first, second]))
+    *rows, last = file.read_bytes().decode().encode(code_page).splitlines(keepends=True)
+    file.write_bytes(b"".join(rows))
+    ResultsFile(file, order).add(Results([first, second]))
+    assert file.read_bytes() == b"".join([*rows, last])
+
+
+def test_a_name_that_an_ansi_file_lacks_is_appended_in_ascii(file):
+    ResultsFile(file, ORDER).add(Results(FIRST[:2]))
+    file.write_bytes(saved := file.read_bytes().decode().encode("cp1252"))
+    ResultsFile(file, ORDER).add(Results(FIRST))
+    assert file.read_bytes().removeprefix(saved).startswith(rb'"caf\xe9, lent",')
+    assert ResultsFile(file, ORDER).known == known(FIRST)
+
+
+@pytest.mark.parametrize("number", ["1\u00a0037.5", "1’037.5"])
+def test_an_ansi_file_may_separate_thousands(file, clean, number):
+    file.write_bytes(clean.replace("1037.500000", number).encode("cp1252"))
+    assert ResultsFile(file, ORDER).known == known(FIRST)
+
+
+@pytest.mark.parametrize(
+    ("save", "message"),
+    [
+        (lambda text: text.encode("utf-16-le"), "line 1: .* without a byte-order mark"),
+        (lambda text: text.encode("utf-16")[:-1], "line 5: .* damaged"),
+        (lambda text: text.encode() + text.encode("utf-16-le"), "line 6: .* UTF-16"),
+    ],
+)
+def test_a_file_that_new_rows_would_garble_is_refused_unchanged(file, clean, save, message):
+    file.write_bytes(saved := save(clean))
+    with pytest.raises(CsvError, match=message):
+        ResultsFile(file, ORDER)
+    assert file.read_bytes() == saved
+
+
+def test_a_reference_in_ansi_is_refused_because_its_names_are_shown(file):
+    file.write_bytes("slow,0.5,200\nда,0.5,300\n".encode("cp1251"))
+    with pytest.raises(CsvError, match=r"line 2: not UTF-8: .*ANSI"):
+        read_curves(file)
 
 
 def test_new_rows_follow_the_conventions_of_the_file(file, clean):

@@ -23,12 +23,20 @@ def path(tmp_path):
     return tmp_path / "events.json"
 
 
-@pytest.mark.parametrize("encoding", ["utf-8", "utf-8-sig", "utf-16", "utf-16-le", "utf-16-be"])
+@pytest.mark.parametrize("encoding", ["utf-8", "utf-8-sig", "utf-16", "utf-32"])
 @pytest.mark.parametrize("newline", ["\n", "\r\n", "\r", " \r\n\r\n"])
 def test_a_saved_file_reads_like_a_clean_one(path, encoding, newline):
     path.write_bytes(f"\n{CLEAN}".replace("\n", newline).encode(encoding))
     assert is_json_events(path)
     assert list(open_json_events(path)) == EVENTS
+
+
+@pytest.mark.parametrize("encoding", ["utf-16-le", "utf-16-be"])
+def test_utf_16_without_a_mark_is_refused_as_such(path, encoding):
+    path.write_bytes(CLEAN.encode(encoding))
+    assert is_json_events(path)
+    with pytest.raises(RecordingError, match=r"line 1: .* UTF-16 without a byte-order mark"):
+        list(open_json_events(path))
 
 
 def test_only_the_last_of_two_concatenated_runs_counts(path):
@@ -50,7 +58,7 @@ def test_only_the_last_of_two_concatenated_runs_counts(path):
         (CLEAN.replace('"raftviz"', r'"\ud800"'), "cluster: .* unpaired surrogate"),
         (CLEAN.replace("ClockChanged", "Other"), "line 2: .* unknown type 'Other'"),
         (LINES[1], "line 1: the first event is ClockChanged, not LabStarted"),
-        (CLEAN.replace("raftviz", "é"), "not valid UTF-8 or UTF-16"),
+        (CLEAN.replace("raftviz", "é"), "line 1: not UTF-8: byte 0xE9"),
     ],
     ids=lambda value: value[-30:],
 )
