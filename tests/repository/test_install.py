@@ -111,7 +111,9 @@ def begin_the_tour(newcomer: Newcomer) -> None:
         terminal.until(lambda screen: "status 0" in screen)
 
 
-def build_the_site_as_advised(newcomer: Newcomer, install: list[str], source: str) -> None:
+def build_the_site_as_advised(
+    newcomer: Newcomer, install: list[str], python: Path, source: str
+) -> None:
     assert "raftviz manual install" in newcomer.error_of("raftviz", "page", "site")
     is_repository = source.startswith("git+")
     documented = '"raftviz[page] @ git+URL"' if is_repository else '"FILE.whl[page]"'
@@ -119,7 +121,7 @@ def build_the_site_as_advised(newcomer: Newcomer, install: list[str], source: st
         "raftviz", "manual", "install"
     )
     requirement = f"raftviz[page] @ {source}" if is_repository else f"{source}[page]"
-    newcomer.run(*install, "--force", requirement)
+    newcomer.run(*install, "--force", "--python", python, requirement)
     newcomer.run("raftviz", "page", "site")
     assert (newcomer.home / "site/index.html").is_file()
 
@@ -156,4 +158,4 @@ def test_a_newcomer_installs_and_uses_the_product(newcomer, provide_installer, p
     assert "Can Raft produce these logs?" in newcomer.run("raftviz", "logs", "1 1 2 | 1 1 | 1 1 3")
     page = (ROOT / "docs/own-raft.md").read_text(encoding="utf-8")
     assert page.strip() in newcomer.run("raftviz", "manual", "own-raft")
-    build_the_site_as_advised(newcomer, install, source)
+    build_the_site_as_advised(newcomer, install, python, source)
