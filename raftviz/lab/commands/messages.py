@@ -13,9 +13,8 @@ from raftviz.lab.cluster.stepper import name_flight
 from raftviz.lab.commands.network import arrows, between
 from raftviz.lab.network.in_flight import Delivery
 from raftviz.model.events import DropReason
-from raftviz.model.link_rules import CLIENT, LinkId
+from raftviz.model.link_rules import CLIENT, LinkId, share_text
 from raftviz.model.text.json import message_json
-from raftviz.model.text.links import share_text
 from raftviz.model.text.messages import message_text
 from raftviz.model.text.servers import end_text
 

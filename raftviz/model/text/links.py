@@ -11,7 +11,6 @@ from raftviz.model.link_rules import (
     blockage_of,
     delay_text,
 )
-from raftviz.model.link_rules import share_text as share_text
 from raftviz.model.presentation import Sentence
 from raftviz.model.text.servers import end_text
 from raftviz.model.view import ClusterView

@@ -3,7 +3,8 @@
 from pathlib import Path
 
 from raftviz.diagnosis.checker import Checker
-from raftviz.model.events import TEXT_PREFIX, Event
+from raftviz.model.events import Event
+from raftviz.model.harness import TEXT_PREFIX
 from raftviz.model.view import ClusterView
 from raftviz.own_machine.guard import Guard
 from raftviz.own_machine.host import MachineHost

@@ -15,7 +15,8 @@ from raftviz.cli.main import main
 from raftviz.cli.seed_search.output import BUILD_ROWS
 from raftviz.diagnosis.liveness_bugs.activity import LivenessBug, LivenessBugKind
 from raftviz.diagnosis.source_lines import topic_in
-from raftviz.model.events import FINDING_STATUS, Printed, Program, ServerExited, Topic, Warned
+from raftviz.model.events import Printed, Program, ServerExited, Topic, Warned
+from raftviz.model.harness import FINDING_STATUS
 from raftviz.script.crashes import read_crash
 from raftviz.script.evidence import ProofLine, Relevance, RunWarning
 from raftviz.script.runner import SERVER_EXITED, Failure
