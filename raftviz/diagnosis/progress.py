@@ -5,7 +5,7 @@ from __future__ import annotations
 from raft.core.events import PromisesForgotten, Role
 from raftviz.model import events as ev
 from raftviz.model import faults
-from raftviz.model.explain.statement import is_quorum
+from raftviz.model.quorum import is_quorum
 from raftviz.model.server_view import ServerView
 from raftviz.model.view import ClusterView
 

@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+from raft.core.quorum import majority
+
 Log = tuple[int, ...]
 """The terms of a log's entries, from index 1 on."""
 Logs = tuple[Log, ...]
@@ -63,11 +65,6 @@ def common_length(log: Log, other: Log) -> int:
     return shorter
 
 
-def majority(logs: Logs) -> int:
-    """Return the size of a majority of the servers."""
-    return len(logs) // 2 + 1
-
-
 def voters_for(candidate: Log, logs: Logs) -> tuple[int, ...]:
     """Return the numbers of the servers that may vote for a candidate with this log (§5.4.1)."""
     own = recency(candidate)
@@ -78,7 +75,7 @@ def electable(logs: Logs) -> tuple[int, ...]:
     """Return the numbers of the servers for which a majority may vote (§5.4.1)."""
     recencies = [recency(log) for log in logs]
     # A server gets the votes of all that sort before it, and its own.
-    least = sorted(recencies)[majority(logs) - 1]
+    least = sorted(recencies)[majority(len(logs)) - 1]
     return tuple(server for server, own in enumerate(recencies, 1) if own >= least)
 
 

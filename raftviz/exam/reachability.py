@@ -15,17 +15,9 @@ from functools import partial
 from itertools import chain, combinations
 from typing import NamedTuple
 
+from raft.core.quorum import majority
 from raftviz.exam.log_sets import LogSet, LogUniverse
-from raftviz.exam.logs import (
-    Log,
-    Logs,
-    empty_logs,
-    last_term,
-    majority,
-    prefixes_of,
-    recency,
-    starts_with,
-)
+from raftviz.exam.logs import Log, Logs, empty_logs, last_term, prefixes_of, recency, starts_with
 from raftviz.exam.terms import LeaderTerm, needed_voters
 
 BUDGET = 3_000_000
@@ -172,7 +164,8 @@ def find_future(
 def _is_guarded_by_majority(prefix: Log, logs: Logs) -> bool:
     """Return whether every majority has a server with ``prefix``, which denies those without it."""
     lacking = [log for log in logs if not starts_with(log, prefix)]
-    return len(lacking) < majority(logs) and all(recency(log) < recency(prefix) for log in lacking)
+    are_too_few = len(lacking) < majority(len(logs))
+    return are_too_few and all(recency(log) < recency(prefix) for log in lacking)
 
 
 def _overwriting_all(term: LeaderTerm, servers: int) -> LeaderTerm:
@@ -257,7 +250,7 @@ class _Search:
     def _voter_choices(self, leader: int, log: Log, sets: _Sets) -> Iterator[tuple[int, ...]]:
         """Return each choice of ``_Election.voters`` that elects a candidate with this log."""
         granting = self._universe.at_most(log)
-        votes_from_others = majority(self._logs) - 1
+        votes_from_others = majority(len(self._logs)) - 1
         able = [server for server, logs in enumerate(sets) if server != leader and logs & granting]
         # A server that grants its vote with every log in its set needs no choice.
         uncertain = [voter for voter in able if sets[voter] & ~granting]

@@ -10,7 +10,8 @@ from __future__ import annotations
 from collections.abc import Iterable, Iterator
 from typing import NamedTuple
 
-from raftviz.exam.logs import Log, Logs, majority, starts_with, voters_for
+from raft.core.quorum import majority
+from raftviz.exam.logs import Log, Logs, starts_with, voters_for
 from raftviz.exam.names import PLAIN, Names
 
 
@@ -45,7 +46,7 @@ class LeaderTerm(NamedTuple):
 def needed_voters(candidate: int, logs: Logs) -> tuple[int, ...]:
     """Return the first other servers whose votes give an electable candidate a majority."""
     others = [voter for voter in voters_for(logs[candidate - 1], logs) if voter != candidate]
-    return tuple(others[: majority(logs) - 1])
+    return tuple(others[: majority(len(logs)) - 1])
 
 
 def played(terms: Iterable[LeaderTerm], logs: Logs) -> Iterator[tuple[LeaderTerm, Logs]]:

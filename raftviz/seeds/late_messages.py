@@ -23,6 +23,7 @@ from raft.core.messages import ServerId
 from raftviz.commands.syntax.spec import Links
 from raftviz.model.journal import Flight
 from raftviz.model.maelstrom import rpc_of, type_name
+from raftviz.model.quorum import is_majority
 from raftviz.model.rpc import Rpc
 from raftviz.model.view import ClusterView
 from raftviz.seeds.terms import ANSWER_DELAYS, Await, Steps, Terms, end_preemption, partition
@@ -676,7 +677,7 @@ class LateMessages:
     def has_large_minority(self) -> bool:
         """Whether the other servers can elect a leader while two are cut off."""
         size = len(self._view.servers)
-        return size - 2 > size // 2
+        return is_majority(size - 2, size)
 
     def _has_log_of(self, leader: ServerId, server: ServerId) -> bool:
         """Return whether a server is in a leader's term, and has its last entry."""

@@ -427,7 +427,7 @@ class Nemesis:
     def _survives(self, configuration: Configuration, lost: ServerId | None = None) -> bool:
         for half in (configuration.voters, configuration.outgoing):
             gone = [server for server in half if server == lost or self._is_gone(server)]
-            if half and 2 * (len(half) - len(gone)) <= len(half):
+            if half and len(half) - len(gone) < majority(len(half)):
                 return False
         return True
 

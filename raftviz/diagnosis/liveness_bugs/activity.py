@@ -11,6 +11,7 @@ from typing import NamedTuple
 
 from raft.core.events import EntriesAppended, Role, TimerArmed
 from raft.core.messages import Index, ServerId, Term
+from raft.core.quorum import majority
 from raft.wire.frames import JsonMessage, PeerMessage
 from raftviz.commands.clients import ClientCommand
 from raftviz.commands.language import try_parse
@@ -254,7 +255,7 @@ class Activity:
 
     @property
     def majority(self) -> int:
-        return len(self.view.servers) // 2 + 1
+        return majority(len(self.view.servers))
 
     @property
     def leader(self) -> ServerView | None:

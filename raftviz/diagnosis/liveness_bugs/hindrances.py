@@ -9,9 +9,9 @@ from __future__ import annotations
 from raft.core.messages import ServerId
 from raftviz.diagnosis.progress import COLLISION_SHARE, are_timeouts_too_alike
 from raftviz.model.active_faults import ActiveFault, active_faults
-from raftviz.model.explain.statement import is_quorum
 from raftviz.model.journal import Flight
 from raftviz.model.link_rules import CLIENT, Harm, LinkRules, faults_in
+from raftviz.model.quorum import is_quorum
 from raftviz.model.view import ClusterView, RequestFlight
 
 _TOLERATED = Harm.REORDERS, Harm.COPIES, Harm.DELAYS

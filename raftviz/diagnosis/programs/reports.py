@@ -38,6 +38,7 @@ from raftviz.model.checkers.protocol import (
 from raftviz.model.checkers.safety import Violation
 from raftviz.model.faults import DiskDamaged
 from raftviz.model.maelstrom import rpc_of
+from raftviz.model.quorum import is_majority
 from raftviz.model.rpc import PRE_VOTES
 from raftviz.model.server_view import ServerView
 from raftviz.model.text.messages import MessageKind, kind_of
@@ -665,7 +666,7 @@ class ReportChecker:
         return compacted | {server.id for server in servers if server.log.entry(index) == entry}
 
     def is_majority(self, servers: Collection[ServerId]) -> bool:
-        return 2 * len(servers) > len(self._view.servers)
+        return is_majority(len(servers), len(self._view.servers))
 
     def _has_role(self, server_id: ServerId, role: core.Role, term: int) -> bool:
         """Return whether a server has this role in this term by its own report, not by a guess."""

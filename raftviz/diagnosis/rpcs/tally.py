@@ -11,6 +11,7 @@ from raftviz.diagnosis.deliveries import MessageStep
 from raftviz.diagnosis.rpcs.history import RpcHistory
 from raftviz.model.events import Event
 from raftviz.model.maelstrom import is_accepted
+from raftviz.model.quorum import is_majority
 from raftviz.model.rpc import Rpc
 
 STEP_DOWN = "a higher term in any request or reply must make a server a follower"
@@ -76,7 +77,7 @@ def election_fault(
     for tally in tallies:
         if tally.request is None:
             return _never_stood(history, tally)
-        if 2 * len(tally.voters) <= size:
+        if not is_majority(len(tally.voters), size):
             return _short_of_votes(tally, size)
     return _double_vote(history, tallies) if len(tallies) == 2 else None
 
@@ -128,7 +129,8 @@ def _short_of_votes(tally: _Tally, size: int) -> ElectionFault:
     votes = tally.votes.values()
     others = [reply for reply in tally.replies if reply not in votes]
     false_votes = [reply for reply in others if reply.is_success]
-    if 2 * (len(tally.voters) + len(false_votes)) > size:  # otherwise they do not explain the win
+    false_votes_explain_win = is_majority(len(tally.voters) + len(false_votes), size)
+    if false_votes_explain_win:
         last = false_votes[-1]
         voter = f"S{last.message.src}"
         if last.call_term == tally.term:
@@ -136,7 +138,7 @@ def _short_of_votes(tally: _Tally, size: int) -> ElectionFault:
         return ElectionFault(
             f"{text}, and one of {voter} from term {last.call_term}", SAME_TERM, proof
         )
-    is_majority_of_replies = 2 * (len(tally.voters) + len(others)) > size
+    is_majority_of_replies = is_majority(len(tally.voters) + len(others), size)
     if is_majority_of_replies:
         last = tally.replies[-1]
         if not last.is_success and last.leads_to(tally.win):

@@ -14,7 +14,6 @@ from raftviz.model import events as ev
 from raftviz.model.active_faults.bundles import bundles_of, partition_of
 from raftviz.model.active_faults.links import LinkRule, rules_of
 from raftviz.model.active_faults.servers import CLOCK, DOWN, PAUSED
-from raftviz.model.explain.ballots import electorates, voters_of
 from raftviz.model.link_rules import (
     CLIENT,
     DELAY,
@@ -26,6 +25,7 @@ from raftviz.model.link_rules import (
     LinkRules,
 )
 from raftviz.model.maelstrom import type_name
+from raftviz.model.quorum import electorates, voters_of
 from raftviz.model.server_view import ServerView
 from raftviz.model.view import ClusterView, LinkView
 

@@ -14,10 +14,9 @@ from raftviz.diagnosis.progress import COLLISION_SHARE
 from raftviz.diagnosis.stalls.obstacles import Obstacle, negligible_delay
 from raftviz.diagnosis.stalls.record import TimeoutRange
 from raftviz.diagnosis.stalls.stall import StallFactor
-from raftviz.model.explain.ballots import voters_of
-from raftviz.model.explain.statement import is_quorum
 from raftviz.model.link_rules import CLIENT
 from raftviz.model.pace import INSTANT
+from raftviz.model.quorum import is_quorum, voters_of
 from raftviz.model.rpc import REPLY_TO, Rpc
 from raftviz.model.view import ClusterView
 

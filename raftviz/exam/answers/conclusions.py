@@ -8,10 +8,11 @@ from __future__ import annotations
 from collections.abc import Iterable
 from typing import NamedTuple
 
+from raft.core.quorum import majority
 from raftviz.exam.answers.answer import LogsAnswer
 from raftviz.exam.answers.leader import committable, stored_by
 from raftviz.exam.answers.report import why_safe
-from raftviz.exam.logs import Log, Logs, common_length, holders_of, majority, recency
+from raftviz.exam.logs import Log, Logs, common_length, holders_of, recency
 from raftviz.exam.names import Names
 from raftviz.exam.reachability import UndecidedError, find_future
 from raftviz.exam.terms import LeaderTerm
@@ -111,7 +112,7 @@ def commitment(answer: LogsAnswer, leader: int, names: Names) -> Conclusion:
     logs = answer.analysis.logs
     log = logs[leader - 1]
     term = answer.analysis.term
-    needed = majority(logs)
+    needed = majority(len(logs))
     replicated = stored_by(needed, log, logs)
     index = names.index(replicated)
     holders = holders_of(log[:replicated], logs)
@@ -170,7 +171,7 @@ def entry_loss(answer: LogsAnswer) -> EntryLoss | None:
     analysis = answer.analysis
     logs = analysis.logs
     if answer.problem.leader is None:
-        log = max(logs, key=lambda own: (stored_by(majority(logs), own, logs), recency(own)))
+        log = max(logs, key=lambda own: (stored_by(majority(len(logs)), own, logs), recency(own)))
     else:
         log = logs[answer.problem.leader - 1]
     safe = common_length(log, _safe_prefix(answer))
@@ -190,6 +191,6 @@ def loss_text(prefix: Log, logs: Logs, names: Names) -> str:
     """Say that the last entry of ``prefix`` is lost, and how many of the given logs had it."""
     copies = len(holders_of(prefix, logs))
     lost = f"The {entry_text(prefix, names)} is lost"
-    if copies >= majority(logs):
+    if copies >= majority(len(logs)):
         return f"{lost}, although it was on a majority: it was never committed (§5.4.2)."
     return f"{lost}: it was on only {copies} of {len(logs)} servers, and never committed."

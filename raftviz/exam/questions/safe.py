@@ -4,8 +4,8 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 
-from raft.core.quorum import quorum_value
-from raftviz.exam.logs import Log, Logs, common_length, electable, majority, recency
+from raft.core.quorum import majority, quorum_value
+from raftviz.exam.logs import Log, Logs, common_length, electable, recency
 from raftviz.exam.questions.dice import Dice
 from raftviz.exam.questions.proofs import play_and_keep_leader, play_and_restart
 from raftviz.exam.questions.question import CHOICES, RESTARTED, ExamQuestion, offer
@@ -65,7 +65,7 @@ def _fits_position(newest: Log, logs: Logs, safe_index: int, position: int) -> b
     The lowest choice is right only as in Figure 8, where an entry on a majority can still be lost.
     The others are right only if every entry on a majority is safe.
     """
-    on_majority = _last_index_on(majority(logs), newest, logs)
+    on_majority = _last_index_on(majority(len(logs)), newest, logs)
     if position == 0:
         return safe_index < on_majority
     return safe_index == on_majority
@@ -74,8 +74,9 @@ def _fits_position(newest: Log, logs: Logs, safe_index: int, position: int) -> b
 def _misconceptions(newest: Log, logs: Logs) -> dict[str, int]:
     """Return the last safe index of ``newest`` according to each misconception."""
     on_every_winner = min(common_length(logs[server - 1], newest) for server in electable(logs))
+    on_majority = _last_index_on(majority(len(logs)), newest, logs)
     return {
-        "assumes that an entry on a majority is safe": _last_index_on(majority(logs), newest, logs),
+        "assumes that an entry on a majority is safe": on_majority,
         "looks only at the next election": on_every_winner,
         "requires a copy on every server": _last_index_on(SERVERS, newest, logs),
         "requires four copies": _last_index_on(4, newest, logs),

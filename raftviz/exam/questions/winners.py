@@ -8,7 +8,8 @@ from __future__ import annotations
 from collections.abc import Callable, Sequence
 from typing import NamedTuple, TypeVar
 
-from raftviz.exam.logs import Log, Logs, electable, last_term, majority, recency, voters_for
+from raft.core.quorum import majority
+from raftviz.exam.logs import Log, Logs, electable, last_term, recency, voters_for
 from raftviz.exam.questions.dice import Dice
 from raftviz.exam.questions.proofs import hold_election, play_and_restart_in_one_term
 from raftviz.exam.questions.question import RESTARTED, ExamQuestion, OfferedChoices, offer
@@ -65,7 +66,7 @@ def _choices(candidates: Sequence[int], logs: Logs, position: int) -> OfferedCho
 
     Return None if the misconceptions do not supply two such wrong choices.
     """
-    quorum = majority(logs)
+    quorum = majority(len(logs))
 
     def winners(rank: Callable[[Log], _Rank], votes: int) -> _Winners:
         """Return who gets this many votes, if a server votes for logs of at least its own rank."""
@@ -105,7 +106,7 @@ def _explain(candidates: Sequence[int], logs: Logs) -> str:
         "A server denies its vote if its own log has a later last term, or the same last term and "
         f"more entries (§5.4.1). Three votes win. Possible votes: {votes}."
     )
-    winners = [server for server in candidates if len(voters[server]) >= majority(logs)]
+    winners = [server for server in candidates if len(voters[server]) >= majority(len(logs))]
     if len(winners) > 1:
         explanation += " If they campaign in turn, each deposes the previous winner."
     return explanation

@@ -23,6 +23,7 @@ from raftviz.lab.clock.actors import become_actor
 from raftviz.lab.cluster.context import Context
 from raftviz.lab.commands.cancellation import until_ended
 from raftviz.model.faults import ChaosChanged
+from raftviz.model.quorum import is_majority
 
 MAX_FAULTS = 3
 """The most faults that ``chaos`` keeps in force at once. At this limit it heals one next."""
@@ -84,7 +85,8 @@ class Chaos:
         here = [server for server in self._servers if server not in away]
         server = self._rng.choice(here)
         other = self._rng.choice([peer for peer in self._servers if peer != server] or [server])
-        if kind in _DISABLES_SERVER and 2 * (len(away) + 1) >= len(self._servers):
+        remaining = len(self._servers) - len(away) - 1
+        if kind in _DISABLES_SERVER and not is_majority(remaining, len(self._servers)):
             return None
         if kind in _NEEDS_TWO and other == server:
             return None

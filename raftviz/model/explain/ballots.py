@@ -19,6 +19,8 @@ from raft.core.messages import (
 from raft.core.value import value
 from raft.wire.frames import JsonMessage, PeerMessage
 from raftviz.model.maelstrom import is_accepted, rpc_of
+from raftviz.model.quorum import voters_of
+from raftviz.model.reach import is_connected
 from raftviz.model.rpc import Rpc
 from raftviz.model.server_view import ServerView
 from raftviz.model.view import ClusterView
@@ -75,19 +77,6 @@ def candidates_of(view: ClusterView) -> list[ServerView]:
 def election_term(candidate: ServerView) -> Term:
     """Return the term that the server campaigns for. A pre-candidate asks about its next term."""
     return Term(candidate.term + 1) if candidate.role is Role.PRE_CANDIDATE else candidate.term
-
-
-def electorates(server: ServerView, view: ClusterView) -> tuple[tuple[ServerId, ...], ...]:
-    """Return the sets of which the server needs a majority: two if its configuration is joint."""
-    known = server.configuration
-    if known.outgoing:
-        return known.outgoing, known.voters
-    return (known.voters or tuple(view.servers),)
-
-
-def voters_of(server: ServerView, view: ClusterView) -> list[ServerId]:
-    """Return the voters of the server's own configuration, sorted."""
-    return sorted({voter for half in electorates(server, view) for voter in half})
 
 
 def ballots_of(candidate: ServerView, view: ClusterView) -> list[BallotState]:
@@ -194,15 +183,6 @@ def _stage_without_message(voter: ServerView, candidate: ServerView) -> BallotSt
     if voter.disk.synced is not None and candidate.id in voter.disk.synced.replies_to:
         return BallotStage.REPLY_AWAITS_DISK
     return BallotStage.SILENT
-
-
-def is_connected(view: ClusterView, server: ServerId, other: ServerId) -> bool:
-    """Return whether a request and its reply can pass. A link that holds messages counts."""
-    links = view.links.get((server, other)), view.links.get((other, server))
-    return not any(
-        link is not None and (link.cut or link.reset or link.stalled or link.lost_share >= 1)
-        for link in links
-    )
 
 
 def supporters_of(winner: ServerView, view: ClusterView) -> set[ServerId]:

@@ -5,8 +5,10 @@ from __future__ import annotations
 from typing import NamedTuple
 
 from raft.core.messages import ServerId
-from raftviz.model.explain.statement import Statement, forgotten_among, is_quorum, share_text
+from raftviz.model.explain.statement import Statement, share_text
 from raftviz.model.presentation import Weight
+from raftviz.model.quorum import is_quorum
+from raftviz.model.reach import forgotten_among
 from raftviz.model.server_view import ServerView
 from raftviz.model.storage.power import lost_entries
 from raftviz.model.storage.text import (

@@ -9,10 +9,11 @@ from raft.core.events import EntriesAppended, Role, RoleChanged
 from raft.core.messages import Entry, ServerId, Term
 from raftviz.model import events as ev
 from raftviz.model.explain.requests import outcome_of
-from raftviz.model.explain.statement import Statement, is_connected_to_quorum
+from raftviz.model.explain.statement import Statement
 from raftviz.model.key_value import Write, write_of, writes_in
 from raftviz.model.operation_view import OperationView
 from raftviz.model.presentation import Weight
+from raftviz.model.reach import is_connected_to_quorum
 from raftviz.model.server_view import ServerView
 from raftviz.model.storage.overwrites import NEXT_ACTION
 from raftviz.model.text.values import operation_text

@@ -18,14 +18,8 @@ from raft.core.messages import (
     ServerId,
 )
 from raftviz.model.explain.ballots import ballots_of
-from raftviz.model.explain.statement import (
-    can_commit,
-    is_broken,
-    is_quorum,
-    reached_by,
-    reaches_quorum,
-    rules_for,
-)
+from raftviz.model.quorum import is_quorum
+from raftviz.model.reach import can_commit, reached_by, reaches_quorum, rules_for
 from raftviz.model.rpc import Rpc
 from raftviz.model.server_view import ServerView
 from raftviz.model.view import ClusterView
@@ -83,7 +77,7 @@ def _acknowledgements_in_flight(
 def _can_reply(follower: ServerView, leader: ServerView, view: ClusterView) -> bool:
     """Return whether a follower's acknowledgement would arrive, and count."""
     link = rules_for(Rpc.APPEND_ENTRIES_REPLY, follower.id, leader.id, view)
-    return follower.process.is_running and not follower.forgotten and not is_broken(link)
+    return follower.process.is_running and not follower.forgotten and not link.is_broken
 
 
 def is_readmission_in_flight(view: ClusterView) -> bool:

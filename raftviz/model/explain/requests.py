@@ -9,18 +9,11 @@ from raft.printable import printable
 from raft.wire.frames import Consistency
 from raftviz.model.events import OperationKind, Outcome
 from raftviz.model.explain.prospects import is_only_committer
-from raftviz.model.explain.statement import (
-    Statement,
-    can_commit,
-    contact_verb,
-    has_guesses,
-    is_connected_to_quorum,
-    reached_by,
-    reaches_quorum,
-)
+from raftviz.model.explain.statement import Statement, contact_verb, has_guesses
 from raftviz.model.link_rules import CLIENT
 from raftviz.model.operation_view import OperationView
 from raftviz.model.presentation import Weight
+from raftviz.model.reach import can_commit, is_connected_to_quorum, reached_by, reaches_quorum
 from raftviz.model.text.messages import LONG, SHORT
 from raftviz.model.text.values import operation_text, value_text
 from raftviz.model.view import ClusterView

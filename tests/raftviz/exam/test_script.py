@@ -6,9 +6,10 @@ from random import Random
 import pytest
 
 from raft.core.events import Role
+from raft.core.quorum import majority
 from raftviz.api.options import LabOptions
 from raftviz.exam.analysis import analyse
-from raftviz.exam.logs import MAX_ENTRIES, MAX_SERVERS, MAX_TERM, format_logs, majority, voters_for
+from raftviz.exam.logs import MAX_ENTRIES, MAX_SERVERS, MAX_TERM, format_logs, voters_for
 from raftviz.lab.launch.batch import run_batch
 from raftviz.model.view import ClusterView
 from raftviz.script.logs import logs_walkthrough
@@ -25,7 +26,9 @@ def random_logs(seed):
     rng = Random(seed)
     logs = [()] * rng.choice([2, 3, 3, 4, 5, 5])
     for term in range(1, rng.randint(2, 9)):
-        able = [n for n, log in enumerate(logs) if len(voters_for(log, logs)) >= majority(logs)]
+        able = [
+            n for n, log in enumerate(logs) if len(voters_for(log, logs)) >= majority(len(logs))
+        ]
         leader = rng.choice(able)
         logs[leader] = log = (logs[leader] + (term,) * rng.choice([0, 1, 1, 2, 3]))[:8]
         for follower, own in enumerate(logs):

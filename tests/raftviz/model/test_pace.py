@@ -23,6 +23,7 @@ from raftviz.model.pace import (
     ROUTINE_HOP,
     PacePhase,
     Pacer,
+    _lacks_majority,
     rate_fields,
     waiting_rate,
 )
@@ -205,3 +206,19 @@ def test_a_thaw_returns_to_the_rate_that_was_chosen_last():
     run = timed("rate auto; freeze; thaw; rate 1/2; rate 0; thaw")
     answers = [event.what.answer for _, event in run if isinstance(event.what, ev.CommandGiven)]
     assert (answers[2], answers[5]) == ("time runs at the automatic rate", "time runs at ×1/2")
+
+
+@pytest.mark.parametrize(
+    ("killed", "lacks_majority"),
+    [
+        pytest.param("3 4 5", False, id="two voters run, and no learner"),
+        pytest.param("2 3", True, id="one voter runs, and both learners"),
+    ],
+)
+def test_learners_do_not_count_toward_a_majority(killed, lacks_majority):
+    script = f"{ELECTED}; add 4 as learner; add 5 as learner; kill {killed}"
+    view = ClusterView()
+    for _, event in timed(script, servers=3):
+        view.apply(event)
+    assert view.servers[1].configuration.learners == (4, 5)
+    assert _lacks_majority(1, view) is lacks_majority

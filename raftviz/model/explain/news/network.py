@@ -7,9 +7,10 @@ from dataclasses import replace
 from raft.core.messages import ServerId
 from raftviz.model import events as ev
 from raftviz.model.explain.situation import situation_of
-from raftviz.model.explain.statement import Statement, rules_for
+from raftviz.model.explain.statement import Statement
 from raftviz.model.link_rules import MESSAGE_KINDS
 from raftviz.model.presentation import Weight
+from raftviz.model.reach import rules_for
 from raftviz.model.text.servers import names_of
 from raftviz.model.view import ClusterView
 

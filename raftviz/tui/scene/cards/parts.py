@@ -10,6 +10,7 @@ from rich.style import Style
 from textual.geometry import Region
 
 from raft.core.value import value
+from raftviz.model.quorum import Count
 from raftviz.model.text.nouns import plural
 from raftviz.tui.draw.box import DASHED, FILLED, HEAVY, ROUNDED, draw_box
 from raftviz.tui.draw.canvas import (
@@ -23,7 +24,6 @@ from raftviz.tui.draw.canvas import (
 )
 from raftviz.tui.draw.theme import Palette, TermColours, mix
 from raftviz.tui.scene.cards.face import Body, CardStatus, Face
-from raftviz.tui.scene.sides import Count
 
 INSET = 2
 """The cells between the side of a card with a body and its text: the edge and a blank."""
