@@ -15,6 +15,7 @@ from raftviz.commands.syntax.reader import (
     read_rate,
 )
 from raftviz.commands.syntax.spec import CommandSpec, OnServers, Takes, on_servers, written
+from raftviz.model.text.lists import alternatives
 
 DISK_WORDS = ("slow", "full", "failsync", "tear", "ok", "flip", "wipe")
 FILES = ("log", "vote", "snapshot")
@@ -99,7 +100,7 @@ def _disk(reader: Reader) -> Disk:
     if word == "flip":
         return Disk(servers, _flip(reader))
     if word not in _FAULTS:
-        raise ReadingError(column, f"{', '.join(DISK_WORDS[:-1])} or wipe", DISK_WORDS)
+        raise ReadingError(column, alternatives(DISK_WORDS), DISK_WORDS)
     return Disk(servers, _FAULTS[word])
 
 

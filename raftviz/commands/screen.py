@@ -5,11 +5,10 @@ They write the settings file or a screenshot, so only the user can run them.
 
 from __future__ import annotations
 
-from collections.abc import Sequence
-
 from raft.core.value import value
 from raftviz.commands.syntax.reader import Reader
 from raftviz.commands.syntax.spec import CommandSpec, written
+from raftviz.model.text.lists import alternatives
 
 LAYOUT_NAMES = ("auto", "cluster", "logs", "lesson", "projector", "everything")
 THEME_NAMES = ("dark", "light", "high-contrast", "colour-blind")
@@ -51,11 +50,6 @@ class Screenshot:
 
 
 ScreenCommand = SetLayout | SetTheme | SetAscii | Screenshot
-
-
-def alternatives(names: Sequence[str]) -> str:
-    """Format at least two names as "a, b or c"."""
-    return f"{', '.join(names[:-1])} or {names[-1]}"
 
 
 def _one_of(reader: Reader, names: tuple[str, ...]) -> str:

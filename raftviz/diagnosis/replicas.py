@@ -19,6 +19,7 @@ from raftviz.model.checkers.replicas import (
 )
 from raftviz.model.events import Event, Topic, Verdict
 from raftviz.model.key_value import command_text
+from raftviz.model.text.lists import series
 from raftviz.model.text.prefixes import common_prefix
 from raftviz.model.view import ClusterView
 
@@ -176,5 +177,4 @@ def _causes(difference: ReplicaDifference) -> str:
     causes.insert(0 if follows_query else len(causes), "a query or check that changes the state")
     if difference.restored:
         causes.insert(0, "state that restore loses or alters")
-    *others, last = causes
-    return f"{', '.join(others)}, and {last}"
+    return series(causes, before_last=", and ")

@@ -6,6 +6,7 @@ from collections.abc import Iterable
 from dataclasses import dataclass
 
 from raftviz.exam.logs import Logs
+from raftviz.model.text.lists import series
 
 WIDTH = 79
 """The longest line of text, which fits a terminal of 80 columns."""
@@ -26,8 +27,7 @@ class Names:
 
     def servers(self, servers: Iterable[int]) -> str:
         """Name one server or more as ``S1``, ``S1 and S2`` or ``S1, S2 and S3``."""
-        *others, last = map(self.server, servers)
-        return f"{', '.join(others)} and {last}" if others else last
+        return series(map(self.server, servers))
 
     def index(self, position: int) -> int:
         """Return the index of the entry at this position in a log."""

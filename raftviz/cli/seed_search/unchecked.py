@@ -9,6 +9,7 @@ from raftviz.api.lab import LabError
 from raftviz.model.checkers.coverage import Gap, Missing
 from raftviz.model.checkers.linearizability import NO_ANSWER, OVER_LIMIT
 from raftviz.model.checkers.properties import SafetyProperty
+from raftviz.model.text.lists import series
 from raftviz.script.parser import read_script
 from raftviz.seeds.run import SeedJob, SeedTotals, play
 
@@ -58,5 +59,4 @@ def _names(gap: Gap) -> str:
         return "safety"
     if gap.missing in (Missing.CERTAIN_LOGS, Missing.LOGS):
         return "the safety of logs"
-    *others, last = names
-    return f"{', '.join(others)} and {last}"
+    return series(names)

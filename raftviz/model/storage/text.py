@@ -8,6 +8,7 @@ from raft.wire.frames import DiskSynced
 from raftviz.model.events import ServerExited, Verdict
 from raftviz.model.server_view import ServerView
 from raftviz.model.storage.power import lost_entries
+from raftviz.model.text.lists import series
 from raftviz.model.text.servers import listed, servers_text
 from raftviz.model.view import ClusterView
 
@@ -34,9 +35,7 @@ def unsynced_text(server: ServerView) -> str:
     unsynced = server.unsynced
     if in_log := range(max(unsynced.start, server.log.first_index), unsynced.stop):
         parts.append(indexes_text(in_log))
-    if len(parts) <= 1:
-        return "".join(parts)
-    return f"{', '.join(parts[:-1])} and {parts[-1]}"
+    return series(parts)
 
 
 def waiting_text(synced: DiskSynced | None) -> str:

@@ -7,6 +7,7 @@ from collections.abc import Iterable
 
 from raft.core.messages import ServerId
 from raftviz.model.link_rules import CLIENT
+from raftviz.model.text.lists import series
 
 IN_CAPTION = 3
 """The most servers that a caption names. More are counted."""
@@ -23,8 +24,7 @@ def end_text(end: int) -> str:
 
 def listed(servers: Iterable[int]) -> str:
     """Name one server or more as ``S1``, ``S1 and S2`` or ``S1, S2 and S3``."""
-    *others, last = map(end_text, servers)
-    return f"{', '.join(others)} and {last}" if others else last
+    return series(map(end_text, servers))
 
 
 def names_of(servers: Iterable[int], most: int = IN_CAPTION) -> str:

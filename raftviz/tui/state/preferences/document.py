@@ -9,7 +9,8 @@ from typing import Any
 
 from raft.core.value import value
 from raft.printable import printable
-from raftviz.commands.screen import LAYOUT_NAMES, THEME_NAMES, alternatives
+from raftviz.commands.screen import LAYOUT_NAMES, THEME_NAMES
+from raftviz.model.text.lists import alternatives
 
 VERSION = 1
 """The version of the format. A file that states none has version 1."""
