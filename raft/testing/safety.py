@@ -253,7 +253,6 @@ class Safety:
 
     def __init__(self, first: Configuration) -> None:
         self._checker = _DiskChecker(first, self.state)
-        self.reads_answered = 0
 
     @property
     def committed(self) -> tuple[Entry, ...]:
@@ -316,7 +315,6 @@ class Safety:
 
     def read_answered(self, server: ServerId, read: ReadState, last_applied: Index) -> None:
         """Check that a read sees every entry that was committed before the read began (§8)."""
-        self.reads_answered += 1
         self._checker.read_answered(server, read)
         if last_applied < read.index:
             raise Violation(

@@ -48,11 +48,6 @@ def walkthrough_script(answer: LogsAnswer) -> WalkthroughScript:
     return WalkthroughScript(text, tuple(writer.parts))
 
 
-def walkthrough_text(answer: LogsAnswer) -> str:
-    """Return the text of ``walkthrough_script``."""
-    return walkthrough_script(answer).text
-
-
 class _Writer:
     """Writes the scenes in order, while its director tracks the state of the servers."""
 

@@ -17,7 +17,7 @@ from raftviz.exam.analysis import analyse
 from raftviz.exam.answers.answer import solve
 from raftviz.exam.answers.problem import read_problem
 from raftviz.exam.answers.report import report
-from raftviz.exam.answers.walkthrough import walkthrough_text
+from raftviz.exam.answers.walkthrough import walkthrough_script
 from raftviz.exam.logs import format_logs
 from raftviz.exam.questions import KINDS, generate
 from raftviz.exam.reading import read_logs
@@ -78,7 +78,7 @@ def reports():
 
 def scripts():
     for text in ("- | -", "1 1 2 | 1 1 | 1 1 3", "3 | 1 | 1", "1 2 4 | 1 2 4 | 1 5 | 3 | -"):
-        yield from walkthrough_text(solve(read_problem(text))).splitlines()
+        yield from walkthrough_script(solve(read_problem(text))).text.splitlines()
     yield "=== the scene of 1 2 | 1 | -"
     yield from scene_commands(analyse(read_logs("1 2 | 1 | -").logs))
 
