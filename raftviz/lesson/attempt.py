@@ -92,7 +92,7 @@ class Attempt:
     @property
     def _is_refereed(self) -> bool:
         """Whether the referee decides when the goal counts. Otherwise it only advises."""
-        return self.referee is not None and self._lesson.format > 1
+        return self.referee is not None and self._lesson.is_strict
 
     @property
     def is_lost(self) -> bool:
@@ -143,7 +143,7 @@ class Attempt:
         if replica is None or self.step.plays:  # a tour's reader makes no moves
             return
         evaluate = partial(self._evaluate, replica)
-        self.referee = Referee(self.step, replica, evaluate, strict=self._lesson.format > 1)
+        self.referee = Referee(self.step, replica, evaluate, strict=self._lesson.is_strict)
         self.judge()
 
     def stop(self) -> None:

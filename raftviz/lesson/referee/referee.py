@@ -125,7 +125,7 @@ class Referee:
     def __init__(self, step: Step, view: ClusterView, evaluate: Evaluate, *, strict: bool) -> None:
         """Start judging an attempt at a step, from the cluster's present state.
 
-        With ``strict`` (lesson format 2), the student must give the commands that the task names.
+        With ``strict``, the student must give the commands that the task names.
         Otherwise only their verbs are compared.
         """
         self._view = view
