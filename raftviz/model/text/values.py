@@ -103,7 +103,7 @@ def printed_text(what: ev.Printed) -> str:
 
 def exit_text(exited: ev.ServerExited, settings: ev.LabStarted) -> str:
     """Return how a server exited. A simulated process is killed without a signal."""
-    is_killed = exited.expected and not exited.is_orderly(settings)
+    is_killed = exited.expected and not exited.is_orderly
     return "killed" if is_killed and settings.in_process else exited.how
 
 

@@ -83,7 +83,11 @@ class Programs:
 
     def restart(self, server, *damage, **state):
         self.stream.time += 0.001
-        self.emit(ev.ServerExited(server, 80 + server, "killed", True), *damage, spawned(server))
+        self.emit(
+            ev.ServerExited(server, 80 + server, "killed", True, status=-9),
+            *damage,
+            spawned(server),
+        )
         self.emit((server, server_state(server, **state)))
 
     def found(self):

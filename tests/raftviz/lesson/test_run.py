@@ -43,7 +43,7 @@ KILL = Step(
 
 
 def exited(server: int) -> ServerExited:
-    return ServerExited(ServerId(server), 80 + server, "killed (SIGKILL)", expected=True)
+    return ServerExited(ServerId(server), 80 + server, "killed (SIGKILL)", expected=True, status=-9)
 
 
 def restarted(server: int) -> list[Emitted]:

@@ -156,7 +156,9 @@ class SimulatedLab:
         if server in self.network.cores:
             self.network.crash(server)
             self.paused.discard(server)
-            self._tell(ServerExited(server, 80 + server, "killed (SIGKILL)", expected=True))
+            self._tell(
+                ServerExited(server, 80 + server, "killed (SIGKILL)", expected=True, status=-9)
+            )
         else:
             self.network.restart(server)
             self.network.take_trace()

@@ -51,7 +51,10 @@ def round_trip(view: ClusterView) -> ClusterView:
 
 def test_host_faults_survive_a_restart() -> None:
     emitted: list[Emitted] = [*cluster(3), WORST, RuleBroken(S3, "vote-twice")]
-    emitted += [ServerClockChanged(S3, 1.5), ev.ServerExited(S3, 83, "killed (SIGKILL)", True)]
+    emitted += [
+        ServerClockChanged(S3, 1.5),
+        ev.ServerExited(S3, 83, "killed (SIGKILL)", True, status=-9),
+    ]
     view = folded(*emitted)
     server = view.servers[S3]
     assert (server.host.disk_faults, server.host.clock, server.host.broken) == (

@@ -224,7 +224,7 @@ def test_a_dead_server_keeps_what_is_on_its_disk_alone() -> None:
         *cluster(3, leader=2, term=1, log=log),
         (2, VoteCast(Term(1), S1, AlreadyVoted(S2))),
         ServerPaused(S2),
-        ServerExited(S2, 82, "killed (SIGKILL)", expected=True),
+        ServerExited(S2, 82, "killed (SIGKILL)", expected=True, status=-9),
     )
     dead = view.servers[S2]
     assert (dead.term, dead.voted_for, dead.log.entries) == (1, 2, log)
@@ -244,7 +244,7 @@ def test_a_dead_server_keeps_what_is_on_its_disk_alone() -> None:
 def test_late_events_of_a_dead_server_update_only_persistent_state() -> None:
     view = folded(
         *cluster(3, leader=2, term=1, log=entries(1)),
-        ServerExited(S2, 82, "killed", expected=True),
+        ServerExited(S2, 82, "killed", expected=True, status=-9),
         (2, EntriesAppended(Index(2), entries(1))),
         (2, CommitAdvanced(Index(2))),
         (2, TimerArmed(TimerKind.HEARTBEAT, 9.0, 0.05)),
@@ -258,7 +258,7 @@ def test_late_events_of_a_dead_server_update_only_persistent_state() -> None:
 def test_a_new_process_is_unknown_until_it_reports_its_state() -> None:
     view = folded(
         *cluster(3, leader=2, term=1, log=entries(1)),
-        ServerExited(S2, 82, "killed", expected=True),
+        ServerExited(S2, 82, "killed", expected=True, status=-9),
         spawned(2, pid=99),
         (2, CommitAdvanced(Index(1))),
     )

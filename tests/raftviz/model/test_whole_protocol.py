@@ -110,7 +110,7 @@ def test_a_log_continues_after_its_snapshot() -> None:
 
 
 def test_a_dead_server_keeps_its_snapshot() -> None:
-    view = folded(*THREE, compacted(1, 3, 4), ServerExited(S1, 81, "killed", True))
+    view = folded(*THREE, compacted(1, 3, 4), ServerExited(S1, 81, "killed", True, status=-9))
     server = view.servers[S1]
     assert (server.log.first_index, server.log.snapshot, server.machine.kv) == (4, (3, 1), {})
     assert round_trip(view) == view
@@ -138,7 +138,7 @@ def test_unreported_entries_before_a_snapshot_stay_unknown() -> None:
 
 def test_a_prefix_that_does_not_lead_to_the_snapshot_is_forgotten() -> None:
     wrong = (*entries(1), put(b"q", b"7"), put(b"q", b"8"))
-    dies = ServerExited(S1, 81, "killed", True)
+    dies = ServerExited(S1, 81, "killed", True, status=-9)
     state = server_state(1, term=3, log=(), commit=3, behind=(3, 3))
     view = folded(*cluster(3, term=1, log=wrong, commit=0), dies, spawned(1), (1, state))
     server = view.servers[S1]

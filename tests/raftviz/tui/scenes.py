@@ -205,7 +205,7 @@ def replication(rate: float = 0.05) -> list[Moment]:
 def split_vote(rate: float = 0.05) -> list[Moment]:
     """S5 is dead; S1 and S3 both ask for the votes of term 4; each has one of the others."""
     begin = cluster(5, leader=5, term=3, log=LOG[:COMMITTED])
-    begin += [ServerExited(ServerId(5), 85, "killed (SIGKILL)", True)]
+    begin += [ServerExited(ServerId(5), 85, "killed (SIGKILL)", True, status=-9)]
     for candidate in (1, 3):
         begin += [
             (candidate, TermChanged(Term(4))),

@@ -76,7 +76,7 @@ async def test_the_first_screen_offers_the_main_actions():
 
 async def test_a_narrow_footer_keeps_quit_beside_the_repair_of_a_crash():
     lab = quiet_lab()
-    lab.feed(ServerExited(2, 82, "killed", True))
+    lab.feed(ServerExited(2, 82, "killed", True, status=-9))
     async with explorer(lab, NARROW) as pilot:
         *_, footer = text_of(pilot).splitlines()
     for offer in ("n next", "r restart S2", "Space freeze", "? help", "q quit"):
@@ -85,7 +85,7 @@ async def test_a_narrow_footer_keeps_quit_beside_the_repair_of_a_crash():
 
 async def test_a_dead_server_joins_the_minority_so_that_the_majority_can_elect():
     lab = quiet_lab()
-    lab.feed(ServerExited(2, 82, "killed", True))
+    lab.feed(ServerExited(2, 82, "killed", True, status=-9))
     async with explorer(lab, NARROW) as pilot:
         await pilot.press("%")
         await show(pilot)
@@ -110,7 +110,7 @@ async def test_a_menu_shows_the_state_and_follows_the_server():
         for shown in ("currentTerm", "votedFor", "commitIndex", "pid ", "disk 2 slow 100ms"):
             assert shown in text_of(pilot)
         await pilot.press("down")
-        lab.feed(ServerExited(2, 82, "killed", True))
+        lab.feed(ServerExited(2, 82, "killed", True, status=-9))
         await show(pilot)
         await pilot.press("enter")  # the highlighted kill no longer applies
         await click(pilot, "faults")

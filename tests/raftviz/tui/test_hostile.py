@@ -96,7 +96,7 @@ async def test_nothing_hostile_reaches_the_terminal(size: tuple[int, int]) -> No
 async def test_answers_are_letters(evil: bytes) -> None:
     words = evil.decode("utf-8", "surrogateescape")
     lab = lab_of(replication())
-    lab.react("kill 2", ServerExited(ServerId(2), 82, words, False), answer=words)
+    lab.react("kill 2", ServerExited(ServerId(2), 82, words, False, status=1), answer=words)
     lab.react("kill 2", ok=False, answer=words)
     async with explorer(lab) as pilot:
         for _ in range(2):

@@ -300,7 +300,11 @@ async def test_light_and_dark() -> None:
 async def test_keys_say_what_happened_to_the_command() -> None:
     lab = FakeLab()
     lab = lab_of(replication())
-    lab.react("kill 2", ServerExited(ServerId(2), 82, "killed (SIGKILL)", True), answer="S2 killed")
+    lab.react(
+        "kill 2",
+        ServerExited(ServerId(2), 82, "killed (SIGKILL)", True, status=-9),
+        answer="S2 killed",
+    )
     lab.react("restart 2", ok=False, answer="S2 is not dead")
     async with explorer(lab) as pilot:
         await press(pilot, "k")
@@ -370,7 +374,7 @@ async def test_keys_work_with_caps_lock_and_other_layouts_but_typed_text_stays()
 async def test_restart_takes_a_crashed_server_unless_the_user_chose_one() -> None:
     lab = lab_of(replication())
     async with explorer(lab) as pilot:
-        lab.feed(ServerExited(ServerId(1), 85, "killed (SIGKILL)", True))
+        lab.feed(ServerExited(ServerId(1), 85, "killed (SIGKILL)", True, status=-9))
         await show(pilot)
         await press(pilot, "r", "2", "r")
         assert lab.commands == ["restart 1", "restart 2"]

@@ -22,7 +22,7 @@ from tests.raftviz.tui.teaching.test_walkthrough import story
 from tests.support.fake_lab import FakeLab, cluster, entries, server_state, started
 
 AUTOMATIC = ClockChanged(0.0, 0.0, NOMINAL_RATE, auto_rate=True)
-KILLED = ServerExited(ServerId(1), 81, "killed (SIGKILL)", expected=True)
+KILLED = ServerExited(ServerId(1), 81, "killed (SIGKILL)", expected=True, status=-9)
 
 
 @pytest.mark.thorough_variants

@@ -126,7 +126,7 @@ async def test_a_held_message_is_inspected_and_dropped_in_real_time():
 @pytest.mark.thorough
 def test_a_chatty_server_displaces_neither_events_nor_the_lines_of_another():
     lab = programs()
-    lab.feed((2, Printed("KeyError: 3")), ServerExited(2, 82, "exit status 1", False))
+    lab.feed((2, Printed("KeyError: 3")), ServerExited(2, 82, "exit status 1", False, status=1))
     lab.feed(*((1, Printed(f"tick {n}")) for n in range(2 * MAX_LINES)))
     state = state_of(lab)
     assert texts(state, search="keyerror") == ["S2> KeyError: 3"]
@@ -196,7 +196,7 @@ async def test_a_traceback_is_listed_verbatim_and_a_long_line_is_read_in_full():
     long = " ".join(f"word{n}" for n in range(60))
     lines = long, '  File "raft.py", line 9', "\tlog[3] → x", "IndexError: no such index"
     lab.feed(*((2, Printed(line)) for line in lines), at=1.5)
-    lab.feed(ServerExited(2, 82, "exit status 1", False))
+    lab.feed(ServerExited(2, 82, "exit status 1", False, status=1))
     async with explorer(lab, NARROW) as pilot:
         assert '1.500  ┃ S2>   File "raft.py", line 9' in text_of(pilot)
         assert "┃ S2>     log[3] → x" in text_of(pilot)
@@ -215,7 +215,7 @@ async def test_a_traceback_is_listed_verbatim_and_a_long_line_is_read_in_full():
 async def test_a_server_that_was_killed_on_purpose_does_not_take_the_place_of_the_leader():
     lab = programs()
     lab.feed((3, RoleChanged(Role.LEADER, 1, RoleReason.REPORTED)), (3, Printed("I lead")))
-    lab.feed(ServerExited(1, 81, "SIGKILL", True))
+    lab.feed(ServerExited(1, 81, "SIGKILL", True, status=-9))
     async with explorer(lab, NARROW) as pilot:
         await pilot.press("exclamation_mark")
         await show(pilot)

@@ -36,7 +36,7 @@ def configures(index, voters, outgoing=()):
 
 
 def restarts(server, *damage, **state):
-    exits = ev.ServerExited(server, 80 + server, "killed", True)
+    exits = ev.ServerExited(server, 80 + server, "killed", True, status=-9)
     return exits, *damage, spawned(server), (server, server_state(server, **state))
 
 

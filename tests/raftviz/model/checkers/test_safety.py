@@ -148,7 +148,7 @@ def test_others_may_change_their_logs() -> None:
     steps_down = (2, RoleChanged(Role.FOLLOWER, Term(5), RoleReason.HIGHER_TERM))
     assert checked(*emitted, (3, EntriesTruncated(Index(2)))) == []
     assert checked(*emitted, steps_down, (2, EntriesTruncated(Index(2)))) == []
-    dies = ServerExited(ServerId(2), 82, "killed", expected=True)
+    dies = ServerExited(ServerId(2), 82, "killed", expected=True, status=-9)
     assert checked(*emitted, dies, spawned(2), (2, server_state(2, term=4, log=entries(1)))) == []
 
 
@@ -192,7 +192,7 @@ def test_a_leader_without_a_committed_entry_breaks_completeness() -> None:
 
 def wiped(server: int) -> list[Emitted]:
     """A server crashes and restarts with an empty disk."""
-    dies = ServerExited(ServerId(server), 82, "killed", expected=True)
+    dies = ServerExited(ServerId(server), 82, "killed", expected=True, status=-9)
     return [dies, spawned(server), (server, server_state(server))]
 
 
@@ -258,7 +258,7 @@ def test_two_entries_applied_at_one_index_break_machine_safety() -> None:
 
 
 def test_a_restarted_server_must_apply_the_same_entries() -> None:
-    dies = ServerExited(ServerId(1), 81, "killed", expected=True)
+    dies = ServerExited(ServerId(1), 81, "killed", expected=True, status=-9)
     emitted = [*cluster(3, log=entries(1, 1)), dies]
     assert checked(*emitted, spawned(1), (1, server_state(1, log=entries(1, 1), commit=2))) == []
     found = checked(*emitted, spawned(1), (1, server_state(1, log=entries(1, 2), commit=2)))

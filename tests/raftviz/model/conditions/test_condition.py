@@ -49,7 +49,7 @@ TOLD: list[Emitted] = [
     *cluster(5, leader=2, term=3, log=[*entries(1, 3), PUT]),
     ClockChanged(7.5, 0.0, 0.25),
     ServerPaused(S3),
-    ServerExited(S5, 85, "killed", expected=True),
+    ServerExited(S5, 85, "killed", expected=True, status=-9),
     OperationInvoked(1, OperationKind.PUT, b"x", b"9", ServerId(0)),
     OperationReturned(1, Outcome.OK, False, b"", ""),
     OperationInvoked(2, OperationKind.GET, b"x", b"", S2),
@@ -157,7 +157,7 @@ def test_a_condition_on_a_missing_value_does_not_hold(text: str) -> None:
     ],
 )
 def test_a_server_that_lacks_something_hides_no_other_one(text: str, holds: bool) -> None:
-    dead = ServerExited(ServerId(1), 81, "killed", expected=True)
+    dead = ServerExited(ServerId(1), 81, "killed", expected=True, status=-9)
     view = folded(*cluster(3, leader=2, term=3, log=[*entries(1, 3), PUT]), dead)
     assert Condition(text).holds(view) == holds
 
@@ -364,7 +364,7 @@ def test_values_are_not_shared_with_the_view() -> None:
         ([server_state(1, term=2, leader=3, log=entries(1, 2), commit=1)], False),
         ([server_state(1, term=2, leader=2, log=entries(1, 2), commit=2)], False),
         ([server_state(1, term=3, leader=3, log=entries(1, 2), commit=2)], False),
-        ([ServerExited(ServerId(1), 81, "killed", expected=True)], False),
+        ([ServerExited(ServerId(1), 81, "killed", expected=True, status=-9)], False),
     ],
     ids=["all is done", "log behind", "not applied", "another leader", "new term", "one is dead"],
 )
@@ -383,7 +383,10 @@ def test_a_leader_whose_own_term_has_no_entry_yet_has_not_settled_its_cluster() 
     ("emitted", "reason"),
     [
         (
-            [*cluster(3, leader=3, term=1), ServerExited(S3, 83, "killed", expected=True)],
+            [
+                *cluster(3, leader=3, term=1),
+                ServerExited(S3, 83, "killed", expected=True, status=-9),
+            ],
             "S3 is down",
         ),
         (cluster(3), "there is no leader"),

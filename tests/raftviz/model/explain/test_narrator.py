@@ -43,16 +43,22 @@ def test_the_set_up_of_a_scene_is_not_narrated():
             narrator.on_event(event)
         return list(iter(narrator.next_sentence, None))
 
-    step, crash = StepTaught("A lesson", "step 1", ""), ServerExited(1, 0, "killed", True)
+    step, crash = (
+        StepTaught("A lesson", "step 1", ""),
+        ServerExited(1, 0, "killed", True, status=-9),
+    )
     (state,) = told(*cluster(3), crash, step)
     assert state.startswith("2 of 3 servers are alive")
     assert told(*cluster(3)) == told(crash) == []
     assert told(step) == [state]
-    assert told(ServerExited(2, 0, "killed", True)) == ["S2 crashed: killed"]
+    assert told(ServerExited(2, 0, "killed", True, status=-9)) == ["S2 crashed: killed"]
 
 
 def test_a_verdict_is_never_left_out():
-    narrator, deaths = Narrator(), [ServerExited(n, 0, "killed", True) for n in range(1, 10)]
+    narrator, deaths = (
+        Narrator(),
+        [ServerExited(n, 0, "killed", True, status=-9) for n in range(1, 10)],
+    )
     for event in Stream().events(*cluster(9), Verdict("Election Safety", "§5.2", "two"), *deaths):
         narrator.on_event(event)
     assert "Election Safety is violated: two (section 5.2)" in iter(narrator.next_sentence, None)

@@ -22,7 +22,7 @@ def leader(server, term):
 
 
 def killed(server):
-    return ev.ServerExited(server, 80 + server, "killed", True)
+    return ev.ServerExited(server, 80 + server, "killed", True, status=-9)
 
 
 def cut(src, dst):

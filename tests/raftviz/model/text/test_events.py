@@ -224,8 +224,11 @@ NOTABLE: list[tuple[Emitted, str]] = [
     (Warned("it is late"), "warning: it is late"),
     (spawned(2), "S2 starts as process 82"),
     (ServerSpawned(2, 82, "127.0.0.1:7010", 41373), "S2 starts as process 82 on port 41373"),
-    (ServerExited(S2, 82, "killed (SIGKILL)", True), "S2 crashed: killed (SIGKILL)"),
-    (ServerExited(S2, 82, "exit status 3", False), "S2 exited unexpectedly: exit status 3"),
+    (ServerExited(S2, 82, "killed (SIGKILL)", True, status=-9), "S2 crashed: killed (SIGKILL)"),
+    (
+        ServerExited(S2, 82, "exit status 3", False, status=3),
+        "S2 exited unexpectedly: exit status 3",
+    ),
     (ServerExited(S2, 82, "it hangs", False, status=-9), "S2 was terminated: it hangs"),
     (ServerPaused(S2), "S2 is paused (SIGSTOP): its connections stay open"),
     (ServerResumed(S2), "S2 resumes (SIGCONT): its clock kept running"),
@@ -366,7 +369,7 @@ FIVE = cluster(5, leader=2, term=3)
             "S3 gets no messages or votes from S1",
         ),
         (
-            [*FIVE, ServerExited(S3, 83, "killed (SIGKILL)", True)],
+            [*FIVE, ServerExited(S3, 83, "killed (SIGKILL)", True, status=-9)],
             LinkChanged(S2, S3, True, 0.01),
             "the link S2 → S3 is cut: every message on it is lost",
         ),
@@ -467,7 +470,7 @@ def test_a_restart_matters_more_than_a_start() -> None:
     for emitted in (
         started(2),
         spawned(2),
-        ServerExited(S2, 82, "killed (SIGKILL)", True),
+        ServerExited(S2, 82, "killed (SIGKILL)", True, status=-9),
         spawned(2),
     ):
         event = stream.event(emitted)
@@ -498,7 +501,7 @@ WILD = "\x1b]0;title\x07\u202e" * 40
     [
         CommandGiven(WILD, True, WILD),
         Warned(WILD),
-        ServerExited(S2, 82, WILD, False),
+        ServerExited(S2, 82, WILD, False, status=1),
         OperationInvoked(1, OperationKind.PUT, WILD.encode(), WILD.encode(), S2),
         OperationReturned(1, Outcome.FAILED, False, b"", WILD),
         OperationReturned(1, Outcome.OK, True, WILD.encode(), WILD),

@@ -16,7 +16,7 @@ from tests.raftviz.tui.bars.drawing import drawn, state_of, words
 from tests.raftviz.tui.scenes import clock, frozen, partition, replication
 
 VIOLATION = Verdict("Election Safety", "§5.2", "two leaders")
-CRASH = ServerExited(5, 85, "killed", True)
+CRASH = ServerExited(5, 85, "killed", True, status=-9)
 CUT = LinkChanged(1, 2, True, 0.01)
 
 
@@ -60,7 +60,7 @@ def test_a_rate_is_put_into_words():
     ("scene", "events", "first"),
     [
         (replication, (), "k kill"),
-        (replication, (ServerExited(2, 82, "killed", True),), "r restart"),
+        (replication, (ServerExited(2, 82, "killed", True, status=-9),), "r restart"),
         (replication, (LinkChanged(1, 2, True, 0.01),), "h heal"),
         (replication, (clock(0),), "N back y why k kill S2 Space run"),
     ],

@@ -54,7 +54,7 @@ def split(view, *groups):
 
 
 def kill(server, how="killed (SIGKILL)"):
-    server.apply(ev.ServerExited(server.id, 1, how, True))
+    server.apply(ev.ServerExited(server.id, 1, how, True, status=-9))
 
 
 def campaign(server, voters, role=Role.CANDIDATE):

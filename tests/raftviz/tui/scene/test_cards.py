@@ -149,7 +149,7 @@ def test_a_snapshot_shows_its_progress_until_it_is_installed_or_lost():
     assert "snapshot 40%" in card(view, 2)
     view.servers[2].commit_index = 9
     assert "snapshot" not in card(view, 2)
-    emit(view, ev.ServerExited(2, 1, "killed (SIGKILL)", True))
+    emit(view, ev.ServerExited(2, 1, "killed (SIGKILL)", True, status=-9))
     assert view.snapshot_received(2) is None
 
 

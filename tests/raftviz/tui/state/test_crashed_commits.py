@@ -9,7 +9,10 @@ from tests.raftviz.tui.bars.drawing import state_of
 from tests.raftviz.tui.presenting import present
 from tests.raftviz.tui.scenes import COMMITTED, replication
 
-CRASH_THEN_COMMIT = ServerExited(1, 81, "killed", True), (2, CommitAdvanced(COMMITTED + 1))
+CRASH_THEN_COMMIT = (
+    ServerExited(1, 81, "killed", True, status=-9),
+    (2, CommitAdvanced(COMMITTED + 1)),
+)
 
 
 def filled_entries(state):

@@ -63,7 +63,7 @@ from tests.support.fake_lab import Emitted, Stream, cluster, server_state
 def test_how_things_stood_when_one_comes_is_no_news() -> None:
     lab = lab_of(replication())
     lab.feed((2, VoteCast(Term(2), ServerId(4), AlreadyVoted(ServerId(3)))))
-    lab.feed(ServerExited(ServerId(1), 81, "killed (SIGKILL)", True))
+    lab.feed(ServerExited(ServerId(1), 81, "killed (SIGKILL)", True, status=-9))
     before, later = Moment.after(lab.emitted), Moment()
     later.fold(before.view.as_events())
     assert [line.text for line in later.history.notable] == ["5 servers, restored to that moment"]
@@ -74,7 +74,7 @@ def test_how_things_stood_when_one_comes_is_no_news() -> None:
 async def test_dead_and_paused_servers_count_for_no_majority() -> None:
     async with explorer(lab := lab_of(partition())) as pilot:
         assert "majority 3 of 5" in text_of(pilot)
-        lab.feed(ServerExited(ServerId(3), 83, "killed (SIGKILL)", True))
+        lab.feed(ServerExited(ServerId(3), 83, "killed (SIGKILL)", True, status=-9))
         await show(pilot)
         assert "majority 3" not in text_of(pilot)
         assert "minority 2 of 5" in text_of(pilot)
@@ -108,7 +108,12 @@ async def test_a_pending_write_shows_that_there_is_no_majority() -> None:
         pilot.app.state.prompt.last_command = CommandStatus(CommandText("put x 1"), None)
         await show(pilot)
         assert "majority" not in text_of(pilot)
-        lab.feed(*(ServerExited(ServerId(n), 80 + n, "killed (SIGKILL)", True) for n in (1, 3, 4)))
+        lab.feed(
+            *(
+                ServerExited(ServerId(n), 80 + n, "killed (SIGKILL)", True, status=-9)
+                for n in (1, 3, 4)
+            )
+        )
         await show(pilot)
         assert "put x 1  … too few servers are running for a majority" in text_of(pilot)
 

@@ -99,7 +99,9 @@ async def test_the_bottom_line_offers_in_the_past_what_can_be_done_there(watchin
 @pytest.mark.thorough
 async def test_marks_and_conditions_are_places_to_go_to():
     lab = lab_of(scenes.replication())
-    lab.feed(ServerExited(5, 85, "killed", True), CommandGiven("kill 5", True, "S5 killed", 7))
+    lab.feed(
+        ServerExited(5, 85, "killed", True, status=-9), CommandGiven("kill 5", True, "S5 killed", 7)
+    )
     async with explorer(lab, NARROW) as pilot:
         state = pilot.app.state
         await press(pilot, "less_than_sign")
@@ -406,7 +408,9 @@ async def test_the_end_of_a_recording_can_be_forked():
 def test_the_caption_of_a_past_moment_describes_that_moment():
     stream = Stream()
     events = stream.events(*cluster(3), (1, RoleChanged(Role.LEADER, 1, RoleReason.WON_ELECTION)))
-    events += stream.events(ClockChanged(0.0, 0.0, 1.0), ServerExited(1, 81, "killed", True))
+    events += stream.events(
+        ClockChanged(0.0, 0.0, 1.0), ServerExited(1, 81, "killed", True, status=-9)
+    )
     assert Moment.after(events).caption.line.text.startswith("S1 crashed")
 
 
@@ -422,8 +426,8 @@ async def test_a_fork_waits_for_the_recording_to_load():
 async def after_two_crashes():
     """Return the state and the time travel of a viewer who saw S2 crash, and later S3."""
     start = [(0.0, what) for what in cluster(3, leader=1)]
-    first = 0.01, ServerExited(2, 82, "killed", True)
-    second = 0.02, ServerExited(3, 83, "killed", True)
+    first = 0.01, ServerExited(2, 82, "killed", True, status=-9)
+    second = 0.02, ServerExited(3, 83, "killed", True, status=-9)
     state = ScreenState()
     travel = TimeTravel(state)
     travel.lab = lab_of([*start, first, second])

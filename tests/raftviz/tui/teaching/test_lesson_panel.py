@@ -123,7 +123,7 @@ async def test_an_unreachable_goal_is_reported_with_its_reason() -> None:
         await settle(pilot)
         assert "Let S5 lead." in text_of(pilot)
         assert "s reset" not in text_of(pilot)
-        lab.feed(ServerExited(ServerId(5), 85, "killed (SIGKILL)", True))
+        lab.feed(ServerExited(ServerId(5), 85, "killed (SIGKILL)", True, status=-9))
         await settle(pilot)
         for expected in ("S5 is dead, and only it could win.", "s reset"):
             assert expected in text_of(pilot)

@@ -101,7 +101,7 @@ async def test_a_caption_is_withdrawn_when_the_cluster_leaves_the_script():
     async with explorer(lab, NARROW, story(STAGED)) as pilot:
         pilot.app.state.animation.enabled = False
         await press(pilot, "n")
-        lab.feed(ServerExited(ServerId(5), 85, "killed (SIGKILL)", True))
+        lab.feed(ServerExited(ServerId(5), 85, "killed (SIGKILL)", True, status=-9))
         await show(pilot)
         assert "S1 is down" not in text_of(pilot)
         lab.commands.clear()

@@ -58,7 +58,9 @@ async def test_a_new_headline_is_not_deferred_like_other_text(monkeypatch) -> No
     async with explorer(lab, NARROW) as pilot:
         monkeypatch.setattr(pilot.app, "_pace", object())
         monkeypatch.setattr(pilot.app.panels, "animate", lambda **_: None)
-        lab.feed(*(ServerExited(ServerId(n), 85, "killed", True) for n in (1, 2, 3)), at=AT)
+        lab.feed(
+            *(ServerExited(ServerId(n), 85, "killed", True, status=-9) for n in (1, 2, 3)), at=AT
+        )
         before = pilot.app.state.caption.line
         await show(pilot)
         after = pilot.app.state.caption.line

@@ -53,7 +53,7 @@ def story() -> FakeLab:
 
     at(1.0, *cluster(3, leader=1, term=3))
     at(1.0, *((server, LeaderChanged(3, 1)) for server in (1, 2, 3)))
-    at(1.1, ServerExited(1, 81, "killed (SIGKILL)", True))
+    at(1.1, ServerExited(1, 81, "killed (SIGKILL)", True, status=-9))
     won = RoleChanged(Role.CANDIDATE, Term(4), RoleReason.ELECTION_TIMEOUT)
     at(1.3, (3, TermChanged(4)), (3, won), (3, VoteReceived(4, 3, Granted())))
     at(1.3, MessageSent(1, ask(3, 1, 4), 1.31), MessageSent(2, ask(3, 2, 4), 1.31))

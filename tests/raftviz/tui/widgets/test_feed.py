@@ -98,7 +98,7 @@ def test_entries_are_named_as_in_the_logs():
 
 def test_a_search_finds_the_words_that_are_shown():
     appended = (1, EntriesAppended(7, (put(3, "x", "1"),)))
-    state = state_of(replication(), appended, ServerExited(2, 82, "killed", True))
+    state = state_of(replication(), appended, ServerExited(2, 82, "killed", True, status=-9))
     for search in ("S2 crashed", "appends 7 (t3)", "S2 ►"):
         assert state.shown.history.lines(verbose=False, search=search)
 
@@ -107,7 +107,7 @@ def test_a_kill_is_one_line_and_the_next_command_is_listed():
     state = state_of(
         replication(),
         CommandBegun(7, "kill 2"),
-        ServerExited(2, 82, "killed", True),
+        ServerExited(2, 82, "killed", True, status=-9),
         CommandGiven("kill 2", True, "S2 killed", 7),
         CommandGiven("heal", True, "healed", 8),
     )

@@ -10,7 +10,7 @@ from tests.raftviz.tui.bars.drawing import drawn, state_of
 from tests.raftviz.tui.scenes import AT, ask, replication, split_vote, vote
 
 ELECTION = (
-    ServerExited(2, 82, "killed", True),
+    ServerExited(2, 82, "killed", True, status=-9),
     (3, RoleChanged(Role.CANDIDATE, 4, RoleReason.ELECTION_TIMEOUT)),
     (3, VoteReceived(4, 3, Granted())),
     MessageSent(50, vote(1, 3, 4, Granted()), AT + 1),
