@@ -1,6 +1,7 @@
 """The examples of the latest release's user docs run unchanged on today's code.
 
 ``tests/docs/test_manual.py`` runs today's pages, so a page runs here only if its examples differ.
+Of an example that a named test covers, ``test_surface`` guards only the names and signatures.
 """
 
 import shutil
