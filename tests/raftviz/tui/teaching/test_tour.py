@@ -20,7 +20,7 @@ from raftviz.model.events import LabStarted
 from raftviz.tui.explorer import Explorer
 from raftviz.tui.teaching.navigator import LessonNavigator
 from raftviz.web.address import parse_link
-from tests.compatibility.test_stored_progress import LATEST
+from tests.compatibility.test_stored_progress import GOLDEN
 from tests.gallery.stage import settle
 from tests.raftviz.tui.harness import NARROW, promise, show, text_of
 
@@ -183,7 +183,8 @@ def test_a_link_to_a_released_scene_opens_it_by_id_and_by_number():
 
 
 def test_a_tour_that_was_finished_in_a_release_stays_finished():
-    assert ProgressStore(LATEST).load("tour").mark(IDS) == "✓"
+    stored = GOLDEN / "progress/348488fd/progress.json"
+    assert ProgressStore(stored).load("tour").mark(IDS) == "✓"
 
 
 @pytest.mark.thorough
