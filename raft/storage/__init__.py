@@ -4,9 +4,14 @@ This package contains the ``LogStore`` interface and its two implementations: a 
 disk, and an in-memory store.
 """
 
-from raft.storage.base import LogStore, Recovered, StorageDamaged, StorageError, StorageFull
-from raft.storage.memory import MemoryStore
-from raft.storage.wal import Wal
+from typing import TYPE_CHECKING
+
+from raft.core.exports import exports
+
+if TYPE_CHECKING:
+    from raft.storage.base import LogStore, Recovered, StorageDamaged, StorageError, StorageFull
+    from raft.storage.memory import MemoryStore
+    from raft.storage.wal import Wal
 
 __all__ = [
     "LogStore",
@@ -17,3 +22,6 @@ __all__ = [
     "StorageFull",
     "Wal",
 ]
+
+# Clients import ``raft.storage.formats``, and must not pay for the stores and the core.
+__getattr__, __dir__ = exports(__name__, __all__, ("base", "memory", "wal"))
