@@ -1,10 +1,11 @@
-"""Parsers for argument values, for argparse's ``type=``. Each raises ArgumentTypeError."""
+"""Parsers for argument values, for click's ``type=``. Each raises BadParameter."""
 
 from __future__ import annotations
 
 import re
-from argparse import ArgumentTypeError
 from pathlib import Path
+
+import click
 
 from raft.core.messages import ServerId
 from raft.system import files
@@ -19,7 +20,7 @@ _BYTES = {None: 1, "KiB": 1024, "MiB": 1024**2, "GiB": 1024**3}
 def server_id(text: str) -> ServerId:
     """Parse a positive integer of at most 63 bits."""
     if not (text.isascii() and text.isdigit() and len(text) < 20 and 0 < int(text) < 2**63):
-        raise ArgumentTypeError(f"{text!r} is not a server id; expected a whole number from 1")
+        raise click.BadParameter(f"{text!r} is not a server id; expected a whole number from 1")
     return ServerId(int(text))
 
 
@@ -30,14 +31,14 @@ def listen_address(text: str) -> str:
     try:
         parse_address(text)
     except ValueError as error:
-        raise ArgumentTypeError(str(error)) from None
+        raise click.BadParameter(str(error)) from None
     return text
 
 
 def dial_address(text: str) -> str:
     """Validate ``HOST:PORT``. Port 0 is not allowed."""
     if int(listen_address(text).rpartition(":")[2]) == 0:
-        raise ArgumentTypeError(f"{text!r}: cannot connect to port 0; expected 1 to 65535")
+        raise click.BadParameter(f"{text!r}: cannot connect to port 0; expected 1 to 65535")
     return text
 
 
@@ -45,9 +46,9 @@ def server_address(text: str) -> tuple[ServerId, str]:
     """Parse ``ID=HOST:PORT``."""
     number, equals, address = text.partition("=")
     if not equals:
-        raise ArgumentTypeError(f"{text!r} should be ID=HOST:PORT")
+        raise click.BadParameter(f"{text!r} should be ID=HOST:PORT")
     if "," in address:
-        raise ArgumentTypeError(f"{text!r} names several servers; repeat the option for each one")
+        raise click.BadParameter(f"{text!r} names several servers; repeat the option for each one")
     return server_id(number), dial_address(address)
 
 
@@ -55,7 +56,7 @@ def duration(text: str) -> float:
     """Parse ``150ms`` or ``2s`` into seconds."""
     match = _DURATION.fullmatch(text)
     if match is None or float(match[1]) == 0:
-        raise ArgumentTypeError(f"{text!r} is not a duration; expected 150ms or 2s")
+        raise click.BadParameter(f"{text!r} is not a duration; expected 150ms or 2s")
     return float(match[1]) * _SECONDS[match[2]]
 
 
@@ -69,16 +70,16 @@ def size(text: str) -> int:
     """Parse ``64MiB`` into bytes."""
     match = _SIZE.fullmatch(text)
     if match is None:
-        raise ArgumentTypeError(f"{text!r} is not a size; expected 64MiB or a number of bytes")
+        raise click.BadParameter(f"{text!r} is not a size; expected 64MiB or a number of bytes")
     return int(match[1]) * _BYTES[match[2]]
 
 
 def path(text: str) -> Path:
     """Reject an empty path, such as an unset "$DATA": ``Path`` would treat it as ``.``."""
     if not text:
-        raise ArgumentTypeError("expected the name of a file or directory, not ''")
+        raise click.BadParameter("expected the name of a file or directory, not ''")
     if is_reserved(text):
-        raise ArgumentTypeError(
+        raise click.BadParameter(
             f"{text!r} is not a valid path on Windows: a name must not be a device such as CON or "
             'NUL, end with a dot or a space, or contain any of <>:"|?*'
         )
@@ -90,7 +91,7 @@ def directory(text: str) -> Path:
     try:
         return files.absolute(path(text))
     except FileNotFoundError:
-        raise ArgumentTypeError(
+        raise click.BadParameter(
             f"{text!r} is relative to the current directory, which has been deleted"
         ) from None
 
@@ -98,14 +99,14 @@ def directory(text: str) -> Path:
 def count(text: str) -> int:
     """Parse a non-negative integer of at most nine digits."""
     if not (text.isascii() and text.isdigit() and len(text) < 10):
-        raise ArgumentTypeError(f"{text!r} is not a whole number from 0 to 999999999")
+        raise click.BadParameter(f"{text!r} is not a whole number from 0 to 999999999")
     return int(text)
 
 
 def int64(text: str) -> int:
     """Parse a signed 64-bit integer."""
     if re.fullmatch(r"[+-]?[0-9]+", text) is None:
-        raise ArgumentTypeError(f"{text!r} is not a whole number")
+        raise click.BadParameter(f"{text!r} is not a whole number")
     if len(text) > 20 or not -(2**63) <= int(text) < 2**63:
-        raise ArgumentTypeError(f"{text} has more than 64 bits; the highest number is {2**63 - 1}")
+        raise click.BadParameter(f"{text} has more than 64 bits; the highest number is {2**63 - 1}")
     return int(text)

@@ -2,21 +2,25 @@
 
 from __future__ import annotations
 
-import argparse
 import datetime
+import functools
 import re
 import sys
-from collections.abc import Sequence
+from collections.abc import Callable, Sequence
 from pathlib import Path
-from typing import TYPE_CHECKING
+from typing import TYPE_CHECKING, ParamSpec
+
+import click
 
 from raft.cli import arguments
+from raft.cli.subcommand import DONE, FAILED, Group, fail
 from raft.printable import printable
 
 if TYPE_CHECKING:
     from raft.security.authority import Facts
 
 EPILOG = """\
+\b
 examples:
   raft certs make demo-certs --cluster demo --server 1..3 --client alice
   raft certs make demo-certs --server 4                # add one later
@@ -35,105 +39,160 @@ restart the servers with certificates from that CA.
 _NAME = re.compile(r"[A-Za-z0-9_][A-Za-z0-9._-]{0,39}", re.ASCII)
 _MAX_SERVERS = 1000
 
-DONE, FAILED, TOO_LARGE = 0, 1, 2
-"""The exit statuses of ``raft certs``: success, failure, and an input file that is too large."""
+TOO_LARGE = 2
+"""The exit status of ``raft certs`` if an input file is too large."""
+
+Parameters = ParamSpec("Parameters")
 
 
-def add_arguments(parser: argparse.ArgumentParser) -> None:
-    """Define the options of ``raft certs``."""
-    parser.epilog = EPILOG
-    parser.formatter_class = argparse.RawDescriptionHelpFormatter
-    actions = parser.add_subparsers(dest="action", required=True, metavar="ACTION")
-    make = actions.add_parser("make", help="create certificates, and the cluster's CA if needed")
-    make.add_argument(
-        "directory",
-        type=arguments.path,
-        metavar="DIR",
-        help="holds the CA and the new files (mode 0700)",
-    )
-    make.add_argument("--cluster", metavar="NAME", help="the cluster's name; required for a new CA")
-    for holder, kind, metavar, what in (
-        ("server", _servers, "ID", "issue a certificate to this server, or to a range like 1..3"),
-        ("client", _names, "NAME", "issue a certificate that allows requests"),
-        ("observer", _names, "NAME", "issue a certificate that allows observing the servers"),
-    ):
-        make.add_argument(
-            f"--{holder}", type=kind, action="extend", default=[], metavar=metavar, help=what
+def _servers(text: str) -> list[str]:
+    first, dots, last = text.partition("..")
+    numbers = (first, last if dots else first)
+    if not all(re.fullmatch(r"[0-9]{1,19}", number) for number in numbers):
+        raise click.BadParameter(f"{text!r} is not a server id; expected 1 or 1..3")
+    lowest, highest = map(int, numbers)
+    if not 0 < lowest <= highest < 2**63 or highest - lowest >= _MAX_SERVERS:
+        raise click.BadParameter(f"{text!r} is not a range of servers; expected 1..3")
+    return [str(number) for number in range(lowest, highest + 1)]
+
+
+def _name(text: str) -> str:
+    if not _NAME.fullmatch(text):
+        raise click.BadParameter(
+            f"{text!r} is not a valid name; expected up to 40 letters, digits, and . _ -"
         )
-    renew = actions.add_parser("renew", help="replace certificates and their keys")
-    renew.add_argument(
-        "directory", type=arguments.path, metavar="DIR", help="the directory with the CA"
-    )
-    renew.add_argument(
-        "files",
-        type=arguments.path,
-        nargs="*",
-        metavar="FILE",
-        help="the files to renew (default: all that 'make' wrote in DIR)",
-    )
-    for command in (make, renew):
-        command.add_argument(
-            "--days", type=_days, default=365, help="the validity period (default: 365)"
-        )
-    show = actions.add_parser("show", help="print the subject and expiry of certificates")
-    show.add_argument(
-        "files", type=arguments.path, nargs="+", metavar="FILE", help="a certificate file"
-    )
+    return text
 
 
-def main(options: argparse.Namespace) -> int:
-    """Run ``raft certs`` and return the exit status."""
+def _days(text: str) -> float:
     try:
-        from raft.security.authority import CertsError
-    except ImportError as error:
-        print(f"raft certs: the package 'cryptography' does not load: {error}", file=sys.stderr)
-        return FAILED
-    from raft.security.secret import FileTooLargeError
+        days = float(text)
+    except ValueError:
+        days = 0.0
+    if not 0 < days <= 3650:
+        raise click.BadParameter(f"{text!r} is not a number of days; expected 1 to 3650")
+    return days
 
-    action = {"make": _make, "renew": _renew, "show": _show}[options.action]
-    status = FAILED
-    try:
-        action(options)
-    except OSError as error:
-        reason = error.strerror or str(error)
-        if error.filename:
-            reason = f"{error.filename}: {reason}"
-    except CertsError as error:
-        reason = str(error)
-        if isinstance(error.__cause__, FileTooLargeError):
-            status = TOO_LARGE
-    else:
+
+_days_option = click.option(
+    "--days", type=_days, default="365", metavar="DAYS", help="the validity period (default: 365)"
+)
+
+
+def _reporting_errors(action: Callable[Parameters, None]) -> Callable[Parameters, int]:
+    """Make ``action`` print the reason for a failure, and return the exit status."""
+
+    @functools.wraps(action)
+    def run(*args: Parameters.args, **kwargs: Parameters.kwargs) -> int:
+        try:
+            from raft.security.authority import CertsError
+        except ImportError as error:
+            return fail(f"the package 'cryptography' does not load: {error}")
+        from raft.security.secret import FileTooLargeError
+
+        try:
+            action(*args, **kwargs)
+        except OSError as error:
+            reason = error.strerror or str(error)
+            return fail(f"{error.filename}: {reason}" if error.filename else reason)
+        except CertsError as error:
+            is_too_large = isinstance(error.__cause__, FileTooLargeError)
+            return fail(error, TOO_LARGE if is_too_large else FAILED)
         return DONE
-    print(f"raft certs {options.action}: {printable(reason)}", file=sys.stderr)
-    return status
+
+    return run
 
 
-def _make(options: argparse.Namespace) -> None:
+@click.group(cls=Group, epilog=EPILOG)
+def certs() -> None:
+    """Create, renew and show TLS certificates."""
+
+
+@certs.command()
+@click.argument("directory", type=arguments.path, metavar="DIR")
+@click.option("--cluster", metavar="NAME", help="the cluster's name; required for a new CA")
+@click.option(
+    "--server",
+    "server_ranges",
+    type=_servers,
+    multiple=True,
+    metavar="ID",
+    help="issue a certificate to this server, or to a range like 1..3",
+)
+@click.option(
+    "--client",
+    "clients",
+    type=_name,
+    multiple=True,
+    metavar="NAME",
+    help="issue a certificate that allows requests",
+)
+@click.option(
+    "--observer",
+    "observers",
+    type=_name,
+    multiple=True,
+    metavar="NAME",
+    help="issue a certificate that allows observing the servers",
+)
+@_days_option
+@_reporting_errors
+def make(
+    directory: Path,
+    cluster: str | None,
+    *,
+    server_ranges: Sequence[Sequence[str]],
+    clients: Sequence[str],
+    observers: Sequence[str],
+    days: float,
+) -> None:
+    """Create certificates, and the cluster's CA if needed.
+
+    DIR holds the CA and the new files (mode 0700).
+    """
     from raft.security import authority
     from raft.security.certificate import Holder
 
-    wanted = [(holder, name) for holder in Holder for name in getattr(options, holder, ())]
-    ca = authority.open_authority(options.directory, options.cluster)
-    made = [*authority.make(options.directory, ca, wanted, options.days)]
-    _print(made or [options.directory / authority.AUTHORITY_FILE])
+    wanted = [
+        *((Holder.SERVER, server) for servers in server_ranges for server in servers),
+        *((Holder.CLIENT, name) for name in clients),
+        *((Holder.OBSERVER, name) for name in observers),
+    ]
+    ca = authority.open_authority(directory, cluster)
+    made = [*authority.make(directory, ca, wanted, days)]
+    _print(made or [directory / authority.AUTHORITY_FILE])
     if not made:
         print("no certificate was requested: add --server ID, --client NAME or --observer NAME")
 
 
-def _renew(options: argparse.Namespace) -> None:
+@certs.command()
+@click.argument("directory", type=arguments.path, metavar="DIR")
+@click.argument("files", type=arguments.path, nargs=-1, metavar="[FILE...]")
+@_days_option
+@_reporting_errors
+def renew(directory: Path, files: Sequence[Path], days: float) -> None:
+    """Replace certificates and their keys.
+
+    DIR is the directory with the CA. Without a FILE, all that 'raft certs make' wrote in DIR are
+    renewed.
+    """
     from raft.security import authority
 
-    paths = options.files or authority.certificates(options.directory)
-    authority.renew(authority.read_authority(options.directory), paths, options.days)
+    paths = files or authority.certificates(directory)
+    authority.renew(authority.read_authority(directory), paths, days)
     _print(paths)
-    if not options.files:
-        for other in sorted({*options.directory.glob("*-*.pem")} - {*paths}):
+    if not files:
+        for other in sorted({*directory.glob("*-*.pem")} - {*paths}):
             reason = "'raft certs make' did not write this file; name it to renew it"
             print(printable(f"{other}: not renewed: {reason}"), file=sys.stderr)
 
 
-def _show(options: argparse.Namespace) -> None:
-    _print(options.files)
+@certs.command()
+@click.argument("files", type=arguments.path, nargs=-1, required=True, metavar="FILE...")
+@_reporting_errors
+def show(files: Sequence[Path]) -> None:
+    """Print the subject and expiry of certificates."""
+    _print(files)
 
 
 def _print(paths: Sequence[Path]) -> None:
@@ -155,32 +214,3 @@ def _validity(facts: Facts) -> str:
     left = facts.ends - now
     hint = ": renew it" if left.total_seconds() < WARN_SECONDS else ""
     return f"until {in_words(facts.ends)} ({round(left / datetime.timedelta(days=1))} days{hint})"
-
-
-def _servers(text: str) -> list[str]:
-    first, dots, last = text.partition("..")
-    numbers = (first, last if dots else first)
-    if not all(re.fullmatch(r"[0-9]{1,19}", number) for number in numbers):
-        raise argparse.ArgumentTypeError(f"{text!r} is not a server id; expected 1 or 1..3")
-    lowest, highest = map(int, numbers)
-    if not 0 < lowest <= highest < 2**63 or highest - lowest >= _MAX_SERVERS:
-        raise argparse.ArgumentTypeError(f"{text!r} is not a range of servers; expected 1..3")
-    return [str(number) for number in range(lowest, highest + 1)]
-
-
-def _names(text: str) -> list[str]:
-    if not _NAME.fullmatch(text):
-        raise argparse.ArgumentTypeError(
-            f"{text!r} is not a valid name; expected up to 40 letters, digits, and . _ -"
-        )
-    return [text]
-
-
-def _days(text: str) -> float:
-    try:
-        days = float(text)
-    except ValueError:
-        days = 0.0
-    if not 0 < days <= 3650:
-        raise argparse.ArgumentTypeError(f"{text!r} is not a number of days; expected 1 to 3650")
-    return days

@@ -13,7 +13,6 @@
 All imports of the internal modules of ``raftviz`` that the surface test needs are below.
 """
 
-import argparse
 import enum
 import json
 import re
@@ -24,7 +23,7 @@ from pathlib import Path
 import click
 
 import raft.cli
-from raft.cli.command_line import _parser as raft_parser
+from raft.cli.command_line import program as raft_group
 from raft.core import TermChanged
 from raftviz.cli.main import main as raftviz_group
 from raftviz.commands.language import TABLE, parse
@@ -40,7 +39,8 @@ from tests.compatibility.surface_library import text
 
 
 def facts():
-    yield from _argparse("raft", raft_parser())
+    yield from _click("raft", raft_group)
+    yield from _help_and_defaults("raft", raft_group)
     yield from _click("raftviz", raftviz_group)
     for source in Path(raft.cli.__file__).parent.glob("*.py"):
         read = re.findall(r'environ(?:\.get\(|\[)"(RAFT\w+)"', source.read_text(encoding="utf-8"))
@@ -78,21 +78,19 @@ def page_knows(name):
         return True
 
 
-def _argparse(path, parser):
-    yield f"cli {path}"
-    positional = 0
-    for action in parser._actions:
-        if isinstance(action, argparse._SubParsersAction):
-            for name, command in action.choices.items():
-                yield from _argparse(f"{path} {name}", command)
-            continue
-        positional += not action.option_strings
-        for flag in action.option_strings or [f"argument-{positional}"]:
-            yield f"cli {path} {flag}"
-            default = action.default
-            if default is not False and default not in (None, [], argparse.SUPPRESS):
-                default = default.name if isinstance(default, enum.Enum) else default
-                yield f"cli {path} {flag} default {text(default)}"
+def _help_and_defaults(path, command):
+    context = click.Context(command, **command.context_settings)
+    yield from (f"cli {path} {flag}" for flag in context.help_option_names)
+    arguments = [parameter for parameter in command.params if isinstance(parameter, click.Argument)]
+    for parameter in command.params:
+        name = parameter.opts[0]
+        if parameter in arguments:
+            name = f"argument-{arguments.index(parameter) + 1}"
+        if type(parameter.default) in (str, int, float):
+            yield f"cli {path} {name} default {text(parameter.type(parameter.default))}"
+    if isinstance(command, click.Group):
+        for name in command.list_commands(context):
+            yield from _help_and_defaults(f"{path} {name}", command.get_command(context, name))
 
 
 def _click(path, command):

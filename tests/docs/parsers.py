@@ -1,20 +1,19 @@
-"""The click and argparse definitions of ``raftviz`` and ``raft``, in one common form.
+"""The click definitions of ``raftviz`` and ``raft``, in one common form.
 
-Nothing here uses the libraries' formatters, whose output depends on their version and on the width
-of the terminal.
+Nothing here uses click's formatter, whose output depends on its version and on the width of
+the terminal.
 """
 
 from __future__ import annotations
 
-import argparse
 import inspect
 from collections.abc import Iterator
-from dataclasses import dataclass, replace
+from dataclasses import dataclass
 from functools import cache
 
 import click
 
-from raft.cli.command_line import _parser
+from raft.cli.command_line import program
 from raftviz.cli.main import main
 
 
@@ -51,11 +50,15 @@ class Command:
 @cache
 def programs() -> dict[str, Command]:
     """Return both programs by name."""
-    return {"raftviz": _from_click("raftviz", main), "raft": _from_argparse("raft", _parser())}
+    return {"raftviz": _from_click("raftviz", main), "raft": _from_click("raft", program)}
 
 
 def _from_click(name: str, command: click.Command) -> Command:
-    subcommands = getattr(command, "commands", {})
+    subcommands = {}
+    if isinstance(command, click.Group):
+        context = click.Context(command)
+        words = command.commands or command.list_commands(context)  # in the order of definition
+        subcommands = {word: command.get_command(context, word) for word in words}
     return Command(
         name,
         inspect.cleandoc(command.help or ""),
@@ -82,32 +85,4 @@ def _click_parameter(parameter: click.Parameter) -> Parameter:
     metavar = choices or parameter.name.upper() + ("..." if parameter.nargs == -1 else "")
     return Parameter(
         (), parameter.metavar or (metavar if parameter.required else f"[{metavar}]"), ""
-    )
-
-
-def _from_argparse(name: str, parser: argparse.ArgumentParser) -> Command:
-    parameters, subcommands = [], {}
-    for action in parser._actions:
-        if isinstance(action, argparse._SubParsersAction):
-            for word, subparser in action.choices.items():
-                summaries = (entry.help for entry in action._choices_actions if entry.dest == word)
-                subcommands[word] = _from_argparse(f"{name} {word}", subparser)
-                if not subparser.description:
-                    summary = next(summaries)
-                    sentence = f"{summary[0].upper()}{summary[1:]}."
-                    subcommands[word] = replace(subcommands[word], description=sentence)
-        elif not isinstance(action, argparse._HelpAction):
-            parameters.append(_argparse_parameter(action))
-    return Command(name, parser.description or "", tuple(parameters), subcommands)
-
-
-def _argparse_parameter(action: argparse.Action) -> Parameter:
-    metavar = action.metavar or "|".join(action.choices or ()) or action.dest.upper()
-    forms = {0: "", "?": f"[{metavar}]", "*": f"[{metavar}...]", "+": f"{metavar}..."}
-    return Parameter(
-        tuple(action.option_strings),
-        forms.get(action.nargs, metavar),
-        (action.help or "").replace("%%", "%"),
-        action.required,
-        action.help == argparse.SUPPRESS,
     )

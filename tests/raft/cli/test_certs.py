@@ -1,6 +1,5 @@
 """``raft certs``, the files that it makes, and which of them a server takes."""
 
-import argparse
 import datetime
 import errno
 import logging
@@ -20,6 +19,7 @@ from raft.security.authority import Authority, read
 from raft.security.certificate import Certificate, Holder, Subject
 from raft.security.handshake import Identity
 from raft.security.secret import read_private, write_private
+from tests.raft.cli.outcomes import effects_recorded, outcome
 from tests.raft.security.certificates import DAY, Certs, now
 
 JUNK = "-----BEGIN CERTIFICATE-----\nx\n-----END CERTIFICATE-----"
@@ -159,7 +159,7 @@ class TestMaking:
     @pytest.mark.parametrize(
         ("line", "reason"),
         [
-            ("certs", "the following arguments are required: ACTION"),
+            ("certs", "Missing command"),
             ("certs make c --server 0", "'0' is not a range of servers"),
             ("certs make c --server 3..1", "'3..1' is not a range of servers; expected 1..3"),
             ("certs make c --server 1..9999", "is not a range of servers"),
@@ -169,7 +169,7 @@ class TestMaking:
             ("certs make c --client ''", "'' is not a valid name"),
             ("certs make c --days 0", "'0' is not a number of days"),
             ("certs make c --days forever", "'forever' is not a number of days"),
-            ("certs show", "the following arguments are required: FILE"),
+            ("certs show", "Missing argument 'FILE...'"),
         ],
     )
     def test_wrong_usage(self, raft, line, reason):
@@ -444,14 +444,13 @@ def test_a_private_file_that_cannot_be_written_is_not_left_behind(tmp_path, monk
     write_private(path, b"secret")
 
 
-def test_the_examples_in_the_help_are_right():
+def test_the_examples_in_the_help_are_right(tmp_path):
     commands = [line for line in certs.EPILOG.splitlines() if line.startswith("  raft ")]
     assert len(commands) == 4
-    parsed: list[argparse.Namespace] = [
-        command_line._parser().parse_args(shlex.split(command, comments=True)[1:])
-        for command in commands
-    ]
-    assert parsed[0].server == ["1", "2", "3"]
+    with effects_recorded(tmp_path):
+        effects = [outcome(command.partition("#")[0]) for command in commands]
+    assert not any("exit" in effect for effect in effects), effects
+    assert "['server 1', 'server 2', 'server 3', 'client alice']" in effects[0]
 
 
 @pytest.mark.thorough

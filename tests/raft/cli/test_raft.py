@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import argparse
 import asyncio
 import json
 import os
@@ -16,6 +15,7 @@ from asyncio.subprocess import PIPE, Process
 from collections.abc import AsyncIterator
 from contextlib import asynccontextmanager, closing
 from pathlib import Path
+from types import SimpleNamespace
 
 import psutil
 import pytest
@@ -33,6 +33,7 @@ from raft.storage.disk import RealDisk
 from raft.storage.formats.founders import read_founders
 from raft.storage.formats.log_file import used_bytes
 from raft.storage.wal import Wal
+from raft.wire.frames import Consistency
 from tests.support import warm
 from tests.support.cluster import RealCluster, eventually, run
 from tests.support.deadline import DEADLINE
@@ -96,9 +97,8 @@ async def test_a_scan_is_printed_page_after_page(
 ) -> None:
     for key in "abcdefghi":
         await alone.put(key.encode(), key.encode() * 60_000)
-    for options, keys in (([], "abcdefghi"), (["--limit", "7"], "abcdefg")):
-        arguments = command_line._parser().parse_args(["scan", *options])
-        await client_commands._scan(alone.raft, arguments)
+    for limit, keys in ((0, "abcdefghi"), (7, "abcdefg")):
+        await client_commands.scan(alone.raft, DEADLINE, b"", limit, Consistency.LINEARIZABLE)
         lines = capsys.readouterr().out.splitlines()
         assert "".join(line[0] for line in lines) == keys
         assert all(line == f"{line[0]}\t{line[0] * 60_000}" for line in lines), "all of each value"
@@ -528,7 +528,7 @@ CLUSTER = ["--cluster", "test", "--server", "1=127.0.0.1:1"]
         (["get", "x", *CLUSTER], "no credentials: give --secret-file FILE or --certificate FILE"),
         (
             ["get", "x", *CLUSTER, "--secret-file", "secret", "--certificate", "secret"],
-            "not allowed with argument --secret-file",
+            "not allowed with --secret-file",
         ),
         (["get", "x", *CLUSTER, "--certificate", "nowhere"], "nowhere: No such file or directory"),
         (
@@ -562,11 +562,14 @@ CLUSTER = ["--cluster", "test", "--server", "1=127.0.0.1:1"]
             ["get", "x", "--server", "1=127.0.0.1:1,2=127.0.0.1:2"],
             "'1=127.0.0.1:1,2=127.0.0.1:2' names several servers; repeat the option for each one",
         ),
-        (["get", "x", "--server", "1=h:99999"], "--server: 'h:99999': there is no port 99999"),
-        (["get", "x", "--server", "1=h:0"], "--server: 'h:0': cannot connect to port 0"),
-        (["add", "4", "h:0"], "HOST:PORT: 'h:0': cannot connect to port 0"),
-        (["serve", "--peer", "2=h:-1"], "--peer: 'h:-1': there is no port -1; expected 1 to 65535"),
-        (["serve", "--advertise", "h:0"], "--advertise: 'h:0': cannot connect to port 0"),
+        (["get", "x", "--server", "1=h:99999"], "'--server': 'h:99999': there is no port 99999"),
+        (["get", "x", "--server", "1=h:0"], "'--server': 'h:0': cannot connect to port 0"),
+        (["add", "4", "h:0"], "'HOST:PORT': 'h:0': cannot connect to port 0"),
+        (
+            ["serve", "--peer", "2=h:-1"],
+            "'h:-1': there is no port -1; expected 1 to 65535",
+        ),
+        (["serve", "--advertise", "h:0"], "'--advertise': 'h:0': cannot connect to port 0"),
         (
             ["serve", "--peer", "2=h:1", "--peer", "3=h:1"],
             "--peer: servers 2 and 3 cannot both be at h:1",
@@ -575,34 +578,34 @@ CLUSTER = ["--cluster", "test", "--server", "1=127.0.0.1:1"]
             ["serve", "--listen", "127.0.0.1:1", "--peer", "2=127.0.0.1:1"],
             "--peer: servers 2 and 1 cannot both be at 127.0.0.1:1",
         ),
-        (["serve", "--data", ""], "--data: expected the name of a file or directory"),
-        (["secret", ""], "FILE: expected the name of a file or directory"),
-        (["inspect", ""], "DIR: expected the name of a file or directory"),
-        (["certs", "make", ""], "DIR: expected the name of a file or directory"),
-        (["certs", "renew", ""], "DIR: expected the name of a file or directory"),
+        (["serve", "--data", ""], "'--data': expected the name of a file or directory"),
+        (["secret", ""], "'FILE': expected the name of a file or directory"),
+        (["inspect", ""], "'DIR': expected the name of a file or directory"),
+        (["certs", "make", ""], "'DIR': expected the name of a file or directory"),
+        (["certs", "renew", ""], "'DIR': expected the name of a file or directory"),
         (["get", "x", *CLUSTER, "--secret-file", "/dev/null"], "this is a device, not a file"),
         (["serve", "--cluster", "\udcff"], "a cluster's name must have 1 to 200 bytes of UTF-8\n"),
-        (["serve", "--seed", "x"], "--seed: 'x' is not a whole number"),
+        (["serve", "--seed", "x"], "'--seed': 'x' is not a whole number"),
         (["serve", "--append-bytes", "2MiB"], "max_append_bytes must be at most 524288, not 2097"),
         (["incr", "x", "9223372036854775808"], "9223372036854775808 has more than 64 bits"),
         (["incr", "x", "-" + "1" * 5000], "has more than 64 bits; the highest number is 92233"),
-        (["get", "x", "--timeout", "-1s"], "--timeout: '-1s' is not a duration; expected 150ms"),
-        (["get", "x", "--timeout", "inf"], "--timeout: 'inf' is not a duration"),
+        (["get", "x", "--timeout", "-1s"], "'--timeout': '-1s' is not a duration; expected 150ms"),
+        (["get", "x", "--timeout", "inf"], "'--timeout': 'inf' is not a duration"),
         (["get", "x", "--timeout", "9" * 400 + "s"], "is not a duration; expected 150ms"),
         (["get", "x", "--server", "1" * 5000 + "=h:1"], "is not a server id; expected a whole"),
         (["serve", "--append-bytes", "1" * 5000], "is not a size; expected 64MiB"),
         (["serve", "--election-timeout", "9" * 400 + "s"], "is not a duration; expected 150ms"),
         (["sim", "--servers", "1" * 5000], "1 to 7 servers"),
         (["sim", "--seeds", "1.." + "9" * 30], "is not a seed or a range of seeds; expected 17"),
-        (["get", "x", "y\x1b[2J"], r"unrecognized arguments: y\x1b[2J"),
+        (["get", "x", "y\x1b[2J"], r"extra argument (y\x1b[2J)"),
         (["sim", "--operations", "1" * 5000], "is not a whole number from 0"),
         (["sim", "--jobs", "1" * 5000], "at least one process"),
-        (["sim", "--faults", "crash,"], "--faults: 'crash,': a name is missing"),
-        (["sim", "--seconds", "-1s"], "--seconds: '-1s' is not a number of seconds"),
+        (["sim", "--faults", "crash,"], "'--faults': 'crash,': a name is missing"),
+        (["sim", "--seconds", "-1s"], "'--seconds': '-1s' is not a number of seconds"),
         (["get", "x", "--timeout", "5"], "'5' is not a duration; expected 150ms"),
         (["get", "x", "--timeout", "0s"], "'0s' is not a duration"),
-        (["get"], "the following arguments are required: key"),
-        (["serve", "--id", "1"], "the following arguments are required: --listen, --data"),
+        (["get"], "Missing argument 'KEY'"),
+        (["serve", "--id", "1"], "Missing option '--listen'"),
         (["serve", "--peer", "1=127.0.0.1:2"], "--peer names the other servers; 1 is this one"),
         (["serve", "--heartbeat", "1s"], "must be more frequent than election timeouts"),
         (["serve", "--election-timeout", "300ms..200ms"], "is longer than the longest"),
@@ -610,14 +613,17 @@ CLUSTER = ["--cluster", "test", "--server", "1=127.0.0.1:1"]
         (["serve", "--snapshot-bytes", "64MB"], "'64MB' is not a size; expected 64MiB"),
         (["serve", "--snapshot-entries", "many"], "'many' is not a whole number from 0 to 999"),
         (["serve", "--advertise", "here"], "'here' is not an address"),
-        (["add", "4", *CLUSTER], "the following arguments are required: HOST:PORT"),
+        (["add", "4", *CLUSTER], "Missing argument 'HOST:PORT'"),
         (["add", "4", "here", *CLUSTER], "'here' is not an address"),
         (["add", *CLUSTER, "--", "4", "--"], "'--' is not an address"),
         (["get", "x", "--timeout=--"], "'--' is not a duration"),
         (["remove", "all", *CLUSTER], "'all' is not a server id"),
-        (["get", "x", "--stale", "--lease"], "not allowed with argument --stale"),
-        (["frobnicate"], "invalid choice: 'frobnicate'"),
-        ([], "the following arguments are required: COMMAND"),
+        (["get", "x", "--stale", "--lease"], "not allowed with --stale"),
+        (["put", "x", "-hello"], "-hello (an argument that begins with a dash goes after --)"),
+        (["get", "x", "--se", "1"], "--se is ambiguous: --secret-file, --server"),
+        (["get", "x", "--cluster", "--stale"], "--cluster needs a value"),
+        (["frobnicate"], "No such command 'frobnicate'"),
+        ([], "Missing command"),
     ],
 )
 def test_a_usage_error_says_what_is_expected(
@@ -735,20 +741,22 @@ def test_the_example_in_the_help_is_right(monkeypatch: pytest.MonkeyPatch) -> No
     text = command_line.DESCRIPTION.replace("\\\n", " ")
     commands = [line for line in text.splitlines() if line.startswith("  raft ")]
     assert len(commands) == 12
-    parsed: list[argparse.Namespace] = [
-        command_line._parser().parse_args(shlex.split(command, comments=True)[1:])
-        for command in commands
-    ]
-    servers = [options for options in parsed if options.command == "serve"]
+    parsed = {}
+    for command in commands:
+        _, name, *words = shlex.split(command, comments=True)
+        subcommand = command_line.program.get_command(None, name)
+        options = subcommand.make_context(name, words).params
+        parsed.setdefault(name, []).append(SimpleNamespace(**options))
+    servers = parsed["serve"]
     table = {options.id: options.listen for options in servers if not options.join}
     for options in servers:
         assert {**dict(options.peer), options.id: options.listen} == table or options.join
     (joining,) = [options for options in servers if options.join]
-    (added,) = [options for options in parsed if options.command == "add"]
-    assert (added.id, added.address) == (joining.id, joining.listen)
+    (added,) = parsed["add"]
+    assert (added.server, added.address) == (joining.id, joining.listen)
     (variable,) = re.findall(r"RAFT_SERVERS=(\S+)", text)
     monkeypatch.setenv("RAFT_SERVERS", variable)
-    assert cluster_options.servers(added) == table
+    assert cluster_options.servers(added.servers) == table
 
 
 async def test_a_terminal_without_unicode_is_written_to_all_the_same() -> None:
@@ -766,3 +774,19 @@ def test_help_loads_nothing_heavy() -> None:
         "assert not {'asyncio', 'capnp', 'ctypes', 'raft.testing.sim.scenario'} & set(sys.modules)"
     )
     subprocess.run([sys.executable, "-c", program], check=True, capture_output=True)
+
+
+@pytest.mark.parametrize(
+    ("used", "unused"),
+    [
+        ("from raft import Member, Raft; import raft.cli.serve", {"click"}),
+        (
+            "from raft.cli import client_commands, client_options, command_line",
+            {"raft.cli.serve_options", "raft.core.core", "raft.storage.wal"},
+        ),
+    ],
+)
+def test_the_library_and_the_client_load_only_what_they_use(used: str, unused: set[str]) -> None:
+    program = f"import sys; {used}; print(*sys.modules)"
+    loaded = subprocess.check_output([sys.executable, "-c", program], text=True).split()
+    assert unused.isdisjoint(loaded)

@@ -7,7 +7,6 @@ import asyncio
 import inspect
 import io
 import re
-from argparse import Namespace
 from contextlib import closing, redirect_stdout
 from copy import deepcopy
 from pathlib import Path
@@ -95,9 +94,7 @@ class Operator:
         async with self.client() as client:
             with redirect_stdout(io.StringIO()) as output:
                 try:
-                    await client_commands._status(
-                        client, Namespace(timeout=POLL_SECONDS, check=True)
-                    )
+                    await client_commands.print_status(client, POLL_SECONDS, check=True)
                 except client_commands.CannotError as error:
                     print(error)
         return output.getvalue()
