@@ -12,6 +12,7 @@ import pytest
 from raft.core.events import (
     Applied,
     CommitAdvanced,
+    ConfigurationChanged,
     EntriesAppended,
     LogCompacted,
     Role,
@@ -116,6 +117,19 @@ async def test_a_pending_write_shows_that_there_is_no_majority() -> None:
         )
         await show(pilot)
         assert "put x 1  … too few servers are running for a majority" in text_of(pilot)
+
+
+async def test_dead_learners_do_not_count_against_a_pending_write() -> None:
+    async with explorer(lab := lab_of(replication())) as pilot:
+        voters, learners = (2, 3, 5), (1, 4)
+        lab.feed((ServerId(2), ConfigurationChanged(Index(1), voters, (), learners)))
+        lab.feed(OperationInvoked(1, OperationKind.PUT, b"x", b"1", ServerId(0)))
+        pilot.app.state.prompt.last_command = CommandStatus(CommandText("put x 1"), None)
+        for server in (3, *learners):
+            lab.feed(ServerExited(server, 80 + server, "killed (SIGKILL)", True, status=-9))
+        await show(pilot)
+        assert "put x 1  …" in text_of(pilot)
+        assert "too few servers" not in text_of(pilot)
 
 
 def load(entries: int) -> Iterator[list[Event]]:
