@@ -186,7 +186,7 @@ struct Declined {
   reason @0 :UInt16;
   # Retrying may help:
   #   1 a leadership transfer is in progress
-  #   2 the leader has too many uncommitted entries
+  #   2 the leader has too many uncommitted entries, or the server holds too many scans
   #   3 the leader has not committed an entry of its term, or has not heard from all servers that
   #     the change needs; for a stale read, the server does not know of any committed entry yet
   #   4 another membership change is in progress
@@ -259,6 +259,12 @@ struct Status {
   # The server's committed history id; 0: none is known.
   problems @17 :List(Problem);
   # What the server currently finds wrong with itself or its peers.
+  holdsScans @18 :Bool;
+  # The server answers all pages of a scan from one state (KvQuery in kv.capnp).
+  unsavedEntries @19 :UInt64;
+  # The number of entries at the end of its log that are not on its disk yet.
+  electionTimeout @20 :Float64;
+  # Its longest election timeout, in seconds; 0: not reported.
 }
 
 struct Problem {

@@ -30,6 +30,10 @@ struct KvCommand {
 struct KvQuery {
   # Get the value of `key`, answered with KvAnswer.value. With `scan`, get all pairs whose keys have
   # the prefix `key`, answered with KvAnswer.pairs.
+  #
+  # If the pairs do not fit into one answer, the server holds the rest: one scan for each connection
+  # and prefix. Request the next page with the last key and a zero byte as `start`, and with `limit`
+  # 0. It is then of the same state as the first page, or else the request is rejected.
 
   key @0 :Data;
   scan @1 :Bool;

@@ -214,8 +214,11 @@ def incr(client: Client, key: bytes, amount: int) -> int:
 def scan(client: Client, prefix: bytes, limit: int, lease: bool, stale: bool) -> int:
     """Print keys and their values, one pair per line.
 
-    With PREFIX, only the keys that begin with it are printed. A tab separates key and value. A long
-    result is read in pages, and each page may reflect a later state than the previous one.
+    With PREFIX, only the keys that begin with it are printed. A tab separates key and value. All
+    pairs are of one state, even while writes go on.
+
+    A backslash is doubled, and unprintable bytes are escaped as in C, so bash's printf %b gives
+    back each key and value exactly.
     """
     from raft.cli import client_commands
 
@@ -230,7 +233,7 @@ def scan(client: Client, prefix: bytes, limit: int, lease: bool, stale: bool) ->
 @click.option(
     "--check",
     is_flag=True,
-    help="fail unless there is a leader, and every member answers, follows it and counts",
+    help="fail unless every member follows the leader, and every voter helps to commit an entry",
 )
 def status(client: Client, check: bool) -> int:
     """Print every server's role, term and log position.

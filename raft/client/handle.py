@@ -141,6 +141,11 @@ class Raft:
         parse_address(address)
         self._router.connection(server).move(address)
 
+    @property
+    def preferred(self) -> ServerId | None:
+        """The server that is asked first, if any: usually the one that answered last."""
+        return self._router.leader
+
     def prefer(self, server: ServerId) -> None:
         """Ask this server first, until another one is known to lead. Raises UnknownServerError.
 

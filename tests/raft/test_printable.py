@@ -8,7 +8,7 @@ import pytest
 from hypothesis import example, given
 from hypothesis import strategies as st
 
-from raft.printable import MAX_MARKS, printable
+from raft.printable import MAX_MARKS, exact, printable
 from tests.support.cases import only
 
 ANY_TEXT = st.text(st.characters(exclude_categories=()))
@@ -90,3 +90,15 @@ def test_a_cut_never_leaves_half_of_an_escaped_form() -> None:
     assert printable("ab\x1bcd", 5) == "ab…"
     assert printable("ab\x1bcd", 7) == r"ab\x1b…"
     assert printable("ab\x1bcd", 8) == r"ab\x1bcd"
+
+
+@given(st.binary() | st.text("\\a\n\u0301\u200bé").map(str.encode))
+def test_exact_text_is_safe_and_can_be_read_back(value):
+    for encoding in ("utf-8", "ascii"):
+        text = exact(value, encoding)
+        assert printable(text) == text
+        assert text.encode(encoding).decode("unicode_escape").encode("latin-1") == value
+
+
+def test_exact_text_keeps_what_is_readable():
+    assert exact("é✓ 'e\u0301'".encode()) == "é✓ 'e\u0301'"

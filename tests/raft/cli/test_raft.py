@@ -790,3 +790,15 @@ def test_the_library_and_the_client_load_only_what_they_use(used: str, unused: s
     program = f"import sys; {used}; print(*sys.modules)"
     loaded = subprocess.check_output([sys.executable, "-c", program], text=True).split()
     assert unused.isdisjoint(loaded)
+
+
+async def test_a_scan_prints_values_so_that_they_can_be_read_back(alone):
+    marks = "a" + "\u0301" * 5
+    texts = ["C:\new", "C:\\new", "\\xff", "\x85", "a\tb", "é✓", marks + "\u0302", marks + "\u0303"]
+    values = sorted([b"\xff", b"\x85", *(text.encode() for text in texts)])
+    for value in values:
+        await alone.put(value, value)
+    lines = (await alone.command("scan")).out.splitlines()
+    fields = [field for line in lines for field in line.split(b"\t")]
+    read_back = [field.decode("unicode_escape").encode("latin-1") for field in fields]
+    assert read_back[::2] == read_back[1::2] == values

@@ -300,3 +300,26 @@ def test_the_fast_path_for_a_delete_agrees_with_the_codec(key: bytes) -> None:
     data = encode_command(Delete(key))
     assert data == kv._commands.encode(Delete(key))
     assert decode_command(data) == Delete(key)
+
+
+def test_the_store_knows_its_size_and_no_command_adds_more_than_its_length() -> None:
+    machine, restored = KeyValue(), KeyValue()
+    commands: list[Command] = [
+        Put(b"", b""),
+        Put(b"key", b"v" * 9),
+        Put(b"key", b"v"),
+        Append(b"key", b"v" * 8),
+        Append(b"appended", b"v"),
+        Cas(b"swapped", Value(False, b""), b"v" * 17),
+        Cas(b"swapped", Value(False, b""), b"fails"),
+        Increment(b"n", -(2**63)),
+        Delete(b"key"),
+        Delete(b"missing"),
+    ]
+    for command in commands:
+        before = machine.snapshot_size
+        restored.restore(machine.snapshot())
+        assert restored.snapshot_size == before
+        apply(machine, command)
+        assert machine.snapshot_size == len(machine.snapshot())
+        assert machine.snapshot_size - before <= len(encode_command(command))
