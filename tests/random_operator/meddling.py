@@ -14,6 +14,7 @@ from tests.random_operator.cluster import BrokenError, Cluster
 from tests.random_operator.episodes import (
     copies,
     deletions,
+    empty_majority,
     founding,
     moves,
     old_disks,
@@ -48,6 +49,7 @@ WEIGHTS: dict[Episode, int] = {
     upkeep.add_learner: 1,
     old_disks.bring_back_replaced_disk: 3,
     old_disks.miss_mounts: 2,
+    empty_majority.forget_join: 2,
     deletions.delete_log: 2,
     deletions.delete_any_file: 1,
     typos.mistype_peer: 2,

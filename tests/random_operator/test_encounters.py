@@ -34,6 +34,13 @@ async def start_founders(site: Site, *, is_old: bool = False) -> None:
         await site.start(site.new_directory(server, FOUNDERS), is_old=is_old)
 
 
+async def start_founders_and_lose_the_third(site: Site) -> None:
+    """Stop server 3 once the others have met it, which is before any election."""
+    await start_founders(site)
+    await until(lambda: not any(server.status().problems for server in site.running.values()))
+    await site.kill(S3)
+
+
 async def leftover_of_stopped_cluster(site: Site, *, is_old: bool) -> Directory:
     await start_founders(site, is_old=is_old)
     leftover = site.new_directory(S4, ())
@@ -56,8 +63,7 @@ async def leftover_of_an_old_release_stops_nothing(site: Site) -> None:
 
 async def leftover_before_the_commit_stops_nothing(site: Site) -> None:
     leftover = await leftover_of_stopped_cluster(site, is_old=False)
-    for server in (S1, S2):
-        await site.start(site.new_directory(server, FOUNDERS))
+    await start_founders_and_lose_the_third(site)
     cores = [server.core for server in site.running.values()]
     await until(lambda: all(core.log.last_index == PROPOSAL_INDEX for core in cores))
     site.partition([S1])
@@ -76,11 +82,11 @@ async def half_founded_stranger_does_not_keep_deposing_leaders(site: Site) -> No
     await until(lambda: site.running[S3].core.log.last_index == PROPOSAL_INDEX)
     await site.kill(S4)
     await site.kill(S3)
-    for server in (S1, S2):
-        await site.start(site.new_directory(server, FOUNDERS))
-    assert await site.commits([S1, S2], RECOVERY_SECONDS)
+    stranger = site.directories[S3][-1]
     site.partition([])
-    await site.start(site.directories[S3][-1])
+    await start_founders_and_lose_the_third(site)
+    assert await site.commits([S1, S2], RECOVERY_SECONDS)
+    await site.start(stranger)
     await until(lambda: site.warnings)
     await asyncio.sleep(ENCOUNTER_SECONDS)
     term = site.running[S1].core.term

@@ -12,6 +12,7 @@ commitIndex, and the confirmation in the log then proves the commit.
 
 ``keeper`` appends those entries, and says what this server claims. Connections between two
 committed ids are refused (``raft.security.standing``). ``guard`` covers the time before that.
+``founders`` prevents a second founding while any founder may have the first.
 
 The id is stored in the configuration, which every log store preserves through compaction. The core
 only reserves ids, and knows no histories. Servers in lockstep get no id, so that their logs stay as

@@ -64,7 +64,7 @@ class HistoryKeeper:
             _log.info("the log is empty: this server waits for the leader of an existing cluster")
         elif core.log.last_index == 0 and not core.recovering:
             _log.info(
-                "the log is empty: this server founds a new cluster, unless its peers have one. "
+                "the log is empty: this server founds a new cluster if all founders are empty. "
                 "If the cluster exists, start it with %s instead",
                 words.join,
             )

@@ -8,6 +8,7 @@ and acts on it:
 * ``duplicates`` finds out whether a process that holds a server id is still alive.
 * ``copies`` tells a copy of the cluster from a majority that has moved.
 * ``moves`` records the members' present and past addresses.
+* ``removals`` revokes the certificates of removed servers.
 
 A server in lockstep announces no process and no generation, so a lab's runs stay reproducible.
 """

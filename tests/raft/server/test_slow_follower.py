@@ -37,6 +37,14 @@ def member(number, store, snapshot_entries):
     return Member(ServerConfig(core, "test", b"s" * 32, snapshots=policy), store, Register())
 
 
+async def found_with_third(raft, store):
+    """Run server 3 only until the other founders have met it, which is before any election."""
+    async with member(3, store, NEVER):
+        for server in (1, 2):
+            while (await raft.status(server)).problems:
+                await asyncio.sleep(0.001)
+
+
 async def write(raft, entries):
     for _ in range(entries):
         await raft.propose(encode_command(Write(b"value")))
@@ -56,6 +64,7 @@ def test_a_follower_slower_than_the_snapshot_interval_catches_up_only_when_write
 
     async def main():
         async with member(1, MemoryStore(), interval) as raft, member(2, MemoryStore(), interval):
+            await found_with_third(raft, store)
             await write(raft, 4 * interval)
             latest = (await raft.status()).snapshot_index
             async with member(3, store, NEVER) as follower:
@@ -79,6 +88,7 @@ def test_a_follower_twice_as_fast_as_the_snapshot_interval_catches_up_under_load
 
     async def main():
         async with member(1, MemoryStore(), interval) as raft, member(2, MemoryStore(), interval):
+            await found_with_third(raft, store)
             await write(raft, head_start)
             async with member(3, store, NEVER):
                 await write(raft, 5 * ENTRIES_PER_INSTALL)

@@ -10,6 +10,8 @@ from tests.random_operator.episodes.typos import with_typo
 
 MEETING_SECONDS = 0.12
 """Long enough for a handshake, and shorter than any election timeout."""
+FOUNDING_SECONDS = 2.0
+"""The time in which servers found a cluster and commit, if they can."""
 REPORT_SECONDS = 0.5
 """The time in which an emptied founder hears of its first disk from members that have caught up."""
 
@@ -46,8 +48,8 @@ async def fumble_first_start(cluster: Cluster) -> None:
         await _start_founder(cluster, server)
     replacement = cluster.processes[emptied].directory
     replacement.is_intact = False
-    if rng.random() < 0.75:
-        await cluster.require_commit("without the early founders")
+    # Only an earlier release founds the cluster without the early founders.
+    if rng.random() < 0.75 and await cluster.commits(FOUNDING_SECONDS):
         await cluster.transfer(rng.choice((emptied, *cluster.others(*kept))))
     for server in kept:
         process = cluster.processes[server]

@@ -121,7 +121,8 @@ def test_strangers_keep_their_data_and_each_side_logs_once(caplog):
             await write(members, b"first")
         before = stores[3].load()
         async with running(empty_stores(1, 2)) as members:
-            await write(members, b"second")
+            async with member(3, THREE, MemoryStore()):
+                await write(members, b"second")
             caplog.clear()
             async with member(3, THREE, stores[3]):
                 await asyncio.sleep(SEVERAL_REDIALS)

@@ -188,6 +188,7 @@ def test_an_advertised_address_that_leads_nowhere_is_named():
         async with hosts() as cluster:
             right = await cluster.start(1, advertise=address(1))
             wrong = await cluster.start(2, advertise=address(2, ELSEWHERE))
+            await cluster.start(3)
             await until(lambda: "does not reach itself there" in problems_of(wrong))
             assert problems_of(right) == ""
 
@@ -324,8 +325,11 @@ def test_a_founder_that_remembers_the_leaders_lost_disk_receives_the_log(caplog)
             await asyncio.sleep(SEVERAL_REDIALS)
             await cluster.stop(1, 2)
             await cluster.start(1, StoreWithDiskIds())
-            for server in (3, 4):
+            for server in (3, 4, 5):
                 await cluster.start(server)
+            await cluster.start(2, MemoryStore())  # a stand-in that lets the others found
+            await until(lambda: not any(problems_of(cluster[each]) for each in cluster.founders))
+            await cluster.stop(2)
             await cluster.write(b"first")
             async with cluster.client() as client:
                 await client.transfer_leadership(1)
