@@ -27,7 +27,7 @@ class Removals:
         self._committed: Configuration | None = None
 
     def follow(self) -> None:
-        """Act on the log's configurations. Call this at the start, and after each turn's answers."""
+        """Act on the log's configurations. Call this at the start, and after a turn's answers."""
         committed = self._core.committed_configuration
         if committed is not self._committed:
             self._committed = committed
