@@ -2,16 +2,17 @@
 
 from __future__ import annotations
 
-import os
+from collections.abc import Iterable
 from pathlib import Path
 
 import click
 
 from raft.printable import printable
+from raftviz.api.output_flags import checked_output
 from raftviz.cli.console import fail, print_error, printable_lines
 from raftviz.environment.exit_status import UNUSABLE
+from raftviz.environment.export_mark import ExportKind
 from raftviz.environment.extras import missing_extra
-from raftviz.environment.text_file import replace_content
 from raftviz.export.figure.content import LogsFigure
 from raftviz.export.figure.drawing import figure_svg
 from raftviz.export.figure.fonts import font_warning, undrawable_character
@@ -20,14 +21,15 @@ PRINT_ZOOM = 3.0
 """Pixels per SVG unit, which makes a box 1 cm wide at 300 dpi."""
 
 
-def write_figure(figure: LogsFigure, file: Path) -> None:
+def write_figure(figure: LogsFigure, file: Path, inputs: Iterable[str]) -> None:
     """Write a figure in the format that the file's name asks for, or print an error and exit."""
     suffix = file.suffix.lower()
     if suffix not in (".svg", ".png"):
         fail(f"--figure {file}: expected a name that ends in .svg or .png")
+    output = checked_output(file, ExportKind("logs", suffix.removeprefix(".")), inputs=inputs)
     content = _png(figure) if suffix == ".png" else figure_svg(figure).encode()
     try:
-        replace_content(Path(os.path.realpath(file)), content, private=False)
+        output.write(content)
     except OSError as error:
         fail(f"{file}: {error.strerror or error}")
     click.echo(printable(f"Wrote {file}."), err=True)

@@ -10,9 +10,10 @@ import click
 
 from raft.printable import printable
 from raft.system.shell import python_command, quote_path
-from raftviz.cli.console import fail, naming_file
+from raftviz.cli.console import fail
 from raftviz.cli.usage import subcommand
 from raftviz.commands.syntax.reader import MAX_ECHO
+from raftviz.environment.outputs import create_all
 
 _EXPLORE = "raftviz --servers 3 --maelstrom --program"
 
@@ -43,9 +44,8 @@ def kit(language: str, folder: Path) -> None:
             fail(f"{_shown(path)} already exists; move it, or name another directory")
     try:
         folder.mkdir(parents=True, exist_ok=True)
+        create_all(contents)
         for path, content in contents.items():
-            with naming_file(path), path.open("xb") as file:
-                file.write(content)
             if content.startswith(b"#!"):  # Maelstrom's --bin takes an executable, not a command
                 mode = path.stat().st_mode
                 path.chmod(mode | (mode & 0o444) >> 2)

@@ -10,6 +10,7 @@ from raft.printable import printable
 from raft.system import shell
 from raftviz.api.options import LabOptions
 from raftviz.diagnosis.verdicts import LOST_WRITE, REPEATED_WRITE
+from raftviz.environment.outputs import create_all
 from raftviz.model.checkers.properties import (
     ClientProperty,
     Property,
@@ -111,8 +112,8 @@ def save(text: str, stem: str, suffix: str = ".txt") -> str:
     path = Path(f"{stem}{suffix}")
     number = 1
     while True:
-        with suppress(FileExistsError), path.open("xb") as file:
-            file.write(content)
+        with suppress(FileExistsError):
+            create_all({path: content})
             return path.name
         if path.is_file() and path.stat().st_size == len(content) and path.read_bytes() == content:
             return path.name

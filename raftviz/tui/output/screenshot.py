@@ -10,6 +10,7 @@ from textual._context import visible_screen_stack
 from textual.app import App
 from textual.geometry import Region
 
+from raftviz.environment.outputs import create_all
 from raftviz.tui.output.svg import Rows, encode
 
 ZOOM = 2.0
@@ -19,8 +20,7 @@ ZOOM = 2.0
 def save(time: float, svg: str) -> Path:
     """Write a screenshot to a new file named after the simulated time. Raises OSError."""
     path = _unused_path(f"raftviz-{time:.3f}s")
-    with path.open("x", encoding="utf-8", newline="\n") as stream:
-        stream.write(svg)
+    create_all({path: svg.encode()})
     return path
 
 

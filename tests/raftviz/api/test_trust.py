@@ -35,6 +35,7 @@ PORT = 28_999
 OPTIONS = {
     "record": ["--record", "thesis.txt"],
     "record-new": ["--record", "new.txt"],
+    "overwrite": ["--overwrite", "true"],
     "program": ["--program", f"1={PROGRAM}"],
     "machine": ["--machine", "started.py:Machine"],
     "share": ["--share", f"127.0.0.1:{PORT}"],

@@ -123,7 +123,7 @@ def test_no_cell_becomes_a_formula():
 def test_the_output_file_is_not_graded_and_never_replaces_a_hand_in():
     hand_in("a.json", "zoë", 3)
     for _ in range(2):
-        assert graded("in", "--output", "in/grades.csv", status=0) == []
+        assert graded("in", "--output", "in/grades.csv", "--overwrite", status=0) == []
         _, row = Path("in/grades.csv").read_text("utf-8-sig").splitlines()
         assert row.startswith("zoë,3,3,3,ok,,in/a.json,")
     assert "must end in .csv" in raftviz("grade", str(WEEK), "in", "--output", "in/a.json").stderr

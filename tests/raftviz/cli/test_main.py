@@ -148,7 +148,7 @@ def test_a_script_is_not_overwritten_by_its_recording(tmp_path: Path) -> None:
     (script := tmp_path / "demo.txt").write_text("kill 1\n")
     found = raftviz("run", str(script), "--in-process", "--record", str(script))
     assert (found.exit_code, script.read_text()) == (2, "kill 1\n")
-    assert "--record would overwrite" in found.stderr
+    assert "would overwrite an input" in found.stderr
 
 
 @pytest.mark.parametrize(

@@ -149,7 +149,8 @@ def test_a_file_that_is_no_recording_gets_an_error_message():
 def test_an_export_that_fails_leaves_the_file_as_it_was(tmp_path):
     output = tmp_path / "precious"
     output.write_text("as it was")
-    assert raftviz("export", __file__, "--to", "json", "--output", str(output)).exit_code == 2
+    result = raftviz("export", __file__, "--to", "json", "--output", str(output), "--overwrite")
+    assert (result.exit_code, "not a recording" in result.stderr) == (2, True)
     assert output.read_text() == "as it was"
 
 

@@ -107,7 +107,7 @@ def test_a_failure_is_explained_and_leaves_the_existing_file(tmp_path, monkeypat
     monkeypatch.setattr("raft.system.files.sync_data", full)
     monkeypatch.setitem(sys.modules, "resvg_py", None)
     (tmp_path / name).write_text("old")
-    result = raftviz("logs", "1 | 1", "--figure", str(tmp_path / name))
+    result = raftviz("logs", "1 | 1", "--figure", str(tmp_path / name), "--overwrite")
     assert (result.exit_code, error in result.stderr) == (2, True)
     assert [file.read_text() for file in tmp_path.glob("old*")] == ["old"]
 

@@ -153,7 +153,7 @@ def test_a_refused_export_says_why_and_changes_no_file(script, text, options, er
     script.write_text(text)
     Path("old").write_text("kept")
     before = set(Path().iterdir())
-    assert error in export(f"a.txt {options} --output old", status=2)
+    assert error in export(f"a.txt {options} --output old --overwrite", status=2)
     assert Path("old").read_text() == "kept"
     assert set(Path().iterdir()) == before
 
@@ -174,19 +174,20 @@ def test_a_script_is_stopped_at_the_limit_on_events(monkeypatch):
 def test_no_page_is_replaced_if_one_cannot_be():
     Path("a-01.png").write_text("kept")
     Path("a-02.png").mkdir()
-    assert "a-02.png" in export("a.txt --to png --output a.png", status=2)
+    assert "a-02.png" in export("a.txt --to png --output a.png --overwrite", status=2)
     assert Path("a-01.png").read_text() == "kept"
 
 
 @pytest.mark.thorough
 @pytest.mark.parametrize(("pages", "left"), [(1, "a-01.png, a-03.png"), (2, "a-03.png"), (3, "")])
 def test_pages_of_an_earlier_export_are_kept_with_a_warning(monkeypatch, pages, left):
+    monkeypatch.setattr("raftviz.cli.slides._shots", lambda _: [None] * pages)
     monkeypatch.setattr("raftviz.cli.slides._contents", lambda *_: [b"new"] * pages)
     for name in ("a-01.png", "a-03.png", "ab-04.png"):
         Path(name).write_text("kept")
-    _, _, warning = export("a.txt --to png --output a.png").partition("warning:")
+    _, _, warning = export("a.txt --to png --output a.png --overwrite").partition("warning:")
     assert warning.partition(":")[2].strip() == left
-    assert Path("a-03.png").read_text() == ("kept" if left else "new")
+    assert Path("a-03.png").read_bytes().endswith(b"kept" if left else b"new")
 
 
 @pytest.mark.thorough
@@ -314,7 +315,7 @@ def test_the_partition_demo_tells_its_story_without_an_undone_crash(shots, pause
     story += ["is healed", "steps down", "x=2 survives, x=1 was overwritten"]
     for file in ("a.raftviz", "saved.txt"):
         shots.clear()
-        export(f"{file} --output a.pdf")
+        export(f"{file} --output a.pdf --overwrite")
         assert_pages(shots, *story)
         assert "x=1 overwritten" in text_of(shots[-1])
 

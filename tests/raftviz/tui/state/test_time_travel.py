@@ -334,7 +334,7 @@ async def test_all_that_was_done_can_be_saved_as_a_scenario(tmp_path, monkeypatc
     monkeypatch.chdir(tmp_path)
     answers = []
     async with explorer(lab_of(scenes.replication()), WIDE) as pilot:
-        for said in ("raftviz export demo.txt --stops", "demo.txt: File exists"):
+        for said in ("raftviz export demo.txt --stops", "demo.txt exists"):
             pilot.app.actions.commands.run_typed(Trusted(CommandText("save demo.txt")))
             await pilot.app.workers.wait_for_complete(
                 [worker for worker in pilot.app.workers if worker.group == "save"]
