@@ -344,7 +344,7 @@ def test_a_moment_can_be_exported_as_png(recording, tmp_path, monkeypatch):
     assert file.read_bytes().startswith(b"\x89PNG\r\n")
     monkeypatch.setitem(sys.modules, "resvg_py", None)
     without = raftviz("export", str(recording), "--to", "png", "--output", str(file))
-    assert (without.exit_code, "resvg-py" in without.stderr.splitlines()[-1]) == (2, True)
+    assert (without.exit_code, "needs the extra `png`" in without.stderr) == (2, True)
 
 
 def test_a_run_that_starts_with_two_broken_rules_is_no_lesson(tmp_path):

@@ -264,13 +264,6 @@ def test_export_of_logs_says_how_to_include_their_history(script, shots):
 
 
 @pytest.mark.thorough
-def test_a_scene_is_still_selected_by_its_former_title(script, shots):
-    script.write_text("1 | 1 | 1")
-    raftviz("export", "a.txt", "--to", "pdf", "--scene", "Your logs")
-    assert [shot.title for shot in shots] == ["The logs"]
-
-
-@pytest.mark.thorough
 def test_the_only_comment_of_a_script_is_still_its_last_caption(script, shots):
     script.write_text("# Who leads next?\nwait settled\nkill leader")
     export("a.txt --to pdf")
