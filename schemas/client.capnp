@@ -265,6 +265,8 @@ struct Status {
   # The number of entries at the end of its log that are not on its disk yet.
   electionTimeout @20 :Float64;
   # Its longest election timeout, in seconds; 0: not reported.
+  copied @21 :Bool;
+  # It is forgotten because its data directory is a copy.
 }
 
 struct Problem {

@@ -15,8 +15,8 @@ from raft.core.messages import (
     ServerId,
 )
 from raft.core.ready import Ready
-from raft.storage.base import LogStore, Recovered
-from raft.storage.wal import Wal
+from raft.storage.base import Recovered
+from raft.storage.served import ServedStore
 from raft.wire.frames import NOT_TRACKED, DiskSynced
 
 _REPLIES = (
@@ -35,7 +35,7 @@ class SyncTracker:
     a fault, or while a broken rule keeps state from it.
     """
 
-    def __init__(self, store: LogStore, recovered: Recovered) -> None:
+    def __init__(self, store: ServedStore, recovered: Recovered) -> None:
         self.is_disk_faulty = False
         self._store = store
         self._hard_state = recovered.hard_state
@@ -50,7 +50,7 @@ class SyncTracker:
 
     @property
     def _has_missed_sync(self) -> bool:
-        return isinstance(self._store, Wal) and self._store.unsynced_batches > 0
+        return self._store.unsynced_batches > 0
 
     def taken(self, ready: Ready) -> None:
         """Record that the core has produced ``ready``."""

@@ -12,7 +12,7 @@ import secrets
 from pathlib import Path, PurePath
 from typing import Protocol, runtime_checkable
 
-from raft.system import files, locks, private
+from raft.system import files, fingerprints, locks, private
 
 UNFINISHED = ".tmp"
 """The suffix of a file that is still being written. After a crash, such a file is garbage."""
@@ -82,6 +82,14 @@ class TracksLinks(Protocol):
         """Return whether an open file is still the one at ``path``, and not a copy of it."""
 
 
+@runtime_checkable
+class Fingerprints(Protocol):
+    """An optional interface of a ``Disk``, with which a directory knows that it is a copy."""
+
+    def fingerprint(self, path: Path) -> tuple[str, ...]:
+        """Return lines that all differ for a copy of a file, but never all change in the file."""
+
+
 class RealDisk:
     """A ``Disk`` backed by the host's file system."""
 
@@ -137,6 +145,10 @@ class RealDisk:
         # Wine reports no device for a file that was renamed while it was open.
         is_on_same_device = status.st_dev in (0, at_path.st_dev)
         return is_on_same_device and status.st_ino == at_path.st_ino
+
+    def fingerprint(self, path: Path) -> tuple[str, ...]:
+        """Return the facts that tell a file from its copies."""
+        return fingerprints.fingerprint(path)
 
     def close(self, handle: int) -> None:
         """Close a file, or release a lock."""

@@ -6,6 +6,7 @@ The directory contains::
     snapshot-120        the state machine after applying entries 1 to 120, see ``snapshot_file``
     vote                a second copy of the term and vote, see ``vote_file``
     disks               the ID of each server's disk, see ``known_disks``
+    original-…          two files that tell the directory from its copies, see ``original``
     damaged-…           damaged files, kept for inspection
     log-9.tmp …         one of these files, left unfinished by a crash
 

@@ -61,6 +61,8 @@ class Fate(enum.Enum):
 class _File:
     durable: bytearray = field(default_factory=bytearray)
     cached: bytearray = field(default_factory=bytearray)
+    inode: int = 0
+    """A number that no other created file has; 0 for a file that was copied onto the disk."""
 
 
 @dataclass(eq=False, slots=True)
@@ -144,6 +146,10 @@ class SimulatedDisk:
         """Return whether an open file is still the one at ``path``. No fault affects this."""
         return self._names.get(path) is self._opened(file)
 
+    def fingerprint(self, path: Path) -> tuple[str, ...]:
+        """Return what tells a created file from its copies. No fault affects this."""
+        return (f"inode {self._named(path).inode}",)
+
     def open(self, path: Path) -> int:
         """Open an existing file."""
         self._begin("open")
@@ -158,7 +164,7 @@ class SimulatedDisk:
         if path in self._names:
             raise _error(errno.EEXIST, path)
         handle = self._new_handle()
-        self._open[handle] = _File()
+        self._open[handle] = _File(inode=handle)
         self._name(path.parent, (path, self._open[handle]))
         return handle
 
@@ -258,7 +264,11 @@ class SimulatedDisk:
 
         ``fates`` has one ``Fate`` for each of the ``pieces`` changes. By default they are random.
         """
-        self.replace_all(self.survivors(self._draw_fates() if fates is None else fates))
+        fates = self._draw_fates() if fates is None else fates
+        before = self._surviving_names(fates)
+        self.replace_all(self.survivors(fates))
+        for path, file in before.items():
+            self._names[path].inode = file.inode
         self.read_only = False
 
     @property
@@ -268,17 +278,22 @@ class SimulatedDisk:
 
     def survivors(self, fates: Sequence[Fate]) -> dict[Path, bytes]:
         """Return the files that a power cut with these ``fates`` would leave, changing nothing."""
-        names = dict(self._durable_names)
         images: dict[_File, bytearray] = {}
         for piece, fate in zip(self._pending, fates, strict=True):
             if isinstance(piece, _Naming):
-                if fate is Fate.KEPT:
-                    _bind(names, piece)
                 continue
             if piece.file not in images:
                 images[piece.file] = bytearray(piece.file.durable)
             _write(images[piece.file], piece.offset, self._after(fate, piece.data))
+        names = self._surviving_names(fates)
         return {path: bytes(images.get(file, file.durable)) for path, file in names.items()}
+
+    def _surviving_names(self, fates: Sequence[Fate]) -> dict[Path, _File]:
+        names = dict(self._durable_names)
+        for piece, fate in zip(self._pending, fates, strict=True):
+            if isinstance(piece, _Naming) and fate is Fate.KEPT:
+                _bind(names, piece)
+        return names
 
     def fail(self, call: str, error: int = errno.EIO, after: int = 0) -> None:
         """Make the method named ``call`` fail once, after ``after`` more successful calls."""
@@ -299,7 +314,7 @@ class SimulatedDisk:
         file.durable[:] = file.cached[:] = content
 
     def replace_all(self, files: Mapping[Path, bytes]) -> None:
-        """Replace the whole disk with one that holds only ``files``."""
+        """Replace the whole disk with one that holds only copies of ``files``."""
         self.kill()
         self._pending.clear()
         self._names.clear()

@@ -1,4 +1,4 @@
-"""An operator who makes every honest mistake but one: no backup is restored."""
+"""An operator who founds clusters carelessly, and mixes up their directories."""
 
 from __future__ import annotations
 

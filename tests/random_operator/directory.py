@@ -10,6 +10,7 @@ from raft.core.messages import ServerId
 from raft.deterministic.loop import DeterministicLoop
 from raft.storage.base import LogStore
 from raft.storage.memory import MemoryStore
+from raft.storage.original import MARK_NAME
 from raft.testing.disk import SimulatedDisk
 from tests.random_operator.releases import CURRENT, Release
 
@@ -85,6 +86,17 @@ class Directory:
         copy.disk.replace_all({path: self.disk.content(path) for path in self.disk.paths()})
         copy.ever_applied = self.ever_applied.copy()
         return copy
+
+    def unmarked_copy(self) -> Directory:
+        """Return a copy that does not know that it is one, like a clone of the whole disk."""
+        copy = self.copy()
+        copy.confirm_move()
+        return copy
+
+    def confirm_move(self) -> None:
+        """Delete the mark, unless an earlier release has written none."""
+        if DATA / MARK_NAME in self.disk.paths():
+            self.disk.remove(DATA / MARK_NAME)
 
     def open(self, members: tuple[ServerId, ...], release: Release = CURRENT) -> LogStore:
         if self._kind is not StoreKind.WAL:

@@ -37,6 +37,10 @@ FOUNDINGS: dict[Episode, int] = {
 WEIGHTS: dict[Episode, int] = {
     copies.run_copy: 4,
     copies.run_partial_copy: 3,
+    copies.start_copy_of_stopped_cluster: 3,
+    old_disks.restore_backup: 4,
+    moves.move_to_another_host: 2,
+    moves.move_all_to_other_hosts: 2,
     moves.bring_back_majority_left_behind: 1,
     twins.start_id_twice: 3,
     twins.overlap_restart: 3,

@@ -6,7 +6,8 @@ and acts on it:
 * ``roster`` keeps what each connected peer has said, refuses connections and drops messages.
 * ``disks`` tracks this server's own disk: whether it was lost, and when it may count again.
 * ``duplicates`` finds out whether a process that holds a server id is still alive.
-* ``copies`` tells a copy of the cluster from a majority that has moved.
+* ``restored`` decides whether a directory that knows that it is a copy may start.
+* ``copies`` tells an unmarked copy of the cluster from a majority that has moved.
 * ``moves`` records the members' present and past addresses.
 * ``removals`` revokes the certificates of removed servers.
 

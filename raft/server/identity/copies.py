@@ -9,8 +9,9 @@ unless it sees its own cluster at work in place::
     has just started, and has had no leader yet          waits; so does any election
     otherwise                                            is believed
 
-So a copy that dials this server while the original is down takes the original's place. Nothing
-tells it from a real move, after which the directories left behind would lose acknowledged writes.
+This concerns only copies without a mark (``raft.storage.original``): block clones, those of earlier
+releases, and those that the operator has confirmed as a move. Such a copy takes the original's
+place if it dials this server while the original is down, because nothing tells it from a real move.
 """
 
 from __future__ import annotations

@@ -49,11 +49,12 @@ helped to commit. Bad bytes are damage if
   independent of the chain, confirms it. (A batch ends in ones, so a lost end differs by more than
   one bit.)
 
-One case remains: larger damage to the last batch, such as a zeroed sector. It looks like a torn
-tail and is dropped, although the batch may have been acknowledged. The log alone cannot detect
-this. The vote file sometimes can (see ``reading``), and it always preserves the term and vote. In
-addition, a leader reports to each follower how much of the log that follower has acknowledged
-(``raft.core.disk_loss``).
+Larger damage to the last batch looks like a torn tail. So an idle or stopping server *seals* its
+last write with a further batch, which only repeats the hard state. Two cases remain: damage to a
+write that a crash left unsealed, and damage that destroys the seal too. The batch is then dropped,
+although it may have been acknowledged. The vote file sometimes reveals that (see ``reading``), and
+it always preserves the term and vote. In addition, a leader reports to each follower how much of
+the log that follower has acknowledged (``raft.core.disk_loss``).
 """
 
 from __future__ import annotations

@@ -107,6 +107,16 @@ async def move_a_server(site):
     await site.require_health()
 
 
+async def move_a_server_to_another_host(site):
+    await site.found()
+    await site.kill("d3")
+    site.copy("d3", "e3")
+    site.cluster.addresses[3] = address = new_address()
+    await site.serve("e3", 3, address)
+    await site.require_listed(3)
+    await site.require_health()
+
+
 async def move_each_server_with_its_first_peers(site):
     first = await site.found()
     for server in VOTERS:
@@ -217,6 +227,7 @@ async def _run_copy(site, secret_file, runs):
     await site.kill("d1", "d2", "d3")
     for server in VOTERS:
         site.copy(f"d{server}", f"c{server}")
+        site.confirm_move(f"c{server}")
         await site.serve(f"d{server}", server, first[server], first)
     copy = site.new_cluster(original.name, secret_file)
     copy.addresses = {server: new_address() for server in VOTERS}

@@ -111,6 +111,10 @@ class Site:
     def copy(self, directory, destination):
         shutil.copytree(self.folder / directory, self.folder / destination)
 
+    def confirm_move(self, directory):
+        """Delete the mark of a copy. Earlier releases write none."""
+        (self.folder / directory / "original-mark").unlink(missing_ok=True)
+
     def erase(self, directory):
         shutil.rmtree(self.folder / directory)
 

@@ -1,4 +1,7 @@
-"""Copies of the cluster, which run on other ports with the original's name and secret."""
+"""Copies of the cluster, which run on other ports with the original's name and secret.
+
+A copy that is meant to run has no mark, as if the operator had confirmed a move.
+"""
 
 from __future__ import annotations
 
@@ -9,8 +12,11 @@ from dataclasses import replace
 
 from raft import RaftError
 from raft.core.messages import ServerId
+from raft.server.identity.copies import MIN_WAIT_SECONDS, REDIAL_SECONDS
 from tests.random_operator.checker import Checker, Violation
 from tests.random_operator.cluster import Cluster, client_of
+from tests.random_operator.command import JOIN
+from tests.random_operator.episodes.moves import present_commands
 from tests.random_operator.episodes.upkeep import ensure_learner
 from tests.random_operator.network import RUNNING_ON
 from tests.random_operator.process import Process
@@ -22,6 +28,8 @@ COPY_WRITE = b"for-the-copy"
 PARTIAL_SECONDS = 1.2
 """How long a part of the copy runs alone: enough for several redials."""
 MAX_COPY_RUNS = 3
+TAKEOVER_SECONDS = MIN_WAIT_SECONDS + REDIAL_SECONDS
+"""The time after which a server that has just started believes that the majority has moved."""
 
 
 async def run_copy(cluster: Cluster) -> None:
@@ -53,7 +61,7 @@ async def run_partial_copy(cluster: Cluster) -> None:
     """Run and restart a copy of a majority, whose peer lists omit all other members.
 
     So it dials those, among them a learner. Meanwhile members of the original restart. All of them
-    run at the copy's first start, because the manual lists the other case as undetectable.
+    run at the copy's first start, because only a mark protects in the other case.
     """
     rng = cluster.rng
     await ensure_learner(cluster)
@@ -77,6 +85,33 @@ async def run_partial_copy(cluster: Cluster) -> None:
     await cluster.settle("after a partial copy ran")
 
 
+async def start_copy_of_stopped_cluster(cluster: Cluster) -> None:
+    """Start old copies of a majority while the original is down. Its other members then return."""
+    rng = cluster.rng
+    await present_commands(cluster)
+    copied = cluster.others(*rng.sample(cluster.voters, rng.randint(0, cluster.spare)))
+    ports = {server: COPY_PORTS + server for server in copied}
+    checker = Checker()
+    copies = []
+    for server in copied:
+        command = cluster.full_command(server, ports)
+        command = rng.choice((command, command, replace(command, members=JOIN, peers={})))
+        directory = cluster.processes[server].directory.copy()
+        copies.append(Process(cluster.site, command, directory, checker))
+    await cluster.settle("after the directories were copied")
+    await cluster.kill(cluster.members)
+    for process in copies:
+        await process.start()
+    await _write_to_copy(cluster, ports, PARTIAL_SECONDS)
+    await cluster.restart(server for server in cluster.members if server not in copied)
+    await asyncio.sleep(TAKEOVER_SECONDS)
+    await _write_to_copy(cluster, ports, PARTIAL_SECONDS)
+    for process in copies:
+        await process.kill()
+    await cluster.restart(copied)
+    await cluster.settle("after a copy was started in the original's absence")
+
+
 async def _start_copy(
     cluster: Cluster, copies: list[Process], ports: Mapping[ServerId, int]
 ) -> None:
@@ -92,7 +127,7 @@ def _copy_members(cluster: Cluster, ports: Mapping[ServerId, int]) -> list[Proce
     copies = []
     for server in ports:
         command = replace(cluster.full_command(server, ports), release=cluster.newest)
-        directory = cluster.processes[server].directory.copy()
+        directory = cluster.processes[server].directory.unmarked_copy()
         copies.append(Process(cluster.site, command, directory, checker))
     return copies
 

@@ -19,7 +19,7 @@ GENERATION_SECONDS = 0.5
 
 async def move_with_outdated_peers(cluster: Cluster) -> None:
     """Move every member in turn, with the peer list of the beginning. Snapshots cover the moves."""
-    commands = await _present_commands(cluster)
+    commands = await present_commands(cluster)
     for server in cluster.rng.sample(cluster.members, len(cluster.members)):
         await _move(cluster, commands[server])
         await cluster.settle("after a move with an outdated peer list")
@@ -30,7 +30,7 @@ async def move_with_outdated_peers(cluster: Cluster) -> None:
 
 async def move_leader_past_lost_disk(cluster: Cluster) -> None:
     """A member moves, and loses its disk. Meanwhile another moves and leads, with an old list."""
-    commands = await _present_commands(cluster)
+    commands = await present_commands(cluster)
     lost, leader = cluster.rng.sample(cluster.voters, 2)
     await _move(cluster, commands[lost])
     await cluster.require_logged(lost)
@@ -53,13 +53,48 @@ async def move_majority(cluster: Cluster) -> None:
     await cluster.settle("after a majority moved at once")
 
 
+async def move_to_another_host(cluster: Cluster) -> None:
+    """Move one member on a copy of its directory, without confirming the move."""
+    commands = await present_commands(cluster)
+    server = cluster.rng.choice(cluster.members)
+    async with cluster.load():
+        await cluster.kill([server])
+        cluster.ports[server] += MOVE_DISTANCE
+        moved = replace(commands[server], port=cluster.ports[server])
+        await cluster.start(cluster.processes[server].directory.copy(), moved)
+        await cluster.settle("after a move to another host")
+
+
+async def move_all_to_other_hosts(cluster: Cluster) -> None:
+    """Start every member on a copy, in place or elsewhere, and only then confirm the moves.
+
+    In place, that is also what a false alarm on every server looks like.
+    """
+    await present_commands(cluster)
+    distance = cluster.rng.choice((0, MOVE_DISTANCE))
+    await cluster.kill(cluster.members)
+    copies = [cluster.processes[server].directory.copy() for server in cluster.members]
+    for server in cluster.members:
+        cluster.ports[server] += distance
+    for copy in copies:
+        await cluster.start(copy, cluster.full_command(copy.server, cluster.ports))
+    await cluster.commits(GENERATION_SECONDS)
+    await cluster.kill(cluster.members)
+    for copy in copies:
+        copy.confirm_move()
+        await cluster.start(copy, cluster.full_command(copy.server, cluster.ports))
+    await cluster.settle("after all moves were confirmed")
+    for server in cluster.members:
+        await cluster.require_logged(server)
+
+
 async def bring_back_directory_left_behind(cluster: Cluster) -> None:
     """Move one voter or all, and then start a directory that stayed behind in place of its own."""
     await cluster.upgrade(cluster.members)
     server = cluster.rng.choice(cluster.voters)
     moved = cluster.rng.choice(([server], cluster.voters))
     await cluster.kill(moved)
-    left_behind = cluster.processes[server].directory.copy()
+    left_behind = cluster.processes[server].directory.unmarked_copy()
     old_port = cluster.ports[server]
     await _relocate(cluster, moved)
     await cluster.settle("after a move")
@@ -78,7 +113,7 @@ async def bring_back_majority_left_behind(cluster: Cluster) -> None:
     await cluster.upgrade(cluster.members)
     await cluster.kill(cluster.voters)
     left_behind = [
-        Process(cluster.site, old.command, old.directory.copy(), Checker())
+        Process(cluster.site, old.command, old.directory.unmarked_copy(), Checker())
         for old in map(cluster.processes.__getitem__, cluster.voters)
     ]
     await _relocate(cluster, cluster.voters)
@@ -111,7 +146,7 @@ async def replace_vanished_host(cluster: Cluster) -> None:
         await cluster.settle("after a host vanished")
 
 
-async def _present_commands(cluster: Cluster) -> dict[ServerId, Command]:
+async def present_commands(cluster: Cluster) -> dict[ServerId, Command]:
     """Upgrade all members, and return commands whose peer lists are right for now."""
     await cluster.upgrade(cluster.members)
     for server in cluster.members:

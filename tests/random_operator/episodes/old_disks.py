@@ -1,4 +1,4 @@
-"""Servers that run on empty directories for a while, as after a missing mount."""
+"""Servers that start on backups, on replaced disks, or without their mounts."""
 
 from __future__ import annotations
 
@@ -6,6 +6,7 @@ import asyncio
 
 from tests.random_operator.cluster import Cluster
 from tests.random_operator.directory import Directory
+from tests.random_operator.episodes.moves import present_commands
 
 CONNECT_SECONDS = 0.2
 """The time in which all running members connect to a server that has the configuration."""
@@ -26,20 +27,32 @@ async def bring_back_replaced_disk(cluster: Cluster) -> None:
         await _bring_back(cluster, replacement)
 
 
+async def restore_backup(cluster: Cluster) -> None:
+    """Put a voter back on a copy of its own directory, made while it ran or while it was down."""
+    await present_commands(cluster)
+    server = cluster.rng.choice(cluster.voters)
+    stopped = cluster.rng.choice(([], [server]))
+    await cluster.kill(stopped)
+    backup = cluster.processes[server].directory.copy()
+    await cluster.restart(stopped)
+    await cluster.settle("after a backup")
+    await _bring_back(cluster, backup)
+
+
 async def _bring_back(cluster: Cluster, old: Directory) -> None:
-    """Start a replaced disk among members that lack a write which its replacement acknowledged."""
+    """Start an old directory among members that lack a write which its server acknowledged."""
     await asyncio.sleep(CONNECT_SECONDS)
     old.is_intact = False
     behind = cluster.rng.sample(cluster.others(old.server), cluster.spare)
     await cluster.kill(behind)
-    await cluster.require_commit("with a replacement disk in the majority")
+    await cluster.require_commit("with a bare majority")
     stopped = cluster.others(old.server, *behind) if cluster.rng.random() < 0.75 else []
     await cluster.kill(stopped)
     await cluster.start(old)
     await cluster.restart(behind)
     await cluster.commits(ELECTION_SECONDS)
     await cluster.restart(stopped)
-    await cluster.settle("after a replaced disk returned")
+    await cluster.settle("after an old directory returned")
 
 
 async def miss_mounts(cluster: Cluster) -> None:

@@ -8,6 +8,7 @@ from dataclasses import replace
 from tests.random_operator.checker import Violation
 from tests.random_operator.cluster import Cluster, happens
 from tests.random_operator.command import JOIN
+from tests.random_operator.directory import Directory
 from tests.random_operator.process import Process
 from tests.random_operator.releases import earlier
 
@@ -28,7 +29,7 @@ async def start_id_twice(cluster: Cluster) -> None:
     await asyncio.sleep(CONNECT_SECONDS)
     first = cluster.processes[server]
     is_copy = rng.random() < 0.5
-    directory = first.directory.copy() if is_copy else cluster.empty_directory(server)
+    directory = _any_copy(cluster, first.directory) if is_copy else cluster.empty_directory(server)
     ports = {**cluster.ports, server: first.command.port + TWIN_DISTANCE}
     release = rng.choice((cluster.newest, cluster.newest, earlier()))
     command = replace(cluster.full_command(server, ports), release=release)
@@ -60,7 +61,7 @@ async def overlap_restart(cluster: Cluster) -> None:
     await asyncio.sleep(CONNECT_SECONDS)
     server = rng.choice(cluster.members)
     old = cluster.processes[server]
-    directory = rng.choice((old.directory.copy(), cluster.empty_directory(server)))
+    directory = rng.choice((_any_copy(cluster, old.directory), cluster.empty_directory(server)))
     ports = {**cluster.ports, server: old.command.port + TWIN_DISTANCE}
     command = replace(cluster.full_command(server, ports), members=JOIN)
     new = Process(cluster.site, command, directory, cluster.site.checker)
@@ -73,6 +74,10 @@ async def overlap_restart(cluster: Cluster) -> None:
     await cluster.settle("after an overlapping restart")
     if not await happens(lambda: new.has_recovered, CONNECT_SECONDS):
         cluster.fail(Violation.STALE_COUNTED, str(command))
+
+
+def _any_copy(cluster: Cluster, directory: Directory) -> Directory:
+    return cluster.rng.choice((directory.copy, directory.unmarked_copy))()
 
 
 async def _require_idle_log(cluster: Cluster) -> None:

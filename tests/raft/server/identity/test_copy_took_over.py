@@ -6,6 +6,7 @@ from contextlib import asynccontextmanager
 import pytest
 
 from raft import Raft
+from raft.storage.original import MARK_NAME
 from tests.support.cluster import NAME, RealCluster, eventually, run
 from tests.support.deadline import DEADLINE
 
@@ -32,7 +33,7 @@ async def write_everywhere(cluster, key):
 
 
 def copy_of(original, directory):
-    """Return a majority of stopped servers that shares the secret, and names no other peer."""
+    """Return an unmarked majority that shares the secret, and names no other peer."""
     directory.mkdir()
     copy = RealCluster(directory, len(COPIED), options=["--join"])
     shutil.copy(original.secret_file, copy.secret_file)
@@ -40,6 +41,7 @@ def copy_of(original, directory):
     copy.raft = Raft(copy.addresses, NAME, copy.proof)
     for server in COPIED:
         shutil.copytree(original.data(server), copy.data(server))
+        (copy.data(server) / MARK_NAME).unlink()
     return copy
 
 
