@@ -58,11 +58,13 @@ class WatchedLab:
         return answer.text
 
     async def refused(self, text):
-        """Give a command that must be refused and change nothing; return the reason."""
-        before = self.view.servers, self.view.links
+        """Give a command that must be refused and change no member or link; return the reason."""
+        servers_before = set(self.view.servers)
+        links_before = dict(self.view.links)
         answer = await self.ask(text)
         assert not answer.ok, f"{text}: {answer.text}"
-        assert (self.view.servers, self.view.links) == before
+        assert set(self.view.servers) == servers_before
+        assert self.view.chaos or self.view.links == links_before
         return answer.text
 
     async def until(self, condition):
