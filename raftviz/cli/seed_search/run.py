@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from raft.testing.sim.search.campaign import Campaign, Ending, campaign
-from raft.testing.sim.search.progress_bar import report_unchecked_seeds, seed_progress
+from raft.testing.sim.search.progress_bar import Progress, report_unchecked_seeds
 from raftviz.cli.seed_search.job import ENDED_EARLY, adapted_job
 from raftviz.cli.seed_search.output import report_writer
 from raftviz.cli.seed_search.report import SearchReport
@@ -41,11 +41,11 @@ def _campaign(
     job: SeedJob, search: SearchRequest, writer: ReportWriter
 ) -> tuple[Campaign[SeedTotals], float]:
     """Run the seeds. Return the result, and the real seconds that it took."""
-    writer.clear_status()
-    with seed_progress(len(search.seeds)) as progress:
-        result = campaign(
-            job, search.seeds, search.workers, progress.show, chunk=1, keep_going=search.keep_going
-        )
+    progress = Progress(len(search.seeds))
+    result = campaign(
+        job, search.seeds, search.workers, progress.show, chunk=1, keep_going=search.keep_going
+    )
+    writer.show_status("")  # in place of the progress bar
     return result, progress.seconds
 
 

@@ -4,11 +4,7 @@ from __future__ import annotations
 
 import sys
 import time
-from collections.abc import Callable, Iterator
-from contextlib import contextmanager
 from typing import Any, Protocol
-
-import click
 
 from raft.testing.sim.search.campaign import WORKER_FAULTS, Campaign, Ending
 
@@ -29,13 +25,12 @@ class Counts(Protocol):
 
 
 class Progress:
-    """Times a search, and reports to ``advance`` the newly completed seeds and a caption."""
+    """A progress bar on stderr, shown only if that is a terminal."""
 
-    def __init__(self, seeds: int, advance: Callable[[int, str], None]) -> None:
+    def __init__(self, seeds: int) -> None:
         self._seeds = seeds
-        self._advance = advance
-        self._completed = 0
         self._begin = time.perf_counter()
+        self._shown = sys.stderr.isatty()
 
     @property
     def seconds(self) -> float:
@@ -44,31 +39,17 @@ class Progress:
 
     def show(self, summary: Counts) -> None:
         """Redraw the bar."""
-        rate = summary.events / self.seconds
-        caption = f"{summary.seeds:,} of {self._seeds:,} seeds, {rate:,.0f} events/s"
-        self._advance(summary.seeds - self._completed, caption)
-        self._completed = summary.seeds
+        if self._shown:
+            done = BAR * summary.seeds // max(1, self._seeds)
+            bar = "█" * done + "░" * (BAR - done)
+            rate = summary.events / self.seconds
+            text = f"\r{bar} {summary.seeds:,} of {self._seeds:,} seeds, {rate:,.0f} events/s "
+            print(text, end="", file=sys.stderr, flush=True)
 
-
-@contextmanager
-def seed_progress(seeds: int) -> Iterator[Progress]:
-    """Show a progress bar on stderr, if that is a terminal."""
-    if not sys.stderr.isatty():
-        yield Progress(seeds, lambda completed, caption: None)
-        return
-    with click.progressbar(
-        length=seeds,
-        file=sys.stderr,
-        bar_template="%(bar)s %(info)s",
-        width=BAR,
-        fill_char="█",
-        empty_char="░",
-        show_eta=False,
-        show_percent=False,
-        item_show_func=lambda caption: caption,
-    ) as bar:
-        # click types the caption as the items of an iterable, which this bar does not have.
-        yield Progress(seeds, bar.update)  # type: ignore[arg-type]
+    def end(self) -> None:
+        """Move the cursor below the bar."""
+        if self._shown:
+            print(file=sys.stderr)
 
 
 def report_unchecked_seeds(result: Campaign[Any]) -> int:
