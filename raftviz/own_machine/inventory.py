@@ -3,19 +3,20 @@
 from __future__ import annotations
 
 import json
-import os
+import stat
 from pathlib import Path
 from typing import NamedTuple
 
 
 class FileVersion(NamedTuple):
-    """What shows that a file has changed. An empty file counts as a missing one."""
+    """What shows that a file has changed."""
 
     size: int = 0
     modified_ns: int = 0
 
 
 def version_of(path: Path) -> FileVersion:
+    """Return a file's version. An empty file counts as a missing one."""
     try:
         status = path.stat()
     except OSError:
@@ -23,28 +24,37 @@ def version_of(path: Path) -> FileVersion:
     return FileVersion(status.st_size, status.st_mtime_ns) if status.st_size else FileVersion()
 
 
-def unfinished_beside(path: Path) -> Path:
-    """Return a name for a file that is being written. Two servers may work in one mirror."""
-    return path.with_suffix(f".{os.getpid()}.new")
-
-
 class Inventory:
-    """The folders and copies in a mirror, by their paths there. ``file`` outlasts the process."""
+    """The paths that were put in a mirror, each with its version then. ``file`` outlasts us."""
 
     def __init__(self, file: Path) -> None:
         self._file = file
-        folders, copies = json.loads(file.read_bytes()) if file.exists() else ({}, {})
-        self.folders: dict[str, list[str]] = folders
-        """The names that each folder's original had."""
-        self.copies = {path: FileVersion(*version) for path, version in copies.items()}
-        """The version of each file just after it was copied."""
+        stored = json.loads(file.read_bytes()) if file.exists() else {}
+        self._versions = {name: FileVersion(*version) for name, version in stored.items()}
 
-    def is_unchanged(self, file: Path) -> bool:
-        """Return whether a file is still the copy that was put there."""
-        is_copy = file.is_file() and not file.is_symlink()
-        return is_copy and self.copies.get(str(file)) == version_of(file)
+    def __contains__(self, path: Path) -> bool:
+        return str(path) in self._versions
+
+    def add(self, path: Path) -> None:
+        status = path.lstat()
+        self._versions[str(path)] = FileVersion(status.st_size, status.st_mtime_ns)
+
+    def forget(self, path: Path) -> None:
+        del self._versions[str(path)]
+
+    def unchanged_files(self) -> list[Path]:
+        """Return the files and links that are still as they were put there."""
+        return [path for path in map(Path, self._versions) if self._is_unchanged_file(path)]
 
     def save(self) -> None:
-        unfinished = unfinished_beside(self._file)
-        unfinished.write_bytes(json.dumps([self.folders, self.copies]).encode())
+        unfinished = self._file.with_suffix(".new")
+        unfinished.write_bytes(json.dumps(self._versions).encode())
         unfinished.replace(self._file)
+
+    def _is_unchanged_file(self, path: Path) -> bool:
+        try:
+            status = path.lstat()
+        except OSError:
+            return False
+        version = FileVersion(status.st_size, status.st_mtime_ns)
+        return version == self._versions[str(path)] and not stat.S_ISDIR(status.st_mode)

@@ -89,8 +89,7 @@ class ReplicaChecker:
         self.excused: tuple[str, Doubt] | None = None
         """The latest attribute in which two servers have differed, but perhaps rightly."""
         self.shared_file = ""
-        """A file that two servers both write and read; empty if there is none."""
-        self._users_of_files: dict[str, set[ServerId]] = {}
+        """A server's file that another both writes and reads; empty if there is none."""
         self._restored: dict[ServerId, Index] = {}
         """The index at which each server first restored a snapshot since its start."""
 
@@ -111,10 +110,7 @@ class ReplicaChecker:
             if fact.kind is FactKind.LOST:
                 self.excused = fact.name, Doubt.NOT_GIVEN_BACK
             elif fact.kind is FactKind.FILE:
-                users = self._users_of_files.setdefault(fact.name, set())
-                users.add(new.server)
-                if len(users) > 1:
-                    self.shared_file = fact.name
+                self.shared_file = self.shared_file or fact.name
 
     def _keep(self, new: Reported) -> None:
         report = new.report

@@ -1,33 +1,20 @@
-"""A machine uses a file that is too large to be copied at the start like any other."""
+"""A machine reaches its server's copy of a file by any route."""
 
-import os
 import sqlite3
 from contextlib import closing
 
 import pytest
 
 from tests.raftviz.own_machine.test_cluster import run
-from tests.raftviz.own_machine.test_mirror import LARGE, SMALL_BUDGET
 from tests.raftviz.own_machine.test_projects import contents_of, create
 
 pytestmark = pytest.mark.processes
 
-PASS_SMALL_BUDGET = f"""
-import functools, sys
-
-if "raftviz.own_machine" in sys.orig_argv:
-    from raftviz.own_machine import host
-    from raftviz.own_machine.linked_mirror import CopyBudget
-
-    host.LinkedMirror = functools.partial(host.LinkedMirror, budget={SMALL_BUDGET!r})
-"""
-
 MACHINES = """
-import contextlib, io, os, pathlib, sqlite3, tarfile
+import contextlib, io, os, pathlib, sqlite3, subprocess, tarfile
 from raft import StateMachine
 
 DATA = pathlib.Path(__file__).resolve().with_name("data")
-os.readlink(DATA / "unused")  # fails if the budget has room for a large file
 
 class Stateless(StateMachine):
     def apply(self, index, command):
@@ -52,6 +39,19 @@ class ChecksPaths(Stateless):
         assert not (DATA / "large").is_symlink()
         assert tarfile.open(fileobj=io.BytesIO(), mode="w").gettarinfo("data/large").isfile()
         os.close(os.open("data/large", os.O_RDONLY | os.O_NOFOLLOW))
+
+class StartsChildren(Stateless):
+    def use_files(self, command):
+        for file in "data/large", "data/alias", "shared/file", "../shared/file", "$PWD/data/large":
+            subprocess.run(f"echo changed >> {file}", shell=True, check=True)
+        for file in "../beside", ".git/HEAD", "node_modules/cache", ".venv/pyvenv.cfg":
+            subprocess.run(f"echo changed >> {file}", shell=True)
+
+class Attaches(Stateless):
+    def use_files(self, command):
+        with contextlib.closing(sqlite3.connect(":memory:", isolation_level=None)) as database:
+            database.execute("attach 'large.db' as shop")
+            database.execute("delete from shop.latest")
 
 class WritesResolvedPath(Stateless):
     def use_files(self, command):
@@ -97,16 +97,11 @@ class WritesToFirstServer(Stateless):
 """
 
 
-@pytest.fixture(autouse=True)
-def servers_with_small_budget(tmp_path_factory, monkeypatch):
-    site = tmp_path_factory.mktemp("site")
-    create(site, {"sitecustomize.py": PASS_SMALL_BUDGET})
-    monkeypatch.setenv("PYTHONPATH", str(site), prepend=os.pathsep)
-
-
 def create_project(folder):
-    create(folder, {"machines.py": MACHINES, "data/large": LARGE, "data/unused": LARGE})
-    create(folder, {f"data/many/{number}": "" for number in range(SMALL_BUDGET.max_entries)})
+    create(folder.parent, {"beside": "mine", "shared/file": "mine"})
+    create(folder, {"machines.py": MACHINES, "data/large": "x" * 70_000, "data/many/0": ""})
+    create(folder, {".git/HEAD": "", "node_modules/cache": "", ".venv/pyvenv.cfg": ""})
+    (folder / "shared").symlink_to("../shared")
     (folder / "data/alias").symlink_to("large")
     (folder / "data/escape").symlink_to("../large.db")
     create_database(folder / "large.db", journal_mode="delete")
@@ -116,7 +111,6 @@ def create_project(folder):
 def create_database(file, journal_mode):
     with closing(sqlite3.connect(file)) as database:
         database.execute(f"pragma journal_mode = {journal_mode}")
-        database.execute(f"create table padding as select zeroblob({SMALL_BUDGET.max_bytes})")
         database.execute("create table latest as select '' as command")
 
 
@@ -124,6 +118,8 @@ def create_database(file, journal_mode):
 @pytest.mark.parametrize(
     "name",
     [
+        "StartsChildren",
+        "Attaches",
         "ChecksPaths",
         "WritesResolvedPath",
         "ReadsDatabase",
@@ -134,11 +130,10 @@ def create_database(file, journal_mode):
         "WritesToFirstServer",
     ],
 )
-def test_a_machine_with_large_files_passes_and_changes_none_of_the_users(name, tmp_path):
-    create_project(tmp_path)
+def test_a_machine_that_uses_files_passes_and_changes_none_of_the_users(name, tmp_path):
+    create_project(tmp_path / "project")
     before = contents_of(tmp_path)
     script = "propose a; kill 2; restart 2; wait settled; propose b"
-    result = run(f"machines.py:{name}", script, cwd=tmp_path)
+    result = run(f"machines.py:{name}", script, cwd=tmp_path / "project")
     assert result.returncode == 0, result.stdout + result.stderr
-    assert "your own file" not in result.stdout + result.stderr
     assert contents_of(tmp_path) == before
