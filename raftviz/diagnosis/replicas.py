@@ -45,17 +45,19 @@ def replica_verdicts(checker: ReplicaChecker, event: Event, view: ClusterView) -
     if difference is not None:
         return [_verdict(difference, view)]
     if checker.shared_file:
-        remedy = "a relative path gives each server its own"
-        text = f"nothing is compared, because the servers share the file {checker.shared_file}"
-        return [
-            replace(verdict_on(MachineProperty.DETERMINISM, f"{text}; {remedy}"), violated=False)
-        ]
+        text = shared_file_text(checker.shared_file)
+        return [replace(verdict_on(MachineProperty.DETERMINISM, text), violated=False)]
     if report.not_compared:
         return [_undecided(report.not_compared)]
     if checker.excused is not None:
         name, doubt = checker.excused
         return [_undecided(f"self.{name} is not compared, because {_REASONS[doubt]}")]
     return []
+
+
+def shared_file_text(file: str) -> str:
+    remedy = "a relative path gives each server its own"
+    return f"nothing is compared, because the servers share the file {file}; {remedy}"
 
 
 def _undecided(limit: str) -> Verdict:

@@ -25,7 +25,13 @@ KEPT_INDEXES = 500
 """For how many of the latest indexes the reports are kept."""
 KEPT_QUERIES = 20
 """How many reports of queries are kept for each server and index."""
+TOO_LARGE = "the state is too large to compare"
+"""How a report's ``not_compared`` begins if only a limit prevents the comparison."""
 _WITHIN_AN_INDEX = MachineStep.QUERY, MachineStep.REHEARSAL
+
+
+def is_past_limit(report: MachineReport) -> bool:
+    return report.not_compared.startswith(TOO_LARGE)
 
 
 class Reported(NamedTuple):

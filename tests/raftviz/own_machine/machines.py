@@ -204,6 +204,15 @@ class Large(Words):
         return super().apply(index, command * 70_000)
 
 
+class LargeDatabase(Database):
+    def snapshot(self):
+        return super().snapshot() + b" " * 70_000
+
+
+class LargeBesideDatabase(Database, Large):
+    pass
+
+
 class ManyValues(Words):
     def apply(self, index, command):
         self.words += [0] * 20_001

@@ -153,6 +153,8 @@ def test_a_difference_in_order_alone_is_not_a_violation():
         ("NameBesideCount", "self.statistics is not compared, because it differed at the start"),
         ("Closure", "no attribute"),
         ("Large", "its snapshot is over 64 KiB"),
+        ("LargeBesideDatabase", "self.db holds a Connection"),
+        ("LargeDatabase", "it is in a database"),
         ("ManyValues", "it has over 20,000 values"),
     ],
 )
