@@ -35,8 +35,8 @@ class ProjectTooLargeError(Exception):
     """A project exceeds a limit. The message has no subject: "cannot run in …"."""
 
 
-class Kind(Enum):
-    """What an entry is."""
+class PathKind(Enum):
+    """What a path of the project names."""
 
     FOLDER = auto()
     FILE = auto()
@@ -47,7 +47,7 @@ class ProjectEntry(NamedTuple):
     """A file, folder or symbolic link of the user's. No link leads to its folder."""
 
     path: Path
-    kind: Kind
+    kind: PathKind
     part: Path
     """The file or folder at the project's top to which it belongs."""
     size: int = 0
@@ -89,7 +89,9 @@ class _Search:
         self._servers_folder = servers_folder
         self._home = real_path(Path(os.path.expanduser("~")))
         self._found = set(tops)
-        self._unlisted = deque(ProjectEntry(top, Kind.FOLDER, top) for top in dict.fromkeys(tops))
+        self._unlisted = deque(
+            ProjectEntry(top, PathKind.FOLDER, top) for top in dict.fromkeys(tops)
+        )
 
     def entries(self) -> Iterator[ProjectEntry]:
         yield from list(self._unlisted)
@@ -114,16 +116,16 @@ class _Search:
             return
         self._found.add(path)
         if os.path.islink(path):
-            yield ProjectEntry(path, Kind.LINK, part)
+            yield ProjectEntry(path, PathKind.LINK, part)
             target = real_path(path)
             if not any(top.is_relative_to(target) for top in self._tops):
                 yield from self._visit(target, part)
         elif not os.access(path, os.R_OK):
             return
         elif os.path.isfile(path):
-            yield ProjectEntry(path, Kind.FILE, part, version_of(path).size)
+            yield ProjectEntry(path, PathKind.FILE, part, version_of(path).size)
         elif os.path.isdir(path) and not self._is_left_out(path):
-            folder = ProjectEntry(path, Kind.FOLDER, part)
+            folder = ProjectEntry(path, PathKind.FOLDER, part)
             self._unlisted.append(folder)
             yield folder
 
