@@ -35,6 +35,10 @@ _REMEDIES = {
     ),
     "restore": "build the new state in small steps, and yield after each",
 }
+_REMEDY_IN_LOOP = (
+    "it ran there because its sqlite3 connection works in no other thread; open a connection in "
+    "`snapshot`, or pass check_same_thread=False"
+)
 
 _log = logging.getLogger(__name__)
 
@@ -97,6 +101,11 @@ class Stalls:
         if seconds > self._limit and self._next_look is None:
             self._warn(method, seconds)
 
+    def snapshot_ran_in_loop(self, seconds: float) -> None:
+        """Record that ``snapshot`` could run in no other thread, and took ``seconds``."""
+        if seconds > self._limit:
+            self._warn("snapshot", seconds, _REMEDY_IN_LOOP)
+
     def timer_fired(self, *, late: float) -> None:
         """Record that the server's timer has fired so many seconds after its deadline."""
         is_explained = self._next_look is not None or self._blamed_at >= host_time() - late
@@ -139,12 +148,13 @@ class Stalls:
         if min(stood_still, others_worked) > self._limit:
             self._warn("snapshot", stood_still)
 
-    def _warn(self, method: str, seconds: float) -> None:
+    def _warn(self, method: str, seconds: float, remedy: str | None = None) -> None:
+        remedy = remedy or _REMEDIES[method]
         self._blamed_at = host_time()
         message = (
             f"the state machine's `{method}` blocked the event loop for {seconds * 1000:.0f} ms, "
             f"longer than a heartbeat ({self._heartbeat_interval * 1000:g} ms), which can cause an "
-            f"election: {_REMEDIES[method]}. If that is impossible, or the host is overloaded, "
+            f"election: {remedy}. If that is impossible, or the host is overloaded, "
             "raise the heartbeat interval and the election timeouts"
         )
         self._throttle.warn(method, message)

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import asyncio
+import sys
 from typing import Any
 
 import pytest
@@ -25,6 +26,7 @@ class Clocks:
 @pytest.fixture
 def clocks(monkeypatch: pytest.MonkeyPatch) -> Clocks:
     clocks = Clocks()
+    monkeypatch.delitem(sys.modules, "sqlite3", raising=False)  # or one snapshot is taken twice
     for module in (applier, proposals, requests):
         monkeypatch.setattr(module, "host_clock", lambda: lambda: clocks.now)
     monkeypatch.setattr(watch, "host_time", lambda: clocks.now)
@@ -66,6 +68,12 @@ async def test_a_blocking_method_is_named_once_with_its_remedy(
     (warning,) = stalls(caplog)
     assert f"`{method}` blocked the event loop for 400 ms" in warning
     assert watch._REMEDIES[method] in warning
+
+
+def test_a_snapshot_that_had_to_run_in_the_loop_is_named_with_its_remedy(caplog) -> None:
+    watch.Stalls(heartbeat_interval=0.05).snapshot_ran_in_loop(STALL)
+    (warning,) = stalls(caplog)
+    assert "check_same_thread=False" in warning
 
 
 async def test_a_blocking_command_in_a_batch_is_named(

@@ -551,13 +551,11 @@ class RestoresInPlace(Tally):
             yield
 
 
-class RepeatsItsThreadsFirstSnapshot(Tally):
-    def __init__(self) -> None:
-        super().__init__()
-        self.local = threading.local()
-
+class RepeatsItsFirstBackgroundSnapshot(Tally):
     def snapshot(self) -> bytes:
-        return vars(self.local).setdefault("first", super().snapshot())
+        if threading.current_thread() is threading.main_thread():
+            return super().snapshot()
+        return vars(self).setdefault("first", super().snapshot())
 
 
 LATER_SNAPSHOT = "test_a_later_snapshot_is_current"
@@ -573,7 +571,7 @@ WRONG_MACHINES = {
     "test_restoring_replaces_the_whole_state": AddsWhatItRestores,
     "test_the_first_state_is_a_state": RestoresNothingFromNothing,
     "test_another_thread_takes_the_snapshot": KnowsItsThread,
-    LATER_SNAPSHOT: RepeatsItsThreadsFirstSnapshot,
+    LATER_SNAPSHOT: RepeatsItsFirstBackgroundSnapshot,
 }
 OVERLAPS = {CountsSnapshots: {LATER_SNAPSHOT}, KnowsItsThread: {LATER_SNAPSHOT}}
 """The further rules that a wrong machine breaks."""
@@ -695,6 +693,37 @@ class ClosesItsConnection(StaysInTransaction, RestoresToNewFile):
         return state
 
 
+class SharedByBackgroundThreads:
+    """Replaces ``threading.local``: one connection for the main thread, and one for all others."""
+
+    def __init__(self):
+        vars(self)["by_thread"] = {True: {}, False: {}}
+
+    @property
+    def own(self):
+        return self.by_thread[threading.current_thread() is threading.main_thread()]
+
+    def __getattr__(self, name):
+        if name not in self.own:
+            raise AttributeError(name)
+        return self.own[name]
+
+    def __setattr__(self, name, value):
+        self.own[name] = value
+
+    def __delattr__(self, name):
+        del self.own[name]
+
+
+def pooled(machine):
+    def create(path, cleanup):
+        created = machine(path, cleanup)
+        created.local = SharedByBackgroundThreads()
+        return created
+
+    return create
+
+
 def check_later_snapshots(machine, folder):
     paths = (str(folder / f"{number}.db") for number in count())
     with ExitStack() as cleanup:
@@ -708,10 +737,13 @@ def check_later_snapshots(machine, folder):
 )
 def test_a_stale_connection_is_reported_with_its_remedy(machine, method, tmp_path) -> None:
     with pytest.raises(AssertionError, match=f"after {method}.* left open: .* close it"):
-        check_later_snapshots(machine, tmp_path)
+        check_later_snapshots(pooled(machine), tmp_path)
 
 
-@pytest.mark.parametrize("machine", [KeepsConnections, ClosesItsConnection])
+@pytest.mark.parametrize(
+    "machine",
+    [pooled(KeepsConnections), pooled(ClosesItsConnection), StaysInTransaction, RestoresToNewFile],
+)
 def test_a_connection_that_shows_the_current_state_passes(machine, tmp_path) -> None:
     check_later_snapshots(machine, tmp_path)
 
