@@ -91,7 +91,8 @@ class SlowSnapshots(MemoryStore):
         self.may_finish = threading.Event()
 
     def save(self, hard_state: Any, first_index: Any, entries: Any, snapshot: Any = None) -> None:
-        if snapshot is not None:
+        is_first = self.load().snapshot is None
+        if snapshot is not None and not is_first:
             self.is_writing = True
             self.may_finish.wait(DEADLINE)
         super().save(hard_state, first_index, entries, snapshot)

@@ -1,4 +1,4 @@
-"""The limit that docs/operations.md states for a follower that installs snapshots slowly."""
+"""A follower that installs snapshots slowly catches up, within a bound on the leader's memory."""
 
 import asyncio
 
@@ -57,8 +57,25 @@ async def lag(raft):
     return max(members.last_index - progress.match_index for progress in members.progress)
 
 
+def test_a_follower_slower_than_the_snapshot_interval_catches_up_under_load():
+    interval = ENTRIES_PER_INSTALL // 2
+    store = SlowStore()
+
+    async def main():
+        async with member(1, MemoryStore(), interval) as raft, member(2, MemoryStore(), interval):
+            await write(raft, 4 * interval)
+            async with member(3, store, NEVER):
+                await write(raft, 4 * ENTRIES_PER_INSTALL)
+                assert await lag(raft) == 0
+                assert 1 <= len(store.installed) <= 2
+
+    simulate(main())
+
+
 @pytest.mark.thorough
-def test_a_follower_slower_than_the_snapshot_interval_catches_up_only_when_writes_pause():
+def test_a_follower_beyond_the_bound_catches_up_only_when_writes_pause(monkeypatch):
+    monkeypatch.setattr("raft.server.retention.CATCH_UP_BYTES", 0)
+    monkeypatch.setattr("raft.server.retention.CATCH_UP_INTERVALS", 1)
     interval = ENTRIES_PER_INSTALL // 2
     store = SlowStore()
 
