@@ -354,8 +354,9 @@ async def test_a_snapshot_that_was_asked_for_is_on_disk_when_that_is_answered() 
         stored = seat.store.load().snapshot
         assert stored is not None
         assert stored.index == 4
+        calls = seat.machine.snapshots
         assert await cluster.raft.snapshot(ONE) == 4, "there is nothing new"
-        assert seat.machine.snapshots == 1
+        assert seat.machine.snapshots == calls
         await cluster.raft.propose(b"more")
         assert await cluster.raft.snapshot() == 5
 
