@@ -63,6 +63,7 @@ def test_a_follower_slower_than_the_snapshot_interval_catches_up_under_load():
 
     async def main():
         async with member(1, MemoryStore(), interval) as raft, member(2, MemoryStore(), interval):
+            await found_with_third(raft, store)
             await write(raft, 4 * interval)
             async with member(3, store, NEVER):
                 await write(raft, 4 * ENTRIES_PER_INSTALL)
