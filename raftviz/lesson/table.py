@@ -7,7 +7,7 @@ import re
 import reprlib
 import tomllib
 from bisect import bisect_left
-from collections.abc import Iterator, Sized
+from collections.abc import Container, Iterator, Sized
 from dataclasses import dataclass
 from itertools import zip_longest
 from typing import Any
@@ -267,6 +267,10 @@ class Table:
     def names(self) -> tuple[str, ...]:
         """Return the table's keys in the order of the file."""
         return tuple(self._values)
+
+    def values_without(self, keys: Container[str]) -> dict[str, object]:
+        """Return the table's values as TOML gave them, except for those of some keys."""
+        return {key: value for key, value in self._values.items() if key.lower() not in keys}
 
     def tables(self, key: str) -> Iterator[Table]:
         """Yield the tables of the array ``[[key]]``."""

@@ -30,7 +30,9 @@ from typing import IO
 import platformdirs
 
 from raft.system.signals import interruptible
+from raftviz.api.lab import RecordingError
 from raftviz.environment.extras import missing_extra
+from raftviz.recording.without_notes import without_notes
 from raftviz.web.incremental.cache import BuildCache, Files
 from raftviz.web.incremental.content import with_content
 from raftviz.web.output_folder import foreign_files, install
@@ -128,7 +130,10 @@ def _static_files(recording: Path | None) -> dict[str, bytes]:
     contents = {file.name: file.read_bytes() for folder in folders for file in folder.iterdir()}
     del contents[GUARD]
     if recording is not None:
-        contents[RECORDING] = recording.read_bytes()
+        try:
+            contents[RECORDING] = without_notes(recording.read_bytes())
+        except RecordingError as error:
+            raise BuildError(f"{recording}: {error}") from None
         opens = f'<html data-opens="?replay={RECORDING}"'.encode()
         contents[INDEX] = contents[INDEX].replace(b"<html", opens, 1)
     return contents

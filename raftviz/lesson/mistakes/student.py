@@ -227,7 +227,7 @@ def make_mistakes(
 
     async def main(on: LessonLab) -> None:
         for index, step in enumerate(lesson.steps):
-            if step.goal is not None:
+            if step.goal is not None and step.solution:
                 with suppress(SceneError):
                     for finding in await _examine(on, index, seeds):
                         report(finding)

@@ -42,6 +42,7 @@ def eligible(lessons: Iterable[Lesson] | None = None) -> list[QuizItem]:
         for lesson in lessons
         for step in lesson.steps
         if step.question is not None and step.question.quiz and step.goal is not None
+        if not step.withheld
     ]
 
 

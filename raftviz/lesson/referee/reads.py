@@ -10,10 +10,9 @@ from dataclasses import replace
 
 from raft.core.events import Role
 from raft.wire.frames import Consistency
-from raftviz.commands import language as cmd
-from raftviz.commands.clients import ClientCommand, Get
-from raftviz.commands.members import MemberCommand
+from raftviz.commands.clients import Get
 from raftviz.lesson.lesson import Step
+from raftviz.lesson.traits import traits_of
 from raftviz.model.conditions.condition import Condition
 from raftviz.model.view import ClusterView
 
@@ -24,8 +23,7 @@ _LOG_VARIABLES = frozenset({"log", "last_index", "commit", "applied", "snapshot"
 def is_about_logs(step: Step, scene: ClusterView) -> bool:
     """Return whether the scene has entries, the solution adds any, or a condition reads any."""
     has_entries = any(server.log.last_index > 0 for server in scene.servers.values())
-    solution = map(cmd.parse, step.solution)
-    adds_entries = any(isinstance(command, ClientCommand | MemberCommand) for command in solution)
+    adds_entries = traits_of(step).uses_log
     conditions = [step.goal, step.holds, step.premise, *(advice.condition for advice in step.lost)]
     reads_entries = any(
         _LOG_VARIABLES & Condition(condition).identifiers for condition in conditions if condition

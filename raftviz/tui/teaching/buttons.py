@@ -2,11 +2,9 @@
 
 from __future__ import annotations
 
-from functools import lru_cache
-
-from raftviz.commands.language import parse
-from raftviz.commands.time import Advance, Freeze, Rate, RunUntil, StepCommand, StepUntil, Thaw
 from raftviz.lesson import LessonRun
+from raftviz.lesson.lesson import TimeControl
+from raftviz.lesson.traits import traits_of
 from raftviz.tui.state.keys import Button
 from raftviz.tui.teaching.pages.pager import CurrentPage
 from raftviz.tui.teaching.sheet import LessonSheet, next_button
@@ -23,11 +21,6 @@ REPLAY = Button(AGAIN.name, AGAIN.key, "replay")
 WHY = Button("why", "y", "why")
 GLOSSARY = Button("glossary", ";", "glossary")
 LESSONS = Button("lessons", "L", "lessons")
-
-_STEPPING = frozenset({StepCommand, StepUntil, Advance})
-"""The commands that advance frozen time."""
-_PACING = frozenset({Freeze, Thaw, Rate, RunUntil})
-"""The commands that stop or start time."""
 
 
 def page_buttons(sheet: LessonSheet, page: CurrentPage) -> list[Button]:
@@ -49,15 +42,10 @@ def task_time_buttons(run: LessonRun, *, frozen: bool) -> list[Button]:
 
     It does if its model solution controls time, or if the reader only waits while time is frozen.
     """
-    used = _types_of(run.step.solution)
+    control = traits_of(run.step).time
     buttons = []
-    if frozen and used & _STEPPING:
+    if frozen and control is TimeControl.STEP:
         buttons.append(Button("step", ".", "step"))
-    if used & (_STEPPING | _PACING) or (frozen and run.is_waiting):
+    if control is not TimeControl.NONE or (frozen and run.is_waiting):
         buttons.append(Button("freeze", "Space", "run" if frozen else "freeze"))
     return buttons
-
-
-@lru_cache(maxsize=1)
-def _types_of(commands: tuple[str, ...]) -> frozenset[type]:
-    return frozenset(type(parse(line)) for line in commands)

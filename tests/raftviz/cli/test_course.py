@@ -6,6 +6,7 @@ import pytest
 from click.testing import CliRunner
 
 from raftviz.cli.main import main
+from raftviz.lesson.students_copy import students_copy
 
 LESSON = """\
 +++
@@ -49,7 +50,7 @@ def test_lessons_and_scenarios_are_added_as_utf_8_and_other_files_are_not(course
         (course / name).touch()
     result, added = page()
     assert result.exit_code == 0, result.output
-    texts = {"lessons/ours.md": LESSON, "scenarios/demo.txt": SCENARIO}
+    texts = {"lessons/ours.md": students_copy(LESSON, "ours.md"), "scenarios/demo.txt": SCENARIO}
     assert added == [{**texts, "lessons/course.txt": "ours"}]
     assert result.stderr.count("Skipping") == 2
 

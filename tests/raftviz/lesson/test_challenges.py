@@ -244,7 +244,8 @@ def test_an_unknown_challenge_is_reported_and_never_opened(tmp_path):
     assert "no such challenge" in row["problem"]
 
 
-def test_an_assignment_needs_a_lesson_with_challenges():
+def test_an_assignment_needs_a_lesson_with_challenges(tmp_path, monkeypatch):
+    monkeypatch.chdir(tmp_path)
     printed = raftviz("quiz", "--assign", "week4", "--lesson", OWN).stdout
     assert "raftviz grade week4.challenges --lesson " in printed
     assert "?homework=week4.challenges&lesson=own\n" in printed

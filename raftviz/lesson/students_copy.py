@@ -1,0 +1,95 @@
+"""Derives the students' copy of a teacher's lesson, for a web page and for homework.
+
+The copy is written anew from the parsed tables, so it has none of their comments. It lacks the
+notes, and a challenge has the traits of its solution in place of the commands.
+"""
+
+from __future__ import annotations
+
+import hashlib
+import re
+
+from raftviz.lesson import library
+from raftviz.lesson.lesson import LessonError, Step
+from raftviz.lesson.parsing.front_matter import FORMAT_WITH_COPIES, read_format
+from raftviz.lesson.parsing.parser import parse
+from raftviz.lesson.parsing.sections import FENCE, FRONT, split_block, split_front, split_sections
+from raftviz.lesson.table import Source, Table
+from raftviz.lesson.toml_text import toml_lines
+from raftviz.lesson.traits import traits_of
+
+_TEACHERS_KEYS = ("notes",)
+_TEACHERS_KEYS_OF_CHALLENGE = (*_TEACHERS_KEYS, "solution", "moves", "rule")
+"""Besides the solution, the keys that can hint at it, and that no attempt at a challenge reads."""
+_STAMP = f"{FRONT}\n# The students' copy of a lesson, written by raftviz. Checksum: "
+_CHECKSUM_DIGITS = 16
+_CODE_OR_PRIVATE = re.compile(
+    r"""
+    (?P<code>
+        ^[ ]*+(?P<fence>```|~~~)[^`\n]*+\n .*? ^[ ]*+(?P=fence)
+        | (?<![`\\])(?P<ticks>`++) (?:(?!\n\n).)+? (?<!`)(?P=ticks)(?!`)
+    )
+    | <!-- .*? -->
+    | ^\[[^\]\n]*+\]:[ ]*+(?:\#|<>)[ ][^\n]*+       # a comment in the form of a link's definition
+    | (?P<image>!\[[^\]\n]*+\]) \((?:[^()\n]|\([^()\n]*+\))*+\)
+    """,
+    re.DOTALL | re.MULTILINE | re.VERBOSE,
+)
+"""In Markdown: code, which stays as it is, or else a comment, or an image with its path."""
+
+
+def students_copy(text: str, file: str) -> str:
+    """Return the text of the students' copy. ``file`` is named in errors. Raises LessonError."""
+    lesson = parse(file, text, file)
+    if lesson.is_students_copy:
+        raise LessonError(file, 1, "this is a students' copy", "name the original")
+    source = Source(file, tuple(text.split("\n")))
+    front, front_end = split_front(source)
+    lines = [*toml_lines(_front_matter(front)), FRONT]
+    for section, step in zip(split_sections(source, front_end), lesson.steps, strict=True):
+        table, prose = split_block(source, section)
+        block = [f"{FENCE}toml", *toml_lines(_step_values(table, prose, step)), FENCE]
+        lines += ["", f"## {section.title}", "", *block, "", _public_prose(prose)]
+    copy = _stamped("\n".join(lines) + "\n")
+    # The copy can exceed a limit, and a step may have no text but a comment.
+    library.read(file, copy.encode(), f"the students' copy of {file}")
+    return copy
+
+
+def is_unedited_copy(text: str) -> bool:
+    """Return whether ``students_copy`` returned exactly this text, and so can make it again."""
+    _, _, body = text.removeprefix(_STAMP).partition("\n")
+    return text == _stamped(body)
+
+
+def _stamped(body: str) -> str:
+    checksum = hashlib.sha256(body.encode()).hexdigest()[:_CHECKSUM_DIGITS]
+    return f"{_STAMP}{checksum}\n{body}"
+
+
+def _front_matter(front: Table) -> dict[str, object]:
+    formats = {"format": FORMAT_WITH_COPIES, "original_format": read_format(front)}
+    return formats | front.values_without(formats)
+
+
+def _step_values(table: Table, prose: str, step: Step) -> dict[str, object]:
+    if not step.par:
+        return table.values_without(_TEACHERS_KEYS)
+    values = table.values_without(_TEACHERS_KEYS_OF_CHALLENGE)
+    shown = "\n".join((*toml_lines(values), _public_prose(prose)))
+    traits = traits_of(step)
+    # A key of the store matters only where a text names it, and any other would be a clue.
+    keys = sorted(key for key in traits.keys if f"`{key}`" in shown)
+    values["withheld"] = {"time": traits.time.value, "uses_log": traits.uses_log, "keys": keys}
+    return values
+
+
+def _public_prose(markdown: str) -> str:
+    """Return a step's text without its comments, and without the paths of its images."""
+    return _CODE_OR_PRIVATE.sub(_public_part, markdown).strip()
+
+
+def _public_part(found: re.Match[str]) -> str:
+    if found["image"]:
+        return f"{found['image']}()"
+    return found["code"] or ""
