@@ -39,6 +39,15 @@ def extend_import_path(path: Path) -> None:
                 site.addsitedir(str(packages))
 
 
+def extend_node_path() -> None:
+    """Let a child that runs Node.js require the project's packages, which the mirror lacks."""
+    working = Path.cwd()
+    candidates = (folder / "node_modules" for folder in (working, *working.parents))
+    if found := [str(folder) for folder in candidates if os.path.isdir(folder)]:
+        inherited = os.environ.get("NODE_PATH")
+        os.environ["NODE_PATH"] = os.pathsep.join([*found, inherited] if inherited else found)
+
+
 def environment_of(folders: list[Path]) -> Path | None:
     """Return the project's virtual environment, or else the active one, unless it is ours."""
     own = (folder / name for folder in folders for name in ENVIRONMENT_NAMES)
