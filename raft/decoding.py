@@ -9,11 +9,14 @@ from __future__ import annotations
 import codecs
 import io
 import json
+import re
 from collections.abc import Iterator
 from typing import BinaryIO
 
 MARK = "\ufeff"
 _LONGEST_MARK = len(codecs.BOM_UTF32)
+_WIDE_PADDING = re.compile(rb"\0(?<!\0\0)\0{0,2}(?!\0)")
+"""The NUL bytes of an ASCII character in UTF-16 or UTF-32. A power cut leaves longer runs."""
 
 
 class DecodingError(ValueError):
@@ -87,9 +90,10 @@ def preview(data: bytes) -> str:
 def _refuse_nul_bytes(data: bytes) -> None:
     """Raise DecodingError for UTF-16 without a mark, whose ASCII characters are valid UTF-8."""
     is_marked_as_wide = mark_of(data) not in (b"", codecs.BOM_UTF8)
-    if is_marked_as_wide or b"\0" not in data:
+    padding = None if is_marked_as_wide else _WIDE_PADDING.search(data)
+    if padding is None:
         return
-    line = _line_after(data[: data.index(b"\0")].decode(errors="replace"))
+    line = _line_after(data[: padding.start()].decode(errors="replace"))
     cause = "binary data, or UTF-16 without a byte-order mark"
     raise DecodingError(line, f"not UTF-8: byte 0x00 ({cause})")
 

@@ -45,3 +45,7 @@ class TestEachReader:
 def test_utf_16_that_was_appended_to_utf_8_is_refused():
     with pytest.raises(DecodingError, match=r"^line 3: .*UTF-16"):
         decode(TEXT.encode() + "get y\r\n".encode("utf-16-le"))
+
+
+def test_zeros_that_a_power_cut_left_at_the_end_are_no_sign_of_utf_16():
+    assert decode(b"seed,time\n1,0.2\n\0\0\0\0") == "seed,time\n1,0.2\n\0\0\0\0"
