@@ -19,6 +19,8 @@ END_OF_FLAGS = "--"
 HELP = "--help"
 
 _NEGATIVE_NUMBER = re.compile(r"-\.?\d")
+_ALIKE = 0.8
+"""The least similarity of a mistyped flag to the one that is suggested."""
 
 
 class Flags:
@@ -60,9 +62,22 @@ class Flags:
                     return [HELP]
                 flags.append(flag)
         if unknown:
-            hint = f"an argument that begins with a dash goes after {END_OF_FLAGS}"
-            raise click.UsageError(f"no such option: {unknown[0]} ({hint})", self._context)
+            raise click.UsageError(self._describe_unknown(unknown[0]), self._context)
         return [*flags, END_OF_FLAGS, *arguments]
+
+    def _describe_unknown(self, word: str) -> str:
+        """Return the error for a word that is no flag of the command, with a remedy if any."""
+        from difflib import get_close_matches  # slow to import
+
+        error = f"no such option: {word}"
+        command = self._context.command
+        if isinstance(command, click.Group):
+            return f"{error} (options go after the command)"
+        if similar := get_close_matches(word.partition("=")[0], self._options, n=1, cutoff=_ALIKE):
+            return f"{error} (did you mean {similar[0]}?)"
+        if any(isinstance(parameter, click.Argument) for parameter in command.params):
+            return f"{error} (an argument that begins with a dash goes after {END_OF_FLAGS})"
+        return error
 
     def _is_flag(self, word: str) -> bool:
         if word == "-" or not word.startswith("-") or _NEGATIVE_NUMBER.match(word):
@@ -74,7 +89,8 @@ class Flags:
         name = word.partition("=")[0]
         if name in self._options:
             return [name]
-        return [flag for flag in self._options if flag.startswith(name)]
+        is_long = name.startswith("--")
+        return [flag for flag in self._options if is_long and flag.startswith(name)]
 
     def _complete(self, word: str, remaining: Iterator[str]) -> str:
         """Return the flag in full, with its value, which may be the next of ``remaining``."""

@@ -47,6 +47,15 @@ class Group(Command, click.Group):
         """Return the names in the order of their definition."""
         return list(self.commands)
 
+    def resolve_command(
+        self, ctx: click.Context, args: list[str]
+    ) -> tuple[str | None, click.Command | None, list[str]]:
+        """Find the subcommand, or raise a UsageError that lists them all."""
+        names = self.list_commands(ctx)
+        if args[0] not in names:
+            ctx.fail(f"No such command {args[0]!r}; expected one of: {', '.join(names)}")
+        return super().resolve_command(ctx, args)
+
 
 def fail(reason: object, status: int = FAILED) -> int:
     """Print why the subcommand failed, and return the exit ``status``."""
@@ -62,5 +71,6 @@ def exiting_on_usage_error() -> Iterator[None]:
         yield
     except click.UsageError as error:
         message = abridged(error.format_message(), MAX_COMPLAINT)
-        click.UsageError(message, error.ctx).show(sys.stderr)
+        with suppress(OSError):  # the exit status still tells
+            click.UsageError(message, error.ctx).show(sys.stderr)
         sys.exit(error.exit_code)

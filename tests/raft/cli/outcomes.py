@@ -102,7 +102,7 @@ class _Client:
     async def propose(self, command, timeout):
         _reach("propose", client_commands.kv.decode_command(command), timeout)
 
-    async def read(self, query, timeout, consistency):
+    async def read(self, query, timeout, server=None, consistency=None):
         _reach("read", client_commands.kv.decode_query(query), timeout, consistency.name)
 
     def __getattr__(self, name):

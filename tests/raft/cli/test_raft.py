@@ -622,7 +622,10 @@ CLUSTER = ["--cluster", "test", "--server", "1=127.0.0.1:1"]
         (["put", "x", "-hello"], "-hello (an argument that begins with a dash goes after --)"),
         (["get", "x", "--se", "1"], "--se is ambiguous: --secret-file, --server"),
         (["get", "x", "--cluster", "--stale"], "--cluster needs a value"),
-        (["frobnicate"], "No such command 'frobnicate'"),
+        (["frobnicate"], "No such command 'frobnicate'; expected one of: serve, put"),
+        (["--cluster", "x", "put", "k", "v"], "--cluster (options go after the command)"),
+        (["get", "x", "--tmeout", "1s"], "--tmeout (did you mean --timeout?)"),
+        (["put", "k", "-=a b", "third"], "unexpected extra argument (third)"),
         ([], "Missing command"),
     ],
 )
