@@ -19,6 +19,6 @@ def is_constant(node):
     return isinstance(node, ast.Constant) or ast.unparse(node).isupper()
 
 
-def test_only_the_lesson_itself_reads_its_format():
+def test_no_code_reads_the_format_of_a_parsed_lesson():
     readers = [name(path) for path in MODULES if reads_format_of_a_lesson(path)]
-    assert readers == ["raftviz.lesson.lesson"]
+    assert readers == []

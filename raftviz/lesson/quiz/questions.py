@@ -11,7 +11,7 @@ from typing import NamedTuple
 from raftviz.commands import language
 from raftviz.commands.syntax.reader import format_rate
 from raftviz.lesson.curriculum.former_questions import as_released
-from raftviz.lesson.lesson import FORMAT, Lesson, Step
+from raftviz.lesson.lesson import Lesson, Step
 from raftviz.lesson.library import course, load, outlines
 from raftviz.model.pace import rate_fields
 
@@ -79,7 +79,7 @@ def compose(items: Sequence[QuizItem], title: str = "Quiz") -> Quiz:
         first.servers,
         steps=steps,
         simulation=first.simulation,
-        format=FORMAT,
+        is_strict=True,
         items=tuple(items),
         **rate,
     )

@@ -22,7 +22,7 @@ async def by_hand(run, index, lines):
 def lesson_of(solution, **keys):
     keys = {"goal": "term == 99", "scene": ("freeze",)} | keys
     step = Step("Step", "Text", leader=1, solution=tuple(solution.split("; ")), **keys)
-    return Lesson("test", "Test", 5, 0.1, (step,), format=6, simulation=2)
+    return Lesson("test", "Test", 5, 0.1, (step,), is_strict=True, simulation=2)
 
 
 @pytest.mark.parametrize(

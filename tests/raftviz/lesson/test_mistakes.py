@@ -42,7 +42,7 @@ def findings(lesson, **how):
 )
 def test_a_flawed_step_is_found(keys, flaw):
     step = replace(CRASH, scene=("freeze",) if flaw is Flaw.CONTRADICTION else (), **keys)
-    lesson = Lesson("test", "Test", 3, 0.01, (step,), format=2)
+    lesson = Lesson("test", "Test", 3, 0.01, (step,), is_strict=True)
     assert flaw in {finding.flaw for finding in findings(lesson, seeds=1)}
 
 

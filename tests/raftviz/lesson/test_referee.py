@@ -35,7 +35,7 @@ def play(*lines, version=2, with_events=True, notices=None, **keys):
 
     async def main(lab):
         view = ClusterView()
-        run = LessonRun(Lesson("test", "Test", 3, 0.1, (step,), format=version), lab, view)
+        run = LessonRun(Lesson("test", "Test", 3, 0.1, (step,), is_strict=version >= 2), lab, view)
 
         async def follow():
             while events := await lab.next_events():
@@ -225,7 +225,7 @@ async def test_the_lab_waits_at_the_goal_for_a_late_run_but_not_for_a_stopped_on
     step = Step("Step", "Text", leader=1, goal="!s2.alive", solution=("kill 2",))
     lab = await EmbeddedLab().start(LabOptions(servers=3, seed=1, in_process=True))
     view = ClusterView()
-    run = LessonRun(Lesson("test", "Test", 3, 0.1, (step,), format=2), lab, view)
+    run = LessonRun(Lesson("test", "Test", 3, 0.1, (step,), is_strict=True), lab, view)
     reading = asyncio.Lock()
     killed_at = []
 

@@ -192,7 +192,7 @@ async def test_a_lesson_hurries_once_its_reader_has_only_to_wait(last_line, wait
     solution = "kill 1", last_line
     step = Step("Kill", "Text", goal="term == 2", task="Do.", solution=solution, moves=("kill 1",))
     lab = FakeLab(*cluster(3, leader=1, term=1, log=entries(1)))
-    lesson = Lesson("sample", "A sample", 3, NOMINAL_RATE, (step,), format=3, auto_rate=True)
+    lesson = Lesson("sample", "A sample", 3, NOMINAL_RATE, (step,), is_strict=True, auto_rate=True)
     async with explorer(lab, NARROW, lesson) as pilot:
         await settle(pilot)
         view = pilot.app.state.view

@@ -33,7 +33,9 @@ STEP = Step(
     subject="leader, S2 index 1",
     id="crash",
 )
-LESSON = Lesson("x", "Sample", 5, 0.1, (STEP,), "Log", format=2, summary=("One.",), reading="§5.3")
+LESSON = Lesson(
+    "x", "Sample", 5, 0.1, (STEP,), "Log", is_strict=True, summary=("One.",), reading="§5.3"
+)
 
 
 @pytest.mark.thorough
