@@ -57,7 +57,8 @@ def merge(first: HandIn, second: HandIn) -> HandIn:
     If both answer a question, the answer of ``first`` stays. If both solve a challenge, the
     solution for the later revision stays, and then the one with fewer commands.
     """
-    solutions = dict(second.solutions)
+    # The order of ``first`` stays, or two tabs would rewrite each other's file for ever.
+    solutions = {**first.solutions, **second.solutions}
     for name, solution in first.solutions.items():
         other = solutions.get(name, solution)
         solutions[name] = max(
@@ -85,6 +86,10 @@ class SavedAnswers(dict[int, int | None]):
         """Receives the text of each save. The web page copies it to the browser's storage."""
         self.deliver: Callable[[Path], Path] = Path.absolute
         """Returns where the student finds the file. The web page offers it as a download."""
+        self.delivered: Path | None = None
+        """The latest result of ``deliver``."""
+        self.is_current: Callable[[Path], bool] = lambda delivered: True
+        """Returns whether a delivered file has all the work. A download becomes outdated."""
 
     def quiz(self, lesson: str | None = None) -> Quiz:
         """Return the student's questions or ``lesson``'s challenges. Raises HomeworkError."""
@@ -92,6 +97,15 @@ class SavedAnswers(dict[int, int | None]):
         quiz = challenges_of(self.hand_in.assignment, lesson)
         quiz = quiz or generated_quiz(self.hand_in.questions, title)
         return replace(quiz, title=title, answers=self)
+
+    def solutions_of(self, quiz: Quiz) -> dict[int, Solution]:
+        """Return the solutions for the current revisions of a quiz's challenges, by index."""
+        solutions = self.hand_in.solutions
+        return {
+            index: solutions[step.id]
+            for index, (_, step) in enumerate(quiz.items)
+            if step.id in solutions and solutions[step.id].revision == step.revision
+        }
 
     def save(
         self, new: dict[int, int] | None = None, solved: tuple[str, Solution] | None = None

@@ -39,8 +39,8 @@ from raftviz.web.menus import (
 
 if TYPE_CHECKING:
     from raftviz.lesson import Outline
-    from raftviz.lesson.homework import SavedAnswers
     from raftviz.tui.teaching.sheet import Block, LessonSheet
+    from raftviz.web.hand_in import StoredHandIn
     from raftviz.web.search_dialog import SearchDialog
 
 MAIN_KEYS = ("kill", "partition", "put", "heal")
@@ -72,8 +72,13 @@ class Controls:
         self._state = explorer.state
         self._shown: dict[str, object] = {}
         self.menus = Menus(explorer.state, explorer.actions.gestures)
-        self.homework: SavedAnswers | None = None
+        self.homework: StoredHandIn | None = None
         """The hand-in that the page offers as a download."""
+        self._download_notice = ""
+        self._named_download = ""
+        """The name of the download that ``_download_notice`` is about."""
+        self._lesson_name = ""
+        """The name of the lesson whose scene was last set."""
 
     def act(self, action: str, argument: str) -> None:
         """Handle a button: press a key, run a command, answer a question or open a dialog."""
@@ -108,11 +113,16 @@ class Controls:
                 if lesson is not None and (name := lesson.position[0]):
                     actions.run(f"lesson {name}")  # class mode has a guide of its own
             case "download" if self.homework is not None:
-                from raftviz.tui.teaching.guides.homework import deliver
-
-                self._state.prompt.notice = deliver(self.homework)[0].text.replace("`", "")
+                self._download(self.homework)
             case "quit":
                 self._explorer.exit()
+
+    def _download(self, homework: StoredHandIn) -> None:
+        from raftviz.tui.teaching.guides.homework import deliver, whereabouts
+
+        (outcome,) = deliver(homework.answers) or whereabouts(homework.answers)
+        self._state.prompt.notice = self._download_notice = outcome.text.replace("`", "")
+        self._named_download = homework.download_name
 
     def _run(self, run: Callable[[str], None], command: str) -> None:
         """Run a command, or return it to the command field with advice."""
@@ -148,7 +158,11 @@ class Controls:
             "suggestion": suggestion,
             "isOpen": self._explorer.panels.lesson is not None,
             "needsNewLab": bool(
-                problem or state.ending.reason or state.lab.watching or state.lab.recorded
+                problem
+                or self.homework
+                or state.ending.reason
+                or state.lab.watching
+                or state.lab.recorded
             ),
         }
         self._show(json.dumps({"list": listing}))
@@ -185,14 +199,17 @@ class Controls:
         """Send what has changed since the last call. Call this after each frame."""
         text = self._state.palette.text
         colours = [colour.get_truecolor().hex for colour in (text.color, text.bgcolor) if colour]
-        now: dict[str, object] = {"colours": colours, "homework": self.homework is not None}
+        now: dict[str, object] = {"colours": colours, "homework": self._homework()}
+        self._withdraw_outdated_notice()
+        notice = self._state.prompt.notice
+        now["notice"] = {"text": notice, "namesFile": notice == self._download_notice}
         now["theme"] = self._explorer.appearance.theme
         now["inClass"] = self._state.display.in_class
         lesson = self._explorer.panels.lesson
         is_presented = self._state.display.in_class or self._state.lesson.in_walkthrough
         now["isReading"] = lesson is not None and not is_presented
         if self._state.live.view.servers and not self._state.lesson.is_setting_up:
-            now["lesson"] = name = lesson.position[0] if lesson else ""
+            self._lesson_name = name = lesson.position[0] if lesson else ""
             now["isTouring"] = name == TOUR and bool(self._state.lesson.hidden)
             example = self._state.lesson.example
             table = log_table(
@@ -214,6 +231,21 @@ class Controls:
             self._shown |= changes
             self._show(json.dumps(changes))
 
+    def _homework(self) -> dict[str, object] | None:
+        if self.homework is None:
+            return None
+        return {
+            "file": self.homework.answers.path.name,
+            "isDownloadOutdated": self.homework.is_download_outdated,
+        }
+
+    def _withdraw_outdated_notice(self) -> None:
+        """Stop naming a download as the file to hand in, once it lacks some of the work."""
+        if self.homework is None or self._state.prompt.notice != self._download_notice:
+            return
+        if self._named_download != self.homework.download_name:
+            self._state.prompt.notice = ""
+
     @property
     def spoken_lines(self) -> list[str]:
         """The lesson's paragraphs for screen readers. In HTML, they name the buttons."""
@@ -227,7 +259,7 @@ class Controls:
         if lesson is None or self._state.ending.reason is not None:
             keys = self._row(FREE_KEYS)
             return {"sheet": None, "invitation": self._invitation(), "keys": keys, "steps": []}
-        if lesson.is_held and self._shown.get("lesson") == TOUR and self._shown.get("sheet"):
+        if lesson.is_held and self._lesson_name == TOUR and self._shown.get("sheet"):
             return {}  # the last scene's sentence stays for as long as its picture
         from raftviz.tui.teaching.sheet_json import encode_sheet
 

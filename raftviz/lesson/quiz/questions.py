@@ -31,6 +31,8 @@ class Quiz(Lesson):
     """The origin of each step."""
     answers: dict[int, int | None] = field(default_factory=dict, compare=False)
     """The reader's choice by step index, filled in during the quiz. None is a skipped question."""
+    link: str = ""
+    """The query string that opens these questions in the web page, which saves the answers."""
 
 
 def eligible(lessons: Iterable[Lesson] | None = None) -> list[QuizItem]:

@@ -101,7 +101,6 @@ export function controls(act, focusPicture, visit, leaveFilm) {
       const keepsLab = kind === "lesson" && name !== "tour" && !needsNewLab;
       if (!keepsLab || opensTab(event)) return visit(event);
       event.preventDefault();
-      history.replaceState(null, "", link.href);
       at("list").close();
       act("run", `lesson ${name}`);
     };
@@ -138,7 +137,11 @@ export function controls(act, focusPicture, visit, leaveFilm) {
       const unfinished = rows.querySelectorAll("a")[Object.values(groups).flat().findIndex(({ mark }) => mark !== "✓")];
       (suggestion ? at("suggestion") : unfinished)?.focus();
     },
-    homework: (isOpen) => ([handIn.hidden, label.hidden] = [!isOpen, isOpen]), // Homework has no class mode.
+    // The picture's last row has the notice too, but a phone may hide the picture, and cuts off a file's name.
+    notice({ text, namesFile }) {
+      at("notice").textContent = text;
+      at("notice").classList.toggle("names-file", namesFile);
+    },
     quit: () => leaving.open || leaving.showModal(),
     // The cells are changed in place, so that a screen reader keeps its position in the table.
     logs(lines) {

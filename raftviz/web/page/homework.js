@@ -1,45 +1,38 @@
 // The form that precedes homework: the student's ID, and a hand-in to continue from.
 // The ID stays out of the address bar, from which links are copied. raftviz.web.start checks both.
+import { parsed } from "./storage.js";
+
+const LATEST = "homework"; // the stored file with the link of the homework that was last opened
 const MAX_UPLOAD = 2 * 1024 * 1024; // bytes; more than a hand-in may have, so Python refuses a cut file
 
 const at = (id) => document.getElementById(id);
 
 // Return the ID that a hand-in states, or undefined if the file is none.
 function studentOf(bytes) {
-  try {
-    const { student } = JSON.parse(new TextDecoder().decode(bytes));
-    return typeof student === "string" ? student : undefined;
-  } catch {
-    return undefined;
-  }
+  const student = parsed(new TextDecoder().decode(bytes))?.student;
+  return typeof student === "string" ? student : undefined;
 }
 
-// A reload must not return to the link's ID once the student has corrected it.
-function dropOtherStudentFromAddress(student) {
-  const query = new URLSearchParams(location.search);
-  if (!query.has("student") || query.get("student") === student) return;
-  query.delete("student");
-  history.replaceState(null, "", `?${query}`);
-}
+const codeOf = (address) => new URLSearchParams(address).get("homework") ?? "";
+const titleOf = (address) => `Homework ${codeOf(address).split(".")[0]}`;
 
 export class SignIn {
-  file; // the name of the open homework's hand-in
+  #files;
   #dialog = at("sign-in");
   #fields = this.#dialog.querySelector("form").elements;
   #problem = this.#dialog.querySelector("[role=alert]");
   #query;
-  #student; // the ID of the open homework
+  #student; // the ID of the open homework, if any
   #start;
   #upload; // a promise of the chosen file's bytes
   #suggested; // the ID that the form took from that file
-  #isRequired = true; // whether nothing is open or on its way, so that the form must stay
+  #isRequired = false; // whether nothing is open or on its way, so that the form must stay
 
-  // "start" takes the query string with the ID, and the bytes of the chosen file if there is one.
-  constructor(address, start) {
-    this.#query = new URLSearchParams(address);
+  // "start" takes the query string with the ID, and the bytes of a chosen file or a step to return to.
+  constructor(files, start) {
+    this.#files = files;
     this.#start = start;
-    const { student, upload, cancel } = this.#fields;
-    this.#dialog.querySelector("h2").append(` ${this.#query.get("homework").split(".")[0]}`);
+    const { upload, cancel } = this.#fields;
     this.#dialog.onsubmit = () => this.#submit();
     this.#dialog.addEventListener("close", () => this.#isRequired && this.#ask());
     upload.onchange = () => this.#read(upload.files[0]);
@@ -48,9 +41,31 @@ export class SignIn {
       this.#reset();
       this.#ask();
     };
-    student.value = this.#query.get("student") ?? "";
-    if (student.value) this.#submit();
+    this.offerReturn(false);
+  }
+
+  // Open the homework of a link. A reload or Back passes the former ID and step.
+  open(address, student, step) {
+    this.#query = new URLSearchParams(address);
+    this.#dialog.querySelector("h2").textContent = titleOf(address);
+    this.#isRequired = true;
+    this.#reset();
+    this.#fields.student.value = student ?? this.#query.get("student") ?? "";
+    if (this.#fields.student.value) this.#submit(step);
     else this.#ask();
+  }
+
+  // Forget the open homework, as the reader goes elsewhere.
+  close() {
+    this.#isRequired = false;
+    this.#student = undefined;
+    at("student").hidden = this.#fields.cancel.hidden = true;
+  }
+
+  // Let the list of lessons lead back to the latest homework, unless that is on screen.
+  offerReturn(isOnScreen) {
+    const link = `?${new URLSearchParams(this.#files.texts[LATEST])}`;
+    Object.assign(at("return"), { hidden: isOnScreen || !codeOf(link), href: link, textContent: `Continue: ${titleOf(link)}` });
   }
 
   // Take Python's verdict on the form.
@@ -59,24 +74,49 @@ export class SignIn {
       const remedy = this.#upload ? " To continue from a file, choose one again." : "";
       this.#problem.textContent = `Cannot start: ${problem}.${remedy}`;
       this.#forgetUpload();
-      this.#isRequired = !this.file;
+      this.#isRequired = this.#student === undefined;
       this.#ask();
     } else {
-      this.file = file;
       this.#student = this.#query.get("student");
-      dropOtherStudentFromAddress(this.#student);
+      if (file) this.#rememberLink();
       at("student").hidden = this.#fields.cancel.hidden = !file;
     }
   }
 
+  #rememberLink() {
+    const query = new URLSearchParams(this.#query);
+    query.delete("student");
+    this.#files.save(LATEST, `?${query}`);
+  }
+
   #ask() {
+    const { canSave } = this.#files;
+    [at("saves").hidden, at("cannot-save").hidden] = [!canSave, canSave];
+    at("known").replaceChildren(...this.#begunHandIns.map((handIn) => this.#offer(handIn)));
     if (!this.#dialog.open) this.#dialog.showModal();
+  }
+
+  // The hand-ins of this homework that have answers in this browser.
+  get #begunHandIns() {
+    const code = this.#query.get("homework").trim().toLowerCase();
+    return Object.values(this.#files.texts).map(parsed).filter((file) => file?.assignment === code && file.items?.length);
+  }
+
+  #offer({ student, items }) {
+    const button = document.createElement("button");
+    button.type = "button";
+    button.textContent = `Continue as ${student} (${items.length} answered)`;
+    button.onclick = () => {
+      this.#fields.student.value = student;
+      this.#dialog.querySelector("form").requestSubmit();
+    };
+    return button;
   }
 
   // Show the open homework's ID, without what a cancelled attempt has left in the form.
   #reset() {
     this.#forgetUpload();
-    this.#fields.student.value = this.#student;
+    this.#fields.student.value = this.#student ?? "";
     this.#problem.textContent = "";
   }
 
@@ -101,11 +141,11 @@ export class SignIn {
     if (student && !this.#fields.student.value) this.#fields.student.value = this.#suggested = student;
   }
 
-  async #submit() {
+  async #submit(step) {
     this.#isRequired = false;
     this.#query.set("student", this.#fields.student.value);
     try {
-      this.#start(`?${this.#query}`, await this.#upload);
+      this.#start(`?${this.#query}`, { upload: await this.#upload, step });
     } catch (error) {
       this.checked({ problem: `the file cannot be read: ${error.message}` });
     }

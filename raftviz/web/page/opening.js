@@ -1,6 +1,7 @@
 // What the page shows without Python: the whole tour, a lesson's text and first picture, or a picture
 // of a cluster. raftviz.web.film records them. xterm.js is too large to wait for.
 import { Projector } from "./projector.js";
+import { parsed } from "./storage.js";
 import { Themes } from "./themes.js";
 
 const at = (id) => document.getElementById(id);
@@ -30,15 +31,6 @@ function contentOf(film) {
 async function scenesOf(film, lesson) {
   const lessons = await contentOf(film);
   return Object.hasOwn(lessons, lesson) ? lessons[lesson] : [];
-}
-
-// Return the parsed text of a stored file, or undefined if it is missing or damaged.
-function parsed(text) {
-  try {
-    return JSON.parse(text);
-  } catch {
-    return undefined;
-  }
 }
 
 // Return the index of the step that the explorer will open, or -1 if only the explorer can tell.
@@ -102,7 +94,8 @@ export class Opening {
   }
 
   // Show the first scene of a link. "kept" has the stored files, and "screen" is "desktop" or "phone".
-  async open(address, kept, screen) {
+  // "formerStep" is the id of the step to which a reload or Back returns.
+  async open(address, kept, screen, formerStep) {
     this.#screen = screen;
     const query = new URLSearchParams(address);
     const lesson = OTHER_CONTENT.some((name) => query.has(name)) ? null : query.get("lesson");
@@ -112,7 +105,8 @@ export class Opening {
     this.#themes = new Themes(await themes, kept.settings);
     const unsaved = lesson === TOUR ? parsed(kept.scenes) : undefined;
     const progress = unsaved ?? parsed(kept.progress)?.lessons?.[lesson];
-    const first = firstStep(this.#scenes, query, progress?.at);
+    const former = this.#scenes.findIndex(({ id }) => id && id === formerStep);
+    const first = former < 0 ? firstStep(this.#scenes, query, progress?.at) : former;
     at("loading").className = first < 0 ? "cluster" : film;
     if (first < 0) {
       const [picture = {}] = await scenesOf("cluster", "");

@@ -3,10 +3,11 @@ import { BusySign } from "./busy.js";
 import { controls, opensTab } from "./controls.js";
 import { SignIn } from "./homework.js";
 import { Opening } from "./opening.js";
+import { Files } from "./storage.js";
 import { colourPage } from "./themes.js";
+import { Warning } from "./warning.js";
 
 const MAX_SENTENCES = 200; // in the text log
-const STORED = "raftviz "; // precedes the name of each file in localStorage
 // A phone, an upright tablet or a narrow window: the lesson is HTML, stacked under the picture.
 const STACKED = matchMedia(`(max-width: 560px), (orientation: portrait) and (max-width: 840px),
   (pointer: coarse) and (orientation: portrait), (pointer: coarse) and (max-height: 480px)`);
@@ -17,13 +18,16 @@ const STAGES = ["Loading Python …", "Loading the explorer …", "Starting the 
 
 const at = (id) => document.getElementById(id);
 const opening = new Opening();
+const files = new Files();
+const warning = new Warning(files);
 const busy = new BusySign(at("busy"));
 let held = []; // the explorer's output while the opening covers it; null afterwards
 const unsaid = []; // its sentences for the log in that time
 let colours; // its theme
 let drawnSize; // the columns and rows for which it has drawn
 let isReading = false; // whether it has a lesson open for one reader, and not for a projector
-const unstored = {}; // the files that the browser has refused to store; they last as long as the tab
+let latestVisit = 0; // counts the requests to open an address
+let openVisit; // the request that the explorer has answered
 let isRunning = false; // whether the explorer has started, and has not ended
 let announceTerminal;
 const terminalIsReady = new Promise((resolve) => (announceTerminal = resolve));
@@ -35,42 +39,47 @@ function ask(message, label) {
   worker.postMessage({ ...message, input });
 }
 
-function stored() {
-  try {
-    const ours = Object.entries(localStorage).filter(([key]) => key.startsWith(STORED));
-    return { ...Object.fromEntries(ours.map(([key, text]) => [key.slice(STORED.length), text])), ...unstored };
-  } catch {
-    return { ...unstored }; // Storage is disabled.
-  }
-}
-
-// Have Python open a query string, once the terminal is set up. "upload" is a hand-in to continue.
-async function start(address, upload) {
+// Have Python open a query string, once the terminal is set up. "upload" is a hand-in to continue,
+// and "step" the id of the step to return to.
+async function start(address, { upload, step }) {
   await terminalIsReady;
-  ask({ start: { address, kept: JSON.stringify(stored()), upload, theme: opening.theme } });
+  ask({ start: { address, upload, step, visit: latestVisit, theme: opening.theme } });
 }
 
-// Return the query string to open. A first visit to the bare address starts with the tour.
-function addressOfVisit(kept) {
-  const { opens = "" } = document.documentElement.dataset;
-  const isFirstVisit = !location.search && !location.hash && !opens && !Object.keys(kept).length;
-  if (isFirstVisit) history.replaceState(null, "", "?lesson=tour"); // A reload continues it.
-  return location.search || opens;
+const isHomework = (address) => new URLSearchParams(address).has("homework");
+
+// Return the query string of the history's current entry.
+const currentAddress = () => history.state?.link ?? (location.search || document.documentElement.dataset.opens || "");
+
+// Open the history's current entry, at the place where the reader has left it.
+function openCurrentEntry() {
+  const { step, student } = history.state ?? {};
+  latestVisit += 1;
+  if (isHomework(currentAddress())) signIn.open(currentAddress(), student, step);
+  else start(currentAddress(), { step });
+}
+
+// Note the reader's place in the history, for a reload and for Back. Page._place describes it.
+function notePlace(place) {
+  if (openVisit !== latestVisit) return; // The place belongs to the entry that the reader has left.
+  const isOtherContent = place && history.state && place.link !== history.state.link;
+  if (isOtherContent) history.pushState(place, "", place.link);
+  else history.replaceState(place, "", place?.link);
+  signIn.offerReturn(place?.student !== undefined);
 }
 
 const isHostReachable = () => fetch("icon.svg", { cache: "no-store", signal: AbortSignal.timeout(HOST_TIMEOUT) }).then(() => true, () => false);
 
 // Follow a link to this page without loading it again, which would need the network. If the host answers,
-// a load still starts the tour's film, and restores the header after homework or a class.
+// a load still starts the tour's film, and restores the header after a class.
 async function visit(event) {
   const { href, search } = event.currentTarget;
   const query = new URLSearchParams(search);
-  if (opensTab(event) || !isRunning || query.has("homework")) return;
+  if (opensTab(event) || !isRunning) return;
   event.preventDefault();
-  const prefersLoad = signIn || address === "?watch" || query.get("lesson") === "tour";
+  const prefersLoad = address === "?watch" || query.get("lesson") === "tour";
   if (prefersLoad && (await isHostReachable())) return location.assign(href);
   history.pushState(null, "", href);
-  onpopstate = reopen;
   reopen();
 }
 
@@ -83,11 +92,10 @@ function leaveFilm() {
 
 // Replace the explorer with one for the address bar's link.
 function reopen() {
-  if (new URLSearchParams(location.search).has("homework")) return location.reload();
+  signIn.close();
   for (const dialog of document.querySelectorAll("dialog[open]")) dialog.close();
-  at("student").hidden = true;
   leaveFilm();
-  start(location.search || document.documentElement.dataset.opens || "");
+  openCurrentEntry();
 }
 
 // Ctrl-U and Ctrl-P are the explorer's wherever the focus is. The terminal sends its own keys.
@@ -149,7 +157,7 @@ function followTour() {
   unsaid.length = 0;
   at("screen").querySelector(":focus")?.blur(); // An inert element keeps the keys until the next frame.
   at("screen").inert = at("touch").inert = true;
-  handlers.keep({ name: "scenes", text: opening.seen });
+  files.save("scenes", opening.seen);
   worker.postMessage({ follow: opening.step, seen: opening.seen });
 }
 
@@ -157,16 +165,7 @@ function followTour() {
 function dropStepFromAddress() {
   const query = new URLSearchParams(location.search);
   query.delete("step");
-  history.replaceState(null, "", `?${query}`);
-}
-
-// A reload must open the lesson that the reader has moved on to, not the one that the link named.
-function putLessonInAddress(name) {
-  const query = new URLSearchParams(location.search);
-  if (!name || !query.has("lesson") || query.has("homework") || query.get("lesson") === name) return;
-  query.set("lesson", name);
-  query.delete("step");
-  history.replaceState(null, "", `?${query}`);
+  history.replaceState(history.state, "", `?${query}`);
 }
 
 function fit() {
@@ -204,7 +203,13 @@ const parts = {
     if (!held && !isLive) opening.go(step); // The reader has gone back from the ending.
     else if (held && isLive && (!opening.step || opening.step === step)) takeOver();
   },
-  lesson: putLessonInAddress,
+  place: notePlace,
+  homework(open) {
+    at("hand-in").hidden = !open;
+    at("class-mode").parentElement.hidden = Boolean(open); // Homework has no class mode.
+    warning.homework = open;
+    warning.update();
+  },
   isTouring: (is) => (at("skip").hidden = !is),
   colours([ink, ground]) {
     colours = [ink, ground];
@@ -224,6 +229,7 @@ const handlers = {
     at("stage").textContent = STAGES[number];
     at("progress").value = number + 1;
   },
+  opened: (visit) => (openVisit = visit),
   rested: (input) => busy.finish(input),
   draw(text) {
     busy.noteFrame();
@@ -245,13 +251,9 @@ const handlers = {
     if (words.children.length > MAX_SENTENCES) words.firstChild.remove();
     if (words.classList.contains("shown")) words.scrollTop = words.scrollHeight;
   },
-  keep({ name, text }) {
-    try {
-      localStorage.setItem(STORED + name, text);
-      delete unstored[name];
-    } catch {
-      unstored[name] = text; // Storage is disabled or full.
-    }
+  keep({ name, text, base }) {
+    files.saveIfUnchanged(name, text, base);
+    warning.update();
   },
   checked: (verdict) => signIn.checked(verdict),
   download({ name, text }) {
@@ -259,12 +261,13 @@ const handlers = {
     link.download = name;
     link.href = URL.createObjectURL(new Blob([text]));
     link.click();
+    warning.noteDownload(text);
     setTimeout(URL.revokeObjectURL, 60_000, link.href);
   },
   address(query) {
     if (query === undefined) return; // The explorer shows why there is no link.
     // Also put the link in the address bar, in case the clipboard is not available.
-    history.replaceState(null, "", query || location.pathname);
+    history.replaceState(history.state, "", query || location.pathname);
     const label = (text) => (at("share").textContent = text);
     navigator.clipboard?.writeText(location.href).then(() => label("Copied"), () => label("See above"));
     setTimeout(label, 2000, "Copy link");
@@ -301,20 +304,22 @@ const handlers = {
   },
 };
 
-const kept = stored();
-const address = addressOfVisit(kept);
-const signIn = new URLSearchParams(address).has("homework") ? new SignIn(address, start) : undefined;
-// If another tab saves this homework, this tab would overwrite those answers with older ones.
-addEventListener("storage", ({ key }) => signIn?.file && key === STORED + signIn.file && location.reload());
+const isFirstVisit = !currentAddress() && !location.hash && !Object.keys(files.texts).length;
+if (isFirstVisit) history.replaceState(null, "", "?lesson=tour"); // A reload continues it.
+const address = currentAddress();
+const signIn = new SignIn(files, start);
+openCurrentEntry();
+onpopstate = () => (isRunning ? reopen() : location.reload());
+at("return").onclick = visit;
 document.body.classList.toggle("stacked", STACKED.matches);
 parts.inClass(new URLSearchParams(address).has("class"));
 at("skip").hidden = new URLSearchParams(address).get("lesson") !== "tour";
 at("skip").onclick = (event) => {
-  handlers.keep({ name: "tour", text: "skipped" });
+  files.save("tour", "skipped");
   visit(event);
 };
 // The opening comes first, because Python's files would leave it little bandwidth.
-await opening.open(address, kept, screenClass());
+await opening.open(address, files.texts, screenClass(), history.state?.step);
 
 const worker = new Worker(new URL("./worker.js", import.meta.url), { type: "module" });
 const send = (typed) => ask({ typed });
@@ -322,6 +327,8 @@ worker.onmessage = ({ data }) => {
   for (const [what, value] of Object.entries(data)) handlers[what](value);
 };
 worker.onerror = (event) => handlers.failed(event.message ?? "its worker does not start");
+files.onchange = (name, text, isRefusal) => worker.postMessage({ stored: { name, text, isRefusal } });
+for (const [name, text] of Object.entries(files.texts)) files.onchange(name, text, false);
 if (opening.step) followTour();
 else worker.postMessage({ follow: 0 });
 opening.ontheme = () => worker.postMessage({ theme: opening.theme });
@@ -362,4 +369,3 @@ if (matchMedia("(pointer: coarse)").matches) {
 }
 adapt();
 announceTerminal();
-if (!signIn) start(address);

@@ -2,11 +2,15 @@
 
 import json
 from pathlib import Path
+from unittest import mock
 
 import pytest
 
+from raftviz.lesson import LessonRun, load
 from raftviz.lesson.parsing.parser import parse
 from raftviz.lesson.saved_progress import MAX_BYTES, LessonProgress, Position, ProgressStore
+from raftviz.model.view import ClusterView
+from raftviz.tui.teaching.guides.reader import ProgressRecord
 
 HALF = LessonProgress("Two", frozenset({"One", "Two"}), {"One": 1})
 
@@ -171,3 +175,20 @@ def test_progress_survives_conversion_to_format_2_and_then_new_titles_and_steps(
     saved = LessonProgress.of(converted, saved.position_in(converted))
     steps = ("Two", 'id = "new"'), ("First", 'id = "a"'), ("Second", 'id = "b"')
     assert saved.position_in(lesson_with(*steps, front="format = 2")) == Position(2, {2}, {})
+
+
+def test_two_terminals_in_one_lesson_keep_each_others_answers(tmp_path):
+    store, lesson = ProgressStore(tmp_path / "progress.json"), load("elections")
+    asking = [index for index, step in enumerate(lesson.steps) if step.question]
+    runs = [LessonRun(lesson, mock.Mock(), ClusterView()) for _ in range(2)]
+    records = [ProgressRecord(store) for _ in runs]
+    for record, run in zip(records, runs, strict=True):
+        record.resume(run, None)
+    for record, run, index in zip(records, runs, asking, strict=False):
+        run.start_at(index)
+        run.answer(1)
+        record.save(run, is_finished=False)
+    assert store.load("elections").position_in(lesson).answers == dict.fromkeys(asking[:2], 1)
+    runs[0].ask_again()
+    records[0].save(runs[0], is_finished=False)
+    assert store.load("elections").position_in(lesson).answers == {asking[1]: 1}

@@ -6,9 +6,10 @@ import json
 import os
 import shutil
 import subprocess
+import time
 from abc import ABC, abstractmethod
 from collections.abc import Iterator
-from contextlib import contextmanager
+from contextlib import contextmanager, suppress
 from pathlib import Path
 from typing import Any
 
@@ -22,6 +23,7 @@ QUIET = (
 )
 CTRL, META = 2, 4
 """Modifier keys, as the DevTools protocol encodes them."""
+POLL_INTERVAL = 0.05
 Point = tuple[float, float]
 KEY_CODES = {"Enter": 13, "Escape": 27, "ArrowLeft": 37, "ArrowRight": 39}
 ROWS = """Array.from({ length: globalThis.terminal?.rows ?? 0 },
@@ -117,12 +119,41 @@ class ChromiumPage(Page):
         super().__init__()
         self._out = os.fdopen(to_browser, "wb", buffering=0)
         self._in = os.fdopen(from_browser, "rb")
+        self.prompts: list[str] = []
+        """The types of the browser's own dialogs, such as "beforeunload". All are accepted."""
+        self.tab = self.new_tab()
+
+    def new_tab(self) -> str:
+        """Open an empty tab, switch to it, and return its id."""
         self._session: dict[str, str] = {}
         target = self.ask("Target.createTarget", url="about:blank")["targetId"]
         attached = self.ask("Target.attachToTarget", targetId=target, flatten=True)
-        self._session = {"sessionId": attached["sessionId"]}
+        self.switch_to(attached["sessionId"])
         for domain in ("Runtime", "Log", "Page"):
             self.ask(f"{domain}.enable")
+        return self.tab
+
+    def switch_to(self, tab: str) -> None:
+        """Bring a tab to the front, and direct all further orders to it."""
+        self.tab = tab
+        self._session = {"sessionId": tab}
+        self.ask("Page.bringToFront")
+
+    def reload(self) -> None:
+        """Reload the page, and wait until the new document has replaced it."""
+        self.evaluate("globalThis.isReplaced = false")
+        self.ask("Page.reload")
+        self.until_loaded("globalThis.isReplaced !== false")
+
+    def until_loaded(self, condition: str) -> None:
+        """Wait for a condition while the browser may replace the document."""
+        deadline = time.monotonic() + DEADLINE
+        while True:
+            with suppress(AssertionError):  # the document has gone during the evaluation
+                if self.evaluate(f"Boolean({condition})"):
+                    return
+            assert time.monotonic() < deadline, condition
+            time.sleep(POLL_INTERVAL)
 
     def _send(self, order: dict[str, Any]) -> None:
         self._out.write(json.dumps({**order, **self._session}).encode() + b"\0")
@@ -133,6 +164,11 @@ class ChromiumPage(Page):
             assert byte, "the browser is gone"
             data += byte
         said: dict[str, Any] = json.loads(bytes(data))
+        if said.get("method") == "Page.javascriptDialogOpening":
+            self.prompts.append(said["params"]["type"])
+            self._send(
+                {"id": 0, "method": "Page.handleJavaScriptDialog", "params": {"accept": True}}
+            )
         return said
 
     def _is_error(self, said: dict[str, Any]) -> bool:

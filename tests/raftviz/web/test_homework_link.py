@@ -106,7 +106,7 @@ def test_the_page_resumes_from_storage_and_offers_the_file(tmp_path, monkeypatch
     until(lambda: question.why in page.explorer.panels.lesson.sheet.text)
     page.typed("n")
     until(lambda: downloads)
-    assert downloads == {earlier.file_name: kept[earlier.file_name]}
+    assert downloads == {"raftviz-week3.q2.v1-alice-complete.json": kept[earlier.file_name]}
     assert page.address() == LINK
     page.act("quit", "")
     while page.turn() >= 0:

@@ -62,7 +62,7 @@ class PreferenceStore(ABC):
 
 
 class MemoryStore(PreferenceStore):
-    """Settings in a string. ``keep`` receives each new text, for instance for browser storage."""
+    """Settings in a string. ``keep`` receives each new text."""
 
     def __init__(self, text: str = "", keep: Callable[[str], object] = lambda text: None) -> None:
         self._text = text

@@ -9,7 +9,7 @@ from string import ascii_lowercase, ascii_uppercase
 from raftviz.lesson import Outline, Step
 from raftviz.lesson.quiz.questions import Quiz
 from raftviz.lesson.quiz.score import Score
-from raftviz.lesson.saved_progress import ProgressStore
+from raftviz.lesson.saved_progress import LessonProgress, ProgressStore
 from raftviz.lesson.watched_run import WatchedRun
 from raftviz.tui.teaching.guides.guide import LessonGuide
 from raftviz.tui.teaching.guides.proofs import ProofPlayback
@@ -27,25 +27,79 @@ def quiz_guide(
 ) -> LessonGuide:
     """Return the guide of a quiz. ``hand_in`` is an argument of ``QuizFlow``.
 
-    Only a quiz that has a name, as that of the core path does, saves its ``progress``.
+    Only a quiz that has a link, or a name as that of the core path does, saves its ``progress``.
     """
     proofs = ProofPlayback(host, quiz)
+    is_saved = progress is not None and bool(quiz.name or quiz.link)
+    keeps_score = is_saved and bool(quiz.link)
+
+    def restart(host: GuideHost, run: WatchedRun) -> None:
+        if keeps_score and host.is_finished:
+            run.answers.clear()
+            run.set_done(())
+            host.open_step(0)
+        else:
+            proofs.restart(host, run)
+
     return LessonGuide(
         "quiz",
         flow=QuizFlow(host, proofs, hand_in),
-        record=ProgressRecord(progress if quiz.name else None),
+        record=QuizRecord(quiz, progress) if progress and is_saved else ProgressRecord(),
         playback=proofs,
-        restart=proofs.restart,
+        restart=restart,
         after_last_step=lambda run: proofs.interrupt(),
         quiz_answers=quiz.answers,
         parts=for_quiz,
         marks_guesses=True,
         feedback=proofs.feedback,
-        ending=partial(_score, quiz),
+        ending=partial(_score, quiz, offers_restart=keeps_score),
         next_label="next question",
         last_label="score",
         hint_refusal="a quiz has no hints",
     )
+
+
+class QuizRecord:
+    """Keeps a quiz's answers in a store. The first answer is final, also if another run gave it.
+
+    A finished quiz that has a name starts anew, as a lesson does. One that has a link keeps its
+    answers, because a reload must not discard the score.
+    """
+
+    def __init__(self, quiz: Quiz, store: ProgressStore) -> None:
+        self._quiz = quiz
+        self._name = quiz.link or quiz.name
+        self._store = store
+        self._saved = LessonProgress()
+        """What this run has last loaded or saved."""
+
+    def resume(self, run: WatchedRun, requested: int | None) -> int:
+        """Restore the answers. Return the requested index, or else the saved one."""
+        self._saved = self._store.load(self._name)
+        left_at = run.resume(self._saved)
+        if self._quiz.link:
+            run.set_done(run.answers)  # the store never forgets a done step, even at a restart
+        return left_at if requested is None else requested
+
+    def save(self, run: WatchedRun, *, is_finished: bool) -> None:
+        """Save the progress if it has changed."""
+        if self._progress(run, is_finished) == self._saved:
+            return
+        self.take_new_answers(run)
+        progress = self._progress(run, is_finished)
+        self._store.save(self._name, progress, since=self._saved)
+        self._saved = progress
+
+    def take_new_answers(self, run: WatchedRun) -> None:
+        """Adopt the answers that another terminal or tab has saved."""
+        new = self._store.load(self._name).answers_since(self._saved)
+        adopted = LessonProgress(done=frozenset(new), answers=new)
+        run.resume(adopted)
+        answers = {**self._saved.answers, **new}
+        self._saved = LessonProgress(self._saved.at, self._saved.done | adopted.done, answers)
+
+    def _progress(self, run: WatchedRun, is_finished: bool) -> LessonProgress:
+        return run.final_reading if is_finished and not self._quiz.link else run.reading
 
 
 class QuizFlow:
@@ -113,6 +167,7 @@ class QuizFlow:
             if not self._hand_in(run.index, self._guess):
                 self._guess = None
                 return True
+            self._state.prompt.notice = ""  # the request to confirm
         run.record_answer(self._most_voted() if self._guess is None else self._guess)
         self._proofs.prove(run)
         return True
@@ -135,7 +190,9 @@ class QuizFlow:
         return votes.index(most) if most > 0 and votes.count(most) == 1 else None
 
 
-def _score(quiz: Quiz, run: WatchedRun, next_lesson: Outline | None) -> tuple[str, Parts]:
+def _score(
+    quiz: Quiz, run: WatchedRun, next_lesson: Outline | None, *, offers_restart: bool
+) -> tuple[str, Parts]:
     """Return the score by topic and in total, the lessons to revisit, and what follows."""
     score = Score.of(quiz)
     topics = block(Kind.TEXT, "\n".join(f"- {line}" for line in score.by_topic))
@@ -143,6 +200,8 @@ def _score(quiz: Quiz, run: WatchedRun, next_lesson: Outline | None) -> tuple[st
     if score.revisit:
         names = ", ".join(f"`{name}`" for name in score.revisit)
         prompt += block(Kind.TASK, f"Lessons to revisit: {names}. `L` lists them.")
+    if offers_restart:
+        prompt += block(Kind.REMARK, "`s` clears your answers, and starts again.")
     if next_lesson is not None:
         prompt += onward(quiz, next_lesson)
     return quiz.title, Parts(premise=topics, prompt=prompt)

@@ -99,10 +99,12 @@ class ProgressRecord:
     def __init__(self, store: ProgressStore | None = None) -> None:
         self._store = store
         self._saved: LessonProgress | None = None
+        self._loaded = LessonProgress()
 
     def resume(self, run: WatchedRun, requested: int | None) -> int:
-        saved = self._store.load(run.lesson.name) if self._store else LessonProgress()
-        left_at = run.resume(saved)
+        if self._store is not None:
+            self._loaded = self._store.load(run.lesson.name)
+        left_at = run.resume(self._loaded)
         return left_at if requested is None else requested
 
     def save(self, run: WatchedRun, *, is_finished: bool) -> None:
@@ -111,8 +113,8 @@ class ProgressRecord:
             return
         progress = run.final_reading if is_finished else run.reading
         if progress != self._saved:
+            self._store.save(run.lesson.name, progress, since=self._saved or self._loaded)
             self._saved = progress
-            self._store.save(run.lesson.name, progress)
 
 
 def task_feedback(run: WatchedRun, stage: Stage, hint: str | None) -> Feedback:

@@ -1,0 +1,40 @@
+// The line below the header that warns of work that is not saved, or that the latest download lacks.
+import { parsed } from "./storage.js";
+
+const at = (id) => document.getElementById(id);
+
+export class Warning {
+  homework; // the open homework, as raftviz.web.controls describes it
+  #files;
+  #downloads = new Set(); // the texts that this tab has offered as downloads
+
+  constructor(files) {
+    this.#files = files;
+    at("warning").lastChild.onclick = () => at("hand-in").click();
+    addEventListener("beforeunload", (event) => this.#wouldLoseAnswers && event.preventDefault());
+  }
+
+  noteDownload(text) {
+    this.#downloads.add(text);
+  }
+
+  update() {
+    const [sentence, download] = at("warning").children;
+    const text = this.#text;
+    if (sentence.textContent !== text) sentence.textContent = text; // A screen reader would repeat it.
+    at("warning").hidden = !text;
+    download.hidden = !this.homework;
+  }
+
+  get #text() {
+    const { unsaved } = this.#files;
+    if (!this.homework) return unsaved.has("progress") ? "This browser cannot save your progress." : "";
+    if (unsaved.has(this.homework.file)) return "This browser cannot save your answers. Download them before you leave.";
+    return this.homework.isDownloadOutdated ? "Your last download is out of date." : "";
+  }
+
+  get #wouldLoseAnswers() {
+    const { unsaved, texts } = this.#files;
+    return [...unsaved].some((name) => parsed(texts[name])?.items?.length && !this.#downloads.has(texts[name]));
+  }
+}
