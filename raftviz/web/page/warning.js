@@ -11,11 +11,11 @@ export class Warning {
   constructor(files) {
     this.#files = files;
     at("warning").lastChild.onclick = () => at("hand-in").click();
-    addEventListener("beforeunload", (event) => this.#wouldLoseAnswers && event.preventDefault());
   }
 
   noteDownload(text) {
     this.#downloads.add(text);
+    this.update();
   }
 
   update() {
@@ -24,6 +24,8 @@ export class Warning {
     if (sentence.textContent !== text) sentence.textContent = text; // A screen reader would repeat it.
     at("warning").hidden = !text;
     download.hidden = !this.homework;
+    // The mere presence of a handler delays every navigation.
+    onbeforeunload = this.#wouldLoseAnswers ? (event) => event.preventDefault() : null;
   }
 
   get #text() {
