@@ -1,6 +1,7 @@
 """A guest's own explorer plays the teacher's events at the teacher's speed."""
 
 import zlib
+from dataclasses import replace
 from types import SimpleNamespace
 
 import pytest
@@ -9,6 +10,7 @@ from raftviz.api.frames import encode_event
 from raftviz.web import watched
 from raftviz.web.watched import MAX_DELAY, WatchedLab
 from tests.raftviz.model.test_pace import timed
+from tests.support.fake_lab import Stream, cluster
 
 FRAME, FRAMES_PER_BATCH = 0.02, 5
 JOINED = 3.0
@@ -36,3 +38,14 @@ def test_a_guest_follows_the_automatic_rate_without_jumps(then, monkeypatch):
     assert max(delays) <= MAX_DELAY
     assert max(delays) - min(delays) <= 2 * FRAME
     assert clock == sorted(clock)
+
+
+def test_a_guest_who_joins_after_a_restart_of_the_clock_sees_the_present(monkeypatch):
+    monkeypatch.setattr(watched, "time", SimpleNamespace(monotonic=lambda: 0.0))
+    stream = Stream()
+    earlier = [replace(event, monotonic_time=40.0) for event in stream.events(*cluster(5))]
+    *present, newest = [replace(event, monotonic_time=1.0) for event in stream.events(*cluster(3))]
+    backlog = *earlier, *present, replace(newest, monotonic_time=2.0)
+    guest = WatchedLab()
+    guest.receive(zlib.compress(b"".join(map(encode_event, backlog))))
+    assert guest._due() == [*earlier, *present]
