@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from collections.abc import Hashable
 from dataclasses import dataclass
 
 
@@ -15,6 +16,8 @@ class Poll:
     """The index of the correct choice, or None until it is revealed. Revealing it ends the vote."""
     is_closed: bool = False
     """Whether the vote has ended before the answer is revealed, because an experiment decides."""
+    identity: Hashable = None
+    """What tells this question from all others, which may have the same words."""
 
     @property
     def takes_votes(self) -> bool:

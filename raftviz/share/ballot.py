@@ -1,61 +1,81 @@
-"""The guests' votes on a poll."""
+"""The guests' votes: the only record of what has been counted."""
 
 from __future__ import annotations
 
-from collections.abc import Container
+from collections.abc import Container, Hashable
 from dataclasses import dataclass, field
+from typing import NamedTuple
 
 from raftviz.model.poll import Poll
 
 MAX_GUESTS = 400
 
 
-@dataclass(slots=True)
-class Ballot:
-    """The current question and the votes on it. A browser's new vote replaces its previous one."""
+class Vote(NamedTuple):
+    """A guest's choice for one question."""
 
-    poll: Poll | None = None
-    """The question that the audience is being asked; None if no question is shown."""
-    number: int = 0
-    """The serial number of the current question. Each vote carries it, so that a late vote on an
-    earlier question can be ignored."""
-    _asked: object = None
-    _votes: dict[str, int] = field(default_factory=dict)
+    number: int
+    """The question's serial number."""
+    choice: int
+    stamp: int
+    """When the guest chose, on the browser's clock. It orders the votes of that browser's tabs,
+    which the network may deliver in any order."""
+
+
+@dataclass(slots=True)
+class _Question:
+    number: int
+    votes: dict[str, Vote] = field(default_factory=dict)
+    """By the guest's id."""
+
+
+class Ballot:
+    """The questions that have been asked, each with every browser's latest vote."""
+
+    def __init__(self) -> None:
+        self.poll: Poll | None = None
+        """The question that the audience is being asked; None if no question is shown."""
+        self._questions: dict[Hashable, _Question] = {}
+        self._current = _Question(0)
 
     def ask(self, poll: Poll | None) -> None:
-        """Set or hide the question. The votes are kept until a different question is set."""
+        """Set or hide the question. One that was asked before has its votes again."""
         self.poll = poll
-        if poll is not None and (asked := (poll.question, poll.choices)) != self._asked:
-            self._asked = asked
-            self.number += 1
-            self._votes.clear()
+        if poll is None:
+            return
+        if poll.identity not in self._questions:
+            self._questions[poll.identity] = _Question(len(self._questions) + 1)
+        self._current = self._questions[poll.identity]
 
-    def vote(self, guest: str, number: int, choice: int, present: Container[str] = ()) -> None:
-        """Record a guest's vote on question ``number``. Ignore it if that question is closed.
+    def vote(self, guest: str, vote: Vote, present: Container[str] = ()) -> None:
+        """Count a vote, unless its question is closed or the guest has made a later choice.
 
         If the ballot is full, the vote evicts the newest one of a guest that is not ``present``.
         A client that keeps reconnecting under new ids therefore cannot lock others out.
         """
         poll = self.poll
-        if poll is None or not poll.takes_votes or number != self.number:
+        if poll is None or not poll.takes_votes or vote.number != self._current.number:
             return
-        if not 0 <= choice < len(poll.choices):
+        if not 0 <= vote.choice < len(poll.choices):
             return
-        if guest not in self._votes and len(self._votes) >= MAX_GUESTS:
-            gone = next((voter for voter in reversed(self._votes) if voter not in present), None)
+        votes = self._current.votes
+        if guest in votes and vote.stamp <= votes[guest].stamp:
+            return
+        if guest not in votes and len(votes) >= MAX_GUESTS:
+            gone = next((voter for voter in reversed(votes) if voter not in present), None)
             if gone is None:
                 return
-            del self._votes[gone]
-        self._votes[guest] = choice
+            del votes[gone]
+        votes[guest] = vote
 
-    def vote_of(self, guest: str) -> int | None:
-        """Return a guest's choice for the current question; None if the guest has not voted."""
-        return self._votes.get(guest)
+    def vote_of(self, guest: str) -> Vote | None:
+        """Return a guest's counted vote on the question that was shown last, if any."""
+        return self._current.votes.get(guest)
 
     @property
     def votes(self) -> tuple[int, ...]:
         """The number of votes for each choice. Empty if there is no question."""
-        chosen = list(self._votes.values())
+        chosen = [vote.choice for vote in self._current.votes.values()]
         return tuple(map(chosen.count, range(len(self.poll.choices)))) if self.poll else ()
 
     def public_state(self) -> dict[str, object] | None:
@@ -64,7 +84,7 @@ class Ballot:
         if poll is None:
             return None
         ask: dict[str, object] = {
-            "number": self.number,
+            "number": self._current.number,
             "text": poll.question,
             "choices": poll.choices,
         }

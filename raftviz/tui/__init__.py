@@ -15,6 +15,6 @@ Each key, click or paste is handled before the next is routed. Only the repeats 
 late keys before Ctrl-C, are skipped. Opening or closing a ``Dialog`` twice has no effect. The
 explorer outlives its lab, reports the cause, and can continue in a new lab.
 
-For guests with upright phones, ``sharing`` draws the cluster and the logs a second time, narrower,
-into rows of the ``Mirror`` below the screen.
+For guests with upright phones, ``phone_pictures`` draws the cluster and the logs a second time,
+narrower, into rows of the ``Mirror`` below the screen.
 """

@@ -32,7 +32,7 @@ from raftviz.tui.actions.help import open_help
 from raftviz.tui.actions.lessons import LessonOpener
 from raftviz.tui.actions.undo import Undo
 from raftviz.tui.scene.offers.menus import OfCluster
-from raftviz.tui.sharing import NO_LAB, Sharing
+from raftviz.tui.sharing import NO_LAB, LeftBehind, Sharing
 
 PAST = "this is the past: f forks from here, Esc returns to the present"
 WATCHED_PAST = "this is the past: Esc returns to the present"
@@ -296,6 +296,7 @@ class CommandRunner:
         from raftviz.tui.screens.share import ShareScreen
 
         sharing = self._sharing
+        left_behind = LeftBehind()
         has_options = command.address or command.page or command.tls is not None
         try:
             if command.address == cmd.OFF:
@@ -304,9 +305,10 @@ class CommandRunner:
             elif has_options or sharing.server is None:
                 tls = None if command.tls is None else os.fsdecode(command.tls)
                 await sharing.start(command.address or LOOPBACK, os.fsdecode(command.page), tls)
+                left_behind = sharing.left_behind
         except ShareError as error:
             self._answers.refuse(text, str(error))
             return
         self._panels.arrange()  # the teacher's notes are hidden while sharing
         if sharing.server is not None:
-            ShareScreen(sharing.server).open(self._app)
+            ShareScreen(sharing.server, left_behind.guests, left_behind.votes).open(self._app)

@@ -79,8 +79,10 @@ class Mirror:
         """Return whether the screen still has the size and background of this copy of it."""
         return width == self._now.width and height == self._height and ground == self._now.ground
 
-    def apply(self, update: RenderableType, console: Console) -> None:
-        """Apply an update of the terminal to the guests' copy of the screen."""
+    def apply(
+        self, update: RenderableType, console: Console, private: Iterable[Region] = ()
+    ) -> None:
+        """Apply an update of the terminal to the guests' copy, and blank the private regions."""
         x = y = 0
         for text, given, control in console.render(update):
             if control:
@@ -90,6 +92,9 @@ class Mirror:
             elif text != "\n":
                 style = self._now.ground if given is None else self._canonical(given)
                 x = self._now.text(x, y, text, style)
+        for region in private:
+            for y in region.line_range:
+                self._now.text(region.x, y, " " * region.width, self._now.ground)
 
     def paste(self, name: str, picture: Canvas, row: int) -> Part:
         """Copy a picture to a row of the annex, and return its region.

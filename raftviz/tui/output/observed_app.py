@@ -16,7 +16,8 @@ class ObservedApp(App[None]):
         """Receive an update. Subclasses override this."""
 
     def _display(self, screen: Screen[Any], renderable: RenderableType | None) -> None:
-        # Textual discards updates during a batch, and repaints when the batch ends.
-        if renderable is not None and not self._batch_count:
+        # Textual discards updates during a batch, and repaints when the batch ends. It also
+        # discards those of a screen that is not on top.
+        if renderable is not None and not self._batch_count and screen.is_active:
             self.observe_update(renderable)
         super()._display(screen, renderable)

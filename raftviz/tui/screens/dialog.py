@@ -6,6 +6,8 @@ from textual.app import App
 from textual.await_complete import AwaitComplete
 from textual.screen import ModalScreen
 
+from raftviz.tui.state.path_guard import PathGuard
+
 
 class Dialog(ModalScreen[None]):
     """A screen that covers the panels. Opening or closing it a second time does nothing."""
@@ -16,6 +18,10 @@ class Dialog(ModalScreen[None]):
         is_open = any(type(other) is type(self) and other.name == self.name for other in screens)
         if screens and not is_open:
             app.push_screen(self)
+
+    def is_private(self, paths: PathGuard) -> bool:
+        """Return whether the dialog may show a path, so that guests do not get it."""
+        return False
 
     def follow(self, *, has_new_events: bool) -> None:
         """Keep up with the cluster, in each frame. By default a dialog does not change."""

@@ -23,6 +23,7 @@ from raftviz.tui.draw.theme import Palette
 from raftviz.tui.scene.offers.menus import OfCluster, OfServer, Topic, menu_of
 from raftviz.tui.screens.dialog import Dialog
 from raftviz.tui.state.keys import Key, by_topic
+from raftviz.tui.state.path_guard import PathGuard
 from raftviz.tui.state.screen import ScreenState
 
 if TYPE_CHECKING:
@@ -208,6 +209,9 @@ class PaletteScreen(CommandPalette, Dialog):
         self._fuzzy = FuzzySearch()
         self._topics = topics
         self._listed_query = ""
+
+    def is_private(self, paths: PathGuard) -> bool:
+        return True  # the query may be a command with a file's name
 
     def on_input_changed(self, event: CommandInput.Changed) -> None:
         """Start no search once closed: it would finish after the list has been removed."""

@@ -8,6 +8,7 @@ from pathlib import Path
 
 from raftviz.api.lab import NOT_FORKING
 from raftviz.model.events import Event, LabStarted
+from raftviz.tui.state.path_guard import PathGuard
 
 LATE = 1.0
 """The delay, in real seconds, between an event and its display that counts as lagging."""
@@ -65,6 +66,7 @@ class SharingStatus:
     """Whether guests may run commands."""
     votes: tuple[int, ...] = ()
     """For each answer to the lesson's question, the number of votes from watching browsers."""
+    paths: PathGuard = field(default_factory=PathGuard, compare=False)
 
 
 @dataclass(slots=True)

@@ -1,14 +1,18 @@
-"""What others get of a lesson's step: the teacher's notes, and the guests' poll."""
+"""What others get of a lesson's step: the teacher's notes, and the guests' poll and sheet."""
 
 from __future__ import annotations
 
+from collections.abc import Hashable
+from dataclasses import replace
 from string import ascii_uppercase
 
 from raft.printable import abridged, printable
 from raftviz.commands.teach import Teach
 from raftviz.lesson import LessonRun, Question, Step
 from raftviz.model.poll import Poll
+from raftviz.tui.state.path_guard import PathGuard
 from raftviz.tui.teaching.guides.protocols import PollState
+from raftviz.tui.teaching.sheet import Block, Kind, LessonSheet
 
 MAX_TITLE = 100
 """The most characters of a title that are sent to other viewers."""
@@ -42,11 +46,21 @@ def _notes(step: Step) -> list[str]:
     return lines
 
 
-def poll_of(question: Question, state: PollState) -> Poll | None:
+def without_paths(sheet: LessonSheet, paths: PathGuard) -> LessonSheet:
+    """Return a sheet whose reports of success and failure have no path. The author's text stays."""
+
+    def hide(blocks: tuple[Block, ...]) -> tuple[Block, ...]:
+        reports = Kind.GOOD, Kind.BAD
+        return tuple(paths.hide(block) if block.kind in reports else block for block in blocks)
+
+    return replace(sheet, premise=hide(sheet.premise), prompt=hide(sheet.prompt))
+
+
+def poll_of(question: Question, state: PollState, identity: Hashable = None) -> Poll | None:
     """Return a question in plain text, for guests. It has the answer only if that is revealed."""
     if state is PollState.HIDDEN:
         return None
     text = printable(" ".join(question.text.replace("`", "").split()))
     choices = tuple(printable(choice.replace("`", "")) for choice in question.choices)
     answer = question.answer if state is PollState.REVEALED else None
-    return Poll(text, choices, answer, is_closed=state is PollState.CLOSED)
+    return Poll(text, choices, answer, is_closed=state is PollState.CLOSED, identity=identity)

@@ -23,7 +23,7 @@ from raftviz.tui.state.keys import next_in_cycle
 from raftviz.tui.state.lesson import LessonPresentation
 from raftviz.tui.state.screen import SETTING_UP, ScreenState
 from raftviz.tui.state.time_travel import TimeTravel
-from raftviz.tui.teaching.audience import poll_of, teach_command
+from raftviz.tui.teaching.audience import poll_of, teach_command, without_paths
 from raftviz.tui.teaching.barriers import Barrier, barrier_at, second_press_request
 from raftviz.tui.teaching.buttons import (
     BACK,
@@ -109,6 +109,8 @@ class LessonNavigator:
         """The step's barriers that have been drawn to their last page, beside their scene."""
         self._paged_stage: Stage | None = None
         """The stage whose pages the pager counts."""
+        self._opening = object()
+        """The identity of this opening of the lesson. Another one takes its own votes."""
         self._trail = Trail()
         self.revisits = Revisits(self, travel, self._pager, self._visit)
         self.guide = make_guide(self)
@@ -515,6 +517,7 @@ class LessonNavigator:
         """Open a step, at the stage with which the guide begins it."""
         self.revisits.end()
         self._trail.forget_from(lambda place: place.step == index)
+        self.state.sharing.votes = ()  # they belong to the previous step's question
         if self.run is not None:
             self.guide.flow.enter(self.run, index)
         self.reset_step(index)
@@ -594,15 +597,21 @@ class LessonNavigator:
         run = self.run
         if run is None or run.step.question is None or self.error or self.is_finished:
             return None
-        if self.step_index != run.index:
+        if self.step_index != run.index or self._is_scene_due:
             return None
-        return poll_of(run.step.question, self.guide.flow.view(run).poll)
+        identity = self._opening, run.index
+        return poll_of(run.step.question, self.guide.flow.view(run).poll, identity)
 
     # --- The sheet ---------------------------------------------------------------------------
 
     @property
     def sheet(self) -> LessonSheet:
         """What the panel shows now, before it is divided into pages."""
+        paths = self.state.sharing.paths
+        return without_paths(self._whole_sheet, paths) if paths.is_on else self._whole_sheet
+
+    @property
+    def _whole_sheet(self) -> LessonSheet:
         visit = self.revisits.shown
         if visit is None:
             return self._present_sheet

@@ -327,11 +327,12 @@ class WalkthroughPanel(Panel):
         scene = self._scene
         if run is None or not run.position:
             if walkthrough.problems:
-                return _Caption(f"{walkthrough.problems[0]}.", is_error=True)
+                problem = self.state.sharing.paths.shown(walkthrough.problems[0])
+                return _Caption(f"{problem}.", is_error=True)
             how = "Press n to start." if self.state.has_keyboard else ""
             return _Caption(walkthrough.title, how)
         if run.failed and run.answer is not None:
-            reason = run.answer.text.partition("\n")[0]
+            reason = self.state.sharing.paths.shown(run.answer.text.partition("\n")[0])
             return _Caption(f"The cluster did not follow the script: {reason}", is_error=True)
         if run.over and self._described is not None and not self._saw_failure:
             return _Caption(NO_FAILURE, is_error=True)

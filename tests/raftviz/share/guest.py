@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import json
 import ssl
+import time
 import zlib
 from collections import defaultdict
 from collections.abc import AsyncIterator
@@ -37,7 +38,7 @@ class Guest:
         data = await self._line.recv()
         self.heard += len(data)
         if isinstance(data, str):
-            self.ask = json.loads(data)["ask"]
+            self.ask = json.loads(data).get("ask", self.ask)
         else:
             self.take(zlib.decompress(data))
 
@@ -58,7 +59,7 @@ class Guest:
 
     async def vote(self, choice: int) -> None:
         assert self._line is not None
-        await self._line.send(f"{self.ask['number']} {choice}")
+        await self._line.send(f"{self.ask['number']} {choice} {time.monotonic_ns() // 1000}")
 
     @property
     def text(self) -> str:

@@ -44,8 +44,6 @@ def visit(link: str, profile: Path) -> tuple[Any, list[str]]:
         page.open(link)
         page.until("document.querySelectorAll('button').length === 3")
         page.evaluate("line.close(), document.querySelectorAll('button')[1].click()")
-        page.until("votedOn")
-        assert page.evaluate("kept({ number: 1 })") == 1
         page.until("document.querySelector('[aria-pressed=true]')?.textContent === 'Banother'")
         page.open("about:blank")
         page.open(link)  # a new entry of the history knows nothing of the vote

@@ -15,6 +15,7 @@ from websockets.exceptions import InvalidStatus
 
 from raft.transport import parse_address
 from raftviz.model.poll import Poll
+from raftviz.share.ballot import Vote
 from raftviz.share.endpoint import ShareEndpoint, ShareError, listen
 from raftviz.share.guests import BURST, MAX_ADDRESSES, MAX_RECEIVED, ConnectionLimiter
 from raftviz.share.server import CLASS_ENDED, ShareServer
@@ -72,12 +73,14 @@ async def test_each_guest_has_one_vote_and_sees_how_the_room_voted(room: ShareSe
 
         for ended in (replace(POLL, is_closed=True), replace(POLL, answer=1)):
             room.ballot.ask(ended)
-            room.ballot.vote("latecomer", 1, 1)
+            room.ballot.vote("latecomer", Vote(number=1, choice=1, stamp=1))
             room.send_screen(lambda: picture("abcd"), "")
-            await guests[0].hear()
+            before = guests[0].ask
+            while guests[0].ask is before:
+                await guests[0].hear()
             assert guests[0].ask["votes"] == [1, 1, 1]
             assert guests[0].ask.get("answer") == ended.answer
-        room.ballot.ask(Poll("And now?", ("yes", "no")))
+        room.ballot.ask(Poll("And now?", ("yes", "no"), identity="another"))
         assert room.ballot.votes == (0, 0)
 
 
@@ -102,11 +105,11 @@ async def test_voting_under_many_ids_locks_no_guest_out(
     room.ballot.ask(POLL)
     for count, choice in enumerate((2, 1, 1), 1):
         async with line_to(room.endpoint) as line:
-            await line.send(f"1 {choice}")
+            await line.send(f"1 {choice} 1")
             await until(lambda count=count: sum(room.ballot.votes) == count)
     await until(lambda: room.guests == 0)
     async with line_to(room.endpoint) as line:
-        await line.send("1 0")
+        await line.send("1 0 1")
         await until(lambda: room.ballot.votes[0] == 1)
     assert room.ballot.votes == (1, 1, 1), "the early vote of a guest who has left stays"
 
@@ -195,7 +198,7 @@ GARBAGE = (
     b"GET / HTTP/1.1\r\n" + b"a: b\r\n" * 1000,
     ENTER,
     ENTER + b"\x81\x85\0\0\0\x009 \xff9\n",  # text that is none
-    ENTER + b"\x81\x83\0\0\0\x001 9",  # a choice that there is not
+    ENTER + b"\x81\x85\0\0\0\x001 9 1",  # a choice that there is not
     ENTER + b"\x81\xff\x7f\xff\xff\xff\xff\xff\xff\xff" + b"x" * 100,
     ENTER + b"\x89\x80\0\0\0\0" * (MAX_RECEIVED // 3),  # pings without an end
 )

@@ -1,0 +1,16 @@
+"""Which typed lines may name a file."""
+
+from __future__ import annotations
+
+from raftviz.commands.language import TABLE
+
+_TAKES_PATH = frozenset({"lesson", "save", "share"})
+_VERBS = tuple(spec.name for spec in TABLE)
+
+
+def may_name_file(line: str) -> bool:
+    """Return whether a line, which may be unfinished or mistyped, could contain a file's name."""
+    verb, *arguments = line.lower().split() or [""]
+    if arguments:
+        return verb in _TAKES_PATH or verb not in _VERBS
+    return not any(known.startswith(verb) for known in _VERBS)

@@ -1,0 +1,170 @@
+"""No path of the teacher's computer reaches a guest, in the screen, the status or the events."""
+
+import asyncio
+import json
+import zlib
+from contextlib import asynccontextmanager, suppress
+from dataclasses import replace
+from itertools import count
+
+import pytest
+
+from raftviz.api.frames import events_of
+from raftviz.lesson.errors import SceneError
+from raftviz.model import events as ev
+from raftviz.share.files import REQUIRED
+from raftviz.share.server import EXPLORER_PATH
+from tests.gallery.student import student_of
+from tests.raftviz.share.guest import Guest, line_to
+from tests.raftviz.tui.harness import explorer, show, text_of
+from tests.raftviz.tui.teaching.test_guidance import LESSON
+from tests.support.deadline import DEADLINE
+from tests.support.fake_lab import FakeLab, cluster
+
+SECRET = "ж"
+"""A letter of each directory's name that nothing else has, so that a fragment is noticed too."""
+TERMINAL = 120, 30
+
+
+@pytest.fixture(autouse=True)
+def home(tmp_path, monkeypatch):
+    home = tmp_path / f"{SECRET * 6} {SECRET * 40}"
+    (home / (SECRET * 3)).mkdir(parents=True)
+    monkeypatch.chdir(home)
+    return home
+
+
+class Eavesdropper:
+    """Keeps all that a guest is sent."""
+
+    def __init__(self, pilot, line):
+        self._pilot = pilot
+        self._line = line
+        self.guest = Guest()
+        self.heard = ""
+        self._marks = count()
+
+    async def until(self, holds):
+        async with asyncio.timeout(DEADLINE):
+            while not holds():
+                await show(self._pilot)
+                with suppress(TimeoutError):
+                    self._take(await asyncio.wait_for(self._line.recv(), 0.1))
+
+    def _take(self, data):
+        if isinstance(data, str):
+            self.heard += str(json.loads(data))
+        elif self._line.request.path.endswith(EXPLORER_PATH):
+            self.heard += str(list(events_of([data])))
+        else:
+            self.guest.take(zlib.decompress(data))
+            self.heard += zlib.decompress(data).decode()
+
+    async def catch_up(self):
+        """Have the screen sent as it is now, and check all that has come."""
+        await show(self._pilot)
+        sharing = self._pilot.app.sharing
+        sharing._broadcast()
+        mark = f"mark {next(self._marks)}."
+        for connection in sharing.server.screen_audience:
+            await connection.send(json.dumps(mark))
+        await self.until(lambda: mark in self.heard)
+        assert SECRET not in self.heard, self.guest.text
+
+
+@asynccontextmanager
+async def eavesdropper(pilot, page=""):
+    server = await pilot.app.sharing.start("127.0.0.1", page)
+    async with line_to(server.endpoint) as line:
+        listener = Eavesdropper(pilot, line)
+        await listener.until(lambda: listener.guest.pictures)
+        yield listener
+
+
+async def test_only_the_teacher_sees_what_save_is_given_and_answers(home):
+    async with student_of(LESSON, TERMINAL) as teacher, eavesdropper(teacher.pilot) as listener:
+        await teacher.pilot.press(*f":save {SECRET * 3}/a")
+        await listener.catch_up()
+        assert f"save {SECRET * 3}/a" in teacher.text()
+        await teacher.pilot.press("enter")
+        await listener.until(lambda: "slides:" in teacher.text())
+        await listener.catch_up()
+        await teacher.pilot.press("enter")  # the whole answer
+        await listener.catch_up()
+        assert SECRET * 6 in teacher.text()
+        await teacher.pilot.press("escape", ":", "up")
+        await listener.catch_up()
+        await teacher.pilot.press("escape", *":kill 5")
+        await listener.until(lambda: listener.guest.text == text_of(teacher.pilot))
+        await listener.catch_up()
+
+
+@pytest.mark.thorough
+@pytest.mark.parametrize(
+    "keys",
+    [
+        [*f":save {SECRET}/missing", "enter"],
+        [*f":svae {SECRET}/x", "enter"],
+        [*f":lesson {SECRET}/x", "enter"],
+        [*f":share tls {SECRET}/x", "enter"],
+        [*f":share page {SECRET}", "enter"],
+        ["ctrl+p", *f"save {SECRET}/x"],
+    ],
+    ids="".join,
+)
+async def test_no_typed_path_and_no_answer_with_one_is_sent(keys):
+    async with student_of(LESSON, TERMINAL) as teacher, eavesdropper(teacher.pilot) as listener:
+        for key in keys:
+            await teacher.pilot.press(key)
+            await listener.catch_up()
+        await listener.until(lambda: SECRET in teacher.text())
+        await listener.catch_up()
+
+
+@pytest.mark.thorough
+async def test_the_directory_of_a_screenshot_is_not_sent():
+    async with explorer(FakeLab(*cluster(3)), (240, 40)) as pilot, eavesdropper(pilot) as listener:
+        await pilot.press(*":screenshot cluster", "enter")
+        await listener.until(lambda: SECRET in text_of(pilot))
+        await listener.catch_up()
+
+
+@pytest.mark.thorough
+async def test_the_error_of_a_lesson_is_sent_without_its_path(home):
+    async with student_of(LESSON, TERMINAL) as teacher, eavesdropper(teacher.pilot) as listener:
+        teacher.navigator.show_error(SceneError(f"cannot read {home}/week4.md"))
+        await listener.until(lambda: "week4.md" in listener.heard)
+        await listener.catch_up()
+
+
+def troubles(home):
+    """Return events that quote paths, as those of a failing program do."""
+    return [
+        ev.Warned(f"cannot record to {home}/week4.raft: No space left on device"),
+        (1, ev.Printed(f'  File "{home}/{SECRET * 3}/bank.py", line 3, in apply')),
+        ev.ServerExited(1, 81, f"exit status 1: {home}/run: not found", expected=False, status=1),
+    ]
+
+
+@pytest.mark.thorough_variants
+@pytest.mark.parametrize("is_before_sharing", [True, False])
+async def test_the_events_of_a_lab_are_sent_without_paths(is_before_sharing, home, tmp_path):
+    for name in REQUIRED:
+        (tmp_path / name).touch()
+    started, *rest = cluster(3, leader=2, term=3)
+    program = ev.Program(1, f"{SECRET * 3}/run --data {home}")
+    lab = FakeLab(replace(started, programs=(program,), machine=f"{home}/bank.py:Bank"), *rest)
+    if is_before_sharing:
+        lab.feed(*troubles(home))
+    async with explorer(lab) as pilot, eavesdropper(pilot, str(tmp_path)) as listener:
+        if not is_before_sharing:
+            lab.feed(*troubles(home))
+        for key in ("1", "tab", "tab", "comma", "escape", "question_mark", *"machine"):
+            await pilot.press(key)
+            await listener.catch_up()
+        assert "bank.py:Bank" in listener.guest.text
+        async with line_to(pilot.app.sharing.server.endpoint, EXPLORER_PATH) as line:
+            alone = Eavesdropper(pilot, line)
+            await alone.until(lambda: "not found" in alone.heard)
+        assert "bank.py:Bank" in alone.heard
+        assert SECRET not in alone.heard
