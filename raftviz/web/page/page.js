@@ -92,6 +92,7 @@ function leaveFilm() {
 
 // Replace the explorer with one for the address bar's link.
 function reopen() {
+  at("touch").inert = true; // The explorer that these controls belong to is about to quit.
   signIn.close();
   for (const dialog of document.querySelectorAll("dialog[open]")) dialog.close();
   leaveFilm();
@@ -194,6 +195,7 @@ const parts = {
   // The explorer has reached this step of the tour; 0 if it shows something else.
   ready(step) {
     isRunning = true;
+    if (!held && openVisit === latestVisit) at("touch").inert = false;
     at("lessons").disabled = at("terms").disabled = at("share").disabled = false;
     if (opening.step && !step) {
       opening.close();

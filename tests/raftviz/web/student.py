@@ -14,7 +14,7 @@ from tests.support.deadline import DEADLINE
 
 STEP = "parseInt(document.querySelector('#sheet h2 small')?.textContent ?? 0)"
 IS_LIVE = """(document.getElementById("loading")?.hidden
-    && !document.querySelector("#screen[inert]") && document.querySelector("#sheet h2")
+    && !document.querySelector("[inert]") && document.querySelector("#sheet h2")
     && !/setting the scene|starting the servers/.test(
         document.getElementById("sheet").textContent))"""
 CHOSEN = """(document.querySelector("#sheet .choice:is(.guessed, .wrong)")
