@@ -65,7 +65,7 @@ def conditional(test: Evaluation, yes: Evaluation, no: Evaluation) -> Evaluation
 
 
 def unary(signs: Sequence[str], operand: Evaluation) -> Evaluation:
-    """Compile an operand behind any number of ``!`` and ``-``."""
+    """Compile an operand behind one or more of ``!`` and ``-``."""
 
     def evaluate(scope: Activation) -> Any:
         value = operand(scope)
@@ -73,7 +73,7 @@ def unary(signs: Sequence[str], operand: Evaluation) -> Evaluation:
             value = not truth(value) if sign == "!" else negative(value)
         return value
 
-    return evaluate if signs else operand
+    return evaluate
 
 
 def binary(sign: str, left: Evaluation, right: Evaluation) -> Evaluation:
@@ -168,7 +168,7 @@ def macro(
     if kind == "map" and len(body) == 1:
         test = constant(True)
 
-    def tested(scope: Activation) -> Iterator[bool]:
+    def bind_each(scope: Activation) -> Iterator[None]:
         found = owner(scope)
         if not isinstance(found, list | dict):
             mismatch()
@@ -176,16 +176,37 @@ def macro(
         for item in found:
             values[name] = item
             scope.spend(cost)
+            yield
+
+    def tested(scope: Activation) -> Iterator[bool]:
+        for _ in bind_each(scope):
             yield truth(test(scope))
+
+    def quantified(scope: Activation, *, decisive: bool) -> bool:
+        """Return ``decisive`` if any element gives that value, even if other elements fail."""
+        error: Exception | None = None
+        for _ in bind_each(scope):
+            try:
+                if truth(test(scope)) is decisive:
+                    return decisive
+            except BudgetError:
+                raise
+            except MISSING as missing:
+                error = error or missing
+            except (TypeError, RuntimeError) as mistake:
+                error = mistake  # missing data must not hide it, in whichever order they come
+        if error is not None:
+            raise error
+        return not decisive
 
     def evaluate(scope: Activation) -> Any:
         outer = scope.values
         try:
             match kind:
                 case "all":
-                    return all(tested(scope))
+                    return quantified(scope, decisive=False)
                 case "exists":
-                    return any(tested(scope))
+                    return quantified(scope, decisive=True)
                 case "exists_one":
                     return sum(tested(scope)) == 1
                 case "filter":

@@ -13,22 +13,28 @@ from typing import Any
 
 from raftviz.cel.evaluation import Activation
 from raftviz.cel.parser import Parser
+from raftviz.cel.types import Type
 
 
 class Expression:
     """A compiled expression. Raises ParseError, a ValueError, for a text that is not one.
 
-    CEL fails on a whole list at the first element that lacks a key or an index. On a variable
-    named in ``tolerant``, the macros ``exists``, ``exists_one`` and ``filter`` skip that element.
+    In CEL, a macro fails if an element lacks a key or an index, unless another element decides the
+    result. On a variable named in ``tolerant``, ``exists``, ``exists_one`` and ``filter`` skip that
+    element. The types of the variables in ``declared`` affect only ``impossible``.
     """
 
-    def __init__(self, text: str, tolerant: Collection[str] = ()) -> None:
-        parser = Parser(text, tolerant)
+    def __init__(
+        self, text: str, tolerant: Collection[str] = (), declared: Mapping[str, Type] | None = None
+    ) -> None:
+        parser = Parser(text, tolerant, declared or {})
         self._evaluate = parser.parse()
         self.variables = list(parser.variables)
         """The names of the variables that the expression reads, and that the caller must supply."""
         self.functions = list(parser.functions)
         """The names of the functions and methods that the expression calls."""
+        self.impossible = sorted(parser.impossible)
+        """The tests whose result never depends on the variables' values, from left to right."""
 
     def execute(self, values: Mapping[str, Any]) -> Any:
         """Evaluate the expression with these values for its variables, and return the result.

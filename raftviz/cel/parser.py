@@ -1,16 +1,18 @@
-"""Parses an expression of CEL into the closure that evaluates it."""
+"""Parses an expression of CEL into the closure that evaluates it, and checks its types."""
 
 from __future__ import annotations
 
 import math
 import re
-from collections.abc import Callable, Collection
-from typing import NoReturn, TypeVar
+from collections.abc import Callable, Collection, Mapping
+from typing import NamedTuple, NoReturn, TypeVar
 
 from raft.printable import printable
 from raftviz.cel import evaluation as build
+from raftviz.cel import impossible, types
 from raftviz.cel.evaluation import MACROS, Evaluation
 from raftviz.cel.operations import FUNCTIONS, METHODS, UInt, integer
+from raftviz.cel.types import Kind, Type
 
 MAX_LENGTH = 1000
 MAX_DEPTH = 96
@@ -59,17 +61,39 @@ class ParseError(ValueError):
         self.column = column
 
 
+class Impossible(NamedTuple):
+    """A test whose result never depends on the variables' values, at ``column`` (from 1)."""
+
+    column: int
+    reason: str
+
+
+class _Part(NamedTuple):
+    """A part of an expression."""
+
+    evaluate: Evaluation
+    type: Type
+    field: tuple[Evaluation, str] | None = None
+    """The owner and the name, if the part is ``owner.name``. The macro ``has`` needs them."""
+
+
+def _constant(value: object) -> _Part:
+    return _Part(build.constant(value), types.literal(value))
+
+
 class Parser:
     """A recursive-descent parser for one expression. Raises ParseError."""
 
-    def __init__(self, text: str, tolerant: Collection[str]) -> None:
-        """See ``Expression`` for ``tolerant``."""
+    def __init__(self, text: str, tolerant: Collection[str], declared: Mapping[str, Type]) -> None:
+        """See ``Expression`` for the arguments."""
         if len(text) > MAX_LENGTH:
             raise ParseError(MAX_LENGTH + 1, f"an expression has at most {MAX_LENGTH} characters")
         self.variables: dict[str, None] = {}
         """The expression's free variables (not bound by a macro), in order of first use."""
         self.functions: dict[str, None] = {}
+        self.impossible: list[Impossible] = []
         self._text = text
+        self._declared = declared
         self._tolerant = tolerant
         self._kind = ""
         """The kind of the current token: the name of a group of ``_TOKEN``."""
@@ -78,13 +102,8 @@ class Parser:
         self._begin = self._end = 0
         self._tokens_read = 0
         self._depth = 0
-        self._bound: list[str] = []
-        """The variables of the macros around the current token."""
-        self._fields: dict[Evaluation, tuple[Evaluation, str]] = {}
-        """Maps the closure of each field access ``owner.name`` to its owner and name.
-
-        The ``has(owner.name)`` macro needs the two separately.
-        """
+        self._bound: list[tuple[str, Type]] = []
+        """The variables of the macros around the current token, the innermost last."""
         self._next()
 
     def parse(self) -> Evaluation:
@@ -92,7 +111,11 @@ class Parser:
         value = self._expression()
         if self._kind != "end":
             self._unexpected()
-        return value
+        return value.evaluate
+
+    def _note_impossible(self, reason: str | None, at: int) -> None:
+        if reason is not None:
+            self.impossible.append(Impossible(at + 1, reason))
 
     # --- Tokens --------------------------------------------------------------------------------
 
@@ -154,26 +177,32 @@ class Parser:
 
     # --- The grammar, from the lowest precedence to the highest --------------------------------
 
-    def _expression(self) -> Evaluation:
+    def _expression(self) -> _Part:
         test = self._binary(_LOWEST_PRECEDENCE)
         if not self._take("?"):
             return test
         yes = self._binary(_LOWEST_PRECEDENCE)
         self._need(":")
-        return build.conditional(test, yes, self._expression())
+        no = self._expression()
+        evaluate = build.conditional(test.evaluate, yes.evaluate, no.evaluate)
+        return _Part(evaluate, types.one_of([yes.type, no.type]))
 
-    def _binary(self, precedence: int) -> Evaluation:
+    def _binary(self, precedence: int) -> _Part:
         self._depth += 1
         if self._depth > MAX_DEPTH:
             self._fail(f"too many brackets are nested: the limit is {MAX_DEPTH}")
         left = self._operand()
         while self._word in _PRECEDENCE and _PRECEDENCE[self._word] >= precedence:
+            begin = self._begin
             sign = self._consume()
-            left = build.binary(sign, left, self._binary(_PRECEDENCE[sign] + 1))
+            right = self._binary(_PRECEDENCE[sign] + 1)
+            self._note_impossible(impossible.in_binary(sign, left.type, right.type), begin)
+            evaluate = build.binary(sign, left.evaluate, right.evaluate)
+            left = _Part(evaluate, types.binary(sign, left.type, right.type))
         self._depth -= 1
         return left
 
-    def _operand(self) -> Evaluation:
+    def _operand(self) -> _Part:
         """Read a value with its prefixes and suffixes, such as ``!servers[0].alive``."""
         signs = []
         while self._word in ("!", "-"):
@@ -188,95 +217,115 @@ class Parser:
             value = self._member(value, is_tolerant=True)
         while self._word in (".", "["):
             if self._take("["):
-                value = build.indexed(value, self._expression())
+                index = self._expression()
                 self._need("]")
+                evaluate = build.indexed(value.evaluate, index.evaluate)
+                value = _Part(evaluate, types.indexed(value.type, index.type))
             else:
                 value = self._member(value, is_tolerant=False)
-        return build.unary(signs, value)
+        if not signs:
+            return value
+        return _Part(build.unary(signs, value.evaluate), Type(value.type.kind))
 
-    def _primary(self) -> Evaluation:
+    def _primary(self) -> _Part:
         if self._kind == "int":
             return self._integer(is_negative=False)
         if self._kind in ("float", "string", "raw"):
             literal = self._double() if self._kind == "float" else self._string()
             self._next()
-            return build.constant(literal)
+            return _constant(literal)
         if self._kind == "name" and self._word != "in":
             return self._named()
         if self._take("["):
-            return build.list_of(self._list("]", self._expression))
+            items = self._list("]", self._expression)
+            evaluate = build.list_of([item.evaluate for item in items])
+            return _Part(evaluate, types.list_of(*(item.type for item in items)))
         if self._take("{"):
-            return build.map_of(self._list("}", self._pair))
+            pairs = self._list("}", self._pair)
+            evaluate = build.map_of([(key.evaluate, item.evaluate) for key, item in pairs])
+            keys = tuple(key.type for key, _ in pairs)
+            elements = tuple(item.type for _, item in pairs)
+            return _Part(evaluate, Type(Kind.MAP, keys=keys, elements=elements))
         if not self._take("("):
             self._unexpected()
         value = self._expression()
         self._need(")")
         return value
 
-    def _pair(self) -> tuple[Evaluation, Evaluation]:
+    def _pair(self) -> tuple[_Part, _Part]:
         key = self._expression()
         self._need(":")
         return key, self._expression()
 
-    def _named(self) -> Evaluation:
+    def _named(self) -> _Part:
         name = self._name()
         if name in CONSTANTS:
-            return build.constant(CONSTANTS[name])
+            return _constant(CONSTANTS[name])
         if not self._take("("):
-            if name not in self._bound:
-                self.variables[name] = None
-            return build.variable(name)
+            return self._variable(name)
         if name == "has":
             return self._has()
-        arguments = self._list(")", self._expression)
+        arguments = [argument.evaluate for argument in self._list(")", self._expression)]
         self.functions[name] = None
-        return build.called(name, FUNCTIONS.get(name), arguments)
+        return _Part(build.called(name, FUNCTIONS.get(name), arguments), types.called(name))
 
-    def _has(self) -> Evaluation:
+    def _variable(self, name: str) -> _Part:
+        bound = dict(self._bound)
+        if name in bound:
+            return _Part(build.variable(name), bound[name])
+        self.variables[name] = None
+        return _Part(build.variable(name), self._declared.get(name, types.UNKNOWN))
+
+    def _has(self) -> _Part:
         """Read the rest of ``has(owner.name)``, after the opening bracket."""
         begin = self._begin
         arguments = self._list(")", self._expression)
-        if len(arguments) != 1 or arguments[0] not in self._fields:
+        if len(arguments) != 1 or arguments[0].field is None:
             self._fail("has takes one field, as in has(s1.kv.x)", begin)
-        owner, name = self._fields[arguments[0]]
-        return build.has_field(owner, name)
+        return _Part(build.has_field(*arguments[0].field), types.BOOL)
 
-    def _member(self, owner: Evaluation, *, is_tolerant: bool) -> Evaluation:
+    def _member(self, owner: _Part, *, is_tolerant: bool) -> _Part:
         dot = self._begin
         self._need(".")
         name = self._name()
         if not self._take("("):
-            value = build.field(owner, name)
-            self._fields[value] = owner, name
-            return value
+            self._note_impossible(impossible.in_member(owner.type, name), dot)
+            evaluate = build.field(owner.evaluate, name)
+            return _Part(evaluate, types.member(owner.type, name), field=(owner.evaluate, name))
         if name not in MACROS:
             self.functions[name] = None
-            arguments = [owner, *self._list(")", self._expression)]
-            return build.called(name, METHODS.get(name), arguments)
+            parts = [owner, *self._list(")", self._expression)]
+            self._note_impossible(impossible.in_method(name, [part.type for part in parts]), dot)
+            evaluate = build.called(name, METHODS.get(name), [part.evaluate for part in parts])
+            return _Part(evaluate, types.called(name))
         if len(self._bound) == MAX_MACROS:
             self._fail(f"at most {MAX_MACROS} of all, exists, map … can be nested", dot)
         return self._macro(name, owner, is_tolerant=is_tolerant and name in _TOLERANT_MACROS)
 
-    def _macro(self, kind: str, owner: Evaluation, *, is_tolerant: bool) -> Evaluation:
+    def _macro(self, kind: str, owner: _Part, *, is_tolerant: bool) -> _Part:
         """Read the rest of a macro such as ``owner.all(name, body)``, after the opening bracket."""
         begin = self._begin
         tokens_before = self._tokens_read
         usage = f"{kind} takes a name and an expression, as in servers.{kind}(s, s.alive)"
-        self._bound.append(self._name())
+        variable = self._name()
+        self._bound.append((variable, types.one_of(types.iterated(owner.type))))
         if not self._take(","):
             self._fail(usage, begin)
-        body = self._list(")", self._expression)
-        is_filtered_map = kind == "map" and len(body) == 2
-        if len(body) != 1 and not is_filtered_map:
+        parts = self._list(")", self._expression)
+        self._bound.pop()
+        is_filtered_map = kind == "map" and len(parts) == 2
+        if len(parts) != 1 and not is_filtered_map:
             self._fail(usage, begin)
+        body = [part.evaluate for part in parts]
         if is_tolerant:
             body = [build.tolerant(body[0])]
-        variable = self._bound.pop()
-        return build.macro(kind, owner, variable, body, cost=self._tokens_read - tokens_before)
+        cost = self._tokens_read - tokens_before
+        evaluate = build.macro(kind, owner.evaluate, variable, body, cost)
+        return _Part(evaluate, types.macro(kind, owner.type, parts[-1].type))
 
     # --- Literals ------------------------------------------------------------------------------
 
-    def _integer(self, *, is_negative: bool) -> Evaluation:
+    def _integer(self, *, is_negative: bool) -> _Part:
         digits = self._word.lower()
         magnitude = int(digits.removesuffix("u"), 16 if "x" in digits else 10)
         number = -magnitude if is_negative else magnitude
@@ -285,7 +334,7 @@ class Parser:
         except OverflowError:
             self._fail("this number does not fit into 64 bits")
         self._next()
-        return build.constant(value)
+        return _constant(value)
 
     def _double(self) -> float:
         if math.isinf(value := float(self._word)):

@@ -1,0 +1,141 @@
+"""What is known of the value of each part of an expression, before it is evaluated.
+
+An operation on operands that it does not accept has the type ``UNKNOWN``: its evaluation fails.
+"""
+
+from __future__ import annotations
+
+import enum
+from collections.abc import Mapping, Sequence
+from dataclasses import dataclass, field
+
+
+class Kind(enum.Enum):
+    """The kinds of value, by their names in messages. Values of two kinds are never equal."""
+
+    UNKNOWN = "a value"
+    NULL = "null"
+    BOOL = "true or false"
+    NUMBER = "a number"
+    STRING = "a string"
+    BYTES = "bytes"
+    LIST = "a list"
+    MAP = "a map"
+    DURATION = "a duration"
+    TIMESTAMP = "a timestamp"
+    TYPE = "a type"
+
+
+@dataclass(frozen=True, slots=True)
+class Type:
+    """The values that a variable or a part of an expression can have."""
+
+    kind: Kind
+    name: str = ""
+    """What messages call it, such as ``role``."""
+    literals: tuple[object, ...] = ()
+    """The constants of the text for which it stands."""
+    words: tuple[str, ...] = ()
+    """All values of a string; empty if it can have any."""
+    is_natural: bool = False
+    """Whether it is a whole number, and not negative."""
+    elements: tuple[Type, ...] = ()
+    """The types of a list's elements or a map's values."""
+    keys: tuple[Type, ...] = ()
+    fields: Mapping[str, Type] = field(default_factory=dict)
+    """All entries of a map whose keys are fixed; empty for any other."""
+
+
+UNKNOWN = Type(Kind.UNKNOWN)
+BOOL = Type(Kind.BOOL)
+NUMBER = Type(Kind.NUMBER)
+NATURAL = Type(Kind.NUMBER, is_natural=True)
+STRING = Type(Kind.STRING)
+
+_KINDS: dict[type, Kind] = {
+    type(None): Kind.NULL,
+    bool: Kind.BOOL,
+    str: Kind.STRING,
+    bytes: Kind.BYTES,
+}
+_RESULTS = {
+    **dict.fromkeys(("size", "uint"), NATURAL),
+    **dict.fromkeys(("int", "double"), NUMBER),
+    **dict.fromkeys(("contains", "startsWith", "endsWith", "matches"), BOOL),
+    "string": STRING,
+    "bytes": Type(Kind.BYTES),
+    "duration": Type(Kind.DURATION),
+    "timestamp": Type(Kind.TIMESTAMP),
+    "type": Type(Kind.TYPE),
+}
+_ARITHMETIC = ("+", "-", "*", "/", "%")
+
+
+def literal(value: object) -> Type:
+    """Return the type of a constant."""
+    return Type(_KINDS.get(type(value), Kind.NUMBER), literals=(value,))
+
+
+def list_of(*elements: Type) -> Type:
+    """Return the type of a list."""
+    return Type(Kind.LIST, elements=elements)
+
+
+def record(name: str, fields: Mapping[str, Type]) -> Type:
+    """Return the type of a map that always has exactly these keys."""
+    key = Type(Kind.STRING, f"a field of {name}", words=tuple(fields))
+    return Type(Kind.MAP, name, keys=(key,), fields=fields)
+
+
+def one_of(types: Sequence[Type]) -> Type:
+    """Return the type of a value that has any of ``types``."""
+    if len({each.kind for each in types}) != 1:
+        return UNKNOWN
+    first = types[0]
+    if all(each is first for each in types):
+        return first
+    literals = dict.fromkeys(value for each in types for value in each.literals)
+    return Type(first.kind, literals=tuple(literals))
+
+
+def member(owner: Type, name: str) -> Type:
+    """Return the type of ``owner.name``."""
+    return owner.fields.get(name) or _without_literals(one_of(owner.elements))
+
+
+def indexed(owner: Type, index: Type) -> Type:
+    """Return the type of ``owner[index]``."""
+    if owner.fields:
+        return one_of([member(owner, str(name)) for name in index.literals])
+    return _without_literals(one_of(owner.elements))
+
+
+def _without_literals(of: Type) -> Type:
+    """Forget the constants of a list or map, of which an index selects only one."""
+    return Type(of.kind) if of.literals else of
+
+
+def iterated(owner: Type) -> tuple[Type, ...]:
+    """Return the types of what ``in`` and the macros visit: the elements, or a map's keys."""
+    return owner.keys if owner.kind is Kind.MAP else owner.elements
+
+
+def binary(sign: str, left: Type, right: Type) -> Type:
+    """Return the type of ``left + right``, and of every other binary operator."""
+    if sign not in _ARITHMETIC:
+        return BOOL
+    if left.kind is not right.kind or left.kind is Kind.TIMESTAMP:
+        return UNKNOWN
+    return Type(left.kind, elements=left.elements + right.elements)
+
+
+def called(name: str) -> Type:
+    """Return the type of the result of a function or method."""
+    return _RESULTS.get(name, UNKNOWN)
+
+
+def macro(kind: str, owner: Type, result: Type) -> Type:
+    """Return the type of a macro such as ``owner.map(name, result)``."""
+    if kind == "filter":
+        return list_of(*iterated(owner))
+    return list_of(result) if kind == "map" else BOOL
