@@ -13,7 +13,7 @@ from zipfile import ZIP_DEFLATED, ZIP_STORED, BadZipFile, ZipFile, ZipInfo
 
 from raftviz.environment.text_file import KIB, MIB, TextError, text_of
 from raftviz.exam.homework import MAX_BYTES, HomeworkError
-from raftviz.lesson.grading.submission import ZIP_MEMBER, Submission, without_clutter
+from raftviz.lesson.grading.submission import ZIP_MEMBER, Submission, clutter_among
 
 MAX_ARCHIVE_BYTES = 256 * MIB
 """The size limit of an archive on disk."""
@@ -63,11 +63,21 @@ class ArchiveReader:
             yield Submission(name, problem=str(error))
             return
         with archive:
-            members = _submitted_members(archive)
-            if not members:
+            is_empty = True
+            for submission in self._submitted_files(name, archive, depth):
+                is_empty = False
+                yield submission
+            if is_empty:
                 yield Submission(name, problem="the archive has no files")
-            for path, member in members:
-                yield from self._submissions_in(f"{name}/{path}", archive, member, depth)
+
+    def _submitted_files(self, name: str, archive: ZipFile, depth: int) -> Iterator[Submission]:
+        """Yield the files except clutter. That is read last, so it uses up no student's limit."""
+        members = _files_of(archive)
+        clutter = clutter_among([path for path, _ in members])
+        for path, member in sorted(members, key=lambda named: named[0] in clutter):
+            for submission in self._submissions_in(f"{name}/{path}", archive, member, depth):
+                if path not in clutter or submission.resembles_hand_in:
+                    yield submission
 
     def _open(self, content: bytes, depth: int) -> ZipFile:
         """Read the directory of an archive. Raises HomeworkError."""
@@ -152,11 +162,10 @@ def _larger_than(limit: int) -> str:
     return f"the file is larger than {limit // MIB} MiB"
 
 
-def _submitted_members(archive: ZipFile) -> list[tuple[str, ZipInfo]]:
-    """Return the path and the entry of each file that is not clutter. Paths may repeat."""
+def _files_of(archive: ZipFile) -> list[tuple[str, ZipInfo]]:
+    """Return the path and the entry of each file. Paths may repeat."""
     members = [(_path_of(member), member) for member in archive.infolist()]
-    submitted = without_clutter([path for path, _ in members if not path.endswith("/")])
-    return [(path, member) for path, member in members if path in submitted]
+    return [(path, member) for path, member in members if not path.endswith("/")]
 
 
 def _path_of(member: ZipInfo) -> str:

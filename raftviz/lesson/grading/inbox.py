@@ -6,10 +6,19 @@ import os
 import stat
 from collections.abc import Iterable, Iterator
 from pathlib import Path
+from typing import NamedTuple
 
 from raftviz.exam.homework import MAX_BYTES
 from raftviz.lesson.grading.archive import MAX_ARCHIVE_BYTES, ArchiveReader, is_archive
-from raftviz.lesson.grading.submission import Submission, without_clutter
+from raftviz.lesson.grading.submission import Submission, clutter_among
+
+
+class _Found(NamedTuple):
+    """A file or folder that the search has yet to visit."""
+
+    path: Path
+    may_enter: bool
+    is_clutter: bool
 
 
 def files_in(paths: Iterable[Path], excluded: Path | None = None) -> list[Path]:
@@ -38,18 +47,29 @@ def _walk(paths: Iterable[Path]) -> Iterator[Path]:
 
     A subfolder that is a link or cannot be listed is yielded too, so that it gets a row.
     """
-    pending = [(path, True) for path in paths]
+    pending = [_Found(path, may_enter=True, is_clutter=False) for path in paths]
     while pending:
-        path, may_enter = pending.pop()
+        found = pending.pop()
         try:
-            names = os.listdir(path) if may_enter else None
+            names = os.listdir(found.path) if found.may_enter else None
         except OSError:
             names = None
-        if names is None:
-            yield path
-        else:
-            children = (path / name for name in sorted(without_clutter(names)))
-            pending += ((child, not os.path.islink(child)) for child in children)
+        if names is not None:
+            pending += _children(found, names)
+        elif not found.is_clutter or _holds_hand_in(found.path):
+            yield found.path
+
+
+def _children(folder: _Found, names: list[str]) -> Iterator[_Found]:
+    clutter = clutter_among(names)
+    for name in sorted(names):
+        path = folder.path / name
+        is_clutter = folder.is_clutter or name in clutter
+        yield _Found(path, may_enter=not os.path.islink(path), is_clutter=is_clutter)
+
+
+def _holds_hand_in(file: Path) -> bool:
+    return any(submission.resembles_hand_in for submission in submissions_in([file]))
 
 
 def _read(file: Path, limit: int) -> Submission:

@@ -7,7 +7,7 @@ from collections.abc import Collection
 from dataclasses import dataclass
 
 from raftviz.environment.text_file import EncodingError, TextError, text_of
-from raftviz.exam.homework import MAX_BYTES, Assignment, HandIn, HomeworkError
+from raftviz.exam.homework import FORMAT, MAX_BYTES, Assignment, HandIn, HomeworkError
 
 ZIP_MEMBER = b"PK\x03\x04"
 """The signature that starts each member of a zip, and so the zip itself. A .docx is a zip too."""
@@ -15,11 +15,19 @@ ZIP_MEMBER = b"PK\x03\x04"
 _CLUTTER = frozenset(
     {
         "__MACOSX",  # the folder in which macOS zips the attributes of files
-        "Thumbs.db",  # Windows
-        "desktop.ini",  # Windows
+        *(".DS_Store", ".localized", ".Spotlight-V100", ".fseventsd", ".TemporaryItems"),  # macOS
+        *("Thumbs.db", "desktop.ini"),  # Windows
+        ".directory",  # KDE
+        *(".git", ".gitignore", ".gitattributes", ".gitkeep", ".github", ".hg", ".svn"),
+        *(".idea", ".vscode", ".venv", ".ipynb_checkpoints"),
         "submission_metadata.yml",  # Gradescope
     }
 )
+"""The names that systems, tools and platforms use. A student's name may begin with a dot too."""
+_CLUTTER_PATTERN = re.compile(r"\.Trash(es|-[0-9]+)?|\.~lock\..*#|\..*\.sw[op]")
+"""A trash folder, LibreOffice's lock file, or Vim's swap file."""
+_ATTRIBUTES_PREFIX = "._"
+"""What macOS puts before a file's name for the file that holds its attributes."""
 _ATTEMPT = re.compile(r".*?_attempt_[0-9]{4}(-[0-9]{2}){5}")
 """The start of Blackboard's names: ``Week 3_alice_attempt_2025-03-01-12-00-00``."""
 _OTHER_ARCHIVES = {
@@ -39,6 +47,14 @@ class Submission:
     content: bytes = b""
     problem: str = ""
     """Why the content could not be read; empty if it was."""
+
+    @property
+    def resembles_hand_in(self) -> bool:
+        """Whether the file names the format of hand-ins, even if it is damaged."""
+        try:
+            return FORMAT in text_of(self.content, MAX_BYTES)
+        except TextError:
+            return False
 
     def hand_in(self, assignment: Assignment) -> HandIn:
         """Parse the file, which must belong to ``assignment``. Raises HomeworkError."""
@@ -67,20 +83,21 @@ def _refuse_known_content(content: bytes) -> None:
             raise HomeworkError(f"a {name} archive, but only zip is read; unpack it first")
 
 
-def without_clutter(paths: Collection[str]) -> set[str]:
-    """Return those of the relative paths in one folder or archive that a student may have made."""
+def clutter_among(paths: Collection[str]) -> set[str]:
+    """Return those of the relative paths in one folder or archive that no student seems to have made.
+
+    A name proves nothing, so such a file is skipped only if it does not resemble a hand-in.
+    """
     receipts = _receipts_of_files(paths)
-    return {
-        path
-        for path in paths
-        if path not in receipts and not any(map(_is_clutter, path.split("/")))
-    }
+    return {path for path in paths if path in receipts or _is_clutter(path)}
 
 
-def _is_clutter(name: str) -> bool:
-    """Return whether a file or folder is hidden, or belongs to a system or a platform."""
-    is_hidden = name.startswith(".") and name not in (".", "..")
-    return is_hidden or name in _CLUTTER
+def _is_clutter(path: str) -> bool:
+    """Return whether a file, or a folder around it, belongs to a system, a tool or a platform."""
+    names = path.split("/")
+    if names[-1].startswith(_ATTRIBUTES_PREFIX):
+        return True
+    return any(name in _CLUTTER or _CLUTTER_PATTERN.fullmatch(name) for name in names)
 
 
 def _receipts_of_files(paths: Collection[str]) -> set[str]:

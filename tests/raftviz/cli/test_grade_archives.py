@@ -103,6 +103,30 @@ def test_an_unpacked_download_is_graded_too(layout):
     assert raftviz("grade", str(WEEK), "in").stderr == "2 ok\n"
 
 
+@pytest.mark.parametrize("source", ["in", "all.zip"])
+@pytest.mark.parametrize(
+    ("path", "content", "summary"),
+    [
+        (". Bob_102_assignsubmission_file/b.json", BOB, "2 ok"),
+        (". Bob_102_assignsubmission_file_b.json", BOB, "2 ok"),
+        (". Bob_102_assignsubmission_file/b.pdf", "%PDF", "1 ok, 1 unreadable"),
+        ("._Bob/b.json", BOB.encode("utf-16"), "2 ok"),
+        ("__MACOSX/b.zip", zipped({"b.json": BOB}), "2 ok"),
+        (".git/b.json", BOB[:-9], "1 ok, 1 unreadable"),
+        ("desktop.ini", BOB, "2 ok"),
+        (f"{ATTEMPT('alice')}.txt", BOB, "2 ok"),
+        (".git/objects/0a/1b", b"x\x9c", "1 ok"),
+        ("._b.zip", APPLE_DOUBLE, "1 ok"),
+    ],
+    ids=lambda value: value if isinstance(value, str) and len(value) < 50 else "",
+)
+def test_a_hand_in_gets_a_row_whatever_its_path(source, path, content, summary):
+    archive = zipped({f"{ATTEMPT('alice')}_a.json": ALICE, path: content})
+    Path("all.zip").write_bytes(archive)
+    zipfile.ZipFile(BytesIO(archive)).extractall("in")
+    assert raftviz("grade", str(WEEK), source).stderr == f"{summary}\n"
+
+
 def test_a_name_in_utf_8_is_read_without_its_flag():
     content = zipped({"zoXX.json": ALICE}).replace(b"zoXX", "zoë".encode())
     assert graded(content, status=0)[0]["file"] == "all.zip/zoë.json"
