@@ -37,10 +37,10 @@ def stage_line(result: StageResult) -> str:
     return f"{start}  skipped  {part}{run.skip_reason}{marks}"
 
 
-def unchecked_line(results: Sequence[StageResult], named: Sequence[str]) -> str:
+def unchecked_line(results: Sequence[StageResult], named: Sequence[str], other: str = "") -> str:
     """Return the line that lists the stages without a verdict, by reason, or "" if there is none.
 
-    ``named`` are the stages on the command line.
+    ``named`` are the stages on the command line. ``other`` is what no stage has checked.
     """
     result_of = {result.name: result for result in results}
     stages_by_reason: dict[str, list[str]] = {}
@@ -52,6 +52,8 @@ def unchecked_line(results: Sequence[StageResult], named: Sequence[str]) -> str:
         if reason:
             stages_by_reason.setdefault(reason, []).append(name)
     groups = [f"{', '.join(names)} ({reason})" for reason, names in stages_by_reason.items()]
+    if other:
+        groups.append(other)
     return f"not checked: {'; '.join(groups)}" if groups else ""
 
 

@@ -203,6 +203,15 @@ def test_no_vote_is_listed_if_those_in_the_replies_are_not_recognised(
     result = run(option, TWO_CANDIDATES)
     assert violation(result) == "Election Safety is violated: S1 and S3 both lead term 1 (§5.2)"
     assert result.of_type("VoteCast") == result.of_type("VoteReceived") == []
+    monkeypatch.setenv("VARIANT", "")
+    (tmp_path / "calm.txt").write_text("wait leader")
+    monkeypatch.chdir(tmp_path)
+    for command in ("seeds 1 --jobs=1", "check election --jobs=1", "run calm.txt"):
+        passed = raftviz(*command.split(), option)
+        closing_line = (passed.stdout if "run" in command else passed.stderr).splitlines()[-1]
+        assert passed.exit_code == 0, passed.stderr
+        assert "not checked: " in closing_line
+        assert closing_line.endswith("votes (no reply was recognised as a vote)")
 
 
 @pytest.mark.thorough
