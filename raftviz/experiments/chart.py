@@ -7,7 +7,8 @@ from collections.abc import Iterator
 from dataclasses import dataclass
 from xml.sax.saxutils import escape
 
-from raftviz.experiments.experiment import Points, number_text
+from raftviz.experiments.reference import Points
+from raftviz.experiments.series import number_text
 
 WIDTH = 72
 """The columns of the text chart's plot area. With the y labels, a row is 80 columns wide."""

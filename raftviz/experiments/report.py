@@ -6,7 +6,9 @@ import math
 from collections.abc import Iterator, Sequence
 
 from raftviz.experiments.chart import Axis, Chart, Curve
-from raftviz.experiments.experiment import Experiment, Points, Series
+from raftviz.experiments.experiment import Experiment
+from raftviz.experiments.reference import Points, median
+from raftviz.experiments.series import Series
 from raftviz.experiments.trials import Results
 
 QUANTILES = (0.1, 0.5, 0.9, 0.99)
@@ -93,8 +95,8 @@ def _middle(experiment: Experiment, measured: Sequence[float]) -> float:
 def _reference_cell(experiment: Experiment, series: Series, middle: float) -> str:
     """Return the expected result and, for a time, how far the median ``middle`` is from it."""
     expected = series.expected
-    if series.x is None and (points := experiment.reference.get(series.line)):
-        expected = quantile([ms for ms, _ in points], 0.5)
+    if expected is None and (points := experiment.reference.get(series.line)):
+        expected = median(points) if series.x is None else dict(points).get(series.x)
     if expected is None:
         return ""
     if experiment.counts:
@@ -130,7 +132,7 @@ def _curves(experiment: Experiment, results: Results) -> tuple[Curve, ...]:
         elif (middle := _middle(experiment, measured)) < math.inf:
             points_of[series.line].append((series.x, middle))
     return tuple(
-        Curve(name, points, experiment.reference.get(name, []))
+        Curve(name, sorted(points), experiment.reference.get(name, []))
         for name, points in points_of.items()
     )
 

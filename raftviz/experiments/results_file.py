@@ -14,7 +14,7 @@ from decimal import Decimal
 from pathlib import Path
 
 from raftviz.environment.text_file import MIB
-from raftviz.experiments.experiment import Series, number_text
+from raftviz.experiments.series import Series, number_text
 from raftviz.experiments.spreadsheet import CsvError, Sheet, quote_formula
 from raftviz.experiments.trials import Key, Results, Trial, TrialJob
 from raftviz.model.simulation import SIMULATION_VERSION, UNSTATED_VERSION, simulation_of
@@ -51,6 +51,8 @@ class ResultsFile:
         """How a file in a code page spells each curve's name, so that new rows can repeat it."""
         self._stored = 0
         self.known: dict[Key, float] = {}
+        self.discarded = 0
+        """The number of rows that were measured with ``Series.literal``, and so do not count."""
         self.versions: set[int] = set()
         """The simulation versions that produced the trials loaded from the file."""
 
@@ -86,6 +88,9 @@ class ResultsFile:
         except ValueError as error:
             raise CsvError(line, f"{error}; correct or remove the line") from None
         series = self._find_series(name, x, number, parsed["checksum"] if parsed else stamp)
+        if series is not None and series is not self._series[series.name]:
+            self.discarded += 1
+            return
         if series is None and parsed:
             raise CsvError(line, "the trial was measured in another way; name another file")
         if series is None:
@@ -116,7 +121,7 @@ class ResultsFile:
         return value
 
     def _find_series(self, name: str, x: str, number: int, checksum: str) -> Series | None:
-        """Return the series whose trial has this checksum.
+        """Return the series, or its ``literal`` form, whose trial has this checksum.
 
         The name and x only narrow the search, because a spreadsheet may have converted them:
         ``1-2`` and ``1.5`` to dates, ``=1+1`` to 2, letters outside its code page to ``?``.
@@ -125,6 +130,7 @@ class ResultsFile:
         if last is not None and _is_checksum(checksum, self._checksum(last, number)):
             return last
         candidates = self._lines.get(_plain_name(name)) or list(self._series.values())
+        candidates = [*candidates, *(series.literal for series in candidates if series.literal)]
         with suppress(ValueError):
             stated = self._sheet.number(x)
             candidates = sorted(candidates, key=lambda series: abs((series.x or 0) - stated))

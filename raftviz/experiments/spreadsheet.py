@@ -149,6 +149,22 @@ class Sheet:
             if line > self.header_line and [cell.lower() for cell in row] != self._columns:
                 yield line, row
 
+    def unread(self) -> Iterator[str]:
+        """Yield a remark on each column that ``rows`` leaves out, and each row above the header."""
+        read = {self._header.index(name) for name in self._columns}
+        remarked: set[int] = set()
+        for line, cells in self._parse(self._delimiter):
+            filled = {index for index, cell in enumerate(cells) if cell}
+            if self._comment and cells[0].startswith(self._comment):
+                continue
+            if line < self.header_line and len(filled) > 1:  # a single cell is a title
+                yield f"line {line} is ignored, as it is above the header"
+            elif line >= self.header_line:
+                for index in sorted(filled - read - remarked):
+                    remarked.add(index)
+                    cell = printable(cells[index], 40)
+                    yield f"column {index + 1} is ignored (`{cell}` in line {line})"
+
     def _decimal_marks(self) -> str:
         """Return the file's decimal mark, ``.`` or ``,``, or both if the file is ambiguous."""
         with suppress(CsvError):

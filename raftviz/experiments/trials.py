@@ -9,10 +9,12 @@ from dataclasses import dataclass, field
 
 from raftviz.api.lab import Lab, LabError
 from raftviz.api.options import LabOptions
-from raftviz.experiments.experiment import Experiment, Series
+from raftviz.experiments.experiment import Experiment
+from raftviz.experiments.series import Series
 from raftviz.lab.launch.batch import run_batch
 from raftviz.model.events import CommandBegun
 from raftviz.model.simulation import SIMULATION_VERSION
+from raftviz.script.execution import NOT_HELD
 
 Key = tuple[str, int]
 """The identity of a trial: the name of its series (group of trials), and its number in it."""
@@ -46,7 +48,7 @@ class TrialJob:
     simulation: int = SIMULATION_VERSION
 
     def run(self, seed: int) -> Trial:
-        """Run the trial that ``seed`` selects. Raises LabError if a setup command fails."""
+        """Run the trial that ``seed`` selects. Raises LabError if a command is refused."""
         all_series = self.experiment.series
         series, number = all_series[seed % len(all_series)], seed // len(all_series) + 1
         if (value := self.known.get((series.name, number))) is None:
@@ -63,16 +65,25 @@ class TrialJob:
 
 async def _measure(lab: Lab, series: Series, number: int) -> float:
     before, until, counts = series.script(number)
+    trial = f"{series.name}, trial {number}"
     first = await lab.command(before)
     if not first.ok:
-        raise LabError(f"{series.name}, trial {number}: {first.text}")
+        raise LabError(f"{trial}: {first.text}")
     events = [event for event in await lab.next_events() if isinstance(event.what, CommandBegun)]
     begun = events[-1].virtual_time
-    if until and not (await lab.command(until)).ok:
+    if until and not await _holds(lab, until, trial):
         return math.inf
     if counts:
-        return float((await lab.command(counts)).ok)
+        return float(await _holds(lab, counts, trial))
     return round(1000 * (lab.now() - begun), 6)  # the CSV's precision, so resuming changes nothing
+
+
+async def _holds(lab: Lab, command: str, trial: str) -> bool:
+    """Return whether a ``wait`` or ``expect`` succeeds. Raises LabError if it has no result."""
+    answer = await lab.command(command)
+    if not answer.ok and not answer.text.startswith(NOT_HELD):
+        raise LabError(f"{trial}: {answer.text}")
+    return answer.ok
 
 
 @dataclass(slots=True)

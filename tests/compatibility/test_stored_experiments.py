@@ -4,7 +4,8 @@ Each release wrote ``golden/experiment/RELEASE/trials.csv`` with::
 
     raftviz experiment experiment.toml --csv trials.csv --jobs 1
 
-Release 348488fd writes the same file as 1a2f8034.
+Release 348488fd writes the same file as 1a2f8034. The trials in ``f3829ddd-seeded`` share one seed;
+``tests/raftviz/experiments/test_nothing_ignored.py`` resumes them.
 """
 
 import csv

@@ -5,9 +5,11 @@ import math
 import pytest
 
 from raftviz.experiments.chart import svg, text_chart
-from raftviz.experiments.experiment import Experiment, Series, read_curves
+from raftviz.experiments.experiment import Experiment
+from raftviz.experiments.reference import read_curves
 from raftviz.experiments.report import chart, table
 from raftviz.experiments.results_file import ResultsFile
+from raftviz.experiments.series import Series
 from raftviz.experiments.spreadsheet import CsvError
 from raftviz.experiments.trials import Results, Trial, TrialJob
 from raftviz.model.simulation import SIMULATION_VERSION
@@ -75,7 +77,7 @@ def test_a_mutated_reference_is_refused_or_drawn(count, tmp_path):
     def draw(data):
         file.write_bytes(data)
         try:
-            curves = read_curves(file)
+            curves = read_curves(file, warn=[].append)
         except CsvError:
             return "refused"
         show(Experiment("fuzz", "Title", "ms", 2, SERIES, reference=curves), TRIALS)

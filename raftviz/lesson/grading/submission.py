@@ -84,7 +84,7 @@ def _refuse_known_content(content: bytes) -> None:
 
 
 def clutter_among(paths: Collection[str]) -> set[str]:
-    """Return those of the relative paths in one folder or archive that no student seems to have made.
+    """Return the relative paths in one folder or archive that no student seems to have made.
 
     A name proves nothing, so such a file is skipped only if it does not resemble a hand-in.
     """

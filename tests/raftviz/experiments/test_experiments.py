@@ -62,6 +62,7 @@ def run(tmp_path, text, *options):
 
 def test_the_experiments_that_ship_can_be_read():
     assert names() == ["commit-latency", "failover", "split-votes"]
+    assert [warning for name in names() for warning in load(name).warnings] == []
     failover = load("failover")
     assert len(failover.series) == 10
     assert all(len(failover.reference[series.line]) == 100 for series in failover.series)

@@ -9,8 +9,10 @@ from itertools import count
 
 import pytest
 
-from raftviz.experiments.experiment import Experiment, Series, read_curves
+from raftviz.experiments.experiment import Experiment
+from raftviz.experiments.reference import read_curves
 from raftviz.experiments.results_file import COLUMNS, ResultsFile
+from raftviz.experiments.series import Series
 from raftviz.experiments.spreadsheet import MAX_LINES, MAX_ROW, CsvError
 from raftviz.experiments.trials import Results, Trial, TrialJob
 
@@ -159,7 +161,7 @@ def test_a_file_that_new_rows_would_garble_is_refused_unchanged(file, clean, sav
 def test_a_reference_in_ansi_is_refused_because_its_names_are_shown(file):
     file.write_bytes("slow,0.5,200\nда,0.5,300\n".encode("cp1251"))
     with pytest.raises(CsvError, match=r"line 2: not UTF-8: .*ANSI"):
-        read_curves(file)
+        read_curves(file, warn=[].append)
 
 
 def test_new_rows_follow_the_conventions_of_the_file(file, clean):
