@@ -11,12 +11,12 @@ from itertools import product
 
 from raft.printable import printable
 from raftviz.cel.operations import METHODS
-from raftviz.cel.types import Kind, Type, iterated
+from raftviz.cel.types import Type, ValueKind, iterated
 
 MAX_SHOWN = 30
 """The most characters of a value that a reason repeats."""
 
-_OPEN_KINDS = (Kind.UNKNOWN, Kind.NULL)
+_OPEN_KINDS = (ValueKind.UNKNOWN, ValueKind.NULL)
 _SEARCHES = {"contains": "contains", "startsWith": "starts with", "endsWith": "ends with"}
 """The methods that look for a string in another, with their verbs."""
 
@@ -51,13 +51,17 @@ def in_method(name: str, arguments: list[Type]) -> str | None:
 
 
 def _why_unequal(left: Type, right: Type) -> str | None:
+    return _why_values_differ(left, right) or _why_parts_differ(left, right)
+
+
+def _why_values_differ(left: Type, right: Type) -> str | None:
     if _differ_in_kind(left, right):
         return _kinds_differ(left, right)
     if left.fields and right.fields and left.fields.keys() != right.fields.keys():
         return f"{left.name} is never {right.name}"
     if left.words and right.words and set(left.words).isdisjoint(right.words):
         return f"{left.name} is never equal to {right.name}; {_values(left)}"
-    return _why_never(left, right) or _why_never(right, left) or _why_parts_differ(left, right)
+    return _why_never(left, right) or _why_never(right, left)
 
 
 def _differ_in_kind(left: Type, right: Type) -> bool:
@@ -69,7 +73,7 @@ def _kinds_differ(left: Type, right: Type) -> str:
     reason = f"{_described(left)} is never equal to {_described(right)}"
     if named := left if left.words else right if right.words else None:
         return f"{reason}; {_values(named)}"
-    if {left.kind, right.kind} == {Kind.NUMBER, Kind.STRING}:
+    if {left.kind, right.kind} == {ValueKind.NUMBER, ValueKind.STRING}:
         return f"{reason}; write a string in quotes, and a number without"
     return reason
 
@@ -86,10 +90,13 @@ def _why_never(declared: Type, written: Type) -> str | None:
 
 
 def _why_parts_differ(left: Type, right: Type) -> str | None:
-    """Compare the contents of two lists or maps, if all of one side's have the same type."""
+    """Compare the contents of two lists or maps, if all of one side's have the same type.
+
+    It goes one level deep, because a short text can nest lists with billions of parts.
+    """
     for ours, theirs in ((left.keys, right.keys), (left.elements, right.elements)):
         if 1 in (len(ours), len(theirs)):
-            reason = _first(_why_unequal(*pair) for pair in product(ours, theirs))
+            reason = _first(_why_values_differ(*pair) for pair in product(ours, theirs))
             if reason:
                 return reason
     return None

@@ -12,7 +12,7 @@ from raftviz.cel import evaluation as build
 from raftviz.cel import impossible, types
 from raftviz.cel.evaluation import MACROS, Evaluation
 from raftviz.cel.operations import FUNCTIONS, METHODS, UInt, integer
-from raftviz.cel.types import Kind, Type
+from raftviz.cel.types import Type, ValueKind
 
 MAX_LENGTH = 1000
 MAX_DEPTH = 96
@@ -245,7 +245,7 @@ class Parser:
             evaluate = build.map_of([(key.evaluate, item.evaluate) for key, item in pairs])
             keys = tuple(key.type for key, _ in pairs)
             elements = tuple(item.type for _, item in pairs)
-            return _Part(evaluate, Type(Kind.MAP, keys=keys, elements=elements))
+            return _Part(evaluate, Type(ValueKind.MAP, keys=keys, elements=elements))
         if not self._take("("):
             self._unexpected()
         value = self._expression()

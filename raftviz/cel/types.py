@@ -10,7 +10,7 @@ from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field
 
 
-class Kind(enum.Enum):
+class ValueKind(enum.Enum):
     """The kinds of value, by their names in messages. Values of two kinds are never equal."""
 
     UNKNOWN = "a value"
@@ -30,7 +30,7 @@ class Kind(enum.Enum):
 class Type:
     """The values that a variable or a part of an expression can have."""
 
-    kind: Kind
+    kind: ValueKind
     name: str = ""
     """What messages call it, such as ``role``."""
     literals: tuple[object, ...] = ()
@@ -46,45 +46,45 @@ class Type:
     """All entries of a map whose keys are fixed; empty for any other."""
 
 
-UNKNOWN = Type(Kind.UNKNOWN)
-BOOL = Type(Kind.BOOL)
-NUMBER = Type(Kind.NUMBER)
-NATURAL = Type(Kind.NUMBER, is_natural=True)
-STRING = Type(Kind.STRING)
+UNKNOWN = Type(ValueKind.UNKNOWN)
+BOOL = Type(ValueKind.BOOL)
+NUMBER = Type(ValueKind.NUMBER)
+NATURAL = Type(ValueKind.NUMBER, is_natural=True)
+STRING = Type(ValueKind.STRING)
 
-_KINDS: dict[type, Kind] = {
-    type(None): Kind.NULL,
-    bool: Kind.BOOL,
-    str: Kind.STRING,
-    bytes: Kind.BYTES,
+_KINDS: dict[type, ValueKind] = {
+    type(None): ValueKind.NULL,
+    bool: ValueKind.BOOL,
+    str: ValueKind.STRING,
+    bytes: ValueKind.BYTES,
 }
 _RESULTS = {
     **dict.fromkeys(("size", "uint"), NATURAL),
     **dict.fromkeys(("int", "double"), NUMBER),
     **dict.fromkeys(("contains", "startsWith", "endsWith", "matches"), BOOL),
     "string": STRING,
-    "bytes": Type(Kind.BYTES),
-    "duration": Type(Kind.DURATION),
-    "timestamp": Type(Kind.TIMESTAMP),
-    "type": Type(Kind.TYPE),
+    "bytes": Type(ValueKind.BYTES),
+    "duration": Type(ValueKind.DURATION),
+    "timestamp": Type(ValueKind.TIMESTAMP),
+    "type": Type(ValueKind.TYPE),
 }
 _ARITHMETIC = ("+", "-", "*", "/", "%")
 
 
 def literal(value: object) -> Type:
     """Return the type of a constant."""
-    return Type(_KINDS.get(type(value), Kind.NUMBER), literals=(value,))
+    return Type(_KINDS.get(type(value), ValueKind.NUMBER), literals=(value,))
 
 
 def list_of(*elements: Type) -> Type:
     """Return the type of a list."""
-    return Type(Kind.LIST, elements=elements)
+    return Type(ValueKind.LIST, elements=elements)
 
 
 def record(name: str, fields: Mapping[str, Type]) -> Type:
     """Return the type of a map that always has exactly these keys."""
-    key = Type(Kind.STRING, f"a field of {name}", words=tuple(fields))
-    return Type(Kind.MAP, name, keys=(key,), fields=fields)
+    key = Type(ValueKind.STRING, f"a field of {name}", words=tuple(fields))
+    return Type(ValueKind.MAP, name, keys=(key,), fields=fields)
 
 
 def one_of(types: Sequence[Type]) -> Type:
@@ -117,16 +117,18 @@ def _without_literals(of: Type) -> Type:
 
 def iterated(owner: Type) -> tuple[Type, ...]:
     """Return the types of what ``in`` and the macros visit: the elements, or a map's keys."""
-    return owner.keys if owner.kind is Kind.MAP else owner.elements
+    return owner.keys if owner.kind is ValueKind.MAP else owner.elements
 
 
 def binary(sign: str, left: Type, right: Type) -> Type:
     """Return the type of ``left + right``, and of every other binary operator."""
     if sign not in _ARITHMETIC:
         return BOOL
-    if left.kind is not right.kind or left.kind is Kind.TIMESTAMP:
+    if left.kind is not right.kind or left.kind is ValueKind.TIMESTAMP:
         return UNKNOWN
-    return Type(left.kind, elements=left.elements + right.elements)
+    # Without the repetitions, which would double at each `list + list` in a chain of macros.
+    elements = {id(element): element for element in (*left.elements, *right.elements)}
+    return Type(left.kind, elements=tuple(elements.values()))
 
 
 def called(name: str) -> Type:

@@ -13,7 +13,7 @@ from pathlib import Path
 from raft.printable import printable
 from raftviz.environment.text_file import KIB, TextError, read_text
 from raftviz.experiments.formula import formula_curve
-from raftviz.experiments.lines import Common, Line, Warn, X
+from raftviz.experiments.lines import CommonCommands, ExperimentLine, Warn, X
 from raftviz.experiments.reference import COMMENT, Points, median, read_curves, why_no_median
 from raftviz.experiments.series import Series, number_text
 from raftviz.experiments.spreadsheet import CsvError
@@ -146,7 +146,7 @@ def _x_values(table: Table, against: str, warn: Warn) -> Sequence[float]:
 
 def _lines(table: Table, xs: Sequence[float], warn: Warn) -> tuple[list[Series], dict[str, Points]]:
     """Return the series of all ``[[lines]]``, and the curves of their formulas by line name."""
-    common = Common(table)
+    common = CommonCommands(table)
     uses_x = False
     series: list[Series] = []
     predicted: dict[str, Points] = {}
@@ -156,7 +156,7 @@ def _lines(table: Table, xs: Sequence[float], warn: Warn) -> tuple[list[Series],
         name = printable(line_table.needed_text("name"))
         if any(existing.line == name for existing in series):
             raise line_table.error("name", f"two lines are called {name}", "give each its own")
-        line = Line(name, line_table, common, warn)
+        line = ExperimentLine(name, line_table, common, warn)
         uses_x = uses_x or line.uses_x
         series += [line.series(x) for x in xs or (None,)]
         if line.formula is not None and not xs:

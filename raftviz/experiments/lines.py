@@ -70,7 +70,7 @@ def _check(rows: Sequence[_Row], x: float | None, servers: int, warn: Warn) -> N
         warn(rows[problem.line - 1].remark(problem.reason, "correct the condition"))
 
 
-class Common:
+class CommonCommands:
     """The commands that all curves of an experiment share."""
 
     def __init__(self, table: Table) -> None:
@@ -81,10 +81,10 @@ class Common:
         self.counts = _Row(table, "counts", table.text("counts") or "", "expect ")
 
 
-class Line:
+class ExperimentLine:
     """One ``[[lines]]`` table of an experiment, which defines one curve of the chart."""
 
-    def __init__(self, name: str, table: Table, common: Common, warn: Warn) -> None:
+    def __init__(self, name: str, table: Table, common: CommonCommands, warn: Warn) -> None:
         # The formula of an experiment that counts gives a probability, and the chart shows percent.
         self.formula = read_formula(table, scale=100 if common.counts.text else 1)
         self._name = name

@@ -7,7 +7,7 @@ from dataclasses import replace
 
 from raft.core.events import Role
 from raft.core.words import role_name
-from raftviz.cel.types import BOOL, NATURAL, NUMBER, STRING, Kind, Type, list_of, record
+from raftviz.cel.types import BOOL, NATURAL, NUMBER, STRING, Type, ValueKind, list_of, record
 from raftviz.model.conditions.variables import SERVER_NAME
 from raftviz.model.events import OperationKind, Outcome
 from raftviz.model.text.messages import MessageKind
@@ -19,12 +19,12 @@ def _named(types: Mapping[str, Type]) -> dict[str, Type]:
 
 
 def _words(words: Iterable[str]) -> Type:
-    return Type(Kind.STRING, words=tuple(words))
+    return Type(ValueKind.STRING, words=tuple(words))
 
 
 _IDS = list_of(replace(NATURAL, name="an id"))
 _STORE = Type(
-    Kind.MAP,
+    ValueKind.MAP,
     keys=(replace(STRING, name="a key of kv"),),
     elements=(replace(STRING, name="a value of kv"),),
 )

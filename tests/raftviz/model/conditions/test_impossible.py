@@ -85,8 +85,20 @@ def test_a_possible_comparison_is_valid(condition):
     assert Condition(condition).holds(VIEW, {"start": variables(VIEW)})
 
 
+@pytest.mark.parametrize(
+    "condition",
+    [
+        "[[1]]" + ".map(a,a+a+a+a)" * 60,
+        "[1]" + ".map(a,[[a],[a]])" * 32 + "==[1]" + ".map(a,[[a]])" * 32,
+    ],
+    ids=["sums", "nested"],
+)
+def test_the_types_of_huge_values_are_checked_without_building_them(condition):
+    assert Condition(condition).impossible == []
+
+
 def test_the_declarations_describe_the_values_of_the_variables():
-    from raftviz.cel.types import Kind, literal
+    from raftviz.cel.types import ValueKind, literal
     from raftviz.model.conditions.declarations import declarations
 
     def check(declared, value):
@@ -95,7 +107,7 @@ def test_the_declarations_describe_the_values_of_the_variables():
             for name, part in value.items():
                 check(declared.fields[name], part)
         elif isinstance(value, list | dict):
-            assert declared.kind is (Kind.LIST if isinstance(value, list) else Kind.MAP)
+            assert declared.kind is (ValueKind.LIST if isinstance(value, list) else ValueKind.MAP)
             for part in value if isinstance(value, list) else value.values():
                 check(declared.elements[0], part)
         else:
