@@ -11,6 +11,9 @@ No file is really synced: if the host loses power, the lab is gone anyway.
 SIGKILL does not simulate a power cut, because the kernel keeps everything that the process wrote.
 :meth:`FaultyDisk.cut_power` therefore undoes all unsynced changes before it ends the process, and
 the next process finds the files as they would be after a real power failure.
+
+Each fault must act exactly as on the simulated disk of an in-process lab, which replays the runs
+of server processes.
 """
 
 from __future__ import annotations
@@ -110,17 +113,21 @@ class FaultyDisk(RealDisk):
         self._files: dict[tuple[int, int], _File] = {}
         self._undo_names = defaultdict[Path, list[Callable[[], None]]](list)
         """For each directory, the functions that undo the unsynced changes to its entries."""
+        self._slow_syncs: list[Callable[[], None]] = []
+        """For each sync that is still taking its time, the function that makes its data durable."""
 
     # --- Fault injection, called by the observer ---------------------------------------------
 
     def rig(self, delay: float, full: bool, fail_sync: bool, tear: bool) -> None:
         """Set the active faults. A zero ``delay`` and all flags False clear them.
 
-        ``delay`` adds that many seconds of cluster time to each sync. ``full`` rejects writes that
-        need space (see ``needs_room``). ``fail_sync`` fails the next sync. ``tear`` cuts the power
-        in the middle of the next write.
+        ``delay`` adds that many seconds of cluster time to each sync of a file. ``full`` rejects
+        writes that need space (see ``needs_room``). ``fail_sync`` fails the next sync of a file.
+        ``tear`` cuts the power in the middle of the next write.
         """
         self._delay, self._full, self._fails, self._tears = delay, full, fail_sync, tear
+        if not delay:
+            self._end_slow_syncs()
         if (host := simulated_host()) is not None:
             host.reschedule_background(over=not delay)
 
@@ -160,13 +167,15 @@ class FaultyDisk(RealDisk):
     def sync(self, file: int) -> None:
         """Mark the file's writes as durable, unless the sync is set to fail."""
         identity = _identity(file)
-        try:
-            self._sync(lambda: self._settle(identity))
-        except OSError:
-            if (known := self._files.get(identity)) is not None:
-                known.doomed += known.waiting
-                known.waiting.clear()
-            raise
+        if not self._fails:
+            self._after_delay(lambda: self._settle(identity))
+            return
+        self._fails = False
+        if (known := self._files.get(identity)) is not None:
+            known.doomed += known.waiting
+            known.waiting.clear()
+        self._after_delay(lambda: None)  # the failure takes as long as a success
+        raise OSError(errno.EIO, describe(errno.EIO))
 
     def rename(self, old: Path, new: Path) -> None:
         """Rename a file, replacing ``new`` if it exists."""
@@ -187,21 +196,34 @@ class FaultyDisk(RealDisk):
         self._undo_names[path.parent].append(lambda: _put_back(path, removed))
 
     def sync_directory(self, path: Path) -> None:
-        """Mark the directory's entries as durable, unless the sync is set to fail."""
-        self._sync(self._undo_names[path].clear)
+        """Mark the directory's entries as durable, after any slow sync. This adds no delay."""
+        changes = self._undo_names[path]
+        synced = tuple(changes)
+
+        def settle() -> None:
+            changes[:] = [change for change in changes if change not in synced]
+
+        if self._slow_syncs:
+            self._slow_syncs.append(settle)
+        else:
+            settle()
 
     # --- The undo log ------------------------------------------------------------------------
 
-    def _sync(self, settle: Callable[[], None]) -> None:
-        """Raise an injected error, or call ``settle`` once the disk's delay has elapsed."""
+    def _after_delay(self, settle: Callable[[], None]) -> None:
+        """Call ``settle`` once the disk's delay has elapsed."""
         host = simulated_host() if self._delay else None
-        if self._fails:
-            self._fails = False
-            raise OSError(errno.EIO, describe(errno.EIO))
         if host is None:
             settle()
         else:
-            host.extend_background(self._clock, self._delay, settle)
+            self._slow_syncs.append(settle)
+            host.extend_background(self._clock, self._delay, self._end_slow_syncs)
+
+    def _end_slow_syncs(self) -> None:
+        """Complete all syncs in progress: a disk cannot finish one before an earlier one."""
+        settles, self._slow_syncs = self._slow_syncs, []
+        for settle in settles:
+            settle()
 
     def _known(self, file: int, size: int) -> _File:
         identity = _identity(file)

@@ -97,6 +97,33 @@ def test_seldom_things_are_the_same_on_processes_and_without(options, script):
     assert first_difference(there.stdout.splitlines(), here.stdout.splitlines()) is None
 
 
+def events_of(script, *options):
+    command = ["run", "--comparable", "--seed", "1", "--servers", "3", *options, "-"]
+    played = CliRunner().invoke(main, command, input=script.replace("; ", "\n"))
+    assert played.exit_code == 0, played.stderr
+    return played.stdout.splitlines()
+
+
+SLOW_DISKS = {
+    "a snapshot": "disk followers slow 20ms; load 50/s; wait 400ms",
+    "a new segment": "disk followers slow 20ms; load 100/s size 4000; wait 200ms",
+    "a failed sync": "disk leader slow 20ms; disk leader failsync; load 50/s; wait 200ms",
+    "a power cut after a new peer": (
+        "disk all slow 200ms; freeze; put a 1; add 4; advance 90ms; power all; restart all"
+    ),
+}
+
+
+@pytest.mark.thorough_variants
+@pytest.mark.parametrize("case", SLOW_DISKS)
+def test_a_slow_disk_acts_alike_on_processes_and_without(case):
+    there, here = (
+        events_of(f"wait settled; {SLOW_DISKS[case]}", "--snapshot-entries", "5", *backend)
+        for backend in BACKENDS
+    )
+    assert first_difference(there, here) is None
+
+
 async def test_results_of_outside_work_return_in_request_order():
     """Else servers would start in the order in which the system happens to make processes."""
     scheduler, second_done, back = Scheduler(DeterministicLoop(), paced=False), asyncio.Event(), []
