@@ -170,7 +170,8 @@ class Watchers:
     """
 
     def __init__(self) -> None:
-        self._all: weakref.WeakSet[Events] = weakref.WeakSet()
+        self._all: weakref.WeakKeyDictionary[Events, None] = weakref.WeakKeyDictionary()
+        """The readers, in the order in which they subscribed and so are woken."""
         self._closed = False
 
     def add(self) -> Events:
@@ -178,7 +179,7 @@ class Watchers:
         events = Events()
         if self._closed:
             events.end()
-        self._all.add(events)
+        self._all[events] = None
         return events
 
     def publish(self, events: Sequence[CoreEvent]) -> None:

@@ -204,7 +204,7 @@ class Replayer:
         time = self._run.time
         while True:
             await until_idle(last=True)  # a fork includes all events of its last instant
-            in_flight = self._run.in_flight - {asyncio.current_task()}
+            in_flight = self._run.in_flight.keys() - {asyncio.current_task()}
             if time.frozen and not in_flight:
                 return
             if time.frozen:  # a script may still thaw it

@@ -14,6 +14,7 @@ from dataclasses import dataclass
 from typing import TYPE_CHECKING, Any, TypeVar
 
 from raft.clock import MIN_DELAY
+from raft.ordered_set import OrderedSet
 from raftviz.api.lab import Answer
 from raftviz.commands.begin import BeginCommand
 from raftviz.commands.language import Command, try_parse
@@ -146,7 +147,7 @@ class Waiter:
         self,
         view: ClusterView,
         now: Callable[[], float],
-        after_event: set[Callable[[], None]],
+        after_event: OrderedSet[Callable[[], None]],
         stands_still: Callable[[], Awaitable[bool]] | None = None,
     ) -> None:
         self._stands_still = stands_still

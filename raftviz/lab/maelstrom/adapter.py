@@ -10,6 +10,7 @@ from functools import partial
 from raft.clock import VirtualClock
 from raft.core.events import ConfigurationChanged, Role
 from raft.core.messages import Index, ServerId, Term
+from raft.ordered_set import OrderedSet
 from raft.printable import printable
 from raft.server.observers import Observers
 from raft.transport import Connection, Identity, Listener, PeerLink
@@ -87,7 +88,7 @@ class Adapter:
             if peer != self._me
         }
         self._observers = Observers(self._server_state)
-        self._callers: set[Connection] = set()
+        self._callers: OrderedSet[Connection] = OrderedSet()
         self._state: ReportedState | None = None
         self._guess = RoleGuessed(Role.FOLLOWER, Term(0))
         self._inputs: list[str] = []

@@ -880,6 +880,16 @@ class TestObserver:
         assert site.lost == site.observers
         assert not site.observers[0].send(Observation(1.0, 2.0, TermChanged(3)))
 
+    async def test_a_listener_closes_its_callers_in_the_order_of_their_arrival(self, site, dial):
+        """In a lab, that is the order in which waiting clients learn of a server's exit."""
+        callers = 12
+        for _ in range(callers):
+            await (await dial(site)).prove(Caller.OBSERVER, src=None)
+        await site.until(lambda: len(site.observers) == callers)
+        site.listener.close()
+        await site.until(lambda: len(site.lost) == callers)
+        assert site.lost == site.observers
+
 
 class TestPeerLink:
     async def test_messages_arrive_in_order(self, site, link):
