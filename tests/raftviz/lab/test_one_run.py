@@ -18,47 +18,9 @@ from raftviz.lab.launch.batch import run_batch
 from raftviz.model.events import CommandGiven, OperationReturned
 from raftviz.model.trace import change_of
 from raftviz.model.view import ClusterView
+from tests.raftviz.lab.drawn_scripts import FAMILIES, draw_command, options_of
 from tests.support import sample
 
-FAULTS = [
-    *(
-        "kill {a}",
-        "kill leader",
-        "stop {a}",
-        "stop leader",
-        "power {a}",
-        "pause {a}",
-        "pause leader",
-    ),
-    *("timeout {a}", "timeout {a} {b}", "fire {a}", "probe {a} at 1", "clock {a} x1.5"),
-    *("disk {a} slow 20ms", "disk {a} full", "disk {a} tear", "break vote-twice in {a}"),
-    *("cut {a} -> {b}", "cut client {a}", "stall {a} {b}", "reset {a} {b}", "partition {a} {b}"),
-    *("isolate leader", "ring", "bridge {a} between {b} | {c}", "bandwidth {a} -> {b} 10kB/s"),
-    *("delay {a} 40ms", "delay {a} 20ms ±10ms", "delay client {a} 10ms", "loss {a} 30%"),
-    *("reorder {a} 30%", "deliver {a} -> all", "drop all -> {a}", "duplicate {a} -> all"),
-    *("duplicate {a} -> {b} 50%", "hold {a} -> {b}", "chaos on seed {n} every 100ms"),
-]
-REPAIRS = [
-    "restart all",
-    "resume all",
-    "heal all",
-    "release all",
-    "disk all ok",
-    "mend",
-    "chaos off",
-    "load off",
-]
-REQUESTS = [
-    *("put x {n}", "put x {n} once", "put y {n} @{a}", "get x", "get x lease", "get x stale @{a}"),
-    *("delete x", "cas x 1 {n}", "load 20/s", "load 2 clients sessions 1"),
-]
-CHANGES = [
-    *("add 6", "add 7 as learner", "promote 7", "demote {a}", "remove {a}", "remove leader"),
-    *("replace {a} 8", "transfer {a}"),
-]
-QUERIES = ["status", "links", "messages", "bytes {a} -> all", "teach off"]
-FAMILIES = FAULTS, REPAIRS, REQUESTS, CHANGES, QUERIES
-WEIGHTS = 8, 5, 6, 3, 1
 LEFT_OUT = {
     **dict.fromkeys(["rate", "freeze", "thaw", "step", "advance", "run"], "it moves time itself"),
     **dict.fromkeys(["begin", "fork"], "it replaces the run"),
@@ -129,29 +91,6 @@ class Driver:
             if isinstance(event.what, OperationReturned)
         ]
         return Outcome(trace, sorted(answers), self.on_time_until)
-
-
-def options_of(seed, rng):
-    return LabOptions(
-        servers=rng.choice([3, 5]),
-        seed=seed,
-        rate=0,
-        in_process=True,
-        simulation=2,
-        delay=rng.choice([0.010, 0.010, 0.025, 0.007]),
-        heartbeat=rng.choice([0.050, 0.050, 0.040]),
-        snapshot_entries=rng.choice([10_000, 4]),
-        **{
-            name: rng.random() < 0.25
-            for name in ("pre_vote", "check_quorum", "one_entry", "textbook")
-        },
-    )
-
-
-def draw_command(rng, servers):
-    (family,) = rng.choices(FAMILIES, WEIGHTS)
-    a, b, c = rng.sample(range(1, servers + 1), 3)
-    return rng.choice(family).format(a=a, b=b, c=c, n=rng.randint(1, 99))
 
 
 async def by_next(driver, rng, servers, plan):
