@@ -46,6 +46,9 @@ struct Observation {
     ruleApplied @26 :RuleApplied;
     diskSynced @27 :DiskSynced;
     machineReport @28 :MachineReport;
+    leaseChanged @29 :LeaseChanged;
+    readServed @30 :ReadServed;
+    commandSkipped @31 :CommandSkipped;
   }
 }
 
@@ -280,6 +283,33 @@ struct DiskBusy {
   # wait for stable storage are delayed until then.
 
   until @0 :Float64;
+}
+
+struct LeaseChanged {
+  until @0 :Float64;
+  # The virtual time at which the leader's lease ends; 0: it has none.
+}
+
+struct ReadServed {
+  # The server answers linearizable reads that arrived on one connection.
+
+  requestIds @0 :List(UInt64);
+  leader @1 :UInt64;
+  # The leader that has vouched, in `term`, that the state at `index` is recent enough.
+  term @2 :UInt64;
+  index @3 :UInt64;
+  byLease @4 :Bool;
+  # It relied on its lease, and not on a round of heartbeats.
+}
+
+struct CommandSkipped {
+  # The state machine did not execute a session's command in the entry at `index`.
+
+  index @0 :UInt64;
+  session @1 :UInt64;
+  serial @2 :UInt64;
+  reason @3 :UInt16;
+  # 0 it was executed before; 1 the client no longer waits for it; 2 the session is unknown.
 }
 
 struct DiskSynced {

@@ -146,13 +146,14 @@ class Raft:
         """The server that is asked first, if any: usually the one that answered last."""
         return self._router.leader
 
-    def prefer(self, server: ServerId) -> None:
+    def prefer(self, server: ServerId, address: str = "") -> None:
         """Ask this server first, until another one is known to lead. Raises UnknownServerError.
 
         This is useful if the caller knows that the leader was cut off and replaced: the old leader
-        would still accept a command without a session, whose outcome is then unknown.
+        would still accept a command without a session, whose outcome is then unknown. With its
+        ``address``, the server may be one that has joined without this client's knowledge.
         """
-        self._router.prefer(server)
+        self._router.prefer(server, address)
 
     async def _ask(
         self,

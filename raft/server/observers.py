@@ -16,6 +16,7 @@ from raft.wire.frames import (
     NOT_TRACKED,
     DiskSynced,
     FollowerProgress,
+    LeaseChanged,
     Observation,
     ObservationsLost,
     ObservedEvent,
@@ -99,6 +100,7 @@ class Observers:
         self._state = state
         self._lost: dict[Connection, int] = {}
         self._synced = NOT_TRACKED
+        self._lease_end = 0.0
 
     def __len__(self) -> int:
         return len(self._lost)
@@ -143,16 +145,26 @@ class Observers:
             # If the next write is torn, the process ends before a deferred frame is written.
             self.publish((synced,), virtual_time, at_once=True)
 
+    def publish_lease(self, end: float, virtual_time: float) -> None:
+        """Send all observers the time at which the lease ends, if that has changed."""
+        end = max(end, 0.0)
+        if end != self._lease_end:
+            self._lease_end = end
+            self.publish((LeaseChanged(end),), virtual_time)
+
     def _catch_up(self, connection: Connection, lost: int, virtual_time: float) -> bool:
         """Report ``lost`` dropped events, then the full state. Return whether both were sent."""
         reported = self.answer(connection, ObservationsLost(lost), virtual_time)
         return reported and self._send_state(connection, virtual_time)
 
     def _send_state(self, connection: Connection, virtual_time: float) -> bool:
-        """Send the full state, and how much of it is synced. Return False if any was dropped."""
-        if not self.answer(connection, self._state(), virtual_time):
-            return False
-        return not self._synced.is_tracked or self.answer(connection, self._synced, virtual_time)
+        """Send the full state, what is synced, and the lease. Return False if any was dropped."""
+        parts: list[ObservedEvent] = [self._state()]
+        if self._synced.is_tracked:
+            parts.append(self._synced)
+        if self._lease_end:
+            parts.append(LeaseChanged(self._lease_end))
+        return all(self.answer(connection, part, virtual_time) for part in parts)
 
     def _send(self, connection: Connection, frame: bytes, *, at_once: bool = False) -> bool:
         try:

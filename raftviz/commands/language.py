@@ -236,6 +236,7 @@ _SUGGESTED: dict[Takes, tuple[str, ...]] = {
 _NAMES_SERVERS = (Takes.SERVERS, Takes.LINKS, Takes.MESSAGES, Takes.STEP)
 _UNTIL = re.compile(r"\S+\s+until\s", re.IGNORECASE)
 _BROKEN = re.compile(r"\sbroken\s+\S*$")
+_AFTER_VIA = re.compile(r"\S\s+\S+\s+via\s+\S*$", re.IGNORECASE)
 _LAST_WORD = re.compile(r"[^\s,|>→►↔]*$")
 
 
@@ -281,7 +282,10 @@ def complete(
     elif spec.takes is Takes.KEY:
         if not _has_key_and_values(spec.name, text):
             return []  # the key and the value are the user's to choose
-        words = ["@leader", *words, *(f"@{server}" for server in servers)]
+        if _AFTER_VIA.search(text):
+            words = [*map(str, servers), "leader"]
+        else:
+            words = ["@leader", *words, *(f"@{server}" for server in servers)]
     match = _LAST_WORD.search(text)
     assert match is not None
     return _continued(text, match[0], words)

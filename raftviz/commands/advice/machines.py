@@ -40,9 +40,9 @@ def fitted(advice: str, supports: Capabilities) -> str:
         return _EXAMPLES[counterpart]
     match command:
         case Put():
-            return str(ProposeText(command.key + b" " + command.value, command.server))
+            return str(ProposeText(command.key + b" " + command.value, command.server, command.via))
         case Get():
-            return str(QueryText(command.key, command.server))
+            return str(QueryText(command.key, command.server, command.via))
     with_keys = (text for text in requested(advice) if isinstance(try_parse(text), KeyCommand))
     return next(with_keys, f"help {counterpart}")
 

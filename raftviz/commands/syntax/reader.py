@@ -634,6 +634,11 @@ def format_text(value: bytes) -> str:
     return text if _PLAIN_TEXT.fullmatch(text) and printable(text) == text else _in_quotes(text)
 
 
+def format_quoted(value: bytes) -> str:
+    """Like ``quote``, but always with quotes."""
+    return _in_quotes(value.decode("utf-8", "surrogateescape"))
+
+
 def _in_quotes(text: str) -> str:
     return "'" + "".join(map(_quoted_character, text)) + "'"
 

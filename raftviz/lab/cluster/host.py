@@ -5,7 +5,7 @@ from __future__ import annotations
 from dataclasses import dataclass, field, replace
 
 from raft.core.events import TimerArmed
-from raft.wire.frames import DiskBusy, ObservedEvent, ServerState, SetClock, SetDisk
+from raft.wire.frames import DiskBusy, LeaseChanged, ObservedEvent, ServerState, SetClock, SetDisk
 from raftviz.model.faults import DiskChanged
 
 
@@ -45,7 +45,7 @@ class ServerClock:
             return replace(
                 what, timer_deadline=deadline, timer_interval=interval, disk_busy_until=busy
             )
-        if isinstance(what, DiskBusy) and what.until:
+        if isinstance(what, DiskBusy | LeaseChanged) and what.until:
             return replace(what, until=self.to_cluster(what.until))
         return what
 

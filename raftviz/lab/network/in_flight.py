@@ -10,6 +10,7 @@ from raft.clock import VirtualClock
 from raft.core.messages import ServerId
 from raft.wire.frames import PeerMessage
 from raftviz.lab.clock.alarm import Alarm
+from raftviz.lab.network.client_frames import TracedFrame
 from raftviz.lab.network.proxy_connection import ProxyConnection
 from raftviz.model.events import (
     DropReason,
@@ -44,6 +45,8 @@ class Delivery:
     by_hand: bool = field(default=False, compare=False)
     set_aside: bool = field(default=False, compare=False)
     """Whether the message is held outside its link, where neither a cut nor a crash loses it."""
+    traced: TracedFrame | None = field(default=None, compare=False)
+    """The attempts of a client that this frame belongs to, if they are reported."""
 
     @property
     def is_back(self) -> bool:
@@ -110,7 +113,7 @@ class InFlight:
         if arrived:
             self._emit(MessageDelivered(flight.message_id))
         else:
-            self._emit(MessageDropped(flight.message_id, DropReason.SERVER_DOWN))
+            self.report_drop(flight, DropReason.SERVER_DOWN)
         return arrived
 
     def lose(self, flights: Iterable[Delivery], reason: DropReason) -> None:
@@ -118,7 +121,13 @@ class InFlight:
         for flight in list(flights):
             del self.flights[flight.message_id]
             flight.connection.remove_in_flight(flight.raw, back=flight.is_back)
-            self._emit(MessageDropped(flight.message_id, reason))
+            self.report_drop(flight, reason)
+
+    def report_drop(self, flight: Delivery, reason: DropReason) -> None:
+        """Emit that a message was dropped, and then what that means for a client's attempts."""
+        self._emit(MessageDropped(flight.message_id, reason))
+        if flight.traced is not None:
+            flight.traced.dropped()
 
     # --- When they are due -------------------------------------------------------------------
 

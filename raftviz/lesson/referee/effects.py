@@ -87,7 +87,7 @@ def _effects(command: cmd.Command, view: ClusterView) -> Iterable[Effect]:
             return [Begin()]
         case Put(once=True):
             return []
-        case Put() | Get() | Delete() | Cas() if command.server is None:
+        case Put() | Get() | Delete() | Cas() if command.server is None and command.via is None:
             return _each(command, "server", resolve(Selector.LEADER, view))
         case Fire(servers):
             chosen = resolve(servers, view)

@@ -157,17 +157,22 @@ def _operation(operation: OperationView | None) -> dict[str, Any]:
         "kind": operation.kind.name.lower(),
         "key": _text(operation.key),
         "value": _text(operation.value),
-        "server": operation.server,
+        "server": _answering_server(operation) or operation.server,
         "outcome": "pending" if outcome is None else outcome.name.lower(),
         "found": operation.found,
         "answer": _text(operation.answer),
     }
 
 
+def _answering_server(operation: OperationView) -> int | None:
+    return operation.replied_by if operation.is_answered else None
+
+
 def as_addressed(view: ClusterView) -> dict[str, Any]:
     """Return ``operations`` and ``last`` as if each request had named the server that got it."""
     operations = [
-        {**_operation(known), "server": known.asked or known.server} for known in view.operations
+        {**_operation(known), "server": _answering_server(known) or known.asked or known.server}
+        for known in view.operations
     ]
     return {"operations": operations, "last": operations[-1] if operations else _operation(None)}
 

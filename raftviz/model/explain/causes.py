@@ -15,7 +15,14 @@ from dataclasses import dataclass, field
 from raft.core import events as core
 from raft.core import messages as msg
 from raft.core.messages import ServerId
-from raft.wire.frames import JsonMessage, PeerMessage, ServerState
+from raft.wire.frames import (
+    CommandSkipped,
+    JsonMessage,
+    LeaseChanged,
+    PeerMessage,
+    ReadServed,
+    ServerState,
+)
 from raftviz.model import events as ev
 from raftviz.model.journal import Journal, Transmission
 from raftviz.model.key_value import Write, write_of, writes_in
@@ -109,6 +116,9 @@ _ROUTINE = (
     core.ProgressChanged,
     core.RuleApplied,
     core.TimerArmed,
+    LeaseChanged,
+    ReadServed,
+    CommandSkipped,
 )
 """The routine event types that ``Causes.effects`` leaves out."""
 _STEPS = (

@@ -30,8 +30,8 @@ class _Placement(NamedTuple):
     term: Term
     in_minority: bool
     """Whether the leader was seen to hold the entry without reaching a majority."""
-    is_repeated: bool
-    """Whether the write was appended in an earlier term too."""
+    is_resent: bool
+    """Whether the client sent the write again, after an earlier leader had appended it."""
 
     def is_overwritten(self, view: ClusterView) -> bool:
         """Return whether the leader has deleted the entry, and no server can commit it any more."""
@@ -104,7 +104,7 @@ class RequestOutcomes:
         for write in writes:
             known = self._placements.get(write.id)
             is_placed = known is not None and known.term >= entry.term
-            if write.kind.is_read or is_placed or write.server not in (0, leader.id):
+            if write.kind.is_read or is_placed or not _may_have_reached(write, leader.id, view):
                 continue
             if _command_of(write) in writes_in(entry):
                 self._placements[write.id] = _Placement(
@@ -112,25 +112,18 @@ class RequestOutcomes:
                     log_index=index,
                     term=entry.term,
                     in_minority=not is_connected_to_quorum(leader, view),
-                    is_repeated=known is not None,
+                    is_resent=known is not None and _is_resent_to(write, leader.id),
                 )
 
-    def is_retry(self, append: EntriesAppended, view: ClusterView) -> bool:
-        """Return whether an append ends with a write that its client has sent again.
-
-        No event reports a retry. It is certain only if no other operation has the same command,
-        and no server is a program, which might repeat an entry by itself.
-        """
-        if not append.entries or view.settings.programs or view.has_guessed_logs:
+    def ends_with_resent_write(self, append: EntriesAppended) -> bool:
+        """Return whether an append's last entry holds only writes that a client has sent again."""
+        if not append.entries:
             return False
-        entry = append.entries[-1]
-        position = append.first_index + len(append.entries) - 1, entry.term
-        repeated = (known for known in self._placements.values() if known.is_repeated)
-        if not any((known.log_index, known.term) == position for known in repeated):
-            return False
-        commands = writes_in(entry)
-        writes = (operation for operation in view.operations if not operation.kind.is_read)
-        return sum(_command_of(write) in commands for write in writes) == 1
+        position = append.first_index + len(append.entries) - 1, append.entries[-1].term
+        held = [
+            each for each in self._placements.values() if (each.log_index, each.term) == position
+        ]
+        return bool(held) and all(placement.is_resent for placement in held)
 
     def statement(self, view: ClusterView) -> Statement | None:
         """State what has gone wrong with a request since the user last acted; None if nothing."""
@@ -195,6 +188,21 @@ class RequestOutcomes:
             knowledge = "The client got no answer, and cannot tell"
         statement = Statement(headline, f"{cause}. {knowledge}", Weight.NEWS, is_bad=True)
         return statement.or_briefly(brief)
+
+
+def _may_have_reached(write: OperationView, leader: ServerId, view: ClusterView) -> bool:
+    """Return whether the client sent a write to a leader.
+
+    An older recording has no attempts, and a program's follower may relay a write.
+    """
+    if not write.attempts or view.settings.programs:
+        return write.server in (0, leader)
+    sent = (attempt for attempt in write.attempts if attempt.sent is not None)
+    return any(attempt.server == leader and not attempt.opens_session for attempt in sent)
+
+
+def _is_resent_to(write: OperationView, leader: ServerId) -> bool:
+    return any(attempt.server == leader for attempt in write.attempts[1:])
 
 
 def _command_of(write: OperationView) -> Write:

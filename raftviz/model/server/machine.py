@@ -6,9 +6,9 @@ from collections.abc import Iterator, Mapping
 from dataclasses import dataclass, field
 
 from raft.core.messages import Index, ServerId, Term
-from raft.wire.frames import MachineReport
+from raft.wire.frames import CommandSkipped, MachineReport
 from raftviz.model import events as ev
-from raftviz.model.key_value import KnownMachine
+from raftviz.model.key_value import SKIPPED_KEPT, KnownMachine
 from raftviz.model.server.log import LogChange, LogView
 
 MAX_REAPPLIED = 200
@@ -39,6 +39,8 @@ class MachineView:
     applied: LogChange | None = field(default=None, compare=False, repr=False)
     """The entries that the server applied last."""
     report: MachineReport | None = None
+    skips: tuple[CommandSkipped, ...] = ()
+    """The latest commands that this process has not executed, such as duplicates; oldest first."""
     _reported_pairs: dict[bytes, bytes] = field(default_factory=dict, compare=False, repr=False)
 
     @property
@@ -54,6 +56,13 @@ class MachineView:
     def note_report(self, report: MachineReport) -> None:
         self.report, self.unknown_through = report, Index(0)
         self._reported_pairs = {pair.name.encode(): pair.text.encode() for pair in report.pairs}
+
+    def note_skip(self, skip: CommandSkipped) -> None:
+        self.skips = (*self.skips, skip)[-SKIPPED_KEPT:]
+
+    def skip_at(self, index: int) -> CommandSkipped | None:
+        """Return why the server skipped a command of the entry at ``index``, if it has said so."""
+        return next((skip for skip in reversed(self.skips) if skip.index == index), None)
 
     def advance(self, log: LogView, index: Index, at: float, term: Term) -> None:
         """Apply the entries up to ``index``, at the simulated time ``at``, in ``term``."""

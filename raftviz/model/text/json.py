@@ -24,14 +24,14 @@ from raft.core.events import RuleValue
 from raft.core.messages import Entry, ServerId
 from raft.printable import printable
 from raft.wire.frames import FollowerProgress, JsonMessage, PeerMessage
-from raftviz.model.events import Event
+from raftviz.model.events import AttemptId, Event
 from raftviz.model.key_value import command_text
 from raftviz.model.maelstrom import shown_line
 
 HOST_FIELDS = frozenset({"pid", "port", "in_process"})
 """The fields that can differ between two runs with the same seed."""
 
-_ALWAYS_OF_ONE_TYPE = (Entry, FollowerProgress, RuleValue)
+_ALWAYS_OF_ONE_TYPE = (AttemptId, Entry, FollowerProgress, RuleValue)
 
 
 def event_json(

@@ -32,6 +32,8 @@ def concealed(event: ev.Event) -> ev.Event | None:
             return replace(event, what=replace(what, broken=""))
         case RuleApplied() if what.broken:
             return replace(event, what=replace(what, broken="", right=what.result))
+        case ev.AttemptChanged():
+            return None if what.stage.is_loss else event
         case ev.Verdict():
             return event if what.promise in PUBLIC else None
         case RuleApplied() | ev.MessageDropped():  # the view needs a drop: see ``is_injected_loss``

@@ -46,7 +46,8 @@ def proposals(verb: str, state: ScreenState) -> list[Proposal]:
     sides = sides_of(view)
     named = _named_by_task(verb, state)
     if named is None and (not leaders or len(leaders) == len(sides) == 1):
-        return [Proposal(str(request), "the client finds the leader", is_default=True)]
+        plain = Proposal(str(request), "the client finds the leader", is_default=True)
+        return [plain, *_via_follower(request, state)]
     default = named or _default_leader(leaders, state)
     destinations = leaders if default.role is Role.LEADER else [default, *leaders]
     shown_sides = () if ScreenPart.SIDES in state.lesson.hidden or len(sides) == 1 else sides
@@ -58,6 +59,20 @@ def proposals(verb: str, state: ScreenState) -> list[Proposal]:
         )
         for server in destinations
     ]
+
+
+def _via_follower(request: Put | Get, state: ScreenState) -> list[Proposal]:
+    """Return a request that starts at a follower, if possible the selected one. A task has none."""
+    view = state.view
+    if view.leader is None or state.prompt.task_needs():
+        return []
+    running = (server.id for server in view.servers.values() if server.process.is_running)
+    followers = [server for server in running if server != view.leader]
+    if not followers:
+        return []
+    first = next((server for server in followers if server == state.selection.chosen), followers[0])
+    command = str(replace(request, via=(first,)))
+    return [Proposal(command, f"the client starts at S{first}, a follower", is_default=False)]
 
 
 def _named_by_task(verb: str, state: ScreenState) -> ServerView | None:

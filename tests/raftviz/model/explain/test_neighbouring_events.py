@@ -91,9 +91,9 @@ def test_a_broken_rule_restarts_only_live_servers(down, reason):
     assert last_statement([*LED, *map(killed, down), *breaks]).reason.startswith(reason)
 
 
-@pytest.mark.parametrize(("other_write", "is_told"), [("put y 3 @2", True), ("put y 2 @2", False)])
-def test_a_retry_is_told_unless_another_write_is_equal(other_write, is_told):
+@pytest.mark.parametrize("other_write", ["put y 3 @2", "put y 2 @2"])
+def test_a_retry_is_told_even_if_another_write_is_equal(other_write):
     stranded = "timeout 1; wait settled; put x 1; isolate 1; put y 2 &; timeout 2; wait 50ms"
     findings = audit(f"{stranded}; {other_write}; heal all; wait 200ms", servers=3)
     assert findings.examples == {}
-    assert ("the client has sent it again" in findings.clauses) == is_told
+    assert "the client has sent it again" in findings.clauses
