@@ -18,7 +18,7 @@ from raftviz.lab.network.proxy_connection import ProxyConnection
 from raftviz.model.events import AttemptId, AttemptStage
 
 
-class Attempt(Protocol):
+class FollowedAttempt(Protocol):
     """An attempt whose frames the fabric follows."""
 
     id: AttemptId
@@ -32,7 +32,7 @@ class Attempt(Protocol):
 class _Request:
     """One request. It serves several attempts if it opens the session of several writes."""
 
-    attempts: list[Attempt] = field(default_factory=list)
+    attempts: list[FollowedAttempt] = field(default_factory=list)
     is_recognised: bool = False
     loss: AttemptStage | None = None
 
@@ -70,7 +70,7 @@ class ClientFrames:
         self._unreplied = WeakKeyDictionary[ProxyConnection, dict[int, _Request]]()
         """The recognised requests of each connection, by their ids."""
 
-    def announce(self, sent: SentRequest, attempt: Attempt) -> None:
+    def announce(self, sent: SentRequest, attempt: FollowedAttempt) -> None:
         """Follow a request for an attempt. An attempt that joins late learns of an earlier loss."""
         request = self._announced.setdefault(sent, _Request())
         request.attempts.append(attempt)
