@@ -517,7 +517,8 @@ class LessonNavigator:
         """Open a step, at the stage with which the guide begins it."""
         self.revisits.end()
         self._trail.forget_from(lambda place: place.step == index)
-        self.state.sharing.votes = ()  # they belong to the previous step's question
+        if index != self.step_index:
+            self.state.sharing.votes = ()  # they belong to the previous step's question
         if self.run is not None:
             self.guide.flow.enter(self.run, index)
         self.reset_step(index)
