@@ -164,11 +164,9 @@ class ExperimentLine:
         )
         for setting in SETTINGS:
             keyword = setting.keyword or ""
-            counts = common[keyword], own[keyword]
-            if (sum(counts) if setting.repeatable else max(counts)) > 1:
+            if not setting.repeatable and max(common[keyword], own[keyword]) > 1:
                 row = self._settings[0] if common[keyword] > 1 else self._settings[1]
-                right = "use the command break in scene" if setting.repeatable else "write it once"
-                self._warn(row.remark(f"only the last {keyword} has an effect", right))
+                self._warn(row.remark(f"only the last {keyword} has an effect", "write it once"))
 
     def _warn_of_commands(self, x: float | None) -> None:
         for row in self._rows:

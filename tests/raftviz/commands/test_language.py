@@ -650,3 +650,8 @@ def test_a_server_is_suggested_only_after_the_key_and_the_value():
     assert complete("put ") == complete("put x ") == complete("get ") == []
     assert complete("put x 1 ")[0] == "put x 1 @leader"
     assert complete("get x @l") == ["get x @leader"]
+
+
+def test_begin_keeps_every_rule_that_it_is_told_to_break() -> None:
+    text = "begin broken vote-twice broken log-not-compared"
+    assert str(parse(text)) == text
