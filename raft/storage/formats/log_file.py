@@ -284,6 +284,17 @@ def encode_batch(
     return b"".join((head, _CHECK.pack(zlib.crc32(head, seed)), body.data)), chain
 
 
+def written_size(segment: bytes | bytearray) -> int:
+    """Return the length of a segment without its trailing zeros. It does not depend on the salt.
+
+    A torn write can end with a checksum of its batch's head, whose last bytes may be zero.
+    """
+    size = len(segment.rstrip(b"\0"))
+    head = padded_size(size) - _HEAD.size - 2 * _CHECK.size
+    ends_in_checksum = head > 0 and _HEAD.unpack_from(segment, head)[0] == head
+    return size + -size % _CHECK.size if ends_in_checksum else size
+
+
 def padded(data: bytes) -> bytes:
     """Return ``data`` with zeros up to a multiple of ALIGNMENT."""
     return data + bytes(-len(data) % ALIGNMENT)

@@ -7,6 +7,7 @@ from contextlib import suppress
 from pathlib import Path
 
 from raft.storage.disk import Disk, put_file, read_file
+from raft.storage.formats.log_file import written_size
 from raft.storage.reading import LOG_NAME, SNAPSHOT_NAME, VOTE_NAME, numbers
 from raftviz.commands.targets import CommandRefused
 
@@ -21,7 +22,7 @@ def flip(disk: Disk, directory: Path, file: str, offset: int | None) -> str:
     """
     path = _newest(disk, directory, file)
     content = bytearray(read_file(disk, path))
-    written = len(content.rstrip(b"\0"))
+    written = written_size(content) if file == "log" else len(content.rstrip(b"\0"))
     if not written:
         raise CommandRefused(f"{path.name} is empty")
     position = written // 2 if offset is None else offset
