@@ -23,12 +23,14 @@ import os
 from collections import defaultdict
 from collections.abc import Callable
 from dataclasses import dataclass, field
+from functools import partial
 from pathlib import Path
 from typing import Protocol
 
 from raft.clock import VirtualClock, simulated_host
 from raft.core.value import value
 from raft.storage.disk import RealDisk, write_all
+from raft.storage.unsynced import RecordingDisk, UnsyncedRecord
 from raft.system import files
 from raft.system.errors import describe
 
@@ -98,14 +100,16 @@ class RiggedDisk(Protocol):
         """Lose everything that is not synced, and end the process."""
 
 
-class FaultyDisk(RealDisk):
+class FaultyDisk(RecordingDisk):
     """A ``RealDisk`` with injectable faults.
 
     Delays are measured on the cluster's clock, so a slow sync cannot complete while time is frozen.
-    ``turn_off`` ends the process.
+    ``turn_off`` ends the process. A power cut also loses what earlier processes have left unsynced
+    in the directory ``data``.
     """
 
-    def __init__(self, turn_off: Callable[[], None]) -> None:
+    def __init__(self, turn_off: Callable[[], None], data: Path | None = None) -> None:
+        super().__init__(data)
         self._clock = VirtualClock(rate=0.0)
         self._turn_off = turn_off
         self._delay = 0.0
@@ -115,6 +119,8 @@ class FaultyDisk(RealDisk):
         """For each directory, the functions that undo the unsynced changes to its entries."""
         self._slow_syncs: list[Callable[[], None]] = []
         """For each sync that is still taking its time, the function that makes its data durable."""
+        if self._record is not None:
+            self._inherit(self._record)
 
     # --- Fault injection, called by the observer ---------------------------------------------
 
@@ -167,6 +173,7 @@ class FaultyDisk(RealDisk):
     def sync(self, file: int) -> None:
         """Mark the file's writes as durable, unless the sync is set to fail."""
         identity = _identity(file)
+        self._record_sync(file, has_failed=self._fails)
         if not self._fails:
             self._after_delay(lambda: self._settle(identity))
             return
@@ -197,6 +204,7 @@ class FaultyDisk(RealDisk):
 
     def sync_directory(self, path: Path) -> None:
         """Mark the directory's entries as durable, after any slow sync. This adds no delay."""
+        self._record_directory_sync()
         changes = self._undo_names[path]
         synced = tuple(changes)
 
@@ -209,6 +217,16 @@ class FaultyDisk(RealDisk):
             settle()
 
     # --- The undo log ------------------------------------------------------------------------
+
+    def _inherit(self, record: UnsyncedRecord) -> None:
+        """Begin the undo log with what earlier processes have left unsynced."""
+        for path, content in record.contents().items():
+            if path.exists():
+                file = files.reopen(path)
+                lost = _Write(offset=0, length=len(content), before=content)
+                self._files[_identity(file)] = _File(file, len(content), doomed=[lost])
+        for path, durable in record.names().items():
+            self._undo_names[record.data].append(partial(_restore_name, path, durable))
 
     def _after_delay(self, settle: Callable[[], None]) -> None:
         """Call ``settle`` once the disk's delay has elapsed."""
@@ -264,11 +282,21 @@ class FaultyDisk(RealDisk):
         for changes in self._undo_names.values():
             for undo in reversed(changes):
                 undo()
+        if self._record is not None:
+            self._record.delete()
+            self._record = None
 
 
 def _identity(file: int) -> tuple[int, int]:
     status = os.fstat(file)
     return status.st_dev, status.st_ino
+
+
+def _restore_name(path: Path, content: bytes | None) -> None:
+    """Give a name its former content, or remove it if it had none."""
+    path.unlink(missing_ok=True)
+    if content is not None:
+        _put_back(path, content)
 
 
 def _put_back(path: Path, content: bytes) -> None:

@@ -73,6 +73,8 @@ def broken(names: Iterable[str]) -> Broken:
 
 
 def _combined(base: type[_T], names: list[str], mutants: dict[str, type[_T]]) -> type[_T]:
+    if not names:
+        return base
     taken: dict[str, str] = {}
     for name in names:
         for member in vars(mutants[name]):

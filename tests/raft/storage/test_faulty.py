@@ -188,6 +188,25 @@ def test_a_power_cut_loses_a_slow_sync_in_progress(
     assert (tmp_path / "file").read_bytes() == left
 
 
+def test_a_sync_on_the_loop_completes_the_slow_one_before_it(
+    disk: FaultyDisk, tmp_path: Path, cut: Cut
+) -> None:
+    file, other = (durable(disk, tmp_path / name, b"12345") for name in ("file", "other"))
+
+    async def sync() -> None:
+        machine = asyncio.get_running_loop()
+        assert isinstance(machine, DeterministicLoop)
+        disk.follow(VirtualClock())
+        disk.rig(10.0, full=False, fail_sync=False, tear=False)
+        write_all(disk, file, b"67", 5)
+        machine.run_in_background(lambda: disk.sync(file), lambda: None)
+        disk.sync(other)
+
+    simulate(sync())
+    cut()
+    assert (tmp_path / "file").read_bytes() == b"1234567"
+
+
 # --- What a log makes of it ----------------------------------------------------------------------
 
 ENTRY = Entry(1, EntryKind.COMMAND, b"x=1")

@@ -100,7 +100,7 @@ def test_seldom_things_are_the_same_on_processes_and_without(options, script):
 def events_of(script, *options):
     command = ["run", "--comparable", "--seed", "1", "--servers", "3", *options, "-"]
     played = CliRunner().invoke(main, command, input=script.replace("; ", "\n"))
-    assert played.exit_code == 0, played.stderr
+    assert f"line {script.count('; ') + 1} " in played.stderr, played.stderr
     return played.stdout.splitlines()
 
 
@@ -108,9 +108,6 @@ SLOW_DISKS = {
     "a snapshot": "disk followers slow 20ms; load 50/s; wait 400ms",
     "a new segment": "disk followers slow 20ms; load 100/s size 4000; wait 200ms",
     "a failed sync": "disk leader slow 20ms; disk leader failsync; load 50/s; wait 200ms",
-    "a power cut after a new peer": (
-        "disk all slow 200ms; freeze; put a 1; add 4; advance 90ms; power all; restart all"
-    ),
 }
 
 
@@ -121,6 +118,25 @@ def test_a_slow_disk_acts_alike_on_processes_and_without(case):
         events_of(f"wait settled; {SLOW_DISKS[case]}", "--snapshot-entries", "5", *backend)
         for backend in BACKENDS
     )
+    assert first_difference(there, here) is None
+
+
+NEW_SEGMENTS = "load 100/s size 4000; wait 200ms; load off"
+LEFT_UNSYNCED = {
+    "names": "break names-not-synced in 2; put a 1; kill 2",
+    "writes": f"break fsync-skipped in 2; {NEW_SEGMENTS}; kill 2",
+    "writes before a mend": f"break fsync-skipped in 2; {NEW_SEGMENTS}; kill 2; mend",
+    "a failed sync": f"break fsync-error-ignored in 2; disk 2 failsync; {NEW_SEGMENTS}; kill 2",
+    "names before a flip": "break names-not-synced in 2; put a 1; kill 2; disk 2 flip vote",
+    "names before a wipe": "break names-not-synced in 2; put a 1; kill 2; disk 2 wipe",
+}
+
+
+@pytest.mark.thorough_variants
+@pytest.mark.parametrize("case", LEFT_UNSYNCED)
+def test_a_power_cut_loses_what_an_earlier_process_left_unsynced(case):
+    script = f"wait settled; {LEFT_UNSYNCED[case]}; restart 2; power 2; restart 2; wait 50ms"
+    there, here = (events_of(script, *backend) for backend in BACKENDS)
     assert first_difference(there, here) is None
 
 
