@@ -8,17 +8,26 @@ from __future__ import annotations
 
 import asyncio
 import math
+from bisect import bisect_right
 from collections.abc import Callable
+from dataclasses import replace
 
 from raft.clock import CLOCK_RESOLUTION, host_time
 from raft.deterministic.loop import until_idle, until_settled
-from raftviz.api.lab import Answer
+from raftviz import __version__
+from raftviz.api.lab import Answer, Repetition
 from raftviz.commands.language import split_lines
 from raftviz.lab.clock.alarm import sleep_until
 from raftviz.lab.run import ClusterRun, answer_of
 from raftviz.model.events import CommandGiven, Event
-from raftviz.recording.replay_plan import ReplayPlan, forked_message, too_late_message
-from raftviz.recording.verification import Verifier
+from raftviz.model.trace import TraceEntry, change_of
+from raftviz.recording.replay_plan import (
+    LoggedCommand,
+    ReplayPlan,
+    forked_message,
+    too_late_message,
+)
+from raftviz.recording.verification import RecordedTrace, Verifier
 
 MARK_EVENTS = 500
 """The number of events between two progress marks. A progress mark is a simulated time that the
@@ -48,6 +57,12 @@ class Replayer:
         self._run = run
         self._on_mark = on_mark
         self._verifier = Verifier()
+        self._trace: list[TraceEntry] = []
+        """The run's trace, if it has the user's own state machine. It outlasts the history."""
+        self._trace_counts: list[int] = []
+        """The number of events up to each entry of that trace."""
+        if run.options.machine is not None:
+            run.stream.before_event.add(self._extend_trace)
         run.stream.before_event.add(self._verifier.on_event)
         run.stream.before_event.add(self._note_change)
         run.stream.after_event.add(self._mark_progress)
@@ -56,12 +71,18 @@ class Replayer:
         """Unsubscribe from the stream, which outlives the cluster."""
         self._run.stream.before_event.discard(self._verifier.on_event)
         self._run.stream.before_event.discard(self._note_change)
+        self._run.stream.before_event.discard(self._extend_trace)
         self._run.stream.after_event.discard(self._mark_progress)
 
     def _mark_progress(self) -> None:
         if self._run.events.count >= (len(self.progress_marks) + 1) * MARK_EVENTS:
             self.progress_marks.append(host_time())
             self._on_mark()
+
+    def _extend_trace(self, event: Event) -> None:
+        if (change := change_of(event)) is not None:
+            self._trace.append(change)
+            self._trace_counts.append(self._run.events.count)
 
     def _note_change(self, event: Event) -> None:
         """Keep ``undo_points`` up to date. A command that causes no event changes nothing."""
@@ -86,6 +107,19 @@ class Replayer:
             run.options, tuple(run.submissions), tuple(run.lines), run.time.clock.now()
         )
 
+    def plan_up_to(self, time: float, event: int | None) -> ReplayPlan:
+        """Return the plan up to an earlier time, or up to an event count. Raises ValueError.
+
+        The user's own state machine may not repeat its states, so its replay is checked.
+        """
+        plan = self.plan
+        if self._run.options.machine is not None:
+            count = len(self._trace) if event is None else bisect_right(self._trace_counts, event)
+            changes = tuple(self._trace[:count])
+            end = changes[-1].time if changes else 0.0
+            plan = replace(plan, trace=RecordedTrace(changes, end, __version__))
+        return plan.up_to(time, event)
+
     def is_prefix_of(self, plan: ReplayPlan) -> bool:
         """Return whether the run so far is the start of ``plan``, so a replay can continue it."""
         run = self._run
@@ -107,6 +141,19 @@ class Replayer:
             and (plan.added is None or clock.now() < plan.added[0])
             and (plan.trace is None or self._verifier.is_prefix_of(plan.trace))
         )
+
+    def repetition_of(self, replaced: Replayer) -> Repetition:
+        """Return how far the run so far repeats another: while options and commands are equal."""
+        run, other = self._run, replaced._run
+        last = other.stream.sequence
+        if run.options != other.options:
+            return Repetition(last=last)
+        commands = run.dispatcher.result().last_number
+        time = run.stream.now
+        for line in _first_difference(run.lines, other.lines):
+            commands = min(commands, line.number - 1)
+            time = min(time, line.time)
+        return Repetition(first=other.events.start + 1, last=last, commands=commands, time=time)
 
     async def advance(self, plan: ReplayPlan, until: float) -> None:
         """Replay up to the simulated time ``until``, excluding the commands of that instant."""
@@ -230,3 +277,15 @@ class Replayer:
         await self._run.time.until(time)
         answer = await self._run.submit(split_lines(text))
         return "" if answer.ok else f"{text}: {answer.text}"
+
+
+def _first_difference(
+    ours: list[LoggedCommand], theirs: list[LoggedCommand]
+) -> list[LoggedCommand]:
+    """Return the command with which each of two runs goes on after those that they share."""
+    shared = 0
+    for one, other in zip(ours, theirs, strict=False):
+        if (one.number, one.time, one.text) != (other.number, other.time, other.text):
+            break
+        shared += 1
+    return [lines[shared] for lines in (ours, theirs) if shared < len(lines)]

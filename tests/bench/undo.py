@@ -11,7 +11,8 @@ held checkpoints until then.
 
 The lecture runs at full speed, in slices. After each, the checkpoint clusters may work and rest for
 the real time that the slice would have taken. Times are processor seconds, and memory is the
-proportional set size, of the viewer's state, the lab and all servers. Nothing is drawn.
+proportional set size, of the viewer's state, the lab and all servers. Nothing is drawn. An undo
+lasts until the viewer has its history again.
 """
 
 from __future__ import annotations
@@ -41,6 +42,7 @@ from raftviz.lab.launch.embedded import EmbeddedLab
 from raftviz.lab.launch.processes import ProcessEnvironments
 from raftviz.model.pace import BUSY_FACTOR, ROUTINE_HOP, waiting_rate
 from raftviz.tui.actions.undo import _last_change
+from raftviz.tui.explorer import BATCH_SIZE
 from raftviz.tui.state.screen import ScreenState
 from raftviz.tui.state.time_travel import TimeTravel
 
@@ -120,7 +122,9 @@ class Lecture:
         self.pool = lab._switchover.checkpoints
         self._allowance = allowance
         lab._current.scheduler.hold()
-        lab._current.handle.stream.listener = lambda event: None
+        self._state = ScreenState()
+        self._travel = TimeTravel(self._state)
+        self._travel.lab = lab
         settings = lab._current.handle.stream.view.settings
         waiting = waiting_rate(settings)
         gap = settings.heartbeat_interval - 2 * settings.delay
@@ -134,7 +138,19 @@ class Lecture:
             until = current.scheduler.inner_loop.time() + self._rate * seconds / SLICES
             async with self.pool._working:
                 await current.advance(current.replayer.plan, until)
+            await self._watch()
             await self._allowance.grant(seconds / SLICES, self.pool)
+
+    async def _watch(self) -> None:
+        """Fold the lab's new events, as the explorer does."""
+        events, self.lab._inbox._events = self.lab._inbox._events, []
+        for start in range(0, len(events), BATCH_SIZE):
+            batch = events[start : start + BATCH_SIZE]
+            self._state.fold(batch, batch[-1].monotonic_time)
+            self._travel.add_events(batch)
+        if self._travel.has_missed:
+            self._travel.has_missed = False
+            await self._travel.catch_up()
 
     async def give(self, command: str, then: float) -> None:
         answer, _ = await asyncio.gather(self.lab.command(command), self.elapse(then))
@@ -162,6 +178,7 @@ class Lecture:
         assert change.text == command
         answer = await self.lab.command(f"fork event {change.begun.sequence - 1}")
         assert answer.ok, answer.text
+        await self._watch()
 
 
 async def measure(

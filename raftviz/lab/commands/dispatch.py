@@ -11,7 +11,6 @@ viewer, so that no time passes between its lines.
 from __future__ import annotations
 
 import asyncio
-import itertools
 from collections.abc import Awaitable, Callable, Coroutine
 from typing import Any, get_args
 
@@ -72,7 +71,8 @@ class Dispatcher:
         self._log_command = log_command
         self._time = context.time
         self._stream = context.stream
-        self._numbers = itertools.count(1)
+        self.last_number = 0
+        """The number of the latest command; 0 before the first."""
         self._handler_lock = asyncio.Lock()
         self._scripts = ScriptHandler(context, self._run_command)
         chaos = ChaosHandler(
@@ -122,7 +122,8 @@ class Dispatcher:
         is_private = isinstance(command, Teach)
         if not from_chaos:
             await until_idle()  # everything else that is due now comes first, in a replay too
-            number = next(self._numbers)
+            self.last_number += 1
+            number = self.last_number
         try:
             if isinstance(command, CommandError):
                 raise cmd.without_screen(command)

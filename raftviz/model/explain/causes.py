@@ -10,11 +10,12 @@ from __future__ import annotations
 
 from bisect import bisect_left
 from collections.abc import Container, Iterator
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 
 from raft.core import events as core
 from raft.core import messages as msg
 from raft.core.messages import ServerId
+from raft.core.value import value
 from raft.wire.frames import (
     CommandSkipped,
     JsonMessage,
@@ -44,7 +45,7 @@ REAL_TIME_SLACK = 0.002
 """In a run on real time, the most seconds between a delivery and a server event that it caused."""
 
 
-@dataclass(slots=True)
+@value
 class CausalEvent:
     """An event with its description. ``event`` and ``cause`` (0 if none) are sequence numbers."""
 
@@ -349,7 +350,10 @@ class Causes:
         """Make an election the cause of the events that just preceded it, such as the new term."""
         for node in self.events[-_ELECTION_PRELUDE:]:
             if (node.server, node.at, node.cause) == (server, event.virtual_time, NO_EVENT):
-                node.cause = event.sequence
+                adopted = replace(node, cause=event.sequence)
+                for nodes in (self.events, self.steps):
+                    recent = nodes[-_ELECTION_PRELUDE:]
+                    nodes[-_ELECTION_PRELUDE:] = [adopted if n is node else n for n in recent]
 
     def _record_role(self, server: ServerId, role: core.Role, event: int) -> None:
         """Record the start of an election, or that a leader stepped down and so fell silent."""

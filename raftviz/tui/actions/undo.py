@@ -10,8 +10,8 @@ from textual.worker import Worker
 
 from raftviz.api.lab import Answer, Lab, LabError
 from raftviz.commands.begin import Fork
-from raftviz.commands.time import Rate
-from raftviz.model.events import CommandBegun, CommandGiven, Event, StepTaught
+from raftviz.commands.time import Rate, Thaw
+from raftviz.model.events import ClockChanged, CommandBegun, CommandGiven, Event, StepTaught
 from raftviz.model.presentation import MarkKind
 from raftviz.model.text.values import clock_text
 from raftviz.recording.changes import is_undoable
@@ -120,8 +120,7 @@ class Undo:
         state = self._state
         script = [f"fork event {change.begun.sequence - 1}"]
         if not state.frozen:
-            clock = state.live.view.clock
-            script.append("rate auto" if clock.auto_rate else str(Rate(clock.rate)))
+            script.append(self._resumption_before(change))
         state.animation.steps.skip()
         answer = await lab.command("\n".join(script))
         if not answer.ok:
@@ -129,6 +128,17 @@ class Undo:
         await self._travel.wait_for_events(answer)
         moment = clock_text(change.begun.virtual_time)
         return Answer(True, f"undid {change.text}, given at {moment}", answer.sequence)
+
+    def _resumption_before(self, change: _Change) -> str:
+        """Return the command that gives a fork the present rate. The events do not list a thaw."""
+        rate = _rate_command(self._state.live.view.clock)
+        saved = self._state.saved.before_command(change.number)
+        is_same_rate = saved is not None and _rate_command(saved.view.clock) == rate
+        return str(Thaw()) if is_same_rate else rate
+
+
+def _rate_command(clock: ClockChanged) -> str:
+    return "rate auto" if clock.auto_rate and clock.rate else str(Rate(clock.rate))
 
 
 async def _last_change(lab: Lab, end: int) -> _Change | None:

@@ -143,7 +143,7 @@ class GraphsPanel(Panel):
         live = self.state.live
         shown = self.state.shown
         samples = shown.load.until(shown.view.time, count)
-        if shown is not live and shown.view.sequence >= live.roles.first:
+        if shown is not live and shown.view.sequence >= live.first_event:
             return max(live.load.until(shown.view.time, count), samples, key=len)
         return samples
 
