@@ -110,8 +110,8 @@ class Bridge:
 class Delay:
     """The ``delay`` command, which sets how long messages take on network links.
 
-    ``delay 20ms`` applies to every link from now on. ``delay 1 2 200ms ±50ms normal`` applies
-    between two servers, with normally distributed jitter.
+    ``delay 20ms`` applies to every link between servers from now on, and to no client's link.
+    ``delay 1 2 200ms ±50ms normal`` applies between two servers, with normally distributed jitter.
     """
 
     links: Links

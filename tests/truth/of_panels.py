@@ -236,6 +236,12 @@ def unsynced(real, server, index, is_lost=None):
     return not is_stored and server.lost_power == bool(is_lost)
 
 
+@claim("not synced: may be lost")
+def maybe_lost(real, server):
+    """A restart may find what the process had written."""
+    return not (server.alive or server.lost_power)
+
+
 @claim("{server} keeps for {other}: matchIndex {index}, nextIndex {last}")
 def progress(real, server, other, index, last):
     known = server.core.progress[other.id]

@@ -102,6 +102,10 @@ class Machine:
         self.pause_began = 0.0
         self.started_from_disk = self.started_without_commits = True
         """Whether its latest process began with the disk's state, and with a reset commitIndex."""
+        self.durable_before_start = None
+        """What a power cut would have left of it; None unless it was down at the last look."""
+        self.started_from_durable = True
+        """Whether its latest process began with that."""
         self.recovering_since = None
         self.last_transferee = None
         self.lost_power = False
@@ -143,7 +147,9 @@ class Machine:
         self._observe_pause(now)
         if has_started and self.starts > 1:
             self.started_from_disk = self.memory == self.read_disk()
+            self.started_from_durable = self.durable_before_start in (None, self.memory)
             self.started_without_commits = self.core.commit_index <= self.memory.compacted
+        self.durable_before_start = None if self.alive else self.read_disk()
         self.recovering_since = (self.recovering_since or now) if self.core.recovering else None
 
     def _observe_pause(self, now):

@@ -104,6 +104,7 @@ STAGED = {
     "slow votes": "disk all slow 50ms; kill 1; timeout 2; wait 120ms; power 3",
     "failed vote": "disk 3 failsync; timeout 2; wait 50ms",
     "vote on a full disk": "disk 3 full; timeout 2; wait 50ms; disk all ok",
+    "unsynced vote": "disk 3 slow 400ms; timeout 2; wait 115ms; kill 3; restart 3; wait 10ms",
     "torn vote": "disk 3 tear; timeout 2; wait 50ms",
     "damaged log": "kill 3; disk 3 flip log; restart 3; wait 50ms",
     "slow leader": "disk 1 slow 1s; put y 2 &; wait 140ms",

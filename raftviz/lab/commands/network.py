@@ -101,7 +101,7 @@ class NetworkHandler:
         text = delay_text(rules)
         if links.everywhere and not links.kind:
             self._fabric.set_normal(rules)
-            return f"every message takes {text} from now on"
+            return f"every message between servers takes {text} from now on"
         shape = {"jitter": rules.jitter, "distribution": rules.distribution}
         return self._rule(links, f"takes {text}", delay=rules.delay, **shape)
 

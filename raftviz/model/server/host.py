@@ -22,6 +22,15 @@ class HostView:
     broken: tuple[str, ...] = ()
     """The rules that the server breaks on purpose."""
 
+    @property
+    def refuses_entries(self) -> bool:
+        """Whether a server that fails to save its entries has written none of them.
+
+        A failing fsync, or one that a broken rule skips, leaves written entries unsynced.
+        """
+        disk = self.disk_faults
+        return disk is not None and disk.full and not disk.fails_sync and not self.broken
+
     def change_disk(self, what: faults.DiskChanged) -> None:
         self.disk_faults = None if what.is_healthy else what
 

@@ -78,11 +78,23 @@ def power_cut_text(view: ClusterView, server: ServerView) -> str:
     return "; ".join((f"it loses {lost}, not yet synced", *_consequences(view, server)))
 
 
+def host_keeps_unsynced(server: ServerView) -> bool:
+    """Return whether a restart may find more than the server has synced."""
+    return bool(unsynced_text(server)) and not server.disk.lost_power
+
+
+def unsynced_label(server: ServerView) -> str:
+    """Say what has become of the state that a server has not synced."""
+    if server.disk.lost_power:
+        return "lost in the power cut"
+    return "not synced" if server.process.alive else "not synced, may be lost"
+
+
 def kill_remark(server: ServerView) -> str:
     """Return a clause on the unsynced state of a process that ends while its host keeps running."""
-    unsynced = unsynced_text(server)
-    if not unsynced or server.disk.lost_power:
+    if not host_keeps_unsynced(server):
         return ""
+    unsynced = unsynced_text(server)
     return f"; it had not synced {unsynced}, but its host keeps whatever was already written"
 
 

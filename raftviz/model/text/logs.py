@@ -10,6 +10,7 @@ from raft.printable import printable
 from raftviz.model.key_value import command_text
 from raftviz.model.screen_parts import ScreenPart
 from raftviz.model.server_view import ServerView
+from raftviz.model.storage.text import unsynced_label
 from raftviz.model.view import ClusterView
 
 MAX_KEYS, MAX_TEXT = 8, 40
@@ -84,7 +85,7 @@ def _entry(server: ServerView, index: int, hidden: Collection[ScreenPart]) -> st
         return "in the snapshot" if index < server.log.first_index else "none"
     text = printable(command_text(entry), MAX_TEXT)
     if index in server.unsynced:
-        text += ", lost in the power cut" if server.disk.lost_power else ", not synced"
+        text += f", {unsynced_label(server)}"
     return text if ScreenPart.TERMS in hidden else f"term {entry.term}, {text}"
 
 

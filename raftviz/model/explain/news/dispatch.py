@@ -27,7 +27,7 @@ from raftviz.model.faults import (
 )
 from raftviz.model.presentation import Weight
 from raftviz.model.server_view import ServerView
-from raftviz.model.storage.text import wipe_preface
+from raftviz.model.storage.text import host_keeps_unsynced, wipe_preface
 from raftviz.model.text.messages import LONG
 from raftviz.model.trace import RESOLUTION
 from raftviz.model.view import ClusterView
@@ -66,6 +66,8 @@ def news_of(event: ev.Event, view: ClusterView) -> News | None:
         return News(event, about, server.role, may_be_torn=disk.tears, had_failing_disk=is_failing)
     if isinstance(what, ev.ServerSpawned) and server and server.disk.damage:
         return News(event, about, server.role, had_damaged_disk=True)
+    if isinstance(what, ev.ServerSpawned) and server and host_keeps_unsynced(server):
+        return News(event, about, server.role, had_unsynced_writes=True)
     if isinstance(what, RuleBroken | RuleMended) and server:
         return News(event, about, server.role, was_alive=server.process.alive)
     if isinstance(what, core.TransferChanged) and server:
