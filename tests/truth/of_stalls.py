@@ -46,7 +46,7 @@ def faults_under(labels, stall):
 # --- What is missing ---------------------------------------------------------------------------
 
 
-@claim("stalled", "No (?:new )?leader for {duration}")
+@claim("stalled", "No (?:new )?leader for (?:at least )?{duration}")
 def leaderless(real, duration=None):
     duration = duration or real.options.election_timeout[1]
     return real.now - real.led_at >= duration - ROUNDING
@@ -71,14 +71,14 @@ def leaders_change(real, count=2, duration=None):
     )
 
 
-@claim("stalled: no commits", "No commit for {duration}")
+@claim("stalled: no commits", "No commit for (?:at least )?{duration}")
 def no_commit(real, duration=None):
     duration = duration or real.options.election_timeout[1]
     is_waiting = any(leader.core.commit_index < leader.memory.last_index for leader in real.leaders)
     return is_waiting and real.now - real.committed_at >= duration - ROUNDING
 
 
-@claim("stalled: no answers", "No answer to clients for {duration}")
+@claim("stalled: no answers", "No answer to clients for (?:at least )?{duration}")
 def no_answer(real, duration=None):
     duration = duration or real.options.election_timeout[1]
     return real.calls and not any(real.successes(real.now - duration + ROUNDING))

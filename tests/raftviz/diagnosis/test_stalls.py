@@ -144,7 +144,10 @@ def test_late_viewer_counts_from_its_arrival():
     for event in early.view.as_events():
         late.apply(event)
     assert late.detector.stall(late.view, early.view.time) is None
-    assert late.detector.stall(late.view, early.view.time + 1).cause == early.stall.cause
+    stall = late.detector.stall(late.view, early.view.time + 1)
+    assert stall.cause == early.stall.cause
+    assert "for at least 1" in stall.headline
+    assert "at least" not in early.stall.headline
 
 
 @pytest.mark.thorough
