@@ -17,7 +17,7 @@ from raft.system import terminal
 from raft.system.loop import run_loop
 from raft.system.signals import EXIT_SIGNALS, end_within, ended_by
 from raftviz.api.client import LabClient
-from raftviz.api.lab import Lab, Past
+from raftviz.api.lab import Lab, Past, RecordsToFile
 from raftviz.api.options import LabOptions
 from raftviz.api.trust import Trusted
 from raftviz.environment import start_notice
@@ -131,6 +131,8 @@ async def _explore(
             end_within()
             await lab.close()
     _print_ending(explorer.state)
+    if lab.recording_failure:  # the events may have been hidden, and the last write follows them
+        print(f"warning: {printable(lab.recording_failure)}", file=sys.stderr)
     # No return code means that Textual stopped by itself, as when its input thread crashes.
     return 1 if explorer.return_code is None else explorer.return_code
 
@@ -147,6 +149,8 @@ class _OwnLab:
 
     def __init__(self, start: Coroutine[Any, Any, Lab]) -> None:
         self.starting = asyncio.create_task(start)
+        self.recording_failure = ""
+        """The warning of a closed lab whose recording broke off."""
 
     async def replace(self, start: _Start) -> Lab:
         """Close the lab, and start another. Raises LabError."""
@@ -159,7 +163,10 @@ class _OwnLab:
         self.starting.cancel()
         await asyncio.wait({self.starting})
         if not self.starting.cancelled() and self.starting.exception() is None:
-            await self.starting.result().close()
+            lab = self.starting.result()
+            await lab.close()
+            if isinstance(lab, RecordsToFile) and lab.recording_failure:
+                self.recording_failure = lab.recording_failure
 
 
 def _print_ending(state: ScreenState) -> None:

@@ -83,3 +83,4 @@ async def _serve(options: LabOptions, launcher: Launcher, origin: ForkRequest | 
             viewers.close()
             await switchover.close()
             directory.remove()
+            _report(recording_failure=switchover.recording_failure)

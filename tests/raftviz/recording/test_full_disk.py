@@ -5,6 +5,7 @@ import io
 import os
 from pathlib import Path
 
+import psutil
 import pytest
 from click.testing import CliRunner
 
@@ -16,6 +17,8 @@ from raftviz.model.events import Warned
 from raftviz.recording import chapters
 from raftviz.recording.chapters import MAGIC, Recorder
 from tests.support.deadline import DEADLINE
+from tests.support.systems import linux_only
+from tests.support.terminal import Explorer
 
 WARNING = f"the recording ends here: {os.strerror(errno.ENOSPC)}"
 SHORT_RUN = "wait leader != 0\nput x 1\n"
@@ -99,3 +102,21 @@ async def test_an_undo_neither_loses_nor_repeats_the_warning(file, start_lab, fa
     await lab.do(f"fork event {before_kill}")
     await lab.do("kill 2")
     assert lab.events_of(Warned) == [Warned(WARNING)]
+
+
+@linux_only("it limits the size of another process's files")
+@pytest.mark.thorough_variants
+@pytest.mark.parametrize("flags", [[], ["--in-process"]], ids=["processes", "in process"])
+def test_the_explorer_warns_when_it_ends(flags, tmp_path):
+    explorer = Explorer("--servers", "1", "--rate", "0", "--record", str(tmp_path / "run"), *flags)
+    try:
+        explorer.until(lambda: explorer.shows("1 of 1 up"))
+        processes = explorer.processes()
+        for process in processes["lab"] or processes["screen"]:
+            process.rlimit(psutil.RLIMIT_FSIZE, (0, 0))
+        explorer.press("q")
+        assert explorer.exit_status(DEADLINE) == 0
+        explorer.read(0)
+        assert explorer.shows(f"warning: the recording ends here: {os.strerror(errno.EFBIG)}")
+    finally:
+        explorer.close()
