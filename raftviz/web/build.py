@@ -33,6 +33,7 @@ from raft.system.signals import interruptible
 from raftviz.api.lab import RecordingError
 from raftviz.environment.extras import missing_extra
 from raftviz.recording.without_notes import without_notes
+from raftviz.web import widths
 from raftviz.web.incremental.cache import BuildCache, Files
 from raftviz.web.incremental.content import with_content
 from raftviz.web.output_folder import foreign_files, install
@@ -129,6 +130,7 @@ def _static_files(recording: Path | None) -> dict[str, bytes]:
     folders = files(__package__) / "page", files("raftviz.share") / "browser"
     contents = {file.name: file.read_bytes() for folder in folders for file in folder.iterdir()}
     del contents[GUARD]
+    contents[widths.TABLE] = widths.table_module()
     if recording is not None:
         try:
             contents[RECORDING] = without_notes(recording.read_bytes())

@@ -3,6 +3,7 @@
 // The DOM renderer of xterm.js leaves gaps between block elements and rebuilds whole rows for every
 // frame. Its element is therefore outside the viewport, where it does not render.
 import { fittingCell } from "./projector.js";
+import { useRichWidths } from "./widths.js";
 import { Terminal } from "./xterm.js";
 
 const WANTED = { columns: 120, rows: 30 }; // on a desktop, unless the type would be too small
@@ -29,7 +30,7 @@ function cellSize(width, height, isPictureOnly) {
 const css = (rgb) => `#${rgb.toString(16).padStart(6, "0")}`;
 
 export class Screen {
-  terminal = new Terminal({ scrollback: 0 });
+  terminal = new Terminal({ scrollback: 0, allowProposedApi: true });
   #area;
   #canvas;
   #send;
@@ -43,6 +44,7 @@ export class Screen {
   constructor(area, send) {
     [this.#area, this.#canvas, this.#send] = [area, area.querySelector("canvas"), send];
     const { terminal } = this;
+    useRichWidths(terminal);
     terminal.open(area.querySelector("div"));
     terminal.textarea.setAttribute("aria-label", "Keys for the cluster");
     terminal.onData(send);
