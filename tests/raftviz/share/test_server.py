@@ -280,6 +280,18 @@ async def test_guests_are_told_that_the_class_has_ended(room: ShareServer) -> No
     assert line.close_code == CLASS_ENDED
 
 
+async def test_an_idle_cluster_sends_its_explorers_a_heartbeat(monkeypatch) -> None:
+    now = 0
+    sent_at = []
+    monkeypatch.setattr("raftviz.share.server.time", SimpleNamespace(monotonic=lambda: now))
+    monkeypatch.setattr("raftviz.share.server.broadcast", lambda *_: sent_at.append(now))
+    room = await ShareServer.open(listen("127.0.0.1"))
+    for now in range(1, 12):  # noqa: B007 - the clock reads it
+        room.send_events(bytes, b"")
+    await room.close()
+    assert sent_at == [5, 10]
+
+
 async def test_an_idle_screen_sends_a_heartbeat_every_five_seconds(monkeypatch) -> None:
     now = 0
     monkeypatch.setattr("raftviz.share.server.time", SimpleNamespace(monotonic=lambda: now))

@@ -8,6 +8,7 @@ from __future__ import annotations
 import asyncio
 import gzip
 import shutil
+import threading
 from collections.abc import Callable, Iterator
 from contextlib import AbstractContextManager
 from importlib.util import find_spec
@@ -405,8 +406,9 @@ def test_a_first_visit_loads_little(page_folder: Path) -> None:
 
 
 @pytest.mark.skipif(not CHROMIUM, reason="needs Chromium")
+@pytest.mark.parametrize("falls_silent", [False, True], ids=["connected", "after an outage"])
 async def test_a_guest_of_a_class_sees_the_teachers_cluster_there(
-    page_folder: Path, tmp_path: Path
+    page_folder: Path, tmp_path: Path, falls_silent: bool
 ) -> None:
     def look(link: str) -> list[str]:
         with browser(tmp_path) as page:
@@ -415,14 +417,21 @@ async def test_a_guest_of_a_class_sees_the_teachers_cluster_there(
             page.ask("Page.navigate", url=page.evaluate("document.getElementById('alone').href"))
             page.until(drawn("leader S2"))
             page.until("document.getElementById('class').textContent === 'Vote: Who leads then?'")
+            if falls_silent:
+                outage.set()
+                page.until(written("#about", "No connection"))
+                outage.clear()
+                page.until(written("#about", "This is the teacher's cluster"))
             return page.errors
 
+    outage = threading.Event()
     room = await ShareServer.open(listen("127.0.0.1"), PageFiles(page_folder))
     room.ballot.ask(Poll("Who leads then?", ("nobody", "another")))
     told = b"".join(map(encode_event, Stream().events(*cluster(5, leader=2, term=3))))
     looking = asyncio.create_task(asyncio.to_thread(look, room.endpoint.link))
     while not looking.done():
-        room.send_events(lambda: told, b"")
+        if not outage.is_set():
+            room.send_events(lambda: told, b"")
         await asyncio.wait({looking}, timeout=0.1)
     await room.close()
     assert looking.result() == []
