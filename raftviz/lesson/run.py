@@ -408,6 +408,14 @@ class LessonRun:
         """Return whether an answer has led on to a step's task, which it never does in a quiz."""
         return index in self.answers and not self._is_quiz
 
+    def was_answered_wrongly(self, index: int) -> bool:
+        """Return whether a step's answer has been judged, and was wrong."""
+        question = self.lesson.steps[index].question
+        choice = self.answers.get(index)
+        if question is None or choice is None or index in self._unjudged:
+            return False
+        return choice != question.answer
+
     def record_answer(self, choice: int | None) -> None:
         """Record a quiz's final answer, or None for a skipped question. Ignore a second answer."""
         self.answers.setdefault(self.index, choice)

@@ -24,6 +24,8 @@ MAX_QUESTION = 60
 """The most characters of a question that stands in for its step's title."""
 FINISHED = "✓"
 """The mark of a finished lesson or step."""
+WRONG = "×"
+"""The mark of a finished step whose answer was wrong, as beside that answer."""
 
 
 class _ListScreen(Dialog):
@@ -131,8 +133,13 @@ def _step_row(run: LessonRun, index: int) -> Text:
     else:
         one_line = " ".join(step.question.text.replace("`", "").split())
         label = printable(one_line, MAX_QUESTION)
-    mark = FINISHED if index in run.done else " "
-    return Text(f"{mark} {index + 1:>2}  {label}")
+    return Text(f"{_step_mark(run, index)} {index + 1:>2}  {label}")
+
+
+def _step_mark(run: LessonRun, index: int) -> str:
+    if index not in run.done:
+        return " "
+    return WRONG if run.was_answered_wrongly(index) else FINISHED
 
 
 def _progress_mark(lesson: Outline, progress: ProgressStore | None) -> str:

@@ -11,6 +11,7 @@ from raftviz.exam.homework import Assignment, HandIn
 from tests.raftviz.web import test_sheet
 from tests.raftviz.web.browser import ROWS, ChromiumPage, browser, drawn
 from tests.raftviz.web.host import Link, served
+from tests.raftviz.web.student import Student
 from tests.raftviz.web.test_sheet import IS_ASKING, PHONE, WHOLE_SHEET, is_in_next_frame
 
 pytestmark = test_sheet.pytestmark
@@ -162,3 +163,15 @@ def test_the_form_keeps_no_id_from_a_wrong_file_a_cancelled_attempt_or_the_link(
 def test_a_link_for_a_class_opens(page, address, query):
     page.open(address + query)
     page.until(f"document.getElementById('loading')?.hidden && {drawn('S1')}")
+
+
+def test_the_list_of_questions_tells_right_answers_from_wrong_ones(page, address, tmp_path):
+    first, second, *_ = HandIn(WEEK, "s39").questions
+    student = Student(page, address, tmp_path)
+    student.open(f"?homework={WEEK}&student=s39")
+    student.confirm("BA"[first.answer != 0])
+    student.go_to(2)
+    student.confirm("ABCDE"[second.answer])
+    page.click("#steps [name=steps]")
+    page.until(drawn("✓  2  "))
+    assert page.evaluate(drawn("×  1  "))
