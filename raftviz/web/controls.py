@@ -324,13 +324,13 @@ class Controls:
             return []
         applies = {
             "restart": not all(server.process.alive for server in view.servers.values()),
-            "heal": bool(network_faults(view)),
+            "heal": any(network_faults(view)),
             "undo": state.prompt.last_command is not None,
         }
         return [name for name in applies if applies[name]]
 
     def _lesson_buttons(self) -> list[Control]:
-        """Return a lesson's row of buttons, of which a phone shows only the beginning.
+        """Return a lesson's row of buttons, of which a phone shows those that fit.
 
         The keys of time come first, where one tap too many lands once a goal is reached.
         """

@@ -7,6 +7,9 @@ from __future__ import annotations
 
 from typing import NamedTuple
 
+from raft.core.events import Role
+from raftviz.model.active_faults.links import network_faults
+from raftviz.model.server_view import ServerView
 from raftviz.tui.actions.gestures import Gestures
 from raftviz.tui.draw.canvas import Canvas
 from raftviz.tui.scene.offers.menus import (
@@ -42,8 +45,6 @@ WITHOUT_BUTTON = (
     *("up", "down", "earlier", "later", "next", "back", "steps", "lessons"),
 )
 """The keys that need a keyboard, or for which the page has another control."""
-NEED_LIVE_SERVER = ("kill", "pause", "timeout")
-"""The keys that can do nothing to a crashed server."""
 STATE_SIZE = 44, 40
 """The columns and the most rows of a server's state. The columns fit a phone."""
 
@@ -92,14 +93,37 @@ def button_of(key: Key, state: ScreenState) -> Control:
 
 
 def disable_if_futile(control: Control, state: ScreenState) -> Control:
-    """Disable a key's button while its server has crashed. Removing it would move the others."""
-    if control.action != "press" or control.argument not in NEED_LIVE_SERVER:
-        return control
-    target = target_of(control.argument, state)
-    server = None if target is None else state.view.servers.get(target)
-    if server is None or server.process.alive:
+    """Disable a key's button while it cannot act. Removing it would move the others."""
+    if control.action != "press" or _can_act(control.argument, state):
         return control
     return control._replace(label=KEYS_BY_NAME[control.argument].label, is_enabled=False)
+
+
+def _can_act(name: str, state: ScreenState) -> bool:
+    """Return whether the key with this name has anything to act on."""
+    match name:
+        case "heal":  # a disabled button would give away that a lesson hides no fault
+            return state.shown.conceals or any(network_faults(state.live.view))
+        case "undo":
+            return state.live.may_have_changes
+        case "fork":
+            return state.past is not None or bool(state.lab.recorded)
+        case "kill" | "pause" | "timeout" | "restart" | "isolate":
+            target = target_of(name, state)
+            server = None if target is None else state.view.servers.get(target)
+            return server is not None and _can_act_on(server, name)
+    return True
+
+
+def _can_act_on(server: ServerView, name: str) -> bool:
+    match name:
+        case "kill" | "pause":
+            return server.process.alive
+        case "timeout":
+            return server.process.is_running and server.role is not Role.LEADER
+        case "restart":
+            return not server.process.alive
+    return True
 
 
 class Menus:

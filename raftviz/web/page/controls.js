@@ -11,6 +11,16 @@ function element(tag, text, properties = {}) {
   return Object.assign(document.createElement(tag), { textContent: text }, properties);
 }
 
+// Below a lesson on a phone, only the task's buttons may begin another row. The menu has the keys that do not fit.
+function fitKeys() {
+  const keys = [...at("keys").querySelectorAll("button:not([name=actions])")];
+  for (const key of keys) key.hidden = false;
+  if (at("sheet").hidden || !document.body.matches(".stacked:not(.touring)")) return;
+  const lastNeeded = keys.findLast((key) => key.matches(".main, .command")) ?? keys[0];
+  const surplus = keys.filter((key) => key.offsetTop < lastNeeded.offsetTop); // Further rows are above.
+  for (const key of surplus) key.hidden = true;
+}
+
 // Return the handlers of the state's parts, by name. "act" sends an action and its argument to Python,
 // and "focusPicture" gives the keyboard back to the terminal. "visit" handles a click on a link to this page,
 // and "leaveFilm" uncovers the explorer.
@@ -59,10 +69,11 @@ export function controls(act, focusPicture, visit, leaveFilm) {
 
   const buttonOf = ([label, action, argument, isPrimary, isEnabled]) => element("button", label, {
     name: argument,
-    className: isPrimary ? "main" : "",
+    className: [isPrimary && "main", label.startsWith(":") && "command"].filter(Boolean).join(" "),
     disabled: !isEnabled,
     onclick: () => (action === "edit" ? edit(argument) : act(action, argument)),
   });
+  new ResizeObserver(() => requestAnimationFrame(fitKeys)).observe(at("touch"));
   for (const button of at("invitation").querySelectorAll("button")) button.onclick = () => act("press", button.name);
   // The list of steps opens in the picture, so the picture must be in sight.
   at("steps").onclick = ({ target }) => target.name === "steps" && at("sheet").classList.remove("asks-on-paper");
@@ -170,9 +181,8 @@ export function controls(act, focusPicture, visit, leaveFilm) {
       Object.assign(at("invitation").querySelector("button"), { name: fault.name, textContent: fault.label, disabled: !hasLeader });
     },
     keys(list) {
-      const row = at("keys"), first = row.firstChild?.name;
-      row.replaceChildren(...list.map(buttonOf));
-      if (row.firstChild?.name !== first) row.scrollLeft = 0; // A task's keys come first.
+      at("keys").replaceChildren(...list.map(buttonOf));
+      fitKeys();
     },
     steps: (list) => at("steps").replaceChildren(...list.map(buttonOf)),
   };

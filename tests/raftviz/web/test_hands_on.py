@@ -77,8 +77,8 @@ class User:
             self.page.drag(point, point)
 
     def click(self, selector):
-        self.page.until(in_sight(selector))
         element = f"document.querySelector({selector!r})"
+        self.page.until(f"{in_sight(selector)} && !{element}.disabled")
         box = self.page.evaluate(f"{element}.getBoundingClientRect().toJSON()")
         self.click_at((box["x"] + box["width"] / 2, box["y"] + box["height"] / 2))
 
