@@ -260,7 +260,7 @@ struct Status {
   problems @17 :List(Problem);
   # What the server currently finds wrong with itself or its peers.
   holdsScans @18 :Bool;
-  # The server answers all pages of a scan from one state (KvQuery in kv.capnp).
+  # The server can answer all pages of a scan from one state (KvQuery.hold in kv.capnp).
   unsavedEntries @19 :UInt64;
   # The number of entries at the end of its log that are not on its disk yet.
   electionTimeout @20 :Float64;

@@ -30,10 +30,6 @@ struct KvCommand {
 struct KvQuery {
   # Get the value of `key`, answered with KvAnswer.value. With `scan`, get all pairs whose keys have
   # the prefix `key`, answered with KvAnswer.pairs.
-  #
-  # If the pairs do not fit into one answer, the server holds the rest: one scan for each connection
-  # and prefix. Request the next page with the last key and a zero byte as `start`, and with `limit`
-  # 0. It is then of the same state as the first page, or else the request is rejected.
 
   key @0 :Data;
   scan @1 :Bool;
@@ -41,6 +37,14 @@ struct KvQuery {
   # A scan begins at this key, inclusive.
   limit @3 :UInt32;
   # The maximum number of pairs; 0: as many as fit into an answer.
+  hold @4 :UInt16;
+  # 0: the scan reads the current state. Otherwise, a number that the client chooses for this scan.
+  # If the pairs do not fit into one answer, the server holds the rest under that number, for this
+  # connection. A server without Status.holdsScans ignores this field and the next.
+  continues @5 :Bool;
+  # Get the next page of the scan `hold`, from the state of its first page, whatever the read's
+  # consistency. `start` must be the last key received and a zero byte. The request is rejected if
+  # the server does not hold that page.
 }
 
 struct KvAnswer {

@@ -8,6 +8,8 @@ for them, so a scan outlasts an election. If that server fails, the scan begins 
 
 from __future__ import annotations
 
+import itertools
+
 from raft.client.handle import Raft
 from raft.core.messages import ServerId
 from raft.errors import InvalidRequestError, RaftError
@@ -17,11 +19,15 @@ from raft.wire.frames import Consistency
 MAX_ATTEMPTS = 3
 """How often a scan of several pages is begun before its error is raised."""
 
+_scans_begun = itertools.count()
+"""Gives different numbers to the scans that share a connection."""
+
 
 async def read_pairs(
     raft: Raft, scan: kv.Scan, timeout: float, consistency: Consistency
 ) -> list[kv.Put]:
     """Return all pairs that ``scan`` asks for. Raises RaftError, TooLongError, DecodeError."""
+    held = kv.HeldScan(scan, 1 + next(_scans_begun) % kv.MAX_SCAN_NUMBER)
     attempts = 0
     while True:
         page = await _read_page(raft, scan, timeout, consistency)
@@ -31,22 +37,22 @@ async def read_pairs(
         attempts += 1
         try:
             server = raft.preferred or (await raft.status(timeout=timeout)).server
-            return await _read_from(server, raft, scan, timeout, consistency)
+            return await _read_from(server, raft, held, timeout, consistency)
         except RaftError:
             if attempts == MAX_ATTEMPTS:
                 raise
 
 
 async def _read_from(
-    server: ServerId, raft: Raft, scan: kv.Scan, timeout: float, consistency: Consistency
+    server: ServerId, raft: Raft, held: kv.HeldScan, timeout: float, consistency: Consistency
 ) -> list[kv.Put]:
     """Read all pages from one server. Raises RaftError unless they are of one state."""
+    scan = held.scan
     before = await raft.status(server, timeout)
-    page = await _read_page(raft, scan, timeout, consistency, server)
+    page = await _read_page(raft, held, timeout, consistency, server)
     pairs = list(page.pairs)
     while page.more and not 0 < scan.limit <= len(pairs):
-        # Without a limit, a server refuses a page that it does not hold.
-        following = kv.Scan(scan.prefix, page.next_start)
+        following = kv.HeldScan(kv.Scan(scan.prefix, page.next_start), held.number, continues=True)
         page = await _read_page(raft, following, timeout, Consistency.STALE, server)
         pairs += page.pairs
     if not before.holds_scans:
@@ -61,7 +67,7 @@ async def _read_from(
 
 async def _read_page(
     raft: Raft,
-    scan: kv.Scan,
+    scan: kv.Scan | kv.HeldScan,
     timeout: float,
     consistency: Consistency,
     server: ServerId | None = None,

@@ -1,17 +1,14 @@
-"""Answers all pages of a scan of the key-value store from one state.
+"""Answers all pages of a ``HeldScan`` from one state of the key-value store.
 
-If a scan's pairs do not fit in one answer, the server holds the rest for that connection. It holds
+If its pairs do not fit in one answer, the server holds the rest for that connection. It holds
 references, not copies, so a held pair costs more memory only once a write has replaced it. Writes
-neither wait for a scan nor end it.
-
-A scan *continues* another if it has the same prefix, and starts at the smallest key after the last
-one that was sent. Without a limit, such a scan is refused if the server does not hold its pairs,
-because the current state would not match the earlier pages.
+neither wait for a scan nor end it. A plain ``Scan`` is an ordinary query, and does not come here.
 """
 
 from __future__ import annotations
 
 from dataclasses import dataclass
+from typing import NamedTuple
 
 from raft.clock import host_time
 from raft.core.ready import Declined, Refusal
@@ -31,8 +28,15 @@ IDLE_SECONDS = 2.0
 _NO_ROOM = Declined(Refusal.BUSY, "other scans use all the memory that a server has for scans")
 _NOT_HELD = Rejected(
     "this server does not hold the state from which the scan's earlier pages were read: "
-    "repeat the scan from its first page, or give it a limit to read the current state"
+    "repeat the scan from its first page"
 )
+
+
+class _Key(NamedTuple):
+    """A connection, and the number that its client has given to a scan."""
+
+    owner: object
+    number: int
 
 
 @dataclass(slots=True)
@@ -50,22 +54,22 @@ class Scans:
 
     def __init__(self, store: kv.KeyValue) -> None:
         self._store = store
-        self._held: dict[tuple[object, bytes], _Held] = {}
-        """At most one scan for each owner and prefix."""
+        self._held: dict[_Key, _Held] = {}
 
-    def answer(self, owner: object, scan: kv.Scan) -> bytes | Rejected | Declined:
-        """Return the encoded page that ``scan`` asks for, or why it is refused."""
-        held = self._held.pop((owner, scan.prefix), None)
-        if held is not None and held.start == scan.start:
-            page = held.rest.take_page(scan.limit)
-            if held.rest:
-                self._hold(owner, scan.prefix, held.rest, page, held.size)
-            return kv.encode_answer(page)
-        if scan.is_continuation and not scan.limit:
+    def answer(self, owner: object, request: kv.HeldScan) -> bytes | Rejected | Declined:
+        """Return the encoded page that ``request`` asks for, or why it is refused."""
+        key = _Key(owner, request.number)
+        held = self._held.pop(key, None)
+        if not request.continues:
+            return self._begin(key, request.scan)
+        if held is None or held.start != request.scan.start:
             return _NOT_HELD
-        return self._begin(owner, scan)
+        page = held.rest.take_page(request.scan.limit)
+        if held.rest:
+            self._hold(key, held.rest, page, held.size)
+        return kv.encode_answer(page)
 
-    def _begin(self, owner: object, scan: kv.Scan) -> bytes | Declined:
+    def _begin(self, key: _Key, scan: kv.Scan) -> bytes | Declined:
         page = self._store.scan(scan)
         if (following := scan.after(page)) is not None:
             rest = self._store.freeze(following)
@@ -74,13 +78,11 @@ class Scans:
                 self._drop_idle()
             if not self._has_room(size):
                 return _NO_ROOM
-            self._hold(owner, scan.prefix, rest, page, size)
+            self._hold(key, rest, page, size)
         return kv.encode_answer(page)
 
-    def _hold(
-        self, owner: object, prefix: bytes, rest: kv.FrozenRange, sent: kv.Pairs, size: int
-    ) -> None:
-        self._held[owner, prefix] = _Held(rest, sent.next_start, size, host_time())
+    def _hold(self, key: _Key, rest: kv.FrozenRange, sent: kv.Pairs, size: int) -> None:
+        self._held[key] = _Held(rest, sent.next_start, size, host_time())
 
     def _has_room(self, size: int) -> bool:
         used = sum(held.size for held in self._held.values())
@@ -92,7 +94,7 @@ class Scans:
 
     def forget(self, owner: object) -> None:
         """Drop the scans of a client that has disconnected."""
-        self._held = {key: held for key, held in self._held.items() if key[0] is not owner}
+        self._held = {key: held for key, held in self._held.items() if key.owner is not owner}
 
 
 def scans_of(machine: StateMachine) -> Scans | None:

@@ -1,4 +1,4 @@
-"""A scan of several pages is one state. Pages are small, and time is simulated."""
+"""A held scan of several pages is one state. Pages are small, and time is simulated."""
 
 import asyncio
 import itertools
@@ -7,6 +7,7 @@ import pytest
 
 from raft import BusyError, Consistency, InvalidRequestError, RaftError
 from raft.cli import client_commands
+from raft.client.scan import read_pairs
 from raft.deterministic.loop import simulate
 from raft.machine import kv
 from tests.support.simulated_store import ask, change, simulated_store
@@ -88,44 +89,66 @@ def test_a_server_that_holds_no_scans_gives_one_state_or_an_error(monkeypatch, c
     assert capsysbinary.readouterr().out == b""
 
 
-def test_only_the_server_of_the_first_page_answers_the_next():
+def next_page(page, number=1):
+    return kv.HeldScan(kv.Scan().after(page), number, continues=True)
+
+
+def test_only_the_server_of_the_first_page_continues_a_held_scan():
     async def main():
         async with simulated_store() as (_, client):
             await put_all(client, b"first")
-            following = kv.Scan(b"", (await ask(client, kv.Scan(), 1)).pairs[-1].key + b"\0")
+            following = next_page(await ask(client, kv.HeldScan(kv.Scan(), 1), 1))
             await put_all(client, b"later")
             with pytest.raises(InvalidRequestError, match="repeat the scan from its first page"):
                 await ask(client, following, 2)
             assert {pair.value for pair in (await ask(client, following, 1)).pairs} == {b"first"}
+            with pytest.raises(InvalidRequestError, match="does not hold"):
+                await ask(client, following, 1)
 
     simulate(main())
 
 
-def test_pages_that_end_at_their_limit_are_current():
+@pytest.mark.parametrize("limit", [0, 1, 7])
+@pytest.mark.parametrize("server", [1, 2], ids=["same server", "another server"])
+def test_each_page_of_a_plain_scan_is_current(server, limit):
+    async def main():
+        async with simulated_store() as (_, client):
+            await put_all(client, b"first")
+            page = await ask(client, kv.Scan(limit=limit), 1)
+            await put_all(client, b"later")
+            following = kv.Scan(b"", page.next_start, limit)
+            return len(page.pairs), await ask(client, following, server)
+
+    count, second_page = simulate(main())
+    assert second_page.pairs[0] == kv.Put(KEYS[count], b"later")
+
+
+def test_two_scans_share_a_client():
     async def main():
         async with simulated_store(1) as (_, client):
             await put_all(client, b"first")
-            await ask(client, kv.Scan(limit=1))
-            await put_all(client, b"later")
-            return await ask(client, kv.Scan(b"", KEYS[0] + b"\0", limit=1))
+            scans = (read_pairs(client, kv.Scan(), 5.0, Consistency.LINEARIZABLE) for _ in range(2))
+            return await asyncio.gather(*scans)
 
-    assert simulate(main()).pairs == (kv.Put(KEYS[1], b"later"),)
+    assert simulate(main()) == [[kv.Put(*pair) for pair in FIRST_STATE.items()]] * 2
 
 
 def test_a_scan_waits_for_memory_until_another_is_idle_or_disconnected(monkeypatch):
     monkeypatch.setattr("raft.server.scans.MAX_HELD_BYTES", 3 * PAGE_BYTES)  # one scan's worth
+    held = kv.HeldScan(kv.Scan(), 1)
 
     async def main():
         async with simulated_store(1) as (cluster, client):
             await put_all(client, b"first")
-            page = await ask(client, kv.Scan(), 1)
+            page = await ask(client, held, 1)
             async with cluster.new_client() as other:
                 with pytest.raises(BusyError, match="other scans"):
-                    await ask(other, kv.Scan(), 1)
-                assert await ask(other, kv.Scan()) == page  # retried until the first is idle
+                    await ask(other, held, 1)
+                assert await ask(other, kv.Scan(), 1) == page  # a plain scan needs no memory
+                assert await ask(other, held) == page  # retried until the first is idle
                 with pytest.raises(InvalidRequestError, match="does not hold"):
-                    await ask(client, kv.Scan().after(page), 1)
+                    await ask(client, next_page(page), 1)
             await client.status(1)
-            assert await ask(client, kv.Scan(), 1) == page
+            assert await ask(client, held, 1) == page
 
     simulate(main())
