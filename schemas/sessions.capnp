@@ -44,6 +44,15 @@ struct SessionsSnapshot {
   # The snapshot of the wrapped state machine.
 }
 
+struct InitialSnapshot {
+  # A SessionsSnapshot with one more field. A reader may treat it as a SessionsSnapshot.
+
+  sessions @0 :List(SessionState);
+  machine @1 :Data;
+  isInitial @2 :Bool;
+  # No command had been applied. A state machine that is in this state need not restore it.
+}
+
 struct SessionState {
   session @0 :UInt64;
   firstUnanswered @1 :UInt64;

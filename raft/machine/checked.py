@@ -7,7 +7,6 @@ The error names the entry, and tells the operator that no server can skip it.
 from __future__ import annotations
 
 import contextlib
-import logging
 from asyncio import CancelledError
 from collections.abc import Iterator
 
@@ -27,19 +26,12 @@ _MAX_REFUSAL = 1000
 A longer reason is shortened before it is sent to the client.
 """
 
-_log = logging.getLogger(__name__)
-
 
 class CheckedMachine:
-    """A wrapper for an application's ``StateMachine`` that raises only StateMachineError.
+    """A wrapper for an application's ``StateMachine`` that raises only StateMachineError."""
 
-    ``gets_initial_state`` says that a snapshot may hold the state before the first command. Many a
-    ``restore`` was never tried on that, and a machine that is in this state does not depend on it.
-    """
-
-    def __init__(self, machine: StateMachine, *, gets_initial_state: bool = False) -> None:
+    def __init__(self, machine: StateMachine) -> None:
         self._machine = machine
-        self._gets_initial_state = gets_initial_state
         self.answer_size = answer_measure(machine)
 
     def check(self, command: bytes) -> str | None:
@@ -88,25 +80,8 @@ class CheckedMachine:
     @in_steps
     def restore(self, snapshot: bytes) -> Iterator[None]:
         """Restore the machine from a snapshot."""
-        # A ``restore`` that splits no bytes at a separator would find one empty item.
-        if not snapshot and self._is_in_state(snapshot):
-            return
-        try:
-            with _failures(f"when it restored a snapshot of {len(snapshot)} bytes"):
-                yield from restore_steps(self._machine, snapshot)
-        except StateMachineError as error:
-            if not self._is_in_state(snapshot):
-                raise
-            _log.warning("%s; the server continues, since the machine has that state", error)
-
-    def _is_in_state(self, snapshot: bytes) -> bool:
-        """Return whether the machine is known to need no ``restore`` of ``snapshot``."""
-        if not self._gets_initial_state:
-            return False
-        try:
-            return self.snapshot() == snapshot
-        except StateMachineError:
-            return False
+        with _failures(f"when it restored a snapshot of {len(snapshot)} bytes"):
+            yield from restore_steps(self._machine, snapshot)
 
 
 @contextlib.contextmanager
