@@ -57,7 +57,7 @@ async def why_not_committing(raft: Raft, leader: Status, timeout: float) -> list
         disks = await asyncio.gather(*(_why_not_writing(raft, voter) for voter in voters))
         failed = f"server {leader.server} leads, but did not complete a write ({error})"
         return [*filter(None, disks), failed]
-    return await asyncio.gather(*(_why_behind(raft, *each) for each in behind.items()))
+    return await asyncio.gather(*(_why_behind(raft, *each, timeout) for each in behind.items()))
 
 
 async def _commit_entry(raft: Raft, leader: ServerId, deadline: Deadline) -> None:
@@ -90,9 +90,9 @@ async def _wait_for_voters(
                 del rounds[voter]
             else:
                 rounds[voter] = _Round(progress.last_index, Deadline(seconds), is_first=False)
-        if not rounds or deadline.left < LOOK_SECONDS:
+        if not rounds or deadline.left <= 0:
             return rounds
-        await asyncio.sleep(LOOK_SECONDS)
+        await asyncio.sleep(min(LOOK_SECONDS, deadline.left))
         progress = await _read_progress(raft, leader.server, timeout)
 
 
@@ -110,29 +110,44 @@ def _saved_index(status: Status) -> Index:
     return Index(status.last_index - status.unsaved_entries)
 
 
+async def _disk_problem(raft: Raft, status: Status) -> str:
+    """Return a clause if a voter's next entry stays off its disk for a round, or else "".
+
+    A single status proves nothing, because any write takes time. Raises RaftError.
+    """
+    if not status.unsaved_entries:
+        return ""
+    await asyncio.sleep(ROUND_SECONDS)
+    later = await raft.status(status.server, _DIAGNOSIS_SECONDS)
+    is_stuck = later.unsaved_entries and _saved_index(later) <= _saved_index(status)
+    return _not_written(later) if is_stuck else ""
+
+
 async def _why_not_writing(raft: Raft, voter: ServerId) -> str:
-    """Return a clause if a voter is silent or has entries that are not on its disk, or else ""."""
+    """Return a clause if a voter is silent or does not write to its disk, or else ""."""
     try:
-        status = await raft.status(voter, _DIAGNOSIS_SECONDS)
+        return await _disk_problem(raft, await raft.status(voter, _DIAGNOSIS_SECONDS))
     except RaftError:
         return _silent(voter)
-    return _not_written(status) if status.unsaved_entries else ""
 
 
-async def _why_behind(raft: Raft, voter: ServerId, unfinished: _Round) -> str:
+async def _why_behind(raft: Raft, voter: ServerId, unfinished: _Round, timeout: float) -> str:
     """Return a clause that says at which step a voter's round has stopped."""
     if not unfinished.is_first:
         return f"server {voter} does not keep up with the leader's log"
+    goal = unfinished.goal
     try:
         status = await raft.status(voter, _DIAGNOSIS_SECONDS)
+        if _saved_index(status) < goal and (problem := await _disk_problem(raft, status)):
+            return problem
     except RaftError:
         return _silent(voter)
-    goal = unfinished.goal
-    if _saved_index(status) >= goal:
-        return f"server {voter} has entry {goal}, but the leader has no acknowledgement of it"
-    if status.unsaved_entries:
-        return _not_written(status)
-    return f"server {voter} has received the log only up to entry {status.last_index} of {goal}"
+    if status.last_index < goal:
+        return f"server {voter} has received the log only up to entry {status.last_index} of {goal}"
+    return (
+        f"server {voter} has entry {goal}, but the leader had no acknowledgement of it "
+        f"within the timeout of {timeout:g} s"
+    )
 
 
 def _silent(voter: ServerId) -> str:

@@ -72,6 +72,17 @@ def test_a_disk_that_will_hang_at_its_next_write_fails(role, count):
     simulate(main())
 
 
+def test_a_short_timeout_does_not_blame_a_disk_that_writes():
+    async def main():
+        async with simulated_store() as (cluster, client):
+            _, follower = await leader_and_follower(cluster, client)
+            delay_saves(cluster.disks[follower], 0.1)
+            with pytest.raises(CannotError, match=r"within the timeout of 0\.05 s$"):
+                await print_status(client, 0.05, check=True)
+
+    simulate(main())
+
+
 def test_a_follower_whose_replies_are_dropped_fails():
     async def main():
         async with simulated_store() as (cluster, client):
