@@ -104,6 +104,19 @@ async def are_aliases(address: str, other: str) -> bool:
         return False
 
 
+def are_aliases_blocking(address: str, other: str) -> bool:
+    """Return the same as ``are_aliases``, for a caller that cannot wait in an event loop."""
+    try:
+        return not _resolve_blocking(address).isdisjoint(_resolve_blocking(other))
+    except (OSError, UnicodeError):
+        return False
+
+
+def _resolve_blocking(address: str) -> set[object]:
+    found = socket.getaddrinfo(*parse_address(address), type=socket.SOCK_STREAM)
+    return {socket_address for *_, socket_address in found}
+
+
 def _is_ip(host: str) -> bool:
     try:
         ipaddress.ip_address(host)

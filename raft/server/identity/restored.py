@@ -15,6 +15,7 @@ from raft.core.messages import EntryKind, ServerId
 from raft.core.quorum import majority
 from raft.storage.base import Recovered
 from raft.storage.formats.known_disks import KnownDisks
+from raft.transport.addresses import are_aliases_blocking, may_be_aliases
 
 
 def can_recover(
@@ -31,11 +32,17 @@ def can_recover(
     def is_in_place(peer: ServerId) -> bool:
         if peer not in given or not latest.address(peer):
             return True
-        is_logged = any(known.address(peer) == given[peer] for known in configurations)
-        return is_logged or disks.once_had(peer, given[peer])
+        logged = {known.address(peer) for known in configurations}
+        if given[peer] in logged or disks.once_had(peer, given[peer]):
+            return True
+        return any(_is_other_spelling(given[peer], address) for address in logged)
 
     others = set(latest.members) - {config.server}
     return latest.is_quorum(set(filter(is_in_place, others)), majority)
+
+
+def _is_other_spelling(given: str, logged: str) -> bool:
+    return may_be_aliases(given, logged) and are_aliases_blocking(given, logged)
 
 
 def _configurations(stored: Recovered) -> list[Configuration]:

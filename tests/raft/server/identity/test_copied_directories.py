@@ -1,16 +1,25 @@
 """Real data directories that are copied, restored and moved, under servers in simulated time."""
 
 import asyncio
+import errno
 import shutil
 from contextlib import closing
+from pathlib import Path
 
 import pytest
 
-from raft import Raft, StorageError, Wal
+from raft import Config, NoLeaderError, Raft, StorageError, Wal
 from raft.cli import client_commands, command_line
 from raft.cli.client_commands import CannotError
 from raft.core.log import HardState
 from raft.deterministic.loop import simulate
+from raft.server.identity.restored import can_recover
+from raft.server.server import VERIFY_SECONDS
+from raft.storage import original
+from raft.storage.base import Recovered
+from raft.storage.disk import RealDisk
+from raft.storage.formats.known_disks import KnownDisks
+from raft.storage.reading import read_directory
 from tests.raft.server.identity.hosts import (
     ELSEWHERE,
     GIVE_UP,
@@ -47,6 +56,10 @@ async def found(cluster):
 
 def files(directory):
     return {path.name: path.read_bytes() for path in directory.iterdir()}
+
+
+def is_copy(directory):
+    return original.is_copy(RealDisk(), read_directory(RealDisk(), Path(directory)))
 
 
 def replace_directory(backup, directory):
@@ -88,6 +101,60 @@ def test_a_member_on_a_backup_loses_no_write(restore, is_live, tmp_path):
     simulate(main())
 
 
+@pytest.mark.parametrize("is_idle", [False, True], ids=["busy", "idle"])
+def test_a_live_backup_that_is_copied_over_a_crashed_server_is_noticed(
+    is_idle, tmp_path, monkeypatch
+):
+    monkeypatch.setattr(Wal, "finish", lambda _: None)  # as after kill -9
+
+    async def main():
+        async with hosts((1,)) as cluster:
+            await found(cluster)
+            if not is_idle:
+                await cluster.write(b"second")
+            shutil.copytree("d1", "backup")
+            await cluster.write(b"paid")
+            if not is_idle:
+                await asyncio.sleep(VERIFY_SECONDS)
+            await cluster.stop(1)
+
+    simulate(main())
+    assert not is_copy("d1")
+    overwrite_files(tmp_path / "backup", tmp_path / "d1")
+    assert is_copy("d1")
+
+
+@pytest.mark.parametrize("renames", [0, 1])
+def test_a_renewal_that_ends_early_leaves_a_true_mark(renames):
+    class Fails(RealDisk):
+        renames_left = None
+
+        def rename(self, old, new):
+            if self.renames_left == 0:
+                raise OSError(errno.EIO, "power cut")
+            if self.renames_left:
+                self.renames_left -= 1
+            super().rename(old, new)
+
+    disk = Fails()
+    with closing(Wal("d1", "test", 1, disk)) as store:
+        store.distrust_copies(lambda *_: False)
+        store.load()
+        disk.renames_left = renames
+        store.save(HardState(1), 0, ())
+    assert not is_copy("d1")
+    assert is_copy(shutil.copytree("d1", "backup"))
+
+
+def test_a_peer_under_another_spelling_of_its_address_has_not_moved():
+    addresses = tuple((server, f"127.0.0.1:700{server}") for server in THREE)
+    config = Config(3, THREE, addresses=addresses)
+    stored = Recovered(HardState(), (), None)
+    assert can_recover(config, {2: "localhost:7002"}, stored, KnownDisks())
+    assert not can_recover(config, {2: "localhost:7012"}, stored, KnownDisks())
+    assert not can_recover(config, {2: "127.0.0.2:7002"}, stored, KnownDisks())
+
+
 @pytest.mark.parametrize("founders", [(1,), (1, 2), THREE], ids=str)
 def test_a_copied_cluster_starts_only_once_its_move_is_confirmed(founders, tmp_path):
     async def main():
@@ -122,6 +189,10 @@ def test_a_false_alarm_on_every_server_loses_nothing(tmp_path, capsys, caplog):
             async with Raft(cluster.addresses(), cluster.name, SECRET) as client:
                 with pytest.raises(CannotError):
                     await client_commands.print_status(client, GIVE_UP, check=True)
+                with pytest.raises(NoLeaderError, match="is a copy") as failure:
+                    await client.propose(b"x", GIVE_UP)
+                assert f"delete {tmp_path / 'copy1' / MARK}," in str(failure.value)
+                assert "longer timeout" not in failure.value.advice
             await cluster.stop(1, 2)
             for server in (1, 2):
                 (tmp_path / f"copy{server}" / MARK).unlink()
@@ -192,6 +263,6 @@ def test_a_users_file_is_not_overwritten(name, tmp_path):
 def test_inspect_mentions_a_copy(capsys):
     run_alone()
     shutil.copytree("d1", "backup")
-    for directory, is_copy in (("d1", False), ("backup", True)):
+    for directory, is_mentioned in (("d1", False), ("backup", True)):
         assert command_line.main(["inspect", directory]) == 0
-        assert ("the directory is a copy" in capsys.readouterr().out) == is_copy
+        assert ("the directory is a copy" in capsys.readouterr().out) == is_mentioned
