@@ -15,6 +15,7 @@ from collections import defaultdict
 from dataclasses import dataclass
 from datetime import date
 from decimal import Decimal
+from pathlib import Path
 
 from raft import StateMachine
 
@@ -473,3 +474,35 @@ class InsertsOnQuery(StateMachine):
 
     def restore(self, snapshot):
         self.indexes = pickle.loads(snapshot)
+
+
+class ThreadLocal(Words):
+    def __init__(self):
+        super().__init__()
+        self.local = threading.local()
+        self.local.handle = "open"
+
+    def snapshot(self):
+        assert self.local.handle
+        return super().snapshot()
+
+
+class Ledger(StateMachine):
+    """Keeps its state only in a file."""
+
+    def __init__(self):
+        Path("ledger").touch()
+
+    def apply(self, index, command):
+        with Path("ledger").open("ab") as file:
+            file.write(command)
+        return self.snapshot()
+
+    def query(self, query):
+        return self.snapshot()
+
+    def snapshot(self):
+        return Path("ledger").read_bytes()
+
+    def restore(self, snapshot):
+        Path("ledger").write_bytes(snapshot)
