@@ -119,6 +119,9 @@ def test_undo_and_fork_of_a_long_run_show_its_whole_history():
         before = screen.panels()
         screen.give("isolate leader")
         screen.give("advance 500ms")
+        checkpoints = screen.explorer.travel.lab._switchover.checkpoints
+        screen.wait_for(checkpoints.caught_up.wait())
+        assert checkpoints._all  # the undo borrows its history
 
         assert screen.give("undo").ok
         assert_same(before, screen.panels())
@@ -163,6 +166,19 @@ def test_undo_names_the_processes_of_the_new_servers():
         screen.give("undo")
         process = screen.state.view.servers[1].process
         assert (process.pid, process.port) == (pid, port)
+
+
+@pytest.mark.processes
+@pytest.mark.thorough
+async def test_lab_process_says_how_far_a_fork_repeats_the_run(start_lab):
+    lab = await start_lab(seed=1, servers=1, rate=0)
+    for command in "advance 400ms", "put x 1", "advance 100ms":
+        last = (await lab.ask(command)).sequence
+    forked = await lab.ask("fork now without put x 1")
+    repetition = (await lab.client.recall(forked.sequence)).repetition
+    assert (repetition.first, repetition.commands) == (1, 1)
+    assert repetition.time == pytest.approx(0.4)
+    assert last <= repetition.last < forked.sequence
 
 
 def test_what_if_shows_the_history_of_the_changed_run():
