@@ -185,7 +185,7 @@ class Parser:
         self._need(":")
         no = self._expression()
         evaluate = build.conditional(test.evaluate, yes.evaluate, no.evaluate)
-        return _Part(evaluate, types.one_of([yes.type, no.type]))
+        return _Part(evaluate, types.conditional(yes.type, no.type))
 
     def _binary(self, precedence: int) -> _Part:
         self._depth += 1

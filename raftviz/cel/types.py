@@ -94,8 +94,15 @@ def one_of(types: Sequence[Type]) -> Type:
     first = types[0]
     if all(each is first for each in types):
         return first
+    if not all(each.literals for each in types):
+        return Type(first.kind)
     literals = dict.fromkeys(value for each in types for value in each.literals)
     return Type(first.kind, literals=tuple(literals))
+
+
+def conditional(yes: Type, no: Type) -> Type:
+    """Return the type of ``test ? yes : no``. A branch may rightly be a value that nothing has."""
+    return _without_literals(one_of([yes, no]))
 
 
 def member(owner: Type, name: str) -> Type:
@@ -111,7 +118,7 @@ def indexed(owner: Type, index: Type) -> Type:
 
 
 def _without_literals(of: Type) -> Type:
-    """Forget the constants of a list or map, of which an index selects only one."""
+    """Forget the constants among which an index or a test selects only one."""
     return Type(of.kind) if of.literals else of
 
 
