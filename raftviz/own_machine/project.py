@@ -28,7 +28,7 @@ _TOOL_FOLDERS = frozenset(
         "node_modules",
     }
 )
-_MARKS_OF_TOOL_FOLDERS = "pyvenv.cfg", "conda-meta", CACHE_TAG
+_MARKS_OF_ENVIRONMENTS = "pyvenv.cfg", "conda-meta"
 
 
 class ProjectTooLargeError(Exception):
@@ -99,27 +99,30 @@ class _Search:
             folder = self._unlisted.popleft()
             for path in self._contents(folder.path):
                 part = path if folder.path in self._tops else folder.part
-                yield from self._visit(path, part)
+                if not _belongs_to_tool(path):
+                    yield from self._visit(path, part)
 
     def _contents(self, folder: Path) -> list[Path]:
-        """Return a folder's entries. Of a home folder, which is no project, only visible files."""
+        """Return a folder's entries. Of a home folder, which is no project, only visible ones.
+
+        Its subfolders count only if a link has asked for them.
+        """
         try:
             paths = [folder / name for name in sorted(os.listdir(folder))]
         except OSError:
             return []
         if folder != self._home:
             return paths
-        return [path for path in paths if os.path.isfile(path) and not path.name.startswith(".")]
+        visible = [path for path in paths if not path.name.startswith(".")]
+        return list(filter(os.path.isfile, visible)) if folder in self._tops else visible
 
     def _visit(self, path: Path, part: Path) -> Iterator[ProjectEntry]:
-        if path in self._found or path.name in _TOOL_FOLDERS:
+        if path in self._found:
             return
         self._found.add(path)
         if os.path.islink(path):
             yield ProjectEntry(path, PathKind.LINK, part)
-            target = real_path(path)
-            if not any(top.is_relative_to(target) for top in self._tops):
-                yield from self._visit(target, part)
+            yield from self._visit(real_path(path), part)
         elif not os.access(path, os.R_OK):
             return
         elif os.path.isfile(path):
@@ -130,5 +133,12 @@ class _Search:
             yield folder
 
     def _is_left_out(self, folder: Path) -> bool:
-        is_tools = any(os.path.exists(folder / mark) for mark in _MARKS_OF_TOOL_FOLDERS)
-        return is_tools or folder == self._servers_folder
+        """Return whether a folder is not copied even as the target of a link."""
+        is_environment = any(os.path.exists(folder / mark) for mark in _MARKS_OF_ENVIRONMENTS)
+        return is_environment or folder == self._servers_folder
+
+
+def _belongs_to_tool(path: Path) -> bool:
+    """Return whether a path is copied only as the target of a link."""
+    is_cache = os.path.exists(path / CACHE_TAG) and not os.path.islink(path)
+    return is_cache or path.name in _TOOL_FOLDERS

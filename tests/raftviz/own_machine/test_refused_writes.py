@@ -1,7 +1,10 @@
 """Which calls of a machine fail, because they would change a file of the user's."""
 
+import os
 import sqlite3
+import tempfile
 from contextlib import closing
+from pathlib import Path
 
 import pytest
 
@@ -50,6 +53,7 @@ ALLOWED = [
     "with tempfile.TemporaryDirectory() as name: sqlite3.connect(f'{name}/a').execute('vacuum')",
     "Path(tempfile.gettempdir(), 'fixed').write_text('')",
     "multiprocessing.Lock()",
+    "multiprocessing.Value('i')",
 ]
 
 MACHINE = """
@@ -110,3 +114,14 @@ def test_a_machine_changes_only_its_copy_and_temporary_files(tmp_path):
         assert f"{call} is allowed" in result.stdout
     for call in REFUSED:
         assert f"{call} is refused" in result.stdout
+
+
+@pytest.mark.skipif(not os.access("/dev/shm", os.W_OK), reason="needs /dev/shm")
+def test_a_file_below_dev_is_no_device(tmp_path):
+    with tempfile.TemporaryDirectory(dir="/dev/shm") as mine:
+        file = Path(mine, "file")
+        file.write_text("mine")
+        create(tmp_path, {"tries.py": MACHINE.format(mine=mine, calls=["FILE.unlink()"])})
+        result = run("tries.py:Tries", "propose a", servers=1, cwd=tmp_path)
+        assert file.read_text() == "mine"
+    assert "FILE.unlink() is refused" in result.stdout
