@@ -7,13 +7,13 @@ notes, and a challenge has the traits of its solution in place of the commands.
 from __future__ import annotations
 
 import hashlib
-import re
 
 from raftviz.lesson import library
 from raftviz.lesson.lesson import LessonError, Step
 from raftviz.lesson.parsing.front_matter import FORMAT_WITH_COPIES, read_format
 from raftviz.lesson.parsing.parser import parse
 from raftviz.lesson.parsing.sections import FENCE, FRONT, split_block, split_front, split_sections
+from raftviz.lesson.public_markdown import public_markdown
 from raftviz.lesson.table import Source, Table
 from raftviz.lesson.toml_text import toml_lines
 from raftviz.lesson.traits import traits_of
@@ -23,19 +23,6 @@ _TEACHERS_KEYS_OF_CHALLENGE = (*_TEACHERS_KEYS, "solution", "moves", "rule")
 """Besides the solution, the keys that can hint at it, and that no attempt at a challenge reads."""
 _STAMP = f"{FRONT}\n# The students' copy of a lesson, written by raftviz. Checksum: "
 _CHECKSUM_DIGITS = 16
-_CODE_OR_PRIVATE = re.compile(
-    r"""
-    (?P<code>
-        ^[ ]*+(?P<fence>```|~~~)[^`\n]*+\n .*? ^[ ]*+(?P=fence)
-        | (?<![`\\])(?P<ticks>`++) (?:(?!\n\n).)+? (?<!`)(?P=ticks)(?!`)
-    )
-    | <!-- .*? -->
-    | ^\[[^\]\n]*+\]:[ ]*+(?:\#|<>)[ ][^\n]*+       # a comment in the form of a link's definition
-    | (?P<image>!\[[^\]\n]*+\]) \((?:[^()\n]|\([^()\n]*+\))*+\)
-    """,
-    re.DOTALL | re.MULTILINE | re.VERBOSE,
-)
-"""In Markdown: code, which stays as it is, or else a comment, or an image with its path."""
 
 
 def students_copy(text: str, file: str) -> str:
@@ -49,7 +36,7 @@ def students_copy(text: str, file: str) -> str:
     for section, step in zip(split_sections(source, front_end), lesson.steps, strict=True):
         table, prose = split_block(source, section)
         block = [f"{FENCE}toml", *toml_lines(_step_values(table, prose, step)), FENCE]
-        lines += ["", f"## {section.title}", "", *block, "", _public_prose(prose)]
+        lines += ["", f"## {section.title}", "", *block, "", public_markdown(prose)]
     copy = _stamped("\n".join(lines) + "\n")
     # The copy can exceed a limit, and a step may have no text but a comment.
     library.read(file, copy.encode(), f"the students' copy of {file}")
@@ -76,20 +63,9 @@ def _step_values(table: Table, prose: str, step: Step) -> dict[str, object]:
     if not step.par:
         return table.values_without(_TEACHERS_KEYS)
     values = table.values_without(_TEACHERS_KEYS_OF_CHALLENGE)
-    shown = "\n".join((*toml_lines(values), _public_prose(prose)))
+    shown = "\n".join((*toml_lines(values), public_markdown(prose)))
     traits = traits_of(step)
     # A key of the store matters only where a text names it, and any other would be a clue.
     keys = sorted(key for key in traits.keys if f"`{key}`" in shown)
     values["withheld"] = {"time": traits.time.value, "uses_log": traits.uses_log, "keys": keys}
     return values
-
-
-def _public_prose(markdown: str) -> str:
-    """Return a step's text without its comments, and without the paths of its images."""
-    return _CODE_OR_PRIVATE.sub(_public_part, markdown).strip()
-
-
-def _public_part(found: re.Match[str]) -> str:
-    if found["image"]:
-        return f"{found['image']}()"
-    return found["code"] or ""

@@ -71,6 +71,25 @@ def test_a_comment_in_code_is_no_comment():
     assert copy_of(lesson(text=f"{text}\n<!-- not `this` -->")).steps[0].narrative == text
 
 
+@pytest.mark.parametrize(
+    ("text", "public"),
+    [
+        ("![logs][fig]\n\n[fig]: /home/SECRET/a.png", "![logs]()"),
+        ("> ![two\n> lines](file:///SECRET.png)", "> ![two\nlines]()"),
+        ('A <IMG alt=">" src="/home/SECRET/b.png">.', "A <img>."),
+        ('A\n\n[note]: SECRET "the answer"', "A"),
+        ("A\n\n[//]: #\n  (SECRET)", "A"),
+        ("- the ` key\n- <!-- SECRET -->and `x`", "- the ` key\n- and `x`"),
+        ("<!-- SECRET ` --> ![a][b] `<!-- c -->`\n\n[b]: SECRET", "![a]() `<!-- c -->`"),
+        ("[Raft][r]\n\n[r]: https://a.example\n[r]: SECRET", "[Raft][r]\n\n[r]: https://a.example"),
+        ("A<!-- SECRET\n\n`SECRET` -->B ![c](/My SECRET/c.png)", "AB ![c]()"),
+        ("A\n[//]: # (SECRET)", "A"),
+    ],
+)
+def test_a_copy_lacks_what_a_reader_of_markdown_does_not_see(text, public):
+    assert copy_of(lesson(text=text)).steps[0].narrative == public
+
+
 def test_a_copy_names_only_the_keys_that_its_texts_name():
     assert copy_of(lesson(CHALLENGE)).steps[0].withheld.keys == {"k"}
 
