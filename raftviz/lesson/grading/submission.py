@@ -50,11 +50,15 @@ class Submission:
 
     @property
     def resembles_hand_in(self) -> bool:
-        """Whether the file names the format of hand-ins, even if it is damaged."""
+        """Whether the file is a JSON object that states the format of hand-ins, even if damaged.
+
+        A text that only quotes the format, as raftviz's own source does, is none.
+        """
         try:
-            return FORMAT in text_of(self.content, MAX_BYTES)
+            text = text_of(self.content, MAX_BYTES)
         except TextError:
             return False
+        return text.lstrip().startswith("{") and f'"{FORMAT}"' in text
 
     def hand_in(self, assignment: Assignment) -> HandIn:
         """Parse the file, which must belong to ``assignment``. Raises HomeworkError."""

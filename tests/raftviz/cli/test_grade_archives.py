@@ -117,6 +117,8 @@ def test_an_unpacked_download_is_graded_too(layout):
         (f"{ATTEMPT('alice')}.txt", BOB, "2 ok"),
         (".git/objects/0a/1b", b"x\x9c", "1 ok"),
         ("._b.zip", APPLE_DOUBLE, "1 ok"),
+        (".venv/homework.py", 'FORMAT = "raftviz hand-in"', "1 ok"),
+        (".venv/exams.md", f"An example:\n{BOB}", "1 ok"),
     ],
     ids=lambda value: value if isinstance(value, str) and len(value) < 50 else "",
 )
