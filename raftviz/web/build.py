@@ -32,7 +32,7 @@ import platformdirs
 from raft.system.signals import interruptible
 from raftviz.api.lab import RecordingError
 from raftviz.environment.extras import missing_extra
-from raftviz.recording.without_notes import without_notes
+from raftviz.recording.published import published
 from raftviz.web import widths
 from raftviz.web.incremental.cache import BuildCache, Files
 from raftviz.web.incremental.content import with_content
@@ -133,7 +133,7 @@ def _static_files(recording: Path | None) -> dict[str, bytes]:
     contents[widths.TABLE] = widths.table_module()
     if recording is not None:
         try:
-            contents[RECORDING] = without_notes(recording.read_bytes())
+            contents[RECORDING] = published(recording.read_bytes())
         except RecordingError as error:
             raise BuildError(f"{recording}: {error}") from None
         opens = f'<html data-opens="?replay={RECORDING}"'.encode()

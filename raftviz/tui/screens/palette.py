@@ -18,12 +18,12 @@ from raftviz.commands.availability import available
 from raftviz.commands.groups import INTERACTIVE_GROUPS
 from raftviz.commands.syntax.reader import CommandError
 from raftviz.commands.syntax.spec import CommandSpec, Scope
+from raftviz.model.path_guard import PathGuard
 from raftviz.tui.draw.arrangement import LAYOUTS
 from raftviz.tui.draw.theme import Palette
 from raftviz.tui.scene.offers.menus import OfCluster, OfServer, Topic, menu_of
 from raftviz.tui.screens.dialog import Dialog
 from raftviz.tui.state.keys import Key, by_topic
-from raftviz.tui.state.path_guard import PathGuard
 from raftviz.tui.state.screen import ScreenState
 
 if TYPE_CHECKING:

@@ -176,3 +176,32 @@ def test_a_recording_on_a_web_page_loses_only_its_notes():
     assert changed == [StepTaught("Mine", "One", notes="")]
     assert replace(published, pieces=[]) == replace(recorded, pieces=[])
     assert not published.ends_abruptly
+
+
+@pytest.mark.processes
+def test_a_recording_on_a_web_page_has_no_path():
+    machine = Path("SECRET/words.py").absolute()
+    machine.write_text(
+        "from raft import StateMachine\n"
+        "class Words(StateMachine):\n"
+        "    def apply(self, index, command): print(__file__); return b''\n"
+        "    def query(self, query): return b''\n"
+        "    def snapshot(self): return b''\n"
+        "    def restore(self, snapshot): pass\n"
+    )
+    Path("class.txt").write_text("wait leader != 0\npropose a\n")
+    raftviz(
+        "run", "class.txt", "--servers=1", f"--machine={machine}:Words", "--record=class.raftviz"
+    )
+    (published,) = read(io.BytesIO(_static_files(Path("class.raftviz"))[RECORDING]))
+    content = repr([list(published.events()), published.marks])
+    assert "SECRET" not in content
+    assert "…/words.py:Words" in content
+    assert "'…/words.py'" in content
+
+
+def test_a_key_that_resembles_a_path_stays_for_a_visitors_fork():
+    Path("class.txt").write_text("wait leader != 0\nput etc/a.txt 1\n")
+    raftviz("run", "class.txt", "--in-process", "--record", "class.raftviz")
+    (published,) = read(io.BytesIO(_static_files(Path("class.raftviz"))[RECORDING]))
+    assert "text='put etc/a.txt 1'" in repr(list(published.events()))

@@ -1,4 +1,4 @@
-"""Keeps this computer's paths out of the state of a shared screen.
+"""Keeps this computer's paths out of the state of a shared screen, and out of a web page.
 
 Panels wrap and shorten their texts, after which no path can be recognized. So the paths are removed
 from the lab's events, before the screen folds them and before the guests' explorers get them.
