@@ -119,3 +119,19 @@ def test_only_a_changed_or_failing_file_is_checked_again(course, page):
         assert result.exit_code == 1
         assert "Checking course/demo.txt" in result.stderr
         assert "Checking course/ours.md" not in result.stderr
+
+
+@pytest.mark.parametrize(
+    ("name", "text"),
+    [
+        ("demo.txt", SCENARIO + 'expect term != "2"'),
+        ("ours.md", LESSON.replace("id =", "scene = ['expect term != \"2\"']\nid =")),
+    ],
+    ids=["script", "lesson"],
+)
+def test_an_impossible_comparison_only_gets_a_warning(course, page, name, text):
+    (course / name).write_text(text)
+    result, added = page()
+    assert (result.exit_code, len(added)) == (0, 1), result.output
+    (line,) = (line for line in result.output.splitlines() if "is never equal" in line)
+    assert line.startswith("warning: ")
