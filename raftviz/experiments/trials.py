@@ -9,6 +9,8 @@ from dataclasses import dataclass, field
 
 from raftviz.api.lab import Lab, LabError
 from raftviz.api.options import LabOptions
+from raftviz.commands.language import parse
+from raftviz.commands.scripts import Expect
 from raftviz.experiments.experiment import Experiment
 from raftviz.experiments.series import Series
 from raftviz.lab.launch.batch import run_batch
@@ -31,6 +33,8 @@ class Trial:
 
     In an experiment that counts how often a condition holds, it is 1 if it held and 0 if not.
     """
+    lacks_data: bool = False
+    """Whether the counted condition did not hold because it names something that is missing."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -51,19 +55,24 @@ class TrialJob:
         """Run the trial that ``seed`` selects. Raises LabError if a command is refused."""
         all_series = self.experiment.series
         series, number = all_series[seed % len(all_series)], seed // len(all_series) + 1
-        if (value := self.known.get((series.name, number))) is None:
-            options = LabOptions(
-                seed=number, simulation=self.simulation, in_process=self.in_process
-            )
-            value = asyncio.run(run_batch(options, lambda lab: _measure(lab, series, number)))
-        return Trial(series.name, number, value)
+        if (value := self.known.get((series.name, number))) is not None:
+            return Trial(series.name, number, value)
+        options = LabOptions(seed=number, simulation=self.simulation, in_process=self.in_process)
+        return asyncio.run(run_batch(options, lambda lab: _measure(lab, series, number)))
+
+    def always_lacked_data(self, results: Results) -> bool:
+        """Return whether the counted condition never held, and no new trial had its data."""
+        finished = [trial for trial in results.trials if trial.value != math.inf]
+        new = [trial for trial in finished if (trial.series, trial.number) not in self.known]
+        has_held = any(trial.value for trial in finished)
+        return bool(new) and not has_held and all(trial.lacks_data for trial in new)
 
     def summary(self) -> Results:
         """Return an empty summary for ``campaign`` to fill."""
         return Results()
 
 
-async def _measure(lab: Lab, series: Series, number: int) -> float:
+async def _measure(lab: Lab, series: Series, number: int) -> Trial:
     before, until, counts = series.script(number)
     trial = f"{series.name}, trial {number}"
     first = await lab.command(before)
@@ -72,10 +81,21 @@ async def _measure(lab: Lab, series: Series, number: int) -> float:
     events = [event for event in await lab.next_events() if isinstance(event.what, CommandBegun)]
     begun = events[-1].virtual_time
     if until and not await _holds(lab, until, trial):
-        return math.inf
+        return Trial(series.name, number, math.inf)
     if counts:
-        return float(await _holds(lab, counts, trial))
-    return round(1000 * (lab.now() - begun), 6)  # the CSV's precision, so resuming changes nothing
+        has_held = await _holds(lab, counts, trial)
+        lacks_data = not has_held and await _lacks_data(lab, counts)
+        return Trial(series.name, number, float(has_held), lacks_data)
+    duration = round(1000 * (lab.now() - begun), 6)  # the CSV's precision, so resuming keeps it
+    return Trial(series.name, number, duration)
+
+
+async def _lacks_data(lab: Lab, expectation: str) -> bool:
+    """Return whether the condition of an ``expect`` is neither true nor false."""
+    command = parse(expectation)
+    assert isinstance(command, Expect)
+    answer = await lab.command(f"expect size([{command.condition}]) == 1")
+    return answer.text.startswith(NOT_HELD)
 
 
 async def _holds(lab: Lab, command: str, trial: str) -> bool:

@@ -145,3 +145,13 @@ def test_a_part_without_effect_gets_one_warning(text, before, after, warning):
 def test_an_unused_part_of_a_reference_gets_one_warning(tmp_path, text, rows, warning):
     (only,) = with_reference(tmp_path, rows, text).warnings
     assert warning in only
+
+
+@pytest.mark.parametrize(
+    ("condition", "warns"),
+    [('s1.kv.X != "5"', True), ("s1.log[99].term within 1ms # why", True), ("term > 99", False)],
+)
+def test_a_count_whose_data_is_always_missing_gets_a_warning(tmp_path, condition, warns):
+    result, rows = run(tmp_path, f"counts = '{condition}'\n{WRITES}", "--trials", "1")
+    assert {float(row["value"]) for row in rows} == {0}
+    assert ("in every trial, `counts` names a key" in result.stderr) == warns
