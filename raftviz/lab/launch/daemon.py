@@ -21,7 +21,7 @@ from raftviz.lab.fork.instance import LabInstance
 from raftviz.lab.fork.switchover import Switchover
 from raftviz.lab.launch.processes import ProcessEnvironments
 from raftviz.lab.launch.viewers import Viewers
-from raftviz.recording.chapters import recorder_for
+from raftviz.recording.chapters import discarded_on_failure, recorder_for
 from raftviz.recording.replay_plan import ForkRequest
 
 
@@ -56,7 +56,8 @@ async def _serve(options: LabOptions, launcher: Launcher, origin: ForkRequest | 
     options = options.with_seed()
     # Open the recording first: if that fails, there is nothing to clean up.
     recorder = recorder_for(options, origin.chapters if origin else ())
-    directory = RunDirectory(options.directory)
+    with discarded_on_failure(recorder):
+        directory = RunDirectory(options.directory)
     main = asyncio.current_task()
     assert main is not None
     stop = functools.cache(main.cancel)  # a second cancellation would interrupt the cleanup
@@ -73,8 +74,9 @@ async def _serve(options: LabOptions, launcher: Launcher, origin: ForkRequest | 
     # The handlers also cover the cleanup: the signal for the parent's exit may arrive late.
     with ended_by(EXIT_SIGNALS, stop):
         try:
-            await switchover.start(options, recorder, origin, lambda done: _report(done=done))
-            await viewers.open(directory.socket, over_tcp=directory.uses_tcp)
+            with discarded_on_failure(recorder):
+                await switchover.start(options, recorder, origin, lambda done: _report(done=done))
+                await viewers.open(directory.socket, over_tcp=directory.uses_tcp)
             _report(socket=str(directory.socket))
             await switchover.ended()
         except asyncio.CancelledError:

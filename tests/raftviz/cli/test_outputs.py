@@ -461,3 +461,25 @@ def test_the_code_behind_the_outputs_writes_no_file_by_itself():
     modules = [path for path in MODULES if within(name(path), packages)]
     writers = {name(path) for path in modules if any(map(writes_a_file, nodes(path)))}
     assert writers == {"raftviz.cli.bank"}
+
+
+def test_a_file_that_appears_before_the_lab_starts_is_not_recorded_over(monkeypatch):
+    def read_slowly(name):
+        Path("out").write_text("precious")
+        return INPUTS[name].encode()
+
+    monkeypatch.setattr("raftviz.script.loader._read", read_slowly)
+    result = raftviz("run", "s.txt", "--record", "out")
+    assert Path("out").read_text() == "precious"
+    assert "add --overwrite" in result.exception.strerror  # which the entry point prints
+
+
+@pytest.mark.processes
+@pytest.mark.parametrize("is_reserved", [False, True])
+def test_a_lab_that_does_not_start_leaves_no_recording(is_reserved):
+    if is_reserved:
+        Path("out").touch()
+    before = contents()
+    result = raftviz("run", "two.txt", "--servers=1", "--program=all=./typo", "--record=out")
+    assert "did not start" in result.stderr
+    assert contents() == before
