@@ -16,9 +16,9 @@ from raftviz.model.events import (
     OperationReturned,
     StepTaught,
 )
-from raftviz.model.path_guard import WITH_FREE_TEXT, PathGuard
 from raftviz.recording.chapters import BEGINS, LOGS, MAGIC, MARKS, Chapter, read, record
 from raftviz.recording.log_parts import deduplicated
+from raftviz.recording.path_guard import WITH_FREE_TEXT, PathGuard
 
 
 def published(recording: bytes) -> bytes:

@@ -6,7 +6,7 @@ from textual.app import App
 from textual.await_complete import AwaitComplete
 from textual.screen import ModalScreen
 
-from raftviz.model.path_guard import PathGuard
+from raftviz.recording.path_guard import PathGuard
 
 
 class Dialog(ModalScreen[None]):

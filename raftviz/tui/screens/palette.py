@@ -18,7 +18,7 @@ from raftviz.commands.availability import available
 from raftviz.commands.groups import INTERACTIVE_GROUPS
 from raftviz.commands.syntax.reader import CommandError
 from raftviz.commands.syntax.spec import CommandSpec, Scope
-from raftviz.model.path_guard import PathGuard
+from raftviz.recording.path_guard import PathGuard
 from raftviz.tui.draw.arrangement import LAYOUTS
 from raftviz.tui.draw.theme import Palette
 from raftviz.tui.scene.offers.menus import OfCluster, OfServer, Topic, menu_of

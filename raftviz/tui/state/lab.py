@@ -8,7 +8,7 @@ from pathlib import Path
 
 from raftviz.api.lab import NOT_FORKING
 from raftviz.model.events import Event, LabStarted
-from raftviz.model.path_guard import PathGuard
+from raftviz.recording.path_guard import PathGuard
 
 LATE = 1.0
 """The delay, in real seconds, between an event and its display that counts as lagging."""

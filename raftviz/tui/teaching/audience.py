@@ -9,8 +9,8 @@ from string import ascii_uppercase
 from raft.printable import abridged, printable
 from raftviz.commands.teach import Teach
 from raftviz.lesson import LessonRun, Question, Step
-from raftviz.model.path_guard import PathGuard
 from raftviz.model.poll import Poll
+from raftviz.recording.path_guard import PathGuard
 from raftviz.tui.teaching.guides.protocols import PollState
 from raftviz.tui.teaching.sheet import Block, Kind, LessonSheet
 
