@@ -24,7 +24,7 @@ def failed_without_effect(real, operation):
     pair = operation.removeprefix("put ")
     others = (call for call in real.calls.values() if call not in failed(real, operation))
     written = (b"%s=%s" % (call.request.key, call.request.value) for call in others)
-    return failed(real, operation) and (not _is_committed(real, pair) or pair.encode() in written)
+    return failed(real, operation) and (not is_committed(real, pair) or pair.encode() in written)
 
 
 @claim("{operation} failed")
@@ -106,7 +106,7 @@ def _holds(entry, name):
     return entry is not None and name in command_text(entry).split(", ")
 
 
-def _is_committed(real, name):
+def is_committed(real, name):
     return any(
         _holds(entry := machine.memory.entry(index), name) and entry.term == term
         for index, term in real.committed.items()
@@ -120,8 +120,8 @@ def _has_deleted(machine, name):
 
 @claim(r"(?:(?P<kept>\S+) survives, )?(?P<lost>\S+) (?:was|and \d+ more were) overwritten")
 def overwritten(real, lost, kept=None):
-    is_gone = any(_has_deleted(machine, lost) for machine in real) and not _is_committed(real, lost)
-    if not is_gone or (kept is not None and not _is_committed(real, kept)):
+    is_gone = any(_has_deleted(machine, lost) for machine in real) and not is_committed(real, lost)
+    if not is_gone or (kept is not None and not is_committed(real, kept)):
         return False
     entries = {
         (index, entry.term)
@@ -138,7 +138,7 @@ def overwritten(real, lost, kept=None):
 @claim(r"{server}'s (?P<lost>\S+) (?:was|and \d+ more were) overwritten")
 def overwritten_and_repeated(real, server, lost):
     """A later leader has committed the same pair."""
-    return _has_deleted(server, lost) and _is_committed(real, lost)
+    return _has_deleted(server, lost) and is_committed(real, lost)
 
 
 @claim(r"(?:the old leader )?{server} was in a minority(?:, and could not commit \S+)?")
@@ -148,7 +148,7 @@ def accepted_in_a_minority(real, server, lost):
 
 @claim(r"{server} (?:lost its leadership before it could|could not) commit \S+=\S+")
 def could_not_commit(real, server, lost):
-    return _has_deleted(server, lost) and not _is_committed(real, lost)
+    return _has_deleted(server, lost) and not is_committed(real, lost)
 
 
 @claim("The client (?:(?P<knows>was told that it failed)|got no answer, and cannot tell)")

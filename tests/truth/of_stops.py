@@ -1,7 +1,6 @@
-"""The claims of the captions that explain a lost election, a safe read and a leader's snapshot."""
+"""The claims of the captions that explain a lost election and a leader's snapshot."""
 
 from raft.core import messages as rpc
-from raftviz.model.events import Outcome
 from tests.truth.claims import claim
 from tests.truth.of_elections import saw_higher_term, timed_out
 from tests.truth.reality import messages
@@ -33,28 +32,6 @@ def was_overtaken(real, server):
 @claim("it timed out before its winning votes arrived")
 def timed_out_too_soon(real, server):
     return timed_out(real, server, "majority") and _was_granted_a_majority_in_vain(real, server)
-
-
-@claim("a majority first confirmed that the leader still led", "a majority confirmed the leader")
-def read_was_confirmed(real):
-    answered = [
-        call for call in real.calls.values() if call.reply and call.reply.outcome is Outcome.OK
-    ]
-    reads = [call for call in answered if call.request.kind.is_read]
-    read = max(reads, key=lambda call: call.last_event)
-    meanwhile = [passage for passage in real.delivered if read.began <= passage.at <= read.ended]
-
-    def is_confirmed(leader, term):
-        kinds = rpc.AppendEntriesReply | rpc.InstallSnapshotReply
-        replies = messages(meanwhile, kinds, dst=leader, term=term)
-        return real.machines[leader].is_majority({leader, *(reply.src for reply in replies)})
-
-    return any(
-        is_confirmed(leader, term)
-        for term, leaders in real.winners.items()
-        for leader in leaders
-        if leader in real.machines
-    )
 
 
 @claim("{server} committed index {index} and took a snapshot", "it covers the log to there")

@@ -12,6 +12,7 @@ from raft.core.events import Role
 from raft.core.messages import Granted, RequestVoteReply
 from raft.storage.reading import Reader, read_directory
 from raft.testing.disk import Fate, SimulatedDisk
+from raft.wire.encoding import decode
 from raftviz.model.events import CommandBegun, OperationInvoked, OperationReturned, Outcome, Verdict
 from tests.truth.probes import can_arrive, is_blocked
 
@@ -52,6 +53,21 @@ class Passage(NamedTuple):
 
     at: float
     message: object
+
+
+@dataclass
+class ClientFrame:
+    """A request to a server, or its reply, that entered the network at the time ``at``."""
+
+    at: float
+    server: int
+    raw: bytes
+    is_reply: bool
+    is_delivered: bool = False
+
+    @property
+    def frame(self):
+        return decode(self.raw)
 
 
 class Commit(NamedTuple):
@@ -294,6 +310,9 @@ class Reality:
         self.load_began = 0.0
         self.latencies = set()
         """The seconds for which the network has scheduled any message to travel."""
+        self.client_frames = []
+        self._spied_connections = set()
+        _spy(self.fabric, "relay", self._note_client_frame)
         _spy(self.fabric.traffic, "launch", self._note_latency)
         _spy(self.fabric, "_send", lambda via, message, raw: self._note(self.sent, message))
         _spy(
@@ -301,6 +320,18 @@ class Reality:
             "deliver",
             lambda flight: self._note(self.delivered, flight.message),
         )
+
+    def _note_client_frame(self, connection, raw, *, back):
+        now = self._context.time.clock.now()
+        self.client_frames.append(ClientFrame(now, connection.dst, raw, is_reply=back))
+        if connection not in self._spied_connections:
+            self._spied_connections.add(connection)
+            _spy(connection, "deliver", self._note_delivery)
+
+    def _note_delivery(self, raw, **direction):
+        sent = (frame for frame in reversed(self.client_frames) if frame.raw is raw)
+        if (frame := next(sent, None)) is not None:
+            frame.is_delivered = True
 
     def _note_latency(self, flight):
         self.latencies.add(round(flight.due - self._context.time.clock.now(), 4))
@@ -518,8 +549,8 @@ def _spy(owner, name, listener):
     """Call ``listener`` with the arguments of each call of a method."""
     method = getattr(owner, name)
 
-    def spied(*arguments):
-        listener(*arguments)
-        return method(*arguments)
+    def spied(*arguments, **named):
+        listener(*arguments, **named)
+        return method(*arguments, **named)
 
     setattr(owner, name, spied)

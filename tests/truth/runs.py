@@ -3,7 +3,7 @@
 import random
 
 from raftviz.api.holds import NextStop
-from tests.truth import of_stops
+from tests.truth import of_clients, of_stops
 from tests.truth.audit import audit
 
 FAULTS = (
@@ -95,6 +95,7 @@ REPEATED_WIPES = (
 )
 RIVAL_OF_LAGGARD = "isolate 3; put y 2; kill 1; restart 1; heal all; hold 2 -> all; timeout 2 3"
 STAGED = {
+    **of_clients.RUNS,
     **of_stops.RUNS,
     "load on stuck disks": "load 5/s; wait 500ms; disk followers slow 600s; wait 3s",
     "power cut": (
@@ -282,6 +283,7 @@ STALLS = {
     "chaos": "load 5/s; chaos on every 200ms; wait 1500ms",
 }
 SETTINGS = {
+    **of_clients.SETTINGS,
     "two timeouts": {"election_timeout": (0.15, 0.15)},
     "needless pre-vote": {"pre_vote": True},
     "pre-vote after a restart": {

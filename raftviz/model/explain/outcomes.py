@@ -8,9 +8,10 @@ from typing import NamedTuple
 from raft.core.events import EntriesAppended, Role, RoleChanged
 from raft.core.messages import Entry, ServerId, Term
 from raftviz.model import events as ev
+from raftviz.model.explain.effects import command_of
 from raftviz.model.explain.requests import outcome_of
 from raftviz.model.explain.statement import Statement
-from raftviz.model.key_value import Write, write_of, writes_in
+from raftviz.model.key_value import writes_in
 from raftviz.model.operation_view import OperationView
 from raftviz.model.presentation import Weight
 from raftviz.model.reach import is_connected_to_quorum
@@ -106,7 +107,7 @@ class RequestOutcomes:
             is_placed = known is not None and known.term >= entry.term
             if write.kind.is_read or is_placed or not _may_have_reached(write, leader.id, view):
                 continue
-            if _command_of(write) in writes_in(entry):
+            if command_of(write) in writes_in(entry):
                 self._placements[write.id] = _Placement(
                     leader=leader.id,
                     log_index=index,
@@ -203,10 +204,6 @@ def _may_have_reached(write: OperationView, leader: ServerId, view: ClusterView)
 
 def _is_resent_to(write: OperationView, leader: ServerId) -> bool:
     return any(attempt.server == leader for attempt in write.attempts[1:])
-
-
-def _command_of(write: OperationView) -> Write:
-    return write_of(write.kind, write.key, write.value, write.expected)
 
 
 def _name_of(write: OperationView) -> str:

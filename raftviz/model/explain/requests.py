@@ -5,9 +5,11 @@ from __future__ import annotations
 from typing import assert_never
 
 from raft.core.events import Role
+from raft.core.messages import ServerId
 from raft.printable import printable
 from raft.wire.frames import Consistency
 from raftviz.model.events import OperationKind, Outcome
+from raftviz.model.explain.effects import has_taken_effect
 from raftviz.model.explain.prospects import is_only_committer
 from raftviz.model.explain.statement import Statement, contact_verb, has_guesses
 from raftviz.model.link_rules import CLIENT
@@ -29,8 +31,14 @@ def is_stranded(operation: OperationView, view: ClusterView) -> bool:
     return can_commit(view.servers[view.leader], view)
 
 
+def _last_asked(operation: OperationView) -> ServerId | None:
+    """Return the server of the latest attempt or, if none is recorded, where the client began."""
+    return operation.asked if operation.attempt is None else operation.attempt.server
+
+
 def _is_with_minority(operation: OperationView, view: ClusterView) -> bool:
-    asked = view.servers.get(operation.asked) if operation.asked else None
+    server = _last_asked(operation)
+    asked = view.servers.get(server) if server else None
     if asked is None or not asked.process.alive:
         return False
     if asked.role is not Role.LEADER:
@@ -46,28 +54,41 @@ def unanswered_request(view: ClusterView) -> Statement | None:
     if view.load:
         return None
     for operation in reversed(view.operations[-LATEST_REQUESTS:]):
-        if operation.outcome is Outcome.OK or operation.asked is None:
+        server = _last_asked(operation)
+        if operation.outcome is Outcome.OK or server is None or _is_superseded(operation, view):
             continue
-        directions = (CLIENT, operation.asked), (operation.asked, CLIENT)
+        directions = (CLIENT, server), (server, CLIENT)
         faulty = [view.client_links[ends] for ends in directions if ends in view.client_links]
-        is_waiting_there = operation.outcome is None and operation.server
-        if is_waiting_there and any(link.blocked for link in faulty):
+        if _is_waiting_there(operation) and any(link.blocked for link in faulty):
             headline = f"{operation_text(operation)} waits"
-            reason = f"the client's link to S{operation.server} is blocked"
+            reason = f"the client's link to S{server} is blocked"
             return Statement(headline, reason, Weight.NEWS, is_bad=True)
         if not faulty and (statement := _of_minority(operation, view)):
             return statement
     return None
 
 
+def _is_superseded(operation: OperationView, view: ClusterView) -> bool:
+    """Return whether a new request has begun since this one ended."""
+    return operation.outcome is not None and view.operations[-1].invoked_in > operation.returned_in
+
+
+def _is_waiting_there(operation: OperationView) -> bool:
+    """Return whether the client is known to wait for the server that it has asked last."""
+    if operation.outcome is not None:
+        return False
+    return bool(operation.server) if operation.attempt is None else operation.attempt.ended is None
+
+
 def _of_minority(operation: OperationView, view: ClusterView) -> Statement | None:
     """Return a statement if a request has not succeeded, because its server has no majority."""
-    if operation.asked is None or not _is_with_minority(operation, view):
+    server = _last_asked(operation)
+    if server is None or not _is_with_minority(operation, view):
         return None
     ended_before_faults = operation.outcome is not None and operation.returned_in < view.rewired_in
     if ended_before_faults or operation.consistency is Consistency.STALE:
         return None
-    asked = view.servers[operation.asked]
+    asked = view.servers[server]
     if is_connected_to_quorum(asked, view):
         return None  # lost disks are to blame, and the leader's situation says so
     obstacle = (
@@ -115,8 +136,11 @@ def outcome_of(operation: OperationView, view: ClusterView) -> Statement | None:
         case Outcome.UNKNOWN:
             headline = f"{name} has an unknown outcome"
             reason = "the client cannot tell whether it took effect"
-            statement = Statement(headline, reason, Weight.NEWS, is_bad=True)
-            return statement.or_briefly("it may or may not take effect")
+            brief_reason = "it may or may not take effect"
+            if has_taken_effect(operation, view):
+                brief_reason = "it took effect"
+                reason = f"{brief_reason}, but the client cannot tell"
+            return Statement(headline, reason, Weight.NEWS, is_bad=True).or_briefly(brief_reason)
         case Outcome.OK:
             if operation.kind.is_read or operation.kind.is_text:
                 return _of_read(operation, view)

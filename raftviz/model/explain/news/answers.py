@@ -13,19 +13,61 @@ from raftviz.model.view import ClusterView
 
 
 def of_answer(what: OperationReturned, view: ClusterView) -> Statement | None:
-    """State what a client has learned and, of a linearizable read, why it is safe (§8)."""
+    """State what a client has learned and, of a read, who has vouched for it (§8)."""
     operation = view.operation(what.operation_id)
     if operation is None or view.load:
         return None
     statement = outcome_of(operation, view)
-    if statement is None or statement.is_bad or not _is_confirmed_read(operation, view):
-        return statement
-    explained = replace(statement, reason="a majority first confirmed that the leader still led")
-    return explained.or_briefly("a majority confirmed the leader")
-
-
-def _is_confirmed_read(operation: OperationView, view: ClusterView) -> bool:
-    if view.settings.programs or view.broken:  # such a server may skip the confirmation
-        return False
     is_answered_read = operation.kind.is_read and operation.outcome is Outcome.OK
-    return is_answered_read and operation.consistency is Consistency.LINEARIZABLE
+    if statement is None or not is_answered_read or view.settings.programs:
+        return statement
+    served = operation.read
+    if served is not None and served.by_lease:
+        return _after_redirect(_under_lease(statement, f"S{served.leader}"), operation)
+    if statement.is_bad or view.broken:  # such a server may skip the confirmation
+        return statement
+    if operation.consistency is Consistency.LINEARIZABLE:
+        return _confirmed(statement, operation)
+    if served is not None:
+        return _without_lease(statement, operation, view)
+    if operation.consistency is Consistency.STALE and operation.replied_by:
+        reason = f"S{operation.replied_by} asked no other server"
+        return replace(statement, reason=reason)
+    return statement
+
+
+def _under_lease(answer: Statement, leader: str) -> Statement:
+    brief = f"{leader} relied on its lease"
+    if answer.is_bad:
+        return replace(answer, reason=f"{answer.reason}; {brief}")
+    return replace(answer, reason=f"{brief}, and asked no other server").or_briefly(brief)
+
+
+def _after_redirect(answer: Statement, read: OperationView) -> Statement:
+    """Add a redirect that shares the answer's instant, and so has no stop of its own."""
+    redirect = read.last_redirect
+    if redirect is None or (redirect.ended, redirect.leader) != (read.returned, read.replied_by):
+        return answer
+    reason = f"S{redirect.server} redirected the client to S{redirect.leader}; {answer.reason}"
+    return replace(answer, reason=reason)
+
+
+def _confirmed(answer: Statement, read: OperationView) -> Statement:
+    """Name the leader that a majority has confirmed. An older recording does not tell which."""
+    served = read.read
+    leader = "the leader" if served is None else f"S{served.leader}"
+    reason = f"a majority first confirmed that {leader} still led"
+    if served is not None and read.replied_by != served.leader:
+        reason = f"{reason}; S{read.replied_by} answered with its read index"
+    return replace(answer, reason=reason).or_briefly(f"a majority confirmed {leader}")
+
+
+def _without_lease(answer: Statement, read: OperationView, view: ClusterView) -> Statement:
+    """State why a lease read has taken a round of heartbeats."""
+    confirmed = _confirmed(answer, read)
+    if view.settings.check_quorum:
+        cause = brief = f"S{read.replied_by} had no usable lease"
+    else:
+        cause = "there is no lease, because check-quorum is off"
+        brief = "no lease without check-quorum"
+    return replace(answer, reason=f"{cause}; {confirmed.reason}").or_briefly(brief)

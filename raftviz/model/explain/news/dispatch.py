@@ -12,10 +12,12 @@ from typing import Any, NamedTuple
 
 from raft.core import events as core
 from raft.core.events import Role
-from raft.core.messages import AppendEntries, AppendEntriesReply, Entry, EntryKind, Mismatch
+from raft.core.messages import AppendEntries, AppendEntriesReply, Entry, EntryKind, Mismatch, ServerId
 from raft.printable import printable
+from raft.wire.frames import CommandSkipped, SkipReason
 from raftviz.model import events as ev
-from raftviz.model.explain.news import answers, elections, faults, logs, network, own_machine
+from raftviz.model.explain.attempts import step_of
+from raftviz.model.explain.news import answers, clients, elections, faults, logs, network, own_machine
 from raftviz.model.explain.news.item import News, NewsContext, server_named_by
 from raftviz.model.explain.statement import Statement
 from raftviz.model.faults import (
@@ -41,6 +43,10 @@ def news_of(event: ev.Event, view: ClusterView) -> News | None:
         return None
     if isinstance(what, ev.MessageDelivered):
         return _delayed_request(event, what, view)
+    if isinstance(what, ev.AttemptChanged) and step_of(what, view) is None:
+        return None
+    if isinstance(what, CommandSkipped) and not _is_new_duplicate(what, about, view):
+        return None
     if isinstance(what, ev.MessageSent):
         reply = what.message
         if not (isinstance(reply, AppendEntriesReply) and isinstance(reply.outcome, Mismatch)):
@@ -74,12 +80,27 @@ def news_of(event: ev.Event, view: ClusterView) -> News | None:
         return News(event, about, server.role, transferee_before=server.transferee)
     if isinstance(what, core.EntriesTruncated) and server:
         return News(event, about, server.role, deleted=_first_command(server, what.from_index))
-    if isinstance(what, core.EntriesAppended) and server:
+    if isinstance(what, core.EntriesAppended | core.CommitAdvanced) and server:
         return News(event, about, server.role, committed_before=view.commit_index)
     if isinstance(what, core.RoleChanged) and server and server.role is Role.CANDIDATE:
         was_winning = elections.has_winning_votes_in_flight(server, view, before_term=what.term)
         return News(event, about, server.role, was_winning=was_winning)
     return News(event, about, server.role if server else Role.FOLLOWER)
+
+
+def _is_new_duplicate(skip: CommandSkipped, server_id: ServerId, view: ClusterView) -> bool:
+    """Return whether a leader skips a retry that it has accepted, or whose client still waits.
+
+    After a restart, a server skips the old duplicates again.
+    """
+    server = view.servers.get(server_id)
+    if skip.reason is not SkipReason.DUPLICATE or server is None or server.role is not Role.LEADER:
+        return False
+    write = view.operation_with_serial(skip.session, skip.serial)
+    entry = server.log.known_entry(skip.index)
+    if write is None or entry is None:
+        return False
+    return entry.term == server.term or write.outcome is None
 
 
 def _delayed_request(event: ev.Event, what: ev.MessageDelivered, view: ClusterView) -> News | None:
@@ -124,6 +145,8 @@ def _first_command(server: ServerView, from_index: int) -> Entry | None:
 def statement_of(news: News, view: ClusterView) -> Statement | None:
     """Return what the news means in this view, or None if it no longer describes the view."""
     what = news.event.what
+    if news.is_about_earlier_request(view):
+        return None
     if (of_lab := _OF_LAB.get(type(what))) is not None:
         return of_lab(what, view)
     if (server := view.servers.get(news.server)) is None:
@@ -196,9 +219,11 @@ _OF_SERVER: dict[type, Callable[[Any, NewsContext], Statement | None]] = {
     core.LogCompacted: logs.of_compaction,
     core.SnapshotInstalled: logs.of_compaction,
     core.SnapshotSent: logs.of_snapshot_sent,
+    CommandSkipped: clients.of_duplicate,
 }
 _OF_LAB: dict[type, Callable[[Any, ClusterView], Statement | None]] = {
     ev.LinkChanged: network.of_link_change,
+    ev.AttemptChanged: clients.of_attempt,
     ev.OperationReturned: answers.of_answer,
     ev.Verdict: _verdict,
 }
