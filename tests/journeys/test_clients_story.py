@@ -50,7 +50,7 @@ def test_a_lost_reply_its_retry_and_the_duplicate_are_stops():
 def test_a_redirect_has_a_caption_and_a_rule_but_costs_no_press():
     with three_servers() as audience:
         audience.press(*ELECTED, ":put x 1 via 2")
-        assert "most recent leader" in why(audience)
+        assert "leader = S1  ►  ask S1" in why(audience)
         assert headlines(stops_until_answered(audience)) == [
             "S2 redirects the client to S1",
             "S2 and S3 store x=1",
@@ -78,7 +78,10 @@ def test_a_write_that_waits_out_an_election_has_only_the_elections_stops():
 @pytest.mark.thorough
 @pytest.mark.parametrize(
     ("check_quorum", "reason", "rule"),
-    [(True, "S1 relied on its lease", "clock drift"), (False, "check-quorum", "A lease needs")],
+    [
+        (True, "S1 relied on its lease", "answered at once"),
+        (False, "check-quorum", "A lease needs"),
+    ],
 )
 def test_a_lease_read_says_whether_there_was_a_lease(check_quorum, reason, rule):
     with three_servers(check_quorum=check_quorum) as audience:

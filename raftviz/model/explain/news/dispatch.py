@@ -12,12 +12,27 @@ from typing import Any, NamedTuple
 
 from raft.core import events as core
 from raft.core.events import Role
-from raft.core.messages import AppendEntries, AppendEntriesReply, Entry, EntryKind, Mismatch, ServerId
+from raft.core.messages import (
+    AppendEntries,
+    AppendEntriesReply,
+    Entry,
+    EntryKind,
+    Mismatch,
+    ServerId,
+)
 from raft.printable import printable
 from raft.wire.frames import CommandSkipped, SkipReason
 from raftviz.model import events as ev
 from raftviz.model.explain.attempts import step_of
-from raftviz.model.explain.news import answers, clients, elections, faults, logs, network, own_machine
+from raftviz.model.explain.news import (
+    answers,
+    clients,
+    elections,
+    faults,
+    logs,
+    network,
+    own_machine,
+)
 from raftviz.model.explain.news.item import News, NewsContext, server_named_by
 from raftviz.model.explain.statement import Statement
 from raftviz.model.faults import (
