@@ -172,7 +172,7 @@ def _answered_at_once(real, server):
 
 @claim(
     "a majority first confirmed that (?:the leader|{server}) still led",
-    "a majority confirmed (?:the leader|{server})",
+    "a majority confirmed that (?:the leader|{server}) led",
 )
 def read_was_confirmed(real, server=None):
     read = _latest_read(real)

@@ -59,7 +59,7 @@ def _confirmed(answer: Statement, read: OperationView) -> Statement:
     reason = f"a majority first confirmed that {leader} still led"
     if served is not None and read.replied_by != served.leader:
         reason = f"{reason}; S{read.replied_by} answered with its read index"
-    return replace(answer, reason=reason).or_briefly(f"a majority confirmed {leader}")
+    return replace(answer, reason=reason).or_briefly(f"a majority confirmed that {leader} led")
 
 
 def _without_lease(answer: Statement, read: OperationView, view: ClusterView) -> Statement:

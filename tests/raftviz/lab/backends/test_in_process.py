@@ -13,7 +13,7 @@ from raftviz.lab.launch.batch import run_batch
 from raftviz.model.checkers.protocol import ProtocolProperty
 
 SHOWS = {
-    "clients": ("read-without-quorum", 'expect last.outcome == "pending"'),
+    "clients": ("read-without-quorum", "Linearizability is violated"),
     "clock-skew-against-leases": ("read-without-quorum", "Linearizability is violated"),
     "disruptive-server": ("log-not-compared", "Leader Completeness is violated"),
     "disruptive-server-pre-vote": (
