@@ -2,14 +2,23 @@
 
 from __future__ import annotations
 
-from collections import defaultdict
+from collections import defaultdict, deque
 
 from raft.core.value import value
-from raftviz.model.events import CommandGiven, Event, LabStarted, Printed, StepTaught, Verdict
+from raftviz.model.events import (
+    AttemptId,
+    CommandGiven,
+    Event,
+    LabStarted,
+    Printed,
+    StepTaught,
+    Verdict,
+)
 from raftviz.model.explain.statement import has_guesses
 from raftviz.model.presentation import Weight
 from raftviz.model.text.events import describe, weight_of
 from raftviz.model.text.logs import log_table
+from raftviz.model.text.searches import AttemptLine, attempt_line
 from raftviz.model.view import ClusterView
 
 WORDS_PER_SECOND = 4.0
@@ -19,6 +28,7 @@ MAX_WAITING = 6
 
 Beyond that, the least important sentence is dropped, and counted as skipped.
 """
+KEPT_SEARCHES = 100
 NEWEST = 4
 """The number of log indexes that are read out."""
 SPOKEN = str.maketrans({"→": "to", "↔": "and", "»": "command", "×": "times ", "§": "section "})
@@ -33,6 +43,8 @@ The screen shows these events in places of their own, but a listener has only th
 class _Sentence:
     weight: int
     text: str
+    search: AttemptId | None = None
+    """The client's search for the leader that the sentence is about, if any."""
 
 
 def _spoken_logs(view: ClusterView) -> str:
@@ -53,6 +65,8 @@ class Narrator:
     def __init__(self) -> None:
         self._view = ClusterView()
         self._waiting: list[_Sentence] = []
+        self._searches: deque[AttemptId | None] = deque(maxlen=KEPT_SEARCHES)
+        """The clients' latest searches for the leader that have had a sentence."""
         self._skipped = 0
         self._start_sequence = 0
         """The sequence number shared by the events that describe the initial state."""
@@ -81,15 +95,33 @@ class Narrator:
             self._start_sequence = event.sequence
             self._is_introduced = False
             self._waiting = []
+            self._searches.clear()
             self._skipped = 0
             self._told_logs = None
             self._is_setting_up = is_start and in_lesson and event.virtual_time == 0
-        elif is_told and event.sequence != self._start_sequence:
-            self._waiting.append(_Sentence(weight, describe(event, self._view)))
-            if len(self._waiting) > MAX_WAITING:
-                self._waiting.remove(min(self._waiting, key=lambda sentence: sentence.weight))
-                self._skipped += 1
+        elif event.sequence != self._start_sequence:
+            if line := attempt_line(event, self._view):
+                self._queue_attempts(line)
+            elif is_told:
+                self._queue(_Sentence(weight, describe(event, self._view)))
         self._view.apply(event)
+
+    def _queue(self, sentence: _Sentence) -> None:
+        self._waiting.append(sentence)
+        if len(self._waiting) > MAX_WAITING:
+            self._waiting.remove(min(self._waiting, key=lambda waiting: waiting.weight))
+            self._skipped += 1
+
+    def _queue_attempts(self, line: AttemptLine) -> None:
+        """Queue a loss, a redirect or a retry. A search is told once, as far as it has got."""
+        sentence = _Sentence(Weight.EVENT, line.sentence.text, line.search)
+        if line.search is None or line.search not in self._searches:
+            self._searches.append(line.search)
+            self._queue(sentence)
+        else:
+            self._waiting = [
+                sentence if waiting.search == line.search else waiting for waiting in self._waiting
+            ]
 
     def next_sentence(self) -> str | None:
         """Return the next sentence, or None if there is nothing to report."""

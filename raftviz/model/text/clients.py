@@ -6,6 +6,7 @@ from typing import assert_never
 
 from raft.wire.frames import CommandSkipped, LeaseChanged, ReadServed, SkipReason
 from raftviz.model.events import AttemptChanged, AttemptStage
+from raftviz.model.operation_view import OperationView
 from raftviz.model.presentation import Sentence
 from raftviz.model.text.sentences import EventContext
 from raftviz.model.text.values import clock_text, operation_text
@@ -25,13 +26,16 @@ _STAGES = {
 }
 
 
-def of_attempt(what: AttemptChanged, at: EventContext) -> Sentence:
-    operation = at.view.operation(what.operation_id)
+def request_text(what: AttemptChanged, operation: OperationView | None) -> str:
+    """Return what an attempt asks for, with its part in a session."""
     request = operation_text(operation) if operation else f"operation {what.operation_id}"
     if what.opens_session:
-        request = f"open a session for {request}"
-    elif what.serial:
-        request = f"{request}, serial number {what.serial}"
+        return f"open a session for {request}"
+    return f"{request}, serial number {what.serial}" if what.serial else request
+
+
+def of_attempt(what: AttemptChanged, at: EventContext) -> Sentence:
+    request = request_text(what, at.view.operation(what.operation_id))
     if what.stage is AttemptStage.REDIRECTED and what.leader:
         action = f"S{what.server} redirects the client to S{what.leader}"
     else:

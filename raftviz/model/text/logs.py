@@ -11,6 +11,7 @@ from raftviz.model.key_value import command_text
 from raftviz.model.screen_parts import ScreenPart
 from raftviz.model.server_view import ServerView
 from raftviz.model.storage.text import unsynced_label
+from raftviz.model.text.durations import duration_text
 from raftviz.model.view import ClusterView
 
 MAX_KEYS, MAX_TEXT = 8, 40
@@ -73,6 +74,9 @@ def log_table(
         columns["commitIndex"] = [
             str(server.commit_index) if server.process.alive else "down" for server in servers
         ]
+    leases = [server.lease_left(view.time) for server in servers]
+    if any(leases) and ScreenPart.TIMERS not in hidden:
+        columns["lease"] = [f"{duration_text(left)} left" if left else "none" for left in leases]
     if ScreenPart.STATE not in hidden:
         columns["state machine"] = [
             _machine(server) if server.process.alive else "down" for server in servers

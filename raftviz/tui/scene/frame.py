@@ -2,7 +2,11 @@
 
 from __future__ import annotations
 
+from collections.abc import Sequence
 from dataclasses import dataclass
+from typing import NamedTuple
+
+from textual.geometry import Region
 
 from raftviz.model.journal import Flight
 from raftviz.model.screen_parts import ScreenPart
@@ -10,9 +14,17 @@ from raftviz.model.view import ClusterView
 from raftviz.script.example import NO_EXAMPLE, Example
 from raftviz.script.subject import NO_SUBJECT, Subject
 from raftviz.tui.draw.theme import Palette
+from raftviz.tui.scene.clients import Wire
 from raftviz.tui.scene.seats import Seating
 from raftviz.tui.state.messages import SLOW, Look, MessageLooks, in_plain_words
 from raftviz.tui.state.motion import NO_PULL, Pull
+
+
+class ClientWires(NamedTuple):
+    """The region of a client on the screen, and its wires."""
+
+    region: Region
+    wires: Sequence[Wire]
 
 
 @dataclass(slots=True, eq=False)
@@ -43,6 +55,7 @@ class Frame:
     example: Example = NO_EXAMPLE
     conceals: bool = False
     """Whether the view lacks the links' rules, because a lesson conceals its faults."""
+    clients: Sequence[ClientWires] = ()
 
     def shows(self, flight: Flight) -> bool:
         """Return whether a message in flight is drawn. A tour draws it only once it has moved."""

@@ -14,7 +14,6 @@ from dataclasses import dataclass, field
 from enum import Enum, auto
 from typing import NamedTuple
 
-from raftviz.model.journal import Transmission
 from raftviz.tui.state.messages import Look
 
 SLOTS_PER_LANE = 3
@@ -32,28 +31,25 @@ class Fate(Enum):
 class LanePassage(NamedTuple):
     """A message between two lanes, which are counted from the left."""
 
-    transmission: Transmission
+    event: int
+    """The sequence number of the event that sent the message."""
     look: Look
     source: int
     target: int
+    receiver: str
+    """The name of the target's lane."""
+    fate: Fate
+    sent: float
     until: float
     """The simulated time at which the wire ends. For a message in flight, that is the present."""
-
-    @property
-    def event(self) -> int:
-        """The sequence number of the event that sent the message."""
-        return self.transmission.sent_in
-
-    @property
-    def fate(self) -> Fate:
-        if self.transmission.is_delivered:
-            return Fate.DELIVERED
-        return Fate.LOST if self.transmission.ending else Fate.IN_FLIGHT
+    is_of_client: bool = False
+    is_cause: bool = False
+    """Whether the message takes no time, and comes before the servers' events of its instant."""
 
     @property
     def is_instant(self) -> bool:
         """Whether the wire ends at the instant at which it starts, and so lies in one row."""
-        return self.until <= self.transmission.flight.sent
+        return self.until <= self.sent
 
     @property
     def forward(self) -> int:
@@ -75,6 +71,8 @@ class _Owner(NamedTuple):
     is_sender: bool
     fate: Fate | None = None
     """The fate of the messages that end on the line. No wire may pass through another's end."""
+    event: int = 0
+    """The only message on the line. A client's messages of one instant follow each other."""
 
 
 @dataclass(slots=True)
@@ -139,7 +137,7 @@ class DiagramRows:
         leaving: dict[float, _Lines] = defaultdict(_Lines)
         arriving: dict[float, _Lines] = defaultdict(_Lines)
         for passage in passages:
-            _add_runs(passage, leaving[passage.transmission.flight.sent], arriving[passage.until])
+            _add_runs(passage, leaving[passage.sent], arriving[passage.until])
         rows = cls(moments)
         for at in moments:
             top = rows.height
@@ -151,6 +149,7 @@ class DiagramRows:
             rows.height = rows.labels[at] + labels
             rows.append(departures, rows.departures)
             rows.height = max(rows.height, top + pitch)
+        rows.departures = rows.arrivals | rows.departures  # a cause leaves in a row of arrivals
         return rows
 
     def append(self, rows: list[list[int]], row_of: dict[int, int]) -> None:
@@ -164,11 +163,15 @@ def _add_runs(passage: LanePassage, leaving: _Lines, arriving: _Lines) -> None:
     """Add a message's horizontal runs to the lines of the instants at its two ends."""
     source = passage.source * SLOTS_PER_LANE
     target = passage.target * SLOTS_PER_LANE
+    alone = passage.event if passage.is_of_client else 0
     if not passage.is_instant:
-        sender = _Owner(passage.source, is_sender=True)
-        receiver = _Owner(passage.target, is_sender=False, fate=passage.fate)
+        sender = _Owner(passage.source, is_sender=True, event=alone)
+        receiver = _Owner(passage.target, is_sender=False, fate=passage.fate, event=alone)
         leaving.add(passage, sender, source, passage.drop_slot)
         arriving.add(passage, receiver, passage.drop_slot, target)
+    elif passage.is_of_client:
+        lines = arriving if passage.is_cause else leaving
+        lines.add(passage, _Owner(passage.source, is_sender=True, event=alone), source, target)
     elif passage.look.is_request:
         sender = _Owner(passage.source, is_sender=True, fate=passage.fate)
         leaving.add(passage, sender, source, target)

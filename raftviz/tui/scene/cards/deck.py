@@ -7,12 +7,14 @@ from typing import NamedTuple
 
 from textual.geometry import Region, Size
 
-from raftviz.tui.draw.canvas import Canvas
+from raftviz.model.text.durations import duration_text
+from raftviz.tui.draw.canvas import Canvas, fit_or_clip
 from raftviz.tui.draw.theme import Palette
 from raftviz.tui.scene.cards.compact import draw_one_row, draw_two_rows
-from raftviz.tui.scene.cards.face import Face
+from raftviz.tui.scene.cards.face import CardStatus, Face
 from raftviz.tui.scene.cards.full import MIN_FULL_HEIGHT, draw_full
-from raftviz.tui.scene.cards.parts import Timer
+from raftviz.tui.scene.cards.parts import Timer, card_styles, flat_styles
+from raftviz.tui.scene.sizes import TWO_ROW_CARD
 
 
 class _Picture(NamedTuple):
@@ -36,6 +38,26 @@ def draw_timer(canvas: Canvas, region: Region, face: Face, left: float, palette:
         canvas.spans(x, y, timer.spans(left, face.term, palette))
 
 
+def draw_lease(canvas: Canvas, region: Region, face: Face, left: float, palette: Palette) -> None:
+    """Write on a leader's card for how many more seconds its lease lasts, if it has one.
+
+    The text takes the place of a follower's timer or, on a card of two rows, of the role.
+    """
+    if not left or face.status is not CardStatus.LEADER or face.is_paused:
+        return
+    duration = duration_text(left)
+    forms = (f"lease {duration}", f"lease {duration.replace(' ', '')}")
+    if region.height >= MIN_FULL_HEIGHT:
+        timer = _picture(face, region.size, palette).timer.region.translate(region.offset)
+        width = region.right - 1 - timer.x  # up to the card's edge
+        style = card_styles(face, palette).term
+        canvas.text(timer.x, timer.y, fit_or_clip(forms, width).ljust(width), style)
+    elif region.height >= TWO_ROW_CARD.height and not face.faults:
+        text = fit_or_clip([f"{face.status.sign} {form}" for form in forms], region.width)
+        style = flat_styles(face, palette).role
+        canvas.text(region.x, region.y + 1, text.ljust(region.width), style)
+
+
 @lru_cache(maxsize=256)
 def _picture(face: Face, size: Size, palette: Palette) -> _Picture:
     """Draw a card on a canvas of its own, in the look that suits its height."""
@@ -56,8 +78,8 @@ def _paste(canvas: Canvas, card: Canvas, region: Region) -> None:
     if left >= right:
         return
     visible = slice(left - region.x, right - region.x)
-    for y, (card_chars, card_styles) in enumerate(card.rows, start=region.y):
+    for y, (card_chars, cell_styles) in enumerate(card.rows, start=region.y):
         if 0 <= y < canvas.height:
             chars, styles = canvas.rows[y]
             chars[left:right] = card_chars[visible]
-            styles[left:right] = card_styles[visible]
+            styles[left:right] = cell_styles[visible]
