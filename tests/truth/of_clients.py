@@ -18,7 +18,7 @@ RUNS = {
     "lost answer to a read": "cut 1 -> client; get x &; wait 1200ms",
     "commit after a crash": "put y 2 @1 &; wait 15ms; kill 1; timeout 2; wait 100ms",
     "reads": "get x; get x @2; get x lease; get x stale @3",
-    "lease reads": "wait 100ms; get x lease; get x lease via 2",
+    "lease reads": "wait 100ms; get x lease; get x lease via 2; delay client 30ms; get x lease",
     "lease of a new leader": "transfer 2 &; wait leader == 2; get x lease @2",
     "outdated lease": (
         "wait 100ms; clock 1 x1/10; isolate 1; wait leader > 1; put x 2; get x lease @1"
@@ -84,7 +84,7 @@ def needs_a_leader(real, operation):
 @claim("{server}'s reply to the client is lost")
 def reply_is_lost(real, server):
     replies = [each for each in real.client_frames if each.is_reply and each.server == server.id]
-    return any(not reply.is_delivered for reply in replies)
+    return any(reply.delivered_at is None for reply in replies)
 
 
 @claim("(?:{operation}|it) took effect(?:, but the client cannot tell)?")
@@ -164,10 +164,10 @@ def _latest_read(real):
 
 
 def _answered_at_once(real, server):
-    """Return whether a server's latest reply to a client left when the request was sent."""
+    """Return whether a server's latest reply to a client left when a request arrived."""
     own = [passage for passage in real.client_frames if passage.server == server.id]
     replied = max(passage.at for passage in own if passage.is_reply)
-    return any(not passage.is_reply and passage.at == replied for passage in own)
+    return any(not passage.is_reply and passage.delivered_at == replied for passage in own)
 
 
 @claim(

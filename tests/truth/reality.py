@@ -63,7 +63,7 @@ class ClientFrame:
     server: int
     raw: bytes
     is_reply: bool
-    is_delivered: bool = False
+    delivered_at: float | None = None
 
     @property
     def frame(self):
@@ -331,7 +331,7 @@ class Reality:
     def _note_delivery(self, raw, **direction):
         sent = (frame for frame in reversed(self.client_frames) if frame.raw is raw)
         if (frame := next(sent, None)) is not None:
-            frame.is_delivered = True
+            frame.delivered_at = self._context.time.clock.now()
 
     def _note_latency(self, flight):
         self.latencies.add(round(flight.due - self._context.time.clock.now(), 4))
