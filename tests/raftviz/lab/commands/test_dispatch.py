@@ -248,7 +248,7 @@ async def test_put_get_and_delete(lab):
     ] * 4
     read = lab.events_of(OperationInvoked)[1].operation_id
     assert lab.events_of(OperationReturned)[1] == OperationReturned(
-        read, Outcome.OK, True, b"1", ""
+        read, Outcome.OK, True, b"1", "", server=lab.view.leader
     )
 
 

@@ -111,17 +111,23 @@ async def test_a_kill_keeps_a_written_entry_that_is_not_synced(start_lab):
     assert lab.view.servers[2].synced_index == 2
 
 
-@pytest.mark.thorough_variants
-@pytest.mark.parametrize("fault", ["full", "failsync"])
-async def test_an_entry_that_the_disk_refuses_stays_unsynced(start_lab, fault):
+async def test_an_entry_whose_sync_fails_stays_unsynced(start_lab):
     lab = await start_lab(seed=1, servers=3, rate=0)
-    await play(lab, f"{ELECT}; disk 2 {fault}; {WRITE}")
+    await play(lab, f"{ELECT}; disk 2 failsync; {WRITE}")
     assert not lab.view.servers[2].process.alive
     assert list(lab.view.servers[2].unsynced) == [2]
 
 
+@pytest.mark.thorough
+async def test_an_entry_that_a_full_disk_refuses_leaves_the_log(start_lab):
+    lab = await start_lab(seed=1, servers=3, rate=0)
+    await play(lab, f"{ELECT}; disk 2 full; {WRITE}")
+    assert not lab.view.servers[2].process.alive
+    assert [lab.view.servers[server].log.last_index for server in (1, 2)] == [2, 1]
+
+
 @pytest.mark.thorough_variants
-@pytest.mark.parametrize("fault", ["disk 2 slow 1s", "disk 2 full", "break fsync-skipped in 2"])
+@pytest.mark.parametrize("fault", ["disk 2 slow 1s", "disk 2 failsync", "break fsync-skipped in 2"])
 async def test_a_concealed_fault_marks_no_entry_as_unsynced(start_lab, fault):
     lab = await start_lab(seed=1, servers=3, rate=0)
     await play(lab, f"{ELECT}; {fault}; {WRITE}")
