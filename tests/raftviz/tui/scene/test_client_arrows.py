@@ -351,7 +351,7 @@ def check_random_run(seed, calls, viewer):
 
 @pytest.mark.parametrize(
     ("seed", "viewer"),
-    [(1, ExplorerViewer), (2, StreamViewer), (3, StreamViewer), (4, StreamViewer)],
+    [(1, ExplorerViewer), (2, StreamViewer), (3, StreamViewer), (1080, StreamViewer)],
 )
 def test_the_drawn_arrows_agree_with_the_router(seed, viewer, calls):
     assert check_random_run(seed, calls, viewer)
