@@ -147,12 +147,14 @@ def _score_solutions(file: str, hand_in: HandIn, challenges: Quiz) -> Grade:
 
 def _mark_duplicates(grades: list[Grade]) -> Iterable[Grade]:
     """Mark every grade of a repeated ID, since no file is more credible than another."""
-    counts = Counter(grade.student for grade in grades)
+    rows = Counter(grade.student for grade in grades)
+    copies = Counter(grade.student for grade in grades for _ in grade.copies)
+    files = rows + copies
     for grade in grades:
-        if counts[grade.student] == 1:
+        if rows[grade.student] == 1:
             yield grade
             continue
-        problem = f"{counts[grade.student]} files have this ID"
+        problem = f"{files[grade.student]} files have this ID"
         if grade.problem:  # why a solution was rejected helps to choose between the files
             problem += f"; {grade.problem}"
         yield replace(grade, status=GradeStatus.DUPLICATE, problem=problem)

@@ -67,7 +67,7 @@ def test_identical_copies_share_a_row_that_names_them():
     (row,) = graded("in", status=0)
     assert (row["file"], row["copies"]) == ("in/a.json", "in/b.json; in/c.json")
     hand_in("d.json", "alice", 2)
-    assert [row["problem"] for row in graded("in", status=1)] == ["2 files have this ID"] * 2
+    assert [row["problem"] for row in graded("in", status=1)] == ["4 files have this ID"] * 2
 
 
 def test_solutions_in_another_order_are_a_copy_and_a_duplicate_keeps_its_rejection():
@@ -78,7 +78,7 @@ def test_solutions_in_another_order_are_a_copy_and_a_duplicate_keeps_its_rejecti
         Path("in", name).write_text(solved.serialize())
     rows = graded("in", status=1, assignment=assignment)
     assert [(row["file"], row["copies"]) for row in rows] == [("in/a", "in/b"), ("in/c", "")]
-    assert rows[1]["problem"].startswith("2 files have this ID; x: no such challenge")
+    assert rows[1]["problem"].startswith("3 files have this ID; x: no such challenge")
 
 
 @pytest.mark.thorough
