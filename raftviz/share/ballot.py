@@ -68,9 +68,10 @@ class Ballot:
             del votes[gone]
         votes[guest] = vote
 
-    def vote_of(self, guest: str) -> Vote | None:
-        """Return a guest's counted vote on the question that was shown last, if any."""
-        return self._current.votes.get(guest)
+    def votes_of(self, guest: str) -> list[Vote]:
+        """Return a guest's counted votes, on all the questions that have been asked."""
+        questions = self._questions.values()
+        return [question.votes[guest] for question in questions if guest in question.votes]
 
     @property
     def votes(self) -> tuple[int, ...]:

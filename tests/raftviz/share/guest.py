@@ -21,6 +21,7 @@ class Guest:
 
     def __init__(self, line: ClientConnection | None = None) -> None:
         self._line = line
+        self.id = ""
         self.ask: Any = None
         self.pictures = 0
         """Whole ones."""
@@ -33,8 +34,10 @@ class Guest:
         """How many were told."""
 
     async def hear(self) -> None:
-        """Take in what comes next."""
+        """Take in what comes next, after the first message, which states the guest's id."""
         assert self._line is not None
+        if not self.id:
+            self.id = json.loads(await self._line.recv())["guest"]
         data = await self._line.recv()
         self.heard += len(data)
         if isinstance(data, str):

@@ -24,6 +24,7 @@ WRONG, RIGHT = 0, ASKED.answer
 CHOICES = range(len(ASKED.choices))
 QUESTIONS, PHONES, MAX_TABS, ACTIONS = 3, 3, 2, 14
 """The size of a random class. The actions are those of one question."""
+MISSED = "Your vote for B on an earlier question did not arrive in time. Your vote for A counted."
 FIELD_IS_ON_TOP = """((box) => typed === document.elementFromPoint(box.x + 20, box.y + 20))
     (typed.getBoundingClientRect())"""
 
@@ -115,6 +116,62 @@ async def test_a_vote_that_never_arrived_is_not_judged(tmp_path):
         text = await tab.text()
         assert "Your vote for B did not arrive in time. Your vote for A counted." in text
         assert "You were right" not in text
+
+
+@pytest.mark.parametrize("has_arrived", [False, True])
+async def test_a_phone_learns_at_the_next_question_whether_its_change_counted(
+    has_arrived, tmp_path
+):
+    async with quiz_in_class(tmp_path) as (teacher, room):
+        tab = await room.new_tab(await room.new_phone())
+        await tab.until_asked()
+        await tab.tap(WRONG)
+        await tab.until_counted(WRONG)
+        if has_arrived:
+            await tab.evaluate("line.onmessage = null")  # only the confirmation is lost
+            await tab.tap(RIGHT)
+            await room.until(lambda: room.server.ballot.votes[RIGHT])
+            room.wifi.cut_off(tab)
+        else:
+            room.wifi.cut_off(tab)
+            await tab.tap(RIGHT)
+        await next_question(teacher)
+        await room.until(lambda: not any(room.server.ballot.votes))
+        room.wifi.reconnect(tab)
+        await tab.until_shows("What do you think?")
+        assert (MISSED in await tab.text()) is not has_arrived
+        await tab.reload()
+        await tab.until_shows("What do you think?")
+        assert (MISSED in await tab.text()) is not has_arrived
+
+        room.wifi.deliver_held_data()
+        await tab.tap(WRONG)
+        await tab.until_counted(WRONG)
+        assert room.server.ballot.votes == (1, 0, 0)
+        assert MISSED not in await tab.text()
+
+
+@pytest.mark.parametrize("reloads", [True, False], ids=["reload", "reconnect"])
+async def test_a_phone_whose_cookies_are_cleared_keeps_its_one_vote(reloads, tmp_path):
+    async with quiz_in_class(tmp_path) as (_, room):
+        phone = await room.new_phone()
+        tab = await room.new_tab(phone)
+        await tab.until_asked()
+        await tab.tap(WRONG)
+        await tab.until_counted(WRONG)
+        await room.ask({}, "Storage.clearCookies", browserContextId=phone)
+        if reloads:
+            await tab.reload()
+        else:
+            await tab.evaluate("globalThis.former = line")
+            room.wifi.reconnect(tab)
+            await tab.until("line !== former && document.querySelector('#lost').hidden")
+        await tab.until_counted(WRONG)
+        await tab.tap(RIGHT)
+        await tab.until_counted(RIGHT)
+        assert room.server.ballot.votes == (0, 1, 0)
+        second = await room.new_tab(phone)
+        await second.until_counted(RIGHT)
 
 
 async def test_a_link_on_another_site_leads_to_the_same_vote(tmp_path):
