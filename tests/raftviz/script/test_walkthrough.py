@@ -2,6 +2,7 @@
 
 import asyncio
 import io
+from types import SimpleNamespace
 
 import pytest
 
@@ -132,3 +133,19 @@ def test_every_scenario_is_a_walkthrough(name):
     assert walkthrough.title == scenarios.title(name)
     assert all(scene.caption and scene.title for scene in walkthrough.scenes)
     assert not walkthrough.problems
+
+
+async def test_next_does_not_start_a_skip_over():
+    async def main(lab):
+        scripts = []
+        send = lab.command
+
+        async def command(text):
+            scripts.append(text)
+            return await send(text)
+
+        run = WalkthroughRun(walkthrough_of(TEXT), SimpleNamespace(command=command))
+        await asyncio.gather(run.seek(2), run.next(), run.next())
+        assert (len(scripts), run.position, run.is_playing) == (1, 2, False)
+
+    await run_batch(LabOptions(seed=1, rate=0, in_process=True), main)
