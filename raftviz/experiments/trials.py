@@ -7,14 +7,22 @@ import math
 from collections.abc import Mapping
 from dataclasses import dataclass, field
 
-from raftviz.api.lab import Lab, LabError
+from raftviz.api.lab import Answer, Lab, LabError
 from raftviz.api.options import LabOptions
-from raftviz.commands.language import parse
+from raftviz.commands.clients import ClientCommand
+from raftviz.commands.language import parse, try_parse
 from raftviz.commands.scripts import Expect
 from raftviz.experiments.experiment import Experiment
 from raftviz.experiments.series import Series
 from raftviz.lab.launch.batch import run_batch
-from raftviz.model.events import CommandBegun
+from raftviz.model.events import (
+    CommandBegun,
+    Event,
+    Mismatch,
+    OperationInvoked,
+    OperationReturned,
+    Outcome,
+)
 from raftviz.model.simulation import SIMULATION_VERSION
 from raftviz.script.execution import NOT_HELD
 
@@ -78,8 +86,10 @@ async def _measure(lab: Lab, series: Series, number: int) -> Trial:
     first = await lab.command(before)
     if not first.ok:
         raise LabError(f"{trial}: {first.text}")
-    events = [event for event in await lab.next_events() if isinstance(event.what, CommandBegun)]
-    begun = events[-1].virtual_time
+    events = await _events_of_last_command(lab, first)
+    begun = events[0].virtual_time
+    if not (until or counts) and _is_unanswered_request(events):
+        return Trial(series.name, number, math.inf)
     if until and not await _holds(lab, until, trial):
         return Trial(series.name, number, math.inf)
     if counts:
@@ -88,6 +98,30 @@ async def _measure(lab: Lab, series: Series, number: int) -> Trial:
         return Trial(series.name, number, float(has_held), lacks_data)
     duration = round(1000 * (lab.now() - begun), 6)  # the CSV's precision, so resuming keeps it
     return Trial(series.name, number, duration)
+
+
+async def _events_of_last_command(lab: Lab, answer: Answer) -> list[Event]:
+    """Return the events from the beginning of the last command to at least its answer."""
+    events = list(await lab.next_events())
+    while events[-1].sequence < answer.sequence:
+        events += await lab.next_events()
+    starts = [place for place, event in enumerate(events) if isinstance(event.what, CommandBegun)]
+    return events[starts[-1] :]
+
+
+def _is_unanswered_request(events: list[Event]) -> bool:
+    """Return whether the command that begins these events is a request that got no answer."""
+    begun, *payloads = [event.what for event in events]
+    assert isinstance(begun, CommandBegun)
+    if not isinstance(try_parse(begun.text), ClientCommand):
+        return False
+    request = next(what for what in payloads if isinstance(what, OperationInvoked))
+    return not any(
+        isinstance(what, OperationReturned)
+        and what.operation_id == request.operation_id
+        and (what.outcome is Outcome.OK or what.mismatch is not Mismatch.NONE)
+        for what in payloads
+    )
 
 
 async def _lacks_data(lab: Lab, expectation: str) -> bool:

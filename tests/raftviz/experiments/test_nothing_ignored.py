@@ -1,12 +1,13 @@
 """Trials are independent, and no part of an experiment is ignored or counted twice in silence."""
 
+import math
 import shutil
 
 import pytest
 
 from raftviz.experiments.experiment import parse
 from raftviz.experiments.report import chart, table
-from raftviz.experiments.trials import Results, Trial
+from raftviz.experiments.trials import Results, Trial, TrialJob
 from raftviz.lesson.lesson import LessonError
 from tests.raftviz.experiments.test_experiments import FAILOVER, WRITES, run
 from tests.support.paths import ROOT
@@ -155,3 +156,24 @@ def test_a_count_whose_data_is_always_missing_gets_a_warning(tmp_path, condition
     result, rows = run(tmp_path, f"counts = '{condition}'\n{WRITES}", "--trials", "1")
     assert {float(row["value"]) for row in rows} == {0}
     assert ("in every trial, `counts` names a key" in result.stderr) == warns
+
+
+@pytest.mark.parametrize(
+    ("scene", "action", "is_measured"),
+    [
+        ("heal", "put y 1 @2", False),
+        ("kill followers", "put y 1", False),
+        ("heal", "cas y 1 2", True),
+        ("load 200/s", "put y 1", True),
+    ],
+)
+def test_only_an_answered_request_has_a_measured_time(scene, action, is_measured):
+    text = f"""
+        title = "A request"
+        settings = "servers 3"
+        scene = ["timeout 1", "wait settled", "{scene}"]
+        action = "{action}"
+        lines = [{{ name = "only" }}]
+    """
+    trial = TrialJob(parse("mine", text)).run(0)
+    assert math.isfinite(trial.value) == is_measured
