@@ -18,7 +18,7 @@ from raftviz.api.options import LabOptions
 from raftviz.lab.launch.embedded import EmbeddedLab
 from raftviz.model.events import CommandBegun
 from raftviz.model.link_rules import CLIENT
-from raftviz.tui.scene.clients import REPLY_SECONDS
+from raftviz.tui.scene.clients import REPLY_SECONDS, Wire
 from raftviz.tui.scene.wires.routes import wiring
 from raftviz.tui.scene.wires.traffic import traffic_of
 from raftviz.tui.state.moment import Moment
@@ -174,13 +174,17 @@ class Picture:
     def sign(self, x, y):
         return self.canvas.read(y, x, x + 1)
 
-    def route(self, client, arrow):
-        return self.wiring.client_route(client.region, arrow.server, is_reply=arrow.is_reply)
+    def routes(self, client, arrow):
+        """Return the routes that an arrow may take. That of a redirect depends on the leader."""
+        leaders = (None, *self.wiring.seating.cards) if arrow.is_reply else (None,)
+        wires = (Wire(*arrow, leader=leader) for leader in leaders)
+        return list(filter(None, (self.wiring.route_of(client.region, wire) for wire in wires)))
 
     def shows(self, client, arrow):
         """Return whether an arrow's tip is drawn. An arrowhead gives way to a message's chip."""
-        if (route := self.route(client, arrow)) is None:
-            return False
+        return any(self._shows_tip(route, arrow) for route in self.routes(client, arrow))
+
+    def _shows_tip(self, route, arrow):
         tip = route.cells[-1]
         if arrow.is_lost:
             return self.sign(*tip) == "×"
@@ -209,8 +213,8 @@ def check_picture(state, size, calls, faulty_links):
             servers.add(call.server)
             if call.redirected_by and is_latest:
                 arrows.append(Arrow(call.redirected_by, is_reply=True, is_lost=False))
-            for route in filter(None, (picture.route(client, arrow) for arrow in arrows)):
-                explained.update(route.cells)
+            routes = [route for arrow in arrows for route in picture.routes(client, arrow)]
+            explained.update(cell for route in routes for cell in route.cells)
     assert picture.wire_cells <= explained, f"a wire contradicts {calls}\n{picture}"
     return needed
 
