@@ -15,6 +15,7 @@ RUNS = {
     "lost reply in a session": (
         "put y 1 once; cut 1 -> client; put y 2 once &; wait 1500ms; heal; wait 3s"
     ),
+    "lost session": "cut 1 -> client; put y 2 once &; wait 100ms",
     "lost answer to a read": "cut 1 -> client; get x &; wait 1200ms",
     "commit after a crash": "put y 2 @1 &; wait 15ms; kill 1; timeout 2; wait 100ms",
     "reads": "get x; get x @2; get x lease; get x stale @3",
@@ -85,6 +86,13 @@ def needs_a_leader(real, operation):
 def reply_is_lost(real, server):
     replies = [each for each in real.client_frames if each.is_reply and each.server == server.id]
     return any(reply.delivered_at is None for reply in replies)
+
+
+@claim("{operation} waits for its session to open")
+def awaits_session(real, operation):
+    commands = [command for request in _requests(real) for command in _commands_in(request.frame)]
+    is_pending = any(call.reply is None for call in _calls(real, operation))
+    return is_pending and is_session_request(commands[-1]) and _serial_of(commands[-1]) is None
 
 
 @claim("(?:{operation}|it) took effect(?:, but the client cannot tell)?")

@@ -63,7 +63,7 @@ OPERATION_FIELDS = {
     "kind": '"put", "get", "delete", "cas", "propose" or "query" ("" before the first)',
     "key": "the key, or the text of a propose or a query",
     "value": "the value that was put",
-    "server": "the server that it was sent to, 0 for the leader",
+    "server": "the server that answered; without an answer, the one named with @, or else 0",
     "outcome": '"pending", "ok", "failed" or "unknown" ("none" before the first)',
     "found": "whether a get found the key",
     "answer": "the value that a get, a propose or a query returned",

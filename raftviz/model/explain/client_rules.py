@@ -89,7 +89,9 @@ def _applied(rule: str, result: str, **facts: object) -> RuleApplied:
 def _of_skip(skip: CommandSkipped, server: ServerId) -> ClientDecision | None:
     if skip.reason is not SkipReason.DUPLICATE:
         return None
-    reason = _applied("duplicate", "not executed", session=skip.session, serial=skip.serial)
+    reason = _applied(
+        "duplicate", "executed before, so skip it", session=skip.session, serial=skip.serial
+    )
     return ClientDecision(server, f"S{server} skips a duplicate at index {skip.index}", reason)
 
 

@@ -74,11 +74,11 @@ def _has_lost_answer(write: OperationView, view: ClusterView) -> bool:
 def _has_executed(
     server: ServerView, write: OperationView, view: ClusterView, *, after_index: int
 ) -> bool:
-    """Return whether a server has executed an entry with a command that only this write has."""
+    """Return whether a server has executed a new entry with a command of this write alone."""
     if equal_writes(write, view):
         return False
     last = server.machine.last_applied
-    first = max(after_index, last - ENTRIES_SEARCHED) + 1
+    first = max(after_index, write.applied_before, last - ENTRIES_SEARCHED) + 1
     for index in range(first, last + 1):
         entry = server.log.known_entry(index)
         is_skipped = server.machine.skip_at(index) is not None

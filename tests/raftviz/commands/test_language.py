@@ -322,6 +322,7 @@ WRONG = [
     ("rate 1/1001", 6, "a rate", '"1/1001"', "help rate"),
     ("put x", 6, "a value", "the end", "put x 1"),
     ("put x a b", 7, "one value (in quotes", '"a"', "put x 'a b'"),
+    ("put x 1 once @2", 14, "via, because a session", '"@2"', "put x 1 once via 2"),
     ("put x 'a", 7, "a closing '", '"\'a"', "help put"),
     ("put 'a'b 1", 8, "a space after the closing quote", '"b"', "help put"),
     ("get @2", 5, "a key (in quotes if it begins with @)", '"@2"', "help get"),

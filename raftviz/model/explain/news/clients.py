@@ -49,6 +49,9 @@ def _redirect(what: AttemptChanged, operation: OperationView) -> Statement:
 def _lost_reply(what: AttemptChanged, operation: OperationView, view: ClusterView) -> Statement:
     headline = f"S{what.server}'s reply to the client is lost"
     name = operation_text(operation)
+    if what.opens_session:
+        reason = f"{name} waits for its session to open"
+        return Statement(headline, reason, Weight.NEWS, is_bad=True).or_briefly(f"{name} waits")
     if not has_taken_effect(operation, view):
         return Statement(headline, f"{name} waits", Weight.NEWS, is_bad=True)
     reason = f"{name} took effect, but the client cannot tell"
