@@ -205,10 +205,14 @@ class LessonRun:
         self.index = index
 
     def revisit_if_done(self, index: int) -> None:
-        """Before going to a step, have its explanation shown at once if the step is done."""
+        """Before going to a step, have its explanation shown at once if the step is done.
+
+        A solved challenge is revisited even without an explanation, or it would look open.
+        """
         step = self.lesson.steps[index]
         is_done = index in self.done and (step.question is None or index in self.answers)
-        is_revisit = is_done and step.goal and step.explanation and index not in self._unjudged
+        has_ending = step.explanation or step.par
+        is_revisit = is_done and step.goal and has_ending and index not in self._unjudged
         self._revisited = index if is_revisit else None
 
     def end_revisit(self) -> None:

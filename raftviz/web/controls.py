@@ -36,6 +36,7 @@ from raftviz.web.menus import (
     key_control,
     label_of,
 )
+from raftviz.web.quizzes import UnfinishedQuiz, random_seed, unfinished_quizzes
 
 if TYPE_CHECKING:
     from raftviz.lesson import Outline
@@ -168,10 +169,12 @@ class Controls:
         self._show(json.dumps({"list": listing}))
 
     def _groups(self) -> dict[str, list[dict[str, object]]]:
-        """Return the rows of the list by heading. ``kind`` is the parameter of a row's link."""
+        """Return the rows of the list by heading. A row's link is ``query``, or ``?kind=name``."""
         from raftviz import scenarios
 
-        groups: dict[str, list[dict[str, object]]] = {
+        unfinished = [] if self._state.display.in_class else self._unfinished_quiz_rows()
+        groups = {"Unfinished quizzes": unfinished} if unfinished else {}
+        groups |= {
             heading: [self._lesson_row(outline) for outline in outlines]
             for heading, outlines in sections().items()
         }
@@ -179,7 +182,11 @@ class Controls:
             {"kind": "play", "name": name, "title": scenarios.title(name)}
             for name in scenarios.names()
         ]
-        return groups | {"Quiz": [{"kind": "quiz", "name": "", "title": "Ten random questions"}]}
+        seed = str(random_seed()) if unfinished else ""  # a link without one would continue a quiz
+        return groups | {"Quiz": [{"kind": "quiz", "name": seed, "title": "Ten random questions"}]}
+
+    def _unfinished_quiz_rows(self) -> list[dict[str, object]]:
+        return [_quiz_row(quiz) for quiz in unfinished_quizzes(self._progress)]
 
     def _lesson_row(self, outline: Outline) -> dict[str, object]:
         return {
@@ -439,3 +446,14 @@ def name_buttons(
         )
 
     return replace(sheet, premise=named(sheet.premise), prompt=named(sheet.prompt)), found
+
+
+def _quiz_row(quiz: UnfinishedQuiz) -> dict[str, object]:
+    seed, lessons = quiz.choice
+    about = "" if lessons is None else f", about {', '.join(lessons)}"
+    return {
+        "kind": "quiz",
+        "query": quiz.choice.link,
+        "title": f"Continue: Quiz, seed {seed}{about}",
+        "mark": f"{quiz.answered}/{quiz.questions}",
+    }

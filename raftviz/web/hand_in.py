@@ -7,6 +7,7 @@ from contextlib import suppress
 from functools import partial
 from pathlib import Path
 
+from raftviz.environment.downloads import as_download
 from raftviz.exam.homework import HomeworkError
 from raftviz.lesson.challenge.rules import count
 from raftviz.lesson.homework import SavedAnswers
@@ -75,7 +76,7 @@ class StoredHandIn:
         name = self.download_name
         self._download(name, path.read_text(encoding="utf-8"))
         self._storage.write(self._latest_download, name)
-        return Path("Downloads", name)
+        return as_download(name)
 
     def _merge_with_stored(self) -> None:
         """Take another tab's work, and store whatever of this tab's it lacks."""

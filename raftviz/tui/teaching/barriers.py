@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import enum
+from string import ascii_lowercase
 
 from raftviz.tui.teaching.situation import ReaderSituation
 from raftviz.tui.teaching.stages import Stage
@@ -51,3 +52,14 @@ def second_press_request(situation: ReaderSituation) -> str:
             return LEAVING
         case Barrier.VOTES | None:
             return ""
+
+
+def confirmation_request(situation: ReaderSituation) -> str:
+    """Return the notice that asks to confirm the marked choice; empty if none awaits that."""
+    view = situation.view
+    if not view.needs_confirmation or view.answer is None:
+        return ""
+    letter = ascii_lowercase[view.answer]
+    if situation.state.has_keyboard:
+        return f"press {letter} again to confirm; the answer is then final"
+    return f"use the button to confirm {letter.upper()}; the answer is then final"

@@ -24,7 +24,12 @@ from raftviz.tui.state.lesson import LessonPresentation
 from raftviz.tui.state.screen import SETTING_UP, ScreenState
 from raftviz.tui.state.time_travel import TimeTravel
 from raftviz.tui.teaching.audience import poll_of, teach_command, without_paths
-from raftviz.tui.teaching.barriers import Barrier, barrier_at, second_press_request
+from raftviz.tui.teaching.barriers import (
+    Barrier,
+    barrier_at,
+    confirmation_request,
+    second_press_request,
+)
 from raftviz.tui.teaching.buttons import (
     BACK,
 )
@@ -101,6 +106,8 @@ class LessonNavigator:
         """Whether the lab was last told that the reader waits for the goal."""
         self._awaits_second_press = False
         """Whether the reader has pressed next once at a barrier that takes two presses."""
+        self._confirmation_request = ""
+        """The notice that asks to confirm the marked choice, for as long as it applies."""
         self._is_scene_due = False
         """Whether a step has been opened, and the worker that sets its scene has yet to start."""
         self._is_on_screen = False
@@ -260,6 +267,7 @@ class LessonNavigator:
             return
         if self._awaits_second_press and barrier_at(self.situation(run)) is None:
             self.withdraw_request()  # running time has solved the challenge
+        self._update_confirmation_request(run)
         if self._stage(run) is not self._paged_stage:
             self._paged_stage = self._stage(run)
             self._pager.reset()
@@ -269,6 +277,15 @@ class LessonNavigator:
             self.guide.record.save(run, is_finished=self.is_finished)
         if run.ready and not self.state.frozen and run.is_waiting != self._is_waiting:
             self._runtime.start("announcement", self._announcement(run))
+
+    def _update_confirmation_request(self, run: WatchedRun) -> None:
+        """Ask to confirm a newly marked choice. Stop asking once any tab has answered."""
+        former = self._confirmation_request
+        request = self._confirmation_request = confirmation_request(self.situation(run))
+        if request == former:
+            return
+        if request or self.state.prompt.notice == former:
+            self.state.prompt.notice = request
 
     def _announcement(self, run: WatchedRun) -> Callable[[], Awaitable[object]]:
         """Return the work that tells the lab the step, and whether the reader awaits its goal."""

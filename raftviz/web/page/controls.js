@@ -104,8 +104,9 @@ export function controls(act, focusPicture, visit, leaveFilm) {
   document.body.appendChild(leaving).append(answers);
 
   // A row is a link, so that it can be copied or opened in a tab. A plain click on a lesson keeps the running lab.
-  function row({ kind, name, title, minutes, mark = "", place }, needsNewLab) {
-    const link = element("a", "", { href: `?${kind}${name && "="}${encodeURIComponent(name)}${classMode.checked ? "&class" : ""}` });
+  function row({ kind, name, title, minutes, mark = "", place, query }, needsNewLab) {
+    query ??= `?${kind}${name && "="}${encodeURIComponent(name)}`;
+    const link = element("a", "", { href: `${query}${classMode.checked ? "&class" : ""}` });
     link.dataset.place = place || "";
     link.append(element("span", title), element("b", mark), element("small", minutes ? `${minutes} min` : ""));
     link.onclick = (event) => {

@@ -2,7 +2,7 @@
 // The ID stays out of the address bar, from which links are copied. raftviz.web.start checks both.
 import { parsed } from "./storage.js";
 
-const LATEST = "homework"; // the stored file with the link of the homework that was last opened
+const LINK = "homework"; // begins the name of each stored file that holds the link of an opened homework
 const MAX_UPLOAD = 2 * 1024 * 1024; // bytes; more than a hand-in may have, so Python refuses a cut file
 
 const at = (id) => document.getElementById(id);
@@ -13,7 +13,7 @@ function studentOf(bytes) {
   return typeof student === "string" ? student : undefined;
 }
 
-const codeOf = (address) => new URLSearchParams(address).get("homework") ?? "";
+const codeOf = (address) => new URLSearchParams(address).get("homework")?.trim().toLowerCase() ?? "";
 const titleOf = (address) => `Homework ${codeOf(address).split(".")[0]}`;
 
 export class SignIn {
@@ -24,14 +24,17 @@ export class SignIn {
   #query;
   #student; // the ID of the open homework, if any
   #start;
+  #visit;
   #upload; // a promise of the chosen file's bytes
   #suggested; // the ID that the form took from that file
   #isRequired = false; // whether nothing is open or on its way, so that the form must stay
 
   // "start" takes the query string with the ID, and the bytes of a chosen file or a step to return to.
-  constructor(files, start) {
+  // "visit" handles a click on a link to this page.
+  constructor(files, start, visit) {
     this.#files = files;
     this.#start = start;
+    this.#visit = visit;
     const { upload, cancel } = this.#fields;
     this.#dialog.onsubmit = () => this.#submit();
     this.#dialog.addEventListener("close", () => this.#isRequired && this.#ask());
@@ -41,7 +44,6 @@ export class SignIn {
       this.#reset();
       this.#ask();
     };
-    this.offerReturn(false);
   }
 
   // Open the homework of a link. A reload or Back passes the former ID and step.
@@ -62,10 +64,17 @@ export class SignIn {
     at("student").hidden = this.#fields.cancel.hidden = true;
   }
 
-  // Let the list of lessons lead back to the latest homework, unless that is on screen.
-  offerReturn(isOnScreen) {
-    const link = `?${new URLSearchParams(this.#files.texts[LATEST])}`;
-    Object.assign(at("return"), { hidden: isOnScreen || !codeOf(link), href: link, textContent: `Continue: ${titleOf(link)}` });
+  // Let the list of lessons lead back to each opened homework, except that of the link on screen.
+  offerReturn(linkOnScreen) {
+    const stored = Object.entries(this.#files.texts).filter(([name]) => name.split(" ")[0] === LINK);
+    const byCode = new Map(stored.map(([, link]) => [codeOf(link), `?${new URLSearchParams(link)}`]));
+    const links = [...byCode.values()].filter(codeOf).sort();
+    const offers = links.filter((link) => codeOf(link) !== codeOf(linkOnScreen)).map((link) => {
+      const sharesTitle = links.some((other) => other !== link && titleOf(other) === titleOf(link));
+      const title = sharesTitle ? `Homework ${codeOf(link)}` : titleOf(link);
+      return Object.assign(document.createElement("a"), { href: link, textContent: `Continue: ${title}`, onclick: this.#visit });
+    });
+    at("return").replaceChildren(...offers);
   }
 
   // Take Python's verdict on the form.
@@ -86,7 +95,7 @@ export class SignIn {
   #rememberLink() {
     const query = new URLSearchParams(this.#query);
     query.delete("student");
-    this.#files.save(LATEST, `?${query}`);
+    this.#files.save(`${LINK} ${codeOf(query)}`, `?${query}`);
   }
 
   #ask() {
@@ -98,7 +107,7 @@ export class SignIn {
 
   // The hand-ins of this homework that have answers in this browser.
   get #begunHandIns() {
-    const code = this.#query.get("homework").trim().toLowerCase();
+    const code = codeOf(this.#query);
     return Object.values(this.#files.texts).map(parsed).filter((file) => file?.assignment === code && file.items?.length);
   }
 

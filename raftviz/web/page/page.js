@@ -65,7 +65,6 @@ function notePlace(place) {
   const isOtherContent = place && history.state && place.link !== history.state.link;
   if (isOtherContent) history.pushState(place, "", place.link);
   else history.replaceState(place, "", place?.link);
-  signIn.offerReturn(place?.student !== undefined);
 }
 
 const isHostReachable = () => fetch("icon.svg", { cache: "no-store", signal: AbortSignal.timeout(HOST_TIMEOUT) }).then(() => true, () => false);
@@ -242,6 +241,7 @@ const handlers = {
   show(changes) {
     const changed = JSON.parse(changes);
     if (changed.search) busy.finish(); // Python goes on to build the index, while the reader reads.
+    if (changed.list) signIn.offerReturn(history.state?.link);
     for (const [name, value] of Object.entries(changed)) parts[name](value);
   },
   say(sentence) {
@@ -309,10 +309,9 @@ const handlers = {
 const isFirstVisit = !currentAddress() && !location.hash && !Object.keys(files.texts).length;
 if (isFirstVisit) history.replaceState(null, "", "?lesson=tour"); // A reload continues it.
 const address = currentAddress();
-const signIn = new SignIn(files, start);
+const signIn = new SignIn(files, start, visit);
 openCurrentEntry();
 onpopstate = () => (isRunning ? reopen() : location.reload());
-at("return").onclick = visit;
 document.body.classList.toggle("stacked", STACKED.matches);
 parts.inClass(new URLSearchParams(address).has("class"));
 at("skip").hidden = new URLSearchParams(address).get("lesson") !== "tour";

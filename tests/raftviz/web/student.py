@@ -20,7 +20,7 @@ IS_LIVE = """(document.getElementById("loading")?.hidden
 CHOSEN = """(document.querySelector("#sheet .choice:is(.guessed, .wrong)")
     ?? document.querySelector("#sheet .choice.right"))?.querySelector("b").textContent.at(-1)"""
 """The letter of the reader's answer. A verdict marks it as wrong, or else it is the right one."""
-FILE_NAME = re.compile(r"Hand in this file: Downloads/(\S+\.json)")
+FILE_NAME = re.compile(r"Download requested: (\S+\.json)")
 
 
 class Student:
@@ -88,7 +88,7 @@ class Student:
     def download(self) -> Path:
         """Press Hand-in, and return the file that the page then names."""
         self.page.click("#hand-in")
-        self.page.until("document.getElementById('touch').innerText.includes('Hand in this file')")
+        self.page.until("document.getElementById('touch').innerText.includes('Download requested')")
         return self.named_file()
 
     def named_file(self) -> Path:

@@ -4,9 +4,9 @@ from __future__ import annotations
 
 import pytest
 
-from raftviz.exam.homework import Assignment, HandIn
+from raftviz.exam.homework import Assignment, HandIn, Solution
 from raftviz.lesson import load
-from raftviz.lesson.homework import read_hand_in
+from raftviz.lesson.homework import challenges, read_hand_in
 from tests.raftviz.web import test_sheet
 from tests.raftviz.web.student import CHOSEN, IS_LIVE, student_at
 from tests.raftviz.web.test_homework_page import HAS_FORM, submit
@@ -51,7 +51,7 @@ def test_the_named_file_is_complete_after_a_break_and_after_a_late_answer(studen
     student.go_to(2)
     student.confirm("B")
     page.click("#steps button", "hand in")
-    page.until(shows("Hand in this file"))
+    page.until(shows("Download requested"))
     partial = student.named_file()
     student.go_to(1)
     student.confirm("A")
@@ -107,6 +107,46 @@ def test_a_reload_keeps_the_questions_and_answers_of_a_random_quiz(student):
     asked = student.page.evaluate(question)
     student.reload()
     assert (student.step, student.chosen, student.page.evaluate(question)) == (2, "B", asked)
+
+
+def test_the_quiz_link_and_the_list_lead_back_to_all_unfinished_work(student):
+    page = student.page
+    student.open("?quiz")
+    student.go_to(2)
+    student.choose("B")
+    quiz = page.evaluate("location.search")
+    is_in_quiz = f"{IS_LIVE} && location.search === {quiz!r} && {CHOSEN} === 'B'"
+    student.open(f"{HOMEWORK}&student=amy")
+    student.confirm("A")
+    student.open("?homework=week4.challenges&student=amy")
+    student.open("?quiz")
+    assert page.evaluate(is_in_quiz)
+
+    student.open_from_list("Homework week3")
+    page.click("#sign-in button", "Continue as amy (1 answered)")
+    page.until(f"{IS_LIVE} && history.state?.link === {HOMEWORK!r}")
+    student.open_from_list("Continue: Quiz")
+    page.until(is_in_quiz)
+    student.open_from_list("Ten random questions")
+    page.until(f"{IS_LIVE} && history.state && location.search !== {quiz!r}")
+    assert (student.step, student.chosen) == (1, None)
+
+
+def test_a_challenge_from_a_hand_in_is_solved_also_after_a_reload(student, tmp_path):
+    assignment = Assignment.parse("week4.challenges")
+    step = challenges(None).items[0].step
+    solution = Solution(step.revision, ((0.0, "timeout 2"), (1.0, "freeze")))
+    upload = tmp_path / "hand-in.json"
+    upload.write_text(HandIn(assignment, "amy", solutions={step.id: solution}).serialize())
+    student.page.open(f"{student.address}?homework={assignment}")
+    submit(student.page, "amy", upload)
+    student.await_step(2)
+    student.go_to(1)
+    student.page.until(shows("solved earlier with 1 command"))
+    student.reload()
+    student.page.until(shows("solved earlier with 1 command"))
+    student.page.click("#steps button", "next step")
+    student.await_step(2)
 
 
 def test_back_the_list_and_the_form_lead_to_the_homework_and_its_id(student):

@@ -2,11 +2,14 @@
 
 import json
 import time
+from pathlib import Path
 
 from raftviz.exam.homework import Assignment, HandIn, Solution
-from raftviz.lesson.homework import SavedAnswers, merge
-from raftviz.lesson.saved_progress import LessonProgress
+from raftviz.lesson.homework import SavedAnswers, challenges, merge
+from raftviz.lesson.saved_progress import LessonProgress, ProgressStore
+from raftviz.web.address import parse_link
 from raftviz.web.hand_in import StoredHandIn
+from raftviz.web.quizzes import QUIZ_QUESTIONS
 from raftviz.web.start import Page
 from raftviz.web.storage import BrowserStorage, StoredProgress, StoredSettings
 from tests.support.deadline import DEADLINE
@@ -97,6 +100,14 @@ class Tab:
     def navigator(self):
         return self.page.explorer.panels.lesson
 
+    @property
+    def text(self):
+        return self.navigator.sheet.text
+
+    @property
+    def notice(self):
+        return self.shown["notice"]["text"]
+
     def until(self, holds):
         deadline = time.monotonic() + DEADLINE
         while not holds():
@@ -142,9 +153,60 @@ def test_the_ending_stops_naming_a_file_that_lacks_another_tabs_answer(tmp_path,
     with Tab(f"{link}&student=Alice", files, tmp_path, last_step) as tab:
         assert tab.shown["place"] == {"link": link, "step": last_step, "student": "alice"}
         tab.finish()
-        assert "alice-1-of-2.json" in tab.navigator.sheet.text
+        assert f"Download requested: `{Path(earlier.file_name).stem}-1-of-2.json`" in tab.text
         tab.page.stored(earlier.file_name, HandIn(WEEK, "alice", {0: 1, 1: 0}).serialize())
         tab.until(lambda: tab.shown["homework"]["isDownloadOutdated"])
-        assert "Hand in this file" not in tab.navigator.sheet.text
+        assert ".json" not in tab.text
         tab.page.act("download", "")
-        tab.until(lambda: "alice-complete.json" in tab.navigator.sheet.text)
+        tab.until(lambda: "alice-complete.json" in tab.text)
+
+
+def test_a_screenshot_is_not_said_to_be_saved(tmp_path, monkeypatch):
+    monkeypatch.chdir(tmp_path)
+    with Tab("?lesson=elections", {}, tmp_path) as tab:
+        tab.page.act("enter", "screenshot")
+        tab.until(lambda: ".svg" in tab.notice)
+        assert tab.notice.startswith("download requested: raftviz-")
+        assert "Downloads" not in tab.notice
+
+
+def test_another_tabs_answer_ends_the_request_to_confirm(tmp_path, monkeypatch):
+    monkeypatch.chdir(tmp_path)
+    with Tab(f"?homework={WEEK}&student=alice", {}, tmp_path) as tab:
+        tab.page.act("answer", "A")
+        tab.until(lambda: "use the button to confirm" in tab.notice)
+        theirs = HandIn(WEEK, "alice", {0: 1})
+        tab.page.stored(theirs.file_name, theirs.serialize())
+        tab.until(lambda: any(label == "next question" for label, *_ in tab.shown["steps"]))
+        assert tab.notice == ""
+
+
+def test_a_challenge_is_solved_after_a_reload(tmp_path, monkeypatch):
+    monkeypatch.chdir(tmp_path)
+    step = challenges(None).items[0].step
+    solution = Solution(step.revision, ((0.0, "kill 1"), (0.0, "kill 2")))
+    earlier = HandIn(CHALLENGES, "alice", solutions={step.id: solution})
+    files = {earlier.file_name: earlier.serialize()}
+    link = f"?homework={CHALLENGES}&student=alice"
+    with Tab(link, files, tmp_path, challenges(None).steps[0].id) as tab:
+        assert "solved earlier with 2 commands" in json.dumps(tab.shown["sheet"])
+
+
+def test_a_quiz_without_a_seed_resumes_an_unfinished_one_about_the_same_lessons(tmp_path):
+    progress = ProgressStore(tmp_path / "progress.json")
+
+    def answer(link, questions):
+        steps = parse_link(link).guide.steps[:questions]
+        progress.save(link, LessonProgress(answers={step.id: 0 for step in steps}))
+
+    first, second = "?quiz=100001", "?quiz=100002&about=elections"  # no random seed is this large
+    answer(first, 3)
+    answer(second, 1)
+    answer("?quiz=100003", QUIZ_QUESTIONS)
+    answer("?quiz=100004", 0)
+    assert parse_link("?quiz", progress).quiz_link == first
+    assert parse_link("?quiz&about=elections", progress).quiz_link == second
+    assert parse_link("?quiz=7", progress).quiz_link == "?quiz=7"
+    assert parse_link("?quiz&class", progress).quiz_link != first
+    answer(second, QUIZ_QUESTIONS)
+    assert parse_link("?quiz&about=elections", progress).quiz_link != second

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Callable
 from functools import partial
-from string import ascii_lowercase, ascii_uppercase
+from string import ascii_uppercase
 
 from raftviz.lesson import Outline, Step
 from raftviz.lesson.quiz.questions import Quiz
@@ -154,8 +154,6 @@ class QuizFlow:
                 self.advance(run)
         elif is_repeated:
             self.advance(run)
-        else:
-            self._ask_to_confirm(choice)
 
     def advance(self, run: WatchedRun) -> bool:
         """Record the answer and start its proof. Return False to leave the question."""
@@ -167,7 +165,6 @@ class QuizFlow:
             if not self._hand_in(run.index, self._guess):
                 self._guess = None
                 return True
-            self._state.prompt.notice = ""  # the request to confirm
         run.record_answer(self._most_voted() if self._guess is None else self._guess)
         self._proofs.prove(run)
         return True
@@ -177,11 +174,6 @@ class QuizFlow:
         question = run.step.question
         is_open = run.ready and run.index not in run.answers and not self._host.is_finished
         return question is not None and is_open and 0 <= choice < len(question.choices)
-
-    def _ask_to_confirm(self, choice: int) -> None:
-        letter = ascii_lowercase[choice]
-        how = f"press {letter} again" if self._state.has_keyboard else "use the button"
-        self._state.prompt.notice = f"{how} to confirm; the answer is then final"
 
     def _most_voted(self) -> int | None:
         """Return the choice with the most votes from guests; None without votes, or for a tie."""

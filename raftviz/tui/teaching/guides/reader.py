@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from raftviz.lesson import Outline, Step
-from raftviz.lesson.notices import NoticeKind
+from raftviz.lesson.notices import REVISITED, NoticeKind
 from raftviz.lesson.saved_progress import LessonProgress, ProgressStore
 from raftviz.lesson.watched_run import WatchedRun
 from raftviz.tui.teaching.buttons import AGAIN, HINT
@@ -13,6 +13,8 @@ from raftviz.tui.teaching.sheet import Blocks, Kind
 from raftviz.tui.teaching.stages import Parts, Stage, block, closing
 
 NOT_YET = block(Kind.REMARK, "goal: not yet")
+SOLVED_EARLIER = "solved earlier"
+ANOTHER_ATTEMPT = block(Kind.REMARK, "`s` starts another attempt.")
 SETTING_SCENE = block(Kind.REMARK, "setting the scene …")
 NOTICE_LOOKS = {
     NoticeKind.OFF_PATH: Kind.BAD,
@@ -117,13 +119,20 @@ class ProgressRecord:
             self._saved = progress
 
 
-def task_feedback(run: WatchedRun, stage: Stage, hint: str | None) -> Feedback:
-    """Return the feedback on a task that the reader performs, with the hint that they asked for."""
+def task_feedback(
+    run: WatchedRun, stage: Stage, hint: str | None, earlier_result: str = SOLVED_EARLIER
+) -> Feedback:
+    """Return the feedback on a task that the reader performs, with the hint that they asked for.
+
+    ``earlier_result`` is the status of a challenge that an earlier attempt has solved.
+    """
     notice = notice_of(run)
+    if run.was_solved_earlier and run.notice == REVISITED:
+        notice = *block(Kind.GOOD, earlier_result), *ANOTHER_ATTEMPT
     buttons = [AGAIN] if notice else []
     if stage is Stage.TASK and run.step.hints and not run.goal_met:
         buttons.append(HINT)
-    return Feedback(notice, _status(run, stage, hint), buttons)
+    return Feedback(notice, _status(run, stage, hint, earlier_result), buttons)
 
 
 def feedback_with(
@@ -141,10 +150,12 @@ def notice_of(run: WatchedRun) -> Blocks:
     return block(NOTICE_LOOKS.get(notice.kind, Kind.HINT), notice.text)
 
 
-def _status(run: WatchedRun, stage: Stage, hint: str | None) -> Blocks:
+def _status(run: WatchedRun, stage: Stage, hint: str | None, earlier_result: str) -> Blocks:
     """Return the state of the goal, or a hint while the reader works on it."""
     if run.goal_met:
         return block(Kind.GOOD, "goal reached")
+    if run.was_solved_earlier and hint is None:
+        return block(Kind.GOOD, earlier_result)
     if stage is Stage.EXPLANATION and run.step.goal is not None:
         return ()
     if hint is not None:

@@ -12,7 +12,7 @@ from raftviz.lesson.homework import SavedAnswers, challenges, read_hand_in
 from raftviz.lesson.rehearsal import rehearse
 from raftviz.web.address import parse_link
 from tests.gallery.student import student_of
-from tests.raftviz.lesson.test_challenges import DEPOSE, OWN, WEEK
+from tests.raftviz.lesson.test_challenges import DEPOSE, OWN, WEEK, solution
 
 SMALL = 80, 24
 
@@ -42,6 +42,31 @@ async def test_a_solution_by_keys_is_saved_and_replays(tmp_path):
     assert await asyncio.to_thread(replay, challenges(OWN), DEPOSE, saved) == 3
     async with student_of(answers.quiz(OWN), SMALL) as student:
         assert student.run.index == DEPOSE + 1, "it resumes at the first unsolved challenge"
+
+
+async def test_a_second_sitting_shows_a_solved_challenge_as_solved(tmp_path):
+    answers = SavedAnswers(HandIn(WEEK, "alice"), tmp_path)
+    answers.save(solved=("depose", solution("kill 1", "timeout 3")))
+    answers.save(solved=("write", solution("put x 1", revision=1)))
+    async with student_of(answers.quiz(OWN), SMALL) as student:
+        assert "solved earlier with 1 command" in student.box
+        assert "not yet" not in student.box
+        assert "skip" not in student.box
+        await student.press("n")
+        assert "2 of 2 solved" in student.box
+
+
+async def test_skipping_another_attempt_at_a_solved_challenge_keeps_it_solved(tmp_path):
+    answers = SavedAnswers(HandIn(WEEK, "alice"), tmp_path)
+    answers.save(solved=("depose", solution("kill 1", "timeout 3")))
+    async with student_of(answers.quiz(OWN), SMALL) as student:
+        await student.press("n")
+        assert "Skipping leaves it open" in student.box
+        await student.press("N")
+        await student.press("s")
+        await student.type("kill 1")
+        await student.press("n")
+        assert "Skipping keeps it solved" in student.box
 
 
 @pytest.mark.thorough

@@ -2,6 +2,7 @@
 
 import asyncio
 import re
+from pathlib import Path
 
 import pytest
 
@@ -25,7 +26,7 @@ def answers(tmp_path, monkeypatch):
 @pytest.mark.thorough
 async def test_homework_resumes_saves_before_the_proof_and_keeps_a_skipped_question(answers):
     delivered = []
-    answers.deliver = lambda path: delivered.append(path) or path.name
+    answers.deliver = lambda path: delivered.append(path) or Path("/", path.name)
     answers.save({0: 2})
     async with student_of(answers.quiz(), WIDE) as student:
         assert student.run.index == 1
