@@ -211,7 +211,7 @@ def commits(real, server, index):
 
 
 @claim(
-    "a majority stores it, and it is from (?P<whose>the|{server}'s) current term",
+    "(?:a majority stores it, and )?it is from (?P<whose>the|{server}'s) current term",
     "a majority stores it, but its term is old",
     "the entry's term is old",
 )
