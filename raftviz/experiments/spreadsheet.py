@@ -21,7 +21,7 @@ HEADER_WITHIN = 50
 """How many leading rows are searched for the header, which a title or comments may precede."""
 DELIMITERS = ",;\t|"
 
-_ANSI_BYTE = re.compile("[\udc80-\udcff]")
+_ANSI_BYTE = re.compile(r"[\udc80-\udcff]")
 """A byte that is not UTF-8, as the error handler ``surrogateescape`` keeps it."""
 _LINE = re.compile(rf"[^\r\n]{{1,{MAX_ROW + 1}}}(?:\r\n|[\r\n])?|\r\n|[\r\n]")
 _FORMULA_START = re.compile(rf'(?:^|(?<=[{DELIMITERS}]))(?=[\s"]*[-=+@＝＋－＠])')

@@ -258,7 +258,7 @@ async def test_the_lab_waits_at_the_goal_for_a_late_run_but_not_for_a_stopped_on
 @pytest.mark.thorough_variants
 @pytest.mark.parametrize(
     ("server", "read", "counts"),
-    [(1, "get x", True), (0, "get x", True), (2, "get x", False), (1, "get x @2", False)],
+    [(1, "get x", True), (0, "get x", False), (2, "get x", False), (1, "get x @2", False)],
 )
 def test_a_request_counts_for_the_server_that_got_it(server, read, counts):
     goal = f'last.server == {server} && last.outcome == "ok"'

@@ -39,7 +39,7 @@ def test_an_address_says_what_to_open(address: str, kind: type, settings: dict) 
     ("address", "why"),
     [
         ("?lesson=figure-9", "there is no lesson 'figure-9'"),
-        ("?play=figure-9", "there is no scenario 'figure-9'; there are clock-skew"),
+        ("?play=figure-9", "there is no scenario 'figure-9'; there are clients, clock-skew"),
         ("?play=/etc/passwd", "there is no scenario"),
         ("?play=split-vote&servers=2", ": there is no S3 in a cluster of 2"),
         ("?homework=a.challenges&student=a&lesson=lessons/tour.md", "there is no lesson"),

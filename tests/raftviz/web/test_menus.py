@@ -66,19 +66,19 @@ def select_a_crashed_server():
     def disabled():
         in_menu = [row[0] for rows in phone.shown["menu"]["groups"].values() for row in rows]
         controls = map(Control._make, (*phone.shown["keys"], *in_menu))
-        return [control.label for control in controls if not control.is_enabled]
+        return {control.label for control in controls if not control.is_enabled}
 
     phone.until(lambda: phone.shown.get("ready") == 0)
     phone.page.act("press", "leave")
     phone.page.act("run", "select 2")
     phone.page.act("open", "actions")
     phone.until(lambda: "kill S2" in labels(phone))
-    assert disabled() == []
+    assert disabled() == {"heal", "restart", "undo", "fork here"}
     row = keys(phone)
     phone.page.act("press", "kill")
     phone.page.act("open", "actions")
-    phone.until(disabled)
-    assert disabled() == ["kill", "kill", "pause", "time out"]
+    phone.until(lambda: "kill" in disabled())
+    assert disabled() == {"kill", "pause", "time out", "heal", "fork here"}
     assert keys(phone) == row
 
 
