@@ -67,12 +67,22 @@ export function controls(act, focusPicture, visit, leaveFilm) {
   };
   at("menu").onclose = at("search").onclose = () => form.hidden && focusPicture();
 
-  const buttonOf = ([label, action, argument, isPrimary, isEnabled]) => element("button", label, {
+  const propertiesOf = ([label, action, argument, isPrimary, isEnabled]) => ({
+    textContent: label,
     name: argument,
     className: [isPrimary && "main", label.startsWith(":") && "command"].filter(Boolean).join(" "),
     disabled: !isEnabled,
     onclick: () => (action === "edit" ? edit(argument) : act(action, argument)),
   });
+  const buttonOf = (control) => element("button", "", propertiesOf(control));
+  // The same keys keep their elements, because a browser drops a click whose button is replaced while it is down.
+  function showKeys(list) {
+    const [keys, wanted] = [[...at("keys").children], list.map(propertiesOf)];
+    const areSame = keys.length === wanted.length && keys.every((key, place) => key.name === wanted[place].name);
+    if (areSame) keys.forEach((key, place) => Object.assign(key, wanted[place]));
+    else at("keys").replaceChildren(...list.map(buttonOf));
+    fitKeys();
+  }
   new ResizeObserver(() => requestAnimationFrame(fitKeys)).observe(at("touch"));
   for (const button of at("invitation").querySelectorAll("button")) button.onclick = () => act("press", button.name);
   // The list of steps opens in the picture, so the picture must be in sight.
@@ -181,10 +191,7 @@ export function controls(act, focusPicture, visit, leaveFilm) {
       at("invitation").querySelector("p").textContent = sentence;
       Object.assign(at("invitation").querySelector("button"), { name: fault.name, textContent: fault.label, disabled: !hasLeader });
     },
-    keys(list) {
-      at("keys").replaceChildren(...list.map(buttonOf));
-      fitKeys();
-    },
+    keys: showKeys,
     steps: (list) => at("steps").replaceChildren(...list.map(buttonOf)),
   };
 }

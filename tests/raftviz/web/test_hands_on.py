@@ -79,8 +79,12 @@ class User:
     def click(self, selector):
         element = f"document.querySelector({selector!r})"
         self.page.until(f"{in_sight(selector)} && !{element}.disabled")
+        self.click_at(self.middle_of(selector))
+
+    def middle_of(self, selector):
+        element = f"document.querySelector({selector!r})"
         box = self.page.evaluate(f"{element}.getBoundingClientRect().toJSON()")
-        self.click_at((box["x"] + box["width"] / 2, box["y"] + box["height"] / 2))
+        return box["x"] + box["width"] / 2, box["y"] + box["height"] / 2
 
     def see_logs_with(self, entry, count, times=1):
         has_entry = f"(log) => log.split({entry!r}).length > {times}"

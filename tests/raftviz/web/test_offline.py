@@ -201,6 +201,17 @@ def test_ctrl_u_undoes_wherever_the_focus_is(user, page):
         page.until(f"{drawn('5 of 5 up')} && {NO_DIALOG}")
 
 
+@pytest.mark.parametrize("user", ["laptop"], indirect=True)
+def test_a_click_counts_although_the_keys_change_while_the_button_is_down(user, page):
+    page.mouse(
+        "Pressed", user.middle_of("#keys [name=freeze]"), button="left", buttons=1, clickCount=1
+    )
+    page.click("#keys [name=kill]")
+    page.until("!document.querySelector('#keys [name=restart]').disabled")
+    page.mouse("Released", user.middle_of("#keys [name=freeze]"), button="left", clickCount=1)
+    page.until("document.querySelector('#keys [name=freeze]').textContent === 'resume'")
+
+
 @on_a_phone
 def test_the_tours_ending_offers_the_next_action(user, page_folder):
     page = user.page
