@@ -133,7 +133,8 @@ async def by_running(driver, plan):
 
 
 async def advance_to(driver, moment):
-    while not (answer := await driver.do(f"advance {max(driver.left_until(moment), 0):.9f}s")).ok:
+    """Advance without rounding: a client's random pause does not end on a whole nanosecond."""
+    while not (answer := await driver.do(f"advance {max(driver.left_until(moment), 0):.15f}s")).ok:
         assert "more are due" in answer.text
 
 
