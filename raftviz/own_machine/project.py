@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import os
+import shutil
 from collections import Counter, deque
 from collections.abc import Iterator, Sequence
 from enum import Enum, auto
@@ -56,6 +57,12 @@ class ProjectEntry(NamedTuple):
 def real_path(path: Path) -> Path:
     """Resolve a path. Unlike ``Path.resolve``, this accepts a cycle of links."""
     return Path(os.path.realpath(path))
+
+
+def copy_file(original: Path, copy: Path) -> None:
+    """Copy a file with its mode and times. ``shutil.copy2`` needs a call that Wine lacks."""
+    shutil.copyfile(original, copy)
+    shutil.copystat(original, copy)
 
 
 def project_entries(tops: Sequence[Path], servers_folder: Path) -> list[ProjectEntry]:
