@@ -29,7 +29,7 @@ def site(tmp_path, monkeypatch):
         (parts / part).parent.mkdir(parents=True, exist_ok=True)
         (parts / part).write_text('{"info": {}}')
     monkeypatch.setattr(building, "_parts", lambda: parts)
-    monkeypatch.setattr(building, "without_notes", lambda recording: recording)
+    monkeypatch.setattr(building, "published", lambda recording: recording)
     monkeypatch.setattr(building, "_compile", lambda *_: {pack.ARCHIVE: b"%d" % next(builds)})
     (tmp_path / "site").mkdir()
     return tmp_path / "site"
