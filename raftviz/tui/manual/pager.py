@@ -20,6 +20,7 @@ from textual.widgets import Footer, Static
 from raftviz.manual.pages import Manual, ManualError, ManualPage, ManualPlace
 from raftviz.tui.manual.typeset import PageLink, TypesetPage, is_website, typeset
 from raftviz.tui.output.drivers import terminal_driver
+from raftviz.tui.output.reliable_timers import ReliableTimersApp
 from raftviz.tui.output.watchdog import WatchdogApp
 
 MIN_WIDTH = 20
@@ -212,7 +213,7 @@ def _without_internal_link(segment: Segment) -> Segment:
     return segment
 
 
-class ManualPager(WatchdogApp):
+class ManualPager(WatchdogApp, ReliableTimersApp):
     """A page of the manual above a status line and the keys, in the terminal's own colours."""
 
     ENABLE_COMMAND_PALETTE = False
