@@ -56,12 +56,15 @@ class FrameRecorder:
     def advance(self, seconds: float | None = None) -> None:
         """Let time pass, by default one frame, and run all that is due. Raises TimeoutError."""
         self.now += self.interval if seconds is None else seconds
+        self._run_callbacks()
+        if self._main is not None and self._main.done():
+            self._main.result()
+
+    def _run_callbacks(self) -> None:
         deadline = self.now + MAX_WAIT
         while self.loop.turn() == 0:
             if self.now >= deadline:
                 raise TimeoutError("the explorer does not come to rest")
-        if self._main is not None and self._main.done():
-            self._main.result()
 
     def frames(
         self, capture: Callable[[], _T], until: Callable[[], object], interval: float | None = None
@@ -95,10 +98,13 @@ class FrameRecorder:
         return rows_of(self.explorer)
 
     def close(self) -> None:
-        """End the explorer and its loop."""
+        """End the explorer, the tasks that outlive it, and its loop."""
         if self._main is not None and not self._main.done():
             self.loop.call_soon(self.explorer.exit)
             self.wait_until(self._main.done)
+        for task in asyncio.all_tasks(self.loop):
+            task.cancel()
+        self._run_callbacks()
         self.loop.close()
 
 
