@@ -11,7 +11,7 @@ from raftviz.tui.state.chapter import RUN_UP
 from raftviz.tui.state.copies import is_immutable
 from raftviz.tui.state.moment import Moment
 from raftviz.tui.state.saved import INTERVAL
-from tests.raftviz.tui.undoing import assert_same, screen_of
+from tests.raftviz.tui.undoing import assert_same, random_reconfiguration, screen_of
 from tests.support import sample
 
 OF_THE_STATE = "cluster", "logs", "server", "votes", "caption", "header", "status", "keys"
@@ -52,29 +52,32 @@ def random_fault(random):
     )
 
 
-def random_story(random, rounds):
+def random_story(random, rounds, *, reconfigures=False):
     for _ in range(rounds):
+        if reconfigures:
+            yield random_reconfiguration(random)
         yield random.choice([random_request, random_fault])(random)
         yield f"advance {random.choice(PAUSES_MS)}ms"
 
 
 def make_change(screen, random):
     """Give a command that an undo takes back, and perhaps let time pass."""
-    change = random.choice(["put w 1", f"delay {random.randint(1, 5)} {random.randint(60, 90)}ms"])
+    server = random.choice(sorted(screen.state.view.servers))
+    change = random.choice(["put w 1", f"delay {server} {random.randint(60, 90)}ms"])
     assert screen.give(change).ok
     if random.random() < 0.5:
         screen.give(f"advance {random.choice(PAUSES_MS)}ms")
     return change
 
 
-def check_random_run(seed):
+def check_random_run(seed, *, reconfigures=False):
     random = Random(seed)
     with screen_of(seed) as screen:
         for command in ("advance 600ms", *random_story(random, random.randint(1, 3))):
             screen.give(command)
         early, early_event = screen.panels(), screen.state.view.sequence
         is_within_run_up = early_event < 2 * RUN_UP
-        for command in random_story(random, random.randint(2, 4)):
+        for command in random_story(random, random.randint(2, 4), reconfigures=reconfigures):
             screen.give(command)
 
         undone = []
@@ -105,6 +108,13 @@ def test_many_undos_and_forks_show_the_screen_of_that_moment():
     for seed in sample.seeds(range(1, 201)):
         print("seed", seed)
         check_random_run(seed)
+
+
+@pytest.mark.slow
+def test_undos_and_forks_show_the_screen_of_that_moment_while_the_configuration_changes():
+    for seed in sample.seeds(range(2001, 2051)):
+        print("seed", seed)
+        check_random_run(seed, reconfigures=True)
 
 
 @pytest.mark.thorough

@@ -122,3 +122,9 @@ def screen_of(seed):
             yield screen
         finally:
             screen.wait_for(lab.close())
+
+
+def random_reconfiguration(random):
+    """Return a command that changes the members or the leader of five servers."""
+    server = random.randint(1, 5)
+    return random.choice(["add 6", f"remove {server}", "remove leader", f"transfer {server}"])

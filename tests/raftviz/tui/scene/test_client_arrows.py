@@ -24,7 +24,7 @@ from raftviz.tui.scene.wires.traffic import traffic_of
 from raftviz.tui.state.moment import Moment
 from raftviz.tui.state.screen import ScreenState
 from raftviz.tui.widgets import cluster
-from tests.raftviz.tui.undoing import screen_of
+from tests.raftviz.tui.undoing import random_reconfiguration, screen_of
 from tests.support import sample
 
 SIZES = Size(54, 13), Size(78, 17), Size(110, 34)
@@ -135,6 +135,8 @@ def fitting_arrows(call, faulty_links):
 
 
 def needs_arrow(operation, call, view):
+    if call.server not in view.servers:  # a removed server has no card
+        return False
     if operation.returned is None:
         return call.heard is not Heard.NO_REPLY
     process = view.servers[call.server].process
@@ -158,6 +160,7 @@ class Picture:
         (frame,) = frames
         self.clients = panel._backdrop.clients
         self.wiring = wiring(frame.seating)
+        self.detours = {(), *(wire.avoids for _, wires in frame.clients for wire in wires)}
         self.chips = [chip.place for chip in traffic_of(frame).chips if chip.place]
         self.wire_cells = {
             (x, span.y)
@@ -175,9 +178,8 @@ class Picture:
         return self.canvas.read(y, x, x + 1)
 
     def routes(self, client, arrow):
-        """Return the routes that an arrow may take. That of a redirect depends on the leader."""
-        leaders = (None, *self.wiring.seating.cards) if arrow.is_reply else (None,)
-        wires = (Wire(*arrow, leader=leader) for leader in leaders)
+        """Return the routes that an arrow may take. It may make a detour around other wires."""
+        wires = (Wire(*arrow, avoids=avoids) for avoids in self.detours)
         return list(filter(None, (self.wiring.route_of(client.region, wire) for wire in wires)))
 
     def shows(self, client, arrow):
@@ -244,8 +246,10 @@ def random_fault(random):
     )
 
 
-def random_story(random):
+def random_story(random, reconfigures):
     for _ in range(ROUNDS):
+        if reconfigures:
+            yield random_reconfiguration(random)
         yield from random.sample([random_request(random), random_fault(random)], 2)
         yield f"advance {random.choice(PAUSES_MS)}ms"
 
@@ -315,7 +319,7 @@ class StreamViewer:
         return event
 
 
-def check_random_run(seed, calls, viewer):
+def check_random_run(seed, calls, viewer, *, reconfigures=False):
     """Check each picture of a run, and those after an undo, a rewind and a fork.
 
     Return how many arrows they need.
@@ -333,7 +337,7 @@ def check_random_run(seed, calls, viewer):
             counts.append(check_picture(state, size, calls, faulty_links))
 
         screen.give("advance 600ms")
-        for command in random_story(random):
+        for command in random_story(random, reconfigures):
             print(command)
             screen.give(command)
             faulty_links.update(state.view.client_links)
@@ -341,7 +345,7 @@ def check_random_run(seed, calls, viewer):
             check(calls)
 
         _, last_calls = moments[-1]
-        assert screen.give("put z 1 via 1").ok
+        assert screen.give(f"put z 1 via {min(state.view.servers)}").ok
         assert screen.undo().ok
         check(last_calls)
 
@@ -361,6 +365,12 @@ def test_the_drawn_arrows_agree_with_the_router(seed, viewer, calls):
     assert check_random_run(seed, calls, viewer)
 
 
+@pytest.mark.thorough
+@pytest.mark.parametrize("seed", [2056, 9012])
+def test_no_wire_of_a_client_hides_the_tip_of_another(seed, calls):
+    assert check_random_run(seed, calls, StreamViewer, reconfigures=True)
+
+
 @pytest.mark.slow
 @pytest.mark.parametrize(
     ("seeds", "viewer"), [(range(1, 31), ExplorerViewer), (range(1001, 1301), StreamViewer)]
@@ -369,3 +379,10 @@ def test_the_drawn_arrows_of_many_runs_agree_with_the_router(seeds, viewer, call
     for seed in sample.seeds(seeds):
         print("seed", seed)
         check_random_run(seed, calls, viewer)
+
+
+@pytest.mark.slow
+def test_the_drawn_arrows_agree_with_the_router_while_the_configuration_changes(calls):
+    for seed in sample.seeds(range(2001, 2101)):
+        print("seed", seed)
+        check_random_run(seed, calls, StreamViewer, reconfigures=True)
