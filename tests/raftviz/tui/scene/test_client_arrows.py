@@ -18,7 +18,8 @@ from raftviz.api.options import LabOptions
 from raftviz.lab.launch.embedded import EmbeddedLab
 from raftviz.model.events import CommandBegun
 from raftviz.model.link_rules import CLIENT
-from raftviz.tui.scene.clients import REPLY_SECONDS, Wire
+from raftviz.tui.scene.clients import REPLY_SECONDS
+from raftviz.tui.scene.wires.clients import routes_of_client
 from raftviz.tui.scene.wires.routes import wiring
 from raftviz.tui.scene.wires.traffic import traffic_of
 from raftviz.tui.state.moment import Moment
@@ -160,7 +161,8 @@ class Picture:
         (frame,) = frames
         self.clients = panel._backdrop.clients
         self.wiring = wiring(frame.seating)
-        self.detours = {(), *(wire.avoids for _, wires in frame.clients for wire in wires)}
+        self._routes = {client.region: routes_of_client(client, frame) for client in frame.clients}
+        self.broken = traffic_of(frame).broken
         self.chips = [chip.place for chip in traffic_of(frame).chips if chip.place]
         self.wire_cells = {
             (x, span.y)
@@ -177,16 +179,15 @@ class Picture:
     def sign(self, x, y):
         return self.canvas.read(y, x, x + 1)
 
-    def routes(self, client, arrow):
-        """Return the routes that an arrow may take. It may make a detour around other wires."""
-        wires = (Wire(*arrow, avoids=avoids) for avoids in self.detours)
-        return list(filter(None, (self.wiring.route_of(client.region, wire) for wire in wires)))
+    def route(self, client, arrow):
+        """Return the route of a client's arrow or wire. None means that the picture has none."""
+        return self._routes[client.region].of(arrow.server, is_reply=arrow.is_reply)
 
     def shows(self, client, arrow):
         """Return whether an arrow's tip is drawn. An arrowhead gives way to a message's chip."""
-        return any(self._shows_tip(route, arrow) for route in self.routes(client, arrow))
-
-    def _shows_tip(self, route, arrow):
+        route = self.route(client, arrow)
+        if route is None:
+            return False
         tip = route.cells[-1]
         if arrow.is_lost:
             return self.sign(*tip) == "×"
@@ -215,7 +216,7 @@ def check_picture(state, size, calls, faulty_links):
             servers.add(call.server)
             if call.redirected_by and is_latest:
                 arrows.append(Arrow(call.redirected_by, is_reply=True, is_lost=False))
-            routes = [route for arrow in arrows for route in picture.routes(client, arrow)]
+            routes = filter(None, (picture.route(client, arrow) for arrow in arrows))
             explained.update(cell for route in routes for cell in route.cells)
     assert picture.wire_cells <= explained, f"a wire contradicts {calls}\n{picture}"
     return needed

@@ -35,6 +35,7 @@ from raftviz.tui.scene.wires.paint import (
     link_at,
     message_at,
 )
+from raftviz.tui.scene.wires.paths import ClientPeer
 from raftviz.tui.scene.wires.routes import Wiring, wiring
 from raftviz.tui.scene.wires.traffic import traffic_of
 from raftviz.tui.state.messages import LOST
@@ -518,9 +519,9 @@ def check_directions_are_plain(frame):
     draw_wires(canvas, frame)
     if seats.has_wires and seats.clients[0]:
         server = seats.groups[0][0]
-        draw_client_wire(
-            canvas, frame, seats.clients[0], Wire(server, is_reply=False, is_lost=False)
-        )
+        routes = wiring(seats).client_routes(seats.clients[0], [ClientPeer(server)])
+        for route in routes.requests.values():
+            draw_client_wire(canvas, frame, Wire(server, is_reply=False, is_lost=False), route)
     heads = {(x, y) for x, y in cells_of(seats.size.region) if canvas.read(y, x, x + 1) in ARROWS}
     for chip in (chip for chip in traffic_of(frame).chips if chip.place):
         (x, y, text, step), cells = chip.place, chip.route.cells
