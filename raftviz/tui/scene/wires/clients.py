@@ -15,7 +15,7 @@ from raftviz.tui.scene.wires.routes import ClientRoutes, wiring
 def routes_of_client(client: ClientWires, frame: Frame) -> ClientRoutes:
     """Return a client's routes. A wire and a faulty link to the same server share one.
 
-    What has been on the screen longer comes first, so that a new wire does not move it.
+    Faulty links come first, and then the older wires, so that a new request moves neither.
     """
     faulty = (ClientPeer(fault.src or fault.dst) for fault in client_faults_of(frame.view))
     peers: dict[ServerId, ClientPeer] = {}
