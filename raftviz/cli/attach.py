@@ -176,7 +176,7 @@ async def narrate(lab: Lab, write: Callable[[str], object]) -> None:
     """Write the lab's events as sentences until it ends, no faster than they can be read aloud."""
     from raftviz.diagnosis.stalls.announcer import StallAnnouncer
     from raftviz.diagnosis.stalls.detector import StallDetector
-    from raftviz.model.explain.narrator import WORDS_PER_SECOND, Narrator
+    from raftviz.explain.narrator import WORDS_PER_SECOND, Narrator
 
     narrator, arrived = Narrator(), asyncio.Event()
     detector, announcer = StallDetector(), StallAnnouncer()

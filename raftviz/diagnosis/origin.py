@@ -5,7 +5,7 @@ from __future__ import annotations
 from typing import NamedTuple
 
 from raft.core.messages import ServerId
-from raftviz.model.explain.causes import CausalEvent
+from raftviz.explain.causes import CausalEvent
 
 SAME_INSTANT = 1e-6
 """The seconds by which rounding may shift an event between two runs."""

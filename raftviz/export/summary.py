@@ -7,6 +7,7 @@ from dataclasses import dataclass, field
 from raft.core.events import Role, RoleChanged
 from raft.core.messages import Entry, EntryKind, ServerId, Term
 from raftviz.commands.pending import is_from_chaos
+from raftviz.explain.statement import has_guesses
 from raftviz.model.checkers.coverage import gaps_in
 from raftviz.model.checkers.linearizability import LINEARIZABILITY
 from raftviz.model.checkers.properties import SafetyProperty
@@ -17,7 +18,6 @@ from raftviz.model.events import (
     Outcome,
     RoleGuessed,
 )
-from raftviz.model.explain.statement import has_guesses
 from raftviz.model.text.durations import duration_text
 from raftviz.model.text.values import clock_text
 from raftviz.model.view import ClusterView

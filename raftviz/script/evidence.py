@@ -15,8 +15,8 @@ from raft.printable import printable
 from raftviz.api.subprocess import TRACE_HEADLINE
 from raftviz.diagnosis.deliveries import MessageStep
 from raftviz.diagnosis.source_lines import without_numbers
+from raftviz.explain.statement import has_guesses
 from raftviz.model.events import Event, Mistake, Printed, ProofStep, Topic, Verdict, Warned
-from raftviz.model.explain.statement import has_guesses
 from raftviz.model.server_view import LAB, ServerView
 from raftviz.model.text.durations import duration_text
 from raftviz.model.text.events import describe

@@ -7,7 +7,7 @@ from dataclasses import replace
 from itertools import compress, groupby
 from typing import NamedTuple
 
-from raftviz.model.explain.narrator import WORDS_PER_SECOND
+from raftviz.explain.narrator import WORDS_PER_SECOND
 from raftviz.slides.clips import Clip, ShowProgress
 from raftviz.slides.playback import FRAME, ClipPlayback
 from raftviz.slides.shots import BOTH, Shot, narration, slide_recorder

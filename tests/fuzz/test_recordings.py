@@ -10,7 +10,7 @@ import pytest
 from raft.wire.schema import KjException
 from raftviz.api.frames import Recalled, encode_frame
 from raftviz.api.lab import RecordingError
-from raftviz.model.explain.timeline import mark_of
+from raftviz.explain.timeline import mark_of
 from raftviz.recording.chapters import (
     BEGINS,
     CONTINUES,

@@ -23,6 +23,7 @@ from raftviz.api.holds import GoalReached, Hold, RestAtGoal, parse_hold
 from raftviz.api.lab import NOT_FORKING, Answer, Ending, Past
 from raftviz.commands.language import parse
 from raftviz.commands.teach import Teach
+from raftviz.explain.timeline import mark_of
 from raftviz.model.events import (
     ClockChanged,
     CommandGiven,
@@ -33,7 +34,6 @@ from raftviz.model.events import (
     ServerSpawned,
     StepTaught,
 )
-from raftviz.model.explain.timeline import mark_of
 
 Emitted = Payload | tuple[int, Payload]
 """An event to feed: the lab's own, or paired with the id of the server that reports it."""

@@ -1,7 +1,7 @@
 """Finds the wordings of captions in the source, whether or not any run shows them.
 
 A wording is one clause of a string literal that contains a word. The modules that count are those
-of ``raftviz.model.explain`` that name ``Statement``, and all that they import from that package.
+of ``raftviz.explain`` that name ``Statement``, and all that they import from that package.
 """
 
 import ast
@@ -11,7 +11,7 @@ from importlib.util import resolve_name
 from pathlib import Path
 from typing import NamedTuple
 
-from raftviz.model import explain
+from raftviz import explain
 from tests.truth.claims import CLAUSE_END
 
 HOLE = "{}"

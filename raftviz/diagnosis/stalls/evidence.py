@@ -13,7 +13,7 @@ from raftviz.diagnosis.stalls.record import LivenessRecord
 from raftviz.diagnosis.stalls.stall import StallFactor, StallKind
 from raftviz.diagnosis.stalls.symptoms import Symptom
 from raftviz.diagnosis.stalls.wording import obstacle_text
-from raftviz.model.explain.statement import share_text
+from raftviz.explain.statement import share_text
 from raftviz.model.link_rules import DELAY
 from raftviz.model.text.durations import duration_text
 from raftviz.model.text.messages import LONG

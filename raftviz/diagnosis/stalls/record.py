@@ -14,7 +14,7 @@ from raft.wire.frames import Consistency, DiskBusy, ServerState
 from raftviz.diagnosis.progress import FAULT_EVENTS, PROCESS_EVENTS, followed_leader, is_answer
 from raftviz.model import events as ev
 from raftviz.model import faults
-from raftviz.model.explain.requests import is_stranded
+from raftviz.model.stranded import is_stranded
 from raftviz.model.view import ClusterView
 
 MESSAGES_KEPT = 1000

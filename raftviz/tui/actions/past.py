@@ -7,7 +7,7 @@ from typing import Any
 
 from textual.app import App
 
-from raftviz.model.explain.turns import cause_of, earlier_answers
+from raftviz.explain.turns import cause_of, earlier_answers
 from raftviz.model.text.values import clock_text
 from raftviz.tui.state.screen import ScreenState
 from raftviz.tui.state.time_travel import TimeTravel

@@ -10,7 +10,7 @@ from raft.system import terminal
 from raft.wire.frames import JsonMessage
 from raftviz.api.lab import NOT_FORKING
 from raftviz.commands.language import CommandText
-from raftviz.model.explain.news.own_machine import problem_of_machine
+from raftviz.explain.news.own_machine import problem_of_machine
 from raftviz.tui.actions.commands import CommandRunner
 from raftviz.tui.actions.context import ActionContext
 from raftviz.tui.actions.help import offered_keys, open_help

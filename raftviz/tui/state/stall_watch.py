@@ -8,9 +8,9 @@ from raftviz.commands.servers import Timeout
 from raftviz.commands.time import Fire, StepCommand, StepUntil
 from raftviz.diagnosis.stalls.detector import StallDetector
 from raftviz.diagnosis.stalls.stall import ClusterStall
+from raftviz.explain.news.item import News
+from raftviz.explain.statement import Statement
 from raftviz.model.events import CommandBegun, Event, ServerExited, Verdict
-from raftviz.model.explain.news.item import News
-from raftviz.model.explain.statement import Statement
 from raftviz.model.pace import INSTANT
 from raftviz.model.presentation import Weight
 from raftviz.model.view import ClusterView

@@ -7,8 +7,8 @@ from textwrap import wrap
 
 from textual.geometry import Offset
 
-from raftviz.model.explain.news.own_machine import problem_of_machine
-from raftviz.model.explain.statement import Statement
+from raftviz.explain.news.own_machine import problem_of_machine
+from raftviz.explain.statement import Statement
 from raftviz.tui.draw.canvas import Canvas, width_of
 from raftviz.tui.widgets.panel import Panel
 

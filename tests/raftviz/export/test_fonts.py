@@ -43,7 +43,7 @@ def test_every_outline_is_visible(no_fonts):
 
 def test_every_symbol_of_pictures_and_captions_has_an_outline(no_fonts):
     root = Path(raftviz.__file__).parent
-    folders = "tui/draw", "model/explain", "export/figure", "slides", "scenarios"
+    folders = "tui/draw", "explain", "export/figure", "slides", "scenarios"
     paths = [path for folder in folders for path in (root / folder).rglob("*.*")]
     texts = [path.read_text("utf-8") for path in paths if "__pycache__" not in path.parts]
     characters = set("".join(texts))

@@ -8,12 +8,12 @@ import pytest
 from raft.core.events import Role
 from raftviz.api.holds import GoalReached, NextStop, RestAtGoal, parse_hold
 from raftviz.api.options import LabOptions
+from raftviz.explain.stops import MAX_SECONDS_TO_STOP, StopFinder
 from raftviz.export.scenario import scenario
 from raftviz.lab import holds
 from raftviz.lab.cluster.operations import Operations
 from raftviz.lab.launch.batch import run_batch
 from raftviz.model.events import CommandBegun
-from raftviz.model.explain.stops import MAX_SECONDS_TO_STOP, StopFinder
 from raftviz.model.trace import change_of
 from raftviz.tui.state.chapter import FetchedChapter
 

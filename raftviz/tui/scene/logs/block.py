@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
-from raftviz.model.explain.news.own_machine import divergence
+from raftviz.explain.news.own_machine import divergence
 from raftviz.tui.scene.logs.columns import Logs
 from raftviz.tui.scene.logs.form import (
     BIG_FLAT_BOX,

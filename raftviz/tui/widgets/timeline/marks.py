@@ -7,7 +7,7 @@ from typing import assert_never
 
 from rich.style import Style
 
-from raftviz.model.explain.timeline import Mark
+from raftviz.explain.timeline import Mark
 from raftviz.model.presentation import MarkKind
 from raftviz.tui.draw.canvas import Canvas
 from raftviz.tui.draw.theme import Palette

@@ -5,8 +5,8 @@ import asyncio
 import pytest
 
 from raftviz.api.options import LabOptions
+from raftviz.explain.narrator import Narrator
 from raftviz.lab.launch.batch import run_batch
-from raftviz.model.explain.narrator import Narrator
 from raftviz.model.text.logs import log_table
 from raftviz.model.view import ClusterView
 

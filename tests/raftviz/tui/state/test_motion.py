@@ -3,8 +3,8 @@
 import pytest
 
 from raft.core.events import CommitAdvanced, Role, RoleChanged
+from raftviz.explain.situation import situation_of
 from raftviz.model.events import CommandBegun, MessageDelivered, ServerExited
-from raftviz.model.explain.situation import situation_of
 from raftviz.model.pace import HOP
 from raftviz.tui.state.motion import STILL, last_action
 from raftviz.tui.state.screen import ScreenState

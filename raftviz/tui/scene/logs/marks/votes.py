@@ -5,7 +5,7 @@ from __future__ import annotations
 from raft.core.events import Role
 from raft.core.messages import Granted, ServerId
 from raft.core.words import short_vote_refusal
-from raftviz.model.explain.ballots import BallotStage, BallotState, ballots_of, candidates_of
+from raftviz.explain.ballots import BallotStage, BallotState, ballots_of, candidates_of
 from raftviz.model.server_view import ServerView
 from raftviz.model.view import ClusterView
 from raftviz.script.subject import Subject

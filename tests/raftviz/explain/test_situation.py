@@ -5,14 +5,14 @@ import pytest
 from raft.core import events as core
 from raft.core import messages as msg
 from raft.core.events import Role
+from raftviz.explain.ballots import BallotStage, ballots_of
+from raftviz.explain.in_flight import replication_in_flight
+from raftviz.explain.requests import missed_write
+from raftviz.explain.situation import situation_of, uncommittable
 from raftviz.model import events as ev
 from raftviz.model.events import MessageHeld
-from raftviz.model.explain.ballots import BallotStage, ballots_of
-from raftviz.model.explain.in_flight import replication_in_flight
-from raftviz.model.explain.requests import missed_write
-from raftviz.model.explain.situation import situation_of, uncommittable
 from raftviz.model.faults import RuleBroken
-from tests.raftviz.model.explain.views import (
+from tests.raftviz.explain.views import (
     LED,
     UNCOMMITTED,
     candidate,

@@ -3,10 +3,10 @@
 from __future__ import annotations
 
 from raft.core.messages import ServerId
+from raftviz.explain.instants import is_later
+from raftviz.explain.news.dispatch import news_of
+from raftviz.explain.news.item import News
 from raftviz.model import events as ev
-from raftviz.model.explain.instants import is_later
-from raftviz.model.explain.news.dispatch import news_of
-from raftviz.model.explain.news.item import News
 from raftviz.model.faults import PowerCut
 from raftviz.model.view import ClusterView
 

@@ -6,11 +6,11 @@ from typing import assert_never
 
 from raft.core.events import Role
 from raft.wire.frames import CommandSkipped, Consistency
+from raftviz.explain.attempts import ClientStep, redirecting_server, step_of
+from raftviz.explain.effects import has_taken_effect
+from raftviz.explain.news.item import NewsContext
+from raftviz.explain.statement import Statement
 from raftviz.model.events import AttemptChanged, AttemptStage
-from raftviz.model.explain.attempts import ClientStep, redirecting_server, step_of
-from raftviz.model.explain.effects import has_taken_effect
-from raftviz.model.explain.news.item import NewsContext
-from raftviz.model.explain.statement import Statement
 from raftviz.model.operation_view import OperationView
 from raftviz.model.presentation import Weight
 from raftviz.model.text.values import operation_text

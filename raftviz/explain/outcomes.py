@@ -7,10 +7,10 @@ from typing import NamedTuple
 
 from raft.core.events import EntriesAppended, Role, RoleChanged
 from raft.core.messages import Entry, ServerId, Term
+from raftviz.explain.effects import command_of
+from raftviz.explain.requests import outcome_of
+from raftviz.explain.statement import Statement
 from raftviz.model import events as ev
-from raftviz.model.explain.effects import command_of
-from raftviz.model.explain.requests import outcome_of
-from raftviz.model.explain.statement import Statement
 from raftviz.model.key_value import writes_in
 from raftviz.model.operation_view import OperationView
 from raftviz.model.presentation import Weight

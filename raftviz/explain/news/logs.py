@@ -11,12 +11,12 @@ from raft.core.events import Role
 from raft.core.messages import AppendEntriesReply, Entry, EntryKind, Mismatch, ServerId
 from raft.core.words import configuration_text
 from raft.printable import printable
+from raftviz.explain.disks import has_waiting_replies, storing
+from raftviz.explain.effects import unknown_write_executed_by
+from raftviz.explain.news.item import NewsContext, group_of
+from raftviz.explain.situation import is_on_majority, uncommittable
+from raftviz.explain.statement import Statement, known_holders, share_text
 from raftviz.model import events as ev
-from raftviz.model.explain.disks import has_waiting_replies, storing
-from raftviz.model.explain.effects import unknown_write_executed_by
-from raftviz.model.explain.news.item import NewsContext, group_of
-from raftviz.model.explain.situation import is_on_majority, uncommittable
-from raftviz.model.explain.statement import Statement, known_holders, share_text
 from raftviz.model.key_value import command_text, is_placeholder
 from raftviz.model.presentation import Weight
 from raftviz.model.server_view import ServerView

@@ -2,8 +2,8 @@
 
 import pytest
 
+from raftviz.explain.timeline import mark_of
 from raftviz.model.events import CommandGiven, LinkChanged, Verdict
-from raftviz.model.explain.timeline import mark_of
 from raftviz.model.presentation import MarkKind
 from tests.support.fake_lab import Stream
 

@@ -4,13 +4,13 @@ import pytest
 
 from raft.core import events as core
 from raft.core import messages as msg
+from raftviz.explain.news.dispatch import statement_of
+from raftviz.explain.news.reader import NewsReader
 from raftviz.model import events as ev
-from raftviz.model.explain.news.dispatch import statement_of
-from raftviz.model.explain.news.reader import NewsReader
 from raftviz.model.faults import RuleBroken
 from raftviz.model.view import ClusterView
-from tests.raftviz.model.explain.test_news import APPEND, APPENDED, ELECTION
-from tests.raftviz.model.explain.views import LED, UNCOMMITTED, killed
+from tests.raftviz.explain.test_news import APPEND, APPENDED, ELECTION
+from tests.raftviz.explain.views import LED, UNCOMMITTED, killed
 from tests.support.fake_lab import Stream
 from tests.truth.audit import audit
 

@@ -22,9 +22,8 @@ from raft.core.messages import (
 )
 from raft.printable import printable
 from raft.wire.frames import CommandSkipped, SkipReason
-from raftviz.model import events as ev
-from raftviz.model.explain.attempts import step_of
-from raftviz.model.explain.news import (
+from raftviz.explain.attempts import step_of
+from raftviz.explain.news import (
     answers,
     clients,
     elections,
@@ -33,8 +32,9 @@ from raftviz.model.explain.news import (
     network,
     own_machine,
 )
-from raftviz.model.explain.news.item import News, NewsContext, server_named_by
-from raftviz.model.explain.statement import Statement
+from raftviz.explain.news.item import News, NewsContext, server_named_by
+from raftviz.explain.statement import Statement
+from raftviz.model import events as ev
 from raftviz.model.faults import (
     DiskChanged,
     DiskDamaged,

@@ -10,9 +10,9 @@ from raft.core import events as core
 from raft.core.messages import ServerId
 from raft.core.value import value
 from raft.printable import printable
+from raftviz.explain.client_rules import CLIENT_RULES, client_decision
+from raftviz.explain.news.item import News
 from raftviz.model.events import Event, Payload
-from raftviz.model.explain.client_rules import CLIENT_RULES, client_decision
-from raftviz.model.explain.news.item import News
 from raftviz.model.text.events import describe
 from raftviz.model.text.messages import LONG
 from raftviz.model.view import ClusterView

@@ -9,8 +9,8 @@ from raft.core import events as core
 from raft.core.events import Role
 from raft.core.messages import Entry, ServerId
 from raft.wire.frames import CommandSkipped
+from raftviz.explain.statement import Statement
 from raftviz.model import events as ev
-from raftviz.model.explain.statement import Statement
 from raftviz.model.presentation import Weight
 from raftviz.model.server_view import ServerView
 from raftviz.model.text.servers import Group

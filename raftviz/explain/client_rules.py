@@ -7,8 +7,8 @@ from typing import NamedTuple, assert_never
 from raft.core.events import RuleApplied, RuleValue
 from raft.core.messages import ServerId
 from raft.wire.frames import CommandSkipped, Consistency, SkipReason
+from raftviz.explain.attempts import ClientStep, redirecting_server, step_of
 from raftviz.model.events import AttemptChanged, Event, OperationReturned, Outcome
-from raftviz.model.explain.attempts import ClientStep, redirecting_server, step_of
 from raftviz.model.operation_view import OperationView
 from raftviz.model.text.values import operation_text
 from raftviz.model.view import ClusterView

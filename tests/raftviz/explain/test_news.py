@@ -8,8 +8,8 @@ from raft.core.events import Role
 from raftviz.model import events as ev
 from raftviz.model.faults import RuleBroken, ServerClockChanged
 from raftviz.model.presentation import Weight
-from tests.raftviz.model.explain.test_statements import reported
-from tests.raftviz.model.explain.views import (
+from tests.raftviz.explain.test_statements import reported
+from tests.raftviz.explain.views import (
     LED,
     UNCOMMITTED,
     candidate,

@@ -6,24 +6,23 @@ from itertools import chain
 
 from raft.core.events import Role
 from raft.core.messages import Entry, ServerId
-from raftviz.model.events import Outcome
-from raftviz.model.explain.ballots import candidates_of, election_term
-from raftviz.model.explain.disks import (
+from raftviz.explain.ballots import candidates_of, election_term
+from raftviz.explain.disks import (
     Reason,
     commit_awaiting_disks,
     has_waiting_requests,
     lost_data_reason,
     storing,
 )
-from raftviz.model.explain.prospects import (
+from raftviz.explain.prospects import (
     is_only_committer,
     is_readmission_in_flight,
     last_committable,
     may_readmit,
     may_win,
 )
-from raftviz.model.explain.requests import unanswered_request
-from raftviz.model.explain.statement import (
+from raftviz.explain.requests import unanswered_request
+from raftviz.explain.statement import (
     GUESSED,
     Statement,
     contact_verb,
@@ -32,6 +31,7 @@ from raftviz.model.explain.statement import (
     missed_majority,
     share_text,
 )
+from raftviz.model.events import Outcome
 from raftviz.model.presentation import Weight
 from raftviz.model.quorum import is_quorum, voters_of
 from raftviz.model.reach import (

@@ -5,10 +5,10 @@ import pytest
 from raft.core import events as core
 from raft.core.events import Role
 from raft.core.messages import Entry
+from raftviz.explain.news import dispatch
+from raftviz.explain.news.dispatch import news_of, statement_of
+from raftviz.explain.situation import situation_of
 from raftviz.model.events import LinkChanged
-from raftviz.model.explain.news import dispatch
-from raftviz.model.explain.news.dispatch import news_of, statement_of
-from raftviz.model.explain.situation import situation_of
 from raftviz.model.faults import RuleBroken, ServerRemoved
 from raftviz.model.presentation import Weight
 from tests.raftviz.model.test_whole_protocol import folded

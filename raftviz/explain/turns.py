@@ -8,8 +8,8 @@ from raft.core import events as core
 from raft.core.messages import ServerId
 from raft.printable import printable
 from raft.wire.frames import JsonMessage, PeerMessage
+from raftviz.explain.causes import REAL_TIME_SLACK, CausalEvent, Causes
 from raftviz.model import events as ev
-from raftviz.model.explain.causes import REAL_TIME_SLACK, CausalEvent, Causes
 from raftviz.model.maelstrom import previous_index
 from raftviz.model.text.messages import MessageKind, entries_in, kind_of, message_text, own_fields
 from raftviz.model.view import ClusterView

@@ -5,9 +5,9 @@ from __future__ import annotations
 from dataclasses import replace
 
 from raft.printable import printable
+from raftviz.explain.statement import Statement
 from raftviz.model.checkers.properties import MachineProperty
 from raftviz.model.events import ServerExited, Verdict
-from raftviz.model.explain.statement import Statement
 from raftviz.model.presentation import Weight
 from raftviz.model.text.beginnings import beginnings_of
 from raftviz.model.text.servers import names_of

@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections import defaultdict, deque
 
 from raft.core.value import value
+from raftviz.explain.statement import has_guesses
 from raftviz.model.events import (
     AttemptId,
     CommandGiven,
@@ -14,7 +15,6 @@ from raftviz.model.events import (
     StepTaught,
     Verdict,
 )
-from raftviz.model.explain.statement import has_guesses
 from raftviz.model.presentation import Weight
 from raftviz.model.text.events import describe, weight_of
 from raftviz.model.text.logs import log_table

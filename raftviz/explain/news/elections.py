@@ -20,12 +20,12 @@ from raft.core.messages import (
     VoteOutcome,
 )
 from raft.core.words import vote_refusal
+from raftviz.explain.ballots import election_term, supporters_of, voters_in
+from raftviz.explain.disks import has_waiting_replies
+from raftviz.explain.news.item import NewsContext, group_of
+from raftviz.explain.situation import split_vote
+from raftviz.explain.statement import GUESSED, Statement, share_text
 from raftviz.model import events as ev
-from raftviz.model.explain.ballots import election_term, supporters_of, voters_in
-from raftviz.model.explain.disks import has_waiting_replies
-from raftviz.model.explain.news.item import NewsContext, group_of
-from raftviz.model.explain.situation import split_vote
-from raftviz.model.explain.statement import GUESSED, Statement, share_text
 from raftviz.model.presentation import Weight
 from raftviz.model.quorum import is_quorum
 from raftviz.model.reach import reaches_quorum

@@ -5,9 +5,9 @@ from __future__ import annotations
 from dataclasses import replace
 
 from raft.wire.frames import Consistency
+from raftviz.explain.requests import outcome_of
+from raftviz.explain.statement import Statement
 from raftviz.model.events import OperationReturned, Outcome
-from raftviz.model.explain.requests import outcome_of
-from raftviz.model.explain.statement import Statement
 from raftviz.model.operation_view import OperationView
 from raftviz.model.view import ClusterView
 

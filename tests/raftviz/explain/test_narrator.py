@@ -7,9 +7,9 @@ import pytest
 
 from raftviz.api.options import LabOptions
 from raftviz.cli.attach import narrate
+from raftviz.explain.narrator import WORDS_PER_SECOND, Narrator
 from raftviz.lab.launch.batch import run_batch
 from raftviz.model.events import ServerExited, StepTaught, Verdict
-from raftviz.model.explain.narrator import WORDS_PER_SECOND, Narrator
 from tests.support.fake_lab import Stream, cluster
 
 

@@ -5,9 +5,9 @@ from __future__ import annotations
 from dataclasses import replace
 
 from raft.core.messages import ServerId
+from raftviz.explain.situation import situation_of
+from raftviz.explain.statement import Statement
 from raftviz.model import events as ev
-from raftviz.model.explain.situation import situation_of
-from raftviz.model.explain.statement import Statement
 from raftviz.model.link_rules import MESSAGE_KINDS
 from raftviz.model.presentation import Weight
 from raftviz.model.reach import rules_for

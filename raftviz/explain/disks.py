@@ -5,7 +5,7 @@ from __future__ import annotations
 from typing import NamedTuple
 
 from raft.core.messages import ServerId
-from raftviz.model.explain.statement import Statement, share_text
+from raftviz.explain.statement import Statement, share_text
 from raftviz.model.presentation import Weight
 from raftviz.model.quorum import is_quorum
 from raftviz.model.reach import forgotten_among

@@ -10,8 +10,8 @@ from dataclasses import replace
 
 from raft.core.events import Role
 from raft.core.messages import ServerId
+from raftviz.explain.effects import equal_writes
 from raftviz.model.events import AttemptChanged, AttemptStage, Outcome
-from raftviz.model.explain.effects import equal_writes
 from raftviz.model.operation_view import OperationView
 from raftviz.model.view import ClusterView
 

@@ -17,7 +17,7 @@ from raft.core.messages import (
     Granted,
     ServerId,
 )
-from raftviz.model.explain.ballots import ballots_of
+from raftviz.explain.ballots import ballots_of
 from raftviz.model.quorum import is_quorum
 from raftviz.model.reach import can_commit, reached_by, reaches_quorum, rules_for
 from raftviz.model.rpc import Rpc

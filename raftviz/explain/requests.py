@@ -5,48 +5,20 @@ from __future__ import annotations
 from typing import assert_never
 
 from raft.core.events import Role
-from raft.core.messages import ServerId
 from raft.printable import printable
 from raft.wire.frames import Consistency
+from raftviz.explain.effects import has_taken_effect
+from raftviz.explain.prospects import is_only_committer
+from raftviz.explain.statement import Statement, contact_verb, has_guesses
 from raftviz.model.events import OperationKind, Outcome
-from raftviz.model.explain.effects import has_taken_effect
-from raftviz.model.explain.prospects import is_only_committer
-from raftviz.model.explain.statement import Statement, contact_verb, has_guesses
 from raftviz.model.link_rules import CLIENT
 from raftviz.model.operation_view import OperationView
 from raftviz.model.presentation import Weight
-from raftviz.model.reach import can_commit, is_connected_to_quorum, reached_by, reaches_quorum
+from raftviz.model.reach import is_connected_to_quorum
+from raftviz.model.stranded import LATEST_REQUESTS, is_stranded, is_with_minority
 from raftviz.model.text.messages import LONG, SHORT
 from raftviz.model.text.values import operation_text, value_text
 from raftviz.model.view import ClusterView
-
-LATEST_REQUESTS = 3
-"""How many of the latest requests the user may still be following."""
-
-
-def is_stranded(operation: OperationView, view: ClusterView) -> bool:
-    """Return whether a request went to a live server in a minority, while a leader can commit."""
-    if view.leader is None or not _is_with_minority(operation, view):
-        return False
-    return can_commit(view.servers[view.leader], view)
-
-
-def _last_asked(operation: OperationView) -> ServerId | None:
-    """Return the server of the latest attempt or, if none is recorded, where the client began."""
-    return operation.asked if operation.attempt is None else operation.attempt.server
-
-
-def _is_with_minority(operation: OperationView, view: ClusterView) -> bool:
-    server = _last_asked(operation)
-    asked = view.servers.get(server) if server else None
-    if asked is None or not asked.process.alive:
-        return False
-    if asked.role is not Role.LEADER:
-        may_have_moved_on = not operation.server
-        can_ask_leader = view.leader and asked.id in reached_by(view.servers[view.leader], view)
-        if may_have_moved_on or can_ask_leader:
-            return False
-    return not reaches_quorum(asked, view)
 
 
 def unanswered_request(view: ClusterView) -> Statement | None:
@@ -54,7 +26,7 @@ def unanswered_request(view: ClusterView) -> Statement | None:
     if view.load:
         return None
     for operation in reversed(view.operations[-LATEST_REQUESTS:]):
-        server = _last_asked(operation)
+        server = operation.last_asked
         if operation.outcome is Outcome.OK or server is None or _is_superseded(operation, view):
             continue
         directions = (CLIENT, server), (server, CLIENT)
@@ -82,8 +54,8 @@ def _is_waiting_there(operation: OperationView) -> bool:
 
 def _of_minority(operation: OperationView, view: ClusterView) -> Statement | None:
     """Return a statement if a request has not succeeded, because its server has no majority."""
-    server = _last_asked(operation)
-    if server is None or not _is_with_minority(operation, view):
+    server = operation.last_asked
+    if server is None or not is_with_minority(operation, view):
         return None
     ended_before_faults = operation.outcome is not None and operation.returned_in < view.rewired_in
     if ended_before_faults or operation.consistency is Consistency.STALE:

@@ -18,13 +18,13 @@ from typing import NamedTuple
 
 from raft.core.events import Role, TimerArmed, VoteReceived
 from raft.core.messages import ServerId
+from raftviz.explain.instants import instants, starts_with_snapshot
+from raftviz.explain.news.dispatch import importance_of, statement_of
+from raftviz.explain.news.item import News
+from raftviz.explain.news.reader import NewsReader
+from raftviz.explain.situation import situation_of
+from raftviz.explain.statement import Statement
 from raftviz.model.events import Event, MessageDelivered, OperationReturned, Payload
-from raftviz.model.explain.instants import instants, starts_with_snapshot
-from raftviz.model.explain.news.dispatch import importance_of, statement_of
-from raftviz.model.explain.news.item import News
-from raftviz.model.explain.news.reader import NewsReader
-from raftviz.model.explain.situation import situation_of
-from raftviz.model.explain.statement import Statement
 from raftviz.model.presentation import Weight
 from raftviz.model.reach import can_commit, connected_to, is_cut_off
 from raftviz.model.server_view import ServerView

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from raft.core.messages import Appended, AppendEntries, AppendEntriesReply, Mismatch
-from raftviz.model.explain.statement import Statement
+from raftviz.explain.statement import Statement
 from raftviz.model.server_view import ServerView
 from raftviz.model.text.servers import names_of
 from raftviz.model.view import ClusterView

@@ -9,10 +9,10 @@ from raft.core import events as core
 from raft.core.events import Role
 from raft.core.messages import ServerId
 from raft.printable import printable
+from raftviz.explain.disks import Reason, lost_data_reason, power_cut
+from raftviz.explain.news.item import NewsContext, group_of
+from raftviz.explain.statement import Statement, missed_majority, share_text
 from raftviz.model import events as ev
-from raftviz.model.explain.disks import Reason, lost_data_reason, power_cut
-from raftviz.model.explain.news.item import NewsContext, group_of
-from raftviz.model.explain.statement import Statement, missed_majority, share_text
 from raftviz.model.faults import (
     DiskChanged,
     DiskDamaged,
