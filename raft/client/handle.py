@@ -436,7 +436,8 @@ class Raft:
         except (LaggingError, OutcomeUnknownError):
             raise
         except RaftError as error:
-            raise LaggingError(f"server {server} was added as a learner; then: {error}") from None
+            message = f"server {server} was added as a learner; then: {error}"
+            raise LaggingError(message).quoting(error) from None
 
     async def promote(
         self,

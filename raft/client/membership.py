@@ -109,7 +109,8 @@ async def reach(
             if not isinstance(error, _RETRIED) or limit.left <= LOOK_SECONDS:
                 if unknown or not may_have_changed:
                     raise
-                raise OutcomeUnknownError(f"the change may have been made; then: {error}") from None
+                message = f"the change may have been made; then: {error}"
+                raise OutcomeUnknownError(message).quoting(error) from None
             may_have_changed = may_have_changed or unknown
         else:
             if members.committed and not plan(members):

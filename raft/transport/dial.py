@@ -10,6 +10,7 @@ from collections.abc import Callable
 from typing import get_args
 
 from raft.core.messages import ServerId
+from raft.errors import ProtocolError
 from raft.printable import printable
 from raft.security.certificate import Certificate
 from raft.security.handshake import CallerHandshake, HandshakeError, Identity
@@ -171,7 +172,8 @@ class _Call:
             self.connection.refusal = frame
             self.connection.close(f"refused: {printable(frame.detail, 300)}")
         else:
-            self.connection.close(f"a server may not send {type(frame).__name__} here")
+            reason = f"a server may not send {type(frame).__name__} here"
+            self.connection.close_for_violation(reason)
 
     def _lost(self, reason: str) -> None:
         if not self._done.done():
@@ -182,4 +184,6 @@ class _Call:
     def _failure(self, reason: str) -> Exception:
         if self.connection.incompatible:
             return HandshakeError(RefusalReason.PROOF, reason)
+        if self.connection.protocol_error is not None:
+            return ProtocolError(f"{self._address}: {reason}")
         return ConnectionError(f"{self._address}: {reason}")

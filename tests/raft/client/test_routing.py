@@ -18,6 +18,7 @@ from raft.errors import (
     NoLeaderError,
     NotLeaderError,
     OutcomeUnknownError,
+    ProtocolError,
     UnknownServerError,
     UnreachableError,
 )
@@ -460,8 +461,10 @@ async def test_a_foreign_server_is_named_once() -> None:
     other = await asyncio.start_server(say_hello, "127.0.0.1", 0)
     address = format_address(*other.sockets[0].getsockname())
     async with other, Raft({ONE: address}, CLUSTER, SECRET) as raft:
-        with pytest.raises(UnreachableError, match=f"^server 1: {address}: unreadable frame"):
+        message = f"^server 1: {address}: unreadable frame"
+        with pytest.raises(UnreachableError, match=message) as raised:
             await raft.status(ONE)
+    assert isinstance(raised.value.protocol_error, ProtocolError)
 
 
 async def test_without_a_certificate_no_remote_host_is_dialed() -> None:

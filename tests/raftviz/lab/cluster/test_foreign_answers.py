@@ -2,11 +2,14 @@
 
 import pytest
 
+from raft.core.ready import Refusal
+from raft.errors import DeclinedError
 from raft.machine import kv
 from raft.server.replies import Replies
 from raft.wire import frames
 from raft.wire.encoding import encode
 from raftviz.lab.backends import in_process
+from raftviz.lab.cluster.operations import error_text
 from raftviz.model.events import OperationReturned, Outcome, Verdict
 
 REPLIES = {
@@ -101,3 +104,8 @@ async def test_a_wrong_reply_keeps_its_reason(start_answering, monkeypatch, wron
     monkeypatch.setattr(Replies, "send_results", send_results)
     for command in ("put x 1", "get x", "get x @1"):
         assert reason in await lab.do(command)
+
+
+def test_an_error_is_not_taken_for_a_wrong_reply_by_its_words():
+    error = DeclinedError(1, Refusal.IMPOSSIBLE, "unreadable frame: of a picture")
+    assert error_text(error) == "S1 declined (unreadable frame: of a picture)"
