@@ -20,12 +20,8 @@ KINDS = {
     ".svg": "image/svg+xml",
     ".film": "application/octet-stream",
     ".gz": "application/gzip",
-    # In a page that an earlier release built:
-    ".mjs": "text/javascript; charset=utf-8",
-    ".wasm": "application/wasm",
-    ".zip": "application/zip",
 }
-REQUIRED = {"index.html", "page.css", "pyodide-lock.json"}
+REQUIRED = {"index.html", "page.css", "python.zip.gz"}
 """The files that identify a folder as the output of ``raftviz page``."""
 MAX_TRANSFERS = 8
 """The most concurrent downloads. Others wait, which leaves bandwidth for screen updates."""

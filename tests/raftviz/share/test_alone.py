@@ -37,7 +37,7 @@ TEXT = "what a page has in it, " * 40_000
 
 @pytest.fixture
 def folder(tmp_path: Path) -> Path:
-    for name in (*REQUIRED, "python.zip", "python.zip.gz"):
+    for name in REQUIRED:
         (tmp_path / name).write_text(f"{name}: {TEXT}")
     return tmp_path
 
@@ -131,7 +131,7 @@ async def test_the_explorer_comes_from_the_room_itself(room: ShareServer) -> Non
     assert f'href="/{secret}/{EXPLORER_PATH}?watch"' in await link_in(room)
     for path, name in (
         (f"{EXPLORER_PATH}?watch", "index.html"),
-        (f"{EXPLORER_PATH}python.zip", "python.zip"),
+        (f"{EXPLORER_PATH}page.css", "page.css"),
     ):
         head, body = await fetch(room.endpoint, f"/{secret}/{path}")
         assert gzip.decompress(body).decode() == f"{name}: {TEXT}"
@@ -181,6 +181,12 @@ def test_a_folder_without_the_page_is_refused_with_a_remedy(tmp_path: Path) -> N
         PageFiles(tmp_path)
     with pytest.raises(ShareError, match=r"cannot read .*: No such file"):
         PageFiles(tmp_path / "x")
+
+
+def test_a_site_without_todays_python_archive_must_be_rebuilt(folder: Path) -> None:
+    (folder / "python.zip.gz").rename(folder / "python.zip")
+    with pytest.raises(ShareError, match=r"; raftviz page .* makes it"):
+        PageFiles(folder)
 
 
 async def test_without_the_page_there_is_no_link_to_it() -> None:
