@@ -5,11 +5,11 @@ from __future__ import annotations
 import math
 from collections.abc import Iterable, Iterator
 
-from raft.printable import printable
 from raftviz.api.lab import RecordingError
 from raftviz.api.options import LabOptions, options_of
 from raftviz.commands.begin import Begin
 from raftviz.commands.syntax.reader import format_rate
+from raftviz.environment.toml_text import toml_lines, toml_value
 from raftviz.export.scenario import scenario
 from raftviz.lesson.lesson import LessonError
 from raftviz.lesson.library import read
@@ -53,21 +53,28 @@ def _lines(events: list[Event]) -> Iterator[str]:
     if len(commands) >= MAX_COMMANDS:
         raise RecordingError(f"a lesson's scene has at most {MAX_COMMANDS} commands")
     time = clock_text(events[-1].virtual_time)
-    yield "+++"
-    yield f"format = {FORMAT}"
-    yield f'title = "What happened at {time}"'
-    yield f"servers = {options.servers}"
-    yield f"seed = {options.seed}"
-    yield f"simulation = {options.simulation}"
-    if options.auto_rate or 0 < options.rate < math.inf:
-        yield f'rate = "{format_rate(options.stated_rate or AUTO)}"'
-    if settings := _settings(options):
-        yield f'settings = "{settings}"'
-    yield from ("+++", "", f"## At {time}", "", "```toml")
-    yield from ('id = "saved-moment"', "leader = 0", "scene = [")
-    yield from (f"    {_quoted(command)}," for command in [*commands, "freeze"])
+    yield from ("+++", *toml_lines(_front_matter(options, time)), "+++", "")
+    yield from (f"## At {time}", "", "```toml")
+    yield from toml_lines({"id": "saved-moment", "leader": 0})
+    yield "scene = ["
+    yield from (f"    {toml_value(command)}," for command in [*commands, "freeze"])
     yield from ("]", "```", "")
     yield "Describe here what the reader should see. `raftviz lesson check FILE` tests the scene."
+
+
+def _front_matter(options: LabOptions, time: str) -> dict[str, object]:
+    values: dict[str, object] = {
+        "format": FORMAT,
+        "title": f"What happened at {time}",
+        "servers": options.servers,
+        "seed": options.seed,
+        "simulation": options.simulation,
+    }
+    if options.auto_rate or 0 < options.rate < math.inf:
+        values["rate"] = format_rate(options.stated_rate or AUTO)
+    if settings := _settings(options):
+        values["settings"] = settings
+    return values
 
 
 def _settings(options: LabOptions) -> str:
@@ -77,14 +84,3 @@ def _settings(options: LabOptions) -> str:
     values = {name: getattr(options, name) for name in names}
     changed = {name: value for name, value in values.items() if value != getattr(defaults, name)}
     return str(Begin(**changed)).removeprefix("begin").lstrip()
-
-
-def _quoted(text: str) -> str:
-    """Return a text as a TOML string in which every character is visible."""
-    return '"' + "".join(map(_escaped, text)) + '"'
-
-
-def _escaped(character: str) -> str:
-    if character in '"\\':
-        return "\\" + character
-    return character if printable(character) == character else f"\\U{ord(character):08x}"

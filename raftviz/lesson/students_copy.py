@@ -8,6 +8,7 @@ from __future__ import annotations
 
 import hashlib
 
+from raftviz.environment.toml_text import toml_lines
 from raftviz.lesson import library
 from raftviz.lesson.lesson import LessonError, Step
 from raftviz.lesson.parsing.front_matter import FORMAT_WITH_COPIES, read_format
@@ -15,7 +16,6 @@ from raftviz.lesson.parsing.parser import parse
 from raftviz.lesson.parsing.sections import FENCE, FRONT, split_block, split_front, split_sections
 from raftviz.lesson.public_markdown import public_markdown
 from raftviz.lesson.table import Source, Table
-from raftviz.lesson.toml_text import toml_lines
 from raftviz.lesson.traits import traits_of
 
 _TEACHERS_KEYS = ("notes",)

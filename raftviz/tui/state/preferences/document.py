@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import json
 import re
 from collections.abc import Iterator
 from typing import Any
@@ -10,6 +9,7 @@ from typing import Any
 from raft.core.value import value
 from raft.printable import printable
 from raftviz.commands.screen import LAYOUT_NAMES, THEME_NAMES
+from raftviz.environment.toml_text import toml_value
 from raftviz.model.text.lists import alternatives
 
 VERSION = 1
@@ -73,7 +73,7 @@ def updated(text: str, key: str, new: Value) -> str:
     """Return ``text`` with one setting changed, and nothing else. Raises PreferencesError."""
     text = text if text.strip() else _NEW_FILE
     wanted = _table(text) | {key: new}
-    for candidate in _edits(text, key, json.dumps(new)):
+    for candidate in _edits(text, key, toml_value(new)):
         if _parses_to(candidate, wanted):  # an edit may have hit a lookalike in a string or a table
             return candidate
     raise PreferencesError(f"line {_line_of(key, text)}: expected {key} = {_expected(key)}")
@@ -144,7 +144,7 @@ def _mistake(key: str, found: object) -> str:
 
 
 def _expected(key: str) -> str:
-    return alternatives([json.dumps(choice) for choice in CHOICES[key]])
+    return alternatives([toml_value(choice) for choice in CHOICES[key]])
 
 
 def _shown(found: object) -> str:
@@ -153,7 +153,7 @@ def _shown(found: object) -> str:
         return "a table"
     if isinstance(found, list):
         return "an array"
-    return printable(json.dumps(found, default=str, ensure_ascii=False), MAX_VALUE)
+    return printable(toml_value(found), MAX_VALUE)
 
 
 def _key_pattern(key: str) -> str:

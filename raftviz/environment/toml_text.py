@@ -1,4 +1,7 @@
-"""Writes the values of a lesson's table as TOML, which ``tomllib`` can only read."""
+"""Writes TOML, which ``tomllib`` can only read.
+
+The web page saves its settings with this module too, so a library would add to its first download.
+"""
 
 from __future__ import annotations
 
@@ -10,26 +13,27 @@ _ESCAPES = {'"': '\\"', "\\": "\\\\", "\n": "\\n"}
 
 
 def toml_lines(values: Mapping[str, object]) -> list[str]:
-    """Return one line for each key, so that no value can end the table's block."""
-    return [f"{_key(key)} = {_value(value)}" for key, value in values.items()]
+    """Return one line for each key, so that no value can end a Markdown block around them."""
+    return [f"{_key(key)} = {toml_value(value)}" for key, value in values.items()]
 
 
-def _key(key: str) -> str:
-    return key if _BARE_KEY.fullmatch(key) else _string(key)
-
-
-def _value(value: object) -> str:
+def toml_value(value: object) -> str:
+    """Return a Boolean, a number, a string, a list or a dictionary as TOML on one line."""
     match value:
         case bool():
             return str(value).lower()
         case str():
             return _string(value)
         case list():
-            return f"[{', '.join(map(_value, value))}]"
+            return f"[{', '.join(map(toml_value, value))}]"
         case dict():
             return f"{{ {', '.join(toml_lines(value))} }}"
         case _:  # a number
             return str(value)
+
+
+def _key(key: str) -> str:
+    return key if _BARE_KEY.fullmatch(key) else _string(key)
 
 
 def _string(text: str) -> str:
