@@ -59,6 +59,9 @@ def check_logged_founders(core: Core, store: str) -> None:
     """Raise StorageError if the settings name other members than the founders in the log.
 
     Once the members have changed, only the log counts. A server that joins names no members.
+
+    ``Wal`` checks its own file from the first log entry on. Another store has only this check,
+    which applies once the first leader has written the history id to the log.
     """
     given = tuple(sorted(core.config.members))
     logged = core.configuration.members
