@@ -11,6 +11,7 @@ from __future__ import annotations
 import asyncio
 import math
 import time
+from collections import deque
 from collections.abc import Callable, Coroutine
 from enum import Enum, auto
 from operator import attrgetter
@@ -120,6 +121,11 @@ class Scheduler:
         self.inner_loop = inner_loop
         self.participants: list[LockstepParticipant] = []
         """The servers that this scheduler drives, in the order in which it lets them run."""
+        self.is_serial = False
+        """Whether the servers that are due together work one after another. Their output is still
+        delivered together, so the events are the same."""
+        self._awaiting_turn: deque[LockstepParticipant] = deque()
+        """The servers that are due, and wait for another one's turn to end."""
         self.is_suspended = False
         """Whether the simulation is suspended, so that no server runs and time does not advance."""
         self._viewer: ViewerLoop | None = None
@@ -332,7 +338,7 @@ class Scheduler:
         """
         loop = self.inner_loop
         limit = min(self._loops_due(), self._horizon) - CLOCK_RESOLUTION
-        if loop.time() >= limit or not loop.is_idle:
+        if self.is_serial or loop.time() >= limit or not loop.is_idle:
             return
         dues = {participant: participant.due for participant in self.participants}
         while not self.is_slice_over:
@@ -369,6 +375,9 @@ class Scheduler:
         while True:
             if any(map(_IS_BUSY, self.participants)):
                 return False
+            if self._awaiting_turn:
+                self._give_awaited_turn()
+                continue
             if self._deliver_output():
                 continue  # a signal may now be in flight, and must arrive before the next turn
             now = self.inner_loop.time()
@@ -384,8 +393,18 @@ class Scheduler:
                     return True
                 if not self._finish_outer_calls():
                     return False
+            if self.is_serial:
+                self._awaiting_turn.extend(due)
+                continue
             for participant in due:
                 participant.turn(now)
+
+    def _give_awaited_turn(self) -> None:
+        """Let the next waiting server work, unless another program has stopped or killed it."""
+        participant = self._awaiting_turn.popleft()
+        now = self.inner_loop.time()
+        if participant.due < now + CLOCK_RESOLUTION:
+            participant.turn(now)
 
     def _deliver_output(self) -> bool:
         """Run the inner loop on the servers' output. Return whether there was any work."""
