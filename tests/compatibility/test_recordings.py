@@ -3,9 +3,9 @@
 Commit 4bdcea2 wrote recordings of format 1, releases 9a1ba67 and dc82badc of format 2, release
 1a2f8034 of format 3, commit a71bf292 of format 4, release 0072c85c of format 5, release 348488fd
 of format 6, release ea8c7695 of format 7, release 3e46f83e of format 8, commit 88697107 of
-format 9, release 9e85b536 of format 10, and releases 9274d72e, 960b5793, 9fb9148c, 88a1bab4,
-74f6a3e6, 05876d38, fd2aa89e and f3829ddd of format 11. Each version ran these commands on the
-scripts in ``golden/recordings``::
+format 9, release 9e85b536 of format 10, releases 9274d72e, 960b5793, 9fb9148c, 88a1bab4,
+74f6a3e6, 05876d38, fd2aa89e and f3829ddd of format 11, and release cc7e194c of format 12. Each
+version ran these commands on the scripts in ``golden/recordings``::
 
     raftviz run failover.txt --servers 3 --seed 7 --in-process --record failover.raftviz \
         --json > failover.jsonl
@@ -14,6 +14,8 @@ scripts in ``golden/recordings``::
         --record faults.raftviz    # 9a1ba67 to 1a2f8034
     raftviz run program.txt --servers 3 --seed 7 --maelstrom --record program.raftviz \
         --program 'all=python tests/programs/printing.py' --json > program.jsonl  # from 1a2f8034
+    raftviz run clients.txt --servers 3 --seed 7 --in-process --check-quorum \
+        --record clients.raftviz --json > clients.jsonl  # from cc7e194c
 
 Release 5d39f32 had neither ``--in-process`` nor ``--record``, and wrote only ``failover.jsonl``.
 """
@@ -31,6 +33,18 @@ from raftviz.model.view import ClusterView
 from raftviz.recording.chapters import NAME, VERSION, open_recording, read, recorded_events
 
 GOLDEN = Path(__file__).parent / "golden"
+ADDED_BY_FORMAT_12 = (
+    {"type": "AttemptChanged", "stage": "redirected", "leader": 1},
+    {"type": "AttemptChanged", "stage": "answered", "opens_session": True},
+    {"type": "AttemptChanged", "stage": "answer_lost", "session": 3, "serial": 2},
+    {"type": "CommandSkipped", "reason": "duplicate"},
+    {"type": "LeaseChanged"},
+    {"type": "OperationInvoked", "via": 2},
+    {"type": "OperationInvoked", "once": True},
+    {"type": "OperationReturned", "server": 1},
+    {"type": "ReadServed", "by_lease": True},
+    {"type": "RequestSent", "attempts": [{"operation_id": 3, "number": 1}]},
+)
 
 
 def folded(events):
@@ -59,6 +73,14 @@ def test_every_field_of_json_events_is_read(version):
         assert contains(json.loads(event_json(event)), json.loads(line))
     view = folded(events)
     assert view.servers[view.leader].machine.kv == {b"x": b"1", b"y": "é".encode()}
+
+
+def test_attempts_sessions_and_lease_reads_keep_every_field():
+    path = GOLDEN / "json-events" / "cc7e194c" / "clients.jsonl"
+    stored = [json.loads(line) for line in path.read_text().splitlines()]
+    assert contains([json.loads(event_json(event)) for event in open_json_events(path)], stored)
+    for added in ADDED_BY_FORMAT_12:
+        assert any(contains(line["event"], added) for line in stored), added
 
 
 @pytest.mark.parametrize(
@@ -99,6 +121,9 @@ def test_every_field_of_json_events_is_read(version):
         ("fd2aa89e", "program", 11),
         ("f3829ddd", "failover", 11),
         ("f3829ddd", "program", 11),
+        ("cc7e194c", "failover", 12),
+        ("cc7e194c", "program", 12),
+        ("cc7e194c", "clients", 12),
     ],
 )
 def test_a_recording_has_the_events_that_its_version_printed(version, name, number):
