@@ -1,21 +1,48 @@
 """What the web page has left in a browser's storage keeps its meaning.
 
-``golden/browser/f3829ddd/storage.json`` has the files that the ``Page`` of that release passed to
+``golden/browser/RELEASE/storage.json`` has the files that the ``Page`` of that release passed to
 ``keep`` for one answer and one setting, and a note of the tour as ``opening.js`` writes it.
+
+That of cc7e194c also has the answers of ``QUIZZES``, and a hand-in that was downloaded between its
+two answers. The files ``tour`` and ``homework CODE`` are as ``page.js`` and ``homework.js`` write
+them; only those scripts read them.
 """
 
 import json
 from pathlib import Path
 from unittest import mock
 
+import pytest
+
+from raftviz.lesson import LessonRun
 from raftviz.lesson.saved_progress import LessonProgress, ProgressStore
+from raftviz.tui.teaching.guides.quiz import QuizRecord
+from raftviz.web.address import parse_link
+from raftviz.web.hand_in import StoredHandIn
 from raftviz.web.start import TOUR, Page
+from raftviz.web.storage import BrowserStorage, StoredProgress
 
-STORED = Path(__file__).parent / "golden" / "browser" / "f3829ddd" / "storage.json"
+GOLDEN = Path(__file__).parent / "golden" / "browser"
+QUIZZES = {
+    "?quiz=7": {0: 1, 1: 0, 2: 1},
+    "?quiz=8&about=elections": {0: 1, 1: 0},
+    "?question=possible.v1.f4f349f8d0560b09": {0: 1},
+}
+"""For each link, the position of the chosen answer on the screen, by the question's index."""
 
 
-def test_the_page_reads_progress_settings_and_the_note_of_the_tour(tmp_path):
-    stored, file = STORED.read_text(encoding="utf-8"), tmp_path / "progress.json"
+def stored_by(release):
+    return (GOLDEN / release / "storage.json").read_text(encoding="utf-8")
+
+
+@pytest.fixture
+def storage():
+    return BrowserStorage(stored_by("cc7e194c"), lambda name, text: None)
+
+
+@pytest.mark.parametrize("release", ["f3829ddd", "cc7e194c"])
+def test_the_page_reads_progress_settings_and_the_note_of_the_tour(release, tmp_path):
+    stored, file = stored_by(release), tmp_path / "progress.json"
     idle_loop = mock.Mock(create_task=lambda coroutine, **options: coroutine.close())
     page = Page("", 80, 24, len, len, lambda: None, kept=stored, progress_file=file, loop=idle_loop)
     progress, step = ProgressStore(file), "leader-crashes"
@@ -23,3 +50,25 @@ def test_the_page_reads_progress_settings_and_the_note_of_the_tour(tmp_path):
     note = json.loads(json.loads(stored)["scenes"])
     assert progress.load(TOUR) == LessonProgress(note["at"], frozenset(note["done"]))
     assert page._preferences.load()[0].theme == "colour-blind"
+
+
+@pytest.mark.parametrize(("link", "answers"), QUIZZES.items())
+def test_a_saved_quiz_keeps_its_answers_and_its_place(link, answers, storage, tmp_path):
+    quiz = parse_link(link).guide
+    run = LessonRun(quiz, None, None)
+    record = QuizRecord(quiz, StoredProgress(tmp_path / "progress.json", storage))
+    assert record.resume(run, requested=None) == max(answers)
+    assert run.answers == answers
+
+
+def test_a_link_without_a_seed_continues_the_saved_quiz(storage, tmp_path):
+    progress = StoredProgress(tmp_path / "progress.json", storage)
+    assert parse_link("?quiz&about=elections", progress).quiz_link == "?quiz=8&about=elections"
+
+
+def test_a_hand_in_keeps_its_answers_and_its_outdated_download(storage, tmp_path, monkeypatch):
+    monkeypatch.chdir(tmp_path)
+    request = parse_link("?homework=week3.q12.v1&student=alice")
+    hand_in = StoredHandIn(request.homework, request.guide, storage, lambda name, text: None)
+    assert hand_in.answers == {0: 1, 1: 2}
+    assert hand_in.is_download_outdated

@@ -4,8 +4,9 @@ Each release wrote ``golden/experiment/RELEASE/trials.csv`` with::
 
     raftviz experiment experiment.toml --csv trials.csv --jobs 1
 
-Release 348488fd writes the same file as 1a2f8034. The trials in ``f3829ddd-seeded`` share one seed;
-``tests/raftviz/experiments/test_nothing_ignored.py`` resumes them.
+Release 348488fd writes the same file as 1a2f8034, and cc7e194c the same as f3829ddd. The trials in
+``f3829ddd-seeded`` share one seed; ``tests/raftviz/experiments/test_nothing_ignored.py`` resumes
+them. Those in ``cc7e194c-seeded`` each derive their own from it.
 """
 
 import csv
@@ -49,3 +50,11 @@ def test_an_interrupted_csv_is_completed_with_the_same_columns_and_values(releas
     (*cells, commands), (*old_cells, checksum) = csv.reader([rows[-1], golden[-1]])
     assert cells == old_cells
     assert commands in (checksum, f"sim1-{checksum}")
+
+
+def test_trials_keep_the_seeds_that_they_derive_from_the_settings(tmp_path):
+    release, file = GOLDEN / "cc7e194c-seeded", tmp_path / "trials.csv"
+    golden = (release / "trials.csv").read_text().splitlines()
+    file.write_text("\n".join(golden[:-1]))
+    resume(release, file)
+    assert file.read_text().splitlines() == golden

@@ -1,8 +1,9 @@
 """Stored hand-ins keep their grades, and a student can continue one.
 
 ``golden/hand-ins/1`` has format version 1. ``SavedAnswers.save`` wrote the files in its ``inbox``:
-one has every answer right, so that a change of any answer shows. The CSV file is the output of
-``raftviz grade week3.q12.v1 inbox``. Release f3829ddd saves each stored hand-in unchanged.
+one has every answer right, so that a change of any answer shows. ``grades.csv`` is the output of
+``raftviz grade week3.q12.v1 inbox``. Releases f3829ddd and cc7e194c save each stored hand-in
+unchanged. Where cc7e194c prints more columns, ``grades-cc7e194c.csv`` has its table.
 """
 
 import csv
@@ -18,9 +19,10 @@ CODE = "week3.q12.v1"
 
 
 def assert_stored_columns_are_kept(printed):
-    """Compare with ``grades.csv``. A later release may only add columns at the end."""
-    stored = list(csv.reader(Path("grades.csv").read_text("utf-8").splitlines()))
-    assert [row[: len(stored[0])] for row in csv.reader(printed.splitlines())] == stored
+    """Compare with each table of grades. A later release may only add columns at the end."""
+    for table in (Path("grades.csv"), *Path().glob("grades-*.csv")):
+        stored = list(csv.reader(table.read_text("utf-8").splitlines()))
+        assert [row[: len(stored[0])] for row in csv.reader(printed.splitlines())] == stored
 
 
 def test_the_grades_are_the_same(monkeypatch):

@@ -9,17 +9,24 @@ files with::
 
 Release 1a2f8034 writes the same file as dc82badc, and release 348488fd the same as 2a751399.
 Release 960b5793 adds the simulation version, and release 9fb9148c writes format 7.
-Releases 88a1bab4, 74f6a3e6, 05876d38, fd2aa89e and f3829ddd write the same file as 9fb9148c.
+Releases 88a1bab4, 74f6a3e6, 05876d38, fd2aa89e, f3829ddd and cc7e194c write the same file as
+9fb9148c. Release cc7e194c wrote ``golden/students-copies`` (format 8) from ``hand-ins/2`` with::
+
+    raftviz quiz --assign week4 --lesson own.md
 """
 
+from dataclasses import replace
 from pathlib import Path
 
 import pytest
 
 from raftviz.lesson import load
+from raftviz.lesson.students_copy import is_unedited_copy
+from raftviz.lesson.traits import traits_of
 from tests.raftviz.cli.test_main import raftviz
 
 GOLDEN = Path(__file__).parent / "golden" / "lessons"
+STUDENTS_COPY = GOLDEN.with_name("students-copies") / "cc7e194c" / "week4.challenges.md"
 SLOW = pytest.mark.slow
 TOO_EARLY = (
     "✗ line 43: Who knows that it is committed?: "
@@ -54,3 +61,16 @@ def test_a_released_lesson_has_format_1_and_ids_derived_from_its_titles():
     lesson = load(str(GOLDEN / "5d39f32/replication.md"))
     assert (lesson.format, len(lesson.steps)) == (1, 9)
     assert [step.id for step in lesson.steps[:2]] == ["one-write", "who-knows-that-it-is-committed"]
+
+
+def test_a_students_copy_has_all_of_its_original_but_the_solutions():
+    copy, original = load(str(STUDENTS_COPY)), load(str(GOLDEN.parent / "hand-ins/2/own.md"))
+    assert copy.is_students_copy
+    assert (copy.format, copy.title, copy.servers) == (4, "Own challenges", 3)
+    for step, whole in zip(copy.steps, original.steps, strict=True):
+        traits = replace(traits_of(whole), keys=frozenset())  # no text names a key
+        assert step == replace(whole, solution=(), withheld=traits, line=step.line)
+
+
+def test_a_students_copy_is_recognised_as_unedited():
+    assert is_unedited_copy(STUDENTS_COPY.read_text(encoding="utf-8"))

@@ -18,7 +18,7 @@ The following loop wrote the other files. Release 3349094 ran it for all its les
         save(name, run.reading)
 
 Releases dc82badc, 348488fd and f3829ddd wrote ``progress.json`` with the same progress in all their
-lessons. Release 1a2f8034 writes the same file as dc82badc.
+lessons. Release 1a2f8034 writes the same file as dc82badc, and cc7e194c the same as f3829ddd.
 
 A stored answer is the index of a choice in the release that stored it. ``choices.json`` has the
 ``choices`` and the ``answer`` of each question of release fa43432b, by lesson and step id. The

@@ -1,0 +1,123 @@
+"""Data directories with a mark and the record of a removal open whole.
+
+Release cc7e194c wrote ``golden/data_directories/cc7e194c``. Three servers of the cluster ``golden``
+started at the ports 28751 to 28753, and a fourth at 28754 with ``--join``. They had certificates,
+without which a server records no removal. All were killed after these commands::
+
+    raft put x 1; raft add 4 127.0.0.1:28754; raft remove 4; raft snapshot 1
+    raft put y 2; raft status --check; raft append x +
+
+An unpacked directory is a copy, and its mark says so.
+"""
+
+from contextlib import closing
+
+import pytest
+
+from raft.cli import command_line
+from raft.core.disk_loss import FORGOTTEN
+from raft.core.log import HardState
+from raft.core.membership import Configuration
+from raft.machine import kv
+from raft.machine.sessions import KeepSession
+from raft.storage import Wal
+from raft.storage.disk import RealDisk
+from raft.storage.formats.founders import read_founders
+from raft.storage.formats.founding import Founding, founding_of, is_confirmed, removed_servers
+from tests.compatibility.test_data_directories import alone, content, load, replayed, unpack
+
+FOUNDERS = (1, 2, 3)
+FOUNDING = Founding(history=0x0C0B7E777E0DB60E, index=2, founders=3)
+SNAPSHOT_INDEX = 9
+DISKS = {1: 0x50D17F23D8294D02, 2: 0x49B29EC982C334EC, 3: 0x0DB05657FAABA303, 4: 0xCEC8E757CCAADAAD}
+VOTE = HardState(term=1, voted_for=1)
+
+
+def address(server):
+    return f"127.0.0.1:2875{server}"
+
+
+def members(voters, *, learners=(), removed=(), is_confirmed=True):
+    addresses = tuple((server, address(server)) for server in (*voters, *learners))
+    return voters, learners, addresses, removed, FOUNDING, is_confirmed
+
+
+def described(found):
+    """Describe a configuration as ``members`` does, and return other content as it is."""
+    if not isinstance(found, Configuration):
+        return found
+    history = founding_of(found), is_confirmed(found)
+    return found.voters, found.learners, found.addresses, removed_servers(found), *history
+
+
+LOG = [
+    None,
+    members(FOUNDERS, is_confirmed=False),
+    members(FOUNDERS),
+    *alone(4, kv.Put(b"x", b"1")),
+    members(FOUNDERS, learners=(4,)),
+    members((*FOUNDERS, 4)),
+    members(FOUNDERS, removed=(4,)),
+    *alone(10, kv.Put(b"y", b"2")),
+    KeepSession(0),
+    *alone(14, kv.Append(b"x", b"+")),
+]
+
+
+@pytest.fixture(params=[1, 2], ids=["snapshot", "log-only"])
+def server(request):
+    return request.param
+
+
+@pytest.fixture
+def directory(server, tmp_path):
+    return unpack("cc7e194c", server, tmp_path / "data")
+
+
+def hard_state_at_start(directory, server):
+    """Load a directory as a server does, which reads the mark."""
+    with closing(Wal(directory, "golden", server, segment_bytes=4096)) as wal:
+        wal.distrust_copies(can_recover=lambda recovered, disks: True)
+        return wal.load().hard_state
+
+
+def test_log_snapshot_and_vote(server, directory):
+    found, _ = load(directory, server)
+    first = SNAPSHOT_INDEX if server == 1 else 0
+    assert found.hard_state == VOTE
+    assert [described(content(entry)) for entry in found.entries] == LOG[first:]
+    assert {entry.term for entry in found.entries} == {1}
+    if server == 1:
+        assert (found.snapshot.index, found.snapshot.term) == (first, 1)
+        assert described(found.snapshot.configuration) == LOG[first - 1]
+    else:
+        assert found.snapshot is None
+    assert load(directory, server)[0] == found, "the first start rewrites the files"
+
+
+def test_values(server, directory):
+    store, sessions, _ = replayed(load(directory, server)[0])
+    assert store.values == {b"x": b"1+", b"y": b"2"}
+    assert sessions.open_sessions == 0
+
+
+def test_founders_disks_and_the_removal(server, directory):
+    assert read_founders(RealDisk(), directory) == FOUNDERS
+    _, disks = load(directory, server)
+    assert {server: disks.mine, **disks.others} == DISKS
+    assert all(disks.once_had(peer, address(peer)) for peer in DISKS if peer != server)
+    assert disks.removed == {4}
+
+
+def test_the_mark_makes_a_copy_recover(server, directory):
+    assert hard_state_at_start(directory, server).recovering == FORGOTTEN
+
+
+def test_a_copy_counts_once_its_move_is_confirmed(server, directory):
+    (directory / "original-mark").unlink()
+    assert hard_state_at_start(directory, server) == VOTE
+
+
+def test_inspect(directory, capsys):
+    assert command_line.main(["inspect", str(directory)]) == 0
+    assert f"history id {FOUNDING.history:016x}\n" in capsys.readouterr().out
