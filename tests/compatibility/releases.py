@@ -4,7 +4,7 @@ import subprocess
 
 from tests.support.paths import ROOT
 
-LATEST_RELEASE = "f3829ddd"
+LATEST_RELEASE = "cc7e194c"
 """The one release with which the current code shares clusters."""
 
 

@@ -126,14 +126,6 @@ class Cluster:
             if server in self.processes:
                 await self.processes[server].kill()
 
-    async def upgrade(self, servers: Iterable[ServerId]) -> None:
-        """Make these members run the newest release, whose protection an episode needs."""
-        outdated = [server for server in servers if self.releases[server] is not self.newest]
-        for server in outdated:
-            self.releases[server] = self.newest
-            await self.restart([server])
-            await self.settle("after an upgrade")
-
     # --- Clients ---------------------------------------------------------------------------------
 
     async def transfer(self, server: ServerId) -> None:
@@ -188,10 +180,7 @@ class Cluster:
         for server in self.members:
             await self._require_caught_up(self.processes[server], expected, when)
         for process in self.processes.values():
-            # A disk that recovers under an earlier release cannot show that it is the latest.
-            # It may have to recover once more, after the upgrade.
-            if process.command.release is self.newest:
-                process.directory.is_intact = True
+            process.directory.is_intact = True
         log.info("settled %s", when)
 
     async def require_recovery(self, when: str) -> None:

@@ -94,7 +94,7 @@ class Directory:
         return copy
 
     def confirm_move(self) -> None:
-        """Delete the mark, unless an earlier release has written none."""
+        """Delete the mark, unless a mutant has written none."""
         if DATA / MARK_NAME in self.disk.paths():
             self.disk.remove(DATA / MARK_NAME)
 

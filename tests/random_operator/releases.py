@@ -17,8 +17,6 @@ from tests.compatibility.releases import LATEST_RELEASE, extract_library, is_ava
 
 WITHOUT_GENERATIONS = "ba288a88"
 WITHOUT_RELOCATIONS = "9e85b536"
-FOUNDED_BY_MAJORITY = "f3829ddd"
-WITHOUT_MARKS = "f3829ddd"
 """Releases with known faults, which serve as mutants."""
 _IMPORT = re.compile(r"^(?P<indent> *)from raft\b", re.MULTILINE)
 

@@ -169,15 +169,10 @@ async def _overlap(site, *, is_copied):
         site.copy("d3", "e3")
     address = new_address()
     await site.serve("e3", 3, address, addresses)
-    # Earlier releases accept the second process at once, and later ones refuse it.
-    await site.until(lambda: _has_met_twin(site.log("d1") + site.log("d2")), "the twin calls")
+    await site.until(lambda: "two processes" in site.log("d1") + site.log("d2"), "the twin calls")
     await site.kill("d3")
     site.cluster.addresses[3] = address
     await site.require_health()
-
-
-def _has_met_twin(log):
-    return "two processes" in log or "server 3 opened a new connection" in log
 
 
 async def replace_a_silent_host_under_its_name(site):

@@ -112,8 +112,8 @@ class Site:
         shutil.copytree(self.folder / directory, self.folder / destination)
 
     def confirm_move(self, directory):
-        """Delete the mark of a copy. Earlier releases write none."""
-        (self.folder / directory / "original-mark").unlink(missing_ok=True)
+        """Delete the mark of a copy."""
+        (self.folder / directory / "original-mark").unlink()
 
     def erase(self, directory):
         shutil.rmtree(self.folder / directory)

@@ -65,7 +65,6 @@ async def run_partial_copy(cluster: Cluster) -> None:
     """
     rng = cluster.rng
     await ensure_learner(cluster)
-    await cluster.upgrade(cluster.members)
     await asyncio.sleep(PARTIAL_SECONDS)
     copied = cluster.others(*rng.sample(cluster.voters, rng.randint(0, cluster.spare)))
     ports = {server: COPY_PORTS + server for server in copied}
@@ -126,7 +125,7 @@ def _copy_members(cluster: Cluster, ports: Mapping[ServerId, int]) -> list[Proce
     checker = Checker()  # The copy is a fork by design.
     copies = []
     for server in ports:
-        command = replace(cluster.full_command(server, ports), release=cluster.newest)
+        command = cluster.full_command(server, ports)
         directory = cluster.processes[server].directory.unmarked_copy()
         copies.append(Process(cluster.site, command, directory, checker))
     return copies

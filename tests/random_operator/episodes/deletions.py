@@ -22,7 +22,7 @@ QUIET_SECONDS = 0.2
 
 async def delete_log(cluster: Cluster) -> None:
     """Delete the newest segment or the whole directory of a server that every commit needs."""
-    victim = await _choose_victim(cluster)
+    victim = _choose_victim(cluster)
     stopped = cluster.rng.sample(cluster.others(victim.command.server), cluster.spare)
     await cluster.kill(stopped)
     await cluster.require_commit("with a bare majority")
@@ -42,7 +42,7 @@ async def delete_log(cluster: Cluster) -> None:
 
 async def delete_any_file(cluster: Cluster) -> None:
     """Delete a segment, the snapshot or the vote file of an idle server."""
-    victim = await _choose_victim(cluster)
+    victim = _choose_victim(cluster)
     await asyncio.sleep(QUIET_SECONDS)
     segments = _numbered(victim.directory, LOG_NAME)
     snapshots = _numbered(victim.directory, SNAPSHOT_NAME)
@@ -51,10 +51,8 @@ async def delete_any_file(cluster: Cluster) -> None:
     await _repair(cluster, victim, keeps_rest=cluster.rng.random() < 0.5)
 
 
-async def _choose_victim(cluster: Cluster) -> Process:
-    server = cluster.rng.choice(cluster.voters)
-    await cluster.upgrade([server])
-    return cluster.processes[server]
+def _choose_victim(cluster: Cluster) -> Process:
+    return cluster.processes[cluster.rng.choice(cluster.voters)]
 
 
 def _numbered(directory: Directory, prefix: str) -> list[Path]:

@@ -11,7 +11,6 @@ from tests.random_operator.episodes.founding import FOUNDING_SECONDS
 
 async def forget_join(cluster: Cluster) -> None:
     """The hosts reboot, most of them without their mounts. The others may stay down meanwhile."""
-    await cluster.upgrade(cluster.voters)
     founders = [voter for voter in cluster.voters if voter in cluster.founders]
     needed = majority(len(cluster.founders))
     if len(founders) < needed:

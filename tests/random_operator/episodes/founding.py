@@ -48,7 +48,7 @@ async def fumble_first_start(cluster: Cluster) -> None:
         await _start_founder(cluster, server)
     replacement = cluster.processes[emptied].directory
     replacement.is_intact = False
-    # Only an earlier release founds the cluster without the early founders.
+    # Only a mutant founds the cluster without the early founders.
     if rng.random() < 0.75 and await cluster.commits(FOUNDING_SECONDS):
         await cluster.transfer(rng.choice((emptied, *cluster.others(*kept))))
     for server in kept:

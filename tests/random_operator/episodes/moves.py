@@ -90,7 +90,6 @@ async def move_all_to_other_hosts(cluster: Cluster) -> None:
 
 async def bring_back_directory_left_behind(cluster: Cluster) -> None:
     """Move one voter or all, and then start a directory that stayed behind in place of its own."""
-    await cluster.upgrade(cluster.members)
     server = cluster.rng.choice(cluster.voters)
     moved = cluster.rng.choice(([server], cluster.voters))
     await cluster.kill(moved)
@@ -110,7 +109,6 @@ async def bring_back_directory_left_behind(cluster: Cluster) -> None:
 async def bring_back_majority_left_behind(cluster: Cluster) -> None:
     """Move all voters, and then run their old directories instead. Only a learner knows better."""
     await ensure_learner(cluster)
-    await cluster.upgrade(cluster.members)
     await cluster.kill(cluster.voters)
     left_behind = [
         Process(cluster.site, old.command, old.directory.unmarked_copy(), Checker())
@@ -133,7 +131,6 @@ async def bring_back_majority_left_behind(cluster: Cluster) -> None:
 
 async def replace_vanished_host(cluster: Cluster) -> None:
     """A host dies silently. Another takes its address, as under a DNS name, with any disk."""
-    await cluster.upgrade(cluster.members)
     server = cluster.rng.choice(cluster.members)
     vanished = cluster.processes[server]
     async with cluster.load():
@@ -147,8 +144,7 @@ async def replace_vanished_host(cluster: Cluster) -> None:
 
 
 async def present_commands(cluster: Cluster) -> dict[ServerId, Command]:
-    """Upgrade all members, and return commands whose peer lists are right for now."""
-    await cluster.upgrade(cluster.members)
+    """Return commands whose peer lists are right for now."""
     for server in cluster.members:
         await cluster.require_logged(server)
     await cluster.settle("before any move")

@@ -16,7 +16,6 @@ ELECTION_SECONDS = 1.2
 
 async def bring_back_replaced_disk(cluster: Cluster) -> None:
     """A disk returns after its replacement has recovered. The replacement may then return too."""
-    await cluster.upgrade(cluster.voters)
     server = cluster.rng.choice(cluster.voters)
     original = cluster.processes[server].directory
     await cluster.start_empty(server)
@@ -56,11 +55,7 @@ async def _bring_back(cluster: Cluster, old: Directory) -> None:
 
 
 async def miss_mounts(cluster: Cluster) -> None:
-    """So many members start empty that none can recover. Their disks then count as before.
-
-    That does not hold if the leader or one of these members runs the previous release.
-    """
-    await cluster.upgrade(cluster.voters)
+    """So many members start empty that none can recover. Their disks then count as before."""
     servers = cluster.rng.sample(cluster.voters, cluster.spare + 1)
     originals = [cluster.processes[server].directory for server in servers]
     async with cluster.load():

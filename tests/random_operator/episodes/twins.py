@@ -25,7 +25,6 @@ async def start_id_twice(cluster: Cluster) -> None:
     """Start the second process on an empty directory or a copy. Only an empty one takes over."""
     rng = cluster.rng
     server = rng.choice(cluster.voters)
-    await cluster.upgrade(set(cluster.members) - {server})
     await asyncio.sleep(CONNECT_SECONDS)
     first = cluster.processes[server]
     is_copy = rng.random() < 0.5
@@ -57,7 +56,6 @@ async def overlap_restart(cluster: Cluster) -> None:
     On a copy of the directory it lacks the writes of the overlap, so it must recover.
     """
     rng = cluster.rng
-    await cluster.upgrade(cluster.members)
     await asyncio.sleep(CONNECT_SECONDS)
     server = rng.choice(cluster.members)
     old = cluster.processes[server]

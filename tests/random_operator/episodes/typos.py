@@ -32,7 +32,6 @@ async def mistype_peer(cluster: Cluster) -> None:
 
 async def share_an_address(cluster: Cluster) -> None:
     """Restart a member with another member's ``--advertise``, and let it lead. Then correct it."""
-    await cluster.upgrade(cluster.members)
     mistaken, owner = cluster.rng.sample(cluster.voters, 2)
     directory = cluster.processes[mistaken].directory
     command = cluster.full_command(mistaken, cluster.ports)

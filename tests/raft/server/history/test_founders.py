@@ -12,7 +12,6 @@ from raft.core.events import Role
 from raft.deterministic.loop import simulate
 from tests.raft.server.identity.hosts import SECRET, THREE, address, until
 from tests.raft.server.journal import Journal
-from tests.random_operator.releases import FOUNDED_BY_MAJORITY, release
 
 SEVERAL_ELECTIONS = 3.0
 LONG_WAIT = 12.0
@@ -21,11 +20,11 @@ LONG_WAIT = 12.0
 with_and_without_pre_vote = pytest.mark.parametrize("pre_vote", [True, False])
 
 
-def member(server, store=None, *, pre_vote=True, library=raft):
+def member(server, store=None, *, pre_vote=True):
     addresses = tuple((founder, address(founder)) for founder in THREE)
-    core = library.Config(server, THREE, addresses=addresses, pre_vote=pre_vote)
-    config = library.ServerConfig(core, "test", SECRET)
-    return library.Member(config, store or library.MemoryStore(), Journal())
+    core = raft.Config(server, THREE, addresses=addresses, pre_vote=pre_vote)
+    config = raft.ServerConfig(core, "test", SECRET)
+    return raft.Member(config, store or raft.MemoryStore(), Journal())
 
 
 def client():
@@ -138,20 +137,5 @@ def test_a_founding_survives_the_crash_of_a_founder_that_all_have_met():
                 await until(lambda: not any(each._status().problems for each in (one, two)))
                 assert Role.LEADER not in {one._status().role, two._status().role}
             await write_everywhere([one, two])
-
-    simulate(main())
-
-
-@pytest.mark.thorough
-@with_and_without_pre_vote
-def test_a_founder_of_an_earlier_release_neither_gives_nor_gets_the_deciding_vote(pre_vote):
-    earlier = release(FOUNDED_BY_MAJORITY)
-
-    async def main():
-        old = member(1, pre_vote=pre_vote, library=earlier)
-        async with running(old, member(2, pre_vote=pre_vote)) as early:
-            await assert_no_founding(early)
-            async with member(3, pre_vote=pre_vote) as last:
-                await write_everywhere([last, *early])
 
     simulate(main())
