@@ -1,7 +1,6 @@
 """What ``raft`` does with the command lines in ``command_lines.tsv``.
 
-A row has a command line and its outcome. Where release 0.18.2 had another outcome on Python 3.11,
-that follows in a third column.
+A row has a command line and its outcome.
 """
 
 from pathlib import Path
@@ -13,7 +12,7 @@ TABLE = Path(__file__).with_name("command_lines.tsv")
 
 def test_every_command_line_has_its_stored_outcome(tmp_path):
     rows = [row.split("\t") for row in TABLE.read_text(encoding="utf-8").splitlines()]
-    stored = {line: expected for line, expected, *_ in rows}
+    stored = dict(rows)
     with effects_recorded(tmp_path):
         found = {line: outcome(line) for line in stored}
     assert stored
