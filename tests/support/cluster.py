@@ -22,7 +22,7 @@ import pytest
 from raft.client.handle import Raft
 from raft.core.events import Role
 from raft.core.messages import ServerId
-from raft.errors import UnreachableError
+from raft.errors import GivenUpError, UnreachableError
 from raft.machine.kv import Get, Put, Value, decode_answer, encode_command, encode_query
 from raft.security.certificate import Certificate
 from raft.security.secret import read_secret, write_secret
@@ -272,6 +272,10 @@ class RealCluster:
         """Run a client command of ``raft`` against this cluster."""
         return await run(*arguments, **self.environment)
 
+    async def patient_command(self, name: str, *arguments: str) -> Finished:
+        """Run a client command that gives up only at ``DEADLINE``."""
+        return await self.command(name, "--timeout", f"{DEADLINE:g}s", *arguments)
+
     def data(self, server: ServerId) -> Path:
         """Return the directory of a server."""
         return self.directory / f"data{server}"
@@ -286,10 +290,47 @@ class RealCluster:
         return path.read_text() if path.exists() else ""
 
 
+class SteadyCluster(RealCluster):
+    """S2 leads, and however slow the machine is, no timeout changes that.
+
+    Only S1 has a short election timeout, to elect the first leader. After it has handed over to S2,
+    the others refuse its pre-votes for an hour.
+    """
+
+    has_short_timeout = True
+
+    def _own(self, server: ServerId) -> list[str]:
+        if server == 1 and self.has_short_timeout:
+            return ["--no-check-quorum"]
+        return ["--election-timeout", "3600s..7200s"]
+
+    async def __aenter__(self) -> SteadyCluster:
+        await super().__aenter__()
+        while (await self.leader()).server != 2:
+            with suppress(GivenUpError):
+                await self.raft.transfer_leadership(ServerId(2), timeout=DEADLINE)
+        return self
+
+
 @pytest.fixture
 async def cluster(tmp_path: Path) -> AsyncIterator[RealCluster]:
     """Three running servers. Teardown kills them and checks their logs for tracebacks."""
     async with RealCluster(tmp_path) as cluster:
+        yield cluster
+
+
+@pytest.fixture
+async def steady(tmp_path: Path) -> AsyncIterator[RealCluster]:
+    """Three servers, none of which times out: only a transfer starts an election."""
+    async with SteadyCluster(tmp_path) as cluster:
+        cluster.has_short_timeout = False
+        await cluster.kill(ServerId(1))
+        await cluster.start(ServerId(1))
+
+        async def all_follow() -> bool:
+            return [status.leader for status in (await cluster.statuses()).values()] == [2, 2, 2]
+
+        await eventually(all_follow, "S1 follows S2 again")
         yield cluster
 
 

@@ -44,12 +44,12 @@ ONE = ServerId(1)
 # --- A cluster and its users -----------------------------------------------------------------
 
 
-async def test_put_get_delete_status(cluster: RealCluster) -> None:
-    put = await cluster.command("put", "greeting", "hello")
+async def test_put_get_delete_status(steady: RealCluster) -> None:
+    put = await steady.patient_command("put", "greeting", "hello")
     assert (put.status, put.out, put.err) == (0, b"", "")
-    get = await cluster.command("get", "greeting")
+    get = await steady.patient_command("get", "greeting")
     assert (get.status, get.out, get.err) == (0, b"hello", "")
-    status = await cluster.command("status")
+    status = await steady.patient_command("status")
     assert (status.status, status.err) == (0, "")
     title, *rows = status.out.decode().splitlines()
     assert title.split() == [
@@ -58,11 +58,11 @@ async def test_put_get_delete_status(cluster: RealCluster) -> None:
     ]
     assert all(row.split()[9:] == ["-", "1", "2", "3"] for row in rows)
     assert [row.split()[:2] for row in rows] == [
-        [str(server), address] for server, address in cluster.addresses.items()
+        [str(server), address] for server, address in steady.addresses.items()
     ]
     assert sorted(row.split()[2] for row in rows) == ["follower", "follower", "leader"]
-    assert (await cluster.command("delete", "greeting")).status == 0
-    gone = await cluster.command("get", "greeting")
+    assert (await steady.patient_command("delete", "greeting")).status == 0
+    gone = await steady.patient_command("get", "greeting")
     assert (gone.status, gone.out, gone.err) == (1, b"", "raft get: there is no key greeting\n")
 
 
@@ -143,11 +143,7 @@ async def test_a_minority_acknowledges_nothing(cluster: RealCluster) -> None:
     leader = await cluster.leader()
     for server in set(cluster.addresses) - {leader.server}:
         await cluster.kill(server)
-
-    async def has_stepped_down() -> bool:
-        return (await cluster.raft.status(leader.server)).role is not Role.LEADER
-
-    await eventually(has_stepped_down, "the leader that no majority answers steps down")
+    await cluster.raft.wait(lambda status: status.role is not Role.LEADER, DEADLINE, leader.server)
     put = await cluster.command("put", "x", "1", "--timeout", "500ms")
     assert put.status == 1
     assert "no leader answered within 0.5 s" in put.err

@@ -6,7 +6,6 @@ import asyncio
 import re
 import signal
 from collections import Counter
-from collections.abc import AsyncIterator
 from contextlib import suppress
 from dataclasses import replace
 from pathlib import Path
@@ -34,7 +33,7 @@ from raft.machine.kv import (
     encode_query,
 )
 from raft.wire.frames import Consistency, Status
-from tests.support.cluster import RealCluster, Relay, eventually, free_addresses
+from tests.support.cluster import RealCluster, Relay, SteadyCluster, eventually, free_addresses
 from tests.support.deadline import DEADLINE
 
 JOURNAL = "tests.raft.server.journal"
@@ -193,10 +192,11 @@ async def test_impossible_changes_are_declined_with_a_reason(steady: RealCluster
 
 
 @pytest.mark.thorough
-async def test_the_command_grows_and_shrinks_a_cluster(cluster: RealCluster) -> None:
-    await cluster.command("put", "x", "1")
-    address = await cluster.start_new(ServerId(4))
-    added = await cluster.command("add", "4", address)
+async def test_the_command_grows_and_shrinks_a_cluster(steady: RealCluster) -> None:
+    command = steady.patient_command
+    await command("put", "x", "1")
+    address = await steady.start_new(ServerId(4))
+    added = await command("add", "4", address)
     assert (added.status, added.err) == (0, "")
     said = added.out.decode().splitlines()
     assert said[:3] == [
@@ -205,47 +205,53 @@ async def test_the_command_grows_and_shrinks_a_cluster(cluster: RealCluster) -> 
         "server 4 is a voter",
     ]
     assert re.search(rf"^4 +{address} +voter +\d+ of \d+$", said[-1])
-    again = await cluster.command("add", "4", address)
+    again = await command("add", "4", address)
     assert again.out.decode().startswith("server 4 is already a voter\n")
-    assert (await cluster.command("transfer", "4")).out == b"server 4 leads\n"
-    members = (await cluster.command("members")).out.decode()
+    assert (await command("transfer", "4")).out == b"server 4 leads\n"
+    members = (await command("members")).out.decode()
     assert re.search(r"^4 .* voter, leads +\d+$", members, re.MULTILINE)
-    demoted = await cluster.command("demote", "1")
+    demoted = await command("demote", "1")
     assert re.search(r"^1 .* learner ", demoted.out.decode(), re.MULTILINE)
-    assert re.search(r"^1 .* voter ", (await cluster.command("promote", "1")).out.decode(), re.M)
-    removed = await cluster.command("remove", "2")
+    assert re.search(r"^1 .* voter ", (await command("promote", "1")).out.decode(), re.M)
+    removed = await command("remove", "2")
     assert removed.out.decode().startswith(
         "server 2 is no longer a member; its process may be stopped\n"
     )
     assert not re.search(r"^2 ", removed.out.decode(), re.MULTILINE)
-    again = await cluster.command("remove", "2")
+    again = await command("remove", "2")
     assert again.status == 1
     assert again.err.endswith("server 2 is not a member: there is nothing to remove\n")
-    elsewhere = await cluster.command("add", "4", *free_addresses(1))
+    elsewhere = await command("add", "4", *free_addresses(1))
     assert elsewhere.status == 1
     assert f"server 4 is already a member, at {address}" in elsewhere.err
-    there = await cluster.command("add", "5", address)
+    there = await command("add", "5", address)
     assert there.status == 1
     assert f"server 4 is already at {address}: a new server needs its own address" in there.err
-    status = (await cluster.command("status")).out.decode()
+    status = (await command("status")).out.decode()
     assert re.search(rf"^4 +{address} +(leader|follower) .* 1 3 4$", status, re.MULTILINE), status
-    assert (await cluster.command("add", "7", *free_addresses(1), "--learner")).status == 0
-    silent = await cluster.command("promote", "7")
-    assert (silent.status, "do not answer: S7" in silent.err) == (1, True), silent.err
-    forced = await cluster.command("promote", "7", "--force")
+    assert (await command("add", "7", *free_addresses(1), "--learner")).status == 0
+    forced = await command("promote", "7", "--force")
     assert re.search(r"^7 .* voter ", forced.out.decode(), re.MULTILINE), forced.err
-    taken = await cluster.command("snapshot", "4")
+    taken = await command("snapshot", "4")
     assert taken.out.startswith(b"the snapshot covers the log up to "), taken.err
-    stranger = await cluster.command("snapshot", "9")
+    stranger = await command("snapshot", "9")
     assert (stranger.status, stranger.err) == (
         1,
         "raft snapshot: server 9 is not a member of the cluster\n",
     )
-    nobody = await cluster.command("promote", "9")
+    nobody = await command("promote", "9")
     assert (nobody.status, nobody.err) == (
         1,
         "raft promote: server 9: it is not a member of the cluster\n",
     )
+
+
+@pytest.mark.thorough
+async def test_the_command_does_not_promote_a_silent_learner(alone: RealCluster) -> None:
+    """Silence means an election timeout without a reply. No other voter can be that late here."""
+    assert (await alone.patient_command("add", "7", *free_addresses(1), "--learner")).status == 0
+    silent = await alone.patient_command("promote", "7")
+    assert (silent.status, "do not answer: S7" in silent.err) == (1, True), silent.err
 
 
 async def test_a_learner_has_the_log_and_no_vote(cluster: RealCluster) -> None:
@@ -281,43 +287,6 @@ async def test_a_learner_has_the_log_and_no_vote(cluster: RealCluster) -> None:
 
 
 # --- Leadership ------------------------------------------------------------------------------
-
-
-class SteadyCluster(RealCluster):
-    """S2 leads, and however slow the machine is, no timeout changes that.
-
-    Only S1 has a short election timeout, to elect the first leader. After it has handed over to S2,
-    the others refuse its pre-votes for an hour.
-    """
-
-    has_short_timeout = True
-
-    def _own(self, server: ServerId) -> list[str]:
-        if server == 1 and self.has_short_timeout:
-            return ["--no-check-quorum"]
-        return ["--election-timeout", "3600s..7200s"]
-
-    async def __aenter__(self) -> SteadyCluster:
-        await super().__aenter__()
-        while (await self.leader()).server != 2:
-            with suppress(GivenUpError):
-                await self.raft.transfer_leadership(ServerId(2), timeout=DEADLINE)
-        return self
-
-
-@pytest.fixture
-async def steady(tmp_path: Path) -> AsyncIterator[RealCluster]:
-    """Three servers, none of which times out: only a transfer starts an election."""
-    async with SteadyCluster(tmp_path) as cluster:
-        cluster.has_short_timeout = False
-        await cluster.kill(ServerId(1))
-        await cluster.start(ServerId(1))
-
-        async def all_follow() -> bool:
-            return [status.leader for status in (await cluster.statuses()).values()] == [2, 2, 2]
-
-        await eventually(all_follow, "S1 follows S2 again")
-        yield cluster
 
 
 async def test_leadership_goes_where_it_is_sent(steady: RealCluster) -> None:
