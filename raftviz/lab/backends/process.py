@@ -192,6 +192,8 @@ class ServerProcess(LockstepServer, asyncio.Protocol):
             self._violation = ProcessExit(KILLED.status, violation, misbehaved=True, hung=hung)
             self._ending = True
             self._signal("SIGKILL")
+            if self._exit is not None and not self._lost:  # the exit has overtaken the output
+                self._exit = self._violation
 
     def connection_lost(self, exc: Exception | None) -> None:
         """Expect the process to exit, and kill it if it does not."""

@@ -164,7 +164,6 @@ class RealTimeServer(ServerProcess):
             problem = f"its first line must say where it listens, as {example}, not {found!r}"
             self._kill_for(problem + self._protocol_hint)
         else:
-            self.host_port = port
             self._outbox.append(Resting(0.0))
             self._end_turn()
 
@@ -175,6 +174,8 @@ class RealTimeServer(ServerProcess):
         the start took would count against the first handshake.
         """
         await super().begin()
+        assert self._endpoint is not None
+        _, self.host_port = self._endpoint
         await asyncio.sleep(self._scheduler.clock.now() - self._scheduler.inner_loop.time())
 
     def _ask_to_stop(self) -> None:

@@ -14,8 +14,11 @@ from raftviz.api.options import LabOptions
 from raftviz.api.trust import Trusted
 from raftviz.cli.main import main
 from raftviz.lab.backends import process
+from raftviz.lab.backends.real_time import RealTimeServer
+from raftviz.lab.backends.spawner import SpawnedProcess
 from raftviz.lab.launch.batch import run_batch
 from raftviz.model.events import CommandBegun, Program
+from raftviz.model.view import ClusterView
 from raftviz.recording.chapters import open_recording, recorded_events
 from tests.support.cluster import eventually
 from tests.support.deadline import DEADLINE
@@ -30,6 +33,8 @@ def python(*arguments):
 HERE = Path(__file__).parent
 SERVE = python("-m", "raft", "serve")
 OWN_SERVER = python(HERE / "own_server.py")
+NO_TIMEOUT = (3600.0, 7200.0)
+"""An election timeout that no test lives to see."""
 MISTAKEN = """
 import sys
 sys.path.insert(0, sys.argv.pop(1))
@@ -235,7 +240,11 @@ async def test_events_reach_the_recording_while_a_silent_program_blocks_a_script
 @pytest.mark.thorough
 @pytest.mark.processes
 async def test_a_server_not_in_lockstep_takes_part_in_real_time(start_lab):
-    lab = await start_lab(servers=3, programs=Trusted((Program(3, SERVE),)), real_time=True)
+    """S2 leads throughout, so no write is lost, however late S3 answers."""
+    programs = Trusted((Program(3, SERVE),))
+    lab = await start_lab(servers=3, programs=programs, real_time=True, election_timeout=NO_TIMEOUT)
+    await lab.do("timeout 2")
+    await lab.leader()
     await lab.do("put x 1")
     await lab.until(lambda view: view.servers[3].machine.kv == {b"x": b"1"})
     await lab.do("kill 3")
@@ -266,8 +275,48 @@ def test_in_real_time_too_it_is_reported_what_a_wrong_program_does():
         assert said in played.output
 
 
+def test_a_wrong_first_line_is_reported_although_the_exit_is_noticed_first(monkeypatch):
+    reap = RealTimeServer._reap
+
+    async def reap_and_then_read(self, *arguments):
+        await reap(self, *arguments)
+        self._transport.resume_reading()
+
+    monkeypatch.setattr(RealTimeServer, "connection_made", lambda _, ours: ours.pause_reading())
+    monkeypatch.setattr(RealTimeServer, "_reap", reap_and_then_read)
+    played = play("wait 1s", "--servers", "1", "--real-time", all="echo ready")
+    assert "its first line must say where it listens" in played.output
+
+
+@pytest.mark.thorough
+async def test_the_port_is_shown_although_the_program_names_it_at_once(monkeypatch):
+    named, ports = asyncio.Event(), []
+    receive, connect = RealTimeServer.data_received, SpawnedProcess.connect
+
+    def receive_port(self, data):
+        receive(self, data)
+        if self._endpoint is not None:
+            ports.append(self._endpoint[1])
+            named.set()
+
+    async def connect_slowly(self, protocol):
+        transport = await connect(self, protocol)
+        await asyncio.wait_for(named.wait(), DEADLINE)
+        return transport
+
+    monkeypatch.setattr(RealTimeServer, "data_received", receive_port)
+    monkeypatch.setattr(SpawnedProcess, "connect", connect_slowly)
+    options = LabOptions(1, seed=1, programs=Trusted((Program(1, SERVE),)), real_time=True)
+    view = ClusterView()
+    for event in await run_batch(options, lambda lab: lab.next_events()):
+        view.apply(event)
+    assert [view.servers[1].process.port] == ports
+
+
 @pytest.mark.slow
 def test_a_real_time_program_may_take_longer_to_start_than_a_handshake_may_take():
     late = shlex.join(["sh", "-c", f'sleep 3.5; exec {SERVE} "$@"', "sh"])
-    played = play("wait leader != 0 within 30s", "--servers", "1", "--real-time", all=late)
+    played = play(
+        f"wait leader != 0 within {DEADLINE:g}s", "--servers", "1", "--real-time", all=late
+    )
     assert played.exit_code == 0, played.output
