@@ -51,6 +51,7 @@ def python_program(path, *arguments):
 
 
 ELECTION = python_program(FOLDER / "election.py")
+ONE_CANDIDATE = python_program(FOLDER / "one_candidate.py")
 
 
 def liveness_bug(name):

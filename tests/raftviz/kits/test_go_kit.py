@@ -10,6 +10,7 @@ import pytest
 from raft.system.shell import quote_path
 from tests.raftviz.cli.test_main import raftviz
 from tests.raftviz.kits.driver import driven
+from tests.support.deadline import DEADLINE
 from tests.support.paths import ROOT
 from tests.support.systems import require_go
 
@@ -91,7 +92,8 @@ def test_raft_replicates_survives_restarts_and_repeats_by_its_seed(built):
 
 @pytest.mark.thorough
 def test_raft_runs_in_real_time(built):
-    script = "load 20/s\nwait size(s1.kv) > 0 within 30s"  # a change of leader may lose a write
+    """It takes a load, because a change of leader may lose a single write."""
+    script = f"load 20/s\nwait size(s1.kv) > 0 within {DEADLINE:g}s"
     run(built("raft"), script, "--real-time")
 
 

@@ -18,8 +18,9 @@ from raftviz.lab.maelstrom.guess import next_guess
 from raftviz.lab.maelstrom.lines import OutputLine
 from raftviz.model import events as ev
 from raftviz.model.capabilities import capabilities
-from tests.programs import kv_raft
+from tests.programs import ONE_CANDIDATE, kv_raft
 from tests.raftviz.lab.maelstrom.driver import options_for, play, puppet, say, to
+from tests.support.deadline import DEADLINE
 from tests.support.systems import START_METHODS, needs_zygote
 
 
@@ -218,7 +219,8 @@ def _is_portable(event):
 
 @pytest.mark.thorough
 async def test_the_role_of_a_program_that_reports_no_state_is_guessed():
-    run = await play(kv_raft(level=1), "wait leader != 0", "put x 1", "get x", real_time=True)
+    elected = f"wait leader != 0 within {DEADLINE:g}s"
+    run = await play(ONE_CANDIDATE, elected, "put x 1", "get x", real_time=True)
     assert run.texts[-1] == "x is 1"
     assert all(server.is_guessed and not server.log.entries for server in run.view.servers.values())
     assert Role.LEADER in [guess.role for guess in run.of(ev.RoleGuessed)]

@@ -39,10 +39,10 @@ def start_error(command, **options):
 
 
 async def test_exact_gives_what_maelstrom_gives():
-    def got_untyped(run):
-        return len(run.printed(2)) == 3
+    def echoed_all(run):
+        return len(run.printed(1)) >= 2 and len(run.printed(2)) >= 3
 
-    run = await play(program("echoes"), "put 1 7 @2", got_untyped, exact=True, real_time=True)
+    run = await play(program("echoes"), "put 1 7 @2", echoed_all, exact=True, real_time=True)
     lines = [json.loads(line) for line in (*run.printed(1), *run.printed(2))]
     assert {tuple(line) for line in lines} == {("id", "src", "dest", "body")}
     assert len({line["id"] for line in lines}) == len(lines)  # the forwarded write has a new one
@@ -103,7 +103,10 @@ def test_indented_json_is_not_called_debug_output():
 
 
 async def test_a_service_is_refused_with_exact_too():
-    run = await play(program("service"), "put 1 7 @1", exact=True, real_time=True)
+    def has_exited(run):
+        return bool(run.of(ev.ServerExited))
+
+    run = await play(program("service"), "put 1 7 @1", has_exited, exact=True, real_time=True)
     assert "Maelstrom's service lin-kv" in run.view.servers[1].process.exit
 
 

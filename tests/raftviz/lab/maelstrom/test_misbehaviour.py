@@ -149,7 +149,9 @@ async def test_a_silent_program_in_real_time_is_reported(monkeypatch):
     def is_reported(run):
         return any("S2 has written nothing" in warning.text for warning in run.of(ev.Warned))
 
-    run = await play(puppet("real-time"), ping, printed(1), ping, is_reported, real_time=True)
+    last_output = "put x 1 @2"  # S2 answers after it has reported its state
+    lines = last_output, ping, printed(1), ping, is_reported
+    run = await play(puppet("real-time"), *lines, real_time=True)
     assert run.view.servers[2].process.alive
 
 
