@@ -6,10 +6,19 @@ import sys
 
 import pytest
 
-REAL_TIME = [
-    *("--real-time", "--election-timeout", "1s..2s", "--heartbeat", "200ms"),
-    *("--program", f"all={shlex.quote(sys.executable)} -m raft serve"),
-]
+from tests.support.deadline import DEADLINE
+
+WITHOUT_HISTORIES = """
+import runpy
+from raft.security.handshake import Identity
+from raft.wire.frames import BATCHES
+
+Identity.revision = BATCHES
+runpy.run_module("raft", run_name="__main__")
+"""
+"""``raft`` that sends no ``HistoryClaim``, for which the lab would close each link."""
+SERVE = shlex.join([sys.executable, "-c", WITHOUT_HISTORIES, "serve"])
+REAL_TIME = ["--real-time", "--program", f"all={SERVE}"]
 
 
 def run(hard_limit, *flags):
@@ -18,7 +27,7 @@ def run(hard_limit, *flags):
     command = [sys.executable, "-m", "raftviz", "run", "-", "--servers", "5", *flags]
     return subprocess.run(
         ["sh", "-c", f'{limits} && exec "$@"', "sh", *command],
-        input="put x 1\n",
+        input=f"wait leader != 0 within {DEADLINE:g}s\nput x 1\n",
         capture_output=True,
         text=True,
         check=False,
