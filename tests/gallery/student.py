@@ -20,8 +20,9 @@ from tests.support.deadline import DEADLINE
 
 WAIT_SECONDS = 12.0
 """The simulated seconds that the student waits for an answer or a goal."""
-STRIDE = "4ms"
-"""The simulated time between two looks at the cluster."""
+STRIDE_MS, LONG_STRIDE_MS = 4, 50
+"""The simulated time between two looks at the cluster: at first, and in a long wait."""
+LONG_WAIT_SECONDS = 0.5
 SCRIPT_ONLY = ("wait", "expect", "until")
 """The commands of a solution that stand for watching. The command line refuses them."""
 
@@ -134,10 +135,11 @@ class Student:
     async def wait(self, is_over):
         """Let simulated time pass at full speed until ``is_over``, unless time is frozen."""
         view = self.app.state.live.view
-        end = view.time + WAIT_SECONDS
+        start = view.time
         await self._fold()
-        while not is_over() and view.clock.rate and view.time < end:
-            waiting = asyncio.create_task(self._lab.command(f"wait {STRIDE}\n"))
+        while not is_over() and view.clock.rate and view.time < start + WAIT_SECONDS:
+            stride = STRIDE_MS if view.time < start + LONG_WAIT_SECONDS else LONG_STRIDE_MS
+            waiting = asyncio.create_task(self._lab.command(f"wait {stride}ms\n"))
             await self.until(waiting.done)  # at a goal, the lab waits for the lesson
             await self._fold()
         await self.pilot.pause()

@@ -23,6 +23,8 @@ from tests.raftviz.tui.harness import promise
 
 TICK = 0.05
 """The seconds by which the clock advances at a time."""
+TICK_AT_REST = 0.25
+"""The same in a long pause, as in a slow terminal."""
 FRAME = 0.2
 """The seconds between two pictures."""
 ATTENTION = 15
@@ -104,9 +106,26 @@ class Audience:
             self._look(FRAME)
 
     def pause(self, seconds):
+        """Watch for some time. A picture is drawn anew at the end, and after each change."""
         start = self.now
+        drawn = None
         while self.now < start + seconds:
-            self._look(FRAME if self.now < start + ATTENTION else GLANCE)
+            is_at_rest = self.now >= start + ATTENTION
+            interval, tick = (GLANCE, TICK_AT_REST) if is_at_rest else (FRAME, TICK)
+            self._pass(interval, tick)
+            has_ended = self.now >= start + seconds
+            has_dialog = len(self.recorder.explorer.screen_stack) > 1
+            if has_ended or has_dialog or self._content() != drawn:
+                self._keep_picture(interval)
+                drawn = self._content()
+            else:
+                self.pictures.append(self.picture._replace(time=self.now, seconds=interval))
+
+    def _content(self):
+        """Return all that the panels draw from."""
+        state = self.state
+        sheet = None if self.lesson is None else self.lesson.sheet
+        return state.redraw_key, state.time_key, state.view.sequence, sheet
 
     def look_after(self, seconds):
         """Let time pass, and keep only the last picture."""
@@ -152,8 +171,14 @@ class Audience:
         return "\n".join(f"{next(run).time:6.1f}  {caption}" for caption, run in runs)
 
     def _look(self, seconds):
-        for _ in range(round(seconds / TICK)):
-            self.recorder.advance()
+        self._pass(seconds)
+        self._keep_picture(seconds)
+
+    def _pass(self, seconds, tick=TICK):
+        for _ in range(round(seconds / tick)):
+            self.recorder.advance(tick)
+
+    def _keep_picture(self, seconds):
         self.cells = self.recorder.screen()
         rows = ("".join(segment.text for segment in row) for row in self.cells)
         caption = self.recorder.explorer.panels.arrangement.regions.get("caption")

@@ -8,6 +8,7 @@ from raftviz.lesson import load
 from raftviz.model.text.logs import status_text
 from tests.journeys.audience import audience_of_lesson, audience_of_walkthrough
 from tests.journeys.test_next_in_lessons import CORE, without_pids
+from tests.support.cases import each_once
 
 CLASSROOM = 120, 30
 SHARE_OF_BACK = 0.3
@@ -70,8 +71,7 @@ def walk(audience, seed, is_over, onward_key=lambda: "n", kept=lambda: None):
 
 
 @pytest.mark.thorough
-@pytest.mark.parametrize("in_class", [False, True], ids=["alone", "class"])
-@pytest.mark.parametrize("name", CORE)
+@pytest.mark.parametrize(("name", "in_class"), each_once(CORE, [False, True]))
 def test_a_random_walk_finds_each_place_as_it_left_it(name, in_class):
     def onward_key():
         return "a" if audience.picture.shows(r"a-\w answer") and not in_class else "n"

@@ -11,6 +11,7 @@ from tests.journeys import demo
 from tests.journeys.audience import audience_of, audience_of_lesson
 from tests.journeys.plans import read_plan
 from tests.journeys.proofs import CLASSROOM, check_stored
+from tests.support.cases import slow
 
 README = Path(__file__).parents[2] / "README.md"
 README_KEYS = list("LnNknyr%nwwnhn&#?q")
@@ -31,14 +32,12 @@ DEMO_PRESSES = 30
 NEVER = "stalled", "No answer to clients", "lost/s", r"\bnop\b", "too fast to follow"
 
 
-def at_every_size_and_pace(usual=None):
+def at_every_size_and_pace(*fixed):
+    """Sweep sizes and paces. ``.ci/run`` has the quickest case, and the ``fixed`` ones."""
     cases = [(size, pause) for size in (SMALL, LARGE) for pause in (AT_ONCE, TALKING, LECTURING)]
     return pytest.mark.parametrize(
         ("size", "pause"),
-        [
-            pytest.param(*case, marks=[] if case == usual else [pytest.mark.thorough])
-            for case in cases
-        ],
+        [case if case in ((SMALL, AT_ONCE), *fixed) else slow(*case) for case in cases],
         ids=[f"{width}x{height}-{pause}s" for (width, height), pause in cases],
     )
 
@@ -151,7 +150,8 @@ def go_on_until(audience, pattern, pause):
     pytest.fail(f"expected {pattern}:\n{audience.transcript}")
 
 
-@at_every_size_and_pace(usual=(SMALL, AT_ONCE))
+@pytest.mark.thorough_variants
+@at_every_size_and_pace((LARGE, TALKING), (SMALL, LECTURING))
 def test_the_first_five_minutes(size, pause):
     with audience_of(size, seed=7, is_first_start=True) as audience:
         audience.wait_for("n  Next event", "n next")
@@ -182,7 +182,8 @@ def test_the_first_five_minutes(size, pause):
         start_the_tour(audience)
 
 
-@at_every_size_and_pace(usual=(SMALL, AT_ONCE))
+@pytest.mark.thorough_variants
+@at_every_size_and_pace((SMALL, TALKING), (LARGE, LECTURING))
 def test_the_same_story_while_time_runs(size, pause):
     with audience_of(size, seed=7) as audience:
         watch_election(audience, pause)
@@ -212,7 +213,8 @@ def test_the_ending_is_told_again_after_the_heal_is_undone():
         audience.wait_for("x=2 survives, x=1 was overwritten")
 
 
-@at_every_size_and_pace()
+@pytest.mark.thorough
+@at_every_size_and_pace((CLASSROOM, TALKING), (SMALL, LECTURING))
 def test_the_demo_of_fifteen_minutes(size, pause, pytestconfig):
     _, rows = read_plan(demo.HEADING)
     assert sum(keys.count(demo.NEXT) for keys, _ in rows) <= DEMO_PRESSES

@@ -16,6 +16,15 @@ SIZES = (80, 24), (100, 28), CLASSROOM, (200, 50)
 BIG_DIGIT_ROWS = 5
 STORED_PARTS = TOUR, *core_path.LESSONS, core_path.QUIZ.name
 """The challenges have no deciding picture, because next does not solve them."""
+OTHER_SCREENS = (
+    ("elections", (200, 50), True),
+    ("replication", (100, 28), False),
+    ("log-repair", (80, 24), True),
+    ("figure-8", (80, 24), False),
+    (core_path.QUIZ.name, (100, 28), True),
+    ("core-challenges", (80, 24), False),
+)
+"""The cases of ``.ci/run`` without stored proofs. They have each part and each other size."""
 
 
 def has_stored_proofs(name, size, in_class):
@@ -23,8 +32,7 @@ def has_stored_proofs(name, size, in_class):
 
 
 def case(name, size, in_class):
-    is_core_task = name in core_path.PARTS and name != TOUR
-    is_thorough = is_core_task or has_stored_proofs(name, size, in_class)
+    is_thorough = has_stored_proofs(name, size, in_class) or (name, size, in_class) in OTHER_SCREENS
     return pytest.param(
         name,
         size,

@@ -15,6 +15,7 @@ from raftviz.lesson import load, names
 from raftviz.model.text.logs import status_text
 from raftviz.tui.teaching.keystrokes import keystrokes_of
 from tests.journeys.audience import audience_of_lesson
+from tests.support import cases
 
 SMALL, PROJECTOR = (80, 24), (100, 28)
 CORE = "elections", "replication", "log-repair", "figure-8"
@@ -113,27 +114,36 @@ def show_at_once(audience):
     audience.press("n", "n")
 
 
-@pytest.mark.parametrize(
-    "name",
-    [
-        *(pytest.param(name, marks=pytest.mark.thorough) for name in CORE),
-        *(pytest.param(name, marks=pytest.mark.slow) for name in ELECTIVES),
-    ],
-)
+def result_of_task(audience, index, show):
+    """Have a task shown, and return the picture at its goal."""
+    open_task(audience, index)
+    show(audience)
+    pressed = audience.now
+    audience.wait_until(lambda: audience.run.goal_met)
+    assert audience.run.lesson.name not in CORE or audience.now - pressed < CORE_SECONDS, index
+    result = without_pids(wait_for_goal(audience))
+    assert index in audience.run.done
+    return result
+
+
+@pytest.mark.thorough
+@pytest.mark.parametrize("name", cases.only([*CORE, *ELECTIVES], "elections", "figure-8"))
 def test_every_task_reaches_its_goal_by_next_alone(name):
     lesson = load(name)
     with audience_of_lesson(SMALL, lesson) as audience:
         for index in tasks_of(lesson):
-            results = {}
-            for show in (show_fresh, show_when_half_done, show_at_once):
-                open_task(audience, index)
-                show(audience)
-                pressed = audience.now
-                audience.wait_until(lambda: audience.run.goal_met)
-                assert name not in CORE or audience.now - pressed < CORE_SECONDS, index
-                results[show] = without_pids(wait_for_goal(audience))
-                assert index in audience.run.done
-            assert name not in CORE or results[show_at_once] == results[show_fresh], index
+            fresh = result_of_task(audience, index, show_fresh)
+            at_once = result_of_task(audience, index, show_at_once)
+            assert name not in CORE or at_once == fresh, index
+
+
+@pytest.mark.thorough
+@pytest.mark.parametrize("name", cases.only([*CORE, *ELECTIVES], "replication", "log-repair"))
+def test_every_half_done_task_reaches_its_goal_by_next_alone(name):
+    lesson = load(name)
+    with audience_of_lesson(SMALL, lesson) as audience:
+        for index in tasks_of(lesson):
+            result_of_task(audience, index, show_when_half_done)
 
 
 def results_of(lesson, act, lab=None, keep=without_pids):
@@ -152,26 +162,41 @@ def show_and_step_on(audience):
     audience.press(*"." * EXTRA_STEPS)
 
 
-@pytest.mark.thorough
-@pytest.mark.parametrize("name", CORE)
-def test_a_core_step_ends_on_the_same_event_whatever_the_viewer_does(name):
-    lesson = load(name)
-    usual = results_of(lesson, show_fresh)
-    at_rate_1 = replace(lesson, rate=1.0, auto_rate=False)
-    assert results_of(lesson, show_fresh, LaggingLab()) == usual
-    assert results_of(at_rate_1, show_fresh, LaggingLab()) == usual
-    assert results_of(lesson, show_and_step_on) == usual
-    lab = LaggingLab()
-    goal_times = (time for time, *_ in results_of(lesson, show_fresh, keep=tuple))
+def lags(lesson, usual):
+    return results_of(lesson, show_fresh, LaggingLab())
 
-    def step_before_the_goal_is_seen(audience):
+
+def lags_at_rate_1(lesson, usual):
+    return results_of(replace(lesson, rate=1.0, auto_rate=False), show_fresh, LaggingLab())
+
+
+def steps_on(lesson, usual):
+    return results_of(lesson, show_and_step_on)
+
+
+def steps_before_it_sees_the_goal(lesson, usual):
+    lab = LaggingLab()
+    goal_times = (time for time, *_ in usual)
+
+    def show_and_step_early(audience):
         goal_time = pytest.approx(next(goal_times), abs=1e-6)
         audience.press("n")
         audience.wait_until(lambda: lab.view.time == goal_time and lab.has_seen_goal)
         assert not audience.run.goal_met
         audience.press(*"." * EXTRA_STEPS)
 
-    assert results_of(lesson, step_before_the_goal_is_seen, lab) == usual
+    return results_of(lesson, show_and_step_early, lab)
+
+
+VIEWERS = lags, steps_on, lags_at_rate_1, steps_before_it_sees_the_goal
+
+
+@pytest.mark.thorough
+@pytest.mark.parametrize(("name", "viewer"), cases.each_once(CORE, VIEWERS))
+def test_a_core_step_ends_on_the_same_event_whatever_the_viewer_does(name, viewer):
+    lesson = load(name)
+    usual = results_of(lesson, show_fresh, keep=tuple)
+    assert viewer(lesson, usual) == [without_pids(result) for result in usual]
 
 
 BY_HAND = [

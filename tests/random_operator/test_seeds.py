@@ -7,6 +7,7 @@ import pytest
 from raft.server.history.keeper import HistoryKeeper
 from tests.random_operator.checker import Violation
 from tests.random_operator.run import OPERATORS, run
+from tests.support.cases import each_once
 
 SEEDS = (2, 8, 10, 25, 30)
 MEDDLING_SEED = 196
@@ -14,8 +15,7 @@ MEDDLING_SEED = 196
 
 
 @pytest.mark.thorough_variants
-@pytest.mark.parametrize("operator", OPERATORS)
-@pytest.mark.parametrize("seed", SEEDS)
+@pytest.mark.parametrize(("operator", "seed"), each_once(OPERATORS, SEEDS))
 def test_operator_causes_no_violation(operator: str, seed: int) -> None:
     checker, _ = run(operator, seed)
     assert not checker.violations

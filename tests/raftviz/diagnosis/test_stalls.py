@@ -17,6 +17,7 @@ from tests.programs import kv_raft, liveness_bug
 from tests.raftviz.diagnosis.stall_cases import CASES, LED_BY_S1, LOAD
 from tests.raftviz.diagnosis.stall_runs import Viewer, watch
 from tests.raftviz.kits.test_bugs import settings as program_settings
+from tests.support.cases import covering
 
 REAL_SECONDS = 15
 TWO_LINES, PHONE_CAPTION = 156, 94
@@ -40,8 +41,13 @@ def test_stall_soon_gets_its_cause_and_never_another(name):
         assert len(f"{stall.headline}: {stall.cause.brief}.") <= PHONE_CAPTION
 
 
+def factors_of(case):
+    (name,) = case
+    return CASES[name].factors
+
+
 @pytest.mark.thorough
-@pytest.mark.parametrize("name", CASES)
+@pytest.mark.parametrize("name", covering(zip(CASES), factors_of))
 def test_each_remedy_ends_its_stall(name):
     stall = stage(name).explained[-1].stall
     assert stall.remedies or StallFactor.LOST_STATE in stall.cause.factors

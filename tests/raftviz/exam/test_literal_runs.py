@@ -182,7 +182,7 @@ def literal_answer(question):
 
 
 @pytest.mark.thorough
-@pytest.mark.parametrize("count", [8, pytest.param(200, marks=pytest.mark.slow, id="many")])
+@pytest.mark.parametrize("count", [2, pytest.param(200, marks=pytest.mark.slow, id="many")])
 @pytest.mark.parametrize("kind", KINDS)
 def test_the_key_is_what_a_literal_run_gives(kind, count):
     for question in generate("teacher", sample.size(count, one_in=10), kinds=[kind]):

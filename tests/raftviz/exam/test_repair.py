@@ -16,6 +16,7 @@ from raftviz.model.view import ClusterView
 from raftviz.script.logs import logs_walkthrough
 from tests.raftviz.exam.test_script import FIGURE_7, random_logs, start_of_conclusions, terms_of
 from tests.support import sample
+from tests.support.cases import few
 
 
 def check(text):
@@ -165,7 +166,7 @@ def check_random_logs(seed):
 
 
 @pytest.mark.thorough
-@pytest.mark.parametrize("seed", range(5))
+@pytest.mark.parametrize("seed", few(range(5), 1))
 def test_servers_repair_random_logs(seed):
     check_random_logs(seed)
 

@@ -14,6 +14,7 @@ from raftviz.lab.launch.batch import run_batch
 from raftviz.model.view import ClusterView
 from raftviz.script.logs import logs_walkthrough
 from tests.raftviz.exam.playing import play_lines
+from tests.support.cases import few
 
 FIGURE_7 = (
     "1 1 1 4 4 5 5 6 6 6 | 1 1 1 4 4 5 5 6 6 | 1 1 1 4 | 1 1 1 4 4 5 5 6 6 6 6"
@@ -127,7 +128,7 @@ def test_servers_reach_the_logs_of_figure_7():
 
 
 @pytest.mark.thorough
-@pytest.mark.parametrize("seed", range(20))
+@pytest.mark.parametrize("seed", few(range(20), 3))
 def test_servers_reach_random_logs(seed):
     check(format_logs(random_logs(seed)))
 

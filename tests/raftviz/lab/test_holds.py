@@ -16,10 +16,12 @@ from raftviz.lab.launch.batch import run_batch
 from raftviz.model.events import CommandBegun
 from raftviz.model.trace import change_of
 from raftviz.tui.state.chapter import FetchedChapter
+from tests.support.cases import slow, thorough
 
 NEXT = str(NextStop())
 SEEDS = range(1, 51)
-USUAL_SEEDS = 3
+USUAL_SEEDS, THOROUGH_SEEDS = 3, 6
+"""The last seed of the usual suite, and of ``.ci/run``."""
 MAX_PRESSES = 40
 CRAWLING = 0.001
 """A rate at which no stop comes by itself within a test."""
@@ -46,7 +48,9 @@ async def frozen_lab(start_lab, seed, **options):
 
 
 def seed_case(seed):
-    return pytest.param(seed, marks=[] if seed <= USUAL_SEEDS else [pytest.mark.thorough])
+    if seed <= USUAL_SEEDS:
+        return seed
+    return thorough(seed) if seed <= THOROUGH_SEEDS else slow(seed)
 
 
 @pytest.mark.parametrize("seed", map(seed_case, SEEDS))

@@ -20,6 +20,7 @@ from raftviz.model.trace import change_of
 from raftviz.model.view import ClusterView
 from tests.raftviz.lab.drawn_scripts import FAMILIES, draw_command, options_of
 from tests.support import sample
+from tests.support.cases import few
 
 LEFT_OUT = {
     **dict.fromkeys(["rate", "freeze", "thaw", "step", "advance", "run"], "it moves time itself"),
@@ -180,8 +181,8 @@ def check_seed(seed):
     "seeds",
     [
         range(1, 4),
-        pytest.param(range(4, 30), marks=pytest.mark.thorough),
-        pytest.param(range(1000, 1500), marks=pytest.mark.slow),
+        pytest.param(range(4, 8), marks=pytest.mark.thorough),
+        pytest.param(range(8, 530), marks=pytest.mark.slow),
     ],
     ids=str,
 )
@@ -204,7 +205,7 @@ def states_of(view):
 
 
 @pytest.mark.thorough_variants
-@pytest.mark.parametrize("seed", range(1, 6))
+@pytest.mark.parametrize("seed", few(range(1, 6), 2))
 def test_a_fork_repeats_a_stepped_run_and_a_what_if_of_it_ends(seed):
     async def step_and_fork(driver, plan):
         await by_stepping(driver, plan)

@@ -98,7 +98,7 @@ def count_compared(events):
     "seeds",
     [
         range(1, 4),
-        pytest.param(range(4, 16), marks=pytest.mark.thorough),
+        pytest.param(range(4, 7), marks=pytest.mark.thorough),
         pytest.param(range(1, 3001), marks=pytest.mark.slow),
     ],
     ids=str,

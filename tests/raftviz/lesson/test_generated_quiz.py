@@ -162,7 +162,7 @@ async def prove(question):
 
 
 @pytest.mark.thorough
-@pytest.mark.parametrize("count", [2, pytest.param(15, marks=pytest.mark.slow, id="many")])
+@pytest.mark.parametrize("count", [1, pytest.param(15, marks=pytest.mark.slow, id="many")])
 @pytest.mark.parametrize("kind", KINDS)
 async def test_real_servers_do_what_the_answer_says(kind, count):
     for question in generate_once(str(sample.seed(1)), len(KINDS) * sample.size(count)):

@@ -11,6 +11,7 @@ from raftviz.lesson.referee.effects import as_action
 from tests.gallery.student import student_of
 from tests.raftviz.tui.gesture_finder import gestures_for
 from tests.raftviz.tui.harness import NARROW
+from tests.support.cases import covering
 
 TYPED = {
     "challenges/client-in-doubt": ["cut 1 -> client"],
@@ -70,8 +71,17 @@ def tasks():
     for lesson in map(load, names()):
         for step in lesson.steps:
             if step.goal is not None:
-                name = f"{lesson.name}/{step.id}"
-                yield pytest.param(name, only_task(lesson, step), id=name)
+                yield f"{lesson.name}/{step.id}", only_task(lesson, step)
+
+
+def lesson_and_commands(task):
+    """Return a task's lesson, and the kinds of command in its solution."""
+    _, lesson = task
+    (step,) = lesson.steps
+    return {lesson.name, *(type(parse(line)) for line in step.solution)}
+
+
+TASKS = list(tasks())
 
 
 class Player:
@@ -133,7 +143,9 @@ class Player:
 
 
 @pytest.mark.thorough_variants
-@pytest.mark.parametrize(("name", "lesson"), list(tasks()))
+@pytest.mark.parametrize(
+    ("name", "lesson"), covering(TASKS, lesson_and_commands), ids=[name for name, _ in TASKS]
+)
 async def test_a_task_is_solved_by_gestures(name, lesson):
     async with student_of(lesson, NARROW) as student:
         player = Player(student)

@@ -27,6 +27,7 @@ from raftviz.tui.recorder.frames import frame_recorder
 from raftviz.tui.scene.offers import menus
 from raftviz.tui.scene.offers.menus import OfCluster, OfLink, OfMessage, OfServer, OfStall, menu_of
 from raftviz.tui.screens.palette import PaletteScreen
+from tests.support.cases import each_once
 
 SIZE = 80, 24
 FRAME = 0.05
@@ -339,8 +340,9 @@ def check(user, topic, case):
 
 
 @pytest.mark.thorough_variants
-@pytest.mark.parametrize("at_stop", [True, False], ids=["at-a-stop", "running"])
-@pytest.mark.parametrize("version", sorted(SIMULATIONS, reverse=True))
+@pytest.mark.parametrize(
+    ("version", "at_stop"), each_once(sorted(SIMULATIONS, reverse=True), [True, False])
+)
 @pytest.mark.parametrize("names", [["cluster"], list(MENUS)[1:]], ids=["cluster", "other-menus"])
 def test_each_row_does_what_its_label_says(names, version, at_stop):
     with user_of(version, at_stop=at_stop) as user:

@@ -15,6 +15,7 @@ from raftviz.lab.commands.members import CHANGE_SECONDS
 from raftviz.lab.launch.batch import run_batch
 from raftviz.model.events import CommandGiven
 from tests.raftviz.conftest import WatchedLab
+from tests.support.cases import few
 
 OPTIONS = LabOptions(servers=5, seed=1, in_process=True)
 HOUR = 3600.0  # not a deadline: simulated time
@@ -48,7 +49,7 @@ def any_command(rng):
 
 
 @pytest.mark.thorough
-@pytest.mark.parametrize("seed", range(1, 13))
+@pytest.mark.parametrize("seed", few(range(1, 13), 4))
 def test_every_command_ends_whatever_else_is_done(seed):
     rng = random.Random(seed)
     unanswered = {}

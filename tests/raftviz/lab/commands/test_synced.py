@@ -10,6 +10,7 @@ from raftviz.model.faults import PowerCut
 from raftviz.model.text.events import describe
 from raftviz.model.view import ClusterView
 from raftviz.tui.state.concealment import concealed
+from tests.support.cases import slow
 
 ELECT = "timeout 1; advance 60ms"
 WRITE = "put x 1; advance 30ms"
@@ -145,7 +146,9 @@ async def test_healthy_disks_report_nothing(start_lab):
 
 
 @pytest.mark.thorough
-@pytest.mark.parametrize("seed", [*range(5, 8), pytest.param(0, marks=pytest.mark.processes)])
+@pytest.mark.parametrize(
+    "seed", [5, slow(6), slow(7), pytest.param(0, marks=[pytest.mark.processes, pytest.mark.slow])]
+)
 async def test_synced_state_survives_amid_elections_truncations_and_snapshots(start_lab, seed):
     rng = random.Random(seed)
     lab = await start_lab(seed=seed, servers=3, rate=0, snapshot_entries=8)

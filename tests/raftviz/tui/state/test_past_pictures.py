@@ -18,6 +18,7 @@ from raftviz.tui.state.time_travel import TimeTravel
 from raftviz.tui.widgets.timeline.panel import Timeline
 from tests.raftviz.tui.harness import NARROW, WIDE, explorer, show
 from tests.raftviz.tui.seeded_runs import SEEDS, played, random_commands
+from tests.support.cases import few
 
 CLICKS = 12
 
@@ -91,7 +92,7 @@ async def check_every_stop(lab, events):
 
 
 @pytest.mark.thorough_variants
-@pytest.mark.parametrize("seed", SEEDS)
+@pytest.mark.parametrize("seed", few(SEEDS, 3))
 async def test_each_stop_of_the_keys_shows_the_live_picture(seed):
     commands = [*random_commands(seed), "thaw\nkill leader\nwait 700ms\nfreeze"]
     async with played(seed, commands) as (lab, events):
@@ -107,7 +108,7 @@ async def test_each_stop_in_a_recording_shows_the_live_picture(tmp_path):
 
 
 @pytest.mark.thorough_variants
-@pytest.mark.parametrize("seed", SEEDS)
+@pytest.mark.parametrize("seed", few(SEEDS, 3))
 async def test_a_click_on_the_timeline_shows_the_live_picture(seed):
     size = NARROW if seed % 2 else WIDE  # one row, or a row for each server
     async with played(seed, random_commands(seed)) as (lab, events), explorer(lab, size) as pilot:

@@ -16,6 +16,7 @@ from tests.gallery.student import student_of
 from tests.raftviz.tui.harness import NARROW
 from tests.raftviz.tui.teaching.core_path_claims import CLAIMS
 from tests.raftviz.tui.teaching.test_tour_scenes import picture_of
+from tests.support.cases import each_once
 
 PHONE = 55, 22
 CORE_LESSONS = "elections", "replication", "log-repair", "figure-8"
@@ -95,8 +96,7 @@ def moves_since(student, earlier):
 
 
 @pytest.mark.thorough
-@pytest.mark.parametrize("name", CORE_PARTS)
-@pytest.mark.parametrize("size", [NARROW, PHONE], ids=["terminal", "phone"])
+@pytest.mark.parametrize(("name", "size"), each_once(CORE_PARTS, [NARROW, PHONE]), ids=str)
 async def test_each_picture_shows_what_its_text_says(name, size):
     problems = []
     async with studying(name, size) as student:

@@ -15,7 +15,7 @@ from tests.raftviz.tui.teaching.test_core_path_pictures import (
     open_step,
     studying,
 )
-from tests.support.cases import slow
+from tests.support.cases import each_once, slow
 
 SCREENS = {"page": PHONE, "guest": (120, 30)}
 """The size of the explorer. A guest's pictures are drawn by the teacher's."""
@@ -23,10 +23,7 @@ ROWS_ABOVE_A_VOTE = 14
 """The most rows that a small phone shows at its full width above the choices."""
 BIG_NAME = re.compile(" S +[▄█▀]")
 """A server's name with a big digit."""
-LESSONS = [
-    *(pytest.param(name, marks=pytest.mark.thorough) for name in CORE_PARTS),
-    *(slow(name) for name in names() if name not in (*CORE_PARTS, TOUR)),
-]
+ELECTIVES = [name for name in names() if name not in (*CORE_PARTS, TOUR)]
 
 
 class Phone:
@@ -91,8 +88,14 @@ async def test_a_question_about_five_logs_shows_every_entry(screen):
             assert len(logs.splitlines()) <= ROWS_ABOVE_A_VOTE
 
 
-@pytest.mark.parametrize("screen", SCREENS)
-@pytest.mark.parametrize("name", LESSONS)
+@pytest.mark.thorough
+@pytest.mark.parametrize(
+    ("name", "screen"),
+    [
+        *each_once(CORE_PARTS, SCREENS),
+        *(slow(name, screen) for name in ELECTIVES for screen in SCREENS),
+    ],
+)
 async def test_the_subject_is_in_view_at_each_question_and_at_its_goal(name, screen):
     problems = []
     async with studying(name, SCREENS[screen]) as student:

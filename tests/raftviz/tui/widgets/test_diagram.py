@@ -39,6 +39,7 @@ from tests.raftviz.tui.bars.drawing import drawn, rows_of
 from tests.raftviz.tui.harness import MIDDLE, NARROW, WIDE, explorer, show, text_of
 from tests.raftviz.tui.scenes import append, ask, put, stored, vote
 from tests.raftviz.tui.seeded_runs import SEEDS, played, random_commands
+from tests.support.cases import few
 from tests.support.fake_lab import Emitted, FakeLab, cluster
 
 ENTRY = put(4, "k", "5")
@@ -221,7 +222,7 @@ EVENTS_PER_FRAME = 50
 
 
 @pytest.mark.thorough_variants
-@pytest.mark.parametrize("seed", SEEDS)
+@pytest.mark.parametrize("seed", few(SEEDS, 3))
 async def test_each_reply_has_its_request_whatever_the_filters(seed):
     random = Random(seed)
     state = ScreenState()
