@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import asyncio
 import gc
+import weakref
 from collections import Counter
 from collections.abc import Awaitable, Callable
 
@@ -119,6 +120,29 @@ async def test_finished_requests_leave_no_reference_cycles(ask: Ask) -> None:
         finally:
             gc.enable()
     assert left == []
+
+
+@BOTH
+async def test_a_redirected_request_is_freed_without_the_garbage_collector(
+    ask: Ask, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    redirects = []
+    may_go_on = routing.Router.may_go_on
+
+    def spy(router, request, server, error):
+        redirects.append(weakref.ref(error))
+        return may_go_on(router, request, server, error)
+
+    monkeypatch.setattr(routing.Router, "may_go_on", spy)
+    async with cluster(Scripted(ONE, says(NotLeader(TWO))), Scripted(TWO, echo)) as raft:
+        raft.prefer(ONE)
+        gc.disable()
+        try:
+            await ask(raft, b"redirected")
+            await ask(raft, b"later")
+            assert [error() for error in redirects] == [None]
+        finally:
+            gc.enable()
 
 
 async def test_a_new_session_keeps_the_order_of_asking(monkeypatch: pytest.MonkeyPatch) -> None:
