@@ -8,8 +8,10 @@ from __future__ import annotations
 import re
 from collections.abc import Mapping
 
+from raft.printable import printable
+
 _BARE_KEY = re.compile(r"[A-Za-z0-9_-]+")
-_ESCAPES = {'"': '\\"', "\\": "\\\\", "\n": "\\n"}
+_ESCAPES = {'"': '\\"', "\\": "\\\\", "\n": "\\n", "\r": "\\r", "\t": "\\t"}
 
 
 def toml_lines(values: Mapping[str, object]) -> list[str]:
@@ -43,4 +45,5 @@ def _string(text: str) -> str:
 def _character(character: str) -> str:
     if character in _ESCAPES:
         return _ESCAPES[character]
-    return character if character.isprintable() else f"\\U{ord(character):08x}"
+    is_visible = character.isprintable() and character in printable(character)
+    return character if is_visible else f"\\U{ord(character):08x}"
