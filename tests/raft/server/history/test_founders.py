@@ -10,6 +10,7 @@ import raft
 from raft import Consistency, NoLeaderError, Raft
 from raft.core.events import Role
 from raft.deterministic.loop import simulate
+from raft.server.history.founders import Founders
 from tests.raft.server.identity.hosts import SECRET, THREE, address, until
 from tests.raft.server.journal import Journal
 
@@ -137,5 +138,24 @@ def test_a_founding_survives_the_crash_of_a_founder_that_all_have_met():
                 await until(lambda: not any(each._status().problems for each in (one, two)))
                 assert Role.LEADER not in {one._status().role, two._status().role}
             await write_everywhere([one, two])
+
+    simulate(main())
+
+
+@pytest.mark.thorough
+@with_and_without_pre_vote
+def test_a_founder_that_does_not_wait_neither_gives_nor_gets_the_deciding_vote(
+    pre_vote, monkeypatch
+):
+    admits = Founders.admits
+    monkeypatch.setattr(
+        Founders, "admits", lambda self, message: message.dst == 1 or admits(self, message)
+    )
+
+    async def main():
+        async with running(member(1, pre_vote=pre_vote), member(2, pre_vote=pre_vote)) as early:
+            await assert_no_founding(early)
+            async with member(3, pre_vote=pre_vote) as last:
+                await write_everywhere([last, *early])
 
     simulate(main())
