@@ -50,7 +50,7 @@ def test_a_version_keeps_its_examples(version):
     assert examples(version) == golden(version)["examples"], ADVICE
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 @pytest.mark.parametrize("version", VERSIONS)
 def test_a_version_keeps_its_questions_with_a_fraction_of_the_search_budget(version, monkeypatch):
     monkeypatch.setattr(reachability, "BUDGET", reachability.BUDGET // 30)

@@ -5,6 +5,7 @@ from contextlib import contextmanager
 from dataclasses import replace
 from itertools import groupby
 from typing import NamedTuple
+from unittest.mock import patch
 
 from textual import events
 from textual.keys import _character_to_key
@@ -225,7 +226,8 @@ def audience_of_recording(size, path):
 
 @contextmanager
 def _watching(lab, starting, size, **how):
-    with frame_recorder(TICK) as recorder:
+    # A collection in every frame keeps keys quick for a user, but takes a tenth of a test's time.
+    with frame_recorder(TICK) as recorder, patch("raftviz.tui.explorer.sweep", lambda: None):
         recorder.open(Explorer(starting, pace=FrameRate(), **how), size)
         try:
             yield Audience(recorder)

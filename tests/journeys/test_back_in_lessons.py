@@ -7,8 +7,8 @@ import pytest
 from raftviz.lesson import load
 from raftviz.model.text.logs import status_text
 from tests.journeys.audience import audience_of_lesson, audience_of_walkthrough
-from tests.journeys.test_next_in_lessons import CORE, without_pids
-from tests.support.cases import each_once
+from tests.journeys.test_next_in_lessons import CORE, part_of, without_pids
+from tests.support.cases import each_once, slow, some_steps
 
 CLASSROOM = 120, 30
 SHARE_OF_BACK = 0.3
@@ -72,25 +72,27 @@ def walk(audience, seed, is_over, onward_key=lambda: "n", kept=lambda: None):
 
 @pytest.mark.thorough
 @pytest.mark.parametrize(("name", "in_class"), each_once(CORE, [False, True]))
-def test_a_random_walk_finds_each_place_as_it_left_it(name, in_class):
+@some_steps
+def test_a_random_walk_finds_each_place_as_it_left_it(name, in_class, steps):
     def onward_key():
         return "a" if audience.picture.shows(r"a-\w answer") and not in_class else "n"
 
     def progress():
         return dict(audience.run.answers), set(audience.run.done)
 
-    with audience_of_lesson(CLASSROOM, load(name), in_class=in_class) as audience:
+    with audience_of_lesson(CLASSROOM, part_of(name, steps), in_class=in_class) as audience:
         assert walk(audience, 1, lambda: audience.lesson.is_finished, onward_key, progress) > 10
 
 
 @pytest.mark.thorough
-def test_a_random_walk_through_the_tour():
-    with audience_of_lesson(CLASSROOM, load("tour")) as audience:
+@some_steps
+def test_a_random_walk_through_the_tour(steps):
+    with audience_of_lesson(CLASSROOM, part_of("tour", steps)) as audience:
         assert walk(audience, 1, lambda: audience.lesson.is_finished) > 3
 
 
 @pytest.mark.thorough
-@pytest.mark.parametrize("name", ["figure-8", "split-vote"])
+@pytest.mark.parametrize("name", [slow("figure-8"), "split-vote"])
 def test_a_random_walk_through_a_walkthrough(name):
     with audience_of_walkthrough(CLASSROOM, name) as audience:
         press(audience, "n")

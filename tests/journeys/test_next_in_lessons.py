@@ -55,6 +55,11 @@ def only(name, step_id):
     return replace(lesson, steps=tuple(step for step in lesson.steps if step.id == step_id))
 
 
+def part_of(name, steps):
+    lesson = load(name)
+    return replace(lesson, steps=lesson.steps[steps])
+
+
 def tasks_of(lesson):
     return [index for index, step in enumerate(lesson.steps) if step.goal and step.solution]
 
@@ -127,9 +132,10 @@ def result_of_task(audience, index, show):
 
 
 @pytest.mark.thorough
-@pytest.mark.parametrize("name", cases.only([*CORE, *ELECTIVES], "elections", "figure-8"))
-def test_every_task_reaches_its_goal_by_next_alone(name):
-    lesson = load(name)
+@pytest.mark.parametrize("name", cases.only([*CORE, *ELECTIVES], *CORE))
+@cases.some_steps
+def test_every_task_reaches_its_goal_by_next_alone(name, steps):
+    lesson = part_of(name, steps)
     with audience_of_lesson(SMALL, lesson) as audience:
         for index in tasks_of(lesson):
             fresh = result_of_task(audience, index, show_fresh)
@@ -138,9 +144,10 @@ def test_every_task_reaches_its_goal_by_next_alone(name):
 
 
 @pytest.mark.thorough
-@pytest.mark.parametrize("name", cases.only([*CORE, *ELECTIVES], "replication", "log-repair"))
-def test_every_half_done_task_reaches_its_goal_by_next_alone(name):
-    lesson = load(name)
+@pytest.mark.parametrize("name", cases.only([*CORE, *ELECTIVES], *CORE))
+@cases.some_steps
+def test_every_half_done_task_reaches_its_goal_by_next_alone(name, steps):
+    lesson = part_of(name, steps)
     with audience_of_lesson(SMALL, lesson) as audience:
         for index in tasks_of(lesson):
             result_of_task(audience, index, show_when_half_done)
@@ -193,9 +200,11 @@ VIEWERS = lags, steps_on, lags_at_rate_1, steps_before_it_sees_the_goal
 
 @pytest.mark.thorough
 @pytest.mark.parametrize(("name", "viewer"), cases.each_once(CORE, VIEWERS))
-def test_a_core_step_ends_on_the_same_event_whatever_the_viewer_does(name, viewer):
-    lesson = load(name)
+@cases.some_steps
+def test_a_core_step_ends_on_the_same_event_whatever_the_viewer_does(name, viewer, steps):
+    lesson = part_of(name, steps)
     usual = results_of(lesson, show_fresh, keep=tuple)
+    assert usual
     assert viewer(lesson, usual) == [without_pids(result) for result in usual]
 
 

@@ -6,7 +6,6 @@ from tests.random_user.drawing import OPENINGS, draw
 from tests.random_user.plan import to_text
 from tests.random_user.session import play
 from tests.support import sample
-from tests.support.cases import slow
 from tests.support.systems import linux_only
 
 pytestmark = linux_only("elsewhere, a pseudo-terminal is revoked when its program exits")
@@ -20,9 +19,7 @@ def assert_survives(seed, actions, processes):
 
 
 @pytest.mark.thorough_variants
-@pytest.mark.parametrize(
-    ("seed", "processes"), [(1, False), slow(2, True), slow(3, False), (4, True)]
-)
+@pytest.mark.parametrize(("seed", "processes"), [(1, False), (2, True), (3, False), (4, True)])
 def test_explorer_survives_fixed_seeds(seed, processes):
     assert_survives(seed, actions=150, processes=processes)
 

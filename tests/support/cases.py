@@ -8,6 +8,15 @@ import pytest
 
 Case = tuple[Any, ...]
 
+some_steps = pytest.mark.parametrize(
+    "steps",
+    [
+        pytest.param(slice(None, None, 3), id="every third step"),
+        pytest.param(slice(None), id="all steps", marks=pytest.mark.slow),
+    ],
+)
+"""Gives a test the slice ``steps``, which selects the steps of a lesson that it plays."""
+
 
 def few(cases: Iterable[Any], count: int) -> list[Any]:
     """Return the first ``count`` cases unmarked, and the others marked ``slow``."""

@@ -160,7 +160,7 @@ def test_random_inputs_depend_neither_on_ci_nor_on_imported_modules(tmp_path, mo
     assert re.findall("drew .*", at_home) == re.findall("drew .*", in_ci)
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_a_test_that_hangs_is_named_and_ended_and_the_others_run(tmp_path: Path) -> None:
     finished = run(tmp_path, HANGING, "-n", "1", "--limit", "2")
     assert "1 failed, 1 passed" in finished.stdout
@@ -206,7 +206,7 @@ def passed_in_order(folder: Path, *options: str) -> list[str]:
     return re.findall(r"^PASSED .*/(.*)", finished.stdout, re.MULTILINE)
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_a_shuffle_reorders_the_same_tests_and_keeps_each_module_together(tmp_path: Path) -> None:
     shuffled = passed_in_order(tmp_path, "--shuffle=1")
     assert sorted(shuffled) == passed_in_order(tmp_path)
@@ -219,7 +219,7 @@ def test_a_shuffle_reorders_the_same_tests_and_keeps_each_module_together(tmp_pa
     assert modules != sorted(modules)
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_the_seed_alone_decides_the_order_also_of_a_selection_on_a_worker(tmp_path: Path) -> None:
     whole = passed_in_order(tmp_path, "--shuffle=1")
     selection = passed_in_order(tmp_path, "--shuffle=1", "-n", "1", "-k", "not test_b.py")

@@ -53,7 +53,7 @@ def run(folder, seed, *options):
     return output, ran
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_the_seed_chooses_one_case_of_each_slow_test_and_its_inputs(tmp_path, monkeypatch):
     monkeypatch.setenv("CI", "true")  # changes the defaults of Hypothesis
     output, first = run(tmp_path, 1)

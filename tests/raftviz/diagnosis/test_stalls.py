@@ -1,6 +1,7 @@
 """A stalled cluster gets the cause that matters, soon, and remedies that work. Others get none."""
 
 import asyncio
+import re
 from dataclasses import replace
 
 import pytest
@@ -41,13 +42,14 @@ def test_stall_soon_gets_its_cause_and_never_another(name):
         assert len(f"{stall.headline}: {stall.cause.brief}.") <= PHONE_CAPTION
 
 
-def factors_of(case):
+def factors_and_faults(case):
+    """Return a stall's factors, and the words of its script that name a kind of fault."""
     (name,) = case
-    return CASES[name].factors
+    return {*CASES[name].factors, *re.findall(r"\b[a-z]{3,}\b", CASES[name].script)}
 
 
 @pytest.mark.thorough
-@pytest.mark.parametrize("name", covering(zip(CASES), factors_of))
+@pytest.mark.parametrize("name", covering(zip(CASES), factors_and_faults))
 def test_each_remedy_ends_its_stall(name):
     stall = stage(name).explained[-1].stall
     assert stall.remedies or StallFactor.LOST_STATE in stall.cause.factors

@@ -22,6 +22,7 @@ from tests.raftviz.cli.test_main import raftviz
 from tests.raftviz.export.test_export import STORY, record
 from tests.raftviz.export.test_pages import FIGURE_8_C
 from tests.raftviz.web.browser import CHROMIUM, browser
+from tests.support.cases import slow
 
 FAILOVER = """\
 # @scene A leader
@@ -285,7 +286,7 @@ def assert_pages(shots, *patterns):
 
 
 @pytest.mark.thorough
-@pytest.mark.parametrize("pause", [AT_ONCE, 2 * LECTURING])
+@pytest.mark.parametrize("pause", [AT_ONCE, slow(2 * LECTURING)])
 def test_the_partition_demo_tells_its_story_without_an_undone_crash(shots, pause):
     with audience_of(SMALL, seed=7, record=Trusted(Path("a.raftviz").resolve())) as audience:
         audience.wait_for("commits index")

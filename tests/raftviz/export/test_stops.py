@@ -191,7 +191,7 @@ def test_stops_are_for_pages_of_the_whole_run(options, error):
     assert error in export(f"figure-8 --stops {options}", status=2)
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_the_deck_of_the_manuals_demo_has_the_screens_captions(shots):
     """An undone kill leaves no page, neither in the saved session nor in the recording."""
     manual = PAGE.read_text(encoding="utf-8")

@@ -12,6 +12,7 @@ from raftviz.seeds.late_messages import RAFT_RPCS
 from raftviz.seeds.run import SeedJob
 from tests.programs import FOLDER, python_program
 from tests.raftviz.kits.test_bugs import run_briefly, settings
+from tests.support.cases import slow
 
 pytestmark = pytest.mark.usefixtures("forked_programs")
 
@@ -53,7 +54,7 @@ def test_every_bug_has_a_seed():
 
 
 @pytest.mark.thorough
-@pytest.mark.parametrize("seed", [4003, 4004])
+@pytest.mark.parametrize("seed", [4003, slow(4004)])
 def test_a_correct_program_passes_although_its_own_messages_are_late(seed):
     result = run_briefly(job_with("forwarding.py"), seed)
     assert result.failure is None

@@ -6,6 +6,7 @@ from raftviz.lesson import Lesson, Step, load, names
 from raftviz.lesson.curriculum import core_path
 from raftviz.lesson.proof import Proof
 from raftviz.lesson.rehearsal import headless, on_new_lab
+from tests.support.cases import some_steps
 
 ELECTIVES = [name for name in names() if name not in (*core_path.LESSONS, "tour", "challenges")]
 
@@ -32,11 +33,12 @@ def lesson_of(solution, **keys):
         *(pytest.param(name, marks=pytest.mark.slow) for name in ELECTIVES),
     ],
 )
-def test_every_prefix_of_a_solution_is_continued_to_the_goal(name):
+@some_steps
+def test_every_prefix_of_a_solution_is_continued_to_the_goal(name, steps):
     async def missed(on):
         prefixes = [
             (index, step.solution[:length])
-            for index, step in enumerate(on.lesson.steps)
+            for index, step in list(enumerate(on.lesson.steps))[steps]
             for length in range(len(step.solution) + 1)
             if step.goal and not step.par
         ]

@@ -64,7 +64,7 @@ def test_a_slow_program_passes_with_only_its_own_cause_named(body, cause):
 
 
 @pytest.mark.processes
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_a_fast_program_gets_no_warning_and_its_recorded_plan_repeats_the_run():
     driven = job(kv_raft(), **GO_LAB, **TIMEOUTS).run(9)
     assert driven.faults["loss"]

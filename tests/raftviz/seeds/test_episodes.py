@@ -96,7 +96,7 @@ def test_a_late_message_is_provoked_and_its_act_is_named(episode, servers, progr
 
 
 @pytest.mark.processes
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_a_correct_program_survives_the_late_messages(failures):
     episodes = ("late-vote", "late-refusal", "overtaken-entries", "overtaken-snapshot")
     assert list(failures(snapshots(), *episodes)) == []

@@ -28,7 +28,7 @@ def upper_unless_in_worker(name):
     return name.upper()
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_workers_give_the_same_report(monkeypatch):
     arguments = kv_raft("counts-duplicate-votes"), *NAMES, "--json"
     alone = check(*arguments)

@@ -108,7 +108,7 @@ def written(selector: str, words: str) -> str:
 
 @pytest.mark.skipif(not CHROMIUM, reason="needs Chromium")
 def test_the_page_loads_and_a_phone_takes_a_lesson(address: str, tmp_path: Path) -> None:
-    """The one browser test that `.ci/run` runs."""
+    """`.ci/run` runs this test too."""
     first = lesson.load("elections").steps[0]
     with browser(tmp_path) as page:
         page.resize(1920, 1080)

@@ -23,7 +23,7 @@ SCRIPT = """
 """
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 @needs_zygote
 def test_spawned_servers_give_the_same_events_as_forked_ones(monkeypatch):
     monkeypatch.setattr(spawner, "SPARES", 1)

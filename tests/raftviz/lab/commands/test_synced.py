@@ -147,7 +147,7 @@ async def test_healthy_disks_report_nothing(start_lab):
 
 @pytest.mark.thorough
 @pytest.mark.parametrize(
-    "seed", [5, slow(6), slow(7), pytest.param(0, marks=[pytest.mark.processes, pytest.mark.slow])]
+    "seed", [*map(slow, range(5, 8)), pytest.param(0, marks=pytest.mark.processes)]
 )
 async def test_synced_state_survives_amid_elections_truncations_and_snapshots(start_lab, seed):
     rng = random.Random(seed)

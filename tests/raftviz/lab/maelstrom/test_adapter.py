@@ -198,7 +198,7 @@ def test_the_screen_offers_the_commands_that_the_lab_supports(maelstrom, real_ti
     assert [spec.name for spec in offered if refusal(parse(spec.example), supports)] == []
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 @needs_zygote
 async def test_chaos_repeats_by_its_seed_with_either_launcher(monkeypatch):
     lines = ("load 50/s", "chaos on seed 3 every 100ms", "wait 3s")
