@@ -127,7 +127,7 @@ install_etcd() {
     warn "ETCD IS NOT TESTED: cannot install Go and golang-etcd-server-dev"
 }
 
-# shellcheck disable=SC2034  # .ci/slow reads them
+# shellcheck disable=SC2034  # .ci/run and .ci/slow read them
 macos_python=3.9 newest_python_with_pycapnp=3.14 newest_python=3.15
 
 # install_python RELEASE: succeed if that Python is installed. It goes last on the PATH, so python3
@@ -138,6 +138,15 @@ install_python() {
         return 1
     fi
     PATH=$PATH:$cache/python-$1/bin
+}
+
+# install_project_on RELEASE EXTRAS: succeed if this checkout is installed with extras in a new
+# environment of another Python. $venv is then that environment's folder.
+install_project_on() {
+    install_python "$1" || return
+    venv=$cache/python-$1/venv
+    "$cache/python-$1/bin/python" -m venv --clear "$venv" || exit
+    "$venv/bin/pip" install -q -e ".[$2]" || exit
 }
 
 # For the tests of the wheels and of an installation.

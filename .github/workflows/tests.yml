@@ -31,7 +31,7 @@ jobs:
         with:
           go-version: stable
           cache: false # the project has no go.sum
-      - uses: mamba-org/setup-micromamba@v3 # for the linters
+      - uses: mamba-org/setup-micromamba@v3 # for the linters, and a newer Python
         with:
           init-shell: none
           generate-run-shell: false

@@ -73,12 +73,12 @@ def test_the_manual_describes_every_stage(script):
 
 def test_the_manual_names_the_python_of_each_stage_that_has_its_own():
     tools = (ROOT / ".ci" / "tools.sh").read_text("utf-8")
-    script = (ROOT / ".ci" / "slow").read_text("utf-8")
+    script = "".join((ROOT / ".ci" / name).read_text("utf-8") for name in ("run", "slow"))
     page = (ROOT / "docs" / "compatibility.md").read_text("utf-8")
     releases = dict(re.findall(r"(\w+)=(3\.\d+)", tools))
-    stages = re.findall(r"stage_(\w+)\(\) \{[^}]*pytest_on \$(\w+)", script)
+    stages = re.findall(r"stage_(\w+)\(\) \{[^}]*(?:pytest|project)_on \$(\w+)", script)
     tested = {(releases[variable], stage.replace("_", "-")) for stage, variable in stages}
-    documented = set(re.findall(r"(3\.\d+)\s\(`\.ci/slow ([\w-]+)`\)", page))
+    documented = set(re.findall(r"(3\.\d+)\s\(`\.ci/(?:run|slow) ([\w-]+)`\)", page))
     assert tested
     assert tested == documented
 
