@@ -87,7 +87,7 @@ class Fingerprints(Protocol):
     """An optional interface of a ``Disk``, with which a directory knows that it is a copy."""
 
     def fingerprint(self, path: Path) -> tuple[str, ...]:
-        """Return lines that all differ for a copy of a file, but never all change in the file."""
+        """Return the lines by which ``are_of_one_file`` tells a file from its copies."""
 
 
 class RealDisk:
