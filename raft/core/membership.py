@@ -300,6 +300,12 @@ class Configurations:
         return self._history[-1].index
 
     @property
+    def first(self) -> Configuration:
+        """The oldest configuration in the snapshot or the log, or else the initial one."""
+        logged = (indexed for indexed in self._history if indexed.index > 0)
+        return next(logged, self._history[0]).configuration
+
+    @property
     def previous(self) -> Configuration:
         """The previous configuration, or the latest if there is only one."""
         if len(self._history) == 1:

@@ -175,8 +175,9 @@ def knows_our_disks(peer: Peer, record: Record) -> bool:
 def supersedes_disk(peer: Peer, record: Record) -> bool:
     """Return whether a peer's disk takes the place of the one on record.
 
-    A disk takes a generation only once it has recovered or moved. So a start on an empty directory,
-    as after a missing mount, costs the real disk nothing unless the cluster carries on without it.
+    A disk takes a generation only while it counts, or as it recovers. So a start on an empty
+    directory, as after a missing mount, costs the real disk nothing unless the cluster carries on
+    without it.
     """
     if peer.history is None or peer.history.history != record.history.history:
         return False

@@ -8,15 +8,17 @@ that frees it is applied.
 
 from __future__ import annotations
 
+import logging
 from collections.abc import Iterable, Sequence
 
 from raft.core.core import Core
+from raft.core.events import Role
 from raft.core.messages import Index, Term
 from raft.core.ready import Declined, Refusal
-from raft.machine.base import MAX_STATE_BYTES
+from raft.machine.base import MAX_COMMAND_BYTES, MAX_STATE_BYTES
 from raft.machine.kv import KeyValue
 from raft.machine.sessions import MAX_KEPT_BYTES, Sessions
-from raft.wire.frames import Rejected
+from raft.wire.frames import Problem, Rejected
 
 _MIB = 1024 * 1024
 
@@ -27,6 +29,11 @@ MAX_STORE_BYTES = MAX_STATE_BYTES + 1 - _SESSIONS_BYTES
 """The size up to which a leader lets the key-value store grow."""
 
 _RESERVED = Declined(Refusal.BUSY, "the store is nearly full, and earlier writes are not applied")
+
+_ROOMY_BYTES = 16 * _MIB
+"""The free space after which a store that fills up again is logged again."""
+
+_log = logging.getLogger(__name__)
 
 
 class Capacity:
@@ -39,6 +46,7 @@ class Capacity:
         self._free = 0
         """The bytes that were free at the last count, less all that were reserved since."""
         self._counted_in = Term(0)
+        self._has_warned = False
 
     def fits_in_snapshot(self) -> bool:
         """Return whether the store can be saved. A leader without this limit may overfill it."""
@@ -61,6 +69,8 @@ class Capacity:
             reserved += len(core.snapshot.data)  # it is still being restored
         self._free = MAX_STORE_BYTES - self._store.snapshot_size - reserved
         self._counted_in = core.term
+        if self._free >= _ROOMY_BYTES:
+            self._has_warned = False
 
     def reserve(self, command: bytes) -> Rejected | Declined | None:
         """Reserve room for one command after a ``count``, or return why it is refused."""
@@ -89,8 +99,21 @@ class Capacity:
         return following > core.log.last_index or core.log.term_at(following) == core.term
 
     def full(self) -> Rejected:
-        """Return the reply to a request that the store is too large for."""
-        return Rejected(
+        """Return the reply to a request that the store is too large for, and log the first one."""
+        if not self._has_warned:
+            self._has_warned = True
+            _log.warning("%s", self._describe())
+        return Rejected(self._describe())
+
+    def problems(self) -> list[Problem]:
+        """Return a problem if this server leads, and the longest command would not fit."""
+        is_full = self._store.snapshot_size + MAX_COMMAND_BYTES > MAX_STORE_BYTES
+        if is_full and self._core.role is Role.LEADER:
+            return [Problem(self._core.config.server, self._describe())]
+        return []
+
+    def _describe(self) -> str:
+        return (
             f"the store is full: it has {self._store.snapshot_size:,} bytes, and may grow to "
             f"{MAX_STORE_BYTES:,}. Delete keys to make room"
         )

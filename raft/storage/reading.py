@@ -46,6 +46,7 @@ from raft.storage.formats.vote_file import VoteFile, decode_file
 from raft.storage.replay import Replay
 
 LOG_NAME, SNAPSHOT_NAME, VOTE_NAME, SET_ASIDE = "log-", "snapshot-", "vote", "damaged-"
+EXPOSURE_NAME = "applied-without-snapshot"
 _FILE_NUMBER = re.compile(r"[1-9]\d{0,18}")
 _OLD_LOG = "raft.wal"
 

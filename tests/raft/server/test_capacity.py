@@ -84,6 +84,23 @@ def test_a_full_store_serves_reads_deletes_and_overwrites():
     simulate(main())
 
 
+def test_a_full_store_shows_in_the_status_and_once_in_the_log(monkeypatch, caplog):
+    monkeypatch.setattr("raft.server.capacity.MAX_COMMAND_BYTES", len(VALUE))
+
+    async def main():
+        async with simulated_store(1) as (_, client):
+            await fill(client)
+            for _ in range(3):
+                await expect_full(client, kv.Put(b"new", VALUE))
+            (problem,) = (await client.status()).problems
+            assert "the store is full" in problem.detail
+            await change(client, kv.Delete(b"0"))
+            assert not (await client.status()).problems
+
+    simulate(main())
+    assert caplog.text.count("the store is full") == 1
+
+
 def test_the_retry_of_the_write_that_filled_the_store_gets_its_answer():
     async def main():
         async with simulated_store(1) as (_, client):
