@@ -208,3 +208,16 @@ def test_an_overwritten_removal_locks_nobody_out(tmp_path):
             assert await handle.read(b"", server=1) == b"first"
 
     simulate(main())
+
+
+def test_a_removed_server_that_still_runs_is_logged_once_by_each_member(tmp_path, caplog):
+    async def main():
+        async with Cluster(tmp_path) as cluster:
+            await cluster.members[1].remove(3)
+            await asyncio.sleep(SEVERAL_REDIALS)
+            caplog.clear()
+            await asyncio.sleep(10 * SEVERAL_REDIALS)
+            return caplog.messages
+
+    caplog.set_level("INFO", "raft")
+    assert simulate(main()) == []
