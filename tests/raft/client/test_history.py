@@ -20,7 +20,7 @@ from raft.errors import (
 from raft.machine.register import Write, encode_command
 from raft.machine.sessions import Sessions
 from raft.transport import Connection
-from raft.wire.frames import ClientRequest, NotLeader, Propose, Result
+from raft.wire.frames import ClientRequest, NotLeader, Propose, Reply, Result, StatusQuery
 from tests.raft.client.scripted import (
     CLUSTER,
     ONE,
@@ -39,7 +39,10 @@ from tests.support.cluster import free_addresses
 from tests.support.deadline import DEADLINE
 
 OURS, THEIRS = 0xA, 0xB
-ANSWERS = says(Result(b"answer"))
+
+
+def answers(request: ClientRequest, connection: Connection) -> Reply:
+    return status(ONE) if isinstance(request.body, StatusQuery) else Result(b"answer")
 
 
 def founder(address: str = "127.0.0.1:0", peer: str = "") -> Member:
@@ -65,9 +68,9 @@ def applies(register: Register) -> Script:
 
 @pytest.mark.parametrize("history", [THEIRS, 0])
 async def test_client_skips_a_server_without_its_history(history: int) -> None:
-    first = Scripted(ONE, ANSWERS, history=OURS)
+    first = Scripted(ONE, answers, history=OURS)
     stranger = Scripted(TWO, says(status(TWO)), history=history)
-    async with cluster(first, stranger, Scripted(THREE, ANSWERS, history=OURS)) as raft:
+    async with cluster(first, stranger, Scripted(THREE, answers, history=OURS)) as raft:
         await raft.propose(b"1", DEADLINE)
         first.script = says(NotLeader(TWO))
         await raft.status(TWO, DEADLINE)
@@ -81,8 +84,8 @@ async def test_client_skips_a_server_without_its_history(history: int) -> None:
     ("history", "error"), [(THEIRS, HistoryMismatchError), (0, UnreachableError)]
 )
 async def test_named_server_must_show_the_history(history: int, error: type[RaftError]) -> None:
-    first = Scripted(ONE, ANSWERS, history=OURS)
-    async with cluster(first, Scripted(TWO, ANSWERS, history=history)) as raft:
+    first = Scripted(ONE, answers, history=OURS)
+    async with cluster(first, Scripted(TWO, answers, history=history)) as raft:
         await raft.read(b"", DEADLINE, ONE)
         with pytest.raises(error, match="history"):
             await raft.read(b"", DEADLINE, TWO)
@@ -90,9 +93,53 @@ async def test_named_server_must_show_the_history(history: int, error: type[Raft
 
 async def test_new_client_does_not_choose_between_two_histories() -> None:
     follower = Scripted(ONE, says(NotLeader(None)), history=OURS)
-    async with cluster(follower, Scripted(TWO, ANSWERS, history=THEIRS)) as raft:
+    async with cluster(follower, Scripted(TWO, answers, history=THEIRS)) as raft:
         with pytest.raises(HistoryMismatchError, match="2 different histories"):
             await raft.propose(b"1", DEADLINE)
+
+
+def founded_alone(server: Scripted) -> Scripted:
+    """Make a server say in its status that it is the only voter."""
+    answer = server.script
+
+    def script(request: ClientRequest, connection: Connection):
+        if isinstance(request.body, StatusQuery):
+            return replace(status(server.server), voters=(server.server,))
+        return answer(request, connection)
+
+    server.script = script
+    return server
+
+
+async def test_new_client_asks_the_others_before_it_trusts_a_cluster_of_one() -> None:
+    stray = founded_alone(Scripted(ONE, answers, history=THEIRS))
+    async with cluster(stray, Scripted(TWO, answers, history=OURS)) as raft:
+        with pytest.raises(HistoryMismatchError, match="2 different histories"):
+            await raft.propose(b"1", DEADLINE)
+    assert stray.bodies == [StatusQuery()]
+
+
+async def test_new_client_passes_over_a_server_that_is_founding_a_cluster_of_one() -> None:
+    stray = founded_alone(Scripted(ONE, says(Result(b"stray")), history=0))
+    async with cluster(stray, Scripted(TWO, answers, history=OURS)) as raft:
+        assert await raft.propose(b"1", DEADLINE) == b"answer"
+
+
+@pytest.mark.parametrize("is_running", [True, False], ids=["joiner", "removed"])
+async def test_new_client_uses_a_cluster_of_one_beside_no_other(is_running: bool) -> None:
+    only = founded_alone(Scripted(ONE, answers, history=OURS))
+    other = Scripted(TWO, silent, history=0)
+    async with cluster(only, other) as raft:
+        if not is_running:
+            other.stop()
+        assert await raft.propose(b"1", DEADLINE) == b"answer"
+
+
+async def test_new_client_dials_no_other_server_if_most_are_members() -> None:
+    member = Scripted(ONE, answers, history=OURS)
+    removed = Scripted(THREE, silent, history=THEIRS)
+    async with cluster(member, Scripted(TWO, silent, history=OURS), removed) as raft:
+        assert await raft.propose(b"1", DEADLINE) == b"answer"
 
 
 async def test_session_ends_with_its_history() -> None:
