@@ -77,10 +77,15 @@ class Checker:
 
 
 class Journal(StateMachine):
-    """Records each command, and answers with the record. ``ever_applied`` outlives restarts."""
+    """Records each command, and answers with the record. ``ever_applied`` outlives restarts.
 
-    def __init__(self, checker: Checker, ever_applied: list[bytes]) -> None:
-        self.records: list[bytes] = []
+    With a ``file``, the records are kept in that list, which outlives restarts too.
+    """
+
+    def __init__(
+        self, checker: Checker, ever_applied: list[bytes], file: list[bytes] | None = None
+    ) -> None:
+        self.records = [] if file is None else file
         self._checker = checker
         self._ever_applied = ever_applied
 
@@ -97,5 +102,5 @@ class Journal(StateMachine):
         return b" ".join(self.records)
 
     def restore(self, snapshot: bytes) -> None:
-        self.records = snapshot.split()
+        self.records[:] = snapshot.split()
         self._checker.extend(self._ever_applied, self.records, Violation.ERASED)

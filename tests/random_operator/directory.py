@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import enum
+from copy import deepcopy
 from pathlib import Path
 
 from raft.clock import VirtualClock
@@ -69,6 +70,8 @@ class Directory:
         self.members = members
         self.disk = SlowDisk(loop)
         self.ever_applied: list[bytes] = []
+        self.machine_file: list[bytes] = []
+        """The state of a machine that is kept in a file."""
         self.is_intact = False
         """Whether it is known to hold all that its server has promised."""
         self._loop = loop
@@ -85,10 +88,18 @@ class Directory:
         copy = Directory(self._loop, self._kind, self.server, self.members)
         copy.disk.replace_all({path: self.disk.content(path) for path in self.disk.paths()})
         copy.ever_applied = self.ever_applied.copy()
+        copy.machine_file = self.machine_file.copy()
         return copy
 
+    def disk_image(self) -> Directory:
+        """Return a copy whose mark stays true, like a snapshot of the volume."""
+        image = self.copy()
+        image.disk = deepcopy(self.disk, {id(self._loop): self._loop})
+        image.disk.kill()
+        return image
+
     def unmarked_copy(self) -> Directory:
-        """Return a copy that does not know that it is one, like a clone of the whole disk."""
+        """Return a copy that does not know that it is one, like a backup of release 0.18."""
         copy = self.copy()
         copy.confirm_move()
         return copy

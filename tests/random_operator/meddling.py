@@ -33,12 +33,15 @@ FOUNDINGS: dict[Episode, int] = {
     founding.found: 4,
     founding.fumble_first_start: 2,
     founding.found_with_typo: 1,
+    founding.found_on_existing_data: 2,
 }
 WEIGHTS: dict[Episode, int] = {
     copies.run_copy: 4,
     copies.run_partial_copy: 3,
     copies.start_copy_of_stopped_cluster: 3,
-    old_disks.restore_backup: 4,
+    old_disks.restore_backup: 3,
+    old_disks.restore_backup_from_before_upgrade: 2,
+    old_disks.roll_back: 4,
     moves.move_to_another_host: 2,
     moves.move_all_to_other_hosts: 2,
     moves.bring_back_majority_left_behind: 1,
@@ -54,6 +57,7 @@ WEIGHTS: dict[Episode, int] = {
     old_disks.bring_back_replaced_disk: 3,
     old_disks.miss_mounts: 2,
     empty_majority.forget_join: 2,
+    empty_majority.found_alone: 3,
     deletions.delete_log: 2,
     deletions.delete_any_file: 1,
     typos.mistype_peer: 2,
@@ -64,6 +68,7 @@ WEIGHTS: dict[Episode, int] = {
 }
 SILENT: set[Episode] = {
     founding.found,
+    founding.found_on_existing_data,
     upkeep.change_releases,
     upkeep.change_members,
     upkeep.add_learner,

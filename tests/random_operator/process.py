@@ -21,7 +21,8 @@ class Process:
         """Prepare a server, whose commands ``checker`` compares with those of its cluster."""
         self.command = command
         self.directory = directory
-        self.journal = Journal(checker, directory.ever_applied)
+        file = directory.machine_file if site.has_machine_files else None
+        self.journal = Journal(checker, directory.ever_applied, file)
         self.storage_error: Exception | None = None
         self.is_running = False
         self.has_recovered = False
@@ -52,7 +53,9 @@ class Process:
         RUNNING_ON.set(command.port)
         try:
             store = self.directory.open(command.members, command.release)
-            self.server = command.release.Server(self._site.config(command), store, self.journal)
+            config = self._site.config(command)
+            as_member = {"snapshots_first": True} if self._site.has_machine_files else {}
+            self.server = command.release.Server(config, store, self.journal, **as_member)
             await self.server.start()
             self.is_running = True
             self._started.set()

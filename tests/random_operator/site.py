@@ -66,6 +66,8 @@ class Site:
         self.directories: dict[ServerId, list[Directory]] = {server: [] for server in SERVERS}
         """All directories that each server has had, in the order of their last use."""
         self.store_kind = StoreKind.WAL
+        self.has_machine_files = False
+        """Whether the state machines of the meddling operator keep their state in files."""
         self.warnings: list[str] = []
         self.pre_vote = rng.random() < 0.6
         self._check_quorum = rng.random() < 0.6

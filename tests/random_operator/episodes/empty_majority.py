@@ -1,6 +1,8 @@
-"""A majority of the founders starts on empty directories, without ``--join``."""
+"""Members that start on empty directories, without ``--join``."""
 
 from __future__ import annotations
+
+import asyncio
 
 from raft.core.messages import ServerId
 from raft.core.quorum import majority
@@ -13,7 +15,8 @@ async def forget_join(cluster: Cluster) -> None:
     """The hosts reboot, most of them without their mounts. The others may stay down meanwhile."""
     founders = [voter for voter in cluster.voters if voter in cluster.founders]
     needed = majority(len(cluster.founders))
-    if len(founders) < needed:
+    # Nothing stops the only founder while all others are down.
+    if len(founders) < needed or len(cluster.founders) == 1:
         return
     emptied = cluster.rng.sample(founders, needed)
     originals = [cluster.processes[member].directory for member in cluster.members]
@@ -30,6 +33,22 @@ async def forget_join(cluster: Cluster) -> None:
     for directory in originals:
         await cluster.start(directory)
     await cluster.settle("after a majority started empty without --join")
+
+
+async def found_alone(cluster: Cluster) -> None:
+    """A member loses its disk, and starts without peers. New clients ask it first."""
+    server = cluster.rng.choice(cluster.voters)
+    port = cluster.ports[server]
+    cluster.ports = {server: port} | cluster.ports
+    cluster.site.network.partition(cluster.rng.choice(([], [port])))
+    alone = Command(server, port, (server,), {}, cluster.releases[server])
+    await cluster.start(cluster.empty_directory(server), alone)
+    await asyncio.sleep(cluster.rng.choice((0, FOUNDING_SECONDS)))
+    await cluster.commits(FOUNDING_SECONDS)
+
+    cluster.site.network.partition([])
+    await cluster.start_empty(server)
+    await cluster.settle("after a member founded a cluster of its own")
 
 
 def _first_command(cluster: Cluster, server: ServerId) -> Command:

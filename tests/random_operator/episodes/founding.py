@@ -5,9 +5,14 @@ from __future__ import annotations
 import asyncio
 
 from raft.core.messages import ServerId
-from tests.random_operator.cluster import Cluster
+from tests.random_operator.checker import Violation
+from tests.random_operator.cluster import Cluster, client_of
+from tests.random_operator.command import Command
 from tests.random_operator.episodes.typos import with_typo
+from tests.random_operator.network import address
+from tests.random_operator.site import RECOVERY_SECONDS
 
+EXISTING_DATA = b"existing-data"
 MEETING_SECONDS = 0.12
 """Long enough for a handshake, and shorter than any election timeout."""
 FOUNDING_SECONDS = 2.0
@@ -20,6 +25,30 @@ async def found(cluster: Cluster) -> None:
     for server in cluster.founders:
         await _start_founder(cluster, server)
     await cluster.settle("after the founding")
+
+
+async def found_on_existing_data(cluster: Cluster) -> None:
+    """One server has data in its machine's file, and adds the others before the first command.
+
+    Those have empty files, or leftovers.
+    """
+    cluster.site.has_machine_files = True
+    founder, *joiners = cluster.members
+    cluster.founders = (founder,)
+    directory = cluster.empty_directory(founder)
+    directory.machine_file.append(EXISTING_DATA)
+    await cluster.start(directory, Command(founder, founder, (founder,), {}, cluster.newest))
+    async with client_of({founder: founder}) as client:
+        for server in joiners:
+            directory = cluster.empty_directory(server)
+            directory.machine_file += cluster.rng.choice(([], [b"left-over"]))
+            await cluster.start(directory, cluster.joining_command(server))
+            await client.add(server, address(server), RECOVERY_SECONDS)
+            await cluster.restart(cluster.rng.choice(([], [], [server])))
+    await cluster.settle("after a founding on existing data")
+    for server, process in cluster.processes.items():
+        if process.journal.records[0] != EXISTING_DATA:
+            cluster.fail(Violation.LOST, f"the existing data, on server {server}")
 
 
 async def found_with_typo(cluster: Cluster) -> None:

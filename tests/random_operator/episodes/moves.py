@@ -14,7 +14,7 @@ from tests.random_operator.process import Process
 from tests.random_operator.site import RECOVERY_SECONDS
 
 GENERATION_SECONDS = 0.5
-"""The time after the commit of a move in which all running members record its generation."""
+"""The time after the commit of a move or a restart in which all members record its generation."""
 
 
 async def move_with_outdated_peers(cluster: Cluster) -> None:

@@ -6,7 +6,8 @@ import asyncio
 
 from tests.random_operator.cluster import Cluster
 from tests.random_operator.directory import Directory
-from tests.random_operator.episodes.moves import present_commands
+from tests.random_operator.episodes.moves import GENERATION_SECONDS, present_commands
+from tests.random_operator.releases import earlier
 
 CONNECT_SECONDS = 0.2
 """The time in which all running members connect to a server that has the configuration."""
@@ -35,6 +36,34 @@ async def restore_backup(cluster: Cluster) -> None:
     backup = cluster.processes[server].directory.copy()
     await cluster.restart(stopped)
     await cluster.settle("after a backup")
+    await _bring_back(cluster, backup)
+
+
+async def restore_backup_from_before_upgrade(cluster: Cluster) -> None:
+    """Put a voter back on a copy that has no mark, because its release wrote none."""
+    server = cluster.rng.choice(cluster.voters)
+    cluster.releases[server] = earlier()
+    await cluster.restart([server])
+    await present_commands(cluster)
+    await cluster.kill([server])
+    await _restore_after_a_start(cluster, cluster.processes[server].directory.unmarked_copy())
+
+
+async def roll_back(cluster: Cluster) -> None:
+    """Put a voter back on a state from before its latest start, by any means of copying."""
+    await present_commands(cluster)
+    server = cluster.rng.choice(cluster.voters)
+    await cluster.kill(cluster.rng.choice(([], [server])))
+    back_up = cluster.rng.choice((Directory.disk_image, Directory.unmarked_copy, Directory.copy))
+    await _restore_after_a_start(cluster, back_up(cluster.processes[server].directory))
+
+
+async def _restore_after_a_start(cluster: Cluster, backup: Directory) -> None:
+    cluster.releases[backup.server] = cluster.newest
+    await cluster.restart([backup.server])
+    await cluster.settle("after a backup and a start")
+    await asyncio.sleep(GENERATION_SECONDS)
+    cluster.releases[backup.server] = cluster.rng.choice((cluster.newest, earlier()))
     await _bring_back(cluster, backup)
 
 
