@@ -30,7 +30,7 @@ from raft.errors import (
     UnknownServerError,
 )
 from raft.events import Event, Events
-from raft.machine.base import too_long
+from raft.machine.base import MAX_COMMAND_BYTES, too_long
 from raft.security.certificate import Certificate
 from raft.transport import Connection, Identity, parse_address
 from raft.wire.frames import (
@@ -185,12 +185,18 @@ class Raft:
         AccessDeniedError; with ``server`` also NotLeaderError or UnreachableError. Raises TypeError
         if ``command`` is not bytes.
         """
-        command = _as_bytes(command, "a command")
-        if (refusal := too_long(command)) is not None:
-            raise InvalidRequestError(refusal)
-        if server is None:
+        if type(command) is not bytes or len(command) > MAX_COMMAND_BYTES:
+            command = _valid_command(command)
+        if server is not None:
+            return (await self._ask(Result, Propose(command), timeout, server)).data
+        if isinstance(timeout, asyncio.Timeout):
             return await self._commands.ask(command, timeout)
-        return (await self._ask(Result, Propose(command), timeout, server)).data
+        waiter = self._commands.enqueue(command, timeout)  # quicker than a further coroutine
+        try:
+            return await waiter.answer
+        except asyncio.CancelledError:
+            self._commands.abandon(waiter)
+            raise
 
     async def read(
         self,
@@ -501,6 +507,14 @@ def _require_ids(servers: Iterable[ServerId]) -> None:
     for server in servers:
         if not isinstance(server, int) or not 0 < server < 2**63:
             raise ValueError(f"{server!r} is not a server id; expected a whole number from 1")
+
+
+def _valid_command(command: bytes | bytearray | memoryview) -> bytes:
+    """Return a command as bytes. Raises TypeError, and InvalidRequestError if it is too long."""
+    command = _as_bytes(command, "a command")
+    if (refusal := too_long(command)) is not None:
+        raise InvalidRequestError(refusal)
+    return command
 
 
 def _as_bytes(data: bytes | bytearray | memoryview, what: str) -> bytes:

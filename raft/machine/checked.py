@@ -10,7 +10,13 @@ import contextlib
 from asyncio import CancelledError
 from collections.abc import Iterator
 
-from raft.machine.base import StateMachine, StateMachineError, answer_measure, too_long
+from raft.machine.base import (
+    MAX_COMMAND_BYTES,
+    StateMachine,
+    StateMachineError,
+    answer_measure,
+    too_long,
+)
 from raft.machine.steps import in_steps, require_room, restore_steps, snapshot_of
 
 _FAILURE = (Exception, CancelledError)
@@ -36,8 +42,8 @@ class CheckedMachine:
 
     def check(self, command: bytes) -> str | None:
         """Refuse commands that are too long, and those that the machine refuses."""
-        if (refusal := too_long(command)) is not None:
-            return refusal
+        if len(command) > MAX_COMMAND_BYTES:
+            return too_long(command)
         # ``check``, ``apply`` and ``query`` run for every request, so they avoid ``_failures``.
         try:
             refusal = self._machine.check(command)

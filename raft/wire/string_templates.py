@@ -27,6 +27,8 @@ _BYTES = 2
 _CACHE_SIZE = 1024
 """The maximum number of frame layouts to cache. Each combination of string sizes has one."""
 
+_Unpacker = Callable[[bytes], tuple[bytes, ...]]
+
 
 class FrameTemplate:
     """A fast codec for the frames that differ from an example only in their byte strings."""
@@ -42,10 +44,10 @@ class FrameTemplate:
         self._begin = begin
         self._pointers = struct.Struct(f"<{len(strings)}Q")
         self._end = begin + self._pointers.size
-        # Few different sizes are in use at a time, so this nearly always hits the cache.
-        self._filler = functools.lru_cache(_CACHE_SIZE)(self._make_filler)
-        self._layouts: dict[bytes, struct.Struct] = {}
-        """A cache of the ``struct`` formats that unpack whole frames.
+        self.filler = functools.lru_cache(_CACHE_SIZE)(self._make_filler)
+        """Returns a quicker ``fill`` for strings of given sizes, of which few are in use."""
+        self._unpackers: dict[bytes, _Unpacker] = {}
+        """A cache of the functions that unpack whole frames.
 
         The key is the bytes of a frame before its strings, which determine the sizes of the
         strings.
@@ -67,7 +69,7 @@ class FrameTemplate:
 
     def fill(self, *strings: bytes) -> bytes:
         """Return the frame with these byte strings."""
-        return self._filler(*map(len, strings))(*strings)
+        return self.filler(*map(len, strings))(*strings)
 
     def _make_filler(self, *sizes: int) -> Callable[..., bytes]:
         """Return a function that packs strings of these sizes, zero-padded, into a frame."""
@@ -76,13 +78,14 @@ class FrameTemplate:
 
     def strings(self, frame: bytes) -> tuple[bytes, ...] | None:
         """Return the byte strings of a frame, None if it does not match this template."""
-        known = self._layouts.get(frame[: self._end]) or self._learn(frame)
-        if known is None or known.size != len(frame):
+        unpack = self._unpackers.get(frame[: self._end]) or self._learn(frame)
+        try:
+            return unpack(frame) if unpack else None
+        except struct.error:  # the frame has another length than its head says
             return None
-        return known.unpack(frame)
 
-    def _learn(self, frame: bytes) -> struct.Struct | None:
-        """Build and cache the Struct that unpacks the byte strings of frames sized like this one.
+    def _learn(self, frame: bytes) -> _Unpacker | None:
+        """Build and cache the function that unpacks the strings of frames sized like this one.
 
         Return None if the frame does not match the template.
         """
@@ -93,10 +96,10 @@ class FrameTemplate:
         if head != self._make_head(*sizes):
             return None
         layout = struct.Struct(f"{self._end}x" + "".join(f"{n}s{-n % _WORD}x" for n in sizes))
-        if len(self._layouts) >= _CACHE_SIZE:
-            self._layouts.clear()
-        self._layouts[head] = layout
-        return layout
+        if len(self._unpackers) >= _CACHE_SIZE:
+            self._unpackers.clear()
+        self._unpackers[head] = layout.unpack
+        return layout.unpack
 
 
 def _padded(size: int) -> int:

@@ -16,7 +16,7 @@ from raft.machine.kv import KeyValue, Put, describe, encode_command
 from raft.machine.sessions import (
     KEPT_OVERHEAD,
     MARK,
-    MAX_UNANSWERED,
+    MAX_DEEP_UNANSWERED,
     AnswerForgotten,
     CloseSession,
     KeepSession,
@@ -392,10 +392,10 @@ def test_check_refuses_numbers_that_make_no_sense(sequence: int, first: int) -> 
 
 def test_check_refuses_too_many_commands_at_once() -> None:
     sessions = Sessions(Counter())
-    most = Perform(1, MAX_UNANSWERED + 4, 5, b"1")
+    most = Perform(1, MAX_DEEP_UNANSWERED + 4, 5, b"1")
     assert sessions.check(encode_request(most)) is None
-    refusal = sessions.check(encode_request(Perform(1, MAX_UNANSWERED + 5, 5, b"1")))
-    assert refusal == "a session may have at most 1024 commands without an answer"
+    refusal = sessions.check(encode_request(Perform(1, MAX_DEEP_UNANSWERED + 5, 5, b"1")))
+    assert refusal == "a session may have at most 4096 commands without an answer"
 
 
 @given(st.binary(max_size=100))

@@ -12,7 +12,7 @@ from raft.server.applier import SnapshotPolicy
 from raft.transport import connection, listener
 from raft.transport import peer_link as link
 from raft.wire.encoding import MAX_FRAME, MAX_OBSERVATION
-from raft.wire.frames import PROTOCOL_VERSION
+from raft.wire.frames import DEEP_SESSIONS, PROTOCOL_VERSION
 from raft.wire.schema import load_schema
 from tests.support.paths import ROOT
 from tests.support.pycapnp import needs_pycapnp
@@ -86,7 +86,8 @@ def ms(seconds: float) -> str:
         f"`failed` if that would be more than {kv.MAX_VALUE_BYTES:,} |",
         f"An answer of more than {base.MAX_ANSWER_BYTES:,} bytes is not sent",
         f"up to {kv.MAX_SCAN_BYTES:,} bytes of them",
-        f"or lower than that by {sessions.MAX_UNANSWERED:,} or more",
+        f"or lower than that by {sessions.MAX_DEEP_UNANSWERED:,} or more",
+        f"or more ({sessions.MAX_UNANSWERED:,} before revision {DEEP_SESSIONS})",
         f"at most **{sessions.MAX_SESSIONS:,}** sessions",
         f"at most **{sessions.MAX_KEPT_BYTES:,}** bytes",
         f"Each cached answer counts for {sessions.KEPT_OVERHEAD} bytes, plus",
