@@ -1,6 +1,6 @@
 """Side by side in one run: this library, PySyncObj, and etcd where Debian's packages are.
 
-    python -m tests.bench.compare [--windows 100,1000,4000] [--seconds 5] [--rounds 2]
+    python -m tests.bench.compare [--windows 100,1000,4000] [--seconds 3] [--rounds 2] [--pairs 9]
 
 Three servers each, on loopback, a process each; values of 64 bytes. This library syncs its disks
 and is asked by a client over TCP, in a session; so is etcd (``etcdctl check perf --load=xl``, from
@@ -10,6 +10,10 @@ its defaults, with ``SHORT_TIMERS``, and ``TUNED`` further.
 A round measures one system at one window, on new servers. The systems take turns, so that whatever
 else the machine does hits all of them. After the given windows, the window doubles until no system
 exceeds its best rate. A round does not count if a server exits or logs an error, or a write fails.
+
+That search only finds each side's best setting, because a host's speed drifts from minute to
+minute. The two best then alternate, and the result is the median ratio of those pairs of rounds.
+Neither side's garbage collector is tuned.
 """
 
 from __future__ import annotations
@@ -35,7 +39,17 @@ import psutil
 from raft import RaftError
 from tests.bench.cluster import free_ports, running, seconds_used
 from tests.bench.machine import describe, quantile
-from tests.bench.rounds import ROW, Result, RoundError, best_of, play_rounds, require_healthy
+from tests.bench.rounds import (
+    ROW,
+    Result,
+    RoundError,
+    Systems,
+    best_of,
+    describe_ratios,
+    play_pairs,
+    play_rounds,
+    require_healthy,
+)
 from tests.bench.throughput import WARM_UP, measure, run_on_fastest_loop, writes
 
 FIRST_WINDOWS = "100,500,1000,4000,8000,16000"
@@ -189,22 +203,27 @@ def check_perf(etcdctl: str, directory: Path) -> float:
     return rate
 
 
-def summarize(results: dict[str, list[Result]]) -> None:
-    """Print each system's best valid round, and our ratio to the best of the others."""
+def compare_best(systems: Systems, results: dict[str, list[Result]], pairs: int) -> None:
+    """Print each system's best valid round, and alternate ours with the best of the others."""
     print("\nthe best valid rounds")
     best = {system: best_of(rounds) for system, rounds in results.items() if rounds}
     for system in results:
         print(best[system].row(system) if system in best else f"{system} has none")
-    our_best = best.pop("raft", None)
-    if our_best and best:
-        print(f"{our_best.rate / best_of(best.values()).rate:.2f} × PySyncObj's best")
+    rivals = [system for system in best if system != "raft"]
+    if "raft" not in best or not rivals:
+        return
+    rival = max(rivals, key=lambda system: best[system].rate)
+    print("\nthe two best, in turn")
+    windows = {system: best[system].window for system in ("raft", rival)}
+    print(describe_ratios(play_pairs(systems, windows, pairs), "PySyncObj's best"))
 
 
 def main() -> None:
     parser = argparse.ArgumentParser(description=(__doc__ or "").partition("\n")[0])
     parser.add_argument("--windows", default=FIRST_WINDOWS, help="the first windows")
-    parser.add_argument("--seconds", type=float, default=5.0)
+    parser.add_argument("--seconds", type=float, default=3.0)
     parser.add_argument("--rounds", type=int, default=2)
+    parser.add_argument("--pairs", type=int, default=9, help="how often the two best alternate")
     parser.add_argument("--directory", type=Path, default=Path("."), help="where the logs are")
     parser.add_argument("--etcdctl", default=shutil.which("etcdctl"), help="etcd's client")
     options = parser.parse_args()
@@ -219,7 +238,7 @@ def main() -> None:
     }
     print(describe())
     print(ROW.format("system", "window", "per s", "p50 ms", "all µs each"))
-    summarize(play_rounds(systems, windows, options.rounds))
+    compare_best(systems, play_rounds(systems, windows, options.rounds), options.pairs)
     if options.etcdctl and shutil.which("etcd"):
         check_perf(options.etcdctl, options.directory)
         print("etcd ran its own workload, so its rate is not comparable")

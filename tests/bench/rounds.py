@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import re
+import statistics
 from collections.abc import Callable, Iterable, Mapping
 from dataclasses import dataclass
 from pathlib import Path
@@ -10,6 +11,7 @@ from pathlib import Path
 import psutil
 
 ROW = "{:24}{:>8}{:>10}{:>10}{:>14}"
+MAX_TRIES_PER_PAIR = 3
 _LOGGED_ERROR = re.compile(r"\b(ERROR|CRITICAL|Traceback)\b.*")
 
 
@@ -46,20 +48,28 @@ def require_healthy(servers: Iterable[psutil.Process], logs: Iterable[Path], rat
             raise RoundError(f"at {rate:.0f} per s, a server exited")
 
 
-def play_rounds(
-    systems: Mapping[str, Callable[[int], Result]], first_windows: list[int], rounds: int
-) -> dict[str, list[Result]]:
-    """Print every round, and return the valid ones. A system is a function of the window."""
+Systems = Mapping[str, Callable[[int], Result]]
+"""A system is a function of the window."""
+
+
+def play_round(systems: Systems, system: str, window: int) -> Result | None:
+    """Print a round, and return it if it is valid."""
+    try:
+        result = systems[system](window)
+    except RoundError as error:
+        print(f"{system:24}{window:8}  does not count: {error}", flush=True)
+        return None
+    print(result.row(system), flush=True)
+    return result
+
+
+def play_rounds(systems: Systems, first_windows: list[int], rounds: int) -> dict[str, list[Result]]:
+    """Print every round, and return the valid ones."""
     results: dict[str, list[Result]] = {system: [] for system in systems}
 
     def play(window: int) -> None:
         for system in rounds * list(systems):
-            try:
-                result = systems[system](window)
-            except RoundError as error:
-                print(f"{system:24}{window:8}  does not count: {error}", flush=True)
-            else:
-                print(result.row(system), flush=True)
+            if (result := play_round(systems, system, window)) is not None:
                 results[system].append(result)
 
     for window in first_windows:
@@ -69,3 +79,29 @@ def play_rounds(
         largest *= 2
         play(largest)
     return results
+
+
+def play_pairs(systems: Systems, windows: Mapping[str, int], pairs: int) -> list[float]:
+    """Alternate two systems, each at its window. Return the first's rates divided by the second's.
+
+    They take turns to begin, and a pair with an invalid round is repeated.
+    """
+    first, second = order = list(windows)
+    ratios: list[float] = []
+    for _ in range(MAX_TRIES_PER_PAIR * pairs):
+        played = {system: play_round(systems, system, windows[system]) for system in order}
+        if None not in played.values():
+            ratios.append(played[first].rate / played[second].rate)
+        if len(ratios) == pairs:
+            break
+        order.reverse()
+    return ratios
+
+
+def describe_ratios(ratios: list[float], rival: str) -> str:
+    if not ratios:
+        return "no pair of rounds was valid"
+    return (
+        f"{statistics.median(ratios):.2f} × {rival}: the median of {len(ratios)} pairs, "
+        f"which range from {min(ratios):.2f} to {max(ratios):.2f}"
+    )

@@ -7,8 +7,15 @@ import sys
 import psutil
 import pytest
 
-from tests.bench.compare import summarize
-from tests.bench.rounds import Result, RoundError, play_rounds, require_healthy
+from tests.bench.compare import compare_best
+from tests.bench.rounds import (
+    Result,
+    RoundError,
+    describe_ratios,
+    play_pairs,
+    play_rounds,
+    require_healthy,
+)
 from tests.support.systems import linux_only
 
 
@@ -27,10 +34,27 @@ def test_the_window_doubles_until_no_system_gains():
 
 def test_the_ratio_is_to_the_best_valid_round_of_any_setting(capsys):
     settings = {"slow": levels_off_at(5), "fast": levels_off_at(20), "broken": fails}
-    summarize(play_rounds({"raft": levels_off_at(10), **settings}, [10], 2))
+    systems = {"raft": levels_off_at(10), **settings}
+    compare_best(systems, play_rounds(systems, [10], 2), pairs=3)
     report = capsys.readouterr().out
     assert "does not count: a server exited" in report
-    assert report.endswith("broken has none\n0.50 × PySyncObj's best\n")
+    assert "broken has none\n" in report
+    assert "\n0.50 × PySyncObj's best: the median of 3 pairs" in report
+
+
+def test_the_sides_take_turns_to_begin_and_a_failed_pair_is_repeated():
+    speeds = iter([64, 32, 16, None, 8, 4, 2, 1, 0.5, 0.25])
+
+    def system(window):
+        if (speed := next(speeds)) is None:
+            raise RoundError("a server exited")
+        return Result(window, speed, 0.001, 0.001)
+
+    ratios = play_pairs({"a": system, "b": system}, {"a": 1, "b": 1}, pairs=3)
+    assert ratios == [2, 2, 0.5]
+    assert describe_ratios(ratios, "b") == (
+        "2.00 × b: the median of 3 pairs, which range from 0.50 to 2.00"
+    )
 
 
 def test_a_logged_error_fails_a_round_but_a_warning_does_not(tmp_path):
