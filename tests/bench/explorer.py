@@ -16,6 +16,7 @@ from collections.abc import Iterator, Sequence
 from contextlib import ExitStack, closing, contextmanager
 from pathlib import Path
 from statistics import median
+from typing import NamedTuple
 
 from tests.bench.idle import seconds_used
 from tests.bench.machine import describe
@@ -46,15 +47,22 @@ def cpu_seconds(explorer: Explorer) -> float:
     return sum(map(seconds_used, explorer.processes().values()))
 
 
-def start_seconds(explorers: list[Explorer]) -> list[float]:
-    """Return the CPU time of all processes of each explorer, until it shows its servers."""
-    used: dict[Explorer, float] = {}
+class Start(NamedTuple):
+    """The CPU time of an explorer until it shows its servers, or the ratio of two such times."""
+
+    screen: float
+    all_processes: float
+
+
+def start_seconds(explorers: list[Explorer]) -> list[Start]:
+    used: dict[Explorer, Start] = {}
     while len(used) < len(explorers):
         watch(explorers, 0.01)
         for explorer in explorers:
             assert explorer.process.poll() is None, explorer.shown
             if explorer not in used and explorer.shows("5 of 5 up"):
-                used[explorer] = cpu_seconds(explorer)
+                screen = seconds_used(explorer.processes()["screen"])
+                used[explorer] = Start(screen, cpu_seconds(explorer))
     return [used[explorer] for explorer in explorers]
 
 
@@ -88,11 +96,11 @@ def both_explorers(
         yield explorers
 
 
-def start_ratio(other: Path, scratch: str) -> float:
+def start_ratio(other: Path, scratch: str) -> Start:
     """Return the CPU time of this checkout's start, as a share of the other's."""
     with both_explorers(other, scratch) as explorers:
-        own_start, other_start = start_seconds(explorers)
-    return own_start / other_start
+        own, theirs = start_seconds(explorers)
+    return Start(own.screen / theirs.screen, own.all_processes / theirs.all_processes)
 
 
 def idle_ratio(other: Path, scratch: str) -> float:
@@ -131,7 +139,9 @@ def main() -> None:
     print(describe())
     with tempfile.TemporaryDirectory() as scratch:
         start_ratio(other, scratch)  # this start compiles the bytecode
-        report("start", [start_ratio(other, scratch) for _ in range(STARTS)])
+        starts = [start_ratio(other, scratch) for _ in range(STARTS)]
+        report("start", [start.all_processes for start in starts])
+        report("its screen", [start.screen for start in starts])
         report("idle", [idle_ratio(other, scratch) for _ in range(IDLE_ROUNDS)])
         print(f"{'memory':12} {peak_megabytes(scratch):.0f} MB")
 
