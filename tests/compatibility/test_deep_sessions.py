@@ -9,6 +9,8 @@ import pytest
 
 import raft
 from raft.client import session
+from raft.client.delivery import Delivery
+from raft.client.queue import MAX_BATCH
 from raft.machine import batch, sessions
 from raft.machine.sessions import MAX_DEEP_UNANSWERED, MAX_UNANSWERED
 from raft.testing import simulate
@@ -17,7 +19,9 @@ from tests.raft.server.journal import Journal
 from tests.random_operator.releases import earlier
 
 ADDRESSES = {server: address(server) for server in THREE}
-WRITES = 3 * MAX_DEEP_UNANSWERED
+WRITES = 2 * MAX_DEEP_UNANSWERED
+WARM_UP = MAX_DEEP_UNANSWERED
+"""So many small answers let a session go as deep as it can."""
 
 
 @pytest.fixture
@@ -44,7 +48,8 @@ def depths(monkeypatch):
 
 class Wordy(Journal):
     def apply(self, index, command):
-        return super().apply(index, command).ljust(2 * session.MAX_DEEP_ANSWER)
+        size = 0 if command == b"first" else 2 * session.MAX_DEEP_ANSWER
+        return super().apply(index, command).ljust(size)
 
 
 @asynccontextmanager
@@ -74,12 +79,13 @@ def write_all(client, size=0):
 def test_an_older_leader_takes_over_and_applies_each_write_once(is_lost, old, depths):
     async def main():
         async with cluster([raft, old, old]) as (servers, client):
-            await client.propose(b"first", GIVE_UP)
+            await asyncio.gather(*(client.propose(b"first") for _ in range(WARM_UP)))
+            depths.clear()
             # From now on the leader commits nothing, so the session fills up.
             send = servers[1]._send
             servers[1]._send = lambda messages: send(messages if not depths[3:] else ())
             writes = write_all(client)
-            await until(lambda: max(depths) == MAX_DEEP_UNANSWERED)
+            await until(lambda: MAX_DEEP_UNANSWERED in depths)
             if is_lost:
                 servers[1].stop()
             else:
@@ -89,7 +95,7 @@ def test_an_older_leader_takes_over_and_applies_each_write_once(is_lost, old, de
 
     answers, journal = simulate(main())
     applied = journal.split()
-    assert len(applied) == 1 + WRITES
+    assert len(applied) == WARM_UP + WRITES
     assert [int(applied[int(answer) - 1]) for answer in answers] == list(range(WRITES))
 
 
@@ -109,6 +115,24 @@ def test_a_deep_session_keeps_the_order_of_its_writes_and_of_their_answers(depth
     assert max(depths) == MAX_DEEP_UNANSWERED
 
 
+def test_a_timeout_between_an_answer_and_its_delivery_does_not_deny_the_write(monkeypatch):
+    limits = [asyncio.Timeout(None) for _ in range(WRITES)]
+    add = Delivery.add
+
+    def expire_then_add(self, waiters, answers):
+        if len(waiters) > MAX_BATCH:
+            limits[int(waiters[-1].data)].reschedule(0)
+        add(self, waiters, answers)
+
+    async def main():
+        async with cluster(3 * [raft]) as (_, client):
+            writes = (client.propose(b"%d" % at, limit) for at, limit in enumerate(limits))
+            return await asyncio.gather(*writes, return_exceptions=True)
+
+    monkeypatch.setattr(Delivery, "add", expire_then_add)
+    assert set(map(type, simulate(main()))) == {bytes, raft.OutcomeUnknownError}
+
+
 @pytest.mark.parametrize("cause", ["old leader", "large answers", "large commands"])
 def test_a_session_does_not_go_deep_where_that_could_harm(cause, old, depths):
     async def main():
@@ -119,7 +143,7 @@ def test_a_session_does_not_go_deep_where_that_could_harm(cause, old, depths):
             await write_all(client, 2000 if cause == "large commands" else 0)
 
     simulate(main())
-    assert max(depths) == MAX_UNANSWERED
+    assert max(depths) == MAX_UNANSWERED + (cause == "large answers")  # one small answer
 
 
 def random_request(rng):

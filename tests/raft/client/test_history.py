@@ -8,7 +8,7 @@ from dataclasses import replace
 import pytest
 
 from raft import Config, Member, MemoryStore, Register, ServerConfig
-from raft.client import handle
+from raft.client import handle, routing
 from raft.core.messages import Index
 from raft.errors import (
     HistoryMismatchError,
@@ -20,7 +20,15 @@ from raft.errors import (
 from raft.machine.register import Write, encode_command
 from raft.machine.sessions import Sessions
 from raft.transport import Connection
-from raft.wire.frames import ClientRequest, NotLeader, Propose, Reply, Result, StatusQuery
+from raft.wire.frames import (
+    ClientReply,
+    ClientRequest,
+    NotLeader,
+    Propose,
+    Reply,
+    Result,
+    StatusQuery,
+)
 from tests.raft.client.scripted import (
     CLUSTER,
     ONE,
@@ -140,6 +148,17 @@ async def test_new_client_dials_no_other_server_if_most_are_members() -> None:
     removed = Scripted(THREE, silent, history=THEIRS)
     async with cluster(member, Scripted(TWO, silent, history=OURS), removed) as raft:
         assert await raft.propose(b"1", DEADLINE) == b"answer"
+
+
+@pytest.mark.usefixtures("impatient")
+async def test_new_client_waits_longer_for_the_status_in_each_round() -> None:
+    def answers_late(request: ClientRequest, connection: Connection) -> None:
+        reply = ClientReply(request.id, answers(request, connection))
+        asyncio.get_running_loop().call_later(3 * routing.SERVER_TIMEOUT, connection.send, reply)
+
+    slow = [Scripted(server, answers_late, history=OURS) for server in (ONE, TWO)]
+    async with cluster(*slow) as raft:
+        assert await raft.read(b"", DEADLINE) == b"answer"
 
 
 async def test_session_ends_with_its_history() -> None:
