@@ -227,33 +227,44 @@ def _record(schema: Any, record: type[Any]) -> _Record:
     return _records[key]
 
 
+_Member = tuple[Any, _Record | None, Any]
+"""A union member's field, its layout, and its only value if it has no layout."""
+
+
 class _Union:
-    """The mapping between a union of dataclasses and a Cap'n Proto struct that has a union."""
+    """The mapping between a union of dataclasses and a Cap'n Proto struct that has a union.
+
+    A member's layout is built at its first use: most programs use few of a hundred.
+    """
 
     def __init__(self, schema: Any, members: object) -> None:
         classes: tuple[type[Any], ...] = typing.get_args(members) or (members,)
-        _check_names(schema.node.displayName, schema, {_tag(member) for member in classes})
+        self._classes = {_tag(member): member for member in classes}
+        _check_names(schema.node.displayName, schema, set(self._classes))
+        self._schema = schema
         self._name = schema.node.displayName.rpartition(":")[2]
-        self._by_tag: dict[str, tuple[Any, _Record | None, Any]] = {}
-        self._by_type: dict[type[Any], tuple[Any, _Record | None]] = {}
-        for member in classes:
-            field = schema.fields[_tag(member)]
-            layout = None
-            if dataclasses.fields(member):
-                layout = _record(_struct_of(field, member), member)
-            else:
-                _expect(field, member, {"void"})
-            self._by_tag[_tag(member)] = (field, layout, None if layout else member())
-            self._by_type[member] = (field, layout)
+        self._by_tag: dict[str, _Member] = {}
+        self._by_type: dict[type[Any], _Member] = {}
+
+    def _prepare(self, tag: str) -> _Member:
+        kind, field = self._classes[tag], self._schema.fields[tag]
+        member: _Member
+        if dataclasses.fields(kind):
+            member = field, _record(_struct_of(field, kind), kind), None
+        else:
+            _expect(field, kind, {"void"})
+            member = field, None, kind()
+        self._by_tag[tag] = self._by_type[kind] = member
+        return member
 
     def read(self, reader: Any) -> Any:
         try:
             tag = reader._which_str()
         except (KjException, LookupError):
             raise DecodeError(f"{self._name} is of an unknown kind") from None
-        if tag not in self._by_tag:
+        if tag not in self._classes:
             raise DecodeError(f"{self._name} is of a kind that is no longer used")
-        field, layout, constant = self._by_tag[tag]
+        field, layout, constant = self._by_tag.get(tag) or self._prepare(tag)
         if layout is None:
             return constant
         if not reader._has_by_field(field):
@@ -261,7 +272,7 @@ class _Union:
         return layout.read(reader._get_by_field(field))
 
     def write(self, builder: Any, value: Any) -> None:
-        field, layout = self._by_type[type(value)]
+        field, layout, _ = self._by_type.get(type(value)) or self._prepare(_tag(type(value)))
         if layout is None:
             builder._set_by_field(field, None)
         else:

@@ -17,8 +17,8 @@ from raftviz.diagnosis.replicas import replica_verdicts
 from raftviz.diagnosis.source_lines import SourceLines
 from raftviz.diagnosis.verdicts import linearizability_verdict, verdict_on
 from raftviz.model.checkers.history import ClientOperation
-from raftviz.model.checkers.linearizability import LINEARIZABILITY, Histories
-from raftviz.model.checkers.properties import PROPERTIES, ClientProperty
+from raftviz.model.checkers.linearizability import Histories
+from raftviz.model.checkers.properties import LINEARIZABILITY, PROPERTIES, ClientProperty
 from raftviz.model.checkers.protocol import ProtocolViolation
 from raftviz.model.checkers.replicas import ReplicaChecker
 from raftviz.model.checkers.safety import SafetyChecker, Violation

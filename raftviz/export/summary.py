@@ -9,8 +9,7 @@ from raft.core.messages import Entry, EntryKind, ServerId, Term
 from raftviz.commands.pending import is_from_chaos
 from raftviz.explain.statement import has_guesses
 from raftviz.model.checkers.coverage import gaps_in
-from raftviz.model.checkers.linearizability import LINEARIZABILITY
-from raftviz.model.checkers.properties import SafetyProperty
+from raftviz.model.checkers.properties import LINEARIZABILITY, SafetyProperty
 from raftviz.model.events import (
     CommandGiven,
     Event,

@@ -39,9 +39,9 @@ from raftviz.diagnosis.verdicts import (
 )
 from raftviz.model.checkers.evidence import EvidenceLog, QuotedProof, origins_of, quote_events
 from raftviz.model.checkers.history import ClientOperation
-from raftviz.model.checkers.linearizability import LINEARIZABILITY
 from raftviz.model.checkers.properties import (
     EXACTLY_ONCE_SECTION,
+    LINEARIZABILITY,
     ProtocolProperty,
     SafetyProperty,
 )

@@ -17,7 +17,6 @@ from raft.printable import printable
 from raft.testing.linearizability import Undecided
 from raft.wire.frames import Consistency, ServerState
 from raftviz.model.checkers.history import NOTHING, PRESENT, ClientOperation, KeyHistory
-from raftviz.model.checkers.properties import ClientProperty
 from raftviz.model.checkers.register import RegisterChecker
 from raftviz.model.checkers.timeline import draw_proof
 from raftviz.model.events import (
@@ -30,7 +29,6 @@ from raftviz.model.events import (
     Outcome,
 )
 
-LINEARIZABILITY = ClientProperty.LINEARIZABILITY.value
 MAX_KEPT = 100_000
 """The checker's memory limit, counted in keys plus unacknowledged or unchecked operations.
 

@@ -89,3 +89,6 @@ PROPERTIES: dict[str, Property] = {
 """All properties that an implementation of Raft can violate, by name."""
 EXACTLY_ONCE_SECTION = "thesis §6.3"
 """The section that a verdict on linearizability cites if a write has taken effect twice."""
+
+
+LINEARIZABILITY = ClientProperty.LINEARIZABILITY.value

@@ -12,7 +12,7 @@ from textual.geometry import Offset
 from raft.core.events import Role
 from raftviz.diagnosis.stalls.stall import StallKind
 from raftviz.model.checkers.coverage import Missing, gaps_in
-from raftviz.model.checkers.linearizability import LINEARIZABILITY
+from raftviz.model.checkers.properties import LINEARIZABILITY
 from raftviz.model.events import Mismatch, Outcome
 from raftviz.model.operation_view import OperationView
 from raftviz.model.pace import PacePhase

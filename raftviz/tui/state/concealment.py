@@ -11,8 +11,7 @@ from typing import TypeGuard
 
 from raft.core.events import RuleApplied
 from raftviz.model import events as ev
-from raftviz.model.checkers.linearizability import LINEARIZABILITY
-from raftviz.model.checkers.properties import SafetyProperty
+from raftviz.model.checkers.properties import LINEARIZABILITY, SafetyProperty
 from raftviz.model.presentation import Concealment
 from raftviz.model.text.events import KINDS
 

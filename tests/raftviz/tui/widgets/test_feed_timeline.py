@@ -2,7 +2,7 @@
 
 import pytest
 
-from raftviz.model.checkers.linearizability import LINEARIZABILITY
+from raftviz.model.checkers.properties import LINEARIZABILITY
 from raftviz.model.events import Verdict
 from raftviz.tui.widgets.feed import Feed
 from tests.raftviz.model.checkers.test_history import checked, get, put
