@@ -16,8 +16,8 @@ if TYPE_CHECKING:
     from raft.storage.new_cluster import Remains
 
 EPILOG = """\
-Use this command only when a majority of the servers is permanently lost. If a
-majority can be restarted, restart it instead: that loses nothing.
+Use this command to restore a backup, or when a majority is permanently lost. If
+a majority can be restarted, restart it instead: that loses nothing.
 
 Among the surviving data directories, choose the one whose log ends in the
 highest term; on a tie, choose the longest log (raft inspect DIR). Entries that

@@ -17,6 +17,7 @@ shows the empty state. If it works, the server cannot tell what the machine has,
 from __future__ import annotations
 
 import logging
+from collections import Counter
 from collections.abc import Callable
 
 from raft.core.core import Core
@@ -28,6 +29,9 @@ from raft.storage.served import Chores, ServedStore
 
 PROMPT_RETRIES = 8
 """How often a failed snapshot is repeated after a single entry. Then the distance doubles."""
+
+ATTEMPTS_PER_NEWCOMER = 10
+"""How often a leader tries the snapshot for a newcomer, once a heartbeat, before it gives up."""
 
 _log = logging.getLogger(__name__)
 
@@ -52,8 +56,9 @@ class FirstSnapshot:
         self._chores = chores
         self._schedule_turn = go_on
         self._earlier_exposure = store.exposure_record()
-        self._has_newcomer = False
-        self._has_failed = False
+        self._waiting: set[ServerId] = set()
+        """The newcomers that have asked for the log since the latest attempt."""
+        self._failures_for: Counter[ServerId] = Counter()
         self._exposed_failures = 0
         self._failed_at = Index(0)
         """The value of lastApplied at the latest failure that left the machine exposed."""
@@ -86,7 +91,7 @@ class FirstSnapshot:
             return False
         if self.is_exposed:
             return self._core.last_applied >= self._failed_at + self._retry_distance()
-        return before_command or (self._has_newcomer and not self._has_failed)
+        return before_command or bool(self._waiting)
 
     def _retry_distance(self) -> int:
         doublings = 0 if self._is_stopping else self._exposed_failures - PROMPT_RETRIES
@@ -103,14 +108,14 @@ class FirstSnapshot:
         if self._earlier_exposure and not self.is_exposed:
             raise StorageError(
                 "the state machine may already have commands that this start would apply again, "
-                "because the server stopped before any `snapshot` had worked. Delete "
-                f"{self._earlier_exposure}, and put the machine's own files, if it has any, back "
-                "as they were before its first command. The log still has every command"
+                "because the server stopped before any `snapshot` had worked. Put the machine's "
+                "own files, if it has any, back as they were before its first command. Then delete "
+                f"{self._earlier_exposure}. The log still has every command"
             )
 
     def failed(self, error: StateMachineError, *, before_command: bool) -> None:
         """Let the server go on without the snapshot."""
-        self._has_failed = True
+        self._count_for_newcomers(error)
         if not self.is_exposed and not before_command:
             return
         if not self.is_exposed:
@@ -147,11 +152,23 @@ class FirstSnapshot:
         """Make the snapshot due if it must replace this message. Return whether it must."""
         if not isinstance(message, AppendEntries) or message.prev_log_index > 0:
             return False
-        if self._has_failed or not self._is_newcomer(message.dst) or not self._can_be_taken():
+        is_given_up = self.is_exposed or self._failures_for[message.dst] >= ATTEMPTS_PER_NEWCOMER
+        if is_given_up or not self._is_newcomer(message.dst) or not self._can_be_taken():
             return False
-        self._has_newcomer = True
+        self._waiting.add(message.dst)
         self._schedule_turn()
         return True
+
+    def _count_for_newcomers(self, error: StateMachineError) -> None:
+        waiting, self._waiting = self._waiting, set()
+        for server in sorted(waiting):
+            self._failures_for[server] += 1
+            if self._failures_for[server] == ATTEMPTS_PER_NEWCOMER:
+                _log.warning(
+                    "%s. Server %d gets only the log, so its machine must start as this one did",
+                    error,
+                    server,
+                )
 
     def _is_newcomer(self, server: ServerId) -> bool:
         progress = self._core.progress.get(server)

@@ -214,10 +214,9 @@ def test_a_removed_server_that_still_runs_is_logged_once_by_each_member(tmp_path
     async def main():
         async with Cluster(tmp_path) as cluster:
             await cluster.members[1].remove(3)
-            await asyncio.sleep(SEVERAL_REDIALS)
-            caplog.clear()
             await asyncio.sleep(10 * SEVERAL_REDIALS)
-            return caplog.messages
 
     caplog.set_level("INFO", "raft")
-    assert simulate(main()) == []
+    simulate(main())
+    refusals = [line for line in caplog.messages if line.startswith("unauthenticated caller")]
+    assert [REMOVED in line for line in refusals] == [True, True]

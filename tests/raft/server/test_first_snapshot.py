@@ -5,7 +5,7 @@ from contextlib import AsyncExitStack, suppress
 
 import pytest
 
-from raft import Config, Member, MemoryStore, ServerConfig, StorageError, Wal
+from raft import AddVoter, Config, Member, MemoryStore, ServerConfig, StorageError, Wal
 from raft.server.first_snapshot import PROMPT_RETRIES
 from raft.testing import simulate
 from tests.raft.server.identity.hosts import StoreWithDiskIds, address
@@ -131,7 +131,7 @@ def test_a_file_that_is_created_after_the_founding_gets_each_command_once(tmp_pa
     assert simulate(main()) == 3
 
 
-def test_a_server_joins_although_the_snapshot_of_the_empty_state_fails(tmp_path):
+def test_a_server_joins_although_the_snapshot_of_the_empty_state_fails(tmp_path, caplog):
     async def main():
         async with Cluster(tmp_path, (1,)) as cluster:
             founder = await cluster.start(1, CreatesItsFile)
@@ -139,6 +139,43 @@ def test_a_server_joins_although_the_snapshot_of_the_empty_state_fails(tmp_path)
             await founder.add(2, joiner.address)
             await founder.propose(b"x", DEADLINE)
             return await cluster.content_of(joiner)
+
+    assert simulate(main()) == b"x\n"
+    assert caplog.text.count("Server 2 gets only the log") == 1
+
+
+def test_a_joiner_gets_the_data_although_a_snapshot_fails_once(tmp_path):
+    class IsLockedOnce(AppendsToFile):
+        is_locked = True
+
+        def snapshot(self):
+            if self.is_locked:
+                self.is_locked = False
+                raise OSError("locked")
+            return super().snapshot()
+
+    async def main():
+        async with Cluster(tmp_path, (1,)) as cluster:
+            cluster.file(1).write_bytes(EXISTING)
+            founder = await cluster.start(1, IsLockedOnce)
+            joiner = await cluster.start(2, joins=True)
+            await founder.add(2, joiner.address)
+            return await cluster.content_of(joiner)
+
+    assert simulate(main()) == EXISTING
+
+
+def test_a_restarted_leader_that_needs_the_newcomer_to_commit_does_not_wait_for_it(tmp_path):
+    async def main():
+        async with Cluster(tmp_path, (1,)) as cluster:
+            founder = await cluster.start(1)
+            await founder.members()
+            founder._server.core.propose_change([AddVoter(2, address(2))], 0, force=True)
+            await asyncio.sleep(1)
+            await cluster.stop(1)
+            founder, _ = await cluster.start(1), await cluster.start(2, joins=True)
+            await founder.propose(b"x", DEADLINE)
+            return cluster.file(1).read_bytes()
 
     assert simulate(main()) == b"x\n"
 
@@ -192,14 +229,19 @@ async def crash_after_first_command(folder, machine):
 def test_a_crash_before_the_repeated_snapshot_stops_the_start_until_one_step(tmp_path):
     path = tmp_path / "file"
     simulate(crash_after_first_command(tmp_path, CreatesItsFile(path)))
-    with pytest.raises(StorageError, match=f"would apply again.*Delete .*{RECORD}, and put"):
-        simulate(add_one(wal(tmp_path), CreatesItsFile(path)))
+
+    async def restart():
+        async with alone(wal(tmp_path), CreatesItsFile(path)) as raft:
+            await raft.run()
+
+    with pytest.raises(StorageError, match=f"would apply again.*Then delete .*{RECORD}"):
+        simulate(restart())
     assert path.read_bytes() == b"x\n"
 
     (tmp_path / "data" / RECORD).unlink()
     path.unlink()
     simulate(add_one(wal(tmp_path), CreatesItsFile(path)))
-    assert path.read_bytes().count(b"x") in (2, 3)  # the refused start may have logged its own
+    assert path.read_bytes() == b"x\nx\n"
 
 
 def test_that_crash_does_not_stop_a_machine_in_memory(tmp_path):

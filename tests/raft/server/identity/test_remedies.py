@@ -194,7 +194,7 @@ async def create_a_new_cluster(cluster, operator):
         await cluster.stop(3)
         await operator.write(b"survives")
         await restart(cluster, 2, StoreWithDiskIds(), join=True)
-        await operator.reads("raft new-cluster --help, which can also lose them")
+        await operator.reads("the directory with the newest log. Writes that it lacks are lost")
         await cluster.stop(1, 2)
     cluster.name = "rescued"
     begin_cluster(read_remains(survivor.path), cluster.name, address(1), Path("rescued"))

@@ -3,6 +3,7 @@
 import asyncio
 import os
 import shutil
+from contextlib import closing
 from pathlib import Path
 
 import pytest
@@ -79,6 +80,33 @@ def test_a_peer_that_has_met_a_later_start_notices_a_backup(back_up, idle_restar
     simulate(main())
 
 
+def test_a_restart_takes_a_generation_although_its_address_is_never_logged():
+    async def main():
+        async with hosts() as cluster:
+            await found(cluster)
+            follower, leader, _ = follower_and_others(cluster)
+            await cluster.stop(follower)
+            await start(cluster, follower, advertise="127.0.0.1:9")
+            await asyncio.sleep(SEVERAL_REDIALS)
+            assert cluster[leader].core.configuration.address(follower) != "127.0.0.1:9"
+            assert cluster[leader]._identity.disks.generations[follower] > 0
+
+    simulate(main())
+
+
+def test_a_peer_that_restarts_without_end_does_not_fill_the_file_of_disks(monkeypatch):
+    monkeypatch.setattr("raft.storage.wal.MAX_SMALL_FILE_BYTES", 480)
+    with closing(Wal("d1", "test", 1)) as store:
+        store.load()
+        for generation in range(1, 50):
+            store.disks.supersede(2, generation, then=lambda: None)
+        store.disks.remember_removal(3)
+    assert Path("d1/disks").stat().st_size < 480
+    with closing(Wal("d1", "test", 1)) as store:
+        store.load()
+        assert (store.disks.generations, store.disks.removed) == ({2: 49}, {3})
+
+
 def test_no_generation_exceeds_the_commit_index_and_a_restart_costs_one_entry():
     """A higher one could be that of the disk's successor too, and the old disk would count."""
 
@@ -130,7 +158,7 @@ def test_a_rollback_of_all_servers_names_the_step_that_ends_it(capsys, caplog):
             return await cluster.read()
 
     for told in (simulate(main()), capsys.readouterr().out, caplog.text):
-        assert "run raft new-cluster on the newest backup" in told
+        assert "run raft new-cluster on the directory with the newest log" in told
     rescue = "new-cluster backup3 --cluster rescued --data rescued --address 127.0.0.1:7003"
     assert command_line.main([*rescue.split(), "--accept-loss"]) == 0
     assert simulate(read_new_cluster()) == [b"first"]
