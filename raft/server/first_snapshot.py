@@ -130,9 +130,8 @@ class FirstSnapshot:
             "when a snapshot is due",
             error,
         )
-        # A machine without the method cannot have relied on it.
-        if _inherits_snapshot(self._machine) or isinstance(error.__cause__, NotImplementedError):
-            return
+        if _inherits_snapshot(self._machine):
+            return  # it has always had to start empty, and may gain the method later
         self._is_recording = True
         self._chores.between_saves(self._store.record_exposure)
         self._chores.after_chores(self._recorded)

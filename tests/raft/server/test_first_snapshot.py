@@ -254,14 +254,8 @@ def test_that_crash_does_not_stop_a_machine_in_memory(tmp_path):
     assert simulate(add_one(wal(tmp_path), FailsWhileEmpty())) == 2
 
 
-class NotYetWritten(WithoutSnapshot):
-    def snapshot(self):
-        raise NotImplementedError
-
-
-@pytest.mark.parametrize("machine", [WithoutSnapshot, NotYetWritten])
-def test_a_machine_may_gain_its_snapshot_later(machine, tmp_path):
-    assert simulate(add_one(wal(tmp_path), machine())) == 1
+def test_a_machine_may_gain_its_snapshot_later(tmp_path):
+    assert simulate(add_one(wal(tmp_path), WithoutSnapshot())) == 1
     assert simulate(add_one(wal(tmp_path), MisreadsEmptyState())) == 2
 
 
