@@ -11,7 +11,8 @@ from tests.support.cases import each_once
 
 SEEDS = (2, 8, 10, 25, 30)
 MEDDLING_SEED = 196
-"""A fumbled first start, a replaced disk that returns, a copy and a second process."""
+LEARNING_CLIENT_SEED = 5163
+"""A copy's client learns the original's addresses in the middle of a request."""
 
 
 @pytest.mark.thorough_variants
@@ -22,8 +23,10 @@ def test_operator_causes_no_violation(operator: str, seed: int) -> None:
     assert checker.acknowledged
 
 
-def test_cluster_survives_the_meddling_operator() -> None:
-    checker, _ = run("meddling", MEDDLING_SEED)
+@pytest.mark.thorough_variants
+@pytest.mark.parametrize("seed", [MEDDLING_SEED, LEARNING_CLIENT_SEED])
+def test_cluster_survives_the_meddling_operator(seed: int) -> None:
+    checker, _ = run("meddling", seed)
     assert not checker.violations
     assert checker.acknowledged
 
