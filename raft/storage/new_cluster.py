@@ -19,7 +19,6 @@ from __future__ import annotations
 import contextlib
 import os
 import shutil
-import tempfile
 from collections.abc import Iterator
 from dataclasses import dataclass, replace
 from pathlib import Path
@@ -33,6 +32,7 @@ from raft.storage.formats.founders import read_founders
 from raft.storage.formats.founding import CONFIRMATION, Founding, new_history, removed_servers
 from raft.storage.reading import Damage, Reading, read_directory
 from raft.storage.wal import Wal
+from raft.system import files
 
 _ENTRIES_PER_SAVE = 1000
 """The number of log entries that each write copies into the new cluster's data directory."""
@@ -127,11 +127,13 @@ def begin_cluster(remains: Remains, cluster: str, address: str, directory: Path)
 
 def _unfinished_directory(parent: Path) -> Path:
     """Create a uniquely named temporary directory, which is therefore safe to remove."""
+    directory = parent / files.unused_name("new-cluster-", UNFINISHED)
     try:
-        return Path(tempfile.mkdtemp(UNFINISHED, "new-cluster-", parent))
+        directory.mkdir(mode=0o700)
     except OSError as error:
         error.filename = str(parent)  # the random name means nothing to the user
         raise
+    return directory
 
 
 def _fill(wal: Wal, remains: Remains, address: str) -> None:

@@ -8,9 +8,11 @@ from __future__ import annotations
 
 import hashlib
 import os
-import tempfile
+import shutil
 from collections.abc import Iterable, Mapping
 from pathlib import Path
+
+from raft.system import files
 
 MANIFEST = ".raftviz-page.sha256"
 MAX_MANIFEST_BYTES = 64 * 1024
@@ -37,8 +39,9 @@ def install(folder: Path, contents: Mapping[str, bytes]) -> None:
     new = {(hashlib.sha256(data).hexdigest(), name) for name, data in contents.items()}
     kept = {(checksum, name) for checksum, name in _read_manifest(folder) if name not in contents}
     old = {(_checksum(folder / name), name) for name in contents if (folder / name).is_file()}
-    with tempfile.TemporaryDirectory(prefix=".raftviz-page-", dir=folder) as scratch:
-        staging = Path(scratch)
+    staging = folder / files.unused_name(".raftviz-page-")
+    staging.mkdir()
+    try:
         for name, data in contents.items():
             (staging / name).write_bytes(data)
         # With both generations listed, the next build can complete an interrupted one.
@@ -46,6 +49,8 @@ def install(folder: Path, contents: Mapping[str, bytes]) -> None:
         for name in contents:
             (staging / name).replace(folder / name)
         _write_manifest(folder, staging, kept | new)
+    finally:
+        shutil.rmtree(staging)
 
 
 def _checksum(file: Path) -> str:

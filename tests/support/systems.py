@@ -1,9 +1,14 @@
-"""Lets the tests that need Linux or Go skip with a reason on other systems."""
+"""Lets the tests that need Linux, root or Go skip with a reason, and mocks other systems."""
 
+import errno
+import os
 import re
 import shutil
 import subprocess
 import sys
+import tempfile
+from pathlib import Path
+from types import SimpleNamespace
 
 import pytest
 
@@ -27,3 +32,40 @@ def require_go(oldest):
     release = tuple(map(int, re.findall(r"\d+", version)[:2]))
     if release < oldest:
         pytest.skip("needs Go {}.{} or newer".format(*oldest))
+
+
+def give_away(path):
+    """Give a file another owner and group, and return both. Skip the test unless it may."""
+    stranger = 12345, 23456
+    try:
+        os.chown(path, *stranger)
+    except OSError:
+        pytest.skip("needs the right to change a file's owner")
+    return stranger
+
+
+def owner_of(path):
+    status = os.stat(path)
+    return status.st_uid, status.st_gid
+
+
+def deny_new_entries(monkeypatch, folder):
+    """Mock a folder whose access list denies new entries, and ``tempfile`` on Windows.
+
+    A second attempt fails the test: ``tempfile`` would make billions.
+    """
+    attempts = []
+
+    def denying(create, is_new):
+        def attempt(path, *arguments, **options):
+            if Path(path).absolute().parent == folder and is_new(*arguments):
+                assert not attempts, "a denial was repeated"
+                attempts.append(path)
+                raise PermissionError(errno.EACCES, os.strerror(errno.EACCES), path)
+            return create(path, *arguments, **options)
+
+        return attempt
+
+    monkeypatch.setattr(os, "open", denying(os.open, lambda flags, *_: flags & os.O_CREAT))
+    monkeypatch.setattr(os, "mkdir", denying(os.mkdir, lambda *_: True))
+    monkeypatch.setattr(tempfile, "_os", SimpleNamespace(**{**vars(os), "name": "nt"}))

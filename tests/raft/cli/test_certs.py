@@ -21,6 +21,7 @@ from raft.security.handshake import Identity
 from raft.security.secret import read_private, write_private
 from tests.raft.cli.outcomes import effects_recorded, outcome
 from tests.raft.security.certificates import DAY, Certs, now
+from tests.support.systems import give_away, owner_of
 
 JUNK = "-----BEGIN CERTIFICATE-----\nx\n-----END CERTIFICATE-----"
 
@@ -176,6 +177,23 @@ class TestMaking:
         status, out, err = raft(line)
         assert (status, out) == (2, "")
         assert reason in err
+
+    def test_a_renewed_file_stays_the_services(self, made, raft, tmp_path):
+        file = tmp_path / "c" / "server-1.pem"
+        before, service = file.stat().st_ino, give_away(file)
+        if not os.access(file, os.R_OK):
+            pytest.skip("needs the right to read another user's file")
+        assert raft("certs renew c")[0] == 0
+        assert file.stat().st_ino != before
+        assert (owner_of(file), file.stat().st_mode & 0o777) == (service, 0o600)
+
+    def test_a_renewed_file_keeps_its_group(self, made, raft, tmp_path):
+        file = tmp_path / "c" / "server-1.pem"
+        give_away(file)
+        os.chown(file, os.geteuid(), -1)
+        before = owner_of(file)
+        assert raft("certs renew c")[0] == 0
+        assert owner_of(file) == before
 
     def test_another_clusters_are_not_renewed(self, made, raft):
         assert raft("certs make other --cluster other --server 1")[0] == 0

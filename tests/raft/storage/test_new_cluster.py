@@ -19,6 +19,7 @@ from raft.storage import Recovered, StorageDamaged, StorageError, Wal
 from raft.storage.formats.founders import check_founders
 from raft.storage.formats.founding import removed_servers
 from raft.storage.new_cluster import begin_cluster, read_remains
+from tests.support.systems import deny_new_entries
 
 ONE, TWO, THREE = map(ServerId, (1, 2, 3))
 CONFIG = Config(ONE, (ONE, TWO, THREE))
@@ -144,6 +145,13 @@ def test_a_failure_removes_only_the_unfinished_directory(old, tmp_path, monkeypa
         begin_cluster(read_remains(old), "new", HERE, tmp_path / "new")
     assert sorted(path.name for path in tmp_path.iterdir()) == ["new.tmp", "old"]
     assert files(tmp_path / "new.tmp") == {"notes": b"mine"}
+
+
+def test_a_denied_folder_fails_at_once(old, tmp_path, monkeypatch) -> None:
+    remains = read_remains(old)
+    deny_new_entries(monkeypatch, tmp_path)
+    with pytest.raises(StorageError, match="denied"):
+        begin_cluster(remains, "new", HERE, tmp_path / "new")
 
 
 def test_missing_parents_are_created_and_a_dangling_link_is_kept(old: Path, tmp_path: Path) -> None:

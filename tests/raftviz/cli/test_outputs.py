@@ -1,9 +1,11 @@
 """One rule guards every output that a user names."""
 
 import ast
+import errno
 import os
 import shlex
 import shutil
+import struct
 import subprocess
 import sys
 from contextlib import contextmanager
@@ -23,11 +25,13 @@ from raftviz.commands.language import CommandText
 from raftviz.environment.export_mark import ExportKind
 from raftviz.seeds.report import save as save_seed
 from raftviz.tui.output import screenshot
+from raftviz.web import output_folder
 from tests.raftviz.cli.test_main import raftviz
 from tests.raftviz.tui.harness import explorer, lab_of
 from tests.raftviz.tui.scenes import replication
 from tests.repository.test_borders import MODULES, name, nodes, within
 from tests.support.deadline import DEADLINE
+from tests.support.systems import deny_new_entries, give_away, linux_only, owner_of
 
 resource = pytest.importorskip("resource")
 
@@ -313,6 +317,85 @@ def test_a_failed_write_leaves_the_old_file_whole_and_no_new_one(command, old):
     assert result.exit_code
     assert str(output_of(command)) in f"{result.stderr}{result.exception}"
     assert contents() == before
+
+
+def failing(number):
+    def fail(*_):
+        raise OSError(number, os.strerror(number))
+
+    return fail
+
+
+@pytest.mark.parametrize("may_set_owner", [True, False])
+@pytest.mark.parametrize("command", [FIGURE, RECORD, IRREPLACEABLE[1]])
+def test_a_replaced_file_keeps_its_owner_group_and_mode(command, may_set_owner, monkeypatch):
+    file = output_of(command)
+    file.write_text("last week")
+    file.chmod(0o646)
+    colleague, before = give_away(file), file.stat()
+    if not may_set_owner:
+        monkeypatch.setattr("os.fchown", failing(errno.EPERM))
+    succeeds(f"{command} --overwrite")
+    assert b"last week" not in file.read_bytes()
+    assert (owner_of(file), file.stat().st_mode) == (colleague, before.st_mode)
+    assert (file.stat().st_ino != before.st_ino) == may_set_owner
+
+
+@linux_only("access control lists as extended attributes")
+def test_a_replaced_file_keeps_its_access_list():
+    name, nobody = "system.posix_acl_access", 2**32 - 1
+    owner, named_user, group, mask, others = 1, 2, 4, 16, 32
+    grants = [(owner, 6, nobody), (named_user, 6, 12345), (group, 0, nobody)]
+    grants += [(mask, 6, nobody), (others, 0, nobody)]
+    access_list = struct.pack("<I", 2) + b"".join(struct.pack("<HHI", *row) for row in grants)
+    Path("out").write_text("last week")
+    try:
+        os.setxattr("out", name, access_list)
+    except OSError:
+        pytest.skip("this file system has no access control lists")
+    succeeds(f"{SCENARIO} --overwrite")
+    assert os.getxattr("out", name) == access_list
+
+
+@pytest.fixture(params=["mounted", "in a denied folder"])
+def no_rename(request, monkeypatch):
+    if request.param == "mounted":
+        monkeypatch.setattr("os.replace", failing(errno.EBUSY))
+    else:
+        deny_new_entries(monkeypatch, Path.cwd())
+
+
+@pytest.mark.parametrize("old", ["short", "long" * 9999], ids=["short", "long"])
+def test_a_file_that_no_rename_can_replace_is_overwritten(old, no_rename):
+    Path("out").write_text(old)
+    expected = raftviz(*SCENARIO.split()[:-2]).stdout_bytes
+    before = contents()
+    succeeds(f"{SCENARIO} --overwrite")
+    assert contents() == {**before, Path("out"): expected}
+
+
+def test_a_recording_overwrites_a_file_that_no_rename_can_replace(no_rename):
+    Path("out").write_text("long" * 9999)
+    succeeds(f"{RECORD} --overwrite")
+    succeeds("export out --to json")
+
+
+def test_a_full_disk_leaves_a_file_whole_that_would_be_overwritten(monkeypatch):
+    Path("out.csv").write_text("old")
+    deny_new_entries(monkeypatch, Path.cwd())
+    with full_disk(room=5):
+        assert os.strerror(errno.EFBIG) in refusal(f"{IRREPLACEABLE[1]} --overwrite")
+
+
+def test_a_denied_folder_fails_at_once(monkeypatch):
+    deny_new_entries(monkeypatch, Path.cwd())
+    assert refusal(IRREPLACEABLE[1]) == f"out.csv: {os.strerror(errno.EACCES)}\n"
+
+
+def test_a_denied_folder_fails_a_page_at_once(monkeypatch):
+    deny_new_entries(monkeypatch, Path.cwd())
+    with pytest.raises(PermissionError):
+        output_folder.install(Path.cwd(), {"index.html": b""})
 
 
 def test_a_failed_write_leaves_no_file_under_a_derived_name():
