@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import json
+import os
 import stat
 from pathlib import Path
 from typing import NamedTuple
@@ -15,10 +16,10 @@ class FileVersion(NamedTuple):
     modified_ns: int = 0
 
 
-def version_of(path: Path) -> FileVersion:
+def version_of(path: Path | str) -> FileVersion:
     """Return a file's version. An empty file counts as a missing one."""
     try:
-        status = path.stat()
+        status = os.stat(path)
     except OSError:
         return FileVersion()
     return FileVersion(status.st_size, status.st_mtime_ns) if status.st_size else FileVersion()

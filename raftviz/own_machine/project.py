@@ -147,5 +147,5 @@ class _Search:
 
 def _belongs_to_tool(path: Path) -> bool:
     """Return whether a path is copied only as the target of a link."""
-    is_cache = os.path.exists(path / CACHE_TAG) and not os.path.islink(path)
+    is_cache = os.path.exists(os.path.join(path, CACHE_TAG)) and not os.path.islink(path)
     return is_cache or path.name in _TOOL_FOLDERS
