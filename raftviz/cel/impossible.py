@@ -6,7 +6,8 @@ sort, or None. A comparison with ``null``, or with a value of unknown type, neve
 
 from __future__ import annotations
 
-from collections.abc import Iterable
+from collections.abc import Iterable, Sequence
+from dataclasses import replace
 from itertools import product
 
 from raft.printable import printable
@@ -26,7 +27,7 @@ def in_binary(sign: str, left: Type, right: Type) -> str | None:
     if sign in ("==", "!="):
         return _why_unequal(left, right)
     if sign == "in":
-        return _first(_why_unequal(left, element) for element in iterated(right))
+        return _why_never_among(left, iterated(right))
     if sign in ("<", "<=", ">", ">=") and _differ_in_kind(left, right):
         return f"{_described(left)} cannot be compared with {_described(right)}"
     return None
@@ -47,6 +48,21 @@ def in_method(name: str, arguments: list[Type]) -> str | None:
     for text in part.literals:
         if isinstance(text, str) and not any(METHODS[name].apply(w, text) for w in owner.words):
             return f"{owner.name} never {_SEARCHES[name]} {_shown(text)}; {_values(owner)}"
+    return None
+
+
+def _why_never_among(sought: Type, elements: Sequence[Type]) -> str | None:
+    """Check ``sought in elements``. Each constant must be able to match, but not each variable.
+
+    So ``role in ["leader", "folower"]`` is a mistake, and ``"ok" in [role, outcome]`` is none.
+    """
+    constants = (element for element in elements if element.literals)
+    if reason := _first(_why_unequal(sought, constant) for constant in constants):
+        return reason
+    for candidate in [replace(sought, literals=(value,)) for value in sought.literals] or [sought]:
+        reasons = [_why_unequal(candidate, element) for element in elements]
+        if reasons and all(reasons):
+            return reasons[0]
     return None
 
 

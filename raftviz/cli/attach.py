@@ -13,7 +13,14 @@ import click
 from raft.system.loop import run_loop
 from raft.system.signals import interruptible
 from raftviz.api.lab import NOT_FORKING, Answer, Lab, LabError
-from raftviz.cli.console import fail, failing_on, printable_lines, progress_bar, require_terminal
+from raftviz.cli.console import (
+    fail,
+    failing_on,
+    print_error,
+    printable_lines,
+    progress_bar,
+    require_terminal,
+)
 from raftviz.cli.explorer import appearance_options, overrides
 from raftviz.cli.usage import subcommand
 from raftviz.environment import start_notice
@@ -94,7 +101,12 @@ def do(context: click.Context, command: tuple[str, ...], lab: str | None) -> Non
 
     Exit status: 0 if the command succeeded, 1 if it was refused, 2 if no lab was found.
     """
+    from raftviz.commands.language import try_parse
+    from raftviz.commands.typed_conditions import impossible_comparison
+
     socket, text = _find_socket(lab), " ".join(command)
+    if reason := impossible_comparison(try_parse(text)):
+        print_error(f"warning: {reason}")
     if is_fork := text.lower().split()[:1] == ["fork"]:
         interruptible()
     answer = run_loop(_send(socket, text, is_fork))

@@ -22,6 +22,7 @@ from raftviz.commands.servers import Kill
 from raftviz.commands.status import ShowStatus
 from raftviz.commands.syntax.reader import CommandError
 from raftviz.commands.targets import select, servers_named
+from raftviz.commands.typed_conditions import impossible_comparison
 from raftviz.model.conditions.error import ConditionError
 from raftviz.model.text.logs import STATUS_PARTS
 from raftviz.tui.actions.command_order import CommandOrder
@@ -107,6 +108,9 @@ class CommandRunner:
                 self._app.run_worker(self._save(line), group="save", exclusive=True)
             case command if isinstance(command, ScreenCommand):
                 self._look.run(command)
+            case command if reason := impossible_comparison(command):
+                self._answers.refuse(line.value.text, reason)
+                return
             case _:
                 self._run(line.value, then=run_rest)
                 return

@@ -4,13 +4,18 @@ import pytest
 from click.testing import CliRunner
 
 from raftviz import scenarios
+from raftviz.api.lab import Answer
+from raftviz.api.trust import Trusted
 from raftviz.cli.main import main
+from raftviz.commands.language import CommandText
 from raftviz.lesson import load
 from raftviz.lesson.library import names
 from raftviz.model.conditions.condition import Condition
 from raftviz.model.conditions.variables import variables
 from raftviz.script.loader import load_script
 from tests.raftviz.model.conditions.test_condition import VIEW
+from tests.raftviz.tui.harness import explorer, lab_of, show
+from tests.raftviz.tui.scenes import replication
 
 LESSON = '+++\ntitle = "T"\nservers = 3\n+++\n## First\n```toml\n{}\n```\nSome text.\n'
 TASK = 'task = "Kill S2."\nsolution = ["kill 2"]\n'
@@ -46,6 +51,9 @@ def run(condition):
         ('!("Leader" in servers.map(s, s.role))', 'role is never "Leader"'),
         ('!s1.role.startsWith("Lead")', 'role never starts with "Lead"'),
         ('!(last.outcome in ["ok", "timeout"])', '"unknown"'),
+        ('!("okay" in [s1.role, last.outcome])', 'role is never "okay"'),
+        ('!(s1.role in [s2.role, "folower"])', 'role is never "folower"'),
+        ('["ok", "lead"].all(w, w in [s1.role, last.outcome])', 'role is never "lead"'),
         ("last.outcome != s1.role", "outcome is never equal to role"),
         ('last.kind != "append"', '"put"'),
         ('operations.all(o, o.kind != "append")', '"put"'),
@@ -81,6 +89,9 @@ def test_run_refuses_an_impossible_comparison(condition, reason):
         '["leader", "other"][0] == s2.role',
         '["a"].all(term, term == "a") && term == 3',
         '[1, "a"] == [1, "a"] && [1, "a"].exists(v, v == 1)',
+        '"ok" in [s1.role, last.outcome] || "leader" in [s2.role, last.outcome]',
+        "s1.role in [last.outcome, s1.role] && 3 in [s1.role, term]",
+        '["ok", "leader"].exists(w, w in [s2.role, last.outcome])',
         'dyn(term) != "2" && string(term) == "3" && "role" in s1',
         '!("vote-twice" in s1.broken) && start.s1.term <= s1.term',
     ],
@@ -122,6 +133,40 @@ def test_the_declarations_describe_the_values_of_the_variables():
 
     values = variables(VIEW)
     check(declarations(values)["start"], values)
+
+
+@pytest.mark.parametrize(
+    "verb", ["step until", "run until", "back until", "fork now plus 0s run until"]
+)
+async def test_the_explorer_refuses_a_typed_one(verb):
+    lab = lab_of(replication())
+    async with explorer(lab) as pilot:
+        typed = Trusted(CommandText(f'{verb} leader != "S1"'))
+        pilot.app.actions.commands.run_typed(typed, Trusted(CommandText("kill 1")))
+        await show(pilot)
+        answer = pilot.app.state.prompt.last_command.answer
+        assert not answer.ok
+        assert 'leader (a number) is never equal to "S1"' in answer.text
+        assert lab.commands == []
+
+
+def test_do_sends_one_with_a_warning(monkeypatch):
+    async def send(*_):
+        return Answer(True, "it holds already")
+
+    monkeypatch.setattr("raftviz.cli.attach._find_socket", lambda _: None)
+    monkeypatch.setattr("raftviz.cli.attach._send", send)
+    result = CliRunner().invoke(main, ["do", 'step until leader != "S1"'])
+    assert (result.exit_code, result.stdout) == (0, "it holds already\n")
+    assert result.stderr.startswith("warning: leader (a number) is never equal")
+
+
+@pytest.mark.parametrize(("added", "status"), [("", 0), ('expect term != "2"', 2)])
+def test_a_saved_session_runs_unless_an_added_expectation_has_one(added, status):
+    saved = '# a recorded session\n\nfreeze\nstep until leader != "S1"\n'
+    result = CliRunner().invoke(main, ["run", "--in-process", "-"], input=saved + added)
+    assert result.exit_code == status
+    assert "is never equal" in result.stderr
 
 
 def test_a_walkthrough_opens_with_a_warning(tmp_path):
