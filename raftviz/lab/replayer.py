@@ -68,10 +68,9 @@ class Replayer:
         run.stream.after_event.add(self._mark_progress)
 
     def close(self) -> None:
-        """Unsubscribe from the stream, which outlives the cluster."""
+        """Stop following the stream. The trace still grows, because any later fork needs it."""
         self._run.stream.before_event.discard(self._verifier.on_event)
         self._run.stream.before_event.discard(self._note_change)
-        self._run.stream.before_event.discard(self._extend_trace)
         self._run.stream.after_event.discard(self._mark_progress)
 
     def _mark_progress(self) -> None:
