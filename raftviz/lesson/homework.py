@@ -16,15 +16,17 @@ from raftviz.lesson.challenge.rules import count
 from raftviz.lesson.library import CHALLENGES
 from raftviz.lesson.quiz.generated import generated_quiz
 from raftviz.lesson.quiz.questions import Quiz, QuizItem, compose
+from raftviz.lesson.spoilers import without_early_spoilers
 
 
 def challenges(name: str | None) -> Quiz:
-    """Return the challenges of a lesson, by default the built-in ones. Raises HomeworkError."""
+    """Return a lesson's challenges as homework; by default the built-in. Raises HomeworkError."""
     try:
         lesson = load(name or CHALLENGES)
     except LessonError as error:
         raise HomeworkError(str(error)) from None
-    if not (items := [QuizItem(lesson, step) for step in lesson.steps if step.par]):
+    items = [QuizItem(lesson, without_early_spoilers(step)) for step in lesson.steps if step.par]
+    if not items:
         raise HomeworkError(f"{printable(lesson.name)} has no challenges; expected a step with par")
     return compose(items)
 
@@ -96,7 +98,7 @@ class SavedAnswers(dict[int, int | None]):
         title = f"{self.hand_in.assignment.name} for {self.hand_in.student}"
         quiz = challenges_of(self.hand_in.assignment, lesson)
         quiz = quiz or generated_quiz(self.hand_in.questions, title)
-        return replace(quiz, title=title, answers=self)
+        return replace(quiz, title=title, answers=self, is_graded=True)
 
     def solutions_of(self, quiz: Quiz) -> dict[int, Solution]:
         """Return the solutions for the current revisions of a quiz's challenges, by index."""

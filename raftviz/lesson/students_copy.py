@@ -1,31 +1,42 @@
 """Derives the students' copy of a teacher's lesson, for a web page and for homework.
 
 The copy is written anew from the parsed tables, so it has none of their comments. It lacks the
-notes, and a challenge has the traits of its solution in place of the commands.
+notes, and a challenge has the traits of its solution in place of the commands. A copy for homework
+also lacks the challenges' spoilers.
 """
 
 from __future__ import annotations
 
 import hashlib
+from collections.abc import Container
 
 from raftviz.environment.toml_text import toml_lines
 from raftviz.lesson import library
-from raftviz.lesson.lesson import LessonError, Step
+from raftviz.lesson.lesson import Advice, LessonError, Step
 from raftviz.lesson.parsing.front_matter import FORMAT_WITH_COPIES, read_format
 from raftviz.lesson.parsing.parser import parse
-from raftviz.lesson.parsing.sections import FENCE, FRONT, split_block, split_front, split_sections
+from raftviz.lesson.parsing.sections import (
+    FENCE,
+    FRONT,
+    split_at_rule,
+    split_block,
+    split_front,
+    split_sections,
+)
 from raftviz.lesson.public_markdown import public_markdown
+from raftviz.lesson.secrecy import AT_THE_START, Secret, secrets_of
+from raftviz.lesson.spoilers import without_early_spoilers
 from raftviz.lesson.table import Source, Table
 from raftviz.lesson.traits import traits_of
 
 _TEACHERS_KEYS = ("notes",)
-_TEACHERS_KEYS_OF_CHALLENGE = (*_TEACHERS_KEYS, "solution", "moves", "rule")
+_KEYS_OF_SOLUTION = ("solution", "moves", "rule")
 """Besides the solution, the keys that can hint at it, and that no attempt at a challenge reads."""
 _STAMP = f"{FRONT}\n# The students' copy of a lesson, written by raftviz. Checksum: "
 _CHECKSUM_DIGITS = 16
 
 
-def students_copy(text: str, file: str) -> str:
+def students_copy(text: str, file: str, *, is_graded: bool = False) -> str:
     """Return the text of the students' copy. ``file`` is named in errors. Raises LessonError."""
     lesson = parse(file, text, file)
     if lesson.is_students_copy:
@@ -35,8 +46,8 @@ def students_copy(text: str, file: str) -> str:
     lines = [*toml_lines(_front_matter(front)), FRONT]
     for section, step in zip(split_sections(source, front_end), lesson.steps, strict=True):
         table, prose = split_block(source, section)
-        block = [f"{FENCE}toml", *toml_lines(_step_values(table, prose, step)), FENCE]
-        lines += ["", f"## {section.title}", "", *block, "", public_markdown(prose)]
+        secrets = secrets_of(step, AT_THE_START, is_graded=is_graded)
+        lines += ["", f"## {section.title}", "", *_step_lines(table, prose, step, secrets)]
     copy = _stamped("\n".join(lines) + "\n")
     # The copy can exceed a limit, and a step may have no text but a comment.
     library.read(file, copy.encode(), f"the students' copy of {file}")
@@ -59,13 +70,39 @@ def _front_matter(front: Table) -> dict[str, object]:
     return formats | front.values_without(formats)
 
 
-def _step_values(table: Table, prose: str, step: Step) -> dict[str, object]:
-    if not step.par:
-        return table.values_without(_TEACHERS_KEYS)
-    values = table.values_without(_TEACHERS_KEYS_OF_CHALLENGE)
-    shown = "\n".join((*toml_lines(values), public_markdown(prose)))
-    traits = traits_of(step)
+def _step_lines(table: Table, prose: str, step: Step, secrets: frozenset[Secret]) -> list[str]:
+    """Return a step's block and text. The player needs all secrets but those of a challenge."""
+    values = table.values_without(_TEACHERS_KEYS)
+    text = public_markdown(prose)
+    if Secret.SPOILERS in secrets:
+        values = _without_spoilers(values, step)
+        text, _explanation = split_at_rule(text)
+    if Secret.SOLUTION in secrets:
+        values = _without_solution(values, text, step)
+    return [f"{FENCE}toml", *toml_lines(values), FENCE, "", text]
+
+
+def _without_spoilers(values: dict[str, object], challenge: Step) -> dict[str, object]:
+    shown = without_early_spoilers(challenge)
+    values = _without(values, ["hints"] if shown.question else ["hints", "question"])
+    if shown.hints:
+        values["hints"] = [_hint_value(hint) for hint in shown.hints]
+    return values
+
+
+def _hint_value(hint: Advice) -> object:
+    return hint.text if hint.condition is None else {"when": hint.condition, "text": hint.text}
+
+
+def _without_solution(values: dict[str, object], text: str, challenge: Step) -> dict[str, object]:
+    values = _without(values, _KEYS_OF_SOLUTION)
+    shown = "\n".join((*toml_lines(values), text))
+    traits = traits_of(challenge)
     # A key of the store matters only where a text names it, and any other would be a clue.
     keys = sorted(key for key in traits.keys if f"`{key}`" in shown)
     values["withheld"] = {"time": traits.time.value, "uses_log": traits.uses_log, "keys": keys}
     return values
+
+
+def _without(values: dict[str, object], keys: Container[str]) -> dict[str, object]:
+    return {key: value for key, value in values.items() if key.lower() not in keys}

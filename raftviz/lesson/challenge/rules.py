@@ -138,6 +138,11 @@ def count(solution: Solution) -> int:
     return sum(_cost(cmd.try_parse(text)) for _, text in solution.commands)
 
 
+def counts_towards_par(command: object) -> bool:
+    """Return whether a result of ``try_parse`` is a move in a challenge."""
+    return _cost(command) > 0
+
+
 def _cost(command: object) -> int:
     """Return what a command counts towards par, the challenge's target number of commands.
 

@@ -26,7 +26,8 @@ def teach_command(run: LessonRun) -> str:
     # The title of a step with a question could answer it, so it goes into the notes.
     heading = run.progress if step.question else f"{run.progress}: {step.title}"
     title = abridged(run.lesson.title, MAX_TITLE)
-    notes = "\n".join(_notes(step))[:MAX_NOTES]
+    # Only the student can attach to the lab of a homework.
+    notes = "" if run.lesson.is_graded else "\n".join(_notes(step))[:MAX_NOTES]
     return str(Teach(title, abridged(heading, MAX_TITLE), notes, run.is_waiting))
 
 

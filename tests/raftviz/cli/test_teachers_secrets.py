@@ -44,6 +44,10 @@ reminder --> ![A log](/home/SECRET/log(1).png)
 
 [//]: # (SECRET remark)
 '''
+WITH_SPOILERS = (
+    LESSON.replace("par =", 'Hints = ["Who may campaign?", "Type `:timeout 2`."]\npar =')
+    + "\n---\n\nS2 campaigned first.\n"
+)
 ASSIGN = "quiz", "--assign", "week4", "--lesson", "SECRET/mine.md"
 SHEET = "quiz", "--sheet", "--questions", "2", "--kinds", "vote"
 COPY = Path("week4.challenges.md")
@@ -137,15 +141,32 @@ def test_a_foreign_file_or_an_edited_copy_is_not_replaced(edit):
     assert f"{COPY} exists" in result.stderr
 
 
-def test_built_in_challenges_need_no_file():
-    assert raftviz("quiz", "--assign", "week4", "--lesson", "challenges").exit_code == 0
+def test_built_in_challenges_need_no_file_and_are_called_public():
+    result = raftviz("quiz", "--assign", "week4", "--lesson", "challenges")
+    assert result.exit_code == 0
     assert not COPY.exists()
+    assert "are public" in result.stdout
+    assert "are public" not in raftviz(*ASSIGN).stdout
+    assert "are public" not in raftviz("quiz", "--assign", "week3").stdout
 
 
-def test_a_hint_that_quotes_the_solution_gets_a_warning(original):
-    assert "warning" not in raftviz(*ASSIGN).stderr
-    original.write_text(LESSON.replace("par =", 'hints = ["Type `:timeout 2`."]\npar ='))
-    assert "A new leader: its hints or explanation spell out" in raftviz(*ASSIGN).stderr
+def test_the_copy_for_homework_lacks_the_explanation_and_a_hint_with_the_solution(original):
+    original.write_text(WITH_SPOILERS)
+    printed = raftviz(*ASSIGN).stdout
+    assert_is_for_students(COPY.read_text())
+    assert "Who may campaign?" in COPY.read_text()
+    assert "S2 campaigned" not in COPY.read_text()
+    assert re.findall(r"hint \d of [^,]*", printed) == ["hint 2 of A new leader"]
+
+
+def test_a_web_page_keeps_them_for_practice_with_a_warning(original, monkeypatch):
+    added = {}
+    monkeypatch.setattr("raftviz.web.build.build", lambda *given: added.update(given[-1]))
+    original.write_text(WITH_SPOILERS)
+    result = raftviz("page", "site", "--lessons", str(original.parent))
+    assert "A new leader: its hints or explanation spell out" in result.stderr
+    assert "Type `:timeout 2`." in added["lessons/mine.md"]
+    assert "S2 campaigned" in added["lessons/mine.md"]
 
 
 def test_checking_a_copy_refers_to_the_original():
