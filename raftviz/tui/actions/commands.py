@@ -15,7 +15,7 @@ from raftviz.api.trust import Trusted
 from raftviz.commands import viewer as cmd
 from raftviz.commands.begin import Fork, ForkOff
 from raftviz.commands.language import CommandText
-from raftviz.commands.network import Partition
+from raftviz.commands.network import Partition, ShowLinks
 from raftviz.commands.screen import ScreenCommand
 from raftviz.commands.scripts import ScriptCommand
 from raftviz.commands.servers import Kill
@@ -34,6 +34,7 @@ from raftviz.tui.actions.lessons import LessonOpener
 from raftviz.tui.actions.undo import Undo
 from raftviz.tui.scene.offers.menus import OfCluster
 from raftviz.tui.sharing import NO_LAB, LeftBehind, Sharing
+from raftviz.tui.state.concealment import LINKS_ARE_CONCEALED
 
 PAST = "this is the past: f forks from here, Esc returns to the present"
 WATCHED_PAST = "this is the past: Esc returns to the present"
@@ -180,6 +181,9 @@ class CommandRunner:
                 self._answers.refuse(text, "only for scripts and lessons: raftviz run FILE")
             case ShowStatus() if self._state.shown.conceals or lesson.hidden & STATUS_PARTS:
                 self._answers.refuse(text, "status would show what this step of the lesson hides")
+                return
+            case ShowLinks() if self._state.shown.conceals:
+                self._answers.refuse(text, LINKS_ARE_CONCEALED)
                 return
             case _ if (guide := self._panels.lesson) and (reason := guide.refusal(command)):
                 self._answers.refuse(text, reason)
