@@ -226,10 +226,12 @@ class StepAnimator:
         to where the events find them. While time runs, they are due at once.
         """
         self._newest = events[-1].sequence
+        if any(isinstance(event.what, LabStarted) for event in events):
+            self.skip()  # the steps that are queued with a new cluster are its history
         if moment.view.clock.rate:
             self.move = STILL
             return _count_through_freeze(events)  # steps may follow the freeze
-        if any(map(_ends_steps, events)):
+        if any(map(_resumes_time, events)):
             self.skip()
         if events[0].sequence <= self._skipped:
             self.move = STILL
@@ -259,7 +261,6 @@ def _count_through_freeze(events: Sequence[Event]) -> int:
     return len(events)
 
 
-def _ends_steps(event: Event) -> bool:
-    """Return whether time runs again, or in another cluster, so that the screen must catch up."""
-    what = event.what
-    return isinstance(what, LabStarted) or (isinstance(what, ClockChanged) and what.rate > 0)
+def _resumes_time(event: Event) -> bool:
+    """Return whether time runs again, so that the screen must catch up."""
+    return isinstance(event.what, ClockChanged) and event.what.rate > 0
