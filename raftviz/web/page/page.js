@@ -15,6 +15,7 @@ const LESSON_GRID = [82, 32]; // the columns and rows of a lesson's picture on a
 const PYTHON_FILES = ["pyodide-lock.json", "python.zip.gz", "pyodide.asm.wasm.gz"];
 const HOST_TIMEOUT = 2000; // the milliseconds after which a silent host counts as unreachable
 const STAGES = ["Loading Python …", "Loading the explorer …", "Starting the servers …"];
+const PAUSED = "This view is paused, because it could give away the answer to this step. It continues by itself.";
 
 const at = (id) => document.getElementById(id);
 const opening = new Opening();
@@ -282,6 +283,10 @@ const handlers = {
   asked(question) {
     const open = question && question.votes === undefined;
     at("class").textContent = open ? `Vote: ${question.text}` : "Back to the class";
+  },
+  paused(is) {
+    const sentence = is ? PAUSED : "";
+    if (at("paused").textContent !== sentence) at("paused").textContent = sentence; // A screen reader would repeat it.
   },
   ended() {
     at("about").textContent = "You can still look at its past, or take a lesson.";

@@ -21,7 +21,7 @@ from raftviz.api.frames import encode_event
 from raftviz.model.poll import Poll
 from raftviz.share.endpoint import listen
 from raftviz.share.files import PageFiles
-from raftviz.share.server import ShareServer
+from raftviz.share.server import EXPLORER_PATH, ShareServer
 from raftviz.web.start import REPLAYING
 from tests.raftviz.web.browser import (
     CHROMIUM,
@@ -432,6 +432,31 @@ async def test_a_guest_of_a_class_sees_the_teachers_cluster_there(
     while not looking.done():
         if not outage.is_set():
             room.send_events(lambda: told, b"")
+        await asyncio.wait({looking}, timeout=0.1)
+    await room.close()
+    assert looking.result() == []
+
+
+@pytest.mark.skipif(not CHROMIUM, reason="needs Chromium")
+async def test_a_guest_who_opens_a_paused_view_is_told_why_and_then_gets_the_cluster(
+    page_folder: Path, tmp_path: Path
+) -> None:
+    def look() -> list[str]:
+        with browser(tmp_path) as page:
+            page.ask("Page.navigate", url=f"{room.endpoint.link}/{EXPLORER_PATH}?watch")
+            page.until("document.getElementById('paused')?.textContent.includes('is paused')")
+            page.until("document.getElementById('loading').hidden")
+            room.is_explorer_paused = False
+            page.until(drawn("leader S2"))
+            page.until("!document.getElementById('paused').textContent")
+            return page.errors
+
+    room = await ShareServer.open(listen("127.0.0.1"), PageFiles(page_folder))
+    room.is_explorer_paused = True
+    told = b"".join(map(encode_event, Stream().events(*cluster(5, leader=2, term=3))))
+    looking = asyncio.create_task(asyncio.to_thread(look))
+    while not looking.done():
+        room.send_events(lambda: b"" if room.is_explorer_paused else told, None)
         await asyncio.wait({looking}, timeout=0.1)
     await room.close()
     assert looking.result() == []

@@ -1,5 +1,7 @@
 """A guest's own explorer plays the teacher's events at the teacher's speed."""
 
+import json
+import time
 import zlib
 from dataclasses import replace
 from types import SimpleNamespace
@@ -7,9 +9,13 @@ from types import SimpleNamespace
 import pytest
 
 from raftviz.api.frames import encode_event
+from raftviz.tui.state.screen import ScreenState
 from raftviz.web import watched
+from raftviz.web.start import WATCH, Page
 from raftviz.web.watched import MAX_DELAY, WatchedLab
 from tests.raftviz.model.test_pace import timed
+from tests.raftviz.tui.state.test_caption import events_of
+from tests.support.deadline import DEADLINE
 from tests.support.fake_lab import Stream, cluster
 
 FRAME, FRAMES_PER_BATCH = 0.02, 5
@@ -48,4 +54,39 @@ def test_a_guest_who_joins_after_a_restart_of_the_clock_sees_the_present(monkeyp
     backlog = *earlier, *present, replace(newest, monotonic_time=2.0)
     guest = WatchedLab()
     guest.receive(zlib.compress(b"".join(map(encode_event, backlog))))
-    assert guest._due() == [*earlier, *present]
+    assert guest._due() == list(backlog)
+
+
+def test_a_guest_who_joins_after_steps_of_frozen_time_sees_none_of_them_again(monkeypatch):
+    monkeypatch.setattr(watched, "time", SimpleNamespace(monotonic=lambda: 0.0))
+    backlog = list(events_of("wait settled; freeze; put x 1; step 4", servers=3))
+    guest = WatchedLab()
+    guest.receive(zlib.compress(b"".join(map(encode_event, backlog))))
+    queue = guest._due()
+    assert queue == backlog
+    state = ScreenState()
+    state.fold(Stream().events(*cluster(3)), 0.0)
+    assert not state.frozen
+    while queue:
+        due = state.animation.steps.take(queue, state.live, real_now=0.0)
+        assert due, "a step waits for its animation"
+        state.fold(queue[:due], 0.0)
+        del queue[:due]
+
+
+def test_a_page_that_opens_during_a_pause_becomes_ready(tmp_path):
+    shown = {}
+    page = Page(
+        *(WATCH, 54, 28, len, len, lambda: None),
+        show=lambda changes: shown.update(json.loads(changes)),
+        progress_file=tmp_path / "progress.json",
+    )
+    page.paused()
+    deadline = time.monotonic() + DEADLINE
+    while "ready" not in shown:
+        assert time.monotonic() < deadline, shown
+        time.sleep(page.turn() / 1000)
+    page.act("quit", "")
+    while page.turn() >= 0:
+        assert time.monotonic() < deadline
+    page.loop.close()
