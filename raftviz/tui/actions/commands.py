@@ -179,11 +179,8 @@ class CommandRunner:
                 return
             case _ if isinstance(command, ScriptCommand):
                 self._answers.refuse(text, "only for scripts and lessons: raftviz run FILE")
-            case ShowStatus() if self._state.shown.conceals or lesson.hidden & STATUS_PARTS:
-                self._answers.refuse(text, "status would show what this step of the lesson hides")
-                return
-            case ShowLinks() if self._state.shown.conceals:
-                self._answers.refuse(text, LINKS_ARE_CONCEALED)
+            case _ if reason := self._refusal_to_show(command):
+                self._answers.refuse(text, reason)
                 return
             case _ if (guide := self._panels.lesson) and (reason := guide.refusal(command)):
                 self._answers.refuse(text, reason)
@@ -192,6 +189,16 @@ class CommandRunner:
                 self._start_in_lab(line, then)
                 return
         then()
+
+    def _refusal_to_show(self, command: object) -> str:
+        """Return the refusal of a command whose answer has what a lesson hides; else nothing."""
+        conceals = self._state.shown.conceals
+        match command:
+            case ShowStatus() if conceals or self._state.lesson.hidden & STATUS_PARTS:
+                return "status would show what this step of the lesson hides"
+            case ShowLinks() if conceals:
+                return LINKS_ARE_CONCEALED
+        return ""
 
     @property
     def _notice_of_past(self) -> str:
