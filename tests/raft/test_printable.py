@@ -2,14 +2,16 @@
 
 from __future__ import annotations
 
+import re
 import unicodedata
 
 import pytest
 from hypothesis import example, given
 from hypothesis import strategies as st
 
-from raft.printable import MAX_MARKS, exact, printable
+from raft.printable import MAX_MARKS, abridged, exact, printable
 from tests.support.cases import only
+from tests.support.texts import FAMILY, SCOTLAND, TEXTS, each_text
 
 ANY_TEXT = st.text(st.characters(exclude_categories=()))
 NASTY = st.text(
@@ -17,11 +19,16 @@ NASTY = st.text(
         "ab\\ \x00\x07\x1b\x7f\x85\x9b\u0301\u200e\u202e\u2066\u2028\ud800\ue000\ufe0f…◌"
     )
 )
+SPELLED = st.lists(
+    st.sampled_from([*"a1 \\\x1b\u200c\u200d\ufe0f\u20e3\u094d\u0600\U000e0100❤💻कم葛", SCOTLAND])
+).map("".join)
 FORBIDDEN_CATEGORIES = {"Cc", "Cf", "Cs", "Co", "Cn", "Zl", "Zp"}
+RESERVED_FOR_EMOJI = re.compile("[\U0001f6d8-\U0001f6df\U0001fa70-\U0001faff]")
 
 
 def is_safe(text: str) -> bool:
-    return all(unicodedata.category(character) not in FORBIDDEN_CATEGORIES for character in text)
+    rest = RESERVED_FOR_EMOJI.sub("", text)
+    return all(unicodedata.category(character) not in FORBIDDEN_CATEGORIES for character in rest)
 
 
 @pytest.mark.thorough
@@ -34,13 +41,13 @@ def test_no_control_character_survives(value: str | bytes, limit: int | None) ->
     shown.encode("utf-8")
 
 
-@given(NASTY | ANY_TEXT | st.binary(), st.none() | st.integers(0, 30))
+@given(NASTY | SPELLED | ANY_TEXT | st.binary(), st.none() | st.integers(0, 30))
 def test_printable_is_idempotent(value: str | bytes, limit: int | None) -> None:
     once = printable(value, limit)
     assert printable(once, limit) == once
 
 
-@given(NASTY | ANY_TEXT, st.integers(0, 30))
+@given(NASTY | SPELLED | ANY_TEXT, st.integers(0, 30))
 def test_the_limit_holds_and_what_was_cut_is_marked(value: str, limit: int) -> None:
     whole, short = printable(value), printable(value, limit)
     assert len(short) <= limit
@@ -82,6 +89,46 @@ def test_by_example(value: str | bytes, shown: str) -> None:
     assert printable(value) == shown
 
 
+@each_text
+def test_emoji_and_words_keep_their_spelling(text: str) -> None:
+    assert printable(text) == text
+    assert exact(text.encode(), keeps_spelling=True) == text
+
+
+@each_text
+def test_a_cut_leaves_no_joiner_or_selector_by_itself(text: str) -> None:
+    for limit in range(2, len(text)):
+        for short in (printable(text, limit), abridged(text, limit)):
+            assert printable(short) == short
+
+
+def test_a_cut_takes_all_of_an_emoji_or_nothing() -> None:
+    assert printable(f"a{FAMILY}b", len(FAMILY)) == "a…"
+
+
+@pytest.mark.parametrize(
+    ("value", "shown"),
+    [
+        ("a\u200db\u200cc\ufe0f1\ufe0f", r"a\u200db\u200cc\ufe0f1\ufe0f"),
+        ("\u200d💻\u200d", r"\u200d💻\u200d"),
+        ("💻\u200dx", r"💻\u200dx"),
+        ("❤\ufe0f\ufe0f", "❤\ufe0f" + r"\ufe0f"),
+        ("م\u200c\u200c", "م\u200c" + r"\u200c"),
+        ("م\u202e\u200f", "م" + r"\u202e\u200f"),
+        ("💻\U000e0100", r"💻\U000e0100"),
+        ("🏴\U000e0068\U000e0069\U000e007f", r"🏴\U000e0068\U000e0069\U000e007f"),
+        (f"{SCOTLAND}\U000e0061", SCOTLAND + r"\U000e0061"),
+    ],
+    ids=ascii,
+)
+def test_a_joiner_or_selector_that_spells_nothing_is_escaped(value: str, shown: str) -> None:
+    assert printable(value) == shown
+
+
+def test_joiners_make_no_room_for_more_marks() -> None:
+    assert printable("क" + "\u200d\u094d" * 50).startswith("क\u200d\u094d\\u200d")
+
+
 def test_marks_piled_high_are_capped() -> None:
     assert printable("z" + "\u0301" * 500 + "!") == "z" + "\u0301" * MAX_MARKS + "…!"
 
@@ -98,6 +145,17 @@ def test_exact_text_is_safe_and_can_be_read_back(value):
         text = exact(value, encoding)
         assert printable(text) == text
         assert text.encode(encoding).decode("unicode_escape").encode("latin-1") == value
+
+
+@given(SPELLED.map(str.encode))
+def test_exact_text_for_people_is_safe_and_can_be_read_back(value):
+    text = exact(value, keeps_spelling=True)
+    assert printable(text) == text
+    assert text.encode().decode("unicode_escape").encode("latin-1") == value
+
+
+def test_exact_text_for_programs_has_nothing_invisible():
+    assert exact(TEXTS["heart"].encode()) == r"I ❤\xef\xb8\x8f Raft"
 
 
 def test_exact_text_keeps_what_is_readable():

@@ -92,6 +92,19 @@ async def test_cas_append_incr_scan(alone: RealCluster) -> None:
     assert await said("get", "--", "--") == (0, "new")
 
 
+async def test_a_terminal_gets_words_as_they_are_spelled_and_a_pipe_nothing_invisible(
+    alone: RealCluster, capsys: pytest.CaptureFixture[str], monkeypatch: pytest.MonkeyPatch
+) -> None:
+    value = "❤\ufe0f می\u200cروم \u202e"
+    await alone.command("put", "w", value)
+    assert (await alone.command("get", "w")).out.decode() == value
+    piped = (await alone.command("scan")).out.decode()
+    assert piped == "w\t" + r"❤\xef\xb8\x8f می\xe2\x80\x8cروم \xe2\x80\xae" + "\n"
+    monkeypatch.setattr(sys.stdout, "isatty", lambda: True)
+    await client_commands.get(alone.raft, DEADLINE, b"w", Consistency.LINEARIZABLE)
+    assert capsys.readouterr().out == value.replace("\u202e", r"\xe2\x80\xae") + "\n"
+
+
 async def test_a_scan_is_printed_page_after_page(
     alone: RealCluster, capsys: pytest.CaptureFixture[str]
 ) -> None:
