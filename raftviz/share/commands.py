@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import re
 import time
 from collections.abc import Awaitable, Callable
 
@@ -20,6 +21,7 @@ MIN_INTERVAL = 0.5
 It applies to all of them together, so that the audience can follow each command."""
 MAX_IN_FLIGHT = 8
 NOT_HANDED_OVER = "the teacher has not handed the cluster over"
+_CONTROL = re.compile(r"[\x00-\x1f\x7f-\x9f\u2028\u2029]")
 
 ALLOWED = ServerCommand | NetworkCommand | MessageCommand | KeyCommand
 """The command types that a guest (a browser watching the screen) may send. None of them touches the
@@ -44,7 +46,7 @@ class GuestCommands:
         if time.monotonic() < self._next or self._in_flight >= MAX_IN_FLIGHT:
             return Answer(False, "another guest was faster; try again in a moment")
         self._next = time.monotonic() + MIN_INTERVAL
-        if not text.isprintable():  # with a line break it would be a script
+        if _CONTROL.search(text):  # with a line break it would be a script
             return Answer(False, "expected one line of text")
         try:
             command = cmd.parse(text)
