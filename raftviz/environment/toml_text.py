@@ -8,7 +8,7 @@ from __future__ import annotations
 import re
 from collections.abc import Mapping
 
-from raft.printable import printable
+from raft.printable import printable_forms
 
 _BARE_KEY = re.compile(r"[A-Za-z0-9_-]+")
 _ESCAPES = {'"': '\\"', "\\": "\\\\", "\n": "\\n", "\r": "\\r", "\t": "\\t"}
@@ -39,11 +39,10 @@ def _key(key: str) -> str:
 
 
 def _string(text: str) -> str:
-    return f'"{"".join(map(_character, text))}"'
+    return f'"{"".join(map(_character, text, printable_forms(text)))}"'
 
 
-def _character(character: str) -> str:
+def _character(character: str, shown: str) -> str:
     if character in _ESCAPES:
         return _ESCAPES[character]
-    is_visible = character.isprintable() and character in printable(character)
-    return character if is_visible else f"\\U{ord(character):08x}"
+    return character if character == shown else f"\\U{ord(character):08x}"

@@ -116,7 +116,9 @@ def _received(message: PeerMessage) -> list[str]:
     if not isinstance(message, JsonMessage):
         return []
     fields = (
-        printable(f"{name}={json.dumps(value, separators=(',', ':'))}", MAX_FIELD)
+        printable(
+            f"{name}={json.dumps(value, ensure_ascii=False, separators=(',', ':'))}", MAX_FIELD
+        )
         for name, value in own_fields(message).items()
     )
     head = f"S{message.dst} receives {message.kind} from S{message.src}"

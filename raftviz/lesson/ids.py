@@ -9,6 +9,8 @@ from functools import cache
 from importlib.resources import files
 from itertools import count
 
+from raftviz.model.text.typography import without_zero_width
+
 MAX_ID = 60
 ID = re.compile(r"[a-z][a-z0-9]*(?:-[a-z0-9]+)*")
 """The form of an id that a lesson states. It starts with a letter, unlike a step's number."""
@@ -20,7 +22,8 @@ def derive_ids(titles: Iterable[str]) -> list[str]:
     """Return a distinct id for each title, for a lesson that states no ids."""
     ids: list[str] = []
     for title in titles:
-        stem = "-".join(re.findall(r"[^\W_]+", title.lower()))[:MAX_ID].rstrip("-")
+        words = re.findall(r"[^\W_]+", without_zero_width(title).lower())
+        stem = "-".join(words)[:MAX_ID].rstrip("-")
         if not stem[:1].isalpha():
             stem = f"step-{stem}".rstrip("-")
         candidates = (stem if n == 1 else f"{stem}-{n}" for n in count(1))

@@ -274,7 +274,10 @@ def changed_index(
 
 def change_text(old: Entry, new: Entry) -> str:
     """Return "from OP to OP" for two reported entries. Long ops are cut around their difference."""
-    ops = [json.dumps(reported_op(entry), separators=(",", ":")) for entry in (old, new)]
+    ops = [
+        json.dumps(reported_op(entry), ensure_ascii=False, separators=(",", ":"))
+        for entry in (old, new)
+    ]
     differs = next((at for at, (a, b) in enumerate(zip(*ops, strict=False)) if a != b), 0)
     start = max(differs - 50, 0)
     ellipsis = "…" if start else ""

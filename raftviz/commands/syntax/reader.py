@@ -14,7 +14,7 @@ from typing import NoReturn, TypeVar
 
 from raft.core.messages import ServerId
 from raft.core.value import value
-from raft.printable import printable
+from raft.printable import printable, printable_forms
 from raftviz.commands.syntax.quantities import (
     BYTES_PER_SECOND,
     FACTOR,
@@ -296,7 +296,7 @@ class Reader:
     def path(self, expected: str) -> bytes:
         """Consume a path: a word, except that the backslashes of a quoted Windows path stay."""
         match = _WINDOWS_PATH.match(self._typed, self._position)
-        if match is None or not match[2].isprintable():
+        if match is None or not (match[2].isprintable() or printable(match[2]) == match[2]):
             return self.word(expected).value
         self._move_to(match.end())
         return match[2].encode()
@@ -640,12 +640,12 @@ def format_quoted(value: bytes) -> str:
 
 
 def _in_quotes(text: str) -> str:
-    return "'" + "".join(map(_quoted_character, text)) + "'"
+    return "'" + "".join(map(_quoted_character, text, printable_forms(text))) + "'"
 
 
-def _quoted_character(character: str) -> str:
+def _quoted_character(character: str, shown: str) -> str:
     if character in "'\\":
         return "\\" + character
-    if character == printable(character):
+    if character == shown:
         return character
     return "".join(f"\\x{byte:02x}" for byte in character.encode("utf-8", "surrogateescape"))

@@ -27,7 +27,7 @@ def undrawable_character(figure: LogsFigure, render: Callable[[str], bytes]) -> 
     labels = "".join(printable(row.label) for row in figure.rows)
     samples = {"DIGIT": "1"}
     for character in labels:
-        if not character.isascii() and not character.isspace():
+        if not character.isascii() and not character.isspace() and _has_glyph(character):
             script, _, _ = unicodedata.name(character, "").partition(" ")
             samples.setdefault(script, character)
     missing = render(_specimen(_IN_NO_FONT))
@@ -68,6 +68,11 @@ def _may_lack_font(character: str) -> bool:
     is_in_every_font = bool(character.encode("cp1252", "ignore"))
     if is_in_every_font or character in OUTLINES:
         return False
+    return _has_glyph(character)
+
+
+def _has_glyph(character: str) -> bool:
+    """Return whether a character is drawn by itself, unlike a control, a joiner or a selector."""
     is_escaped = not printable(character).endswith(character)
     return character.isprintable() and not is_escaped
 

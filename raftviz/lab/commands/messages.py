@@ -168,7 +168,7 @@ def _bytes(flight: Delivery) -> str:
         lines.append(f"      … and {WORD * (len(words) - MAX_WORDS):,} bytes more")
     if flight.message is not None:
         text = message_json(flight.message)
-        lines.append(f"as JSON {len(text)} bytes: {text[:MAX_JSON]}")
+        lines.append(f"as JSON {len(text.encode())} bytes: {text[:MAX_JSON]}")
     return "\n".join(lines)
 
 

@@ -66,7 +66,7 @@ def message_json(message: PeerMessage) -> str:
     plain = _parts(message)
     for entry in plain.get("entries", ()):
         del entry["kind"], entry["data"]
-    return json.dumps(plain, separators=(",", ":"))
+    return printable(json.dumps(plain, ensure_ascii=False, separators=(",", ":")))
 
 
 def _plain(value: Any) -> Any:

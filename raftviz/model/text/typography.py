@@ -4,11 +4,13 @@ from __future__ import annotations
 
 import re
 
+from raft.printable import JOINER, NON_JOINER, is_spelling
+
 INVISIBLE = (
     "\u00ad\u061c\u200b\u200e\u200f\u202a\u202b\u202c\u202d\u2060\u2066\u2067\u2068\u2069\ufeff"
 )
 """The invisible characters that copied text may contain, such as soft hyphens and bidi marks."""
-JOINERS = "\u200c\u200d"
+JOINERS = NON_JOINER + JOINER
 """The zero-width non-joiner and joiner.
 
 They are invisible, but belong to the spelling of emoji and of Persian and Indic words.
@@ -75,7 +77,16 @@ def normalize(line: str) -> str:
 
 def visible(prose: str) -> str:
     """Return prose without the tabs and zero-width characters that a screen would show escaped."""
-    return _HIDDEN.sub("", prose).expandtabs(4)
+
+    def if_spelling(hidden: re.Match[str]) -> str:
+        return hidden[0] if is_spelling(prose, hidden.start()) else ""
+
+    return _HIDDEN.sub(if_spelling, prose).expandtabs(4)
+
+
+def without_zero_width(text: str) -> str:
+    """Return a text without zero-width characters, even those that spell an emoji or a word."""
+    return _HIDDEN.sub("", text)
 
 
 def _unquoted(text: str) -> str:
