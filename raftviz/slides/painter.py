@@ -19,6 +19,7 @@ from raftviz.export.figure.drawing import FONTS, FigureColours, figure_svg
 from raftviz.export.figure.fonts import font_warning, undrawable_character
 from raftviz.slides.clips import SlidesError
 from raftviz.slides.shots import Shot
+from raftviz.tui.draw.graphemes import graphemes
 from raftviz.tui.draw.theme import THEMES, Palette, mix
 from raftviz.tui.output import svg
 from raftviz.tui.output.screenshot import png_of
@@ -93,7 +94,6 @@ class SlidePainter:
 
     def _render_text(self, text: str, height: int, largest: int, weight: str) -> Image.Image:
         """Return a text in the largest size that fits. Blank space is slow, and is left out."""
-        text = text.replace("\N{VARIATION SELECTOR-16}", "")  # it follows many emoji
         size, lines = _fitted(printable(text), height, largest, weight)
         columns = max(map(cell_len, lines))
         used_width = min(WIDTH, round(MARGIN + columns * size * WIDEST_CHARACTER))
@@ -193,14 +193,8 @@ def _fitted(text: str, height: int, largest: int, weight: str) -> tuple[int, lis
 
 @lru_cache(maxsize=4096)
 def _cells(segment: Segment) -> tuple[Segment, ...]:
-    """Split a segment into its characters, each with its combining marks."""
-    characters: list[str] = []
-    for character in segment.text:
-        if characters and not cell_len(character):
-            characters[-1] += character
-        else:
-            characters.append(character)
-    return tuple(Segment(character, segment.style) for character in characters)
+    """Split a segment into its graphemes."""
+    return tuple(Segment(grapheme, segment.style) for grapheme in graphemes(segment.text))
 
 
 def _render(document: str, zoom: float) -> Image.Image:

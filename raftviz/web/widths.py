@@ -8,15 +8,15 @@ from __future__ import annotations
 
 import json
 
-from rich._unicode_data import load
+from raftviz.tui.draw.graphemes import cell_table
 
 TABLE = "width-table.js"
 """The name of the module that ``page/widths.js`` imports."""
 
 
 def table_module() -> bytes:
-    """Return the source of the JavaScript module with Rich's widths."""
-    table = load("latest")  # the page has no UNICODE_VERSION, whatever the build's environment has
+    """Return the source of the JavaScript module with the explorer's widths."""
+    table = cell_table("latest")  # the page has no UNICODE_VERSION, even if the build has one
     exports = {"RANGES": table.widths, "WIDE_AS_EMOJI": sorted(map(ord, table.narrow_to_wide))}
     lines = (
         f"export const {name} = {json.dumps(value, separators=(',', ':'))};\n"

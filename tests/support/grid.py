@@ -52,7 +52,7 @@ class Grid:
         while len(self.rows) <= self._y:
             self.rows.append([])
         row = self.rows[self._y]
-        row += [(" ", "")] * (self._x + cell_len(text) - len(row))
+        row += [(" ", "")] * (self._x + sum(map(cell_len, text)) - len(row))
         ground = "".join(GROUND.findall(self._style))
         for glyph in text:
             width = cell_len(glyph)

@@ -2,27 +2,22 @@
 
 from __future__ import annotations
 
-import re
-import unicodedata
 from collections.abc import Callable
 
 from textual import events
 from textual.suggester import Suggester
-from textual.widgets import Input
 
-from raft.printable import printable
 from raftviz.commands import language
 from raftviz.commands.language import CommandText
 from raftviz.commands.syntax.reader import MAX_LENGTH, CommandError
 from raftviz.commands.syntax.tables import folded, takes_table
 from raftviz.model.text.prefixes import common_prefix
-from raftviz.model.text.typography import JOINERS
+from raftviz.tui.output.verbatim_input import VerbatimInput
 
 MAX_HISTORY = 200
-_WITHOUT_JOINERS = re.compile(f"[^{JOINERS}]+")
 
 
-class CommandLine(Input):
+class CommandLine(VerbatimInput):
     """The input for commands. It is hidden until opened."""
 
     def __init__(
@@ -62,10 +57,6 @@ class CommandLine(Input):
         """Replace the typed text with a proposal."""
         self.value = text
         self.cursor_position = len(text)
-
-    def validate_value(self, value: str) -> str:
-        """Escape the control characters that pasted text may contain, but keep the joiners."""
-        return _WITHOUT_JOINERS.sub(_printable_part, value)
 
     def paste(self, text: str) -> bool:
         """Insert the first line of ``text``, and queue the others.
@@ -118,14 +109,12 @@ class CommandLine(Input):
         self._history = [*self._history, text][-MAX_HISTORY:]
 
     async def on_key(self, event: events.Key) -> None:
-        """Browse the history with the up and down keys, and type what ``Input`` would drop."""
+        """Browse the history with the up and down keys."""
         match event.key:
             case "up":
                 self._browse(-1)
             case "down":
                 self._browse(1)
-            case _ if event.character and _is_unprintable_text(event.character):
-                self.replace(event.character, *self.selection)
             case _:
                 return
         event.prevent_default()
@@ -165,23 +154,7 @@ class _Completer(Suggester):
         return found[0] if found else None
 
 
-def _printable_part(part: re.Match[str]) -> str:
-    """Return ``printable`` for a part of the line. After a joiner, it may begin with a mark."""
-    base = " " if part.start() > 0 else ""  # a mark without a base would get a dotted circle
-    return printable(base + part[0]).removeprefix(base)
-
-
-def _is_unprintable_text(character: str) -> bool:
-    """Return whether a character is text, although Python does not call it printable.
-
-    These are the joiners, and spaces such as the ideographic one of Japanese.
-    """
-    if len(character) != 1 or character.isprintable():
-        return False
-    return character in JOINERS or unicodedata.category(character) == "Zs"
-
-
 def _command(line: str) -> str:
     """Return a pasted command as one line, without the colon that opens the command line."""
-    command = line.strip().removeprefix(":")
-    return folded(command) if "\n" in command else command
+    command = line.lstrip().removeprefix(":")
+    return folded(command.rstrip()) if "\n" in command else command

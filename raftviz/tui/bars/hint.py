@@ -11,6 +11,7 @@ from raftviz.commands.availability import available
 from raftviz.commands.groups import COMMAND_GROUPS, INTERACTIVE_GROUPS
 from raftviz.commands.syntax.reader import CommandError
 from raftviz.tui.draw.canvas import Canvas, Piece, width_of
+from raftviz.tui.draw.wrapping import wrap
 from raftviz.tui.scene.offers.proposals import Proposal, proposals
 from raftviz.tui.widgets.panel import Panel
 
@@ -120,7 +121,7 @@ class Hint(Panel):
         palette = self.state.palette
         lines = [
             [(f"  {line}", palette.fill_error)]
-            for line in textwrap.wrap(f"× {error.reason}", _text_width(width))
+            for line in wrap(f"× {error.reason}", _text_width(width))
         ]
         plain = palette.fill_panel
         nearest = (error.nearest, palette.fill_key)

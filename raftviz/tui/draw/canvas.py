@@ -20,6 +20,7 @@ from textual.geometry import Size
 from textual.strip import Strip
 
 from raft.printable import printable
+from raftviz.tui.draw.graphemes import graphemes
 
 Row = tuple[list[str], list[Style]]
 """The content of each cell of a row, and the style of each cell."""
@@ -39,24 +40,19 @@ class Span(NamedTuple):
 
 @lru_cache(maxsize=8192)
 def cells_of(text: str) -> tuple[str, ...]:
-    """Return the content of each cell. The second cell of a wide character is empty.
+    """Return the content of each cell: a grapheme, or nothing in the second cell of a wide one.
 
-    A zero-width mark joins the preceding character, or a blank if there is none.
+    A zero-width character at the start joins a blank.
     """
     if text.isascii() and text.isprintable():
         return tuple(text)
     cells: list[str] = []
-    for character in printable(text):
-        width = cell_len(character)
-        if width == 1:
-            cells.append(character)
-        elif width > 1:
-            cells += (character, "")
-        elif cells:
-            follows_wide = cells[-1] == ""
-            cells[-2 if follows_wide else -1] += character
+    for grapheme in graphemes(printable(text)):
+        width = cell_len(grapheme)
+        if width > 1:
+            cells += (grapheme, "")
         else:
-            cells.append(" " + character)
+            cells.append(grapheme if width else " " + grapheme)
     return tuple(cells)
 
 
@@ -259,7 +255,8 @@ def _changes(y: int, row: Row, old: Row) -> Iterator[Span]:
             if end > start:
                 yield Span(start, y, "".join(chars[start:end]), styles[start])
             start = x
-        end = x + 1
+        is_wide = x + 1 < len(chars) and not chars[x + 1]
+        end = x + 2 if is_wide else x + 1
     if end > start:
         yield Span(start, y, "".join(chars[start:end]), styles[start])
 

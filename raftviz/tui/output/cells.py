@@ -20,6 +20,7 @@ from textual.strip import Strip
 from textual.widget import Widget
 
 from raftviz.tui.draw.canvas import Span, width_of
+from raftviz.tui.output.alignment import may_overflow
 
 
 def write(widget: Widget, runs: Sequence[Span]) -> None:
@@ -43,6 +44,7 @@ def writable(widget: Widget, changes: Iterable[Span]) -> list[Span]:
 
     Covered spans are dropped: Textual draws them when they are uncovered. Partly covered spans are
     left to the compositor, as are all spans during a batch update or below another screen.
+    The compositor also redraws each row in which a span may overflow, from left to right.
     """
     app = widget.app
     if app.screen is not widget.screen or app._batch_count:
@@ -50,6 +52,9 @@ def writable(widget: Widget, changes: Iterable[Span]) -> list[Span]:
         return []
     origin = widget.content_region.offset
     runs = [Span(x + origin.x, y + origin.y, text, style) for x, y, text, style in changes]
+    for y in {run.y for run in runs if may_overflow(run.text)}:
+        widget.refresh(Region(0, y - origin.y, widget.size.width, 1))
+        widget.screen.refresh(Region(0, y, widget.screen.size.width, 1))
     in_front = _above(widget)
     if not in_front:
         return runs

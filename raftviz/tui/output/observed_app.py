@@ -5,12 +5,15 @@ from __future__ import annotations
 from typing import Any
 
 from rich.console import RenderableType
+from textual._compositor import CompositorUpdate
 from textual.app import App
 from textual.screen import Screen
 
+from raftviz.tui.output.alignment import AlignedUpdate
+
 
 class ObservedApp(App[None]):
-    """Passes every screen update to ``observe_update`` before writing it to the terminal."""
+    """Passes every screen update to ``observe_update`` before writing it, ``aligned``."""
 
     def observe_update(self, update: RenderableType) -> None:
         """Receive an update. Subclasses override this."""
@@ -20,4 +23,7 @@ class ObservedApp(App[None]):
         # discards those of a screen that is not on top.
         if renderable is not None and not self._batch_count and screen.is_active:
             self.observe_update(renderable)
-        super()._display(screen, renderable)
+        written: Any = renderable
+        if isinstance(written, CompositorUpdate):
+            written = AlignedUpdate(written)
+        super()._display(screen, written)

@@ -19,6 +19,8 @@ from rich.cells import cell_len
 from rich.segment import Segment
 from rich.style import Style
 
+from raftviz.tui.draw.graphemes import graphemes
+
 Rows = Sequence[Sequence[Segment]]
 """The rows of a screen. Each segment has a foreground and a background colour."""
 
@@ -61,9 +63,11 @@ class _Strokes(NamedTuple):
 _PIECE = re.compile(
     r"[!-~]+(?: [!-~]+)*"  # ASCII words with single spaces between them
     r"|([─━█▀▄])\1*"  # a run of one character that joins its neighbours
-    r"|\S[\u0300-\u036f\ufe0f]*"  # any other character, with its combining marks
+    r"|\S"  # any other grapheme
 )
 """The text that becomes one shape."""
+_COMPOSED = "\ufffd"
+"""Stands for a grapheme of several code points, while the pieces are found."""
 _QUADRANTS = {
     "UPPER LEFT": _Area(0, 0, 4, 8),
     "UPPER RIGHT": _Area(4, 0, 4, 8),
@@ -162,9 +166,12 @@ def _segment_shapes(text: str, style: Style, x: int, y: int, background: str) ->
         yield Shape("paper", paper, _rectangle(x, y, WIDTH * cell_len(text), HEIGHT))
     if style.underline:
         yield Shape("block", ink, _rectangle(x, y + UNDERLINE_TOP, WIDTH * cell_len(text), 1))
-    for piece in _PIECE.finditer(text):
-        left = x + WIDTH * cell_len(text[: piece.start()])
-        yield _glyphs(piece.group(), left, y, ink, bold=bool(style.bold))
+    parts = graphemes(text)
+    outline = "".join(part if len(part) == 1 else _COMPOSED for part in parts)
+    for piece in _PIECE.finditer(outline):
+        left = x + WIDTH * cell_len("".join(parts[: piece.start()]))
+        glyphs = "".join(parts[piece.start() : piece.end()])
+        yield _glyphs(glyphs, left, y, ink, bold=bool(style.bold))
 
 
 def _rectangle(x: int, y: int, width: int, height: int) -> str:

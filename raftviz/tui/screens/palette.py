@@ -8,6 +8,7 @@ from itertools import islice
 from typing import TYPE_CHECKING, ClassVar, NamedTuple, Protocol
 
 from rich.text import Text
+from textual.app import ComposeResult
 from textual.binding import Binding, BindingType
 from textual.command import CommandInput, CommandList, CommandPalette, Hit, Hits, Provider
 from textual.fuzzy import FuzzySearch
@@ -21,6 +22,7 @@ from raftviz.commands.syntax.spec import CommandSpec, Scope
 from raftviz.recording.path_guard import PathGuard
 from raftviz.tui.draw.arrangement import LAYOUTS
 from raftviz.tui.draw.theme import Palette
+from raftviz.tui.output.verbatim_input import VerbatimInput
 from raftviz.tui.scene.offers.menus import OfCluster, OfServer, Topic, menu_of
 from raftviz.tui.screens.dialog import Dialog
 from raftviz.tui.state.keys import Key, by_topic
@@ -154,6 +156,10 @@ def _command_entries(
         yield entry(f"{spec.name} {TYPED}", spec.summary, begin)
 
 
+class _Query(CommandInput, VerbatimInput):
+    """The field for the query, which may be a command with a value in any script."""
+
+
 class PaletteScreen(CommandPalette, Dialog):
     """Lists the matching ``entries``, and below them the results of the search for Raft topics.
 
@@ -209,6 +215,12 @@ class PaletteScreen(CommandPalette, Dialog):
         self._fuzzy = FuzzySearch()
         self._topics = topics
         self._listed_query = ""
+
+    def compose(self) -> ComposeResult:
+        """Yield Textual's widgets, but our own field."""
+        for widget in super().compose():
+            is_field = isinstance(widget, CommandInput)
+            yield _Query(placeholder=PLACEHOLDER, select_on_focus=False) if is_field else widget
 
     def is_private(self, paths: PathGuard) -> bool:
         return True  # the query may be a command with a file's name

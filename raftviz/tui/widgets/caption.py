@@ -3,13 +3,13 @@
 from __future__ import annotations
 
 from functools import lru_cache
-from textwrap import wrap
 
 from textual.geometry import Offset
 
 from raftviz.explain.news.own_machine import problem_of_machine
 from raftviz.explain.statement import Statement
 from raftviz.tui.draw.canvas import Canvas, width_of
+from raftviz.tui.draw.wrapping import wrap
 from raftviz.tui.widgets.panel import Panel
 
 TEXT_COLUMN = 3

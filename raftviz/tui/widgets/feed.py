@@ -6,10 +6,8 @@ from bisect import bisect_left
 from collections.abc import Sequence
 from functools import lru_cache
 from itertools import accumulate, islice
-from textwrap import wrap
 from typing import NamedTuple, assert_never
 
-from rich.cells import chop_cells
 from rich.style import Style
 from rich.text import Text
 from textual.geometry import Offset
@@ -22,6 +20,7 @@ from raftviz.model.screen_parts import ScreenPart
 from raftviz.script.example import Example
 from raftviz.tui.draw.canvas import Canvas, clip, width_of
 from raftviz.tui.draw.theme import Palette
+from raftviz.tui.draw.wrapping import wrap
 from raftviz.tui.state.feed import FeedFilter, FeedLine, on_screen
 from raftviz.tui.state.machinery import is_machinery
 from raftviz.tui.widgets.panel import MIN_WRAP, NOTE_MARGINS, Panel, draw_note
@@ -328,7 +327,7 @@ def _parts_of(line: FeedLine, width: int, example: Example, *, is_whole: bool) -
 @lru_cache(maxsize=1024)
 def _verbatim_parts(sentence: Sentence, width: int, is_whole: bool) -> list[_Part]:
     """Wrap a line that a server printed, to at most ``PRINTED_ROWS`` unless ``is_whole``."""
-    rows = [piece for row in wrap(sentence.text, width) for piece in chop_cells(row, width)]
+    rows = wrap(sentence.text, width)
     if not is_whole and len(rows) > PRINTED_ROWS:
         last = PRINTED_ROWS - 1
         rows = [*rows[:last], clip(" ".join(rows[last:]), width)]

@@ -2,10 +2,9 @@
 
 from __future__ import annotations
 
-from textwrap import wrap
-
 from raft.printable import printable
 from raftviz.tui.draw.canvas import Canvas
+from raftviz.tui.draw.wrapping import wrap
 from raftviz.tui.widgets.panel import MIN_WRAP, Panel
 
 

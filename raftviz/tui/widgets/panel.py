@@ -4,7 +4,6 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 from dataclasses import dataclass
-from textwrap import wrap
 from typing import ClassVar, NamedTuple
 
 from rich.style import Style
@@ -18,6 +17,7 @@ from textual.widget import Widget
 from raft.core.messages import ServerId
 from raftviz.model.screen_parts import ScreenPart
 from raftviz.tui.draw.canvas import Canvas, Span, clip, width_of
+from raftviz.tui.draw.wrapping import wrap
 from raftviz.tui.output.cells import clear_line_cache, writable, write
 from raftviz.tui.state.screen import ScreenState
 

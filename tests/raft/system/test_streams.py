@@ -13,7 +13,7 @@ from raft.system.streams import PLAIN, PLAIN_CELLS
 from tests.repository.test_borders import nodes
 from tests.support.paths import ROOT
 
-TABLES_OF_INPUT = {"printable.py", "typography.py", "shortcuts.py"}
+TABLES_OF_INPUT = {"printable.py", "typography.py", "shortcuts.py", "graphemes.py", "alignment.py"}
 ONLY_IN_INPUT = set("¡¿Ú′\ufffd\ufeff\xa0\uf0e0≠⩽⩾µμ’∅➔➜⟶🡪⋯✔✘＋－＝＠\ufe0f")
 """Characters that the readers of commands and files recognize, and that nothing draws."""
 ONLY_IN_IMAGES = set("⌊⌋\U000dfffd")

@@ -13,6 +13,7 @@ from raftviz.model.server.log import LogChange
 from raftviz.model.server_view import ServerView
 from raftviz.model.text.prefixes import common_prefix
 from raftviz.tui.draw.canvas import Piece, clip, width_of
+from raftviz.tui.draw.graphemes import grapheme_starts
 from raftviz.tui.scene.logs.labels import ranges
 from raftviz.tui.scene.logs.rows import Group
 from raftviz.tui.state.screen import ScreenState
@@ -157,7 +158,9 @@ def _from_difference(server: ServerView, key: bytes, rivals: list[bytes], room: 
     name = printable(key, room // 2)
     if len(f"{name}=") + shared + _MIN_DIFFERENCE <= room:
         return _pair_text(server, key, room)
-    rest = server.machine.kv[key].decode(errors="replace")[max(shared - _SHARED_LEAD, 0) :]
+    value = server.machine.kv[key].decode(errors="replace")
+    lead = max(shared - _SHARED_LEAD, 0)
+    rest = value[max(grapheme_starts(value[: lead + 1]), default=0) :]
     return f"{name}={'…' if shared > _SHARED_LEAD else ''}{printable(rest, room)}"
 
 

@@ -24,7 +24,7 @@ def test_every_symbol_of_the_picture_has_a_replacement():
 def test_the_width_of_any_drawn_text_is_kept(text):
     drawn = "".join(cells_of(text))
     assert to_ascii(drawn).isascii()
-    assert len(to_ascii(drawn)) == sum(map(cell_len, drawn))
+    assert len(to_ascii(drawn)) == cell_len(drawn)
 
 
 @pytest.mark.slow

@@ -16,8 +16,11 @@ from pathlib import Path
 import psutil
 import pytest
 
+from raftviz.tui.draw.canvas import width_of
+from raftviz.tui.output.alignment import aligned
 from tests.raftviz.tui.harness import NARROW, WIDE
 from tests.support.deadline import DEADLINE
+from tests.support.texts import TEXTS
 
 pytestmark = pytest.mark.skipif(shutil.which("tmux") is None, reason="there is no tmux")
 
@@ -42,7 +45,10 @@ class Terminal:
 
     def _tmux(self, *arguments: str) -> str:
         done = subprocess.run(
-            ["tmux", "-L", self._socket, *arguments], capture_output=True, text=True, check=True
+            ["tmux", "-u", "-L", self._socket, *arguments],
+            capture_output=True,
+            text=True,
+            check=True,
         )
         return done.stdout
 
@@ -98,6 +104,23 @@ def test_a_leader_is_killed_with_a_key_and_another_takes_over(terminal: Terminal
     terminal.until(lambda screen: "status 0" in screen)
     _, alive = psutil.wait_procs(running, timeout=DEADLINE)
     assert alive == []
+
+
+def test_what_follows_a_text_is_in_its_column_however_tmux_measures_it(tmp_path: Path) -> None:
+    output = tmp_path / "output"
+    rows = (
+        aligned(f"\x1b[{row};1H{text}<>") + f"\x1b[{row};{width_of(text) + 1}H|"
+        for row, text in enumerate(TEXTS.values(), 1)
+    )
+    output.write_text("".join(rows) + "\r\nend", encoding="utf-8")
+    terminal = Terminal(NARROW, command=f"cat {shlex.quote(str(output))}; sleep 600")
+    try:
+        lines = terminal.until(lambda screen: "end" in screen).splitlines()
+    finally:
+        terminal.close()
+    shown = dict(zip(TEXTS, lines, strict=False))
+    assert [line for line in shown.values() if not line.endswith("|>") or "<" in line] == []
+    assert "किताब" in shown["Hindi"], "no vowel sign is overwritten"
 
 
 def test_its_size_is_that_of_its_terminal_whatever_a_shell_exports() -> None:
