@@ -22,7 +22,12 @@ class CellPainter {
   static #DASHES = { "╌": 2, "╍": 2, "╎": 2, "╏": 2, "┄": 3, "┅": 3, "┆": 3, "┇": 3, "┈": 4, "┉": 4, "┊": 4, "┋": 4 };
   // The quadrants of U+2596 to U+259F: 1 is upper left, 2 upper right, 4 lower left, 8 lower right.
   static #QUADRANTS = [4, 8, 1, 13, 9, 7, 11, 2, 6, 14];
+  // The scripts whose letters change their order or shape within a phrase, such as Arabic and Devanagari.
+  static #SHAPED = /^[\u0590-\u109f\u1780-\u18af\ufb1d-\ufdff\ufe70-\ufefc]/;
 
+  #rows = []; // for each row, what its cells hold
+  #shapedRows = new Set(); // those that have such letters
+  #dueRows = new Set();
   #pen;
   #width;
   #height;
@@ -41,6 +46,45 @@ class CellPainter {
 
   // Paint one glyph, which covers "span" cells. "ink" and "back" are CSS colours.
   paint(column, row, glyph, span, ink, back, flags) {
+    const cell = { glyph, span, ink, back, flags };
+    (this.#rows[row] ??= [])[column] = cell;
+    if (CellPainter.#SHAPED.test(glyph)) this.#shapedRows.add(row);
+    if (!this.#shapedRows.has(row)) this.#draw(column, row, cell);
+    else if (!this.#dueRows.has(row)) {
+      this.#dueRows.add(row);
+      queueMicrotask(() => this.#drawRow(row)); // once the caller has painted all changed cells
+    }
+  }
+
+  // Draw a whole row, each phrase of a shaped script as one text.
+  #drawRow(row) {
+    const cells = this.#rows[row];
+    this.#dueRows.delete(row);
+    if (!cells.some(({ glyph }) => CellPainter.#SHAPED.test(glyph))) this.#shapedRows.delete(row);
+    for (let column = 0; column < cells.length;) {
+      const phrase = cells[column] && CellPainter.#phraseAt(cells, column);
+      if (phrase) this.#draw(column, row, phrase);
+      column += phrase?.span ?? 1;
+    }
+  }
+
+  // Return a cell, extended by the shaped letters of its style that follow, and single blanks between them.
+  static #phraseAt(cells, start) {
+    const phrase = { ...cells[start] };
+    const belongs = (cell) => cell && CellPainter.#SHAPED.test(cell.glyph)
+      && cell.ink === phrase.ink && cell.back === phrase.back && cell.flags === phrase.flags;
+    if (!belongs(phrase)) return phrase;
+    for (;;) {
+      const end = start + phrase.span;
+      const gap = cells[end]?.glyph === " " && cells[end].back === phrase.back ? " " : "";
+      const next = cells[end + gap.length];
+      if (!belongs(next)) return phrase;
+      phrase.glyph += gap + next.glyph;
+      phrase.span += gap.length + next.span;
+    }
+  }
+
+  #draw(column, row, { glyph, span, ink, back, flags }) {
     const pen = this.#pen;
     const [x, y, w, h] = [column * this.#width, row * this.#height, span * this.#width, this.#height];
     pen.fillStyle = back;

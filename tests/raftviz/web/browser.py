@@ -48,7 +48,7 @@ def drawn(words: str) -> str:
     The terminal has its first text one frame before the page uncovers it and accepts keys.
     """
     is_uncovered = "!document.querySelector('#screen[inert]')"
-    return f"({is_uncovered} && {ROWS}.some((row) => row.includes({words!r})))"
+    return f"({is_uncovered} && {ROWS}.some((row) => row.includes({json.dumps(words)})))"
 
 
 class Page(ABC):

@@ -12,6 +12,7 @@ from raftviz.tui.widgets.rule_source import text_of_rule
 from tests.raftviz.web import test_hands_on
 from tests.raftviz.web.browser import ROWS, browser, drawn
 from tests.raftviz.web.host import served
+from tests.support.texts import TEXTS
 
 pytestmark = test_hands_on.pytestmark
 
@@ -25,6 +26,15 @@ MEASURE = """async (texts) => {
     }
     await new Promise((done) => terminal.write("", done));
     return widths;
+}"""
+
+RECORD_PAINTED_TEXTS = """{
+    globalThis.painted = [];
+    const { fillText } = CanvasRenderingContext2D.prototype;
+    CanvasRenderingContext2D.prototype.fillText = function (text, ...rest) {
+        painted.push(text);
+        fillText.call(this, text, ...rest);
+    };
 }"""
 
 
@@ -46,10 +56,29 @@ def enter(page, command):
 
 def test_a_text_is_as_wide_as_rich_measures_it(page):
     characters = [chr(code) for code in range(0xA0, LAST_CODE, 7) if chr(code).isprintable()]
-    texts = [*SEQUENCES, *(f"a{character}" for character in characters)]
+    texts = [*SEQUENCES, *TEXTS.values(), *(f"a{character}" for character in characters)]
     widths = page.evaluate(f"({MEASURE})({json.dumps(texts)})")
     pairs = zip(texts, widths, strict=True)
     assert [(text, width) for text, width in pairs if width != cell_len(text)] == []
+
+
+def test_typed_and_pasted_text_is_stored_and_shown_as_it_is(page):
+    enter(page, "rate 1")
+    page.until(drawn("leader S"))
+    for number, text in enumerate(TEXTS.values()):
+        enter(page, f"put p{number} '{text}'")
+        page.until(drawn(f"p{number}={text}"))
+        keys = f":put t{number} '{text}'"
+        page.evaluate(f"terminal.input({json.dumps(keys)})")
+        page.press("Enter")
+        page.until(drawn(f"t{number}={text}"))
+
+
+def test_a_phrase_in_persian_or_hindi_is_painted_as_one_text(page):
+    page.evaluate(RECORD_PAINTED_TEXTS)
+    for text in (TEXTS["Persian"], TEXTS["Hindi"]):
+        page.evaluate(f"terminal.paste({json.dumps(f'put w {text} @1 ')})")
+        page.until(f"painted.includes({json.dumps(text)})")
 
 
 def test_why_shows_the_lines_of_a_rule_and_break_describes_it(page):
