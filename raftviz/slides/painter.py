@@ -19,7 +19,7 @@ from raftviz.export.figure.drawing import FONTS, FigureColours, figure_svg
 from raftviz.export.figure.fonts import font_warning, undrawable_character
 from raftviz.slides.clips import SlidesError
 from raftviz.slides.shots import Shot
-from raftviz.tui.draw.graphemes import graphemes
+from raftviz.tui.draw.graphemes import phrases
 from raftviz.tui.draw.theme import THEMES, Palette, mix
 from raftviz.tui.output import svg
 from raftviz.tui.output.screenshot import png_of
@@ -137,7 +137,8 @@ class SlidePainter:
 
     def _add_tiles(self, cells: list[Segment], width: int, height: int) -> None:
         """Render characters on one sheet, with a blank row above each, and cut them out."""
-        blank = [Segment("  ")]
+        widest = max(cell.cell_length for cell in cells)
+        blank = [Segment(" " * max(widest, 2))]  # the first row sets the width of the sheet
         rows = [row for cell in cells for row in (blank, [cell])]
         zoom = width / svg.WIDTH
         sheet = _render(svg.encode(rows, self._colours.background), zoom)
@@ -193,8 +194,8 @@ def _fitted(text: str, height: int, largest: int, weight: str) -> tuple[int, lis
 
 @lru_cache(maxsize=4096)
 def _cells(segment: Segment) -> tuple[Segment, ...]:
-    """Split a segment into its graphemes."""
-    return tuple(Segment(grapheme, segment.style) for grapheme in graphemes(segment.text))
+    """Split a segment into the parts that a font draws as one."""
+    return tuple(Segment(part, segment.style) for part in phrases(segment.text))
 
 
 def _render(document: str, zoom: float) -> Image.Image:

@@ -17,7 +17,7 @@ from rich import cells
 from rich._unicode_data import load
 from rich.cells import CellTable, cell_len
 
-from raft.printable import JOINER
+from raft.printable import JOINER, is_of_joining_script
 
 _LAST_SPACING_MARK = 0x1FFFF
 """The planes after this code point have no spacing marks."""
@@ -42,6 +42,22 @@ def graphemes(text: str) -> list[str]:
 def grapheme_starts(text: str) -> list[int]:
     """Return the position in a text at which each grapheme starts."""
     return list(accumulate(map(len, graphemes(text)), initial=0))[:-1]
+
+
+def phrases(text: str) -> list[str]:
+    """Split a text into graphemes, but keep a phrase of a script such as Arabic in one part.
+
+    A font can order and join its letters only if it draws them together.
+    """
+    parts: list[str] = []
+    for grapheme in graphemes(text):
+        start = len(parts) - 2 if parts[-1:] == [" "] else len(parts) - 1
+        follows_phrase = start >= 0 and is_of_joining_script(parts[start][0])
+        if follows_phrase and is_of_joining_script(grapheme[0]):
+            parts[start:] = ["".join(parts[start:]) + grapheme]
+        else:
+            parts.append(grapheme)
+    return parts
 
 
 def _continues(grapheme: str, character: str) -> bool:

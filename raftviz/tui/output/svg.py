@@ -19,7 +19,8 @@ from rich.cells import cell_len
 from rich.segment import Segment
 from rich.style import Style
 
-from raftviz.tui.draw.graphemes import graphemes
+from raft.printable import is_of_joining_script
+from raftviz.tui.draw.graphemes import phrases
 
 Rows = Sequence[Sequence[Segment]]
 """The rows of a screen. Each segment has a foreground and a background colour."""
@@ -63,11 +64,11 @@ class _Strokes(NamedTuple):
 _PIECE = re.compile(
     r"[!-~]+(?: [!-~]+)*"  # ASCII words with single spaces between them
     r"|([─━█▀▄])\1*"  # a run of one character that joins its neighbours
-    r"|\S"  # any other grapheme
+    r"|\S"  # any other grapheme, or a phrase
 )
 """The text that becomes one shape."""
 _COMPOSED = "\ufffd"
-"""Stands for a grapheme of several code points, while the pieces are found."""
+"""Stands for a grapheme or a phrase of several code points, while the pieces are found."""
 _QUADRANTS = {
     "UPPER LEFT": _Area(0, 0, 4, 8),
     "UPPER RIGHT": _Area(4, 0, 4, 8),
@@ -166,7 +167,7 @@ def _segment_shapes(text: str, style: Style, x: int, y: int, background: str) ->
         yield Shape("paper", paper, _rectangle(x, y, WIDTH * cell_len(text), HEIGHT))
     if style.underline:
         yield Shape("block", ink, _rectangle(x, y + UNDERLINE_TOP, WIDTH * cell_len(text), 1))
-    parts = graphemes(text)
+    parts = phrases(text)
     outline = "".join(part if len(part) == 1 else _COMPOSED for part in parts)
     for piece in _PIECE.finditer(outline):
         left = x + WIDTH * cell_len("".join(parts[: piece.start()]))
@@ -210,7 +211,8 @@ def _text_element(text: str, x: int, y: int, width: int, *, bold: bool) -> str:
     attributes = f'x="{x}" y="{y + BASELINE}"'
     if bold:
         attributes += ' class="bold"'
-    if len(text) > 1:
+    is_phrase = is_of_joining_script(text[0])  # stretching would part its letters
+    if len(text) > 1 and not is_phrase:
         attributes += f' textLength="{width}"'
     return f"<text {attributes}>{html.escape(text)}</text>"
 

@@ -161,7 +161,7 @@ def test_a_guest_gets_the_same_cells(text):
     assert tuple(cells)[:end] == cells_of(text)
 
 
-def test_a_screenshot_draws_each_grapheme_as_one_text():
-    parts = [FAMILY, "1\ufe0f\u20e3", "कि", "e\u0301"]
+def test_a_screenshot_draws_each_grapheme_or_phrase_as_one_text():
+    parts = [FAMILY, TEXTS["Persian"], "1\ufe0f\u20e3", TEXTS["Hindi"], "e\u0301"]
     image = svg.encode([[Segment("".join(parts))]], "#000000")
     assert [part for part in parts if f">{part}</text>" not in image] == []
