@@ -100,6 +100,11 @@ def test_compacted_entries_leave_the_log_but_stay_known() -> None:
     assert round_trip(view) == view
 
 
+def test_a_wholly_compacted_log_keeps_its_last_term() -> None:
+    log = folded(*THREE, compacted(1, 4, 5)).servers[S1].log
+    assert (log.entries, log.last_term) == ([], LOG[-1].term)
+
+
 def test_a_log_continues_after_its_snapshot() -> None:
     more = put(b"z", b"4")
     view = folded(*THREE, compacted(1, 4, 5), (1, EntriesAppended(Index(5), (more,))))

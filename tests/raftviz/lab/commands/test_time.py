@@ -55,7 +55,9 @@ async def test_run_until_freezes_at_the_event_that_makes_it_true(start_lab):
     leader = lab.view.leader
     first = next(i for i, e in enumerate(lab.events) if _leads(e, leader))
     assert isinstance(lab.events[first + 1].what, ClockChanged), "frozen at once"
+    await lab.do("thaw")
     assert await lab.do("run until leader != 0") == "it holds already; time is frozen"
+    assert lab.view.clock.rate == 0
     at = lab.view.clock.virtual
     answer = await lab.ask("run until term > 100 within 300ms")
     assert answer.text.startswith("it does not hold at")

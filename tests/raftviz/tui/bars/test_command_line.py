@@ -121,6 +121,17 @@ async def test_pasted_lines_wait_behind_a_mistake_until_it_is_corrected() -> Non
 
 
 @pytest.mark.thorough
+async def test_pasted_lines_are_dropped_with_an_abandoned_mistake() -> None:
+    lab = lab_of(replication())
+    async with explorer(lab) as pilot:
+        pilot.app.post_message(Paste("kill lader\nheal all\n"))
+        await show(pilot)
+        await pilot.press("escape", "colon", *"kill 1", "enter")
+        await show(pilot)
+    assert lab.commands == ["kill 1"]
+
+
+@pytest.mark.thorough
 async def test_text_pasted_over_help_is_not_typed() -> None:
     lab = lab_of(replication())
     async with explorer(lab) as pilot:

@@ -72,6 +72,20 @@ async def test_the_guess_of_the_class_is_checked_on_the_next_slide() -> None:
 
 
 @pytest.mark.thorough
+async def test_the_guess_of_the_class_is_not_carried_to_the_next_question() -> None:
+    steps = Step("First", "Read this.", question=QUESTION), Step("Next", "On.", question=QUESTION)
+    async with explorer(
+        whole_cluster(), WIDE, replace(LESSON, steps=steps), in_class=True
+    ) as pilot:
+        await settle(pilot)
+        await press(pilot, "n", "n", "a")
+        while "On." not in text_of(pilot):
+            await press(pilot, "n")
+        await press(pilot, "n", "n")
+        assert "A  nobody" in text_of(pilot)
+
+
+@pytest.mark.thorough
 async def test_notes_are_seen_by_others_who_attach_and_not_by_the_class() -> None:
     lab = whole_cluster()
     async with explorer(lab, WIDE, TAUGHT, in_class=True) as pilot:
