@@ -8,7 +8,7 @@ import pytest
 from raft import AddVoter, Config, Member, MemoryStore, ServerConfig, StorageError, Wal
 from raft.server.first_snapshot import PROMPT_RETRIES
 from raft.testing import simulate
-from tests.raft.server.identity.hosts import StoreWithDiskIds, address
+from tests.raft.server.identity.hosts import GIVE_UP, StoreWithDiskIds, address
 from tests.raft.server.test_stored_machines import (
     SECRET,
     AppendsToFile,
@@ -223,7 +223,7 @@ async def crash_after_first_command(folder, machine):
     with suppress(CrashError):
         async with alone(LosesPowerAtItsSnapshot(folder / "data", "test", 1), machine) as raft:
             await raft.propose(b"x", DEADLINE)
-            await raft.run()
+            await asyncio.wait_for(raft.run(), GIVE_UP)
 
 
 def test_a_crash_before_the_repeated_snapshot_stops_the_start_until_one_step(tmp_path):
@@ -232,7 +232,7 @@ def test_a_crash_before_the_repeated_snapshot_stops_the_start_until_one_step(tmp
 
     async def restart():
         async with alone(wal(tmp_path), CreatesItsFile(path)) as raft:
-            await raft.run()
+            await asyncio.wait_for(raft.run(), GIVE_UP)
 
     with pytest.raises(StorageError, match=f"would apply again.*Then delete .*{RECORD}"):
         simulate(restart())

@@ -2,6 +2,7 @@
 
 import asyncio
 import os
+import re
 import shutil
 from contextlib import closing
 from pathlib import Path
@@ -13,14 +14,18 @@ from raft.cli import client_commands, command_line
 from raft.cli.client_commands import CannotError
 from raft.deterministic.loop import simulate
 from raft.server.server import VERIFY_SECONDS
+from raft.storage import original
+from raft.system import fingerprints
 from tests.raft.server.identity.hosts import GIVE_UP, SEVERAL_REDIALS, THREE, hosts, until
 from tests.raft.server.identity.test_copied_directories import (
     MARK,
     found,
     is_copy,
     replace_directory,
+    run_alone,
     start,
 )
+from tests.support.systems import linux_only
 
 
 @pytest.fixture(autouse=True)
@@ -195,3 +200,18 @@ def test_a_running_server_replaces_its_deleted_witnesses(pattern):
     simulate(main())
     assert not is_copy("d1")
     assert Path("d1", MARK).exists()
+
+
+@linux_only("elsewhere, no inode number is reused")
+def test_a_restore_that_reuses_the_inode_numbers_is_a_copy_without_birth_times(monkeypatch):
+    monkeypatch.setattr(fingerprints, "_birth_time", lambda path: "unknown")
+    run_alone()
+    if not fingerprints._inode_generation(Path("d1", MARK)):
+        pytest.skip("this file system has no generations")
+    shutil.copytree("d1", "restored")
+    mark = Path("d1", MARK).read_text()
+    for witness in original.WITNESS_NAMES:
+        old, new = (Path(directory, witness).stat().st_ino for directory in ("d1", "restored"))
+        mark = re.sub(rf"inode {old}\b", f"inode {new}", mark)
+    Path("restored", MARK).write_text(mark)
+    assert is_copy("restored")
