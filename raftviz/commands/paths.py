@@ -11,6 +11,8 @@ _VERBS = tuple(spec.name for spec in TABLE)
 def may_name_file(line: str) -> bool:
     """Return whether a line, which may be unfinished or mistyped, could contain a file's name."""
     verb, *arguments = line.lower().split() or [""]
+    if verb == "find":
+        return "/" in line or "\\" in line
     if arguments:
         return verb in _TAKES_PATH or verb not in _VERBS
     return not any(known.startswith(verb) for known in _VERBS)

@@ -8,11 +8,10 @@ from __future__ import annotations
 
 from collections.abc import Iterable
 from dataclasses import fields, is_dataclass, replace
-from functools import cached_property
 from typing import Any, TypeVar
 
 from raft.wire.frames import MachineReport
-from raftviz.environment.host_paths import HostPaths, has_separator
+from raftviz.environment.host_paths import HIDDEN, HostPaths, has_separator, paths_in
 from raftviz.model import events as ev
 
 T = TypeVar("T")
@@ -43,10 +42,20 @@ class PathGuard:
         self.is_on = False
         self.has_admitted_path = False
         """Whether the screen may still hold a path from an event."""
+        self._programs: tuple[str, ...] = ()
+        """The paths of the user's state machine and programs."""
+        self._paths: HostPaths | None = None
+        """It is created for the first text that could have a path, because that lists folders."""
 
-    @cached_property
-    def _paths(self) -> HostPaths:
-        return HostPaths()
+    def note_programs(self, started: ev.LabStarted) -> None:
+        """Take note of where the user's code is, so that its folders are hidden whole."""
+        file, _, _class = started.machine.rpartition(":")
+        paths = [path for program in started.programs for path in paths_in(program.command)]
+        # Earlier paths stay known: a screen that is rebuilt sees these only in their hidden form.
+        programs = tuple(dict.fromkeys(filter(None, (*self._programs, file, *paths))))
+        if programs != self._programs:
+            self._programs = programs
+            self._paths = None
 
     def admit(self, events: Iterable[ev.Event]) -> list[ev.Event]:
         """Return events as the screen may fold them."""
@@ -55,6 +64,8 @@ class PathGuard:
         ]
 
     def _admit(self, event: ev.Event) -> ev.Event:
+        if isinstance(event.what, ev.LabStarted):
+            self.note_programs(event.what)
         if self.is_on:
             return self.hide(event)
         self.has_admitted_path = self.has_admitted_path or self.has_path(event.what)
@@ -64,6 +75,10 @@ class PathGuard:
         """Return a text or a value with texts, as the screen may show it now."""
         return self.hide(value) if self.is_on else value
 
+    def shown_search(self, words: str) -> str:
+        """Return a search as the screen may show it now. Any piece of a path can be searched."""
+        return HIDDEN if self.is_on and has_separator(words) else words
+
     def has_path(self, value: object) -> bool:
         return self.hide(value) is not value
 
@@ -71,7 +86,7 @@ class PathGuard:
         """Return a text, tuple or dataclass without paths: the same object, if it has none."""
         hidden: Any = value
         if isinstance(value, str):
-            if has_separator(value) and (text := self._paths.hide(value)) != value:
+            if has_separator(value) and (text := self._hide_text(value)) != value:
                 hidden = text
         elif isinstance(value, tuple):
             if any(map(self.has_path, value)):
@@ -83,3 +98,8 @@ class PathGuard:
                 hidden = replace(hidden, **changed)
         result: T = hidden
         return result
+
+    def _hide_text(self, text: str) -> str:
+        if self._paths is None:
+            self._paths = HostPaths(self._programs)
+        return self._paths.hide(text)

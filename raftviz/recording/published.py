@@ -68,6 +68,7 @@ class _Filter:
         what = event.what
         if isinstance(what, LabStarted):
             self._can_fork = not (what.machine or what.programs)
+            self._guard.note_programs(what)
         match what:
             case StepTaught():
                 return replace(event, what=replace(what, notes=""))

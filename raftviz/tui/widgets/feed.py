@@ -83,7 +83,7 @@ class Feed(Panel):
     def _title(self) -> str:
         """The title in the border, which names the search or the filter in effect."""
         only = self.state.feed_filter
-        search = self.state.display.search
+        search = self.state.sharing.paths.shown_search(self.state.display.search)
         if search and not self.state.prompt.typing:
             return f"{printable(search)} · Esc shows all"
         if not only.has_events:
@@ -224,7 +224,7 @@ class Feed(Panel):
         """Draw a note if the search or the filter is the reason that no line is shown."""
         state = self.state
         if state.display.search:
-            note = f"nothing matches: {state.display.search}"
+            note = f"nothing matches: {state.sharing.paths.shown_search(state.display.search)}"
         elif not state.feed_filter.has_events:
             note = "no printed lines"
         else:

@@ -122,6 +122,17 @@ async def test_no_typed_path_and_no_answer_with_one_is_sent(keys):
 
 
 @pytest.mark.thorough
+async def test_a_search_for_a_path_is_not_sent():
+    async with explorer(FakeLab(*cluster(3)), TERMINAL) as pilot, eavesdropper(pilot) as listener:
+        await pilot.press(*f":find /{SECRET}/x")
+        await listener.catch_up()
+        assert SECRET in text_of(pilot)
+        await pilot.press("enter")
+        await listener.until(lambda: "nothing matches: …" in listener.guest.text)
+        await listener.catch_up()
+
+
+@pytest.mark.thorough
 async def test_the_directory_of_a_screenshot_is_not_sent():
     async with explorer(FakeLab(*cluster(3)), (240, 40)) as pilot, eavesdropper(pilot) as listener:
         await pilot.press(*":screenshot cluster", "enter")
@@ -135,6 +146,23 @@ async def test_the_error_of_a_lesson_is_sent_without_its_path(home):
         teacher.navigator.show_error(SceneError(f"cannot read {home}/week4.md"))
         await listener.until(lambda: "week4.md" in listener.heard)
         await listener.catch_up()
+
+
+@pytest.mark.thorough_variants
+@pytest.mark.parametrize("is_machine", [True, False])
+async def test_the_folder_of_the_users_code_is_hidden_whatever_its_name(is_machine, tmp_path):
+    folder = tmp_path / " ".join(SECRET * 9) / "key"
+    started, *rest = cluster(3, leader=2, term=3)
+    if is_machine:
+        started = replace(started, machine=f"{folder}/bank.py:Bank")
+    else:
+        started = replace(started, programs=(ev.Program(0, f"python3 '{folder}/bank.py'"),))
+    lab = FakeLab(started, *rest)
+    async with explorer(lab) as pilot, eavesdropper(pilot) as listener:
+        lab.feed(ev.Warned(f"cannot read {folder}/prices.csv"))
+        await listener.until(lambda: "prices.csv" in listener.guest.text)
+        await listener.catch_up()
+        assert "cannot read …/prices.csv" in listener.guest.text
 
 
 def troubles(home):
