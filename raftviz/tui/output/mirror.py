@@ -45,10 +45,6 @@ class Part(NamedTuple):
     width: int
     height: int
 
-    @property
-    def region(self) -> Region:
-        return Region(self.x, self.y, self.width, self.height)
-
 
 class Mirror:
     """A copy of the screen, which is encoded as whole frames or differences for browsers.
@@ -96,16 +92,16 @@ class Mirror:
             for y in region.line_range:
                 self._now.text(region.x, y, " " * region.width, self._now.ground)
 
-    def paste(self, name: str, picture: Canvas, row: int) -> Part:
-        """Copy a picture to a row of the annex, and return its region.
+    def paste(self, name: str, picture: Canvas, row: int, column: int = 0) -> Part:
+        """Copy a picture to a place in the annex, and return its region.
 
         The annex is the extra rows below the copy of the screen, which only guests' phones show.
         """
         top = self._height + row
         unstyled = Canvas(picture.width, picture.height, Style())  # differs in every cell
         for x, y, text, style in picture.changes(unstyled):
-            self._now.text(x, top + y, text, self._canonical(style))
-        return Part(name, 0, top, picture.width, picture.height)
+            self._now.text(column + x, top + y, text, self._canonical(style))
+        return Part(name, column, top, picture.width, picture.height)
 
     def _first_style_like(self, style: Style) -> Style:
         """Return the first style seen that looks like this one in a browser.

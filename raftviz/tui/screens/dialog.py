@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from textual.app import App
 from textual.await_complete import AwaitComplete
+from textual.geometry import Region
 from textual.screen import ModalScreen
 
 from raftviz.recording.path_guard import PathGuard
@@ -22,6 +23,12 @@ class Dialog(ModalScreen[None]):
     def is_private(self, paths: PathGuard) -> bool:
         """Return whether the dialog may show a path, so that guests do not get it."""
         return False
+
+    @property
+    def areas(self) -> dict[str, Region]:
+        """The regions that a guest's phone shows of the dialog, by name. They may be empty."""
+        regions = [child.region for child in self.children if child.region]
+        return {"dialog": Region.from_union(regions)} if regions else {}
 
     def follow(self, *, has_new_events: bool) -> None:
         """Keep up with the cluster, in each frame. By default a dialog does not change."""

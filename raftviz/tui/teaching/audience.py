@@ -13,6 +13,7 @@ from raftviz.model.poll import Poll
 from raftviz.recording.path_guard import PathGuard
 from raftviz.tui.teaching.guides.protocols import PollState
 from raftviz.tui.teaching.sheet import Block, Kind, LessonSheet
+from raftviz.tui.teaching.trail import Visit
 
 MAX_TITLE = 100
 """The most characters of a title that are sent to other viewers."""
@@ -65,3 +66,11 @@ def poll_of(question: Question, state: PollState, identity: Hashable = None) -> 
     choices = tuple(printable(choice.replace("`", "")) for choice in question.choices)
     answer = question.answer if state is PollState.REVEALED else None
     return Poll(text, choices, answer, is_closed=state is PollState.CLOSED, identity=identity)
+
+
+def revisited_poll(visit: Visit, step: Step, identity: Hashable) -> Poll | None:
+    """Return a step's question as guests saw it at an earlier place, but closed to votes."""
+    if step.question is None or visit.place.stage is None:
+        return None
+    state = PollState.CLOSED if visit.poll is PollState.OPEN else visit.poll
+    return poll_of(step.question, state, identity)

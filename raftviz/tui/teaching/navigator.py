@@ -23,7 +23,7 @@ from raftviz.tui.state.keys import next_in_cycle
 from raftviz.tui.state.lesson import LessonPresentation
 from raftviz.tui.state.screen import SETTING_UP, ScreenState
 from raftviz.tui.state.time_travel import TimeTravel
-from raftviz.tui.teaching.audience import poll_of, teach_command, without_paths
+from raftviz.tui.teaching.audience import poll_of, revisited_poll, teach_command, without_paths
 from raftviz.tui.teaching.barriers import (
     Barrier,
     barrier_at,
@@ -611,7 +611,16 @@ class LessonNavigator:
 
     @property
     def poll(self) -> Poll | None:
-        """The question that guests currently see, if any."""
+        """The question that guests see, if any. A step's open vote goes on during its revisit."""
+        present = self._present_poll
+        visit = self.revisits.shown
+        if visit is None or (present is not None and present.takes_votes):
+            return present
+        step = visit.place.step
+        return revisited_poll(visit, self.lesson.steps[step], identity=(self._opening, step))
+
+    @property
+    def _present_poll(self) -> Poll | None:
         run = self.run
         if run is None or run.step.question is None or self.error or self.is_finished:
             return None

@@ -35,12 +35,13 @@ def encode_sheet(sheet: LessonSheet) -> dict[str, Any]:
 
 
 def _block(block: Block) -> dict[str, Any]:
-    """Encode a block for the browser. Only a choice has a ``letter`` and a verdict as ``mark``."""
+    """Encode a block for the browser. Only a choice has a ``letter``, a ``mark`` and ``votes``."""
     if block.kind is Kind.TEXT:
         nodes = _children(SyntaxTreeNode(parse(block.text)))
     else:
         nodes = _plain_with_code(block.text)
-    return {"kind": block.kind, "nodes": nodes, "letter": block.letter, "mark": block.mark}
+    of_choice = {"letter": block.letter, "mark": block.mark, "votes": block.votes}
+    return {"kind": block.kind, "nodes": nodes, **of_choice}
 
 
 def _plain_with_code(text: str) -> list[Node]:

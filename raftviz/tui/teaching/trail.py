@@ -13,6 +13,7 @@ from typing import NamedTuple
 
 from raftviz.tui.state.caption import Caption
 from raftviz.tui.state.lesson import LessonPresentation
+from raftviz.tui.teaching.guides.protocols import PollState
 from raftviz.tui.teaching.sheet import LessonSheet
 from raftviz.tui.teaching.stages import Stage
 
@@ -47,6 +48,8 @@ class Visit:
     """The sequence number of the picture's last event; None if its scene was never set."""
     scene_end: int
     """The sequence number of the last event that set the scene."""
+    poll: PollState
+    """What guests saw of the step's question."""
 
 
 class Trail:
@@ -76,7 +79,11 @@ class Trail:
             if visit.event is None and visit.place.step == scene.place.step:
                 presentation = replace(scene.presentation, hidden=visit.presentation.hidden)
                 self.visits[index] = replace(
-                    scene, place=visit.place, sheet=visit.sheet, presentation=presentation
+                    scene,
+                    place=visit.place,
+                    sheet=visit.sheet,
+                    presentation=presentation,
+                    poll=visit.poll,
                 )
 
     def before(self, present: Waypoint) -> list[Visit]:

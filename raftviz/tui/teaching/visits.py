@@ -41,6 +41,7 @@ def visit_of(situation: ReaderSituation) -> Visit:
         caption=copy((state.masked or state.live).caption),
         event=None if situation.is_unwatched else state.live.view.sequence,
         scene_end=state.set_up_end,
+        poll=situation.view.poll,
     )
 
 

@@ -101,6 +101,11 @@ class Panel(Widget):
     def scroll(self, steps: int, /) -> None:
         """Move back (positive) or forward. The default does nothing."""
 
+    @property
+    def picture(self) -> Canvas:
+        """What the panel has drawn last, whatever covers it on the screen."""
+        return self._content
+
     def repaint(self) -> None:
         """Draw, and write the cells that changed."""
         write(self, self.changes())

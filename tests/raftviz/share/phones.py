@@ -138,6 +138,15 @@ class Tab:
         button = f"{BUTTONS}[{choice}]"
         return bool(await self.evaluate(f"{button}?.checkVisibility() && !{button}.click()"))
 
+    async def touch(self, choice):
+        """Press and release a choice, with all the events that a pointer causes."""
+        box = await self.evaluate(f"{BUTTONS}[{choice}].getBoundingClientRect().toJSON()")
+        place = {"x": box["x"] + box["width"] / 2, "y": box["y"] + box["height"] / 2}
+        for kind in ("mousePressed", "mouseReleased"):
+            await self.ask(
+                "Input.dispatchMouseEvent", type=kind, button="left", clickCount=1, **place
+            )
+
     async def counted(self):
         """Return the choice that is marked as counted, or None."""
         index = await self.evaluate(f"{BUTTONS}.findIndex((one) => one.ariaPressed === 'true')")

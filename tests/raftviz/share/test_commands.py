@@ -12,9 +12,11 @@ from raftviz.commands.language import CommandText
 from raftviz.share import commands, tls
 from raftviz.share.endpoint import ShareError, listen
 from raftviz.share.server import ShareServer
+from tests.gallery.student import student_of
 from tests.raftviz.share.guest import line_to
 from tests.raftviz.share.test_page import RED
 from tests.raftviz.tui.harness import explorer, show, text_of
+from tests.raftviz.tui.teaching.test_guidance import LESSON
 from tests.raftviz.web.browser import CHROMIUM, browser
 from tests.support.fake_lab import FakeLab, cluster
 
@@ -57,6 +59,25 @@ async def test_the_teacher_hands_the_cluster_over_and_takes_it_back(monkeypatch)
             app.actions.commands.run_typed(Trusted(CommandText("share commands off")))
             assert await give(line, "kill 3") == commands.NOT_HANDED_OVER
     assert lab.commands == ["kill 2"]
+
+
+@pytest.mark.thorough_variants
+@pytest.mark.parametrize("keys", [["comma"], ["n", "n", "pageup"]], ids=["rewind", "earlier slide"])
+async def test_a_command_is_refused_while_the_teacher_shows_the_past(keys, monkeypatch):
+    monkeypatch.setattr(commands, "MIN_INTERVAL", 0)
+    async with student_of(LESSON, (120, 30), in_class=True) as teacher:
+        state = teacher.app.state
+        room = await teacher.app.sharing.start("127.0.0.1", tls="")
+        teacher.app.sharing.allow_commands(on=True)
+        async with line_to(room.endpoint) as line:
+            await teacher.press(*keys)
+            await teacher.until(lambda: state.past or state.revisited)
+            assert "the teacher is showing the past" in await give(line, "kill 3")
+            await teacher.type("live")
+            assert state.live.view.servers[3].process.alive
+            giving = asyncio.create_task(give(line, "kill 3"))
+            await teacher.until(giving.done)  # the lab waits for the lesson
+            await teacher.until(lambda: not state.view.servers[3].process.alive)
 
 
 async def test_without_tls_a_command_ends_the_connection(room):

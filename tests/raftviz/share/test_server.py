@@ -11,7 +11,7 @@ from dataclasses import replace
 from types import SimpleNamespace
 
 import pytest
-from websockets.exceptions import InvalidStatus
+from websockets.exceptions import ConnectionClosed, InvalidStatus
 
 from raft.transport import parse_address
 from raftviz.model.poll import Poll
@@ -156,6 +156,46 @@ async def test_a_slow_guest_skips_frames_and_delays_no_other(room: ShareServer) 
                 await asyncio.wait_for(slow.hear(), 0.01)
         assert (quick.pictures, slow.pictures) == (1, 2)
         assert slow.heard < quick.heard / 2
+
+
+async def test_a_page_that_lags_gets_the_latest_frame_next(room: ShareServer) -> None:
+    async with line_to(room.endpoint) as line:
+        student = Guest(line)
+        room.ballot.ask(POLL)
+
+        async def send_receipt(frames: int, *, then_votes_for: int) -> None:
+            await line.send(f"shown {frames}")
+            await line.send(f"1 {then_votes_for} {frames + 1}")
+            await until(lambda: room.ballot.votes[then_votes_for] or not room.guests)
+
+        await until(lambda: room.guests == 1)
+        await send_receipt(0, then_votes_for=0)
+        for number in range(500):  # the buffers on the way could hold them all
+            room.send_screen(lambda: picture("000"), change(f"{number:03}"))
+        await hear_until(student, "019")
+        await send_receipt(20, then_votes_for=1)
+        room.send_screen(lambda: picture("500"), "")
+        while student.text == "019":
+            await student.hear()
+        assert student.text == "500"
+
+
+async def test_receipts_do_not_use_up_what_a_guest_may_send(
+    room: ShareServer, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.setattr("raftviz.share.guests.MAX_RECEIVED", 1000)
+    async with line_to(room.endpoint) as line:
+        student = Guest(line)
+        await until(lambda: room.guests == 1)
+        for frames in range(1, 200):
+            text = f"{frames:03}"
+            room.send_screen(lambda text=text: picture(text), change(text))  # type: ignore[misc]
+            await hear_until(student, text)
+            await line.send(f"shown {frames}")
+        with suppress(ConnectionClosed):
+            for _ in range(200):  # a repeated receipt counts as any message does
+                await line.send("shown 199")
+        await until(lambda: room.guests == 0)
 
 
 async def test_an_idle_connection_is_evicted_for_a_guest(

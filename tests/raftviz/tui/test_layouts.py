@@ -15,7 +15,7 @@ BARS = {"header", "caption", "status", "keys"}
 
 
 def visible(pilot):
-    return {part.name for part in pilot.app.panels.places} - BARS
+    return pilot.app.panels.visible.keys() - BARS
 
 
 async def press(pilot, *keys):

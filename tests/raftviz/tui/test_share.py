@@ -105,17 +105,32 @@ async def test_a_phone_hides_and_holds_what_the_lesson_does(monkeypatch) -> None
 
 @pytest.mark.thorough_variants
 @pytest.mark.parametrize(("typed", "covered"), [("partition 1 2", "caption"), ("", "feed")])
-async def test_a_phone_gets_no_panel_that_the_hint_covers(typed, covered) -> None:
+async def test_a_phone_keeps_a_panel_that_the_hint_covers(typed, covered) -> None:
     async with explorer(FakeLab(*cluster(5, leader=2, term=3)), size=(120, 30)) as pilot:
         server = await pilot.app.sharing.start("127.0.0.1:0")
         async with guest(server.endpoint) as student:
             await until(pilot, student, lambda: covered in student.parts)
+            uncovered = student.part(covered)
             await pilot.press(":", *typed)
             await until(pilot, student, lambda: student.text == text_of(pilot))
-            assert covered not in student.parts
+            panels = pilot.app.panels
+            assert panels.hint.region.overlaps(pilot.app.query_one(f"#{covered}").region)
+            assert student.part(covered) == uncovered
             assert {"header", "cluster", "logs"} <= student.parts.keys()
-            await pilot.press("escape")
-            await until(pilot, student, lambda: covered in student.parts)
+
+
+async def test_the_header_and_caption_of_a_phone_go_on_behind_the_palette() -> None:
+    lab = FakeLab(*cluster(5, leader=2, term=3))
+    async with explorer(lab, size=(120, 30)) as pilot:
+        server = await pilot.app.sharing.start("127.0.0.1:0")
+        async with guest(server.endpoint) as student:
+            await until(pilot, student, lambda: "leader S2" in "".join(student.part("header")))
+            await pilot.press("ctrl+p")
+            lab.feed((4, RoleChanged(Role.CANDIDATE, Term(4), RoleReason.ELECTION_TIMEOUT)))
+            await until(pilot, student, lambda: "CANDIDATE" in "".join(student.part("cluster")))
+            await until(pilot, student, lambda: "term 4" in "".join(student.part("header")))
+            await until(pilot, student, lambda: "S4" in "".join(student.part("caption")))
+            assert "dialog" not in student.parts
 
 
 @pytest.mark.parametrize(("mode", "has_code"), [("on", False), ("off", True)])
@@ -127,8 +142,11 @@ async def test_ascii_mode_shows_the_link_without_a_qr_code(mode, has_code) -> No
         assert bool(pilot.app.screen.query_one("#share-code").region) == has_code
 
 
-def lesson_of(student: Guest) -> str:
-    return "\n".join(student.part("lesson"))
+def lesson_of(pilot: Pilot[None], student: Guest) -> str:
+    """Return the lesson's panel in a guest's copy of the screen."""
+    region = pilot.app.query_one("#lesson").region
+    rows = student.text.splitlines()[region.y : region.bottom]
+    return "\n".join(row[region.x : region.right] for row in rows)
 
 
 @pytest.mark.thorough
@@ -145,10 +163,10 @@ async def test_guests_vote_before_the_answer_is_revealed() -> None:
             assert "answer" not in student.ask
             await student.vote(0)
             await until(pilot, student, lambda: "1 of 2 have voted." in student.text)
-            assert "██" not in lesson_of(student)
+            assert "██" not in lesson_of(pilot, student)
             await press(pilot, "n")
-            await until(pilot, student, lambda: "██" in lesson_of(student))
-            assert "✓" not in lesson_of(student)
+            await until(pilot, student, lambda: "██" in lesson_of(pilot, student))
+            assert "✓" not in lesson_of(pilot, student)
             await press(pilot, "n")
             await until(pilot, other, lambda: other.ask and "answer" in other.ask)
             assert (other.ask["answer"], other.ask["votes"]) == (1, [1, 0, 0])

@@ -7,7 +7,7 @@ import pytest
 from raftviz.lesson import load
 from raftviz.lesson.library import TOUR, names
 from raftviz.tui.draw.arrangement import CLUSTER, LOGS
-from raftviz.tui.sharing import PHONE_WIDTH, PhonePictures
+from raftviz.tui.phone_pictures import PhonePictures
 from tests.raftviz.tui.teaching.test_core_path_pictures import (
     CORE_PARTS,
     PHONE,
@@ -39,7 +39,7 @@ class Phone:
             return ""
         if self._panels.picture_only:
             return self._student.text(panel.content_region)
-        canvas = self._for_guests.draw(name, PHONE_WIDTH)
+        canvas = self._for_guests.draw(name, self._student.app.size.width)
         return "\n".join(canvas.read(y, 0, canvas.width) for y in range(canvas.height))
 
     def out_of_view(self, indexes):
