@@ -13,7 +13,7 @@ HIDDEN = "…"
 _KNOWN = "\ufdd0"
 """What stands for a known folder while the rest of its path is guessed. It is a noncharacter."""
 _SEPARATOR = r"[/\\]"
-_NAME = rf"""[^{_KNOWN}\s/\\"'`<>|:,;()]"""
+_NAME = r"""[^\s/\\"'`<>|:,;()]"""
 """A character of a file's name that is not also punctuation around a path."""
 _START = r"(?<![\w/\\.~…-])"
 _FILE = rf"{_NAME}*\.[A-Za-z]\w{{0,7}}"
@@ -52,13 +52,13 @@ class HostPaths:
     def hide(self, text: str) -> str:
         """Return a text in which each path is only a file's name, as in "…/bank.py", or "…"."""
         marked = self._known.sub(lambda found: found["address"] or _KNOWN, text)
-        return self._guessed.sub(_replacement, marked).replace(_KNOWN, HIDDEN)
+        return self._guessed.sub(_replacement, marked)
 
 
 def paths_in(command: str) -> list[str]:
     """Return the words of a shell's command line that look like paths."""
     try:
-        words = shlex.split(command, posix=os.name == "posix")
+        words = shlex.split(command, posix=os.sep == "/")  # else a backslash is no escape
     except ValueError:
         words = command.split()
     values = (re.sub(r"^-[\w-]+=", "", word).strip("\"'") for word in words)
@@ -74,7 +74,8 @@ def _replacement(found: re.Match[str]) -> str:
     if found["address"]:
         return found[0]
     name = re.split(_SEPARATOR, found[0])[-1]
-    is_file = re.fullmatch(_FILE, name) and not os.path.expanduser("~").endswith(name)
+    is_folder = _KNOWN in name or os.path.expanduser("~").endswith(name)
+    is_file = re.fullmatch(_FILE, name) and not is_folder
     return f"{HIDDEN}/{name}" if is_file else HIDDEN
 
 

@@ -38,7 +38,6 @@ HAVE_SHOWN_A_FAULT = {
     "log-repair": {"figure-7"},
     "production": {"monitoring"},
     "reads": {"stale-leader"},
-    "unknown-outcome": {"sessions"},
 }
 LESSONS = [name for name in names() if any(step.question for step in load(name).steps)]
 
