@@ -114,7 +114,8 @@ def test_a_remote_repairs_one_press_too_many_and_repeats_the_experiment():
         assert seen(audience) == explanation
         press(audience, "Up", "PgUp", "PgUp", "PgUp", "a")
         assert audience.picture.shows("► B")
-        assert audience.lesson.poll is None
+        assert audience.lesson.poll.is_closed
+        assert audience.lesson.poll.answer is None
         press(audience, "PgDn")
         audience.press("PgDn")
         assert audience.picture.shows("replay")
