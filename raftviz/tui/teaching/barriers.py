@@ -62,4 +62,4 @@ def confirmation_request(situation: ReaderSituation) -> str:
     letter = ascii_lowercase[view.answer]
     if situation.state.has_keyboard:
         return f"press {letter} again to confirm; the answer is then final"
-    return f"use the button to confirm {letter.upper()}; the answer is then final"
+    return f"confirm {letter.upper()}; the answer is then final"

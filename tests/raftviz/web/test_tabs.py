@@ -174,7 +174,7 @@ def test_another_tabs_answer_ends_the_request_to_confirm(tmp_path, monkeypatch):
     monkeypatch.chdir(tmp_path)
     with Tab(f"?homework={WEEK}&student=alice", {}, tmp_path) as tab:
         tab.page.act("answer", "A")
-        tab.until(lambda: "use the button to confirm" in tab.notice)
+        tab.until(lambda: "the answer is then final" in tab.notice)
         theirs = HandIn(WEEK, "alice", {0: 1})
         tab.page.stored(theirs.file_name, theirs.serialize())
         tab.until(lambda: any(label == "next question" for label, *_ in tab.shown["steps"]))
