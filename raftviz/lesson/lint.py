@@ -16,7 +16,8 @@ from raftviz.commands.members import added
 from raftviz.commands.scripts import ScriptCommand
 from raftviz.commands.syntax.reader import CommandError
 from raftviz.commands.targets import servers_named
-from raftviz.commands.viewer import OpenLogs
+from raftviz.commands.viewer import OpenLogs, Save, Share, ShareCommands
+from raftviz.lesson.instructions import PLACEHOLDER, SERVER_KEY
 from raftviz.lesson.lesson import Step
 from raftviz.lesson.parsing.commands import initial_servers
 from raftviz.lesson.parsing.sections import (
@@ -29,6 +30,7 @@ from raftviz.lesson.parsing.sections import (
 )
 from raftviz.lesson.referee.effects import parse_action
 from raftviz.lesson.table import Source
+from raftviz.lesson.traits import keys_of_store
 from raftviz.model.link_rules import CLIENT
 from raftviz.model.text.servers import listed
 from raftviz.model.text.typography import normalize
@@ -47,7 +49,6 @@ _CODE = re.compile(r"(?P<cue>\b(?:type|run|enter)\s+)?`(?P<code>[^`]+)`", re.IGN
 _UNQUOTED_COMMAND = re.compile(r"(?<!\S):(?P<name>[a-z]{2,})")
 _WITH_ARGUMENTS = re.compile(r":[a-z]+ [^:]+")
 """A command in running text, where ``:ok`` or ``:type :invoke`` may be one of Jepsen's keywords."""
-_PLACEHOLDER = re.compile(r"\b[A-Z]+\b|<\w+>|\.\.\.|[…*]")
 _PROGRAMS = ("raft", "raftviz")
 
 
@@ -128,22 +129,43 @@ def _is_step_block(passage: list[_NumberedLine]) -> bool:
 
 
 def unusable_commands(step: Step) -> Iterator[str]:
-    """Yield a warning for each command in a step's texts that the explorer would refuse."""
+    """Yield a warning for each command in a step's texts that the explorer would refuse.
+
+    The web page has a button for each command and key in an instruction, which must work too.
+    """
     named = dict.fromkeys(_named_commands(step))
     servers = _possible_servers(step, [text for _, text in named])
     for part, text in named:
         if problem := _problem_with(text, servers):
             yield f"{part} names `:{text}`: {problem}"
+    for part, instruction in _instructions(step):
+        for code in dict.fromkeys(span["code"] for span in _CODE.finditer(instruction)):
+            if code not in keys_of_store(step) and (problem := _problem_of_button(code, servers)):
+                yield f"{part} names `{code}`, whose button on the web page fails: {problem}"
 
 
-def _named_commands(step: Step) -> Iterator[tuple[str, str]]:
-    """Yield each command that a step names, without its colon, after the part that names it."""
-    instructions = [
+def _problem_of_button(code: str, servers: set[ServerId] | None) -> str | None:
+    """Return why the button for a text in backticks fails, although a keyboard may not."""
+    if SERVER_KEY.fullmatch(code) and servers is not None and int(code) not in servers:
+        return f"there is no S{code} to select; write a value with its key, as in `x={code}`"
+    command = language.try_parse(code[1:]) if code.startswith(":") else None
+    if isinstance(command, Save | Share | ShareCommands):
+        return "it works only in a terminal; name it in the step's text, which has no buttons"
+    return None
+
+
+def _instructions(step: Step) -> list[tuple[str, str]]:
+    """Return the texts that tell the student what to do, each after the name of its part."""
+    return [
         ("the task", step.task or ""),
         *(("a hint", hint.text) for hint in step.hints),
         *(("a text of `lost`", advice.text) for advice in step.lost),
     ]
-    for part, text in instructions:
+
+
+def _named_commands(step: Step) -> Iterator[tuple[str, str]]:
+    """Yield each command that a step names, without its colon, after the part that names it."""
+    for part, text in _instructions(step):
         for command in _commands_in_instruction(text, step):
             yield part, command
     for part, text in (("the text", step.narrative), ("the explanation", step.explanation)):
@@ -186,7 +208,7 @@ def _problem_with(text: str, servers: set[ServerId] | None) -> str | None:
     command = language.try_parse(text)
     if isinstance(command, CommandError):
         name, _, arguments = text.partition(" ")
-        is_general = not arguments or _PLACEHOLDER.search(arguments)
+        is_general = not arguments or PLACEHOLDER.search(arguments)
         if is_general and language.is_topic(name.lower()):
             return None
         return f"{command.reason}; perhaps `:{command.nearest}`"

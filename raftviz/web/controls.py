@@ -11,14 +11,17 @@ import json
 import re
 from collections.abc import Callable, Iterable, Mapping, Sequence
 from dataclasses import replace
-from fnmatch import fnmatchcase
 from functools import cached_property
 from string import ascii_uppercase
 from typing import TYPE_CHECKING, Any
 
+from raftviz.commands.language import parse, try_parse
+from raftviz.commands.screen import ScreenCommand
 from raftviz.commands.syntax.reader import CommandError
 from raftviz.lesson.curriculum.listing import sections
+from raftviz.lesson.instructions import SERVER_KEY, beginning_of
 from raftviz.lesson.library import TOUR
+from raftviz.lesson.referee.moves import ANY, Pattern
 from raftviz.lesson.saved_progress import ProgressStore
 from raftviz.model.active_faults import active_faults
 from raftviz.model.active_faults.links import network_faults
@@ -279,9 +282,10 @@ class Controls:
         ]
         offered_keys = [*named, *self._keys().values(), key_control("again", "reset")]
         selected = self._state.selected
+        needs = sheet.needs if self._state.past is None else ()  # the past refuses every move
         keys = [
             control._replace(is_primary=True)
-            for need in sheet.needs
+            for need in needs
             for control in buttons_for(need, offered_keys, selected)
         ]
         keys += [control for control in named if control != MORE]
@@ -371,8 +375,8 @@ class Controls:
 def buttons_for(need: str, controls: Sequence[Control], selected: int | None) -> list[Control]:
     """Return the buttons that make a move: one of a sheet's ``needs``, such as ``put * *``.
 
-    That is a key, after the button that selects its server, or else the command that the task
-    spells out. Any other move gets a button of its own, or the command field if it is incomplete.
+    That is a key, after the button that selects its server, or else the whole command. A move that
+    leaves its arguments open gets a button of the instructions, proposals, or the command field.
     """
     verb, _, target = need.partition(" ")
     if key := _key_for(verb, target, controls):
@@ -381,14 +385,27 @@ def buttons_for(need: str, controls: Sequence[Control], selected: int | None) ->
             return [key]
         # The key's label names the server that is selected now, which the task does not mean.
         return [_select(target), key._replace(label=KEYS_BY_NAME[key.argument].label)]
-    for control in controls:
-        if control.action == "run" and fnmatchcase(control.argument, need):
-            return [control]
-    if "*" not in need:
+    if target and ANY not in target:
         return [Control(f":{need}", "run", need)]
-    proposing = (control for control in controls if control.action == "open")
-    field = Control(f"{verb} …", "edit", f"{verb} ")
-    return [next((control for control in proposing if control.argument == verb), field)]
+    pattern = Pattern(need, verb)
+    for control in controls:
+        if control.action == "run" and pattern.matches(parse(control.argument)):
+            return [control]
+    for control in controls:
+        if control.action in ("edit", "open") and control.argument.partition(" ")[0] == verb:
+            return [control]
+    return [Control(f"{verb} …", "edit", f"{verb} ")]
+
+
+def _command_button(text: str) -> Control:
+    """Return the button that runs an instruction's command, or opens the field with its beginning.
+
+    Only the reader may change the screen's settings, so the field gets such a command whole.
+    """
+    if (beginning := beginning_of(text)) is not None:
+        return Control(f":{beginning}…", "edit", beginning)
+    action = "edit" if isinstance(try_parse(text), ScreenCommand) else "run"
+    return Control(f":{text}", action, text)
 
 
 def _key_for(verb: str, target: str, controls: Sequence[Control]) -> Control | None:
@@ -430,8 +447,9 @@ def name_buttons(
             if keys[code] == "freeze" and not is_frozen:
                 return f"`resume/{found[-1].label}`"
         elif code.startswith(":"):
-            found.append(Control(code, "run", code[1:]))
-        elif re.fullmatch("[1-9]", code):
+            found.append(_command_button(code[1:]))
+            return span[0]
+        elif SERVER_KEY.fullmatch(code):
             found.append(_select(code))
         else:
             return span[0]

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import re
 from collections import defaultdict
 from collections.abc import Sequence, Set
 from dataclasses import dataclass, field
@@ -15,14 +14,14 @@ from raftviz.commands.hosts import Power
 from raftviz.commands.language import verb
 from raftviz.commands.members import Remove, Transfer
 from raftviz.commands.servers import Kill, Pause, Restart, Resume, Stop, Timeout
+from raftviz.lesson.instructions import quoted_commands
 from raftviz.lesson.lesson import Step
-from raftviz.lesson.referee.effects import Effect, effects, is_on_link, parse_action
+from raftviz.lesson.referee.effects import Effect, as_action, effects, is_on_link, parse_action
 from raftviz.model.view import ClusterView
 
 ANY = "*"
 _NOT_REPEATABLE = Timeout | Kill | Stop | Power | Pause | Transfer | Remove | Begin
 """The effects whose second use is a new disturbance. Any other move may be tried again."""
-_QUOTED_COMMAND = re.compile(r"`:([^`]+)`")
 
 
 @dataclass(frozen=True, slots=True)
@@ -137,8 +136,7 @@ class Task:
         self._allow = [Pattern.parse(text) for text in ((ANY,) if step.par else step.allow)]
         if not strict:
             self._allow += [*self.moves, Pattern.parse("get")]
-        quoted = map(parse_action, _QUOTED_COMMAND.findall(step.task or ""))
-        self._quoted = [command for command in quoted if command is not None]
+        self._quoted = list(filter(as_action, quoted_commands(step.task or "")))
         """The actions that the task's text spells out."""
 
     def resolve(self, command: cmd.Command, view: ClusterView) -> Action:

@@ -187,7 +187,7 @@ class Referee:
     @property
     def needs_command(self) -> bool:
         """Whether the goal cannot count before the student gives another command."""
-        if self._has_unconfirmed_action:
+        if self.has_unconfirmed_action:
             return False
         return bool(self._tally.pending) or self._obstacle() is not None
 
@@ -225,7 +225,7 @@ class Referee:
         return not would_spoil(read, self._view, about_logs=self._is_about_logs)
 
     @property
-    def _has_unconfirmed_action(self) -> bool:
+    def has_unconfirmed_action(self) -> bool:
         """Whether a student's command awaits the lab's answer, and so does not count yet."""
         return not all(entry.confirmed for entry in self._history)
 
@@ -406,7 +406,7 @@ class Referee:
         """Return whether the task was done as stated, and the explanation is true right now."""
         if self._goal is None or self._tally.pending or self._obstacle() is not None:
             return False
-        if self._has_unconfirmed_action:
+        if self.has_unconfirmed_action:
             return False
         return all(
             is_met(condition, self._view, self._evaluate)
@@ -434,7 +434,7 @@ class Referee:
         if self._goal is None:
             return self._drift() if self._premise is not None else None
         awaits_first_move = self._task.moves and not (
-            self._tally.begun or self._has_unconfirmed_action
+            self._tally.begun or self.has_unconfirmed_action
         )
         drift = self._drift() if awaits_first_move else None
         return self._obstacle() or self._refusal or drift or self._missed() or self._overdue()
@@ -525,7 +525,7 @@ class Referee:
 
     def _missed(self) -> Notice | None:
         """Return a notice if the student has skipped a command that the task's text spells out."""
-        if not self._strict or self._has_unconfirmed_action:
+        if not self._strict or self.has_unconfirmed_action:
             return None  # a command that is still running may be the move
         if (command := self._task.missed(self._tally)) is None:
             return None
@@ -577,7 +577,7 @@ class Referee:
         overdue_after = max(wait.seconds, OVERDUE_TIMEOUTS * view.settings.election_timeout_max)
         if self._seconds_since_action <= overdue_after:
             return None
-        if self._has_unconfirmed_action or self.goal_counts():  # the instant has yet to be judged
+        if self.has_unconfirmed_action or self.goal_counts():  # the instant has yet to be judged
             return None
         if stopped:
             problem = f"The goal is overdue, and S{stopped[0]} is still down."

@@ -4,8 +4,12 @@ from __future__ import annotations
 
 from raftviz.lesson import LessonRun
 from raftviz.lesson.lesson import TimeControl
+from raftviz.lesson.next_move import next_move
+from raftviz.lesson.referee.effects import as_action
 from raftviz.lesson.traits import traits_of
+from raftviz.lesson.watched_run import WatchedRun
 from raftviz.tui.state.keys import Button
+from raftviz.tui.state.screen import ScreenState
 from raftviz.tui.teaching.pages.pager import CurrentPage
 from raftviz.tui.teaching.sheet import LessonSheet, next_button
 
@@ -49,3 +53,22 @@ def task_time_buttons(run: LessonRun, *, frozen: bool) -> list[Button]:
     if control is not TimeControl.NONE or (frozen and run.is_waiting):
         buttons.append(Button("freeze", "Space", "run" if frozen else "freeze"))
     return buttons
+
+
+def task_needs(run: WatchedRun, hint: str, state: ScreenState) -> tuple[str, ...]:
+    """Return the task's next move and the key that advances frozen time, in the task's order.
+
+    The move is left out if finding it is the task. ``hint`` is the one on the screen.
+    """
+    time_buttons = task_time_buttons(run, frozen=True) if state.frozen else []
+    time_keys = [button.name for button in time_buttons[:1]]
+    move = next_move(run.attempt, hint, is_action_running=_is_action_running(state))
+    if move is None or run.step.conceal:
+        return tuple(time_keys)
+    return (*time_keys, move.text) if move.follows_time else (move.text, *time_keys)
+
+
+def _is_action_running(state: ScreenState) -> bool:
+    """Return whether the reader's last command changes the cluster, and has no answer yet."""
+    last = state.prompt.last_command
+    return last is not None and last.answer is None and as_action(last.line.parsed) is not None

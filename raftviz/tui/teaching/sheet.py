@@ -83,7 +83,7 @@ class LessonSheet:
     lesson: str = ""
     """The title of the lesson or walkthrough."""
     needs: tuple[str, ...] = ()
-    """What the open task needs now: the pattern of its next move, and a key that advances time."""
+    """What the open task needs now, in order: its next move, and a key that advances time."""
     variables: frozenset[str] = frozenset()
     """The step's keys of the store. In backticks, they do not stand for keys of the keyboard."""
     is_playing: bool | None = None
@@ -94,6 +94,8 @@ class LessonSheet:
     """The narrative and the question, which a column keeps in place above the other blocks."""
     is_narrative_past: bool = False
     """Whether the experiment has begun, so that the narrative no longer describes the picture."""
+    is_ending: bool = False
+    """Whether the sheet follows the last step, as a summary or a score does."""
 
     @property
     def position(self) -> str:

@@ -31,6 +31,7 @@ def encode_sheet(sheet: LessonSheet) -> dict[str, Any]:
         "prompt": [_block(block) for block in sheet.prompt],
         "pinned": [_block(block) for block in sheet.pinned],
         "isNarrativePast": sheet.is_narrative_past,
+        "isEnding": sheet.is_ending,
     }
 
 

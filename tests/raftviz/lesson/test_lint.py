@@ -85,6 +85,8 @@ def test_check_warns_of_a_task_without_a_real_command(tmp_path):
         ('task = "Type `:delay soon`."', "the task names `:delay soon`: expected "),
         ('task = "Type `:wait 1s`."', "the task names `:wait 1s`: only a scene or a solution"),
         ('hints = ["`:kill 4`"]', "a hint names `:kill 4`: there is no server 4; this step has S1"),
+        ('task = "Write `7`."', "the task names `7`, whose button on the web page fails: there "),
+        ('hints = ["`:save a.txt`"]', "a hint names `:save a.txt`, whose button on the web page "),
     ],
 )
 def test_an_unusable_command_is_found(block, warning):
@@ -102,7 +104,7 @@ def test_an_unusable_command_in_the_text_is_found():
     [
         "Press `:`, and type `kill 1`.",
         "Use `:kill`, `:kill SERVER` or `:put <key> …`.",
-        "Type `:add 4`, and then `:kill 4`.",
+        "Type `:add 4`, and then `:kill 4`, or press `4` and `k`.",
         "Type `:begin servers 5`, and then `:kill 5`.",
         "Press `w`, and type `x 1` or type `lock B`.",
         "Run `raftviz do status` in another terminal :-)",

@@ -55,7 +55,6 @@ TYPED = {
     "timeouts/too-short": ["delay 300ms"],
     "timing/choose": ["begin timeouts 200ms..600ms seed 3"],
     "timing/shortest": ["delay 1 30ms"],
-    "unknown-outcome/read-back": ["get x @2", "get x @2"],
     "unknown-outcome/retry": ["put x ant"],
 }
 """The commands of each task that no gesture gives. The task's other commands are gestures."""

@@ -31,6 +31,25 @@ def test_a_task_names_the_buttons_of_its_keys_and_commands(task, shown, buttons)
     assert "|".join(control.argument for control in found) == buttons
 
 
+@pytest.mark.parametrize(
+    ("command", "button"),
+    [
+        ("heal", (":heal", "run", "heal")),
+        ("put lock B", (":put lock B", "run", "put lock B")),
+        ("remove", (":remove …", "edit", "remove ")),
+        ("begin timeouts FROM..TO", (":begin timeouts …", "edit", "begin timeouts ")),
+        ("put x 1 @SERVER", (":put x 1 @…", "edit", "put x 1 @")),
+        ("put KEY VALUE", (":put …", "edit", "put ")),
+        ("get <key>", (":get …", "edit", "get ")),
+        ("kil 1", (":kil 1 …", "edit", "kil 1 ")),
+        ("theme light", (":theme light", "edit", "theme light")),
+    ],
+)
+def test_a_button_runs_a_whole_command_or_opens_the_field_with_its_beginning(command, button):
+    sheet = LessonSheet("", prompt=(Block(Kind.TASK, f"Type `:{command}`."),))
+    assert name_buttons(sheet, LABELS) == (sheet, [Control(*button)])
+
+
 def test_an_instruction_to_resume_stays_true_once_time_runs():
     sheet = LessonSheet("", prompt=(Block(Kind.TASK, "Resume time with `Space`."),))
     sheet, (button,) = name_buttons(sheet, {"freeze": "freeze"}, is_frozen=False)
@@ -57,6 +76,9 @@ OFFERED = (
         ("put * * @1", [":put y ant @1"]),
         ("put * * @2", ["write …"]),
         ("delay * *", ["delay …"]),
+        ("put", [":put y ant @1"]),
+        ("clock", ["clock …"]),
+        ("begin", ["begin …"]),
     ],
 )
 def test_the_highlighted_buttons_make_the_move(need, labels):

@@ -1,0 +1,204 @@
+"""Every button of a built-in lesson works, and a phone needs nothing else to finish one."""
+
+from __future__ import annotations
+
+import json
+from collections.abc import Iterator
+from contextlib import contextmanager
+
+import pytest
+
+from raftviz import lesson
+from raftviz.commands.language import parse
+from raftviz.exam.homework import Assignment
+from raftviz.lesson.library import TOUR
+from raftviz.lesson.referee.moves import ANY, Task
+from raftviz.tui.bars.status import BLANKS
+from raftviz.tui.recorder.frames import frame_recorder
+from raftviz.tui.state.keys import KEYS
+from raftviz.tui.state.screen import ScreenState
+from raftviz.tui.teaching.sheet import Block, Kind, LessonSheet
+from raftviz.web.controls import buttons_for, name_buttons
+from raftviz.web.menus import Control, button_of
+from raftviz.web.start import Page
+from tests.support.cases import slow, thorough
+
+LESSONS = [name for name in lesson.names() if name != TOUR]
+PHONE = 55, 22
+FRAME = 0.5
+"""The seconds between two looks at the page."""
+REACTION = 0.6
+"""The seconds after a press at which the reader looks again."""
+MAX_PRESSES = 20
+"""The presses after which a task counts as one that the buttons cannot finish."""
+
+
+class Reader:
+    """Presses the buttons of a page that has a simulated clock, and no browser."""
+
+    def __init__(self, recorder, link, home):
+        self._recorder = recorder
+        self.shown = {}
+        self._page = Page(
+            link,
+            *PHONE,
+            draw=len,
+            say=len,
+            wake=lambda: None,
+            show=lambda changes: self.shown.update(json.loads(changes)),
+            progress_file=home / "progress.json",
+            loop=recorder.loop,
+        )
+        self._page.resized(*PHONE, is_picture_only=True)
+        recorder.follow(self._page.main, lambda: self._page.explorer)
+        self.until(lambda: self._page.explorer.is_running and self._page.explorer.is_ready)
+        self.navigator = self._page.explorer.panels.lesson
+        self.state = self._page.explorer.state
+
+    def until(self, holds):
+        self._recorder.wait_until(holds)
+
+    def buttons(self, row):
+        return [Control(*button) for button in self.shown[row]]
+
+    @property
+    def highlighted(self):
+        return [button for button in self.buttons("keys") if button.is_primary]
+
+    def act(self, action, argument):
+        self._page.act(action, argument)
+        for _ in range(3):  # one to act, one for the lab, and one to draw
+            self._recorder.advance(REACTION / 3)
+        self.until(lambda: not self.state.lesson.is_setting_up)
+        assert "advice" not in self.shown, (self.navigator.run.step.id, self.shown["advice"])
+
+    def press(self, button):
+        """Press a button, and take the default of the proposals that it opens."""
+        assert button.is_enabled
+        self.act(button.action, button.argument)
+        if button.action == "open" and button.argument in ("put", "get"):
+            rows = (Control(*row[0]) for row in self.shown["menu"]["groups"][""])
+            self.press(next(row for row in rows if row.is_primary))
+
+    def press_named(self, name):
+        self.press(next(button for button in self.buttons("steps") if button.argument == name))
+
+    def open_task(self, index):
+        """Set a step's scene, and answer its question."""
+        self._recorder.call(lambda: self.navigator.open_step(index))
+        self.until(lambda: self.navigator.run.ready and not self.state.lesson.is_setting_up)
+        self.act("answer", "A")
+
+    def do_task(self):
+        """Press the first highlighted button until the goal is reached. Return their labels."""
+        run, labels = self.navigator.run, []
+        while True:
+            self.until(lambda: run.goal_met or self.highlighted)
+            if run.goal_met:
+                return labels
+            labels.append(self.highlighted[0].label)
+            assert len(labels) <= MAX_PRESSES, (run.step.id, labels)
+            self.press(self.highlighted[0])
+
+    def go_on(self):
+        """Press next until another step or the ending opens."""
+        index = self.navigator.step_index
+        while self.navigator.step_index == index and not self.navigator.is_finished:
+            self.press_named("next")
+
+
+@contextmanager
+def reader_of(link, home) -> Iterator[Reader]:
+    with frame_recorder(FRAME) as recorder:
+        yield Reader(recorder, link, home)
+
+
+@pytest.mark.parametrize("name", LESSONS)
+def test_each_button_has_a_whole_command_or_the_beginning_of_one_that_the_step_needs(name):
+    keys = [button_of(key, ScreenState()) for key in KEYS]
+    loaded = lesson.load(name)
+    for step in loaded.steps:
+        texts = [step.task or "", *(advice.text for advice in (*step.hints, *step.lost))]
+        sheet = LessonSheet("", prompt=tuple(Block(Kind.TASK, text) for text in texts))
+        _, buttons = name_buttons(sheet, {key.name: key.label for key in KEYS})
+        for move in Task(step, strict=loaded.is_strict).moves:
+            if move.text != ANY:
+                buttons += buttons_for(move.text, keys, selected=None)
+        for button in buttons:
+            if button.action == "run":
+                parse(button.argument)
+            elif button.action == "edit":
+                known = (*step.solution, "kill 1")  # one hint compares its command with `kill`
+                assert any(f"{line} ".startswith(button.argument) for line in known), step.id
+
+
+@pytest.mark.parametrize("name", [thorough(LESSONS[-1]), *map(slow, LESSONS[:-1])])
+def test_each_button_of_each_task_and_hint_can_be_pressed(name, tmp_path):
+    with reader_of(f"?lesson={name}", tmp_path) as reader:
+        for index, step in enumerate(reader.navigator.lesson.steps):
+            if step.goal is not None:
+                reader.open_task(index)
+                press_every_button(reader, hints=len(step.hints))
+
+
+def press_every_button(reader, hints):
+    """Press each button that appears for a task and its hints, until the step is over."""
+    pressed = set()
+    while True:
+        usable = (key for key in reader.buttons("keys") if key.is_enabled and key.action != "edit")
+        new = [key for key in usable if (key.action, key.argument) not in pressed]
+        if new:
+            pressed.add((new[0].action, new[0].argument))
+            reader.press(new[0])
+        elif hints:
+            hints -= 1
+            reader.act("press", "hint")
+        else:
+            return
+
+
+def test_the_highlighted_buttons_finish_a_lesson_in_the_order_of_its_tasks(tmp_path):
+    presses = {}
+    with reader_of("?lesson=unknown-outcome", tmp_path) as reader:
+        for step in reader.navigator.lesson.steps:
+            reader.act("answer", "A")
+            presses[step.id] = reader.do_task()
+            reader.go_on()
+        assert len(reader.navigator.run.done) == len(presses)
+    assert presses["lost-reply"][-3:] == ["kill S1", "resume", ":get x"]
+    assert presses["read-back"] == [":get x @2", "heal", ":get x @2"]
+
+
+@pytest.mark.thorough
+@pytest.mark.parametrize(
+    ("link", "labels"),
+    [
+        ("replication&step=two-leaders", [":put y ant @1", ":put y bear @leader"]),
+        ("production&step=wide-area", [":clock all x0.2"]),
+        ("wire&step=delivery", [":pause 2-4", "write …"]),
+        (
+            "members&step=crashed-members",
+            [":remove 4", ":remove 5", "select S3", "kill S3", "write …"],
+        ),
+    ],
+)
+def test_the_highlighted_buttons_make_the_moves_of_a_task_when_they_are_due(link, labels, tmp_path):
+    with reader_of(f"?lesson={link}", tmp_path) as reader:
+        reader.act("answer", "A")
+        assert reader.do_task() == labels
+
+
+@pytest.mark.thorough
+@pytest.mark.parametrize(
+    "link", ["?lesson=core-quiz", f"?homework={Assignment('week3', 3, 1)}&student=amy"]
+)
+def test_the_buttons_lead_to_a_score_and_no_notice_is_cut(link, tmp_path, monkeypatch):
+    monkeypatch.chdir(tmp_path)  # for the hand-in
+    with reader_of(link, tmp_path) as reader:
+        steps = reader.navigator.lesson.steps
+        for _ in steps:
+            reader.act("answer", "A")
+            assert len(reader.shown["notice"]["text"]) <= PHONE[0] - BLANKS
+            reader.go_on()
+        assert reader.shown["sheet"]["isEnding"]
+        assert f"of {len(steps)} correct" in reader.navigator.sheet.text
