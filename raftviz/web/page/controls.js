@@ -2,6 +2,7 @@
 // raftviz.web.controls describes their state.
 import { menu } from "./menu.js";
 import { search } from "./search.js";
+import { ignoreDoubleTaps } from "./taps.js";
 
 const at = (id) => document.getElementById(id);
 
@@ -27,6 +28,9 @@ function fitKeys() {
 export function controls(act, focusPicture, visit, leaveFilm) {
   const sheet = new SheetView(at("sheet"), (letter) => act("answer", letter));
   const [form, field] = [at("command"), at("command").querySelector("input")];
+  ignoreDoubleTaps();
+  // The text log opens at its newest line, and returns there when its size changes.
+  new ResizeObserver(() => (at("words").scrollTop = at("words").scrollHeight)).observe(at("words"));
 
   function edit(text) {
     at("menu").close();
@@ -182,6 +186,7 @@ export function controls(act, focusPicture, visit, leaveFilm) {
     sheet(value) {
       at("sheet").hidden = !value;
       if (value) sheet.show(value, !document.body.matches(".stacked, .touring"));
+      at("sheet").classList.toggle("is-ending", Boolean(value?.isEnding));
       at("sheet").classList.toggle("asks-on-paper", Boolean(value) && at("sheet").matches(":has(pre):has(button.choice)"));
     },
     invitation(offer) {

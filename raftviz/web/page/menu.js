@@ -7,13 +7,7 @@ export function menu(dialog, button, act) {
   let isWanted = false; // whether Python has a menu open
 
   dialog.addEventListener("close", () => isWanted && !dialog.open && act("close", ""));
-  // The second click of a double click must not choose what has just appeared under the pointer.
-  let hasFirstClick = false;
-  dialog.addEventListener("click", (event) => {
-    hasFirstClick ||= event.detail <= 1;
-    if (!hasFirstClick) event.stopPropagation();
-    else if (event.target === dialog) dialog.close(); // a click on the backdrop
-  }, { capture: true });
+  dialog.addEventListener("click", ({ target }) => target === dialog && dialog.close()); // a click on the backdrop
 
   // A row's key chooses it, as in the terminal's menus.
   dialog.onkeydown = (event) => {
@@ -52,10 +46,7 @@ export function menu(dialog, button, act) {
       part("nav").replaceChildren(...value.tabs.map(button));
       part("dl").replaceChildren(...(value.fields ?? []).flatMap(field));
       part(".rows").replaceChildren(...Object.entries(value.groups).map(group));
-      if (opens) {
-        hasFirstClick = false;
-        dialog.showModal();
-      }
+      if (opens) dialog.showModal();
       // Enter takes the default row, as on the terminal's command line, unless the reader has moved on.
       const kept = focused && !opens ? part(`[name="${CSS.escape(focused)}"]`) : null;
       (kept ?? part(".rows .main"))?.focus();

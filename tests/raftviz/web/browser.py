@@ -24,6 +24,8 @@ QUIET = (
 CTRL, META = 2, 4
 """Modifier keys, as the DevTools protocol encodes them."""
 POLL_INTERVAL = 0.05
+DOUBLE_TAP = 0.2
+"""The seconds between the taps of a double tap."""
 Point = tuple[float, float]
 KEY_CODES = {"Enter": 13, "Escape": 27, "ArrowLeft": 37, "ArrowRight": 39}
 ROWS = """Array.from({ length: globalThis.terminal?.rows ?? 0 },
@@ -121,6 +123,7 @@ class ChromiumPage(Page):
         self._in = os.fdopen(from_browser, "rb")
         self.prompts: list[str] = []
         """The types of the browser's own dialogs, such as "beforeunload". All are accepted."""
+        self._presses = 0
         self.tab = self.new_tab()
 
     def new_tab(self) -> str:
@@ -208,7 +211,14 @@ class ChromiumPage(Page):
     def mouse(self, event: str, point: Point, **details: Any) -> None:
         """Send a mouse event: "Pressed", "Moved", "Released" or "Wheel"."""
         x, y = point
-        self.ask("Input.dispatchMouseEvent", type=f"mouse{event}", x=x, y=y, **details)
+        self._presses += event == "Pressed"
+        where = {"x": x, "y": y, "timestamp": self._time}
+        self.ask("Input.dispatchMouseEvent", type=f"mouse{event}", **where, **details)
+
+    @property
+    def _time(self) -> float:
+        """The time of a mouse or touch event. Presses are a second apart, as a person's are."""
+        return time.time() + self._presses
 
     def drag(self, start: Point, end: Point) -> None:
         """Drag with the left button."""
@@ -217,11 +227,25 @@ class ChromiumPage(Page):
         self.mouse("Moved", end, button="left", buttons=1)
         self.mouse("Released", end, button="left", clickCount=1)
 
-    def tap(self, x: float, y: float, **options: float) -> None:
-        """Touch a point of the viewport. ``options`` are those of the event, such as its time."""
-        point = {"x": x, "y": y}
-        self.ask("Input.dispatchTouchEvent", type="touchStart", touchPoints=[point], **options)
-        self.ask("Input.dispatchTouchEvent", type="touchEnd", touchPoints=[], **options)
+    def tap(self, x: float, y: float) -> None:
+        """Touch a point of the viewport."""
+        self._presses += 1
+        self._touch((x, y), self._time)
+
+    def double_tap(self, point: Point, between: str = "true") -> None:
+        """Tap twice. The second tap waits for a condition, but is dated right after the first."""
+        self._presses += 1
+        first = self._time
+        self._touch(point, first)
+        self.until(between)
+        self._touch(point, first + DOUBLE_TAP)
+
+    def _touch(self, point: Point, timestamp: float) -> None:
+        x, y = point
+        for event, points in (("touchStart", [{"x": x, "y": y}]), ("touchEnd", [])):
+            self.ask(
+                "Input.dispatchTouchEvent", type=event, touchPoints=points, timestamp=timestamp
+            )
 
     def click(self, selector: str, words: str = "") -> None:
         """Click the first visible and enabled element that matches and contains these words."""

@@ -1,6 +1,5 @@
 """Playing with the cluster by mouse and by touch, in a real browser."""
 
-import time
 from importlib.util import find_spec
 
 import pytest
@@ -71,8 +70,7 @@ class User:
     def click_at(self, point):
         self.clicks += 1
         if self.has_touch:
-            # A second apart, as a person's are. A menu ignores the second tap of a double tap.
-            self.page.tap(*point, timestamp=time.time() + self.clicks)
+            self.page.tap(*point)
         else:
             self.page.drag(point, point)
 
