@@ -30,7 +30,7 @@ from raftviz.lesson.lesson import Lesson, Step
 from raftviz.lesson.notices import REVISITED, SKIPPED, Notice, NoticeKind
 from raftviz.lesson.phases import AttemptPhase, Disclosure, Turn
 from raftviz.lesson.proof import SETTLE_WITHIN, Proof
-from raftviz.lesson.saved_progress import LessonProgress, Position
+from raftviz.lesson.saved_progress import LessonProgress, Position, ReaderWork
 from raftviz.lesson.variations import MoveRules, ReachScene, on_new_cluster
 from raftviz.model.events import Event, LabStarted
 from raftviz.model.text.quoting import on_one_line
@@ -174,18 +174,26 @@ class LessonRun:
         is_solved = self.goal_met and not (self.asks or is_verdict_unseen or self._is_quiz)
         is_last = self.index == len(self.lesson.steps) - 1
         at = self.index + 1 if is_solved and not is_last else self.index
-        given = {index: choice for index, choice in self.answers.items() if choice is not None}
-        skipped = self.answers.keys() - given.keys()
-        done = self.done - skipped
+        done = self.done - self._skipped
         if is_verdict_unseen:
             done.discard(self.index)
-        return LessonProgress.of(self.lesson, Position(at, done, given))
+        return LessonProgress.of(self.lesson, Position(at, done, self._choices))
+
+    @property
+    def _choices(self) -> dict[int, int]:
+        """The answers, without the skipped questions."""
+        return {index: choice for index, choice in self.answers.items() if choice is not None}
+
+    @property
+    def _skipped(self) -> set[int]:
+        """The indexes of the questions that a quiz has skipped."""
+        return {index for index, choice in self.answers.items() if choice is None}
 
     @property
     def final_reading(self) -> LessonProgress:
         """The progress to keep of a finished lesson: its done steps, and its unjudged guesses."""
         reading = self.reading
-        unjudged = {self.lesson.steps[index].id for index in self._unjudged}
+        unjudged = self._ids_of(self._unjudged)
         guesses = {name: guess for name, guess in reading.answers.items() if name in unjudged}
         return LessonProgress(done=reading.done, answers=guesses)
 
@@ -197,6 +205,35 @@ class LessonRun:
         begun = position.answers.keys() - position.done
         self._unjudged |= {index for index in begun if self.lesson.steps[index].has_prediction}
         return position.at
+
+    @property
+    def work(self) -> ReaderWork:
+        """The reader's answers and completed steps, for ``recall``."""
+        progress = LessonProgress.of(self.lesson, Position(self.index, self.done, self._choices))
+        return ReaderWork(
+            done=progress.done,
+            answers=progress.answers,
+            skipped=self._ids_of(self._skipped),
+            unjudged=self._ids_of(self._unjudged),
+        )
+
+    def recall(self, work: ReaderWork) -> None:
+        """Add an earlier run's work. An answer that this run already has stays."""
+        position = LessonProgress(done=work.done, answers=work.answers).position_in(self.lesson)
+        self.done |= position.done
+        for index, step in enumerate(self.lesson.steps):
+            if step.id in work.skipped:
+                self.answers.setdefault(index, None)
+        for index, choice in position.answers.items():
+            if self.answers.setdefault(index, choice) != choice:
+                continue
+            if self.lesson.steps[index].id in work.unjudged:
+                self._unjudged.add(index)
+            else:
+                self._unjudged.discard(index)
+
+    def _ids_of(self, indexes: Iterable[int]) -> frozenset[str]:
+        return frozenset(self.lesson.steps[index].id for index in indexes)
 
     def start_at(self, index: int) -> None:
         """Make a step the current one, without setting its scene. Raises IndexError."""
@@ -221,8 +258,7 @@ class LessonRun:
 
     def complete_step(self) -> None:
         """Count the current step as done, even short of its goal, unless a quiz skipped it."""
-        is_skipped = self.index in self.answers and self.answers[self.index] is None
-        if is_skipped:
+        if self.index in self._skipped:
             self.done.discard(self.index)
         else:
             self.done.add(self.index)
@@ -412,13 +448,16 @@ class LessonRun:
         """Return whether an answer has led on to a step's task, which it never does in a quiz."""
         return index in self.answers and not self._is_quiz
 
+    def has_verdict(self, index: int) -> bool:
+        """Return whether a step has an answer that has been judged."""
+        return self.answers.get(index) is not None and index not in self._unjudged
+
     def was_answered_wrongly(self, index: int) -> bool:
         """Return whether a step's answer has been judged, and was wrong."""
         question = self.lesson.steps[index].question
-        choice = self.answers.get(index)
-        if question is None or choice is None or index in self._unjudged:
+        if question is None or not self.has_verdict(index):
             return False
-        return choice != question.answer
+        return self.answers[index] != question.answer
 
     def record_answer(self, choice: int | None) -> None:
         """Record a quiz's final answer, or None for a skipped question. Ignore a second answer."""

@@ -45,6 +45,8 @@ class StoredHandIn:
         storage.on_change[answers.path.name] = self._merge_with_stored
         answers.deliver = self._deliver
         answers.is_current = lambda copy: copy.name == self.download_name
+        if latest := storage.read(self._latest_download):
+            answers.delivered = as_download(latest)
         mirror(answers, storage)
         answers.save()
 

@@ -15,6 +15,7 @@ from raftviz.api.lab import Lab
 from raftviz.commands.language import Command
 from raftviz.lesson import Lesson, Outline, SceneError
 from raftviz.lesson.curriculum.listing import following
+from raftviz.lesson.saved_progress import ReaderWork
 from raftviz.lesson.watched_run import WatchedRun
 from raftviz.model.events import Event
 from raftviz.model.poll import Poll
@@ -30,22 +31,25 @@ from raftviz.tui.teaching.barriers import (
     confirmation_request,
     second_press_request,
 )
+from raftviz.tui.teaching.bookmark import Bookmark, StepState
 from raftviz.tui.teaching.buttons import (
     BACK,
 )
 from raftviz.tui.teaching.composition import sheet_of
+from raftviz.tui.teaching.erasure import asking_to_erase
 from raftviz.tui.teaching.guides.demonstration import FINISH
 from raftviz.tui.teaching.guides.guide import LessonGuide
 from raftviz.tui.teaching.guides.protocols import GuideHost
+from raftviz.tui.teaching.guides.reader import SETTING_SCENE
 from raftviz.tui.teaching.pages.page import Pages
 from raftviz.tui.teaching.pages.pager import CurrentPage, Pager
 from raftviz.tui.teaching.presentation import presentation_of
 from raftviz.tui.teaching.revisits import Revisits
-from raftviz.tui.teaching.sheet import Kind, LessonSheet, next_button
+from raftviz.tui.teaching.sheet import SETTING_THE_SCENE, Kind, LessonSheet, next_button
 from raftviz.tui.teaching.situation import ReaderSituation
 from raftviz.tui.teaching.stages import BEFORE_THE_ANSWER, Stage, block
 from raftviz.tui.teaching.trail import TaskState, Trail, Visit, Waypoint
-from raftviz.tui.teaching.visits import place_of, visit_of
+from raftviz.tui.teaching.visits import approach, place_of, state_of, visit_of
 
 FINAL_ANSWER = "in a quiz, the first answer is final"
 CLOSED_QUESTION = "this question is closed, until you reset its step"
@@ -68,6 +72,9 @@ class Runtime(Protocol):
 
     def list_steps(self, run: WatchedRun, choose: Callable[[int], None]) -> None:
         """Let the reader choose a step, and call ``choose`` with its index."""
+
+    def await_key_release(self) -> None:
+        """Ignore the latest key for as long as it is held down."""
 
 
 class LessonNavigator:
@@ -106,6 +113,8 @@ class LessonNavigator:
         """Whether the lab was last told that the reader waits for the goal."""
         self._awaits_second_press = False
         """Whether the reader has pressed next once at a barrier that takes two presses."""
+        self._asks_to_erase = False
+        """Whether the reader has pressed reset once at a quiz's score."""
         self._confirmation_request = ""
         """The notice that asks to confirm the marked choice, for as long as it applies."""
         self._is_scene_due = False
@@ -118,6 +127,10 @@ class LessonNavigator:
         """The stage whose pages the pager counts."""
         self._opening = object()
         """The identity of this opening of the lesson. Another one takes its own votes."""
+        self._former_work = ReaderWork()
+        """The work in the bookmark at which the lesson opens."""
+        self._destination: StepState | None = None
+        """The state in that bookmark, until the step has reached it."""
         self._trail = Trail()
         self.revisits = Revisits(self, travel, self._pager, self._visit)
         self.guide = make_guide(self)
@@ -133,6 +146,11 @@ class LessonNavigator:
     def position(self) -> tuple[str, int]:
         """The name of the lesson, and the step that the reader is on, from 1."""
         return self.lesson.name, self.opens_at if self.run is None else self.step_index + 1
+
+    @property
+    def has_scene(self) -> bool:
+        """Whether the cluster is set up for the step that was opened last."""
+        return self.run is not None and self.run.ready and not self._is_scene_due
 
     @property
     def presentation(self) -> LessonPresentation:
@@ -153,7 +171,7 @@ class LessonNavigator:
 
     def note_drawn(self) -> None:
         """Take note that a frame shows the sheet, in the panel or as HTML."""
-        if self.run is None or self._is_scene_due or self.revisits.is_active:
+        if self.run is None or self._is_scene_due or self.is_returning or self.revisits.is_active:
             return
         self._is_on_screen = True
         situation = self.situation(self.run)
@@ -171,6 +189,45 @@ class LessonNavigator:
     def _is_covered(self) -> bool:
         """Whether another panel fills the screen. The HTML of a touch screen stays visible."""
         return self.state.has_keyboard and self.state.display.enlarged not in (None, LESSON)
+
+    # --- Bookmarks ---------------------------------------------------------------------------
+
+    @property
+    def bookmark(self) -> Bookmark | None:
+        """Where the reader is; None until the lab has started."""
+        if self.run is None:
+            return None
+        if self._destination is not None:
+            state = self._destination
+        elif self.revisits.shown is not None:
+            state = self.revisits.shown.state
+        else:
+            state = state_of(self.situation(self.run))
+        return Bookmark(self.lesson.steps[self.step_index].id, state, self.run.work)
+
+    def return_to(self, bookmark: Bookmark) -> None:
+        """Open at a bookmark, if the lesson still has its step. Call this before ``start``."""
+        self._former_work = bookmark.work
+        ids = [step.id for step in self.lesson.steps]
+        if bookmark.step not in ids:
+            return
+        self.opens_at = ids.index(bookmark.step) + 1
+        self._destination = bookmark.state
+
+    @property
+    def is_returning(self) -> bool:
+        """Whether the step is on its way to a bookmark. Its text and its keys wait for that."""
+        return self._destination is not None
+
+    def _approach_bookmark(self, run: WatchedRun) -> None:
+        destination = self._destination
+        if destination is None or not (self.has_scene or self.error):
+            return
+        if not approach(self.situation(run), destination):
+            return
+        self._destination = None
+        if destination.is_finished:
+            self._show_ending()
 
     # --- Following the run -------------------------------------------------------------------
 
@@ -190,10 +247,15 @@ class LessonNavigator:
         )
         requested = min(self.opens_at, len(self.lesson.steps)) - 1 if self.opens_at else None
         first = self.guide.record.resume(self.run, requested)
+        self.guide.record.recall(self.run, self._former_work)
         self.run.needs_answers = not self.state.display.in_class
         self.run.call_at_goal(self.after_change)
         self.run.start_at(first)  # otherwise step 1 would be shown and read out meanwhile
-        self.open_step(first)
+        destination = self._destination
+        self.open_step(first)  # this drops the destination, as any later jump must
+        self._destination = destination
+        if destination is not None and not destination.is_revisit:
+            self.run.end_revisit()
 
     def stop(self) -> None:
         """Stop giving the lab commands, and judging its events."""
@@ -262,6 +324,8 @@ class LessonNavigator:
         run = self.run
         if run is not None and self.guide.playback is not None:
             self.guide.playback.follow(run)
+        if run is not None:
+            self._approach_bookmark(run)
         self.state.update_lesson()
         if run is None:
             return
@@ -273,7 +337,8 @@ class LessonNavigator:
             self._pager.reset()
         if not self._trail.ends_at(self._place(run)) and not self.situation(run).is_unwatched:
             self._note_visit(run)
-        if not self.revisits.is_active:  # a result behind a revisit has not been seen
+        is_present_seen = not (self.revisits.is_active or self.is_returning)
+        if is_present_seen:
             self.guide.record.save(run, is_finished=self.is_finished)
         if run.ready and not self.state.frozen and run.is_waiting != self._is_waiting:
             self._runtime.start("announcement", self._announcement(run))
@@ -302,7 +367,7 @@ class LessonNavigator:
             hint=self._hint,
             next_lesson=self.next_lesson,
             is_finished=self.is_finished,
-            is_scene_due=self._is_scene_due,
+            is_scene_due=self._is_scene_due or self.is_returning,
             awaits_second_press=self._awaits_second_press,
         )
 
@@ -333,6 +398,9 @@ class LessonNavigator:
         """
         run = self.run
         if run is None or not self._is_on_screen or self._is_scene_due:
+            return
+        if self._asks_to_erase:
+            self.withdraw_request()
             return
         self.state.display.has_lesson_advanced = True
         page = self.current_page(self.sheet)
@@ -382,8 +450,8 @@ class LessonNavigator:
 
     def withdraw_request(self) -> bool:
         """Remove the request for a second press. Return whether it was shown."""
-        was_requested = self._awaits_second_press
-        self._awaits_second_press = False
+        was_requested = self._awaits_second_press or self._asks_to_erase
+        self._awaits_second_press = self._asks_to_erase = False
         if was_requested:
             self.state.prompt.notice = ""
         return was_requested
@@ -392,6 +460,9 @@ class LessonNavigator:
         """Show the previous page or place. Without one, open the previous step, as a tour does."""
         run = self.run
         if run is None or not self._is_on_screen:
+            return
+        if self._asks_to_erase:
+            self.withdraw_request()
             return
         self.withdraw_request()
         self.state.prompt.notice = ""
@@ -432,7 +503,19 @@ class LessonNavigator:
                 return
             run.start_at(visit.place.step)
             run.ask_again()
-        self.guide.restart(self, run)
+        if self.is_finished and self.guide.erase_answers is not None:
+            self._erase_once_confirmed(run, self.guide.erase_answers)
+        else:
+            self.guide.restart(self, run)
+
+    def _erase_once_confirmed(self, run: WatchedRun, erase: Callable[[WatchedRun], None]) -> None:
+        """Ask whether to erase the answers. At the second press, do so, and start again."""
+        if self._asks_to_erase:
+            erase(run)
+            self.open_step(0)
+        else:
+            self._asks_to_erase = True
+            self._runtime.await_key_release()
 
     def _is_of_present_experiment(self, place: Waypoint) -> bool:
         is_present_step = place.step == self.step_index and not self.is_finished
@@ -552,7 +635,8 @@ class LessonNavigator:
         self._is_scene_due = True
         self._seen_barriers.clear()
         self._hint = None
-        self._awaits_second_press = False
+        self._awaits_second_press = self._asks_to_erase = False
+        self._destination = None
         self.is_finished = False
         self._pager.reset()
         self.state.update_lesson()
@@ -578,9 +662,12 @@ class LessonNavigator:
 
     def _finish(self, run: WatchedRun) -> None:
         """Leave the last step for the lesson's ending."""
+        self._show_ending()
+        self.guide.after_last_step(run)
+
+    def _show_ending(self) -> None:
         self.is_finished = True
         self.next_lesson = following(self.lesson.name)
-        self.guide.after_last_step(run)
 
     def start_work(self, group: str, work: Callable[[], Awaitable[None]]) -> None:
         """Run a guide's work in the background, in place of the group's earlier work."""
@@ -652,8 +739,11 @@ class LessonNavigator:
         if run is None:
             title = printable(self.lesson.title)
             return LessonSheet(title, premise=block(Kind.REMARK, "starting the servers …"))
+        if self.is_returning:
+            return LessonSheet(SETTING_THE_SCENE, premise=SETTING_SCENE)
         can_go_back = run.index > 0 or bool(self._trail.before(self._place(run)))
-        return sheet_of(self.situation(run), can_go_back=can_go_back)
+        sheet = sheet_of(self.situation(run), can_go_back=can_go_back)
+        return asking_to_erase(sheet) if self._asks_to_erase else sheet
 
     @property
     def spoken_lines(self) -> list[str]:

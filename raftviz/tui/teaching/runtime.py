@@ -3,8 +3,10 @@
 from __future__ import annotations
 
 from collections.abc import Awaitable, Callable
+from typing import cast
 
 from raftviz.lesson.watched_run import WatchedRun
+from raftviz.tui.output.ordered_input import OrderedInputApp
 from raftviz.tui.screens.lessons import StepsScreen
 from raftviz.tui.widgets.panel import Panel
 
@@ -29,3 +31,6 @@ class PanelRuntime:
 
     def list_steps(self, run: WatchedRun, choose: Callable[[int], None]) -> None:
         StepsScreen(run, choose).open(self._panel.app)
+
+    def await_key_release(self) -> None:
+        cast(OrderedInputApp, self._panel.app).held_key.spend()

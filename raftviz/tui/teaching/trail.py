@@ -13,6 +13,7 @@ from typing import NamedTuple
 
 from raftviz.tui.state.caption import Caption
 from raftviz.tui.state.lesson import LessonPresentation
+from raftviz.tui.teaching.bookmark import StepState
 from raftviz.tui.teaching.guides.protocols import PollState
 from raftviz.tui.teaching.sheet import LessonSheet
 from raftviz.tui.teaching.stages import Stage
@@ -41,6 +42,7 @@ class Visit:
     """What the screen showed at a place."""
 
     place: Waypoint
+    state: StepState
     sheet: LessonSheet
     presentation: LessonPresentation
     caption: Caption
@@ -84,6 +86,7 @@ class Trail:
                     sheet=visit.sheet,
                     presentation=presentation,
                     poll=visit.poll,
+                    state=visit.state,
                 )
 
     def before(self, present: Waypoint) -> list[Visit]:

@@ -1,4 +1,4 @@
-"""Derives what the trail keeps of the reader's situation: its place, and what is on screen."""
+"""Derives what the trail and a bookmark keep of the reader's situation, and leads back to it."""
 
 from __future__ import annotations
 
@@ -6,6 +6,7 @@ from copy import copy
 from dataclasses import replace
 
 from raft.printable import printable
+from raftviz.tui.teaching.bookmark import StepState
 from raftviz.tui.teaching.buttons import (
     AGAIN,
     BACK,
@@ -31,11 +32,47 @@ def place_of(situation: ReaderSituation) -> Waypoint:
     return Waypoint(run.index, stage, TaskState.UNDER_WAY if has_begun else TaskState.AHEAD)
 
 
+def state_of(situation: ReaderSituation) -> StepState:
+    """Return how far the reader has got in the present step."""
+    run, view = situation.run, situation.view
+    return StepState(
+        stage=view.stage,
+        disclosure=run.attempt.disclosure,
+        guess=view.answer,
+        has_result=run.goal_met,
+        is_revisit=run.revisits,
+        is_finished=situation.is_finished,
+    )
+
+
+def approach(situation: ReaderSituation, state: StepState) -> bool:
+    """Lead a step whose scene is set towards a bookmark's state. Return whether it has arrived.
+
+    The solution supplies the picture of a result. If it cannot, as in a challenge, the step
+    opens as one that was done earlier.
+    """
+    run, playback = situation.run, situation.guide.playback
+    can_play = not (run.is_demonstrated or situation.error)
+    if state.has_result and can_play and playback is not None:
+        playback.show_result(run)
+    if situation.is_playing:
+        return False
+    if state.has_result and not run.goal_met:
+        run.revisit_if_done(run.index)
+    else:
+        run.attempt.disclosure = state.disclosure
+    choices = () if run.step.question is None else run.step.question.choices
+    guess = state.guess if state.guess in range(len(choices)) else None
+    situation.guide.flow.return_to(run, state.stage, guess)
+    return True
+
+
 def visit_of(situation: ReaderSituation) -> Visit:
     """Return what the screen shows of the present."""
     state = situation.state
     return Visit(
         place=place_of(situation),
+        state=state_of(situation),
         sheet=_sheet_for_revisit(situation),
         presentation=presentation_of(situation),
         caption=copy((state.masked or state.live).caption),

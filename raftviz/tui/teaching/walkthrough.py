@@ -28,6 +28,7 @@ from raftviz.tui.draw.canvas import Canvas
 from raftviz.tui.state.keys import Button
 from raftviz.tui.state.lesson import LessonPresentation
 from raftviz.tui.state.screen import ScreenState
+from raftviz.tui.teaching.bookmark import Bookmark, ScriptPosition
 from raftviz.tui.teaching.pages import column
 from raftviz.tui.teaching.pages.typeset import Row, Run, draw_runs, wrapped
 from raftviz.tui.teaching.sheet import Block, Kind, LessonSheet, next_button
@@ -128,6 +129,23 @@ class WalkthroughPanel(Panel):
     def position(self) -> tuple[str, int]:
         """Like ``LessonNavigator.position``: no lesson name, and the lines played."""
         return "", self.opens_at if self._run is None else self._run.position
+
+    @property
+    def bookmark(self) -> Bookmark | None:
+        """Where the reader is or, during a playback, will be. None until the lab has started."""
+        run, view = self._run, self.state.live.view
+        if run is None or not view.servers:
+            return None
+        has_played = run.is_playing or run.answer is not None
+        lines = run.destination if has_played else self.opens_at
+        if self.scenario:  # its link lacks the ``begin`` that replaced the cluster
+            lines = max(lines - 1, 0)
+        return Bookmark(script=ScriptPosition(lines, view.settings.seed, view.settings.simulation))
+
+    def return_to(self, bookmark: Bookmark) -> None:
+        """Open at a bookmark's line. Call this before ``start``, which needs a lab with its run."""
+        if bookmark.script is not None:
+            self.opens_at = bookmark.script.lines
 
     @property
     def _index(self) -> int:

@@ -29,7 +29,7 @@ export class SignIn {
   #suggested; // the ID that the form took from that file
   #isRequired = false; // whether nothing is open or on its way, so that the form must stay
 
-  // "start" takes the query string with the ID, and the bytes of a chosen file or a step to return to.
+  // "start" takes the query string with the ID, and the bytes of a chosen file or a place to return to.
   // "visit" handles a click on a link to this page.
   constructor(files, start, visit) {
     this.#files = files;
@@ -46,14 +46,14 @@ export class SignIn {
     };
   }
 
-  // Open the homework of a link. A reload or Back passes the former ID and step.
-  open(address, student, step) {
+  // Open the homework of a link. A reload or Back passes the former ID and place.
+  open(address, student, place) {
     this.#query = new URLSearchParams(address);
     this.#dialog.querySelector("h2").textContent = titleOf(address);
     this.#isRequired = true;
     this.#reset();
     this.#fields.student.value = student ?? this.#query.get("student") ?? "";
-    if (this.#fields.student.value) this.#submit(step);
+    if (this.#fields.student.value) this.#submit(place);
     else this.#ask();
   }
 
@@ -150,11 +150,11 @@ export class SignIn {
     if (student && !this.#fields.student.value) this.#fields.student.value = this.#suggested = student;
   }
 
-  async #submit(step) {
+  async #submit(place) {
     this.#isRequired = false;
     this.#query.set("student", this.#fields.student.value);
     try {
-      this.#start(`?${this.#query}`, { upload: await this.#upload, step });
+      this.#start(`?${this.#query}`, { upload: await this.#upload, place });
     } catch (error) {
       this.checked({ problem: `the file cannot be read: ${error.message}` });
     }

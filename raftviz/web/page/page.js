@@ -41,10 +41,10 @@ function ask(message, label) {
 }
 
 // Have Python open a query string, once the terminal is set up. "upload" is a hand-in to continue,
-// and "step" the id of the step to return to.
-async function start(address, { upload, step }) {
+// and "place" what notePlace has kept.
+async function start(address, { upload, place = null }) {
   await terminalIsReady;
-  ask({ start: { address, upload, step, visit: latestVisit, theme: opening.theme } });
+  ask({ start: { address, upload, place: JSON.stringify(place), visit: latestVisit, theme: opening.theme } });
 }
 
 const isHomework = (address) => new URLSearchParams(address).has("homework");
@@ -54,10 +54,10 @@ const currentAddress = () => history.state?.link ?? (location.search || document
 
 // Open the history's current entry, at the place where the reader has left it.
 function openCurrentEntry() {
-  const { step, student } = history.state ?? {};
+  const place = history.state;
   latestVisit += 1;
-  if (isHomework(currentAddress())) signIn.open(currentAddress(), student, step);
-  else start(currentAddress(), { step });
+  if (isHomework(currentAddress())) signIn.open(currentAddress(), place?.student, place);
+  else start(currentAddress(), { place });
 }
 
 // Note the reader's place in the history, for a reload and for Back. Page._place describes it.
@@ -66,6 +66,12 @@ function notePlace(place) {
   const isOtherContent = place && history.state && place.link !== history.state.link;
   if (isOtherContent) history.pushState(place, "", place.link);
   else history.replaceState(place, "", place?.link);
+}
+
+// Whether the reader had gone beyond a step's beginning, which is all that a lesson's film shows of it.
+function isPastFilm(place) {
+  const state = place?.state;
+  return state && (state.is_finished || state.has_result || state.guess !== null || state.disclosure !== "OPENING");
 }
 
 const isHostReachable = () => fetch("icon.svg", { cache: "no-store", signal: AbortSignal.timeout(HOST_TIMEOUT) }).then(() => true, () => false);
@@ -325,7 +331,7 @@ at("skip").onclick = (event) => {
   visit(event);
 };
 // The opening comes first, because Python's files would leave it little bandwidth.
-await opening.open(address, files.texts, screenClass(), history.state?.step);
+await opening.open(isPastFilm(history.state) ? "" : address, files.texts, screenClass(), history.state?.step);
 
 const worker = new Worker(new URL("./worker.js", import.meta.url), { type: "module" });
 const send = (typed) => ask({ typed });

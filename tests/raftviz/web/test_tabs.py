@@ -93,7 +93,7 @@ class Tab:
             progress_file=folder / "progress.json",
         )
         self.page.resized(54, 28, is_picture_only=True)
-        self.page.return_to(step)
+        self.page.return_to(json.dumps({"step": step}))  # all that 0.19 kept in the history
         self.until(lambda: self.shown.get("place") and self.navigator.run.ready)
 
     @property
@@ -141,6 +141,8 @@ def test_a_quiz_keeps_its_answers_and_its_score_until_it_is_restarted(tmp_path):
         tab.finish()
         tab.until(lambda: "again" in [name for _, _, name, *_ in tab.shown["keys"]])
         tab.page.act("press", "again")
+        tab.until(lambda: "Erase your answers" in tab.text)
+        tab.page.act("press", "again")
         tab.until(lambda: json.loads(files["progress"])["lessons"][link]["answers"] == {})
         assert not tab.navigator.is_finished
 
@@ -151,7 +153,8 @@ def test_the_ending_stops_naming_a_file_that_lacks_another_tabs_answer(tmp_path,
     last_step = SavedAnswers(earlier, tmp_path).quiz().steps[1].id
     files = {earlier.file_name: earlier.serialize()}
     with Tab(f"{link}&student=Alice", files, tmp_path, last_step) as tab:
-        assert tab.shown["place"] == {"link": link, "step": last_step, "student": "alice"}
+        place = tab.shown["place"]
+        assert (place["link"], place["step"], place["student"]) == (link, last_step, "alice")
         tab.finish()
         assert f"Download requested: `{Path(earlier.file_name).stem}-1-of-2.json`" in tab.text
         tab.page.stored(earlier.file_name, HandIn(WEEK, "alice", {0: 1, 1: 0}).serialize())

@@ -91,6 +91,11 @@ class SlideFlow:
         self._slide = Stage.TEXT
         self._guess = None
 
+    def return_to(self, run: WatchedRun, stage: Stage, guess: int | None) -> None:
+        if stage in self.stages(run.step):
+            self._slide = stage
+            self._guess = guess
+
     def choose(self, run: WatchedRun, choice: int) -> None:
         """Record the class's guess."""
         question = run.step.question

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from raft.printable import printable
+from raftviz.lesson import Step
 from raftviz.lesson.phases import AttemptPhase
 from raftviz.lesson.watched_run import WatchedRun
 from raftviz.tui.teaching.buttons import AGAIN
@@ -31,12 +32,8 @@ class Demonstration(SolutionPlayer):
         self._label = label
 
     def next_label(self, run: WatchedRun) -> str | None:
-        """Return what next does at an open task; None if it can only skip it.
-
-        A challenge's solution stays secret.
-        """
-        step = run.step
-        if run.goal_met or not (step.goal and step.solution) or step.par:
+        """Return what next does at an open task; None if it can only skip it."""
+        if run.goal_met or not _can_be_shown(run.step):
             return None
         if self.progress is Progress.CUT_SHORT:
             return None
@@ -54,6 +51,10 @@ class Demonstration(SolutionPlayer):
         elif not self.is_hurried:
             self.hurry()
         return True
+
+    def show_result(self, run: WatchedRun) -> None:
+        if _can_be_shown(run.step):
+            super().show_result(run)
 
     def hand_over(self) -> None:
         """Stop playing, because the reader continues by hand."""
@@ -85,6 +86,11 @@ class Demonstration(SolutionPlayer):
         if not state.has_keyboard:  # in a remark, the page names each key's button
             return block(Kind.REMARK, f"playing{position}: {how}")
         return block(Kind.TEXT, f"**playing{position}:** {how}")
+
+
+def _can_be_shown(step: Step) -> bool:
+    """Return whether a step has a solution to play. That of a challenge stays secret."""
+    return bool(step.goal and step.solution) and not step.par
 
 
 def _origin_for(run: WatchedRun) -> StartingPoint:

@@ -50,6 +50,9 @@ class LessonGuide:
     """Takes a press of back before the experiment. Returns False to leave it to a revisit."""
     after_scene: Callable[[WatchedRun], None] = _do_nothing
     after_last_step: Callable[[WatchedRun], None] = _do_nothing
+    """Takes the press that leads to the ending. A return to a bookmark there does not call it."""
+    erase_answers: Callable[[WatchedRun], None] | None = None
+    """Takes a reset at the ending in place of ``restart``, once the reader has confirmed it."""
 
     # The arguments of ``LessonRun``:
     reach_scene: ReachScene = on_new_cluster

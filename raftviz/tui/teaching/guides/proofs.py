@@ -26,6 +26,13 @@ class ProofPlayback(SolutionPlayer):
         run.complete_step()  # also if the reader does not watch the proof to its end
         self.start(run)
 
+    def follow(self, run: WatchedRun) -> None:
+        """Give an answer from an earlier visit, or from another tab, the picture of its proof."""
+        super().follow(run)
+        is_answered = self._host.has_scene and run.index in run.answers
+        if is_answered and not (run.is_demonstrated or self._host.is_finished):
+            self.show_result(run)
+
     def hand_over(self) -> None:
         """Keep playing. If the command disturbs the proof, that jumps to its end."""
 

@@ -7,6 +7,7 @@ from collections.abc import Awaitable, Callable
 from typing import NamedTuple, Protocol
 
 from raftviz.lesson import Lesson, SceneError, Step
+from raftviz.lesson.saved_progress import ReaderWork
 from raftviz.lesson.watched_run import WatchedRun
 from raftviz.tui.state.keys import Button
 from raftviz.tui.state.screen import ScreenState
@@ -65,6 +66,9 @@ class StepFlow(Protocol):
     def enter(self, run: WatchedRun, index: int) -> None:
         """Begin the step with this index, before its scene is set."""
 
+    def return_to(self, run: WatchedRun, stage: Stage, guess: int | None) -> None:
+        """Take a bookmark's stage and guess, as far as the run does not decide them."""
+
     def choose(self, run: WatchedRun, choice: int) -> None:
         """Take the choice with this index."""
 
@@ -77,6 +81,9 @@ class WorkRecord(Protocol):
 
     def resume(self, run: WatchedRun, requested: int | None) -> int:
         """Restore earlier work. Return the index of the step to open, given a link's request."""
+
+    def recall(self, run: WatchedRun, work: ReaderWork) -> None:
+        """After ``resume``, add those parts of a bookmark's work that the record does not keep."""
 
     def save(self, run: WatchedRun, *, is_finished: bool) -> None:
         """Save what has changed."""
@@ -103,6 +110,9 @@ class Playback(Protocol):
     def follow(self, run: WatchedRun) -> None:
         """Take note of a change of the run."""
 
+    def show_result(self, run: WatchedRun) -> None:
+        """Start playing the solution at full speed, unless the reader must not see it."""
+
     def hand_over(self) -> None:
         """Take note that the reader gives the lab a command."""
 
@@ -121,6 +131,8 @@ class GuideHost(Protocol):
     error: str | None
     is_finished: bool
 
+    @property
+    def has_scene(self) -> bool: ...
     def open_step(self, index: int) -> None: ...
     def reset_step(self, index: int) -> None: ...
     async def set_scene(self, index: int) -> None: ...

@@ -9,7 +9,7 @@ from string import ascii_uppercase
 from raftviz.lesson import Outline, Step
 from raftviz.lesson.quiz.questions import Quiz
 from raftviz.lesson.quiz.score import Score
-from raftviz.lesson.saved_progress import LessonProgress, ProgressStore
+from raftviz.lesson.saved_progress import LessonProgress, ProgressStore, ReaderWork
 from raftviz.lesson.watched_run import WatchedRun
 from raftviz.tui.teaching.guides.guide import LessonGuide
 from raftviz.tui.teaching.guides.proofs import ProofPlayback
@@ -31,43 +31,37 @@ def quiz_guide(
     """
     proofs = ProofPlayback(host, quiz)
     is_saved = progress is not None and bool(quiz.name or quiz.link)
-    keeps_score = is_saved and bool(quiz.link)
-
-    def restart(host: GuideHost, run: WatchedRun) -> None:
-        if keeps_score and host.is_finished:
-            run.answers.clear()
-            run.set_done(())
-            host.open_step(0)
-        else:
-            proofs.restart(host, run)
-
     return LessonGuide(
         "quiz",
         flow=QuizFlow(host, proofs, hand_in),
         record=QuizRecord(quiz, progress) if progress and is_saved else ProgressRecord(),
         playback=proofs,
-        restart=restart,
+        restart=proofs.restart,
         after_last_step=lambda run: proofs.interrupt(),
+        erase_answers=_erase_answers if is_saved else None,
         quiz_answers=quiz.answers,
         parts=for_quiz,
         marks_guesses=True,
         feedback=proofs.feedback,
-        ending=partial(_score, quiz, offers_restart=keeps_score),
+        ending=partial(_score, quiz, offers_restart=is_saved),
         next_label="next question",
         last_label="score",
         hint_refusal="a quiz has no hints",
     )
 
 
+def _erase_answers(run: WatchedRun) -> None:
+    run.answers.clear()
+    run.set_done(())
+
+
 class QuizRecord:
     """Keeps a quiz's answers in a store. The first answer is final, also if another run gave it.
 
-    A finished quiz that has a name starts anew, as a lesson does. One that has a link keeps its
-    answers, because a reload must not discard the score.
+    The answers, and so the score, stay until the reader erases them.
     """
 
     def __init__(self, quiz: Quiz, store: ProgressStore) -> None:
-        self._quiz = quiz
         self._name = quiz.link or quiz.name
         self._store = store
         self._saved = LessonProgress()
@@ -77,16 +71,20 @@ class QuizRecord:
         """Restore the answers. Return the requested index, or else the saved one."""
         self._saved = self._store.load(self._name)
         left_at = run.resume(self._saved)
-        if self._quiz.link:
-            run.set_done(run.answers)  # the store never forgets a done step, even at a restart
+        run.set_done(run.answers)  # the store never forgets a done step, even at a restart
         return left_at if requested is None else requested
+
+    def recall(self, run: WatchedRun, work: ReaderWork) -> None:
+        """Add the skipped questions. Answers that the store has seen erased stay erased."""
+        is_stored = self._name in self._store.names()
+        run.recall(ReaderWork(skipped=work.skipped) if is_stored else work)
 
     def save(self, run: WatchedRun, *, is_finished: bool) -> None:
         """Save the progress if it has changed."""
-        if self._progress(run, is_finished) == self._saved:
+        if run.reading == self._saved:
             return
         self.take_new_answers(run)
-        progress = self._progress(run, is_finished)
+        progress = run.reading
         self._store.save(self._name, progress, since=self._saved)
         self._saved = progress
 
@@ -97,9 +95,6 @@ class QuizRecord:
         run.resume(adopted)
         answers = {**self._saved.answers, **new}
         self._saved = LessonProgress(self._saved.at, self._saved.done | adopted.done, answers)
-
-    def _progress(self, run: WatchedRun, is_finished: bool) -> LessonProgress:
-        return run.final_reading if is_finished and not self._quiz.link else run.reading
 
 
 class QuizFlow:
@@ -142,6 +137,11 @@ class QuizFlow:
 
     def enter(self, run: WatchedRun, index: int) -> None:
         self._guess = None
+
+    def return_to(self, run: WatchedRun, stage: Stage, guess: int | None) -> None:
+        """Mark the choice that awaited its confirmation, or the teacher's reveal."""
+        if stage is Stage.CHOICES:
+            self._guess = guess
 
     def choose(self, run: WatchedRun, choice: int) -> None:
         """Mark a choice of the open question, and make it the answer if nothing else is awaited."""

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from raftviz.lesson import Outline, Step
 from raftviz.lesson.notices import REVISITED, NoticeKind
-from raftviz.lesson.saved_progress import LessonProgress, ProgressStore
+from raftviz.lesson.saved_progress import LessonProgress, ProgressStore, ReaderWork
 from raftviz.lesson.watched_run import WatchedRun
 from raftviz.tui.teaching.buttons import AGAIN, HINT
 from raftviz.tui.teaching.guides.demonstration import Demonstration
@@ -64,6 +64,9 @@ class ReaderFlow:
     def enter(self, run: WatchedRun, index: int) -> None:
         run.revisit_if_done(index)
 
+    def return_to(self, run: WatchedRun, stage: Stage, guess: int | None) -> None:
+        """Do nothing: the run decides a single reader's stage, and has the guess as its answer."""
+
     def choose(self, run: WatchedRun, choice: int) -> None:
         run.answer(choice)
 
@@ -108,6 +111,10 @@ class ProgressRecord:
             self._loaded = self._store.load(run.lesson.name)
         left_at = run.resume(self._loaded)
         return left_at if requested is None else requested
+
+    def recall(self, run: WatchedRun, work: ReaderWork) -> None:
+        """Add all the work, because saved progress drops a finished lesson's answers."""
+        run.recall(work)
 
     def save(self, run: WatchedRun, *, is_finished: bool) -> None:
         """Save the progress if it has changed."""

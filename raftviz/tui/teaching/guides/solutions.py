@@ -83,6 +83,11 @@ class SolutionPlayer:
         run.begin_demonstration()
         self._host.start_work(WORKERS, partial(self._play, run, must_reset=must_reset))
 
+    def show_result(self, run: WatchedRun) -> None:
+        """Play the solution from the scene at full speed."""
+        self._host.state.forget_news_of_set_up()
+        self.start(run, progress=Progress.HURRIED)
+
     def hurry(self) -> None:
         """Play the rest at full speed."""
         self.progress = Progress.HURRIED

@@ -94,6 +94,9 @@ class TourPlayback:
     def follow(self, run: WatchedRun) -> None:
         """Do nothing: a step ends with its script."""
 
+    def show_result(self, run: WatchedRun) -> None:
+        """Do nothing: a step plays by itself."""
+
     def hand_over(self) -> None:
         """Do nothing: the next step starts a new cluster."""
 
