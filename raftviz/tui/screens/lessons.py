@@ -26,6 +26,8 @@ FINISHED = "✓"
 """The mark of a finished lesson or step."""
 WRONG = "×"
 """The mark of a finished step whose answer was wrong, as beside that answer."""
+UNGRADED = "●"
+"""The mark of a finished step whose question has no answer now, as among the steps' dots."""
 
 
 class _ListScreen(Dialog):
@@ -139,6 +141,8 @@ def _step_row(run: LessonRun, index: int) -> Text:
 def _step_mark(run: LessonRun, index: int) -> str:
     if index not in run.done:
         return " "
+    if run.lesson.steps[index].question is not None and not run.has_verdict(index):
+        return UNGRADED
     return WRONG if run.was_answered_wrongly(index) else FINISHED
 
 
