@@ -99,6 +99,33 @@ def test_a_reload_returns_to_the_step_on_screen_and_not_to_that_of_a_link(studen
     assert student.step == 4
 
 
+def test_a_reload_and_back_return_to_a_walkthroughs_scene(student):
+    page = student.page
+    student.open("?play=figure-8")
+    for number in (1, 2):
+        page.click("#steps .main")
+        student.await_step(number)
+        page.until("document.querySelector('#steps .main')")
+    student.reload()
+    student.await_step(2)
+    student.open_from_list(load("elections").title)
+    page.until(f"{IS_LIVE} && location.search === '?lesson=elections'")
+    page.evaluate("history.back()")
+    student.await_step(2)
+    assert page.evaluate("location.search") == "?play=figure-8"
+
+
+def test_a_reload_returns_to_a_lessons_summary(student):
+    page = student.page
+    student.open(f"?lesson=elections&step={load('elections').steps[-1].id}")
+    student.choose("A")
+    for label in ("show me", "verdict", "explanation", "finish"):
+        page.click("#steps button", label)
+    page.until(shows("Summary"))
+    student.reload()
+    page.until(shows("Summary"))
+
+
 def test_a_reload_keeps_the_questions_and_answers_of_a_random_quiz(student):
     student.open("?quiz")
     student.go_to(2)

@@ -192,7 +192,7 @@ async def test_a_question_can_be_passed_by_and_answered_later() -> None:
             assert expected in text_of(pilot)
         assert "Explained." not in text_of(pilot)
         await press(pilot, "b")
-        assert "✓ B another" in text_of(pilot)
+        assert "Skipped. The answer is B: another" in text_of(pilot)
         assert "Explained." not in text_of(pilot), "it speaks of what is still to be done"
         await press(pilot, "n")
         assert "Explained." in text_of(pilot)

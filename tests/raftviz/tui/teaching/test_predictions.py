@@ -45,16 +45,23 @@ GUIDES = {
 
 
 def revealed_in(sheet, poll):
-    """Return the media that mark the right choice."""
+    """Return the media that mark the right choice or, after a skip, name it."""
     pages = paginate(sheet, BOX_AT_80X24).pages
-    rows = [row for page in pages for row in (*page.left, *page.right) if row.letter]
+    all_rows = [row for page in pages for row in (*page.left, *page.right)]
+    rows = [row for row in all_rows if row.letter]
     is_marked = {
         "terminal": any("✓" in row.runs[0].text for row in rows),
         "page": '"mark": "right"' in json.dumps(encode_sheet(sheet)),
         "screen reader": any(line[1:].startswith(" is right:") for line in sheet.spoken_lines),
         "poll": poll is not None and poll.answer is not None,
     }
-    return {medium for medium, marked in is_marked.items() if marked}
+    texts = {
+        "terminal": "".join(run.text for row in all_rows for run in row.runs),
+        "page": json.dumps(encode_sheet(sheet)),
+        "screen reader": " ".join(sheet.spoken_lines),
+    }
+    naming = {medium for medium, text in texts.items() if "The answer is" in text}
+    return naming | {medium for medium, marked in is_marked.items() if marked}
 
 
 EVERYWHERE = {"terminal", "page", "screen reader", "poll"}
