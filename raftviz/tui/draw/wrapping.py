@@ -42,7 +42,7 @@ def wrap(
 
 def _unbreakable_pieces(text: str, room: int) -> list[str]:
     """Split a text into blanks and words, and each word that exceeds ``room`` into graphemes."""
-    pieces = []
+    pieces: list[str] = []
     for word in _WORD_OR_BLANKS.findall(re.sub(r"[\t-\r]", " ", text)):
         pieces += [word] if cell_len(word) <= room else graphemes(word)
     return pieces

@@ -52,7 +52,7 @@ def aligned(output: str) -> str:
 
 def _pinned(text: str, row: int, column: int) -> str:
     """Return the output for a text that starts at a row and a column, which count from 1."""
-    output = []
+    output: list[str] = []
     for grapheme in graphemes(text):
         width = cell_len(grapheme)
         if _DISPUTED.search(grapheme):
