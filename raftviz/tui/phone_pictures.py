@@ -8,8 +8,6 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
-from textual.content import Content
-
 from raftviz.model.screen_parts import LogMark
 from raftviz.tui.draw.arrangement import CLUSTER, DIAGRAM, FEED, LOGS, SERVER, VOTES, WHY
 from raftviz.tui.draw.canvas import Canvas
@@ -75,10 +73,10 @@ class PhonePictures:
         x, y = panel.content_region.offset
         row = _FIRST_COPIED_ROW + y
         content = mirror.paste(name, panel.picture, row=row, column=x)
-        if y == panel.region.y or not panel.border_title:
+        if y == panel.region.y or not panel.plain_title:
             return content
         title = self._state.new_canvas(content.width, 1)
-        title.text(1, 0, Content.from_markup(panel.border_title).plain, self._state.palette.strong)
+        title.text(1, 0, panel.plain_title, self._state.palette.strong)
         above = mirror.paste(name, title, row=row - 1, column=x)
         return above._replace(height=above.height + content.height)
 

@@ -60,6 +60,11 @@ class Feed(Panel):
     _row_lines: Sequence[FeedLine] = ()
     """The event line that is drawn in each row of the panel, kept to resolve clicks."""
 
+    @property
+    def plain_title(self) -> str:
+        """The border's title, with the search as it was typed."""
+        return self._drawn_title
+
     def scroll(self, lines: int) -> None:
         """Move back (positive) or towards the newest line, which is then followed.
 

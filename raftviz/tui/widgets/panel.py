@@ -77,6 +77,11 @@ class Panel(Widget):
 
         event: int
 
+    @property
+    def plain_title(self) -> str:
+        """The border's title. A panel whose title has a user's text returns that unescaped."""
+        return self.border_title or ""
+
     def __init__(self, state: ScreenState, *, id: str) -> None:
         super().__init__(id=id)
         self.state = state

@@ -133,6 +133,14 @@ async def test_a_search_for_a_path_is_not_sent():
 
 
 @pytest.mark.thorough
+async def test_a_search_that_looks_like_markup_is_sent_as_text():
+    async with explorer(FakeLab(*cluster(3)), TERMINAL) as pilot, eavesdropper(pilot) as listener:
+        await pilot.press(*":find [x=1", "enter")
+        await listener.until(lambda: "nothing matches: [x=1" in listener.guest.text)
+        await listener.catch_up()
+
+
+@pytest.mark.thorough
 async def test_the_directory_of_a_screenshot_is_not_sent():
     async with explorer(FakeLab(*cluster(3)), (240, 40)) as pilot, eavesdropper(pilot) as listener:
         await pilot.press(*":screenshot cluster", "enter")
