@@ -1,8 +1,8 @@
 """Finds the texts that tell how a challenge is solved, which graded homework withholds.
 
-They are its explanation, the verdict on its prediction, and each hint that spells out a move.
-A hint is judged without the solution, which a students' copy lacks. That also catches a hint
-that gives another solution, or the same one in other commands.
+They are its explanation, the verdict on its prediction, and each hint or text of ``lost`` that
+spells out a move. A hint is judged without the solution, which a students' copy lacks. That
+also catches one that gives another solution, or the same one in other commands.
 """
 
 from __future__ import annotations
@@ -21,8 +21,10 @@ KEYS_OF_MOVES = frozenset("krptixX%hwg")
 """The explorer's keys for the commands that change the cluster."""
 MAX_WORDS = 5
 """The most words that are tried as a command outside backticks."""
+NEUTRAL_LOSS = "This attempt can no longer reach the goal."
+"""Stands in for a text of ``lost`` that spells out a move."""
 _CODE = re.compile(r"`([^`]+)`")
-_PUNCTUATION = "`.,;!?()'\"“”‘’"
+_PUNCTUATION = "`*_.,;!?()'\"“”‘’"
 
 
 def without_early_spoilers(challenge: Step) -> Step:
@@ -31,8 +33,12 @@ def without_early_spoilers(challenge: Step) -> Step:
     A prediction is one of them, because homework gives every verdict at once.
     """
     hints = tuple(hint for hint in challenge.hints if not spells_out_move(hint, challenge))
+    lost = tuple(
+        replace(advice, text=NEUTRAL_LOSS) if spells_out_move(advice, challenge) else advice
+        for advice in challenge.lost
+    )
     question = None if challenge.has_prediction else challenge.question
-    return replace(challenge, hints=hints, question=question)
+    return replace(challenge, hints=hints, lost=lost, question=question)
 
 
 def spells_out_move(hint: Advice, challenge: Step) -> bool:
@@ -58,7 +64,7 @@ def _commands_in_prose(text: str) -> Iterator[object]:
 
 def _phrases_from_verbs(text: str) -> Iterator[list[str]]:
     """Yield each run of up to ``MAX_WORDS`` words that begins with the name of a command."""
-    words = [word.strip(_PUNCTUATION) for word in text.split()]
+    words = [word.rstrip(":").strip(_PUNCTUATION) for word in text.split()]
     for start, word in enumerate(words):
         verb = word.removeprefix(":").lower()
         if verb and language.is_topic(verb):

@@ -87,6 +87,8 @@ def _without_spoilers(values: dict[str, object], challenge: Step) -> dict[str, o
     values = _without(values, ["hints"] if shown.question else ["hints", "question"])
     if shown.hints:
         values["hints"] = [_hint_value(hint) for hint in shown.hints]
+    if shown.lost != challenge.lost:
+        values = _without(values, ["lost"]) | {"lost": list(map(_hint_value, shown.lost))}
     return values
 
 

@@ -8,7 +8,7 @@ from raftviz.lesson import Advice, library, load
 from raftviz.lesson.homework import challenges
 from raftviz.lesson.parsing.parser import parse
 from raftviz.lesson.referee.effects import parse_action
-from raftviz.lesson.spoilers import KEYS_OF_MOVES, spells_out_move
+from raftviz.lesson.spoilers import KEYS_OF_MOVES, NEUTRAL_LOSS, spells_out_move
 from raftviz.lesson.students_copy import students_copy
 from raftviz.tui.state.keys import KEYS, by_topic
 from tests.raftviz.lesson.test_students_copy import CHALLENGE, lesson
@@ -40,6 +40,8 @@ def spells_out(text):
         "Try `kill leader`.",
         "Type :isolate leader, and wait.",
         "Use timeout 2.",
+        "Type **:timeout 2**.",
+        "Try timeout 2: it wins.",
         "Enter \u201cput x 1\u201d.",
         "Try cut followers -> 1!",
         "`timeout 2; thaw`",
@@ -119,3 +121,9 @@ def test_homework_does_not_ask_a_prediction_whose_verdict_would_precede_the_goal
     file.write_text(text.replace("after-task", "at-once"))
     assert challenges(str(file)).steps[0].question is not None
     assert "A write did it" in students_copy(file.read_text(), "", is_graded=True)
+
+
+def test_a_copy_for_homework_says_that_an_attempt_is_lost_but_not_how_to_win():
+    lost = "lost = [{ when = 'alive < 3', text = 'Reset, and type `:timeout 2`.' }]"
+    copy = students_copy(lesson(f"{CHALLENGE}\n{lost}"), "", is_graded=True)
+    assert parse("", copy, "").steps[0].lost == (Advice(NEUTRAL_LOSS, "alive < 3"),)
