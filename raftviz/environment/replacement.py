@@ -76,8 +76,13 @@ def _overwrite(target: Path, content: IO[bytes]) -> None:
     except BaseException:
         os.truncate(target, old_size)
         raise
-    _copy_from(0, content, target)
-    os.truncate(target, new_size)
+    try:
+        _copy_from(0, content, target)
+    except KeyboardInterrupt:  # the old content is gone, so complete the new
+        _copy_from(0, content, target)
+        raise
+    finally:
+        os.truncate(target, new_size)
 
 
 def _copy_from(offset: int, content: IO[bytes], target: Path) -> None:

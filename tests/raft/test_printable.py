@@ -160,3 +160,9 @@ def test_exact_text_for_programs_has_nothing_invisible():
 
 def test_exact_text_keeps_what_is_readable():
     assert exact("é✓ 'e\u0301'".encode()) == "é✓ 'e\u0301'"
+
+
+def test_a_chain_of_joiners_ends_with_the_longest_emoji():
+    family = "\u200d".join("👨👩👧👦")
+    assert printable(2 * family) == 2 * family
+    assert printable(f"{family}\u200d👦") == f"{family}\\u200d👦"

@@ -109,11 +109,8 @@ class CommandRunner:
                 self._app.run_worker(self._save(line), group="save", exclusive=True)
             case command if isinstance(command, ScreenCommand):
                 self._look.run(command)
-            case command if reason := impossible_comparison(command):
-                self._answers.refuse(line.value.text, reason)
-                return
             case _:
-                self._run(line.value, then=run_rest)
+                self._run_if_possible(line.value, then=run_rest)
                 return
         run_rest()
 
@@ -123,7 +120,16 @@ class CommandRunner:
         if isinstance(line.parsed, ScreenCommand):
             self._look.run(line.parsed)
         else:
-            self._run(line)
+            self._run_if_possible(line)
+
+    def _run_if_possible(
+        self, line: CommandText, then: Callable[[], object] = lambda: None
+    ) -> None:
+        """Run a typed command, unless it has a comparison that can never hold."""
+        if reason := impossible_comparison(line.parsed):
+            self._answers.refuse(line.text, reason)
+        else:
+            self._run(line, then)
 
     def run(self, text: str, then: Callable[[], object] = lambda: None) -> None:
         """Start a command; call ``then`` once it succeeds. Raises CommandError for bad syntax."""

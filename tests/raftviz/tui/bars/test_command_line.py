@@ -131,6 +131,15 @@ async def test_pasted_lines_are_dropped_with_an_abandoned_mistake() -> None:
     assert lab.commands == ["kill 1"]
 
 
+async def test_the_pages_field_refuses_a_comparison_that_can_never_hold() -> None:
+    lab = lab_of(replication())
+    async with explorer(lab) as pilot:
+        for leader in ('"S1"', "1"):
+            pilot.app.actions.commands.run_from_palette(f"step until leader != {leader}")
+        await show(pilot)
+    assert lab.commands == ["step until leader != 1"]
+
+
 @pytest.mark.thorough
 async def test_text_pasted_over_help_is_not_typed() -> None:
     lab = lab_of(replication())
