@@ -26,7 +26,7 @@ UNUSED_FEATURES = (
     *("platformdirs.android", "platformdirs.macos", "platformdirs.windows", "textual.drivers"),
     # Processes, the network, and the installation of packages.
     *("concurrent.futures.interpreter", "concurrent.futures.process", "multiprocessing"),
-    *("email", "importlib.metadata._adapters", "tarfile", "urllib.request"),
+    *("calendar", "email", "importlib.metadata._adapters", "tarfile", "urllib.request"),
     # Command lines, and tools for developers.
     *("_pyrepl", "argparse", "click._termui_impl", "click.shell_completion"),
     *("doctest", "pdb", "pydoc", "rich._inspect"),
