@@ -18,6 +18,13 @@ from raftviz.tui.state.keys import KEYS, LESSON_KEYS, PROGRAM_KEYS, PROMPTING, b
 ESCAPE = "\x1b[27u"
 """Esc in kitty's keyboard protocol. A bare escape character would merge with the next key."""
 ENTER = "\r"
+KITTY_KEYS = {
+    "alt+backspace": "\x1b[127;3u",
+    "ctrl+backspace": "\x1b[127;5u",
+    "super+backspace": "\x1b[127;9u",
+    "ctrl+shift+a": "\x1b[97;6u",
+}
+"""The keys of a text field that only that protocol can send."""
 LINE_KEYS = ("command", "put", "get", "find", "palette")
 INTERRUPTS = {"ctrl+c", "super+c", "ctrl+q"}
 """The keys that are not drawn, because they end the session."""
@@ -33,7 +40,7 @@ def _sequences():
             sequences.setdefault(keys[0].value, sequence)
     for character in string.ascii_letters + string.digits + string.punctuation:
         sequences[key_name(character)] = character
-    return sequences | {"escape": ESCAPE, "enter": ENTER}
+    return sequences | KITTY_KEYS | {"escape": ESCAPE, "enter": ENTER}
 
 
 def _sent_for(names):
