@@ -5,9 +5,9 @@ from __future__ import annotations
 from typing import NamedTuple
 
 from raft.core.messages import ServerId
-from raftviz.explain.statement import Statement, share_text
+from raftviz.explain.statement import Statement
 from raftviz.model.presentation import Weight
-from raftviz.model.quorum import is_quorum
+from raftviz.model.quorum import count_for, is_quorum
 from raftviz.model.reach import forgotten_among
 from raftviz.model.server_view import ServerView
 from raftviz.model.storage.power import lost_entries
@@ -76,7 +76,7 @@ def lost_data_reason(
     if is_quorum(counting, observer, view) or not is_quorum(present, observer, view):
         return None
     loss = f"{names_of(forgotten)} lost stored data"
-    return Reason(f"{loss}, which leaves {share_text(counting, observer, view)} voters", loss)
+    return Reason(f"{loss}, which leaves {count_for(counting, observer, view)} voters", loss)
 
 
 def has_waiting_requests(server: ServerView) -> bool:

@@ -27,13 +27,10 @@ from raftviz.explain.statement import (
     Statement,
     contact_verb,
     has_guesses,
-    known_holders,
-    missed_majority,
-    share_text,
 )
 from raftviz.model.events import Outcome
 from raftviz.model.presentation import Weight
-from raftviz.model.quorum import is_quorum, voters_of
+from raftviz.model.quorum import count_for, is_quorum, voters_of
 from raftviz.model.reach import (
     connected_to,
     forgotten_among,
@@ -123,10 +120,10 @@ def _reaches_too_few(reached: set[ServerId], leader: ServerView, view: ClusterVi
     if voters <= {leader.id}:
         reason = brief = f"it {verb} no other voter"
     else:
-        brief = f"it {verb} only {share_text(reached, leader, view)} voters"
+        brief = f"it {verb} only {count_for(reached, leader, view)} voters"
         if leader.id in voters and loses_replies([leader], view):
             brief += " (counting itself)"
-        reason = f"{brief}, not a {missed_majority(reached, leader, view)}"
+        reason = f"{brief}, not a {count_for(reached, leader, view).shortfall}"
     return Reason(_with_paused_voters(reason, leader, view), brief)
 
 
@@ -173,7 +170,7 @@ def _of_programs(leaders: list[ServerView], view: ClusterView) -> Statement:
         return Statement(f"{names} act as leaders", reason, Weight.TURN, newest.term)
     headline = f"S{newest.id} {'appears to lead' if is_guessed else 'leads'} term {newest.term}"
     reached = reached_by(newest, view)
-    share = share_text(reached, newest, view)
+    share = count_for(reached, newest, view)
     if newest.process.paused:
         return _stuck(headline, "it is paused")
     if not reaches_quorum(newest, view):
@@ -208,7 +205,7 @@ def _of_leader(leader: ServerView, view: ClusterView) -> Statement:
     me = f"S{leader.id}"
     term = leader.term
     reached = reached_by(leader, view)
-    share = share_text(reached, leader, view)
+    share = count_for(reached, leader, view)
     if leader.process.paused:
         return _stuck(f"{me}, the leader, is paused", "it sends no heartbeats and commits nothing")
     if not is_quorum(reached, leader, view):
@@ -307,7 +304,7 @@ def _effect_of_heartbeats(leader: ServerView, view: ClusterView) -> str:
 
 def is_on_majority(leader: ServerView, index: int, view: ClusterView) -> bool:
     """Return whether the leader knows that a majority stores an entry, and is right about it."""
-    holders = known_holders(leader, index)
+    holders = leader.known_holders(index)
     if not is_quorum(holders, leader, view):
         return False
     return is_quorum(storing(leader, index, view), leader, view)

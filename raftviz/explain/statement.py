@@ -2,13 +2,12 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Collection, Iterable
+from collections.abc import Callable, Iterable
 from dataclasses import field, replace
 
 from raft.core.messages import ServerId
 from raft.core.value import value
 from raftviz.model.presentation import Weight
-from raftviz.model.quorum import count_for
 from raftviz.model.reach import loses_replies
 from raftviz.model.server_view import ServerView
 from raftviz.model.view import ClusterView
@@ -69,34 +68,9 @@ def has_guesses(view: ClusterView) -> bool:
     return any(server.is_guessed for server in alive or view.servers.values())
 
 
-def missed_majority(servers: Collection[ServerId], observer: ServerView, view: ClusterView) -> str:
-    """Name the majority that the servers lack. If it is one of two joint ones, say which."""
-    majorities = [half.is_majority for half in count_for(servers, observer, view)]
-    if all(majorities) or not any(majorities):
-        return "majority"
-    has_old_majority, _ = majorities
-    missed = "new" if has_old_majority else "old"
-    return f"majority of the {missed}"
-
-
-def share_text(servers: Collection[ServerId], observer: ServerView, view: ClusterView) -> str:
-    """Return ``3 of 5``, or in a joint configuration ``2 of 3 old and 1 of 3 new``."""
-    shares = [str(half) for half in count_for(servers, observer, view)]
-    return shares[0] if len(shares) == 1 else f"{shares[0]} old and {shares[1]} new"
-
-
 def contact_verb(servers: Iterable[ServerView], view: ClusterView) -> str:
     """Return the verb for a count of those that answer these servers.
 
     "Reaches" would be false if a request arrives, and only its reply is lost.
     """
     return "hears back from" if loses_replies(servers, view) else "reaches"
-
-
-def known_holders(leader: ServerView, index: int) -> set[ServerId]:
-    """Return the servers of which a leader knows that they store its entry at ``index``."""
-    matching = (progress for progress in leader.progress.values() if progress.match_index >= index)
-    holders = {progress.follower for progress in matching if not progress.forgotten}
-    if index not in leader.unsynced:
-        holders.add(leader.id)
-    return holders

@@ -23,8 +23,8 @@ from raft.core.messages import ServerId
 from raftviz.commands.syntax.spec import Links
 from raftviz.model.journal import Flight
 from raftviz.model.maelstrom import rpc_of, type_name
-from raftviz.model.quorum import is_majority
 from raftviz.model.rpc import Rpc
+from raftviz.model.tally import is_majority
 from raftviz.model.view import ClusterView
 from raftviz.seeds.terms import ANSWER_DELAYS, Await, Steps, Terms, end_preemption, partition
 from raftviz.seeds.workload import KEYS, Workload

@@ -38,9 +38,9 @@ from raftviz.model.checkers.protocol import (
 from raftviz.model.checkers.safety import Violation
 from raftviz.model.faults import DiskDamaged
 from raftviz.model.maelstrom import rpc_of
-from raftviz.model.quorum import is_majority
 from raftviz.model.rpc import PRE_VOTES
 from raftviz.model.server_view import ServerView
+from raftviz.model.tally import is_majority
 from raftviz.model.text.messages import MessageKind, kind_of
 from raftviz.model.text.values import clock_text
 from raftviz.model.view import ClusterView

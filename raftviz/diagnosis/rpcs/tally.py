@@ -11,8 +11,8 @@ from raftviz.diagnosis.deliveries import MessageStep
 from raftviz.diagnosis.rpcs.history import RpcHistory
 from raftviz.model.events import Event
 from raftviz.model.maelstrom import is_accepted
-from raftviz.model.quorum import is_majority
 from raftviz.model.rpc import Rpc
+from raftviz.model.tally import is_majority
 
 STEP_DOWN = "a higher term in any request or reply must make a server a follower"
 SAME_TERM = "a vote counts only if its receiver is still a candidate in the term of the request"

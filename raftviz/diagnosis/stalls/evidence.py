@@ -13,8 +13,8 @@ from raftviz.diagnosis.stalls.record import LivenessRecord
 from raftviz.diagnosis.stalls.stall import StallFactor, StallKind
 from raftviz.diagnosis.stalls.symptoms import Symptom
 from raftviz.diagnosis.stalls.wording import obstacle_text
-from raftviz.explain.statement import share_text
 from raftviz.model.link_rules import DELAY
+from raftviz.model.quorum import count_for
 from raftviz.model.text.durations import duration_text
 from raftviz.model.text.messages import LONG
 from raftviz.model.text.nouns import plural
@@ -53,7 +53,7 @@ def _elections(symptom: Symptom, record: LivenessRecord, view: ClusterView) -> I
     counting = [s for s in view.servers.values() if s.election.votes and s.id in candidates]
     by_votes = defaultdict(list)
     for server in counting:
-        share = share_text(server.election.granted, server, view)
+        share = count_for(server.election.granted, server, view)
         kind = "pre-votes" if server.role is Role.PRE_CANDIDATE else "votes"
         by_votes[f"{share} {kind}"].append(server.id)
     for votes, servers in by_votes.items():

@@ -24,10 +24,10 @@ from raftviz.explain.ballots import election_term, supporters_of, voters_in
 from raftviz.explain.disks import has_waiting_replies
 from raftviz.explain.news.item import NewsContext, group_of
 from raftviz.explain.situation import split_vote
-from raftviz.explain.statement import GUESSED, Statement, share_text
+from raftviz.explain.statement import GUESSED, Statement
 from raftviz.model import events as ev
 from raftviz.model.presentation import Weight
-from raftviz.model.quorum import is_quorum
+from raftviz.model.quorum import count_for, is_quorum
 from raftviz.model.reach import reaches_quorum
 from raftviz.model.server_view import ServerView
 from raftviz.model.text.durations import duration_text
@@ -133,7 +133,7 @@ def _became_leader(what: core.RoleChanged, at: NewsContext) -> Statement:
     server = at.server
     if what.reason is RoleReason.REPORTED:
         voters = {*server.election.granted, *server.election.late_votes}
-        votes = f"it reports {share_text(voters, server, at.view)} votes" if voters else ""
+        votes = f"it reports {count_for(voters, server, at.view)} votes" if voters else ""
         return at.says(f"becomes the leader of term {what.term}", votes, Weight.TURN)
     reason = _pause_of_load(server, at.view) or _winning_votes(server, at.view)
     return at.says(f"wins term {what.term}", reason, Weight.TURN)
@@ -154,9 +154,9 @@ def _winning_votes(leader: ServerView, view: ClusterView) -> str:
     supporters = supporters_of(leader, view)
     has_majority = is_quorum(counted, leader, view)
     if has_majority and len(supporters) > len(counted):
-        share = share_text(supporters, leader, view)
+        share = count_for(supporters, leader, view)
         return f"{share} voted for it; the first {len(counted)} votes were a majority"
-    votes = f"it got {share_text(counted, leader, view)} votes"
+    votes = f"it got {count_for(counted, leader, view)} votes"
     return f"{votes}, a majority" if has_majority else votes
 
 
@@ -320,7 +320,7 @@ def of_vote_received(what: core.VoteReceived, at: NewsContext) -> Statement | No
     server = at.server
     if (server.role, server.term) != (Role.CANDIDATE, what.term) or what.voter == server.id:
         return None
-    votes = f"has {share_text(server.election.granted, server, at.view)} votes"
+    votes = f"has {count_for(server.election.granted, server, at.view)} votes"
     statement = at.says(votes, "it needs a majority to win", Weight.EVENT)
     return _of_election(statement, server, at.view)
 

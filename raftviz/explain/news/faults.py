@@ -11,7 +11,7 @@ from raft.core.messages import ServerId
 from raft.printable import printable
 from raftviz.explain.disks import Reason, lost_data_reason, power_cut
 from raftviz.explain.news.item import NewsContext, group_of
-from raftviz.explain.statement import Statement, missed_majority, share_text
+from raftviz.explain.statement import Statement
 from raftviz.model import events as ev
 from raftviz.model.faults import (
     DiskChanged,
@@ -21,7 +21,7 @@ from raftviz.model.faults import (
     ServerClockChanged,
 )
 from raftviz.model.presentation import Weight
-from raftviz.model.quorum import is_quorum, voters_of
+from raftviz.model.quorum import count_for, is_quorum, voters_of
 from raftviz.model.server_view import ServerView
 from raftviz.model.storage.text import unsynced_text, wipe_preface
 from raftviz.model.text.faults import disk_text
@@ -107,13 +107,13 @@ def _survivors(
     running: set[ServerId], exited: Group, observer: ServerView, view: ClusterView
 ) -> Reason:
     """Count the running voters. If more than the ``exited`` are absent, account for all of them."""
-    share = share_text(running, observer, view)
+    share = count_for(running, observer, view)
     if is_quorum(running, observer, view):
         verdict = "still a majority"
         brief_verdict = verdict
         subject = "a majority still"
     else:
-        majority = missed_majority(running, observer, view)
+        majority = count_for(running, observer, view).shortfall
         verdict = f"not a {majority}"
         brief_verdict = f"no {majority}"
         subject = brief_verdict

@@ -15,10 +15,11 @@ from raftviz.explain.disks import has_waiting_replies, storing
 from raftviz.explain.effects import unknown_write_executed_by
 from raftviz.explain.news.item import NewsContext, group_of
 from raftviz.explain.situation import is_on_majority, uncommittable
-from raftviz.explain.statement import Statement, known_holders, share_text
+from raftviz.explain.statement import Statement
 from raftviz.model import events as ev
 from raftviz.model.key_value import command_text, is_placeholder
 from raftviz.model.presentation import Weight
+from raftviz.model.quorum import copies_of
 from raftviz.model.server_view import ServerView
 from raftviz.model.text.messages import SHORT
 from raftviz.model.text.servers import IN_CAPTION, Group
@@ -239,7 +240,7 @@ def of_progress(what: core.ProgressChanged, at: NewsContext) -> Statement | None
         return None
     if is_committed:
         return _learns_of_prefix(what, at)
-    share = share_text(known_holders(server, index), server, at.view)
+    share = copies_of(server, index, at.view)
     learns = at.says(
         f"learns that S{what.follower} stores index {index}",
         f"it knows of {share} copies",

@@ -23,7 +23,7 @@ from raftviz.lab.clock.actors import become_actor
 from raftviz.lab.cluster.context import Context
 from raftviz.lab.commands.cancellation import until_ended
 from raftviz.model.faults import ChaosChanged
-from raftviz.model.quorum import is_majority
+from raftviz.model.tally import is_majority
 
 MAX_FAULTS = 3
 """The most faults that ``chaos`` keeps in force at once. At this limit it heals one next."""

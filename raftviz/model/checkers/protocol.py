@@ -20,8 +20,8 @@ from raft.wire.frames import ServerState
 from raftviz.model import events as ev
 from raftviz.model.checkers.properties import Property, ProtocolProperty
 from raftviz.model.faults import DiskDamaged, ServerClockChanged
-from raftviz.model.quorum import count
 from raftviz.model.server_view import ServerView
+from raftviz.model.tally import count
 from raftviz.model.view import ClusterView
 
 KEPT_VOTE_TERMS = 100
@@ -505,10 +505,10 @@ def _leads(server: ServerView, term: int) -> bool:
 
 def _short_of_majority(leader: ServerView, others: Collection[ServerId]) -> str | None:
     """Return None if the leader and ``others`` are a majority, else text like "2 of 5 voters"."""
-    old_then_new = count({leader.id, *others}, leader.configuration)
-    for half in reversed(old_then_new):
-        if not half.is_majority:
-            return f"{half} voters"
+    tally = count({leader.id, *others}, leader.configuration)
+    for half in reversed(tally.halves):
+        if half.voters and not half.is_majority:
+            return f"{half.share} voters"
     return None
 
 

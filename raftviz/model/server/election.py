@@ -8,6 +8,7 @@ from dataclasses import dataclass, field
 from raft.core import events as core
 from raft.core.messages import Granted, ServerId, Term, VoteOutcome
 from raftviz.model import events as ev
+from raftviz.model.tally import Tally
 
 
 @dataclass(slots=True)
@@ -22,6 +23,8 @@ class ElectionView:
     """The event in which the server's current process last refused a vote; None if it has not."""
     won_at: float = field(default=0.0, compare=False, repr=False)
     """The simulated time at which the viewer last saw the server become the leader."""
+    winning_tally: Tally | None = field(default=None, compare=False, repr=False)
+    """The votes with which a leader won, if the viewer saw that; None for other servers."""
 
     @property
     def granted(self) -> list[ServerId]:
@@ -37,6 +40,7 @@ class ElectionView:
         """Forget all replies, and count only the votes of ``granted``."""
         self.votes = {voter: Granted() for voter in granted}
         self.late_votes = set()
+        self.winning_tally = None
 
     def as_events(self, role: core.Role, term: Term) -> Iterator[ev.Payload]:
         """Yield what a ``ServerState`` lacks: the refusals and the late votes."""

@@ -10,7 +10,7 @@ from rich.style import Style
 from textual.geometry import Region
 
 from raft.core.value import value
-from raftviz.model.quorum import Count
+from raftviz.model.tally import Half
 from raftviz.model.text.nouns import plural
 from raftviz.tui.draw.box import DASHED, FILLED, HEAVY, ROUNDED, draw_box
 from raftviz.tui.draw.canvas import (
@@ -188,7 +188,7 @@ def role_and_term(face: Face, styles: CardStyles, term: str, width: int) -> Piec
     return [(role_text(face, room), styles.role), (term, styles.term)]
 
 
-def fractions(tally: Sequence[Count]) -> str:
+def fractions(tally: Sequence[Half]) -> str:
     """Return the votes received over the votes needed, such as "2/3", or "2/2+1/3" if joint."""
     return "+".join(f"{votes.have}/{votes.needed}" for votes in tally)
 
@@ -202,7 +202,7 @@ def tally_spans(face: Face, styles: CardStyles, width: int) -> Pieces:
     def words(text: str) -> Piece:
         return text, styles.name
 
-    def dots(votes: Count) -> Piece:
+    def dots(votes: Half) -> Piece:
         """Return one dot for each vote needed, filled once it is received."""
         return ("●" * votes.have).ljust(votes.needed, "○"), styles.accent
 
