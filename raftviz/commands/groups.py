@@ -6,13 +6,13 @@ from raftviz.commands.language import TABLE, Command
 from raftviz.commands.syntax.spec import CommandSpec
 
 _VERBS = {
-    "servers": "kill stop restart pause resume timeout preempt probe status",
+    "servers": "kill stop restart pause resume timeout snapshot preempt probe status",
     "network": "cut heal partition isolate ring bridge stall reset links",
     "link quality": "delay loss reorder bandwidth",
     "messages": "messages deliver drop duplicate hold release bytes",
     "faults": "power disk clock break mend chaos faults",
     "clients": "put get delete cas load propose query",
-    "membership": "add promote demote remove replace transfer",
+    "membership": "add promote demote remove replace members transfer",
     "time": "rate freeze thaw step advance run fire",
     "runs": "undo back live fork compare begin logs save",
     "screen": "select find layout theme ascii screenshot",

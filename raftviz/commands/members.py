@@ -7,7 +7,7 @@ from typing import TypeVar
 
 from raft.core.messages import ServerId
 from raft.core.value import value
-from raftviz.commands.syntax.reader import Reader, ReadingError, Selector, Servers
+from raftviz.commands.syntax.reader import Reader, ReadingError, Selector, Servers, format_servers
 from raftviz.commands.syntax.spec import CommandSpec, Takes, written
 
 Made = TypeVar("Made", bound="Change")
@@ -73,11 +73,25 @@ class Replace:
 
 
 @value
+class Members:
+    """``members 3 4 5``: make these servers the only voters, in one configuration change (§6).
+
+    The other voters are removed, but their processes keep running. ``force`` is as for ``Change``.
+    """
+
+    voters: Servers
+    force: bool = False
+
+    def __str__(self) -> str:
+        return f"members {format_servers(self.voters)}{' by force' if self.force else ''}"
+
+
+@value
 class Transfer(OnMember):
     """``transfer 4``: transfer leadership to a server."""
 
 
-MemberCommand = Add | Promote | Demote | Remove | Replace | Transfer
+MemberCommand = Add | Promote | Demote | Remove | Replace | Members | Transfer
 
 
 def added(command: object) -> ServerId | None:
@@ -100,6 +114,10 @@ def _change(
     kind: type[Made], read_servers: Callable[[Reader], Servers] = Reader.one_server
 ) -> Callable[[Reader], Made]:
     return lambda reader: kind(read_servers(reader), force=reader.take_phrase("by", "force"))
+
+
+def _members(reader: Reader) -> Members:
+    return Members(reader.servers_then(), force=reader.take_phrase("by", "force"))
 
 
 SPECS: tuple[CommandSpec[MemberCommand], ...] = (
@@ -140,6 +158,14 @@ SPECS: tuple[CommandSpec[MemberCommand], ...] = (
         "replace 3 6",
         lambda reader: Replace(reader.one_server(), _new_server(reader)),
         Takes.SERVERS,
+    ),
+    CommandSpec(
+        "members SERVERS [by force]",
+        "make these the only voters, in one configuration change; removed servers keep running",
+        "members 3 4 5",
+        _members,
+        Takes.SERVERS,
+        more=("members 3 4 5 by force",),
     ),
     CommandSpec(
         "transfer SERVER",

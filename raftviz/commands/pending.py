@@ -1,8 +1,8 @@
 """Reads the marks that a ``CommandGiven`` stores: the answer ``PENDING``, and the number 0.
 
-In frozen time, the lab answers a membership change or a ``stop`` with ``PENDING``. A second
-``CommandGiven`` later reports the outcome. Its number is 0, like that of a command of chaos, which
-gives neither kind. A client's request has events of its own for its start and its end.
+In frozen time, the lab answers a membership change, ``stop`` or ``snapshot`` with ``PENDING``. A
+second ``CommandGiven`` later reports the outcome. Its number is 0, like that of a command of chaos,
+which gives none of these. A client's request has events of its own for its start and its end.
 """
 
 from __future__ import annotations
@@ -13,7 +13,7 @@ from raftviz.commands.members import SPECS
 from raftviz.model.events import CommandGiven, Payload
 from raftviz.model.text.answers import PENDING
 
-_VERBS_OF_CHANGES = frozenset({"stop", *(spec.name for spec in SPECS)})
+_VERBS_OF_CHANGES = frozenset({"stop", "snapshot", *(spec.name for spec in SPECS)})
 
 
 def begins_pending_change(what: Payload) -> bool:

@@ -1,4 +1,4 @@
-"""Commands on processes: kill, stop, restart, pause, resume, time out, preempt, probe."""
+"""Commands on processes: kill, stop, restart, pause, resume, time out, snapshot, preempt, probe."""
 
 from __future__ import annotations
 
@@ -42,6 +42,11 @@ class Stop(OnServers):
     """``stop leader``: shut a server down (SIGTERM). A leader first transfers its leadership."""
 
 
+@value
+class Snapshot(OnServers):
+    """``snapshot 2``: the server takes a snapshot of its applied state now (§7)."""
+
+
 @written("preempt {servers:servers} {seconds:duration}")
 class Preempt:
     """``preempt 2 40ms``: for that long, a program stalls some threads before their locks."""
@@ -75,7 +80,7 @@ def _probe(reader: Reader) -> Probe:
     return Probe(servers, next_index, fast_backup=reader.take("fast"))
 
 
-ServerCommand = Kill | Stop | Restart | Pause | Resume | Timeout | Preempt | Probe
+ServerCommand = Kill | Stop | Restart | Pause | Resume | Timeout | Snapshot | Preempt | Probe
 
 SPECS: tuple[CommandSpec[ServerCommand], ...] = (
     CommandSpec(
@@ -120,6 +125,13 @@ SPECS: tuple[CommandSpec[ServerCommand], ...] = (
         on_servers(Timeout),
         Takes.SERVERS,
         aliases=("time out",),
+    ),
+    CommandSpec(
+        "snapshot SERVERS",
+        "take a snapshot now, which replaces the applied entries of the log",
+        "snapshot 2",
+        on_servers(Snapshot),
+        Takes.SERVERS,
     ),
     CommandSpec(
         "preempt SERVERS DURATION",

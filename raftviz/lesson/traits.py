@@ -8,10 +8,13 @@ from raft.printable import printable
 from raftviz.commands.clients import ClientCommand, KeyCommand
 from raftviz.commands.language import Command, try_parse
 from raftviz.commands.members import MemberCommand
+from raftviz.commands.servers import Snapshot
 from raftviz.commands.syntax.reader import CommandError
 from raftviz.commands.time import Advance, Freeze, Rate, RunUntil, StepCommand, StepUntil, Thaw
 from raftviz.lesson.lesson import SolutionTraits, Step, TimeControl
 
+_ON_THE_LOG = ClientCommand | MemberCommand | Snapshot
+"""The commands that read or change the logs."""
 _STEPPING = StepCommand | StepUntil | Advance
 """The commands that advance frozen time."""
 _PACING = Freeze | Thaw | Rate | RunUntil
@@ -34,7 +37,7 @@ def _traits_of_commands(lines: tuple[str, ...]) -> SolutionTraits:
     on_keys = (command for command in commands if isinstance(command, KeyCommand))
     return SolutionTraits(
         time=_time_control(commands),
-        uses_log=any(isinstance(command, ClientCommand | MemberCommand) for command in commands),
+        uses_log=any(isinstance(command, _ON_THE_LOG) for command in commands),
         keys=frozenset(printable(command.key) for command in on_keys),
     )
 

@@ -28,6 +28,8 @@ class Capabilities:
     broken_rules: bool = True
     membership: bool = True
     """The servers take requests to change the configuration or to transfer leadership."""
+    snapshots: bool = True
+    """The servers take a snapshot on request."""
     key_value: bool = True
     """The state machine is a key-value store, which a viewer rebuilds from the log. Otherwise it is
     the user's own, which takes text, and each server reports its state."""
@@ -63,6 +65,7 @@ MAELSTROM = Capabilities(
     disk_faults=False,
     broken_rules=False,
     membership=False,
+    snapshots=False,
     deletes=False,
     sessions=False,
     weak_reads=False,

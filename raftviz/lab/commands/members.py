@@ -7,14 +7,13 @@ change itself runs concurrently with them, so the user can cut a link in the mid
 
 from __future__ import annotations
 
-import asyncio
 from collections.abc import Awaitable, Callable, Coroutine
 from functools import partial
 from math import inf
 from typing import Any
 
 from raft.core.events import ConfigurationChanged
-from raft.core.membership import AddVoter
+from raft.core.membership import AddVoter, Change, Remove
 from raft.core.messages import ServerId
 from raft.errors import OutcomeUnknownError, RaftError, SilentError
 from raftviz.api.options import max_servers
@@ -24,7 +23,7 @@ from raftviz.commands.targets import CommandRefused, resolve
 from raftviz.lab.backends.base import ServerStartError
 from raftviz.lab.cluster.context import Context
 from raftviz.lab.cluster.operations import error_text
-from raftviz.lab.commands.pending import outcome_or_pending
+from raftviz.lab.commands.pending import in_time, outcome_or_pending
 from raftviz.model.faults import ServerAdded, ServerRemoved
 from raftviz.model.simulation import simulation_of
 from raftviz.model.text.servers import listed
@@ -42,7 +41,7 @@ cancelled first."""
 
 
 class MembershipHandler:
-    """Handles ``add``, ``remove``, ``replace``, ``promote``, ``demote`` and ``transfer``."""
+    """Handles the commands that change the configuration, and ``transfer``."""
 
     def __init__(self, context: Context) -> None:
         self._context = context
@@ -51,6 +50,8 @@ class MembershipHandler:
         self._gone: set[ServerId] = set()
         """The ids of removed servers. They are never reused, because the other servers remember
         the old server's votes and acknowledgements."""
+        self._left_running: set[ServerId] = set()
+        """The servers that ``members`` was asked to remove. ``remove`` can still end them."""
 
     async def execute(self, command: cmd.MemberCommand) -> Awaitable[str]:
         """Start the change, and return an awaitable of its outcome.
@@ -72,9 +73,11 @@ class MembershipHandler:
                 await self._start(new)
                 return partial(self._replace, leaving, new, self._limit())
             case cmd.Remove(servers, force):
-                server = self._member(servers)
+                server = self._removable(servers)
                 self._keep_a_voter(server)
                 return partial(self._remove, server, self._limit(), force=force)
+            case cmd.Members(voters, force):
+                return self._set_voters(self._members(voters), force=force)
             case cmd.Promote(servers, force):
                 return self._promote(self._members(servers), force=force)
             case cmd.Demote(servers, force):
@@ -89,7 +92,15 @@ class MembershipHandler:
         return self._context.view.configuration
 
     def _member(self, servers: Servers) -> ServerId:
-        server, *others = self._members(servers)
+        (server,) = self._members((self._one(servers),))
+        return server
+
+    def _removable(self, servers: Servers) -> ServerId:
+        server = self._one(servers)
+        return server if server in self._left_running else self._member(servers)
+
+    def _one(self, servers: Servers) -> ServerId:
+        server, *others = resolve(servers, self._context.view)
         if others:
             raise CommandRefused(f"one server at a time, not {listed((server, *others))}")
         return server
@@ -99,8 +110,11 @@ class MembershipHandler:
         members = (*known.voters, *known.outgoing, *known.learners)
         meant = resolve(servers, self._context.view)
         for server in meant:
-            if server not in members:
-                raise CommandRefused(f"S{server} is not a member of the cluster")
+            if server in members:
+                continue
+            if server in self._left_running:
+                raise CommandRefused(f"S{server} was removed; a new server needs a new number")
+            raise CommandRefused(f"S{server} is not a member of the cluster")
         return meant
 
     def _keep_a_voter(self, leaving: ServerId) -> None:
@@ -110,19 +124,6 @@ class MembershipHandler:
     def _limit(self) -> float:
         """Return the deadline, on the cluster's clock, of a command that starts now."""
         return self._context.time.clock.now() + CHANGE_SECONDS
-
-    async def _in_time(self, change: Coroutine[Any, Any, object], limit: float) -> None:
-        """Wait until ``limit`` for a change that has no timeout of its own. Raises RaftError."""
-        time = self._context.time
-        in_flight, late = asyncio.ensure_future(change), asyncio.ensure_future(time.until(limit))
-        try:
-            await asyncio.wait((in_flight, late), return_when=asyncio.FIRST_COMPLETED)
-            if not in_flight.done():
-                raise OutcomeUnknownError("it was not done in time")
-            await in_flight
-        finally:
-            in_flight.cancel()
-            late.cancel()
 
     # --- Adding servers ------------------------------------------------------------------------
 
@@ -162,7 +163,7 @@ class MembershipHandler:
     async def _join(self, server: ServerId, limit: float, *, learner: bool) -> str:
         address = self._context.fabric.ports[server]
         try:
-            await self._in_time(self._raft.add_learner(server, address, inf), limit)
+            await in_time(self._context, self._raft.add_learner(server, address, inf), limit)
         except OutcomeUnknownError as error:  # the server keeps running
             return f"it is not known whether S{server} is a member: {error_text(error)}"
         except RaftError as error:
@@ -171,7 +172,7 @@ class MembershipHandler:
         if learner:
             return f"S{server} is a learner: it gets the log, and has no vote"
         try:
-            await self._in_time(self._raft.add(server, address, inf), limit)
+            await in_time(self._context, self._raft.add(server, address, inf), limit)
         except RaftError as error:
             return f"S{server} is a learner, and may or may not be a voter: {error_text(error)}"
         return f"S{server} is a voter now"
@@ -186,7 +187,7 @@ class MembershipHandler:
 
     async def _remove(self, server: ServerId, limit: float, *, force: bool = False) -> str:
         try:
-            await self._in_time(self._raft.remove(server, inf, force=force), limit)
+            await in_time(self._context, self._raft.remove(server, inf, force=force), limit)
         except OutcomeUnknownError as error:
             return f"it is not known whether S{server} is a member: {error_text(error)}"
         except RaftError as error:
@@ -217,6 +218,21 @@ class MembershipHandler:
         change = partial(self._raft.promote, servers[0], inf, force=force)
         return partial(self._change, change, f"S{servers[0]} is a voter now")
 
+    def _set_voters(self, servers: tuple[ServerId, ...], *, force: bool) -> _Change:
+        known = self._configuration
+        if known.outgoing:
+            raise CommandRefused("another change is in progress: the configuration is C_old,new")
+        joining = sorted(set(servers) - set(known.voters))
+        leaving = sorted(set(known.voters) - set(servers))
+        changes: list[Change] = [*map(AddVoter, joining), *map(Remove, leaving)]
+        voters = listed(sorted(servers))
+        subject = f"{voters} is the only voter" if len(servers) == 1 else f"the voters are {voters}"
+        if not changes:
+            raise CommandRefused(f"{subject} already")
+        self._left_running.update(leaving)
+        change = partial(self._raft.change_membership, changes, inf, known.index, force=force)
+        return partial(self._change, change, f"{subject} now")
+
     def _demote(self, server: ServerId, *, force: bool) -> _Change:
         if server in self._configuration.learners:
             raise CommandRefused(f"S{server} is a learner already")
@@ -233,7 +249,7 @@ class MembershipHandler:
 
     async def _change(self, change: Callable[[], Coroutine[Any, Any, object]], done: str) -> str:
         try:
-            await self._in_time(change(), self._limit())
+            await in_time(self._context, change(), self._limit())
         except OutcomeUnknownError as error:
             return f"the outcome is unknown: {error_text(error)}"
         except RaftError as error:

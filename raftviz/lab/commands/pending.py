@@ -3,8 +3,10 @@
 from __future__ import annotations
 
 import asyncio
-from collections.abc import Awaitable, Callable
+from collections.abc import Awaitable, Callable, Coroutine
+from typing import Any, TypeVar
 
+from raft.errors import OutcomeUnknownError
 from raftviz.api.lab import Answer
 from raftviz.commands.language import Command
 from raftviz.commands.targets import CommandRefused
@@ -12,6 +14,8 @@ from raftviz.lab.clock.actors import become_actor
 from raftviz.lab.cluster.context import Context
 from raftviz.model.events import CommandGiven
 from raftviz.model.text.answers import PENDING
+
+T = TypeVar("T")
 
 
 async def outcome_or_pending(
@@ -39,6 +43,23 @@ async def outcome_or_pending(
     if not task.result().ok:
         raise CommandRefused(task.result().text)
     return task.result().text
+
+
+async def in_time(context: Context, request: Coroutine[Any, Any, T], limit: float) -> T:
+    """Wait for a request that has no timeout of its own. Raises RaftError.
+
+    ``limit`` is the deadline on the cluster's clock.
+    """
+    in_flight = asyncio.ensure_future(request)
+    late = asyncio.ensure_future(context.time.until(limit))
+    try:
+        await asyncio.wait((in_flight, late), return_when=asyncio.FIRST_COMPLETED)
+        if not in_flight.done():
+            raise OutcomeUnknownError("it was not done in time")
+        return await in_flight
+    finally:
+        in_flight.cancel()
+        late.cancel()
 
 
 async def _outcome(work: Callable[[], Awaitable[str]]) -> Answer:

@@ -1,20 +1,24 @@
-"""Handles the commands on processes: kill, stop, restart, pause, resume, timeout."""
+"""Handles the commands on processes: kill, stop, restart, pause, resume, timeout, snapshot."""
 
 from __future__ import annotations
 
 import asyncio
 from collections.abc import Awaitable, Sequence
 from functools import partial
+from math import inf
 
 from raft.core.events import Role
 from raft.core.messages import Index, ServerId
 from raft.deterministic.loop import until_idle
+from raft.errors import RaftError
 from raft.wire.frames import Campaign, SetProbe
 from raftviz.commands import servers as cmd
+from raftviz.commands.clients import OPERATION_SECONDS
 from raftviz.commands.syntax.reader import Selector
 from raftviz.commands.targets import eligible
 from raftviz.lab.cluster.context import Context
-from raftviz.lab.commands.pending import outcome_or_pending
+from raftviz.lab.cluster.operations import error_text
+from raftviz.lab.commands.pending import in_time, outcome_or_pending
 from raftviz.model.text.durations import duration_text
 from raftviz.model.text.servers import listed
 
@@ -63,6 +67,9 @@ class ServerHandler:
                     self._cluster.control(server, Campaign())
                 await until_idle()
                 return f"{listed(chosen)} timed out"
+            case cmd.Snapshot(servers):
+                chosen = eligible(servers, self._context.view, self._cannot_snapshot)
+                return outcome_or_pending(self._context, command, partial(self._snapshots, chosen))
             case cmd.Preempt(servers, seconds):
                 chosen = eligible(servers, self._context.view, self._cannot_stall)
                 for server in chosen:
@@ -98,6 +105,34 @@ class ServerHandler:
             return reason
         offers = self._cluster.threads[server].stalls
         return None if offers else f'S{server} cannot stall threads: its init_ok lacks "stalls"'
+
+    def _cannot_snapshot(self, server: ServerId) -> str | None:
+        if reason := self._cluster.not_running(server):
+            return reason
+        known = self._context.view.servers[server]
+        last_applied = known.machine.last_applied
+        if known.log.snapshot is None:
+            return None if last_applied else f"S{server} has applied no entry yet"
+        last_included_index, _ = known.log.snapshot
+        if last_applied > last_included_index:
+            return None
+        return f"S{server}'s snapshot includes all that it has applied"
+
+    async def _snapshots(self, servers: Sequence[ServerId]) -> str:
+        """Ask servers for a snapshot at once, and describe the outcomes, each only once."""
+        outcomes = await asyncio.gather(*map(self._snapshot, servers))
+        servers_by_outcome: dict[str, list[ServerId]] = {}
+        for server, outcome in zip(servers, outcomes, strict=True):
+            servers_by_outcome.setdefault(outcome, []).append(server)
+        return "; ".join(f"{listed(some)} {did}" for did, some in servers_by_outcome.items())
+
+    async def _snapshot(self, server: ServerId) -> str:
+        limit = self._context.time.clock.now() + OPERATION_SECONDS
+        try:
+            index = await in_time(self._context, self._context.raft.snapshot(server, inf), limit)
+        except RaftError as error:
+            return f"reported no snapshot: {error_text(error)}"
+        return f"took a snapshot up to index {index}"
 
     async def _stop_later(self, servers: Sequence[ServerId]) -> str:
         """Stop servers as frozen time moves. Meanwhile, another command may end them."""

@@ -13,7 +13,7 @@ from raftviz.lesson.referee.moves import ANY, Pattern
 from raftviz.model import events as ev
 from raftviz.model.view import ClusterView
 
-RESERVED = ("break", "mend", "transfer", "disk", "chaos", "load")
+RESERVED = ("break", "mend", "transfer", "members", "snapshot", "disk", "chaos", "load")
 """The commands that ``*`` does not allow."""
 MAX_EVENTS = 100_000
 """The most events that an attempt may cause. This bounds the work of replaying it."""

@@ -18,6 +18,7 @@ from raftviz.commands import language as cmd
 from raftviz.commands.begin import Begin, BeginCommand
 from raftviz.commands.clients import Cas, Delete, Get, Put
 from raftviz.commands.hosts import Power
+from raftviz.commands.members import Members
 from raftviz.commands.messages import Numbered, OnMessages, Release, Shown
 from raftviz.commands.network import Bridge, Cut, Heal, Isolate, Partition, Ring, ShowLinks
 from raftviz.commands.servers import Kill, Pause, Restart, Resume, Stop, Timeout
@@ -85,8 +86,10 @@ def _effects(command: cmd.Command, view: ClusterView) -> Iterable[Effect]:
     match command:
         case Begin():
             return [Begin()]
-        case Put(once=True):
+        case Put(once=True) | Cas(once=True):
             return []
+        case Members(voters):
+            return [replace(command, voters=tuple(sorted(resolve(voters, view))))]
         case Put() | Get() | Delete() | Cas() if command.server is None and command.via is None:
             return _each(command, "server", resolve(Selector.LEADER, view))
         case Fire(servers):

@@ -8,7 +8,7 @@ from typing import NamedTuple
 from raft.printable import printable
 from raftviz.commands.clients import Cas, Delete, ProposeText, Put
 from raftviz.commands.language import try_parse
-from raftviz.commands.members import Add, Change, Replace
+from raftviz.commands.members import Add, Change, Members, Replace
 from raftviz.commands.network import Isolate, Partition
 
 _ENTRIES_OF_CHANGE = 2
@@ -47,7 +47,7 @@ def forecast_of(commands: tuple[str, ...]) -> Forecast:
             case Replace(new=server):
                 entries += 1 + 2 * _ENTRIES_OF_CHANGE  # an addition, and then a removal
                 servers.add(server)
-            case Change():
+            case Change() | Members():
                 entries += _ENTRIES_OF_CHANGE
             case Partition(groups=groups):
                 sides = max(sides, len(groups), 2)

@@ -43,6 +43,7 @@ Restart        yes   yes   yes    yes     no       no    none
 Pause          yes   yes   yes    yes     no       no    none
 Resume         yes   yes   yes    yes     no       no    none
 Timeout        yes   yes   yes    no      no       no    real-time
+Snapshot       yes   yes   yes    no      yes      no    program,real-time
 Preempt        yes   yes   yes    no      no       no    built-in,machine
 Probe          yes   yes   yes    no      no       no    program,real-time
 ShowStatus     no    no    no     no      no       no    none
@@ -56,6 +57,7 @@ Promote        yes   yes   no     no      yes      yes   program,real-time
 Demote         yes   yes   no     no      yes      yes   program,real-time
 Remove         yes   yes   no     no      yes      yes   program,real-time
 Replace        yes   yes   no     no      yes      yes   program,real-time
+Members        yes   yes   no     no      yes      yes   program,real-time
 Transfer       yes   yes   no     no      yes      no    program,real-time
 Cut            yes   yes   yes    yes     no       no    none
 Stall          yes   yes   yes    yes     no       no    none

@@ -13,6 +13,8 @@ from raftviz.commands.syntax.reader import CommandError, Selector
         ("put x 1 via 2", Put(b"x", b"1", via=(2,))),
         ("put x=1 via S2", Put(b"x", b"1", via=(2,))),
         ("put x 1 once via 2", Put(b"x", b"1", once=True, via=(2,))),
+        ("cas x 1 2 once", Cas(b"x", b"1", b"2", once=True)),
+        ("cas x 1 2 via 3 once", Cas(b"x", b"1", b"2", via=(3,), once=True)),
         ("put x 1 via 2 once", Put(b"x", b"1", once=True, via=(2,))),
         ("get x via leader", Get(b"x", None, via=Selector.LEADER)),
         ("delete x via 2", Delete(b"x", None, (2,))),

@@ -39,11 +39,11 @@ REPAIRS = [
 ]
 REQUESTS = [
     *("put x {n}", "put x {n} once", "put y {n} @{a}", "get x", "get x lease", "get x stale @{a}"),
-    *("delete x", "cas x 1 {n}", "load 20/s", "load 2 clients sessions 1"),
+    *("delete x", "cas x 1 {n}", "cas x 1 {n} once", "load 20/s", "load 2 clients sessions 1"),
 ]
 CHANGES = [
     *("add 6", "add 7 as learner", "promote 7", "demote {a}", "remove {a}", "remove leader"),
-    *("replace {a} 8", "transfer {a}"),
+    *("replace {a} 8", "transfer {a}", "members {a} {b}", "snapshot {a}"),
 ]
 QUERIES = ["status", "links", "messages", "bytes {a} -> all", "teach off"]
 FAMILIES = FAULTS, REPAIRS, REQUESTS, CHANGES, QUERIES

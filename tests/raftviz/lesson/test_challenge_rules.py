@@ -124,8 +124,11 @@ def test_the_count_of_commands_is_compared_with_par(used, solved, flaw):
 @pytest.mark.parametrize(
     ("allow", "text"),
     [
-        ((), "any command but break, mend, transfer, disk, chaos, load"),
-        (("*", "disk", "load"), "any command but break, mend, transfer, chaos, disk, load"),
+        ((), "any command but break, mend, transfer, members, snapshot, disk, chaos, load"),
+        (
+            ("*", "disk", "load"),
+            "any command but break, mend, transfer, members, snapshot, chaos, disk, load",
+        ),
         (("kill 1", "cut"), "kill 1, cut"),
     ],
 )

@@ -105,3 +105,50 @@ async def test_simulation_version_1_refuses_a_change_in_frozen_time(start_lab):
     await lab.leader()
     await lab.do("freeze")
     assert "--simulation 2" in await lab.refused("add 4")
+
+
+@pytest.fixture
+async def five(start_lab):
+    """A lab whose voters are S1 (the leader) to S3, and whose learners are S4 and S5."""
+    lab = await start_lab(seed=1, servers=3)
+    if await lab.leader() != 1:
+        await lab.do("transfer 1")
+    await lab.do("add 4 as learner")
+    await lab.do("add 5 as learner")
+    return lab
+
+
+async def test_members_makes_one_joint_change_and_ends_no_process(five):
+    before = len(five.events_of(ConfigurationChanged))
+    assert await five.do("members 5 4 3 by force") == "the voters are S3, S4 and S5 now"
+    changes = {(c.outgoing, c.voters) for c in five.events_of(ConfigurationChanged)[before:]}
+    assert changes - {((), (1, 2, 3))} == {((1, 2, 3), (3, 4, 5)), ((), (3, 4, 5))}
+    assert all(server.process.is_running for server in five.view.servers.values())
+
+    assert await five.refused("members 1 3") == "S1 was removed; a new server needs a new number"
+    assert await five.do("remove 1") == "S1 has left the cluster, and its process has ended"
+    assert list(five.view.servers) == [2, 3, 4, 5]
+
+
+async def test_members_leaves_other_learners_alone_and_hands_over_the_leadership(five):
+    assert await five.do("members 3 4") == "the voters are S3 and S4 now"
+    assert five.view.configuration.learners == (5,)
+    assert await five.leader() in (3, 4)
+
+
+async def test_members_refuses_what_it_cannot_do(five):
+    assert await five.refused("members 1 2 3") == "the voters are S1, S2 and S3 already"
+    assert (await five.refused("members 1 9")).startswith("there is no S9")
+    await five.do("kill 4 5")
+    await five.do("wait 1s")
+    assert '"by force"' in await five.refused("members 1 4 5")
+    assert (await five.do("members 1 4 5 by force")).startswith("the outcome is unknown")
+    assert (await five.refused("members 1 2")).startswith("another change is in progress")
+
+
+async def test_only_one_of_two_concurrent_members_commands_takes_effect(five):
+    await five.do("freeze")
+    await five.do("members 1 2 3 4")
+    await five.do("members 1 2 3 5")
+    await five.do("advance 2s")
+    assert voters(five.view) in {(1, 2, 3, 4), (1, 2, 3, 5)}  # never both additions

@@ -177,6 +177,7 @@ async def test_chaos_duplicates_no_message_unless_it_is_asked_to():
 
 IN_NO_PROGRAM = (
     "power break mend delete lesson logs add promote demote remove replace transfer probe"
+    " members snapshot"
 )
 NOT_IN_REAL_TIME = "rate freeze thaw step advance run fork undo lesson logs"
 

@@ -1,0 +1,40 @@
+"""The command that makes servers take a snapshot."""
+
+from __future__ import annotations
+
+import pytest
+
+
+@pytest.fixture
+async def lab(start_lab):
+    lab = await start_lab(seed=1, servers=3)
+    await lab.leader()
+    await lab.do("put x 1")
+    await lab.until(lambda view: all(each.machine.kv for each in view.servers.values()))
+    return lab
+
+
+def snapshot_indexes(view):
+    return [server.log.snapshot and server.log.snapshot[0] for server in view.servers.values()]
+
+
+async def test_only_the_named_servers_take_a_snapshot(lab):
+    assert await lab.do("snapshot 2") == "S2 took a snapshot up to index 2"
+    assert snapshot_indexes(lab.view) == [None, 2, None]
+    assert await lab.refused("snapshot 2") == "S2's snapshot includes all that it has applied"
+    assert await lab.do("snapshot all") == "S1 and S3 took a snapshot up to index 2"
+    assert snapshot_indexes(lab.view) == [2, 2, 2]
+
+
+async def test_a_server_that_cannot_take_a_snapshot_is_named(lab):
+    await lab.do("pause 3")
+    assert "S3 is paused" in await lab.refused("snapshot 3")
+    await lab.do("cut client 2")
+    assert (await lab.do("snapshot 2")).startswith("S2 reported no snapshot")
+
+
+async def test_a_snapshot_proceeds_as_frozen_time_moves(lab):
+    await lab.do("freeze")
+    await lab.do("snapshot 2")
+    await lab.do("advance 100ms")
+    assert snapshot_indexes(lab.view) == [None, 2, None]
