@@ -24,7 +24,7 @@ from raftviz.explain.news.item import News
 from raftviz.explain.news.reader import NewsReader
 from raftviz.explain.situation import situation_of
 from raftviz.explain.statement import Statement
-from raftviz.model.events import Event, MessageDelivered, OperationReturned, Payload
+from raftviz.model.events import ClockChanged, Event, MessageDelivered, OperationReturned, Payload
 from raftviz.model.presentation import Weight
 from raftviz.model.reach import can_commit, connected_to, is_cut_off
 from raftviz.model.server_view import ServerView
@@ -171,6 +171,8 @@ def find_stops(
         if number == 0:
             previous_at = instant[0].virtual_time
             snapshot = instant[0].sequence if starts_with_snapshot(instant) else None
+        if not view.clock.rate and _resumes_time(instant):  # a wait counts from the press of next
+            previous_at = instant[0].virtual_time
         for event in instant:
             if event.sequence != snapshot:
                 finder.apply(event, view)
@@ -192,6 +194,10 @@ def find_stops(
         previous = stop
         previous_at = view.time
     return stops
+
+
+def _resumes_time(instant: Iterable[Event]) -> bool:
+    return any(isinstance(event.what, ClockChanged) and event.what.rate for event in instant)
 
 
 def _has_waited_for_news(view: ClusterView, *, since: float) -> bool:
