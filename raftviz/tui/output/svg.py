@@ -90,6 +90,14 @@ _CURVES = {
     "╰": "m4 0v4q0 4 4 4",
     "╯": "m4 0v4q0 4-4 4",
 }
+_DOUBLE_LINES = {
+    "║": ("m2.5 0v16", "m5.5 0v16"),
+    "╔": ("m2.5 16v-9.5h5.5", "m5.5 16v-6.5h2.5"),
+    "╗": ("m5.5 16v-9.5h-5.5", "m2.5 16v-6.5h-2.5"),
+    "╚": ("m2.5 0v9.5h5.5", "m5.5 0v6.5h2.5"),
+    "╝": ("m5.5 0v9.5h-5.5", "m2.5 0v6.5h-2.5"),
+    "═": ("m0 6.5h8", "m0 9.5h8"),
+}
 _ARMS = {
     "LEFT": "m0 8h{across}",
     "RIGHT": "m8 8h-{across}",
@@ -234,6 +242,8 @@ def _strokes(character: str) -> _Strokes | None:
 
     They follow from its Unicode name, such as "BOX DRAWINGS LIGHT DOWN AND RIGHT".
     """
+    if character in _DOUBLE_LINES:
+        return _Strokes("light", _DOUBLE_LINES[character])
     if character in _CURVES:
         return _Strokes("light", (_CURVES[character],))
     match unicodedata.name(character, "").lower().split():

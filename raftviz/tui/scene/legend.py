@@ -37,6 +37,7 @@ def symbols(palette: Palette, supports: Capabilities = BUILT_IN) -> dict[str, li
         table["Your program"] = _program_symbols(palette)
     table["Servers (colour = term)"] = _server_symbols(palette)
     table["Messages"] = _message_symbols(palette)
+    table["Clients"] = _client_symbols(palette)
     table["Links"] = _link_symbols(palette)
     table["Logs"] = _log_symbols(palette)
     return table
@@ -79,6 +80,13 @@ def _message_symbols(palette: Palette) -> list[Symbol]:
         Symbol(" ✓ ok ", palette.fill_ask, "a reply; × if refused"),
         Symbol(" heartbeat", palette.fill_term(1), "an empty AppendEntries"),
         Symbol("────×", palette.bad, "lost on its way"),
+    ]
+
+
+def _client_symbols(palette: Palette) -> list[Symbol]:
+    return [
+        Symbol("════►", palette.text, "a request, or its answer"),
+        Symbol("◁════", palette.text, "a redirect or a refusal"),
     ]
 
 

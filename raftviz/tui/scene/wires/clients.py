@@ -2,13 +2,13 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterable, Iterator
+from itertools import permutations
 
 from raft.core.messages import ServerId
-from raftviz.tui.scene.clients import Wire
 from raftviz.tui.scene.frame import ClientWires, Frame
 from raftviz.tui.scene.wires.faults import client_faults_of
-from raftviz.tui.scene.wires.paths import ClientPeer
+from raftviz.tui.scene.wires.paths import Pair
 from raftviz.tui.scene.wires.routes import ClientRoutes, wiring
 
 
@@ -17,17 +17,23 @@ def routes_of_client(client: ClientWires, frame: Frame) -> ClientRoutes:
 
     Faulty links come first, and then the older wires, so that a new request moves neither.
     """
-    faulty = (ClientPeer(fault.src or fault.dst) for fault in client_faults_of(frame.view))
-    peers: dict[ServerId, ClientPeer] = {}
-    for peer in (*faulty, *_peers_of(client.wires)):
-        peers.setdefault(peer.server, peer)
-    return wiring(frame.seating).client_routes(client.region, peers.values())
+    faulty = (fault.src or fault.dst for fault in client_faults_of(frame.view))
+    asked = (wire.server for wire in reversed(client.wires))
+    servers = dict.fromkeys((*faulty, *asked))
+    watched = _watched_links(frame, servers) if servers else ()
+    return wiring(frame.seating).client_routes(client.region, servers, watched)
 
 
-def _peers_of(wires: Sequence[Wire]) -> Iterator[ClientPeer]:
-    """Yield the servers of the wires, oldest first, but redirects last, each after its leader."""
-    yield from (ClientPeer(wire.server) for wire in reversed(wires) if wire.leader is None)
-    for wire in wires:
-        if wire.leader is not None:
-            yield ClientPeer(wire.leader)
-            yield ClientPeer(wire.server, wire.leader)
+def _watched_links(frame: Frame, asked: Iterable[ServerId]) -> Iterator[Pair]:
+    """Yield the links whose messages a step or a caption is likely to be about.
+
+    Those are the subject's, the links that hold a message, and the leader's to the ``asked``
+    servers.
+    """
+    view = frame.view
+    if frame.subject.messages and frame.seating.has_wires:
+        links = permutations(frame.seating.cards, 2)
+        yield from (link for link in links if frame.subject.has_link(*link))
+    yield from ((flight.src, flight.dst) for flight in view.flights.values() if flight.held)
+    if view.leader is not None:
+        yield from ((view.leader, server) for server in asked)

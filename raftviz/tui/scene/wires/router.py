@@ -77,6 +77,8 @@ RELATED_WEIGHT = 6
 """Multiplies the cost of meeting paths that are often in use at the same time."""
 OTHERS_WEIGHT = 0.3
 """Multiplies the cost of meeting any path."""
+SPARED_COST = 200
+"""For each cell that a path should leave visible, such as another wire's tip."""
 
 # --- The cost of a path's surroundings, for each cell -----------------------------------------
 
@@ -175,6 +177,10 @@ class Router:
                 down |= (self._left_column >> (unused_rows * self._bits_per_row)) << first
         return Footprint(across, down)
 
+    def cell_set(self, cells: Iterable[Cell]) -> CellSet:
+        """Return cells as an integer with one bit per cell of the grid."""
+        return sum(1 << self._bit(x, y) for x, y in set(cells))
+
     def _bit(self, x: int, y: int) -> int:
         """Return the position of a cell's bit in a ``CellSet``."""
         return y * self._bits_per_row + x
@@ -219,12 +225,20 @@ class Router:
     # --- Paths -------------------------------------------------------------------------------
 
     def best(
-        self, starts: Ports, ends: Ports, related: Footprint, others: Footprint, *, has_chips: bool
+        self,
+        starts: Ports,
+        ends: Ports,
+        related: Footprint,
+        others: Footprint,
+        *,
+        has_chips: bool,
+        spared: CellSet = 0,
     ) -> Path | None:
         """Return the cheapest path from any start to any end, or None if they are not connected.
 
         ``related`` paths are often in use at the same time as this one, and ``others`` rarely. A
-        path that ``has_chips`` prefers cells with room for a message's label.
+        path that ``has_chips`` prefers cells with room for a message's label. Any path makes a
+        detour to keep off the ``spared`` cells.
         """
         near_related = _widen(related.down, NEAR_WIRE_COLUMNS)
         roomy = self._room_for_chips if has_chips else self._free
@@ -235,6 +249,7 @@ class Router:
                 break  # the surroundings only add to a cost, so no later path can win
             used = self.footprint(path.corners)
             cost = path.cost + _conflict(used, related) * RELATED_WEIGHT
+            cost += ((used.across | used.down) & spared).bit_count() * SPARED_COST
             if cost >= lowest or self._is_blocked(used, path.end):
                 continue
             cost += self._cost_of_surroundings(used, others, near_related, roomy)

@@ -10,12 +10,17 @@ from rich.cells import cell_len
 from raftviz.tui.draw.canvas import cells_of
 from raftviz.tui.output.ascii import to_ascii
 
-SYMBOLS = "★✓×●○◇■▲▼◄►…–·─│╭┼━┃╌▀▄█▏"
+SYMBOLS = "★✓×●○◇■▲▼◄►…–·─│╭┼━┃╌▀▄█▏═║╔╗╚╝◁▷△▽"
 
 
 def test_every_symbol_of_the_picture_has_a_replacement():
     assert "?" not in to_ascii(SYMBOLS + "▛▜")
     assert len({*to_ascii("★✓×●○◇")}) == 6
+
+
+def test_a_clients_wire_and_its_heads_stay_distinct():
+    assert set(to_ascii("═║╔╗╚╝")).isdisjoint(to_ascii("─│╭━┃┏╌╎"))
+    assert len({*to_ascii("◄►▲▼◁▷△▽×")}) == 9
 
 
 @given(st.text())

@@ -36,7 +36,7 @@ def test_half_blocks_join_without_gaps():
     assert drawn("  ", INK + Style(reverse=True)) == [Shape("paper", WHITE, "M8 8h16v16h-16z")]
 
 
-@pytest.mark.parametrize("character", "─│╭╮╰╯┼├┬━┃┏┛╌╎┄┆╍╴▀▐▌▖▟▁█▏")
+@pytest.mark.parametrize("character", "═║╔╗╚╝─│╭╮╰╯┼├┬━┃┏┛╌╎┄┆╍╴▀▐▌▖▟▁█▏")
 def test_lines_and_blocks_do_not_depend_on_a_font(character):
     (shape,) = drawn(character)
     assert shape.kind != "text"

@@ -20,6 +20,7 @@ from raftviz.model.events import CommandBegun
 from raftviz.model.link_rules import CLIENT
 from raftviz.tui.scene.clients import REPLY_SECONDS
 from raftviz.tui.scene.wires.clients import routes_of_client
+from raftviz.tui.scene.wires.paint import HOLLOW_HEADS
 from raftviz.tui.scene.wires.routes import wiring
 from raftviz.tui.scene.wires.traffic import traffic_of
 from raftviz.tui.state.moment import Moment
@@ -35,7 +36,8 @@ ROUNDS = 5
 
 class Heard(Enum):
     NOTHING_YET = auto()
-    REPLY = auto()
+    ANSWER = auto()
+    REFUSAL = auto()
     NO_REPLY = auto()
     NO_CONNECTION = auto()
 
@@ -92,7 +94,8 @@ def calls(monkeypatch):
             if 0 <= (position := exchange.ids[place] - first) < len(replies):
                 reply = replies[position]
                 leader = reply.leader if isinstance(reply, NotLeader) else None
-                call = Call(channel._server, Heard.REPLY, leader)
+                heard = Heard.ANSWER if isinstance(reply, bytes) else Heard.REFUSAL
+                call = Call(channel._server, heard, leader)
                 calls.update(dict.fromkeys(ids([(place, tracer)]), call))
 
     def watch(kind, name, watcher):
@@ -116,13 +119,14 @@ class Arrow(NamedTuple):
     server: int
     is_reply: bool
     is_lost: bool
+    is_refusal: bool = False
 
 
 def fitting_arrows(call, faulty_links):
     """Return the arrows that agree with a call. A client cannot know what a faulty link did."""
     server = call.server
-    if call.heard is Heard.REPLY:
-        return [Arrow(server, is_reply=True, is_lost=False)]
+    if call.heard in (Heard.ANSWER, Heard.REFUSAL):
+        return [Arrow(server, is_reply=True, is_lost=False, is_refusal=call.heard is Heard.REFUSAL)]
     arrows = []
     if call.heard is Heard.NOTHING_YET:
         arrows.append(Arrow(server, is_reply=False, is_lost=False))
@@ -164,6 +168,7 @@ class Picture:
         self._routes = {client.region: routes_of_client(client, frame) for client in frame.clients}
         self.broken = traffic_of(frame).broken
         self.chips = [chip.place for chip in traffic_of(frame).chips if chip.place]
+        self.traffic = traffic_of(frame)
         self.wire_cells = {
             (x, span.y)
             for span in self.canvas.changes(bare)
@@ -184,14 +189,14 @@ class Picture:
         return self._routes[client.region].of(arrow.server, is_reply=arrow.is_reply)
 
     def shows(self, client, arrow):
-        """Return whether an arrow's tip is drawn. An arrowhead gives way to a message's chip."""
+        """Return whether an arrow's tip is drawn, and no message's chip touches it."""
         route = self.route(client, arrow)
         if route is None:
             return False
         tip = route.cells[-1]
-        if arrow.is_lost:
-            return self.sign(*tip) == "×"
-        return self.sign(*tip) == route.head or any(chip.touches(*tip) for chip in self.chips)
+        head = HOLLOW_HEADS[route.head] if arrow.is_refusal else route.head
+        is_touched = any(chip.touches(*tip) for chip in self.chips)
+        return self.sign(*tip) == ("×" if arrow.is_lost else head) and not is_touched
 
 
 def check_picture(state, size, calls, faulty_links):

@@ -22,20 +22,19 @@ from raftviz.model.events import (
     MessageHeld,
     MessageSent,
 )
-from raftviz.script.subject import Subject
+from raftviz.script.subject import NO_SUBJECT, Subject, parse_subject
 from raftviz.tui.draw.canvas import Canvas
 from raftviz.tui.scene.clients import Wire
-from raftviz.tui.scene.frame import Frame
+from raftviz.tui.scene.frame import ClientWires, Frame
 from raftviz.tui.scene.seats import seating
 from raftviz.tui.scene.sides import groups_of
 from raftviz.tui.scene.wires.paint import (
     draw_chips,
-    draw_client_wire,
+    draw_client_wires,
     draw_wires,
     link_at,
     message_at,
 )
-from raftviz.tui.scene.wires.paths import ClientPeer
 from raftviz.tui.scene.wires.routes import Wiring, wiring
 from raftviz.tui.scene.wires.traffic import traffic_of
 from raftviz.tui.state.messages import LOST
@@ -444,6 +443,35 @@ def test_a_click_finds_a_chip_or_a_wire_in_use():
 # --- Any cluster at any size -----------------------------------------------------------------
 
 
+def with_request_to(server, frame):
+    client = frame.seating.clients[0]
+    request = Wire(server, is_reply=False, is_lost=False)
+    return replace(frame, clients=[ClientWires(client, [request])])
+
+
+def test_a_message_whose_tip_is_under_a_clients_wire_has_its_head_before_that_wire():
+    frame = with_request_to(3, frame_of(*sent(beat(1, 4, 2)), size=(50, 24), share=0.1))
+    traffic = traffic_of(frame)
+    (chip,) = traffic.chips
+    *_, before, tip = chip.route.cells
+    assert tip in traffic.client_cells
+    x, y = before
+    assert lines_of(frame)[y][x] == chip.route.head
+
+
+@pytest.mark.parametrize(
+    ("events", "subject"),
+    [([MessageHeld(1)], NO_SUBJECT), ([], parse_subject("S1 -> S3"))],
+    ids=["held", "subject"],
+)
+def test_a_clients_wire_spares_the_tip_of_a_watched_message(events, subject):
+    frame = frame_of(*sent(beat(1, 3, 2)), *events, size=(50, 24), subject=subject)
+    traffic = traffic_of(with_request_to(3, frame))
+    (chip,) = traffic.chips
+    assert traffic.client_cells
+    assert chip.route.cells[-1] not in traffic.client_cells
+
+
 @st.composite
 def frames(draw, most_servers):
     count = draw(st.integers(1, 7) | st.integers(1, most_servers))
@@ -515,13 +543,11 @@ def check_routes_depend_on_the_seats_alone(frame):
 def check_directions_are_plain(frame):
     """Each chip has one arrow, which follows its route, and no arrowhead touches the chip."""
     seats = frame.seating
+    if seats.has_wires and seats.clients[0]:
+        frame = with_request_to(seats.groups[0][0], frame)
     canvas = Canvas(*seats.size, frame.palette.text)
     draw_wires(canvas, frame)
-    if seats.has_wires and seats.clients[0]:
-        server = seats.groups[0][0]
-        routes = wiring(seats).client_routes(seats.clients[0], [ClientPeer(server)])
-        for route in routes.requests.values():
-            draw_client_wire(canvas, frame, Wire(server, is_reply=False, is_lost=False), route)
+    draw_client_wires(canvas, frame)
     heads = {(x, y) for x, y in cells_of(seats.size.region) if canvas.read(y, x, x + 1) in ARROWS}
     for chip in (chip for chip in traffic_of(frame).chips if chip.place):
         (x, y, text, step), cells = chip.place, chip.route.cells
