@@ -26,6 +26,8 @@ TWO_LEADERS = r"★ (S\d) term \d+ +★ (S\d) term"
 VOTING = r"(grants?|denies|deny) S\d"
 LOST_ON_A_WIRE = r"(?<!\d  )× (\w+ )?lost"
 """A mark in the picture. In the events, a time precedes it."""
+AT = r"( ?→ ?S\d)?"
+"""The server of a request in the client's box, which names it if there is room."""
 MAX_PRESSES = 12
 """The most presses of next from one sentence of the README to the following one."""
 DEMO_PRESSES = 30
@@ -102,11 +104,11 @@ def heal(audience, old, pause):
     beats = f"{old} steps down", "deleted (its|their) entries.*x=1 was never committed", ending
     check_beats(audience, healed, *beats, seconds=SENTENCE)
     if pause == LECTURING:  # the client gives up after five simulated seconds
-        knowledge = r"x=1 (\? )?unknown", "The client got no answer"
+        knowledge = rf"x=1{AT} (\? )?unknown", "The client got no answer"
     else:
-        knowledge = "x=1 (× )?failed", "The client was told that it failed"
+        knowledge = f"x=1{AT} (× )?failed", "The client was told that it failed"
     for picture in audience.since(audience.reads(ending, after=healed, seconds=SENTENCE)):
-        for text in (ending, "x=2 ✓ OK", "x=1 overwritten", *knowledge):
+        for text in (ending, f"x=2{AT} ✓ OK", "x=1 overwritten", *knowledge):
             assert picture.shows(text), f"{text}:\n{picture.text}"
     check_never(audience.since(healed), LOST_ON_A_WIRE, "━ partition", "state x=1")
 

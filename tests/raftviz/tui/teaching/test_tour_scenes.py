@@ -21,7 +21,7 @@ CARD_TERM = r"(?:x=\d +term |(?:follower|LEADER|CANDIDATE|○) t)"
 COMMITTED_X2, PENDING_X2 = r"t4 x=2(?! *\])", r"\[ *t4 x=2 *\]"
 PENDING_X3 = r"\[ *t6( x=3)? *\]"
 LOG_WITH_X4 = r"S\d [ ★] +t1 .* t7"
-WAITING_X3 = r"put x=3( |.*\n.*)waiting…"
+WAITING_X3 = r"x=3 ?→ ?S1( |.*\n.*)waiting…"
 """Matches a client on one row or on two."""
 
 CLAIMS = {
@@ -60,7 +60,7 @@ CLAIMS = {
     "majority": {"LEADER": 2, CARD_TERM + "7": 4, r"S\d +x=2|x=2 +term": 5},
     "two-leaders": {
         WAITING_X3: 1,
-        "put x=4 ✓ OK": 1,
+        r"x=4 ?→ ?S\d ✓ OK": 1,
         LOG_WITH_X4: 4,
         CARDS_X4: 4,
         LOG_WITH_X4 + ".*\n(.*\n){0,2}.*4 of 5: committed": 1,

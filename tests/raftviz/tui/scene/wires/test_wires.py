@@ -453,10 +453,9 @@ def test_a_message_whose_tip_is_under_a_clients_wire_has_its_head_before_that_wi
     frame = with_request_to(3, frame_of(*sent(beat(1, 4, 2)), size=(50, 24), share=0.1))
     traffic = traffic_of(frame)
     (chip,) = traffic.chips
-    *_, before, tip = chip.route.cells
-    assert tip in traffic.client_cells
-    x, y = before
-    assert lines_of(frame)[y][x] == chip.route.head
+    assert chip.route.cells[-1] in traffic.client_cells
+    *_, (x, y) = (cell for cell in chip.route.cells if cell not in traffic.client_cells)
+    assert lines_of(frame)[y][x] == "▼"
 
 
 @pytest.mark.parametrize(

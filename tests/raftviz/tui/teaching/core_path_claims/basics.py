@@ -105,7 +105,11 @@ REPLICATION = {
     ),
     "two-leaders": Claims(
         before={"━ partition": 1, "LEADER": 2, card(2, 1): 1},
-        after={"y=ant waiting…": 1, r"y=bear( |.*\n.*)✓ OK": 1, pending("t1 y=ant"): 2},
+        after={
+            "y=ant( ?→ ?S1)? waiting…": 1,
+            r"y=bear ?→ ?S4( |.*\n.*)✓ OK": 1,
+            pending("t1 y=ant"): 2,
+        },
     ),
     "overwritten": Claims(
         before={"━ partition": 1, pending("t1 y=ant"): 2, "S3 ★ +t2 y=bear": 1},
