@@ -25,9 +25,12 @@ import json
 from pathlib import Path
 
 import pytest
+from click.testing import CliRunner
 
 from raftviz.api.lab import RecordingError
+from raftviz.cli.main import main
 from raftviz.export.json_events import open_json_events
+from raftviz.model.events import ServerExited
 from raftviz.model.text.json import event_json
 from raftviz.model.view import ClusterView
 from raftviz.recording.chapters import NAME, VERSION, open_recording, read, recorded_events
@@ -167,3 +170,22 @@ def test_a_recording_of_a_newer_format_is_refused(number):
     body = (GOLDEN / "recordings" / "9a1ba67" / "failover.raftviz").read_bytes().partition(b"\n")[2]
     with pytest.raises(RecordingError, match=rf"newer version of raftviz \(format {number};"):
         read(io.BytesIO(NAME + b"%d\n" % number + body))
+
+
+def test_a_recording_tells_the_exit_of_a_removed_server_from_a_crash(tmp_path):
+    path = tmp_path / "removal.raftviz"
+    options = ["--servers", "4", "--seed", "7", "--in-process", "--record", str(path)]
+    script = "wait settled\nremove 3\nkill 2\n"
+    result = CliRunner().invoke(main, ["run", "-", *options], input=script)
+    assert result.exit_code == 0, result.output
+    assert removals_in(path) == {3: True, 2: False}
+
+
+def test_no_exit_in_a_recording_of_format_12_is_a_removal():
+    exits = removals_in(GOLDEN / "recordings" / "cc7e194c" / "failover.raftviz")
+    assert list(exits.values()) == [False]
+
+
+def removals_in(path):
+    happened = (event.what for event in recorded_events(open_recording(path)))
+    return {what.server: what.removed for what in happened if isinstance(what, ServerExited)}

@@ -77,6 +77,8 @@ class Cluster:
         """The paused servers whose clocks run on with simulated time, and their settings."""
         self._running: dict[ServerId, _Running] = {}
         self._hosts: dict[ServerId, Host] = {}
+        self._removed: set[ServerId] = set()
+        """The servers that have been removed. Their ids are never used again."""
         self._watched: list[bytes] = []
         """The latest queries of the user's own state machine, oldest first."""
 
@@ -203,6 +205,11 @@ class Cluster:
     async def kill_all(self, servers: Iterable[ServerId]) -> None:
         """Kill servers. Return when all are reaped and their exits are in the stream."""
         await _all(map(self._kill, servers))
+
+    async def end_removed(self, server: ServerId) -> None:
+        """End the process of a removed server, if it has one. Return when it is reaped."""
+        self._removed.add(server)
+        await self.kill_all([server])
 
     async def _kill(self, server: ServerId) -> None:
         if (running := self._running.get(server)) is not None:
@@ -358,7 +365,10 @@ class Cluster:
         if torn:
             self._stream.emit(PowerCut(server))
         expected = process.killed or torn
-        exited = ServerExited(server, process.pid, ended.text, expected, ended.status, ended.hung)
+        removed = server in self._removed
+        exited = ServerExited(
+            server, process.pid, ended.text, expected, ended.status, ended.hung, removed
+        )
         self._stream.emit(exited)
         if host.restarted():
             self._stream.emit(host.disk)

@@ -197,7 +197,7 @@ class MembershipHandler:
 
     async def _end(self, server: ServerId) -> None:
         self._gone.add(server)
-        await self._cluster.kill_all([server])
+        await self._cluster.end_removed(server)
         if server in self._context.view.servers:  # another command may have ended it meanwhile
             self._forget(server)
 

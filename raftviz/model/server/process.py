@@ -26,6 +26,8 @@ class ProcessView:
     """The ``status`` of the ``ServerExited`` event that set ``exit``."""
     hung: bool = False
     """The ``hung`` of that event."""
+    removed: bool = False
+    """The ``removed`` of that event."""
     exited_unexpectedly: bool = False
     """Whether the last process exited without being killed or stopped."""
     has_stopped: bool = False
@@ -53,6 +55,7 @@ class ProcessView:
         self.alive = self.paused = False
         self.exit, self.exited_unexpectedly = what.how, not what.expected
         self.pid, self.exit_status, self.hung = what.pid, what.status, what.hung
+        self.removed = what.removed
 
 
 @dataclass(slots=True)

@@ -120,7 +120,7 @@ class RoleHistory:
 
 def _phase(server: ServerView) -> Phase:
     if not server.process.alive:
-        return Phase.CRASHED
+        return Phase.REMOVED if server.process.removed else Phase.CRASHED
     if server.process.paused:
         return Phase.PAUSED
     if server.role is Role.LEADER:
