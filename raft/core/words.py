@@ -231,18 +231,22 @@ def event_text(event: Election | Replication, server: ServerId) -> str:
     return _election(event, server) if isinstance(event, Election) else _replication(event)
 
 
-def role_text(event: RoleChanged, before: Role | None = None, waited: str = "") -> str:
+def role_text(
+    event: RoleChanged, before: Role | None = None, waited: str = "", *, is_joint: bool = False
+) -> str:
     """Describe a role change and its reason as a phrase that follows the server's name.
 
     ``before`` is the previous role and ``waited`` the elapsed election timeout as text, if known.
+    If the server's configuration ``is_joint``, it needs two majorities.
     """
     term, reason = event.term, event.reason
     if reason is RoleReason.REPORTED:
         return _reported_role(event, before)
-    why = _ROLE_REASONS.get(reason, "")
+    why = (_JOINT_ROLE_REASONS if is_joint else _ROLE_REASONS).get(reason, "")
     if reason is RoleReason.ELECTION_TIMEOUT:
         again = before in (Role.CANDIDATE, Role.PRE_CANDIDATE)
-        why = "it got no majority" if again else "it heard from no leader"
+        lost = "it did not get both majorities" if is_joint else "it got no majority"
+        why = lost if again else "it heard from no leader"
         why += f" for {waited}" if waited else ""
     elif reason is RoleReason.HIGHER_TERM:
         why = f"another server is in term {term}"
@@ -275,8 +279,12 @@ _ROLE_REASONS = {
     RoleReason.PRE_VOTES_WON: "a majority would vote for it",
     RoleReason.TRANSFER: "leadership is transferred to it",
     RoleReason.QUORUM_LOST: "it lost contact with the majority",
-    RoleReason.REMOVED: "it is no longer a member",
+    RoleReason.REMOVED: "it is no longer a voter",
     RoleReason.FORGOTTEN: "it lost its persistent state",
+}
+_JOINT_ROLE_REASONS = _ROLE_REASONS | {
+    RoleReason.PRE_VOTES_WON: "both majorities would vote for it",
+    RoleReason.QUORUM_LOST: "it no longer hears from both majorities",
 }
 _STEPS_DOWN: dict[Role | None, str] = {
     Role.LEADER: "steps down",

@@ -186,7 +186,7 @@ def _stage_without_message(voter: ServerView, candidate: ServerView) -> BallotSt
 
 
 def supporters_of(winner: ServerView, view: ClusterView) -> set[ServerId]:
-    """Return the voters that have voted for a server in its term, even if the vote is in flight.
+    """Return the servers that have voted for a server in its term, even if the vote is in flight.
 
     A vote counts once it is on disk. A server that exited by itself may have failed to store it,
     so only its reply counts.
@@ -200,8 +200,7 @@ def supporters_of(winner: ServerView, view: ClusterView) -> set[ServerId]:
     }
     in_flight = [flight.message for flight in view.flights.values()]
     replied = voters_in(in_flight, winner, winner.term)
-    supporters = {*winner.election.granted, *winner.election.late_votes, *stored, *replied}
-    return supporters.intersection(voters_of(winner, view))
+    return {*winner.election.granted, *winner.election.late_votes, *stored, *replied}
 
 
 def voters_in(messages: list[PeerMessage], candidate: ServerView, term: int) -> set[ServerId]:

@@ -11,8 +11,10 @@ from raft.core.messages import ServerId
 from raft.core.value import value
 from raft.printable import printable
 from raftviz.explain.client_rules import CLIENT_RULES, client_decision
+from raftviz.explain.membership_rules import commit_rule, counting_statement, membership_decision
 from raftviz.explain.news.item import News
 from raftviz.model.events import Event, Payload
+from raftviz.model.quorum import votes_of
 from raftviz.model.text.events import describe
 from raftviz.model.text.messages import LONG
 from raftviz.model.view import ClusterView
@@ -36,6 +38,8 @@ class Decision:
     """The sequence number of the event that reported the rule."""
     has_outcome: bool = False
     """Whether an event has reported the outcome."""
+    statement: str = ""
+    """The rule in words, where a membership change makes it differ from the usual statement."""
 
     def explains(self, at: float, reason: core.RuleApplied) -> bool:
         """Return whether ``reason``, applied at time ``at``, only passes on this decision's error.
@@ -170,6 +174,19 @@ def _is_outcome(what: Payload, decision: Decision) -> bool:
     return isinstance(what, rule.leads_to)
 
 
+def _restate_by_membership(decision: Decision, outcome: Payload, view: ClusterView) -> None:
+    """Explain a win or a commit by §6, if that decided who counts. A broken rule matters more."""
+    server = view.servers.get(decision.server)
+    if server is None or server.host.broken:
+        return
+    if isinstance(outcome, core.RoleChanged) and outcome.reason in _WINS:
+        decision.statement = counting_statement(votes_of(server, view), server)
+    elif isinstance(outcome, core.CommitAdvanced):
+        commit = view.commit_by(server, outcome.index)
+        if commit is not None and (statement := counting_statement(commit.tally, server)):
+            decision.reason, decision.statement = commit_rule(commit, server), statement
+
+
 def _campaign_rule(campaign: core.RoleChanged) -> core.RuleApplied:
     """Return the call of ``Rules.next_term`` behind a campaign, which servers do not report."""
     if campaign.role is core.Role.PRE_CANDIDATE:  # it keeps its term for now
@@ -195,6 +212,16 @@ class Decisions:
             at = event.virtual_time
             self.all.append(Decision(at, shown.server, shown.reason, shown.text, event.sequence))
             return
+        if (step := membership_decision(event, view)) is not None:
+            decision = Decision(
+                event.virtual_time,
+                event.source,
+                step.reason,
+                step.text,
+                event.sequence,
+                statement=step.statement,
+            )
+            self.all.append(decision)
         if isinstance(what, core.RoleChanged) and what.reason in _CAMPAIGNS:
             self._begin(event, _campaign_rule(what))
         pending = self._open.get(event.source)
@@ -208,6 +235,7 @@ class Decisions:
                 self.all.append(pending)
             pending.text = describe(event, view)
             pending.has_outcome = True
+            _restate_by_membership(pending, what, view)
             if isinstance(what, core.RoleChanged):  # the last effect of any decision
                 del self._open[event.source]
 
@@ -225,9 +253,9 @@ class Decisions:
         event = news.event
         earlier = (known for known in reversed(self.all) if known.sequence <= event.sequence)
         for decision in earlier:
+            if decision.sequence == event.sequence:
+                return decision
             if decision.reason.rule in CLIENT_RULES:
-                if decision.sequence == event.sequence:
-                    return decision
                 continue
             if isinstance(event.what, core.VoteReceived):  # the voter decided a while ago
                 is_vote = _rule(decision.reason.rule).leads_to == _VOTES

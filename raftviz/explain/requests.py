@@ -14,7 +14,8 @@ from raftviz.model.events import OperationKind, Outcome
 from raftviz.model.link_rules import CLIENT
 from raftviz.model.operation_view import OperationView
 from raftviz.model.presentation import Weight
-from raftviz.model.reach import is_connected_to_quorum
+from raftviz.model.quorum import count_for
+from raftviz.model.reach import connected_to, is_connected_to_quorum
 from raftviz.model.stranded import LATEST_REQUESTS, is_stranded, is_with_minority
 from raftviz.model.text.messages import LONG, SHORT
 from raftviz.model.text.values import operation_text, value_text
@@ -63,10 +64,11 @@ def _of_minority(operation: OperationView, view: ClusterView) -> Statement | Non
     asked = view.servers[server]
     if is_connected_to_quorum(asked, view):
         return None  # lost disks are to blame, and the leader's situation says so
+    missing = count_for(connected_to(asked, view), asked, view).shortfall
     obstacle = (
         f"S{asked.id} is paused"
         if asked.process.paused
-        else f"S{asked.id} {contact_verb([asked], view)} no majority"
+        else f"S{asked.id} {contact_verb([asked], view)} no {missing}"
     )
     is_running_leader = asked.role is Role.LEADER and not asked.process.paused
     needs_confirmation = operation.kind.is_read and is_running_leader

@@ -30,7 +30,7 @@ from raftviz.explain.statement import (
 )
 from raftviz.model.events import Outcome
 from raftviz.model.presentation import Weight
-from raftviz.model.quorum import count_for, is_quorum, voters_of
+from raftviz.model.quorum import copies_of, count_for, is_quorum, requirement_of, voters_of
 from raftviz.model.reach import (
     connected_to,
     forgotten_among,
@@ -95,7 +95,7 @@ def split_vote(view: ClusterView) -> Statement | None:
             {*undecided, *granted, *rival.election.granted}, rival, view
         ):
             return None
-    reason = "no candidate can get a majority before a timeout"
+    reason = f"no candidate can get {requirement_of(rivals, view)} before a timeout"
     return Statement(f"Split vote in term {term}", reason, Weight.TURN, term)
 
 
@@ -116,14 +116,14 @@ def _stuck(headline: str, reason: str) -> Statement:
 def _reaches_too_few(reached: set[ServerId], leader: ServerView, view: ClusterView) -> Reason:
     """Count the voters in contact with a leader. It does not hear back from itself."""
     verb = contact_verb([leader], view)
-    voters = reached.intersection(voters_of(leader, view))
-    if voters <= {leader.id}:
+    tally = count_for(reached, leader, view)
+    if set(tally.counted) <= {leader.id}:
         reason = brief = f"it {verb} no other voter"
     else:
-        brief = f"it {verb} only {count_for(reached, leader, view)} voters"
-        if leader.id in voters and loses_replies([leader], view):
+        brief = f"it {verb} only {tally} voters"
+        if leader.id in tally.counted and loses_replies([leader], view):
             brief += " (counting itself)"
-        reason = f"{brief}, not a {count_for(reached, leader, view).shortfall}"
+        reason = f"{brief}, not a {tally.shortfall}"
     return Reason(_with_paused_voters(reason, leader, view), brief)
 
 
@@ -138,7 +138,11 @@ def _with_paused_voters(reason: str, leader: ServerView, view: ClusterView) -> s
 
 
 def _nobody_has_a_majority(view: ClusterView) -> str:
-    return f"no server {contact_verb(view.servers.values(), view)} a majority of the voters"
+    servers = view.servers.values()
+    running = [server for server in servers if server.process.is_running]
+    is_joint = any(server.configuration.outgoing for server in running)
+    needed = requirement_of(running, view) if is_joint else "a majority of the voters"
+    return f"no server {contact_verb(servers, view)} {needed}"
 
 
 def _cut_off_text(voters: list[ServerId], leader: ServerView, view: ClusterView) -> str:
@@ -170,14 +174,14 @@ def _of_programs(leaders: list[ServerView], view: ClusterView) -> Statement:
         return Statement(f"{names} act as leaders", reason, Weight.TURN, newest.term)
     headline = f"S{newest.id} {'appears to lead' if is_guessed else 'leads'} term {newest.term}"
     reached = reached_by(newest, view)
-    share = count_for(reached, newest, view)
+    tally = count_for(reached, newest, view)
     if newest.process.paused:
         return _stuck(headline, "it is paused")
     if not reaches_quorum(newest, view):
         return _stuck(headline, _reaches_too_few(reached, newest, view).text)
     return Statement(
         headline,
-        GUESSED if is_guessed else f"it {contact_verb([newest], view)} {share} voters",
+        GUESSED if is_guessed else f"it {contact_verb([newest], view)} {tally} voters",
         term=newest.term,
     )
 
@@ -193,7 +197,7 @@ def _of_rivals(leaders: list[ServerView], view: ClusterView) -> Statement:
     unaware = f"{deposed} {verb} not heard of term {newest.term}"
     if is_only_committer(newest, view):
         headline = f"{deposed} can commit nothing more"
-        majority = f"S{newest.id} has a majority"
+        majority = f"S{newest.id} has {requirement_of([newest], view)}"
         statement = Statement(headline, f"{majority}. {unaware}", Weight.TURN, newest.term)
         return statement.or_briefly(majority)
     headline = f"{names_of(leader.id for leader in leaders)} act as leaders"
@@ -205,7 +209,7 @@ def _of_leader(leader: ServerView, view: ClusterView) -> Statement:
     me = f"S{leader.id}"
     term = leader.term
     reached = reached_by(leader, view)
-    share = count_for(reached, leader, view)
+    tally = count_for(reached, leader, view)
     if leader.process.paused:
         return _stuck(f"{me}, the leader, is paused", "it sends no heartbeats and commits nothing")
     if not is_quorum(reached, leader, view):
@@ -225,7 +229,7 @@ def _of_leader(leader: ServerView, view: ClusterView) -> Statement:
         if cut_off := [voter for voter in missing if is_cut_off(voter, leader, view)]:
             reason = f"{_cut_off_text(cut_off, leader, view)}; a majority suffices"
         reason = _with_paused_voters(reason, leader, view)
-        return Statement(f"{me} leads with {share} voters", reason, term=term)
+        return Statement(f"{me} leads with {tally} voters", reason, term=term)
     return _of_healthy_leader(leader, view)
 
 
@@ -304,10 +308,8 @@ def _effect_of_heartbeats(leader: ServerView, view: ClusterView) -> str:
 
 def is_on_majority(leader: ServerView, index: int, view: ClusterView) -> bool:
     """Return whether the leader knows that a majority stores an entry, and is right about it."""
-    holders = leader.known_holders(index)
-    if not is_quorum(holders, leader, view):
-        return False
-    return is_quorum(storing(leader, index, view), leader, view)
+    copies = copies_of(leader, index, view)
+    return copies.is_quorum and copies.among(storing(leader, index, view)).is_quorum
 
 
 def surplus_of(follower: ServerView, view: ClusterView) -> Statement | None:
@@ -348,9 +350,10 @@ def _of_old_entry(leader: ServerView, index: int, view: ClusterView) -> Statemen
         headline = f"S{leader.id} cannot tell yet that index {index} is committed"
     else:
         headline = f"S{leader.id} must not commit index {index} yet"
+    stored = copies_of(leader, index, view).agree("stores", "store")
     return Statement(
         headline,
-        "a majority stores it, but its term is old",
+        f"{stored} it, but its term is old",
         Weight.NEWS,
         entry.term,
         entries=frozenset({(None, index)}),
@@ -399,4 +402,5 @@ def _without_leader(view: ClusterView) -> Statement:
     ]
     kind = "votes" if first.role is Role.CANDIDATE else "pre-votes"
     headline = f"{names_of(rivals)} {'asks' if len(rivals) == 1 else 'ask'} for {kind}"
-    return Statement(headline, f"it takes a majority to lead term {term}", term=term)
+    requirement = requirement_of((view.servers[rival] for rival in rivals), view)
+    return Statement(headline, f"it takes {requirement} to lead term {term}", term=term)

@@ -57,6 +57,11 @@ class Statement:
             self, headline=reword(self.headline), reason=reword(self.reason), brief=brief
         )
 
+    def adding(self, clause: str) -> Statement:
+        """Return this statement with a further clause, which a narrow caption leaves out."""
+        brief = Statement(self.headline, self.reason, brief=self.brief)
+        return replace(self, reason=f"{self.reason}; {clause}", brief=brief)
+
     def or_briefly(self, reason: str) -> Statement:
         """Return this statement with a shorter reason for a narrow caption, if it has a reason."""
         return replace(self, brief=Statement(self.headline, reason)) if self.reason else self

@@ -6,6 +6,7 @@ past. Nothing that is stored depends on it.
 
 A *wait* is a stretch without news, or an election that cannot succeed. While a request or a
 membership change is pending, the same wait is a stop only once, so that the next is the outcome.
+A candidate with one of its two majorities is a stop only once, until some server wins.
 Whatever is pending, a stop comes within ``MAX_SECONDS_TO_STOP``.
 """
 
@@ -59,6 +60,12 @@ class _Report(NamedTuple):
     news: News
     statement: Statement
 
+    @property
+    def is_half_win(self) -> bool:
+        """Whether a candidate has one of its two majorities. No other count of votes is news."""
+        is_count = isinstance(self.news.event.what, VoteReceived)
+        return is_count and self.statement.weight is Weight.NEWS
+
 
 class StopFinder:
     """Call ``apply`` before the view applies each event, and ``end_instant`` after each instant."""
@@ -68,6 +75,8 @@ class StopFinder:
         """The caption of the latest stop that had news. The same news is not a stop again."""
         self._told_wait: _Wait | None = None
         """The latest wait that was a stop, if anything was pending in it."""
+        self._has_told_half_win = False
+        """Whether a candidate with one of its two majorities was a stop since the last win."""
         self._has_change_ended = False
         self._reader = NewsReader()
         self._news: list[News] = []
@@ -95,6 +104,8 @@ class StopFinder:
             self._heard.add(event.source)
         elif (news := self._reader.read(event, view)) and not news.is_drowned_by_load(view):
             self._news.append(news)
+            if news.is_victory:
+                self._has_told_half_win = False
 
     def end_instant(
         self, view: ClusterView, *, pending_changes: int, waited: float, is_overdue: bool
@@ -124,6 +135,7 @@ class StopFinder:
         if reports and view.clock.rate:  # the lab looks for stops only while time runs
             best = max(reports, key=lambda report: importance_of(report.news, report.statement))
             self._told = best.statement
+            self._has_told_half_win |= best.is_half_win
         return kind
 
     def _take_reports(self, view: ClusterView) -> list[_Report]:
@@ -134,6 +146,8 @@ class StopFinder:
 
     def _is_worth_a_stop(self, report: _Report) -> bool:
         what = report.news.event.what
+        if report.is_half_win:
+            return not self._has_told_half_win
         if isinstance(what, VoteReceived):  # the vote had its stop when it was cast
             return False
         is_of_the_user = report.news.is_fault or isinstance(what, OperationReturned)

@@ -12,6 +12,9 @@ from raft.core.messages import Index, ServerId
 from raft.core.quorum import majority
 from raft.core.value import value
 
+C_OLD_NEW = "C_old,new"
+C_NEW = "C_new"
+
 
 def is_majority(have: int, voters: int) -> bool:
     """Return whether ``have`` of so many ``voters`` are a majority."""
@@ -94,11 +97,19 @@ class Tally:
         """What a decision needs: ``a majority``, or ``both majorities``."""
         return "both majorities" if self.is_joint else "a majority"
 
+    def agree(self, singular: str, plural: str) -> str:
+        """Return the ``requirement`` as the subject of a verb: ``both majorities store``."""
+        return f"{self.requirement} {plural if self.is_joint else singular}"
+
     @property
     def shortfall(self) -> str:
         """What is missing, without an article: ``majority``, or ``majority of the old``."""
         half = self.lacking_half
         return "majority" if half is None else f"majority of the {half.name}"
+
+    def among(self, present: Collection[ServerId]) -> Tally:
+        """Count other servers among the same voters."""
+        return Tally(tuple(_half(half.name, half.voters, present) for half in self.halves))
 
     @property
     def brief(self) -> str:
@@ -112,13 +123,14 @@ class Tally:
 
 def count(present: Collection[ServerId], configuration: ConfigurationChanged) -> Tally:
     """Count the voters of a configuration that are among ``present``."""
+    old, new = configuration.outgoing, configuration.voters
+    if old:
+        return Tally((_half("old", old, present), _half("new", new, present)))
+    return Tally((_half("", new, present),))
 
-    def half(name: str, voters: tuple[ServerId, ...]) -> Half:
-        return Half(name, voters, tuple(voter for voter in voters if voter in present))
 
-    if configuration.outgoing:
-        return Tally((half("old", configuration.outgoing), half("new", configuration.voters)))
-    return Tally((half("", configuration.voters),))
+def _half(name: str, voters: tuple[ServerId, ...], present: Collection[ServerId]) -> Half:
+    return Half(name, voters, tuple(voter for voter in voters if voter in present))
 
 
 @value
@@ -134,6 +146,8 @@ class Commit:
     """The configuration that the leader used."""
     tally: Tally
     """The copies of the last of the ``indexes``."""
+    configuration_name: str = ""
+    """``C_OLD_NEW`` or ``C_NEW``, if the entry of that configuration is among the ``indexes``."""
 
     @property
     def index(self) -> Index:

@@ -23,12 +23,14 @@ from raft.core.messages import (
 from raft.printable import printable
 from raft.wire.frames import CommandSkipped, SkipReason
 from raftviz.explain.attempts import step_of
+from raftviz.explain.instants import is_later
 from raftviz.explain.news import (
     answers,
     clients,
     elections,
     faults,
     logs,
+    membership,
     network,
     own_machine,
 )
@@ -81,6 +83,9 @@ def news_of(event: ev.Event, view: ClusterView) -> News | None:
         return None
     if isinstance(what, core.CommitAdvanced) and server and what.index < server.commit_index:
         return None
+    if isinstance(what, ev.ServerExited) and server and what.removed:
+        was_leader = server.has_committed_own_removal
+        return News(event, about, server.role, committed_own_removal=was_leader)
     if isinstance(what, ev.ServerExited) and server and server.host.disk_faults:
         disk = server.host.disk_faults
         is_failing = disk.full or disk.fails_sync
@@ -93,6 +98,8 @@ def news_of(event: ev.Event, view: ClusterView) -> News | None:
         return News(event, about, server.role, was_alive=server.process.alive)
     if isinstance(what, core.TransferChanged) and server:
         return News(event, about, server.role, transferee_before=server.transferee)
+    if isinstance(what, core.LogCompacted) and server and (applied := server.machine.applied):
+        return News(event, about, server.role, has_just_applied=not is_later(event, applied.at))
     if isinstance(what, core.EntriesTruncated) and server:
         return News(event, about, server.role, deleted=_first_command(server, what.from_index))
     if isinstance(what, core.EntriesAppended | core.CommitAdvanced) and server:
@@ -164,6 +171,8 @@ def statement_of(news: News, view: ClusterView) -> Statement | None:
         return None
     if (of_lab := _OF_LAB.get(type(what))) is not None:
         return of_lab(what, view)
+    if isinstance(what, ev.ServerExited) and what.removed:
+        return membership.of_removal(news)
     if (server := view.servers.get(news.server)) is None:
         return None
     return _OF_SERVER[type(what)](what, NewsContext(server, view, news))
@@ -230,7 +239,7 @@ _OF_SERVER: dict[type, Callable[[Any, NewsContext], Statement | None]] = {
     core.CommitAdvanced: logs.of_commit,
     core.ProgressChanged: logs.of_progress,
     core.EntriesTruncated: logs.of_truncation,
-    core.ConfigurationChanged: logs.of_configuration,
+    core.ConfigurationChanged: membership.of_configuration,
     core.LogCompacted: logs.of_compaction,
     core.SnapshotInstalled: logs.of_compaction,
     core.SnapshotSent: logs.of_snapshot_sent,

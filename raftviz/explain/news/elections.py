@@ -23,11 +23,12 @@ from raft.core.words import vote_refusal
 from raftviz.explain.ballots import election_term, supporters_of, voters_in
 from raftviz.explain.disks import has_waiting_replies
 from raftviz.explain.news.item import NewsContext, group_of
+from raftviz.explain.news.membership import stepped_down
 from raftviz.explain.situation import split_vote
 from raftviz.explain.statement import GUESSED, Statement
 from raftviz.model import events as ev
 from raftviz.model.presentation import Weight
-from raftviz.model.quorum import count_for, is_quorum
+from raftviz.model.quorum import count_for, is_quorum, requirement_of, votes_of
 from raftviz.model.reach import reaches_quorum
 from raftviz.model.server_view import ServerView
 from raftviz.model.text.durations import duration_text
@@ -37,7 +38,6 @@ from raftviz.model.view import ClusterView
 _ROLE_REASONS = {
     RoleReason.ELECTION_TIMEOUT: "its election timeout elapsed without a heartbeat",
     RoleReason.ASKED: "a command forced an election timeout",
-    RoleReason.PRE_VOTES_WON: "a majority granted it a pre-vote",
     RoleReason.TRANSFER: "the leader sent it TimeoutNow",
     RoleReason.HIGHER_TERM: "a message carried a higher term (§5.1)",
     RoleReason.LEADER_EXISTS: "it heard from the leader of its term",
@@ -72,6 +72,8 @@ def of_role_change(what: core.RoleChanged, at: NewsContext) -> Statement | None:
     match what.role:
         case Role.LEADER:
             return _became_leader(what, at)
+        case Role.FOLLOWER if what.reason is RoleReason.REMOVED and server.last_commit is not None:
+            return stepped_down(server.last_commit, at)
         case Role.FOLLOWER:
             return _became_follower(reason, at)
         case Role.CANDIDATE | Role.PRE_CANDIDATE:
@@ -100,13 +102,18 @@ def _became_candidate(what: core.RoleChanged, reason: str, at: NewsContext) -> S
 
 
 def _reason_for_role(what: core.RoleChanged, at: NewsContext) -> str:
+    requirement = requirement_of([at.server], at.view)
     match what.reason:
+        case RoleReason.PRE_VOTES_WON:
+            return f"{requirement} granted it a pre-vote"
+        case RoleReason.QUORUM_LOST if at.server.configuration.outgoing:
+            return "it did not hear from both majorities in time"
         case RoleReason.HIGHER_TERM if at.news.was_winning:
             return "a higher term arrived before its winning votes"
         case RoleReason.ELECTION_TIMEOUT if at.news.was_winning:
             return "it timed out before its winning votes arrived"
         case RoleReason.ELECTION_TIMEOUT if at.role_before is not Role.FOLLOWER:
-            return "its election timeout elapsed without a majority"
+            return f"its election timeout elapsed without {requirement}"
     return _ROLE_REASONS.get(what.reason, "")
 
 
@@ -150,14 +157,14 @@ def _pause_of_load(leader: ServerView, view: ClusterView) -> str:
 
 def _winning_votes(leader: ServerView, view: ClusterView) -> str:
     """Count a new leader's votes, including those that came, or will come, after it had won."""
-    counted = leader.election.granted
-    supporters = supporters_of(leader, view)
-    has_majority = is_quorum(counted, leader, view)
-    if has_majority and len(supporters) > len(counted):
-        share = count_for(supporters, leader, view)
-        return f"{share} voted for it; the first {len(counted)} votes were a majority"
-    votes = f"it got {count_for(counted, leader, view)} votes"
-    return f"{votes}, a majority" if has_majority else votes
+    tally = votes_of(leader, view)
+    votes = f"it got {tally} votes"
+    if not tally.is_quorum:
+        return votes
+    supporters = tally.among(supporters_of(leader, view))
+    if supporters != tally and not tally.is_joint:
+        return f"{supporters} voted for it; the first {len(tally.counted)} votes were a majority"
+    return f"{votes}, {tally.requirement}"
 
 
 def _became_follower(reason: str, at: NewsContext) -> Statement | None:
@@ -320,8 +327,11 @@ def of_vote_received(what: core.VoteReceived, at: NewsContext) -> Statement | No
     server = at.server
     if (server.role, server.term) != (Role.CANDIDATE, what.term) or what.voter == server.id:
         return None
-    votes = f"has {count_for(server.election.granted, server, at.view)} votes"
-    statement = at.says(votes, "it needs a majority to win", Weight.EVENT)
+    tally = votes_of(server, at.view)
+    if tally.lacking_half is not None:
+        short = at.says("has not won", f"it has {tally} votes", Weight.NEWS)
+        return short.or_briefly(f"no {tally.shortfall}").adding("it needs both majorities")
+    statement = at.says(f"has {tally} votes", f"it needs {tally.requirement} to win", Weight.EVENT)
     return _of_election(statement, server, at.view)
 
 

@@ -66,7 +66,7 @@ def _lost_power(what: ev.ServerExited, at: NewsContext) -> bool:
 
 
 def _exit(what: ev.ServerExited, at: NewsContext) -> _Exit | None:
-    if at.server.process.alive or not what.expected:
+    if at.server.process.alive or what.removed or not what.expected:
         return None
     lost_power = at.news.lost_power
     return _Exit(
@@ -107,24 +107,23 @@ def _survivors(
     running: set[ServerId], exited: Group, observer: ServerView, view: ClusterView
 ) -> Reason:
     """Count the running voters. If more than the ``exited`` are absent, account for all of them."""
-    share = count_for(running, observer, view)
-    if is_quorum(running, observer, view):
-        verdict = "still a majority"
+    tally = count_for(running, observer, view)
+    if tally.is_quorum:
+        verdict = f"still {tally.requirement}"
         brief_verdict = verdict
-        subject = "a majority still"
+        outcome = tally.agree("still runs", "still run")
     else:
-        majority = count_for(running, observer, view).shortfall
-        verdict = f"not a {majority}"
-        brief_verdict = f"no {majority}"
-        subject = brief_verdict
+        verdict = f"not a {tally.shortfall}"
+        brief_verdict = f"no {tally.shortfall}"
+        outcome = f"{brief_verdict} runs"
     absent = view.servers.keys() - running
-    remainder = f"that leaves {share} voters running, which is {verdict}"
+    remainder = f"that leaves {tally} voters running, which is {verdict}"
     if len(absent) == 1:
-        return Reason(remainder, f"{share} voters are {brief_verdict}")
+        return Reason(remainder, f"{tally} voters are {brief_verdict}")
     named, counted = _absences(absent, view)
     if not absent <= exited:
-        remainder = f"with {named}, that leaves {share} voters, {verdict}"
-    return Reason(remainder, f"with {counted}, {subject} runs")
+        remainder = f"with {named}, that leaves {tally} voters, {verdict}"
+    return Reason(remainder, f"with {counted}, {outcome}")
 
 
 def _absences(absent: set[ServerId], view: ClusterView) -> Reason:

@@ -60,6 +60,10 @@ class News(NamedTuple):
     """For the end of a leadership transfer, its target."""
     is_resent: bool = False
     """For an append, whether its last entry is a write that the client has sent again."""
+    has_just_applied: bool = False
+    """For a snapshot, whether the server applied an entry at the same time."""
+    committed_own_removal: bool = False
+    """For the exit of a removed server, whether it was the leader that committed its removal."""
     simultaneous: Sequence[News] = ()
     """All news of this kind and time, which ``NewsReader`` extends until time moves on."""
 

@@ -1,4 +1,4 @@
-"""States the news of appends, commits, deletions, configurations and snapshots."""
+"""States the news of appends, commits, deletions and snapshots."""
 
 from __future__ import annotations
 
@@ -9,18 +9,19 @@ from typing import NamedTuple, assert_never
 from raft.core import events as core
 from raft.core.events import Role
 from raft.core.messages import AppendEntriesReply, Entry, EntryKind, Mismatch, ServerId
-from raft.core.words import configuration_text
 from raft.printable import printable
 from raftviz.explain.disks import has_waiting_replies, storing
 from raftviz.explain.effects import unknown_write_executed_by
 from raftviz.explain.news.item import NewsContext, group_of
+from raftviz.explain.news.membership import committed_configuration, copies_text
 from raftviz.explain.situation import is_on_majority, uncommittable
 from raftviz.explain.statement import Statement
 from raftviz.model import events as ev
 from raftviz.model.key_value import command_text, is_placeholder
 from raftviz.model.presentation import Weight
-from raftviz.model.quorum import copies_of
+from raftviz.model.quorum import copies_of, requirement_of
 from raftviz.model.server_view import ServerView
+from raftviz.model.tally import Tally
 from raftviz.model.text.messages import SHORT
 from raftviz.model.text.servers import IN_CAPTION, Group
 from raftviz.model.text.values import operation_text
@@ -93,16 +94,27 @@ def _append(what: core.EntriesAppended, at: NewsContext) -> _Append | None:
 
 
 def _proposed(append: _Append, at: NewsContext) -> Statement:
+    requirement = requirement_of([at.server], at.view)
     statement = Statement(
-        f"{at.me} appends {_name_of(append.entry)} at index {append.log_index}",
-        "a majority must store it to commit it",
+        f"{at.me} appends {_name_in_log(append, at)} at index {append.log_index}",
+        f"{requirement} must store it to commit it",
         Weight.EVENT,
         append.entry.term,
         entries=frozenset({(append.leader, append.log_index)}),
     )
     if at.news.is_resent:
         return replace(statement, reason=_RETRY)
-    return statement.or_briefly("it needs a majority")
+    return statement.or_briefly(f"it needs {requirement}")
+
+
+def _name_in_log(append: _Append, at: NewsContext) -> str:
+    return _configuration_name(append, at) or _name_of(append.entry)
+
+
+def _configuration_name(append: _Append, at: NewsContext) -> str:
+    """Return ``C_old,new`` or ``C_new``, if the entry is that configuration of the leader."""
+    leader = at.view.servers[append.leader]
+    return leader.configuration_name if leader.configuration.index == append.log_index else ""
 
 
 def _name_of(entry: Entry) -> str:
@@ -124,7 +136,7 @@ def _being_synced(append: _Append, at: NewsContext) -> Statement:
     verb = waiting.agree("is", "are")
     reply = waiting.agree("its reply", "each reply")
     return Statement(
-        f"{waiting} {verb} syncing {_name_of(append.entry)}",
+        f"{waiting} {verb} syncing {_name_in_log(append, at)}",
         f"{reply} waits for the disk",
         _weight_of_copy(append, at),
         append.entry.term,
@@ -160,7 +172,7 @@ def _replicated(append: _Append, at: NewsContext) -> Statement:
     verb = holders.agree("stores", "store")
     logs = holders.agree("its log matches", "their logs match")
     statement = Statement(
-        f"{holders} {verb} {_name_of(append.entry)}",
+        f"{holders} {verb} {_name_in_log(append, at)}",
         at.by_the_rules(f"{logs} the leader's up to index {index}"),
         _weight_of_copy(append, at),
         append.entry.term,
@@ -168,6 +180,9 @@ def _replicated(append: _Append, at: NewsContext) -> Statement:
     )
     if at.news.is_resent:  # the loss of the first attempt may have hidden the leader's append
         return replace(statement, reason=_RETRY)
+    if _configuration_name(append, at) and statement.weight is Weight.EVENT:
+        uses = holders.agree("it uses it at once", "they use it at once")
+        return replace(statement, reason=f"{uses}, before it is committed").or_briefly(uses)
     return statement.or_briefly(f"{logs} to index {index}")
 
 
@@ -181,12 +196,15 @@ def of_commit(what: core.CommitAdvanced, at: NewsContext) -> Statement | None:
         return _followers_commit(index, at.leader, at)
     if at.role_before is not Role.LEADER:
         return None
+    decision = server.last_commit
+    if decision is not None and decision.configuration_name and decision.tally.is_quorum:
+        return committed_configuration(decision, at)
     entry = server.log.known_entry(index)
     is_of_own_term = entry is not None and entry.term == server.term
     is_safe = is_of_own_term and is_on_majority(server, index, at.view)
     whose = "the" if server.term == at.view.term else f"{at.me}'s"
     term_rule = f"it is from {whose} current term"
-    reason = f"a majority stores it, and {term_rule}" if is_safe else ""
+    reason = _reason_for_commit(copies_of(server, index, at.view), term_rule, at) if is_safe else ""
     commit = at.says(f"commits index {index}", reason, Weight.NEWS, entries=entries)
     write = unknown_write_executed_by(server, at.view, after_index=at.news.committed_before)
     if write is None:
@@ -197,6 +215,13 @@ def of_commit(what: core.CommitAdvanced, at: NewsContext) -> Statement | None:
         return replace(commit, reason=unknown).or_briefly(effect)
     brief = Statement(commit.headline, f"{term_rule}; {effect}").or_briefly(effect)
     return replace(commit, reason=f"{reason}; {unknown}", brief=brief)
+
+
+def _reason_for_commit(copies: Tally, term_rule: str, at: NewsContext) -> str:
+    """Return the rule of Figure 2 or, where §6 changes who counts, the count."""
+    if copies.is_joint or at.server.id not in copies.voters:
+        return copies_text(copies, at)
+    return f"a majority stores it, and {term_rule}"
 
 
 def _was_told_commit(follower: ServerView, index: int) -> bool:
@@ -240,14 +265,26 @@ def of_progress(what: core.ProgressChanged, at: NewsContext) -> Statement | None
         return None
     if is_committed:
         return _learns_of_prefix(what, at)
-    share = copies_of(server, index, at.view)
+    tally = copies_of(server, index, at.view)
+    if tally.lacking_half is not None and not server.host.broken:
+        return _one_majority_short(tally, index, at)
     learns = at.says(
         f"learns that S{what.follower} stores index {index}",
-        f"it knows of {share} copies",
+        f"it knows of {tally} copies",
         Weight.DETAIL,
         entries=frozenset({(what.follower, index)}),
     )
-    return uncommittable(server, at.view) or learns.or_briefly(f"that makes {share}")
+    return uncommittable(server, at.view) or learns.or_briefly(f"that makes {tally}")
+
+
+def _one_majority_short(tally: Tally, index: int, at: NewsContext) -> Statement:
+    """State that one of the two majorities stores an entry, which does not commit it (§6)."""
+    is_configuration = index == at.server.configuration.index
+    name = at.server.configuration_name if is_configuration else f"index {index}"
+    entries = frozenset({(at.server.id, index)})
+    copies = f"it knows of {tally} copies"
+    statement = at.says(f"cannot commit {name} yet", copies, Weight.EVENT, entries=entries)
+    return statement.or_briefly(f"no {tally.shortfall}").adding("it needs both majorities")
 
 
 def _learns_of_prefix(what: core.ProgressChanged, at: NewsContext) -> Statement:
@@ -334,14 +371,6 @@ def _truncation(what: core.EntriesTruncated, at: NewsContext) -> _Conflict | Non
     return _Conflict(leader.id, what.from_index)
 
 
-def of_configuration(what: core.ConfigurationChanged, at: NewsContext) -> Statement | None:
-    if at.server.role is not Role.LEADER or at.server.configuration != what or not what.index:
-        return None
-    action = "enters joint consensus" if what.outgoing else "uses a new configuration"
-    entries = frozenset({(None, what.index)})
-    return at.says(action, configuration_text(what), Weight.TURN, entries=entries)
-
-
 def of_compaction(
     what: core.LogCompacted | core.SnapshotInstalled, at: NewsContext
 ) -> Statement | None:
@@ -351,7 +380,7 @@ def of_compaction(
     reason = f"it stands for all entries up to index {what.index}"
     if isinstance(what, core.SnapshotInstalled):
         return Statement(f"{servers} installed a snapshot", reason, Weight.NEWS, at.server.term)
-    if at.role_before is Role.LEADER and not at.view.load:
+    if at.role_before is Role.LEADER and at.news.has_just_applied and not at.view.load:
         # Its commit shares the instant, and so the caption.
         action = f"committed index {what.index} and took a snapshot"
         return at.says(action, reason, Weight.NEWS).or_briefly("it covers the log to there")

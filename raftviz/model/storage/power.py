@@ -4,9 +4,9 @@ from __future__ import annotations
 
 from typing import NamedTuple
 
-from raft.core.membership import Configuration
-from raft.core.quorum import majority
+from raftviz.model.quorum import cluster_configuration
 from raftviz.model.server_view import ServerView
+from raftviz.model.tally import count
 from raftviz.model.view import ClusterView
 
 
@@ -30,11 +30,11 @@ def lost_entries(view: ClusterView, server: ServerView) -> LostEntries:
     shared = {other.id: _shared_through(server, other) for other in view.servers.values()}
     synced = {other.id: min(shared[other.id], other.synced_index) for other in _trusted(view)}
     committed = max(min(shared[other.id], other.commit_index) for other in view.servers.values())
-    members = Configuration(view.configuration.voters, outgoing=view.configuration.outgoing)
+    electorate = count((), cluster_configuration(view))
     end_of_safe = lost.start
     for index in synced.values():
         holders = [holder for holder, last in synced.items() if last >= index]
-        if members.is_quorum(holders, majority):
+        if electorate.among(holders).is_quorum:
             end_of_safe = max(end_of_safe, index + 1)
     is_complete = len(synced) == len(view.servers) and _copies_can_be_counted(view, end_of_safe)
     endangered = uncommitted = range(0)

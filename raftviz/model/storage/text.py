@@ -6,8 +6,10 @@ from collections.abc import Iterator
 
 from raft.wire.frames import DiskSynced
 from raftviz.model.events import ServerExited, Verdict
+from raftviz.model.quorum import cluster_configuration
 from raftviz.model.server_view import ServerView
 from raftviz.model.storage.power import lost_entries
+from raftviz.model.tally import count
 from raftviz.model.text.lists import series
 from raftviz.model.text.servers import listed, servers_text
 from raftviz.model.view import ClusterView
@@ -101,12 +103,15 @@ def kill_remark(server: ServerView) -> str:
 def _consequences(view: ClusterView, server: ServerView) -> Iterator[str]:
     """Yield why the loss is harmless, or that it is not."""
     entries = lost_entries(view, server)
+    voters = count((), cluster_configuration(view))
+    copies = f"{voters.requirement} of synced copies"
     if entries.on_majority:
-        yield f"a majority still has {indexes_text(entries.on_majority)} on disk"
+        holders = voters.agree("still has", "still have")
+        yield f"{holders} {indexes_text(entries.on_majority)} on disk"
     if entries.endangered:
-        yield f"{_were(entries.endangered)} committed without a majority of synced copies"
+        yield f"{_were(entries.endangered)} committed without {copies}"
     if entries.uncommitted:
-        yield f"{_were(entries.uncommitted)} not committed, which takes a majority of synced copies"
+        yield f"{_were(entries.uncommitted)} not committed, which takes {copies}"
     if server.host.broken or any(entries):
         return
     if server.unsynced:

@@ -12,6 +12,7 @@ from raftviz.model.link_rules import (
     delay_text,
 )
 from raftviz.model.presentation import Sentence
+from raftviz.model.quorum import cluster_configuration
 from raftviz.model.text.servers import end_text
 from raftviz.model.view import ClusterView
 
@@ -42,7 +43,10 @@ def _meaning(what: ev.LinkChanged, view: ClusterView) -> str:
         return ""
     if not view.settings.supports.known_rules:  # a program need not react as Raft does
         return ""
-    learners = view.configuration.learners
+    known = cluster_configuration(view)
+    learners = known.learners
+    if not {src.id, dst.id} <= {*known.voters, *known.outgoing, *learners}:
+        return ""  # no leader sends anything to a removed server, or counts it
     if src.role is Role.LEADER and src.id == view.leader:
         if dst.id in learners:
             return f"; S{dst.id} gets no entries from the leader"
