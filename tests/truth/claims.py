@@ -23,6 +23,9 @@ PLACEHOLDERS = {
     "names": r"S\d+(?:, S\d+)*(?: and S\d+)?|\d+ servers",
     "share": r"\d+ of \d+(?: old(?: and|,) \d+ of \d+ new)?",
     "majority": r"majority(?: of the (?:old|new))?",
+    "quorum": "a majority|both majorities|a quorum",
+    "configuration": "C_old,new|C_new",
+    "id": r"S\d+",  # unlike ``server``, it may have left the lab
     "verb": "reach(?:es)?|hears? back from",
     "operation": r"(?:put|get|delete) \w+(?:=\S+| lease| stale)?",
     "duration": r"[\d.]+ m?s",
@@ -92,6 +95,12 @@ def misses(majority, share):
     if majority == "majority":
         return all(is_lacking)
     return is_lacking == [majority.endswith("old"), majority.endswith("new")]
+
+
+def require(quorum, servers):
+    """Return whether these words name what the servers need for a decision."""
+    needed = {"both majorities" if len(each.electorates) > 1 else "a majority" for each in servers}
+    return needed == {quorum} or (quorum == "a quorum" and len(needed) > 1)
 
 
 def numbers_in(text):
@@ -167,6 +176,8 @@ def _claim_of(clause):
 def _read(name, text, real):
     if name in SERVERS:
         return real.machines.get(int(text[1:]))
+    if name == "id":
+        return int(text[1:])
     if name in NUMBERS:
         return int(text)
     if name == "duration":

@@ -2,7 +2,7 @@
 
 from raft.core import messages as rpc
 from raft.core.events import Role
-from tests.truth.claims import Prediction, claim, numbers_in
+from tests.truth.claims import Prediction, claim, numbers_in, require
 from tests.truth.reality import EPSILON, is_majority, messages
 
 REQUESTS = rpc.AppendEntries | rpc.InstallSnapshot
@@ -22,7 +22,12 @@ def starts_election(real, server):
     return server.runs and server.role is Role.CANDIDATE
 
 
-@claim("its election timeout elapsed without a (?P<missing>heartbeat|majority)")
+@claim("its election timeout elapsed without {quorum}")
+def timed_out_as_candidate(real, server, quorum):
+    return timed_out(real, server, "majority") and require(quorum, [server])
+
+
+@claim("its election timeout elapsed without a (?P<missing>heartbeat)")
 def timed_out(real, server, missing):
     is_due = server.before.deadline <= server.host.clock.to_own(real.now) + EPSILON
     was_follower = server.before.role is Role.FOLLOWER
@@ -45,13 +50,13 @@ def forced(real, server):
     return is_target or any(command.startswith("chaos on") for command in real.commands)
 
 
-@claim("a majority granted it a pre-vote")
-def won_pre_votes(real, server):
+@claim("{quorum} granted it a pre-vote")
+def won_pre_votes(real, server, quorum):
     replies = messages(
         real.delivered, rpc.RequestPreVoteReply, dst=server.id, election_term=server.term
     )
     voters = {reply.src for reply in replies if reply.outcome == rpc.Granted()}
-    return server.is_majority({server.id, *voters})
+    return server.is_majority({server.id, *voters}) and require(quorum, [server])
 
 
 @claim("the leader sent it TimeoutNow")
@@ -83,8 +88,13 @@ def heard_leader(real, server):
     return any(_inputs(real, server, REQUESTS, term=server.term))
 
 
-@claim("it heard from no majority for an election timeout")
-def lost_quorum(real, server):
+@claim(
+    "it heard from no majority for an election timeout",
+    "it did not hear from (?P<quorum>both majorities) in time",
+)
+def lost_quorum(real, server, quorum="a majority"):
+    if not require(quorum, [server]):
+        return False
     since = server.changed_at - real.options.election_timeout[0] / server.host.clock.factor
     if server.paused_at is not None:  # it did not read what arrived during a pause
         since = max(since, server.paused_at + 2 * EPSILON)
@@ -150,10 +160,13 @@ def ask_for_pre_votes(real, server=None, names=None):
     return server.id in asking if server else names.among(asking)
 
 
-@claim("it takes a majority to lead term {term}")
-def contested_term(real, term):
+@claim("it takes {quorum} to lead term {term}")
+def contested_term(real, term, quorum, names=None, server=None):
     wanted = (Role.CANDIDATE, term), (Role.PRE_CANDIDATE, term - 1)
-    return any((machine.role, machine.term) in wanted for machine in real)
+    rivals = [machine for machine in real if (machine.role, machine.term) in wanted]
+    asking = names.ids if names else {server.id}
+    named = [rival for rival in rivals if rival.id in asking] or rivals
+    return rivals and require(quorum, named)
 
 
 @claim("{server} cannot ask for votes yet", "its own vote is not on its disk")
@@ -279,9 +292,9 @@ def has_one_of_the_grounds(real, server, other, text):
     return any(isinstance(outcome, kinds) for outcome in _outcomes(real, server, other))
 
 
-@claim("it needs a majority to win")
-def lacks_a_majority(real, server):
-    return not server.is_majority(server.core.votes)
+@claim("it needs {quorum} to win")
+def lacks_a_majority(real, server, quorum):
+    return not server.is_majority(server.core.votes) and require(quorum, [server])
 
 
 @claim("{server} has {share} votes")
@@ -301,23 +314,25 @@ def voted_for_winner(real, server, share):
     voted = real.ids(lambda machine: _has_vote(machine.memory, server))
     replies = messages(real.sent, rpc.RequestVoteReply, dst=server.id, term=server.term)
     replied = {reply.src for reply in replies if reply.outcome == rpc.Granted()}
-    least = server.share(received | (voted & replied))
+    won = real.counts.wins[server.id, server.term]
+    least = won._replace(agreeing=received | (voted & replied)).share
     stored = real.ids(lambda machine: _has_vote(machine.durable, server))
-    most = server.share(received | replied | stored)
+    most = won._replace(agreeing=received | replied | stored).share
     return all(low <= stated <= high for low, stated, high in zip(least, share, most, strict=True))
 
 
-@claim("it got {share} votes, a majority")
-def got_votes(real, server, share):
-    received = real.votes_received(server, server.term)
-    is_everyone = voted_for_winner(real, server, share)
-    return is_majority(share) and share == server.share(received) and is_everyone
+@claim("it got {share} votes, {quorum}")
+def got_votes(real, server, share, quorum):
+    won = real.counts.wins[server.id, server.term]
+    if won.share != share or won.is_joint != (quorum == "both majorities"):
+        return False
+    return is_majority(share) and (won.is_joint or voted_for_winner(real, server, share))
 
 
 @claim("the first {count} votes were a majority")
 def first_votes(real, server, count):
-    smallest = max(len(voters) // 2 + 1 for voters in server.electorates)
-    return smallest <= count <= len(real.votes_received(server, server.term))
+    won = real.counts.wins[server.id, server.term]
+    return not won.is_joint and is_majority(won.share) and count == len(won.counted)
 
 
 def _is_electable(real, candidate):
@@ -325,9 +340,11 @@ def _is_electable(real, candidate):
     return candidate.is_majority(real.reach(candidate) - newer)
 
 
-@claim("Split vote in term {term}", "no candidate can get a majority before a timeout")
-def split_vote(real, term):
+@claim("Split vote in term {term}", "no candidate can get {quorum} before a timeout")
+def split_vote(real, term, quorum=None):
     rivals = [machine for machine in real if (machine.role, machine.term) == (Role.CANDIDATE, term)]
+    if quorum and not require(quorum, rivals):
+        return False
     undecided = real.ids(lambda machine: machine.term < term or machine.core.voted_for is None)
     for rival in rivals:
         voters = {machine.id for machine in real if _has_vote(machine.memory, rival)}
@@ -358,8 +375,11 @@ def election_impossible(real):
     return is_hopeless and Prediction(None, is_refuted=lambda: bool(real.leaders))
 
 
-@claim("no server {verb} a majority of the voters")
-def nobody_reaches_a_majority(real, verb):
+@claim("no server {verb} {quorum}(?: of the voters)?")
+def nobody_reaches_a_majority(real, verb, quorum):
+    running = [machine for machine in real if machine.runs and machine.electorates]
+    if running and not require(quorum, running) and quorum != "a quorum":
+        return False
     return not any(real.contacts_majority(machine, verb) for machine in real)
 
 
@@ -374,8 +394,10 @@ def deposed_commit_nothing(real, names):
     return names.are({leader.id for leader in deposed}) and only_one_commits(real, newest)
 
 
-@claim("Only {server} can commit", "{server} has a majority")
-def only_one_commits(real, server):
+@claim("Only {server} can commit", "{server} has {quorum}")
+def only_one_commits(real, server, quorum=None):
+    if quorum and not require(quorum, [server]):
+        return False
     if [leader for leader in real.leaders if _can_commit(real, leader)] != [server]:
         return False
     rivals = [leader for leader in real.leaders if leader is not server]

@@ -1,8 +1,10 @@
 """The claims of the captions about what a leader does, and about logs."""
 
 from raft.core import messages as rpc
+from raft.core.membership import Configuration
 from raftviz.model.key_value import command_text, is_placeholder
-from tests.truth.claims import Prediction, claim, misses, numbers_in
+from tests.truth.claims import Prediction, claim, misses, require
+from tests.truth.counts import copies
 from tests.truth.of_elections import REQUESTS
 from tests.truth.probes import is_reliable
 from tests.truth.reality import is_majority, messages
@@ -43,7 +45,7 @@ def leads_with(real, server, share):
     "it commits each write once a majority stores it",
 )
 def has_majority(real, server):
-    return real.has_majority(server)
+    return real.has_majority(server) and require("a majority", [server])
 
 
 @claim("{names} (?:is|are) (?P<both_ways>cut off)", "{names} cannot (?:(?P<reply>answer)|hear it)")
@@ -109,28 +111,13 @@ def heartbeats_may_not_arrive(real, server, names):
     return names.are(_unreliable(real, server))
 
 
-@claim(
-    "{server} (?:is in|enters) joint consensus", "it needs majorities of the old and the new voters"
-)
-def joint(real, server):
-    return server.leads and server.core.configuration.is_joint
-
-
-@claim("{server} uses a new configuration")
-def reconfigured(real, server):
-    return server.leads and server.core.configuration_index and not joint(real, server)
-
-
-@claim("(?:old )?voters (?P<text>S.*)")
-def members(real, server, text):
-    known = server.core.configuration
-    return numbers_in(text) == [*known.outgoing, *known.voters, *known.learners]
-
-
 # --- Entries -----------------------------------------------------------------------------------
 
 
 def _is_named(entry, text):
+    if text in ("C_old,new", "C_new"):
+        is_configuration = entry is not None and entry.kind is rpc.EntryKind.CONFIGURATION
+        return is_configuration and Configuration.decode(entry.data).is_joint == (text != "C_new")
     if entry is not None and is_placeholder(entry):
         return text == f"an entry of term {entry.term}"
     return entry is not None and command_text(entry).startswith(text.rstrip("…"))
@@ -146,11 +133,17 @@ def appends(real, server, text, index):
     return server.leads and _is_named(server.memory.entry(index), text)
 
 
-@claim(
-    "a majority must store it to commit it",
-    "it needs a majority",
-    "{server} (?:must not|cannot) commit index {index} yet",
-)
+@claim("{quorum} must store it to commit it")
+def needs_copies(real, server, index, quorum):
+    return uncommitted(real, server, index) and require(quorum, [server])
+
+
+@claim("it needs {quorum}")
+def needs(real, server, index, quorum):
+    return require(quorum, [server]) and (server.is_candidate or uncommitted(real, server, index))
+
+
+@claim("{server} (?:must not|cannot) commit index {index} yet")
 def uncommitted(real, server, index):
     return server.leads and server.core.commit_index < index <= server.memory.last_index
 
@@ -211,15 +204,24 @@ def commits(real, server, index):
 
 
 @claim(
-    "(?:a majority stores it, and )?it is from (?P<whose>the|{server}'s) current term",
-    "a majority stores it, but its term is old",
+    "(?:(?P<quorum>a majority) stores it, and )?it is from (?P<whose>the|{server}'s) current term",
+    "{quorum} stores? it, but its term is old",
     "the entry's term is old",
 )
-def on_majority(real, server, index, whose=None):
+def on_majority(real, server, index, whose=None, quorum=None):
     if whose == "the" and any(machine.alive and machine.term > server.term for machine in real):
         return False
     is_of_own_term = server.core.log.term_at(index) == server.term
-    return server.is_majority(_storing(real, server, index)) and is_of_own_term == bool(whose)
+    # A commit may have changed the configuration, or another change may have followed it.
+    count = (
+        real.counts.commits[server.id, index].count
+        if whose
+        else copies(server.core._leadership, index)
+    )
+    if quorum and count.is_joint != (quorum == "both majorities"):
+        return False
+    stored = count._replace(agreeing=_storing(real, server, index))
+    return is_majority(stored.share) and is_of_own_term == bool(whose)
 
 
 def _followers_of(real, leader):
@@ -296,11 +298,7 @@ def got_old_entries(real, server, index):
 
 @claim("it knows of {share} copies", "that makes {share}")
 def known_copies(real, server, index, share):
-    progress = server.core.progress.items()
-    known = {
-        peer for peer, record in progress if record.match_index >= index and not record.rejoin_id
-    }
-    return server.share(known | {server.id} & _storing(real, server, index)) == share
+    return server.share(server.known_holders(index)) == share
 
 
 @claim("{server} rejected AppendEntries", "{names} rejected AppendEntries")

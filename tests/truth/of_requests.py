@@ -3,7 +3,7 @@
 from raftviz.model.events import Outcome
 from raftviz.model.key_value import command_text
 from raftviz.model.link_rules import CLIENT
-from tests.truth.claims import Prediction, claim
+from tests.truth.claims import Prediction, claim, misses
 from tests.truth.probes import is_blocked
 
 
@@ -85,8 +85,10 @@ def waits(real, operation):
     return _calls(real, operation, None)
 
 
-@claim("{server} {verb} no majority(?P<as_leader> to confirm that it still leads)?")
-def reaches_no_majority(real, server, verb, as_leader=None):
+@claim("{server} {verb} no {majority}(?P<as_leader> to confirm that it still leads)?")
+def reaches_no_majority(real, server, verb, majority, as_leader=None):
+    if not misses(majority, server.share(real.contacts(server, verb))):
+        return False
     return (server.leads or not as_leader) and not real.contacts_majority(server, verb)
 
 

@@ -11,6 +11,7 @@ RUNS = {
     ),
     "late votes": "kill 1; clock 3 x0.1; delay 3 -> 2 400ms; timeout 2; wait 350ms",
     "leader's snapshot": "put y 1; wait 50ms; put y 2; wait 50ms; put y 3; wait 100ms",
+    "snapshot on demand": "wait 100ms; snapshot 1",
 }
 
 

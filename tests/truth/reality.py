@@ -14,6 +14,7 @@ from raft.storage.reading import Reader, read_directory
 from raft.testing.disk import Fate, SimulatedDisk
 from raft.wire.encoding import decode
 from raftviz.model.events import CommandBegun, OperationInvoked, OperationReturned, Outcome, Verdict
+from tests.truth.counts import copies, electorates_of
 from tests.truth.probes import can_arrive, is_blocked
 
 EPSILON = 1e-6
@@ -242,8 +243,24 @@ class Machine:
 
     @property
     def electorates(self):
-        members = self.core.configuration
-        return [set(voters) for voters in (members.outgoing, members.voters) if voters]
+        return electorates_of(self.core.configuration)
+
+    @property
+    def is_candidate(self):
+        return self.role is Role.CANDIDATE
+
+    def names_configuration(self, name):
+        """Return whether its latest configuration is "C_old,new", or else is a "C_new"."""
+        configurations = self.core._state.configurations
+        if name == "C_old,new" or configurations.latest.is_joint:
+            return name == "C_old,new" and configurations.latest.is_joint
+        return configurations.latest.voters != configurations.previous.voters or (
+            configurations.previous.is_joint or configurations.index <= self.core.commit_index
+        )
+
+    def known_holders(self, index):
+        """Return the servers whose copies of an entry this leader counts."""
+        return copies(self.core._leadership, index).agreeing
 
     def watch_commits(self, past=None):
         """Return a function that tells whether this leader has since committed in its term.
@@ -280,7 +297,8 @@ def _diverge(log, other):
 class Reality:
     """The whole lab. Call ``observe`` whenever it is idle."""
 
-    def __init__(self, context, options):
+    def __init__(self, context, options, counts):
+        self.counts = counts
         self.options = options
         self.fabric = context.fabric
         self._context = context
@@ -342,6 +360,9 @@ class Reality:
 
     def observe(self, events):
         self.now = self._context.time.clock.now()
+        for machine in self:
+            if machine.id not in self.fabric.servers:  # it may have committed its own removal
+                self._observe_committed(machine)
         self.machines = {
             server: self.machines.get(server) or Machine(server, self._context.cluster)
             for server in self.fabric.servers
@@ -350,9 +371,7 @@ class Reality:
             machine.observe(self.now, self.committed)
             if machine.leads:
                 self.winners.setdefault(machine.term, set()).add(machine.id)
-            for index in range(len(self.committed) + 1, machine.core.commit_index + 1):
-                self.committed[index] = machine.terms_held.get(index, machine.term)
-                self.committed_at = self.now
+            self._observe_committed(machine)
             self._observe_commits(machine)
         self._observe_violations()
         self._observe_support()
@@ -364,6 +383,11 @@ class Reality:
             if leader.runs and leader.is_majority(loyal):
                 self.led_at, self.led_term = self.now, leader.term
         self._observe_clients(events)
+
+    def _observe_committed(self, machine):
+        for index in range(len(self.committed) + 1, machine.core.commit_index + 1):
+            self.committed[index] = machine.terms_held.get(index, machine.term)
+            self.committed_at = self.now
 
     def _observe_support(self):
         support = {leader.term: self._support_of(leader) for leader in self.leaders}

@@ -3,7 +3,7 @@
 import random
 
 from raftviz.api.holds import NextStop
-from tests.truth import of_clients, of_stops
+from tests.truth import of_clients, of_membership, of_stops
 from tests.truth.audit import audit
 
 FAULTS = (
@@ -96,6 +96,7 @@ REPEATED_WIPES = (
 RIVAL_OF_LAGGARD = "isolate 3; put y 2; kill 1; restart 1; heal all; hold 2 -> all; timeout 2 3"
 STAGED = {
     **of_clients.RUNS,
+    **of_membership.RUNS,
     **of_stops.RUNS,
     "load on stuck disks": "load 5/s; wait 500ms; disk followers slow 600s; wait 3s",
     "power cut": (
@@ -284,6 +285,7 @@ STALLS = {
 }
 SETTINGS = {
     **of_clients.SETTINGS,
+    **of_membership.SETTINGS,
     "two timeouts": {"election_timeout": (0.15, 0.15)},
     "needless pre-vote": {"pre_vote": True},
     "pre-vote after a restart": {
