@@ -9,7 +9,7 @@ from raft.core import events as core
 from raft.core.messages import Entry, Index, Term
 from raft.wire.frames import ServerState
 from raftviz.model.key_value import ENTRY_CACHE_SIZE, KnownMachine, shared
-from raftviz.model.storage.prefix import CompactedPrefix
+from raftviz.model.storage.prefix import CompactedPrefix, Replay
 
 
 class LogChange(NamedTuple):
@@ -35,6 +35,8 @@ class LogView:
     """Whether the program only guesses its log, snapshot, ``commit_index`` and ``last_applied``."""
     truncated: LogChange | None = field(default=None, compare=False, repr=False)
     """The conflicting entries that the server deleted last."""
+    _replay: Replay | None = field(default=None, compare=False, repr=False)
+    """The cache of ``replayed_snapshot``."""
 
     @property
     def last_index(self) -> Index:
@@ -46,6 +48,11 @@ class LogView:
         """The term of the last log entry; 0 if unknown."""
         known = self.entries or self.compacted.entries
         return known[-1].term if known else self.compacted.term_before
+
+    @property
+    def last_included_index(self) -> Index:
+        """The snapshot's last index, or 0. The log may still have the entries just before it."""
+        return self.snapshot[0] if self.snapshot else Index(self.first_index - 1)
 
     @property
     def recency(self) -> tuple[Term, Index]:
@@ -89,6 +96,27 @@ class LogView:
         machine = prefix.machine and KnownMachine(prefix.machine.snapshot())
         return CompactedPrefix(self.known[: index - base], prefix.term_before, machine)
 
+    def replayed_snapshot(self) -> Replay | None:
+        """Return the effect of the entries that the snapshot replaces; None if some are unknown.
+
+        The result is valid until the next snapshot, for which only the newer entries are applied.
+        """
+        if self.snapshot is None or self.compacted.machine is None:
+            return None
+        last_included, _ = self.snapshot
+        base = self.known_from - 1
+        if not base <= last_included <= self.last_index:
+            return None
+        replay = self._replay
+        if replay is None or not base <= replay.index <= last_included:
+            machine = KnownMachine(self.compacted.machine.snapshot())
+            replay = self._replay = Replay(base, machine)
+        for index in range(replay.index + 1, last_included + 1):
+            entry = self.known_entry(index)
+            assert entry is not None
+            replay.apply_next(entry)
+        return replay
+
     def append(self, what: core.EntriesAppended) -> None:
         start = what.first_index - self.first_index
         if 0 <= start <= len(self.entries):  # else a ServerState will follow
@@ -100,6 +128,7 @@ class LogView:
         self.first_index, self.entries = Index(before + 1), []
         self.compacted.add(self.first_index, ())
         self.snapshot = (before, term) if before else None
+        self._replay = None
 
     def load(self, state: ServerState) -> None:
         """Replace the log by a reported one, keeping the known entries that precede it."""

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Callable, Sequence
 from dataclasses import dataclass, field
 
-from raft.core.messages import Entry, Index, Term
+from raft.core.messages import Entry, EntryKind, Index, Term
 from raftviz.model.key_value import KnownMachine
 
 KEPT_ENTRIES = 1000
@@ -13,6 +13,22 @@ KEPT_ENTRIES = 1000
 
 With them, a condition can compare two logs of which only one has been compacted.
 """
+
+
+@dataclass(slots=True)
+class Replay:
+    """The effect of a log's entries up to ``index``."""
+
+    index: int
+    machine: KnownMachine
+    configuration: Entry | None = None
+    """The last configuration among the entries that were replayed."""
+
+    def apply_next(self, entry: Entry) -> None:
+        self.index += 1
+        self.machine.apply(self.index, entry)
+        if entry.kind is EntryKind.CONFIGURATION:
+            self.configuration = entry
 
 
 @dataclass(slots=True)

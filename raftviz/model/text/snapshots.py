@@ -1,0 +1,84 @@
+"""Snapshots and client sessions in words, which all pictures and texts of the logs share."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping
+
+from raft.core.words import configuration_text
+from raft.printable import printable
+from raftviz.model.snapshots import SnapshotContents
+
+MAX_PAIRS, MAX_SESSIONS = 8, 2
+"""The most key-value pairs and sessions that are listed. More are only counted."""
+_MAX_TEXT = 40
+"""The most characters of a key, and of a value."""
+
+
+def replaced_indexes(last_index: int) -> str:
+    """Return the indexes that a snapshot replaces, such as ``1–5``."""
+    return f"1–{last_index}"
+
+
+def snapshot_names(last_index: int) -> tuple[str, str]:
+    """Return ``snapshot 1–5``, and its short form."""
+    indexes = replaced_indexes(last_index)
+    return f"snapshot {indexes}", f"snap {indexes}"
+
+
+def state_wordings(state: Mapping[bytes, bytes] | None) -> list[str]:
+    """Return ways to state what a snapshot stores, such as ``x=3 y=2``, the most complete first."""
+    if state is None:
+        return []
+    if not state:
+        return ["no keys"]
+    count = "1 key" if len(state) == 1 else f"{len(state)} keys"
+    if len(state) > MAX_PAIRS:
+        return [count]
+    pairs = [
+        f"{printable(key, _MAX_TEXT)}={printable(value, _MAX_TEXT)}"
+        for key, value in sorted(state.items())
+    ]
+    beginnings = (" ".join(pairs[:kept]) + " …" for kept in range(len(pairs) - 1, 0, -1))
+    return [" ".join(pairs), *beginnings, count]
+
+
+def serial_text(serial: int) -> str:
+    """Return a serial number as the entries and the client's box show it. They count from 1."""
+    return f"#{serial}" if serial else "none"
+
+
+def executed_text(serial: int) -> str:
+    """Return ``executed #3`` for the latest serial number of a session."""
+    return f"executed {serial_text(serial)}"
+
+
+def sessions_text(sessions: Mapping[int, int] | None) -> str:
+    """Return ``session 2: executed #3`` for each session, or their number; empty without any."""
+    if not sessions:
+        return ""
+    if len(sessions) > MAX_SESSIONS:
+        return f"{len(sessions)} sessions"
+    listed = sorted(sessions.items())
+    return ", ".join(f"session {session}: {executed_text(serial)}" for session, serial in listed)
+
+
+def last_included_text(snapshot: SnapshotContents) -> str:
+    return f"last included index {snapshot.last_index}, term {snapshot.last_term}"
+
+
+def configuration_wordings(snapshot: SnapshotContents) -> list[str]:
+    """Return ways to state a snapshot's configuration, the longest first; none if it is unknown."""
+    if snapshot.configuration is None:
+        return []
+    named = configuration_text(snapshot.configuration)
+    return [named, named.replace(" S", " ").replace(" voters", "")]
+
+
+def metadata_texts(snapshot: SnapshotContents) -> list[str]:
+    """Return all that is known to be in a snapshot besides the state."""
+    texts = [last_included_text(snapshot)]
+    if snapshot.configuration is not None:
+        texts.append(configuration_text(snapshot.configuration))
+    if snapshot.sessions:
+        texts.append(sessions_text(snapshot.sessions))
+    return texts
