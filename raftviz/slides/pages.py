@@ -47,7 +47,7 @@ def _figure(clip: Clip, state: ScreenState) -> LogsFigure:
     """Return the logs after a clip. Short logs show their commands; an example brings its own."""
     scene = clip.scene
     view = state.view
-    longest = max((server.log.last_index for server in view.servers.values()), default=0)
+    longest = max((len(server.log.entries) for server in view.servers.values()), default=0)
     return figure_of_cluster(
         view,
         scene.subject,

@@ -2,20 +2,23 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Collection, Mapping, Sequence
+from collections.abc import Callable, Collection, Iterable, Mapping, Sequence
 from dataclasses import dataclass
 
 from raft.core.events import Role
 from raft.core.membership import Configuration, ConfigurationError
-from raft.core.messages import Entry, EntryKind, Term
+from raft.core.messages import Entry, EntryKind, ServerId, Term
 from raft.printable import printable
 from raftviz.exam.answers.problem import LogsProblem
 from raftviz.exam.reading.labels import leadership
 from raftviz.export.figure.marks import FigureReply, Replies
 from raftviz.model.active_faults.bundles import partition_of
-from raftviz.model.key_value import command_text
+from raftviz.model.key_value import command_text, session_commands_of
 from raftviz.model.server.log import LogView
 from raftviz.model.server_view import ServerView
+from raftviz.model.sessions import newest_session, servers_by_serial
+from raftviz.model.snapshots import snapshot_of
+from raftviz.model.text.snapshots import metadata_texts, serial_text, snapshot_names, state_wordings
 from raftviz.model.view import ClusterView
 from raftviz.script.example import NO_EXAMPLE, Example
 from raftviz.script.subject import NO_SUBJECT, Subject
@@ -42,6 +45,19 @@ class FigureEntry:
     """Whether the entry is known to be committed. Its box is then filled, else outlined."""
     is_highlighted: bool = False
     """Whether the entry is a subject, which shades its column."""
+    is_skipped: bool = False
+    """Whether the state machine did not execute the command, as with a duplicate."""
+
+
+@dataclass(frozen=True, slots=True)
+class FigureSnapshot:
+    """The bar across the entries that a snapshot has replaced."""
+
+    indexes: range
+    """The shown indexes that the bar covers."""
+    name: str
+    states: tuple[str, ...] = ()
+    """Ways to state what it stores, the longest first. There are none if it is unknown."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -55,8 +71,7 @@ class FigureRow:
     """A few words below the label, such as ``leader, term 8``."""
     is_down: bool = False
     is_highlighted: bool = False
-    compacted: range = range(0)
-    """The shown indexes whose entries a snapshot has replaced."""
+    snapshot: FigureSnapshot | None = None
     has_earlier: bool = False
     """Whether entries on the left were omitted for lack of room."""
     has_later: bool = False
@@ -78,7 +93,9 @@ class FigureLayout:
     width: int
     height: int
     has_commit_legend: bool = False
-    """Whether the first line below the rows explains filled and outlined entries."""
+    """Whether the first line below the notes explains filled and outlined entries."""
+    note_lines: int = 0
+    """The lines that are kept for notes, directly below the rows."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -93,6 +110,14 @@ class LogsFigure:
     """Empty unless the network is partitioned."""
     has_fixed_order: bool = False
     """Whether the rows keep the order of their source, even if that scatters a side."""
+    snapshot_note: str = ""
+    """What the highlighted snapshot holds besides the state."""
+    session_note: str = ""
+    """The latest serial number that the state machines have executed."""
+
+    @property
+    def notes(self) -> list[str]:
+        return [note for note in (self.snapshot_note, self.session_note) if note]
 
     @property
     def has_commits(self) -> bool:
@@ -195,7 +220,49 @@ class _ClusterFigure:
             tuple(map(self._row, self._servers)),
             sides=_sides(self._view),
             has_fixed_order=bool(self._example or self._subject.labels),
+            snapshot_note=self._snapshot_note(),
+            session_note=self._session_note(),
         )
+
+    def _snapshot_note(self) -> str:
+        """Return the metadata of the newest snapshot whose last included index is the subject."""
+        snapshots = {server.id: snapshot_of(server, self._view) for server in self._servers}
+        highlighted = {
+            server: snapshot
+            for server, snapshot in snapshots.items()
+            if snapshot is not None and self._subject.has_entry(server, snapshot.last_index)
+        }
+        if not highlighted:
+            return ""
+        newest = max(highlighted.values(), key=lambda snapshot: snapshot.last_index)
+        holders = (server for server, snapshot in highlighted.items() if snapshot == newest)
+        return f"snapshot on {self._names(holders)}: {' · '.join(metadata_texts(newest))}"
+
+    def _session_note(self) -> str:
+        """Return how far the state machines are in the session of the newest shown command."""
+        indexes = sorted(self._indexes_with_commands)
+        entries = (server.log.entry(index) for index in indexes for server in self._servers)
+        session = newest_session(filter(None, entries))
+        executed = [
+            f"{serial_text(serial)} on {self._names(server.id for server in servers)}"
+            for serial, servers in servers_by_serial(session, self._view).items()
+        ]
+        return f"session {session}: executed {' · '.join(executed)}" if executed else ""
+
+    def _names(self, servers: Iterable[ServerId]) -> str:
+        return ", ".join(map(self._label, servers))
+
+    def _label(self, server: ServerId) -> str:
+        return dict(self._subject.labels).get(server, self._example.name(server))
+
+    def _snapshot(self, server: ServerView) -> FigureSnapshot | None:
+        covered = range(self._indexes.start, min(server.log.first_index, self._indexes.stop))
+        if not covered:
+            return None
+        name, _ = snapshot_names(server.log.last_included_index)
+        snapshot = snapshot_of(server, self._view)
+        states = state_wordings(snapshot.state) if snapshot else []
+        return FigureSnapshot(covered, name, tuple(states))
 
     def _shown_indexes(self, columns: int) -> range:
         ends: list[int] = [server.log.last_index for server in self._servers]
@@ -208,7 +275,7 @@ class _ClusterFigure:
     def _row(self, server: ServerView) -> FigureRow:
         indexes = self._indexes
         first_index = self._example.first_index
-        label = dict(self._subject.labels).get(server.id, self._example.name(server.id))
+        label = self._label(server.id)
         entries = {}
         for index in indexes:
             entry = server.log.entry(index)
@@ -220,7 +287,7 @@ class _ClusterFigure:
             remark=_live_remark(server, label, shows_role=self._shows_role(server)),
             is_down=not server.process.alive,
             is_highlighted=server.id in self._subject.servers,
-            compacted=range(indexes.start, min(server.log.first_index, indexes.stop)),
+            snapshot=self._snapshot(server),
             has_earlier=first_index < indexes.start and first_index <= server.log.last_index,
             has_later=bool(indexes) and server.log.last_index >= indexes.stop,
             server=server.id,
@@ -237,6 +304,7 @@ class _ClusterFigure:
             self._command(server, index, entry),
             is_committed=self._shows_commits and self._is_committed(server, index, entry.term),
             is_highlighted=self._is_highlighted(server, index),
+            is_skipped=index in server.machine.state.skipped,
         )
 
     def _is_highlighted(self, server: ServerView, index: int) -> bool:
@@ -252,7 +320,8 @@ class _ClusterFigure:
         if typed := self._example.command(server.id, index, entry.term):
             return printable(typed, MAX_COMMAND)
         if index in self._indexes_with_commands:
-            return printable(command_text(entry), MAX_COMMAND)
+            serials = [serial_text(command.sequence) for command in session_commands_of(entry)]
+            return printable(" ".join([*serials[:MAX_COMMAND], command_text(entry)]), MAX_COMMAND)
         return ""
 
 

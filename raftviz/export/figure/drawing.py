@@ -11,7 +11,7 @@ from dataclasses import dataclass
 from html import escape
 
 from raft.printable import printable
-from raftviz.export.figure.content import FigureEntry, FigureRow, LogsFigure
+from raftviz.export.figure.content import FigureEntry, FigureRow, FigureSnapshot, LogsFigure
 from raftviz.export.figure.layout import (
     BOX,
     ELLIPSIS_WIDTH,
@@ -35,6 +35,7 @@ from raftviz.export.figure.layout import (
     legend_width,
     partition_legend,
     row_top,
+    skipped_title,
     text_width,
 )
 from raftviz.export.figure.marks import FigureCheck
@@ -54,7 +55,6 @@ _BASELINE = 0.36
 """How far the baseline lies below the middle of a digit, as a share of the font size."""
 _TERM_Y, _COMMAND_Y = 12, 28
 """The middles of the two lines of an entry with a command, from the top of its box."""
-_SNAPSHOT = "snapshot"
 _GREEN, _RED, _BLUE = "#12925f", "#e0402a", "#2f81f7"
 """The colours of success, of a refusal or partition, and of nextIndex, on white or black."""
 _TICK = "m-4.5 0.5 l3 3 l6 -7"
@@ -142,7 +142,7 @@ class _Drawing:
             top = self._top(row)
             elements += ["<g>", *self._label(row, top), *self._log(row, top)]
             elements += [*self._reply(row, top), "</g>"]
-        return [*elements, *self._legend()]
+        return [*elements, *self._notes(), *self._legend()]
 
     def _top(self, row: FigureRow) -> int:
         return row_top(self._layout.servers.index(row.server))
@@ -206,8 +206,8 @@ class _Drawing:
         elements = []
         if row.has_earlier:
             elements.append(_text("…", (self._left - ELLIPSIS_WIDTH / 2, y), MEDIUM, dim))
-        if row.compacted:
-            elements += self._snapshot(row.compacted, top)
+        if row.snapshot is not None:
+            elements += self._snapshot(row.snapshot, top)
         for index, entry in row.entries.items():
             elements += self._entry(entry, index, top)
         if row.has_later:
@@ -252,7 +252,7 @@ class _Drawing:
         colour = _GREEN if is_success else _RED
         frame = _box(left, right, top, "none", colour, _THICK)
         badge = _badge(right, top + PADDING, is_success=is_success)
-        if index in row.entries or index in row.compacted:
+        if index in row.entries or (row.snapshot is not None and index in row.snapshot.indexes):
             return [frame, badge]
         middle = self._centre(index), top + BOX / 2
         wanted = _text(f"{check.prev_log_term}?", middle, MEDIUM, colour, bold=True)
@@ -263,15 +263,22 @@ class _Drawing:
             return []
         return [_arrowhead(self._centre(check.next_index), top + BOX)]
 
-    def _snapshot(self, indexes: range, top: int) -> list[str]:
+    def _snapshot(self, snapshot: FigureSnapshot, top: int) -> list[str]:
         """Return one box for the compacted entries. It is filled, because they are committed."""
-        left = self._edges[indexes.start] + INSET
-        right = self._edges[indexes.stop] - INSET
+        left = self._edges[snapshot.indexes.start] + INSET
+        right = self._edges[snapshot.indexes.stop] - INSET
+        x = (left + right) / 2
         colours = self._colours
-        name = _SNAPSHOT if text_width(_SNAPSHOT, SMALL) <= right - left else "snap"
+        box = _box(left, right, top, colours.filling, colours.filling, _OUTLINE)
+        name = snapshot.name
+        fitting = (text for text in snapshot.states if text_width(text, SMALL) <= right - left)
+        state = next(fitting, "")
+        if not state:
+            return [box, _text(name, (x, top + BOX / 2), SMALL, colours.ink)]
         return [
-            _box(left, right, top, colours.filling, colours.filling, _OUTLINE),
-            _text(name, ((left + right) / 2, top + BOX / 2), SMALL, colours.ink),
+            box,
+            _text(name, (x, top + _TERM_Y), SMALL, colours.ink, bold=True),
+            _text(state, (x, top + _COMMAND_Y), SMALL, colours.ink),
         ]
 
     def _entry(self, entry: FigureEntry, index: int, top: int) -> list[str]:
@@ -282,7 +289,11 @@ class _Drawing:
         elements = [_box(left, right, top, fill, outline, _OUTLINE)]
         term = str(entry.term)
         bold = entry.is_highlighted
-        if entry.command:
+        if entry.is_skipped:
+            title = skipped_title(entry)
+            elements.append(_text(title, (x, top + _TERM_Y), SMALL, colours.ink, bold=True))
+            elements.append(_text(entry.command, (x, top + _COMMAND_Y), SMALL, colours.ink))
+        elif entry.command:
             elements.append(_text(term, (x, top + _TERM_Y), MEDIUM, colours.ink, bold=bold))
             elements.append(_text(entry.command, (x, top + _COMMAND_Y), SMALL, colours.ink))
         else:
@@ -293,11 +304,27 @@ class _Drawing:
         """Return the left and the right edge of the box at an index."""
         return self._edges[index] + INSET, self._edges[index + 1] - INSET
 
+    def _line_below_rows(self, number: int) -> float:
+        """Return the middle of a line of text. The first has the number 0."""
+        return row_top(len(self._layout.servers)) - GAP + (number + 1) * LINE_HEIGHT - SMALL / 2
+
+    def _notes(self) -> list[str]:
+        """Return the notes. That on a snapshot begins with a sample of its bar."""
+        colours = self._colours
+        elements = []
+        if self._figure.snapshot_note:
+            y = self._line_below_rows(0)
+            elements.append(_sample(MARGIN, y, colours.filling, colours.filling))
+        for number, note in enumerate(self._figure.notes):
+            at = MARGIN + SAMPLE_WIDTH, self._line_below_rows(number)
+            elements.append(_text(note, at, SMALL, colours.ink, "start"))
+        return elements
+
     def _legend(self) -> list[str]:
         """Return the lines below the rows, which explain the entries and then the partition."""
         layout = self._layout
         colours = self._colours
-        y = row_top(len(layout.servers)) - GAP + LINE_HEIGHT - SMALL / 2
+        y = self._line_below_rows(layout.note_lines)
         elements = []
         if layout.has_commit_legend:
             second = MARGIN + legend_width(LEGEND)

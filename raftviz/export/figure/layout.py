@@ -8,7 +8,7 @@ from collections.abc import Sequence
 from itertools import accumulate, pairwise, zip_longest
 
 from raft.printable import printable
-from raftviz.export.figure.content import FigureLayout, FigureRow, LogsFigure, Sides
+from raftviz.export.figure.content import FigureEntry, FigureLayout, FigureRow, LogsFigure, Sides
 
 MARGIN = 10
 GAP = 10
@@ -51,6 +51,10 @@ def layout_of(figures: Sequence[LogsFigure]) -> FigureLayout:
 
     servers = _row_order(figures)
     bottom = row_top(len(servers)) - GAP
+    note_lines = max((len(figure.notes) for figure in figures), default=0)
+    bottom += note_lines * LINE_HEIGHT
+    for note in (note for figure in figures for note in figure.notes):
+        right = max(right, MARGIN + legend_width(note))
     has_commit_legend = any(figure.has_commits for figure in figures)
     if has_commit_legend:
         right = max(right, MARGIN + legend_width(LEGEND) + legend_width(OUTLINE_LEGEND))
@@ -66,6 +70,7 @@ def layout_of(figures: Sequence[LogsFigure]) -> FigureLayout:
         width=right + MARGIN,
         height=bottom + MARGIN,
         has_commit_legend=has_commit_legend,
+        note_lines=note_lines,
     )
 
 
@@ -131,7 +136,14 @@ def _label_width(row: FigureRow) -> int:
 
 
 def _column_widths(figure: LogsFigure) -> list[int]:
-    return [_column_width(figure, index) for index in figure.indexes]
+    """Return the width of each column. The last that a bar covers makes room for its name."""
+    widths = [_column_width(figure, index) for index in figure.indexes]
+    bars = [row.snapshot for row in figure.rows if row.snapshot is not None]
+    for bar in sorted(bars, key=lambda bar: len(bar.indexes)):
+        covered = len(bar.indexes)
+        needed = text_width(bar.name, SMALL) + 2 * (PADDING + INSET)
+        widths[covered - 1] += max(needed - sum(widths[:covered]), 0)
+    return widths
 
 
 def _column_width(figure: LogsFigure, index: int) -> int:
@@ -140,8 +152,14 @@ def _column_width(figure: LogsFigure, index: int) -> int:
         text_width(str(figure.indexes[-1]), MEDIUM),
         *(text_width(str(entry.term), LARGE) for entry in entries),
         *(text_width(entry.command, SMALL) for entry in entries),
+        *(text_width(skipped_title(entry), SMALL) for entry in entries if entry.is_skipped),
     ]
     return max(BOX, max(widths) + 2 * PADDING) + 2 * INSET
+
+
+def skipped_title(entry: FigureEntry) -> str:
+    """Return what stands in place of the term of an entry that the state machine skipped."""
+    return f"{entry.term}, skipped"
 
 
 def text_width(text: str, size: int) -> int:

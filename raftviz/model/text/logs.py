@@ -7,11 +7,21 @@ from heapq import nsmallest
 
 from raft.core.words import role_name
 from raft.printable import printable
-from raftviz.model.key_value import command_text
+from raftviz.model.key_value import command_text, session_commands_of
 from raftviz.model.screen_parts import ScreenPart
 from raftviz.model.server_view import ServerView
+from raftviz.model.sessions import sessions_of
+from raftviz.model.snapshots import snapshot_of
 from raftviz.model.storage.text import unsynced_label
 from raftviz.model.text.durations import duration_text
+from raftviz.model.text.lists import series
+from raftviz.model.text.snapshots import (
+    metadata_texts,
+    replaced_indexes,
+    serial_text,
+    sessions_text,
+    state_wordings,
+)
 from raftviz.model.view import ClusterView
 
 MAX_KEYS, MAX_TEXT = 8, 40
@@ -70,6 +80,8 @@ def log_table(
     }
     for index in range(max(last - newest + 1, first_index), last + 1):
         columns[f"index {index}"] = [_entry(server, index, hidden) for server in servers]
+    if any(server.log.snapshot for server in servers):
+        columns["snapshot"] = [_snapshot(server, view, hidden) for server in servers]
     if ScreenPart.COMMIT not in hidden:
         columns["commitIndex"] = [
             str(server.commit_index) if server.process.alive else "down" for server in servers
@@ -81,6 +93,9 @@ def log_table(
         columns["state machine"] = [
             _machine(server) if server.process.alive else "down" for server in servers
         ]
+        sessions = [sessions_text(sessions_of(server, view)) for server in servers]
+        if any(sessions):
+            columns["sessions"] = [text or "none" for text in sessions]
     return [list(columns), *map(list, zip(*columns.values(), strict=True))]
 
 
@@ -88,9 +103,24 @@ def _entry(server: ServerView, index: int, hidden: Collection[ScreenPart]) -> st
     if (entry := server.log.entry(index)) is None:
         return "in the snapshot" if index < server.log.first_index else "none"
     text = printable(command_text(entry), MAX_TEXT)
+    if in_session := session_commands_of(entry)[:MAX_KEYS]:
+        text += f", serial {series(serial_text(command.sequence) for command in in_session)}"
+    if index in server.machine.state.skipped and ScreenPart.STATE not in hidden:
+        text += ", skipped"
     if index in server.unsynced:
         text += f", {unsynced_label(server)}"
     return text if ScreenPart.TERMS in hidden else f"term {entry.term}, {text}"
+
+
+def _snapshot(server: ServerView, view: ClusterView, hidden: Collection[ScreenPart]) -> str:
+    snapshot = snapshot_of(server, view)
+    if snapshot is None:
+        return "none"
+    snapshot = snapshot.unless_hidden(hidden)
+    replaced = f"replaces {replaced_indexes(snapshot.last_index)}"
+    states = [f"state {whole}" for whole in state_wordings(snapshot.state)[:1]]
+    metadata = [] if ScreenPart.TERMS in hidden else metadata_texts(snapshot)
+    return ", ".join([replaced, *states, *metadata])
 
 
 def _machine(server: ServerView) -> str:

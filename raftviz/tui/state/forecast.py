@@ -10,6 +10,7 @@ from raftviz.commands.clients import Cas, Delete, ProposeText, Put
 from raftviz.commands.language import try_parse
 from raftviz.commands.members import Add, Change, Members, Replace
 from raftviz.commands.network import Isolate, Partition
+from raftviz.model.text.snapshots import serial_text
 
 _ENTRIES_OF_CHANGE = 2
 """A change of the voters appends the joint configuration, and then the new one (§6)."""
@@ -36,9 +37,10 @@ def forecast_of(commands: tuple[str, ...]) -> Forecast:
     sides = 1
     for text in commands:
         match try_parse(text):
-            case Put(key=key, value=value):
+            case Put(key=key, value=value, once=once):
                 entries += 1
-                writes.append(f"{printable(key)}={printable(value)}")
+                serial = f"{serial_text(1)} " if once else ""
+                writes.append(f"{serial}{printable(key)}={printable(value)}")
             case Cas() | Delete() | ProposeText():
                 entries += 1
             case Add(server=server, learner=stays_learner):

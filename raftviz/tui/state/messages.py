@@ -33,6 +33,7 @@ from raftviz.model.journal import Flight
 from raftviz.model.key_value import command_text, is_placeholder
 from raftviz.model.maelstrom import body_of
 from raftviz.model.text.messages import MessageKind, entries_in, kind_of
+from raftviz.model.text.snapshots import replaced_indexes
 from raftviz.model.view import ClusterView, RequestFlight
 
 LINGER = 0.8
@@ -146,7 +147,8 @@ def look_of(message: PeerMessage, view: ClusterView) -> Look:
         case msg.AppendEntriesReply():
             return _append_reply(message, view)
         case msg.InstallSnapshot(last_index=index):
-            return _usual(message, f"InstallSnapshot 1–{index}")
+            indexes = replaced_indexes(index)
+            return _usual(message, f"InstallSnapshot {indexes}", f"Snapshot {indexes}")
         case msg.InstallSnapshotReply(installed=True, last_index=index):
             # A follower that is already past the snapshot replies the same, but installs nothing.
             return Look(LookKind.REPLY, term, _OK, (f"✓ ok up to {index}",))

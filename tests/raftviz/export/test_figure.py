@@ -134,7 +134,7 @@ def test_a_slide_has_the_labels_and_indexes_of_its_example_and_no_commands():
     example = parse_example("S2 as (a), from index 2")
     figure = figure_of_cluster(view, parse_subject("S2 index 3"), example)
     svg = figure_svg(figure, FigureColours(term_fill=lambda term: f"#00000{term}"))
-    logs = "log index 2 3 S1 leader, term 3 2 3 (a) down snap 3"
+    logs = "log index 2 3 S1 leader, term 3 2 3 (a) down snapshot 1–2 3"
     assert words(svg) == f"{logs} known to be committed not known to be committed"
     assert [entry.is_committed for entry in figure.rows[0].entries.values()] == [True, False]
     assert [row.entries[3].is_highlighted for row in figure.rows] == [False, True]

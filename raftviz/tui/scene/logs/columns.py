@@ -57,6 +57,10 @@ class ColumnWidths(NamedTuple):
     def fit(self, indexes: Iterable[int], room: int) -> bool:
         return self.total(indexes, room) is not None
 
+    def with_width(self, index: int, width: int) -> ColumnWidths:
+        """Return these widths, but with another for one index."""
+        return self._replace(width_at=lambda at: width if at == index else self.width_at(at))
+
     def place(self, by_importance: Iterable[int], x: int, room: int) -> list[Column]:
         """Return columns from ``x`` on, for as many of the indexes as fit in ``room``."""
         widths: dict[int, int] = {}
@@ -102,6 +106,9 @@ class Logs:
         """The first index worth a column. If every log is compacted, it shows their snapshots."""
         self.everything = range(self.oldest, self.newest + 1)
         """All indexes that are worth a column."""
+        is_compacted = bool(logs) and all(log.first_index > self.oldest for log in logs)
+        self.folded = self.oldest if is_compacted and not self.entries_at(self.oldest) else None
+        """The index whose column stands for all earlier ones too, because no log has them."""
         self._conflicts = _conflicts(servers)
         self.conflict = min(self._conflicts, default=None)
         """The first index at which two logs hold different entries, or None."""
@@ -115,6 +122,11 @@ class Logs:
             held = (log.known_entry(index) if self.recalls else log.entry(index) for log in logs)
             self._entries[index] = frozenset(entry for entry in held if entry is not None)
         return self._entries[index]
+
+    def least_compacted(self, index: int) -> ServerView | None:
+        """Return the server with the shortest snapshot that has replaced ``index``, if any has."""
+        compacted = (server for server in self.servers if server.log.first_index > index)
+        return min(compacted, key=lambda server: server.log.first_index, default=None)
 
     def anchors(self) -> list[int]:
         """Return the indexes without which the picture misleads, the most important first."""

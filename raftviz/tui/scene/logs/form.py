@@ -6,9 +6,11 @@ from functools import cache
 from typing import NamedTuple
 
 from raftviz.model.screen_parts import ScreenPart
+from raftviz.model.server_view import ServerView
 from raftviz.tui.scene.cards.full import block_digits
 from raftviz.tui.scene.logs.columns import GAP, ColumnWidths, Logs
 from raftviz.tui.scene.logs.labels import command_width
+from raftviz.tui.scene.logs.snapshots import SHORTEST_NAME, wanted_width
 from raftviz.tui.state.screen import ScreenState
 
 # The lines of an entry. Each pair has the command first beside the term, and then below it.
@@ -22,8 +24,6 @@ BIG_STACKED_BOX = 6
 ENDS = len("[]")
 """The width of an entry's brackets, or of the sides of its box."""
 SHORTEST_COMMAND = len("x=1")
-SHORTEST_SNAPSHOT = "snap"
-"""The shortest name of a snapshot. A cell that is narrower still has none."""
 USUAL_COMMAND = len("colour=yellow")
 """The most width of a command while some entries are out of view."""
 LONG_COMMAND = 32
@@ -57,6 +57,13 @@ class EntryForm(NamedTuple):
     def middle(self) -> int:
         """The line of an entry, from its top, on which its row's head and numbers stand."""
         return (self.lines - 1) // 2
+
+    @property
+    def bar_margins(self) -> int:
+        """The width that a snapshot's bar wants around its text: blanks, and any sides of a box."""
+        if self.is_boxed:
+            return 2 * ENDS
+        return 0 if self.lines == STACKED else ENDS
 
     def term_width(self, term: int) -> int:
         return len(block_digits(term)[0] if self.has_big_digits else f"t{term}")
@@ -98,7 +105,7 @@ def column_widths(
 
     def width_at(index: int) -> int:
         width = of_entries.width_at(index)
-        return max(width, len(SHORTEST_SNAPSHOT) + ENDS) if index < first_uncompacted else width
+        return max(width, len(SHORTEST_NAME) + ENDS) if index < first_uncompacted else width
 
     return ColumnWidths(width_at, form.gap)
 
@@ -113,12 +120,19 @@ def entry_widths(
     def width_at(index: int) -> int:
         width = max(form.least_width, len(f" {index}"))
         if form.is_boxed and index in snapshot_ends:
-            width = max(width, len(SHORTEST_SNAPSHOT) + ENDS)
+            width = max(width, len(SHORTEST_NAME) + ENDS)
+        if index == logs.folded and (server := logs.least_compacted(index)):
+            width = max(width, bar_width(state, server, form))
         for entry in logs.entries_at(index):
             width = max(width, form.width_for(state, entry.term, command_width(entry, limit)))
         return width
 
     return ColumnWidths(width_at, form.gap)
+
+
+def bar_width(state: ScreenState, server: ServerView, form: EntryForm) -> int:
+    """Return the width that the bar of a server's snapshot wants."""
+    return wanted_width(state, server, has_state_below=form.has_command_below) + form.bar_margins
 
 
 def terms_only(state: ScreenState, logs: Logs, *, lines: int, count: int, room: int) -> EntryForm:

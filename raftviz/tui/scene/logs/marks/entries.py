@@ -2,14 +2,15 @@
 
 from __future__ import annotations
 
-from collections.abc import Collection
+from collections.abc import Collection, Sequence
 
 from raft.core.messages import Entry, EntryKind
 from raftviz.model.key_value import is_placeholder
 from raftviz.model.screen_parts import ScreenPart
 from raftviz.model.server_view import ServerView
+from raftviz.model.text.lists import series
 from raftviz.tui.scene.logs.form import is_figure
-from raftviz.tui.scene.logs.labels import entry_text, labels_of
+from raftviz.tui.scene.logs.labels import SKIPPED, entry_text, labels_of
 from raftviz.tui.scene.logs.machines import is_fresh, shows_machines
 from raftviz.tui.scene.logs.marks.mark import RowMark
 from raftviz.tui.scene.logs.table import LogTable
@@ -107,9 +108,21 @@ def skip_marks(state: ScreenState, table: LogTable, server: ServerView) -> list[
     """Mark the entries that the state machine skipped, such as duplicates of a client's command."""
     if not shows_machines(state):
         return []
-    indexes = (column.log_index for column in table.columns)
-    return [
-        RowMark(("skipped", "skip"), state.palette.fill_ask, index)
-        for index in indexes
-        if index in server.machine.state.skipped and server.log.has(index)
+    skipped = [
+        column.log_index
+        for column in table.columns
+        if column.log_index in server.machine.state.skipped and server.log.has(column.log_index)
     ]
+    has_neighbours = len(skipped) > 1  # then no mark may stray into another's column
+    return [
+        RowMark((SKIPPED, "skip"), state.palette.fill_ask, index, fills_column=has_neighbours)
+        for index in skipped
+    ]
+
+
+def skips_in_one_mark(marks: Sequence[RowMark]) -> list[RowMark]:
+    """Return some marks of skipped entries as one that names their indexes; none for none."""
+    if len(marks) <= 1:
+        return list(marks)
+    indexes = series(str(mark.log_index) for mark in marks)
+    return [RowMark((f"{SKIPPED} at {indexes}", f"{len(marks)} {SKIPPED}"), marks[0].style)]

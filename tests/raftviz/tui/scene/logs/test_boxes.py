@@ -122,7 +122,8 @@ def test_the_subject_is_underlined_and_its_remark_keeps_the_reason(height):
 def test_a_snapshot_is_a_box(height):
     state = figure_8()
     compact(state.view.servers[2], 1)
-    assert read_box(box_at(boxed(state, 107, height), 2, 1)) in ("snapshot to 1", "snap to 1")
+    text = read_box(box_at(boxed(state, 107, height), 2, 1))
+    assert text in ("snapshot 1–1: a=1", "snapshot 1–1 a=1")
 
 
 def test_a_narrow_box_grows_to_name_its_snapshot():
@@ -133,7 +134,7 @@ def test_a_narrow_box_grows_to_name_its_snapshot():
     assert table.column(8).width < len("▐snap▌")
     for server in state.view.servers.values():
         compact(server, 8)
-    assert read_box(box_at(boxed(state, 80, 24, memory=memory), 1, 8)) == "snap"
+    assert read_box(box_at(boxed(state, 80, 24, memory=memory), 1, 8)) == "snapshot 1–8 a=1"
 
 
 @pytest.mark.parametrize("replies", [1, 2])

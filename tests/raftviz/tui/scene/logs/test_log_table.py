@@ -226,7 +226,7 @@ def test_lagging_log_says_where_it_ends():
 def test_snapshot_stands_for_compacted_entries():
     state = state_of([writes(6)] * 2, commits=[6, 6])
     compact(state.view.servers[1], 4)
-    assert "snapshot to index 4 (t1)" in line(lines_of(state, 100, 7), "S1")
+    assert "snapshot 1–4: x=4" in line(lines_of(state, 100, 7), "S1")
 
 
 def test_snapshot_is_named_in_one_narrow_column():
@@ -425,7 +425,7 @@ def test_the_footer_names_a_snapshot_that_is_out_of_view():
     state = state_of([writes(20)] * 3, commits=[20] * 3)
     for server in 1, 2:
         compact(state.view.servers[server], 10)
-    assert "snapshot to 10 on S1–2" in "".join(lines_of(state, 26, 14))
+    assert "snapshot 1–10 on S1–2" in "".join(lines_of(state, 26, 14))
     assert "on S1–2" not in "".join(lines_of(state, 26, 14, scrolled_to=11))
 
 
