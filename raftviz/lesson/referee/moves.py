@@ -103,7 +103,7 @@ class Action:
 
 
 @dataclass(slots=True)
-class Tally:
+class MoveTally:
     """What a sequence of actions has achieved."""
 
     pending: list[int]
@@ -153,13 +153,13 @@ class Task:
             LeaderAndTerm.of(view),
         )
 
-    def tally(self, actions: Sequence[Action]) -> Tally:
+    def tally(self, actions: Sequence[Action]) -> MoveTally:
         """Credit the student's actions to the commands that the task requires (its moves).
 
         Each action counts as its effects: commands on one server, link or message. An effect that
         no move takes and the task does not allow is a stray, unless it harmlessly repeats a move.
         """
-        tally = Tally(list(range(len(self.moves))))
+        tally = MoveTally(list(range(len(self.moves))))
         for action in actions:
             left = self._make_moves(action, tally)
             for effect in sorted(left - action.allowed, key=str):
@@ -168,7 +168,7 @@ class Task:
                     _note_stray(effect, action, tally)
         return tally
 
-    def missed(self, tally: Tally) -> cmd.Command | None:
+    def missed(self, tally: MoveTally) -> cmd.Command | None:
         """Return a required command (a move) that the student has skipped for a later one, if any.
 
         Moves with the same verb may come in any order. A move that the task's text does not spell
@@ -183,7 +183,7 @@ class Task:
                 return next(iter(rest)) if len(rest) == 1 else command
         return None
 
-    def _make_moves(self, action: Action, tally: Tally) -> set[Effect]:
+    def _make_moves(self, action: Action, tally: MoveTally) -> set[Effect]:
         """Credit an action to the required commands (moves) that the student has yet to complete.
 
         Return the action's effects, its parts on one server, link or message, that fit no such
@@ -234,7 +234,7 @@ def _share_of_wildcard(matched: set[Effect]) -> set[Effect]:
     return matched if is_on_link(first) else {first}
 
 
-def _credit(tally: Tally, index: int, matched: Set[Effect], wanted: Set[Effect]) -> None:
+def _credit(tally: MoveTally, index: int, matched: Set[Effect], wanted: Set[Effect]) -> None:
     """Credit effects to the task's required command (move) with this index.
 
     The move is complete once it has all that are ``wanted``. After any credit, the student can no
@@ -248,7 +248,7 @@ def _credit(tally: Tally, index: int, matched: Set[Effect], wanted: Set[Effect])
         tally.pending.remove(index)
 
 
-def _note_stray(effect: Effect, action: Action, tally: Tally) -> None:
+def _note_stray(effect: Effect, action: Action, tally: MoveTally) -> None:
     """Record an effect that the task neither requires nor allows (a stray), or cancel one.
 
     Killing or pausing a follower before the task is begun is forgiven if the student restarts or
