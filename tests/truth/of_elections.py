@@ -105,14 +105,6 @@ def lost_quorum(real, server, quorum="a majority"):
     return not server.is_majority({server.id, *(reply.src for reply in replies)})
 
 
-@claim("the committed configuration has no vote for it", "it (?P<lost>lost) its persistent state")
-def may_not_vote(real, server, lost=None):
-    if lost:
-        return server.core.has_forgotten
-    is_committed = server.core.configuration_index <= server.core.commit_index
-    return is_committed and not any(server.id in voters for voters in server.electorates)
-
-
 @claim("{server} hands over to {other}")
 def hands_over(real, server, other):
     return server.leads and server.core.transferee == other.id

@@ -14,13 +14,15 @@ RUNS = {
     "write beside a leader outside": (
         f"{LEARNERS}; members 3 4 5 by force &; wait 5ms; put y 2 @1 &; wait 100ms"
     ),
-    "removed leader": "remove 1 by force; wait 10ms",
+    "removed leader": "delay 1 -> 3 15ms; remove 1 by force; wait 10ms",
     "one of two majorities": f"{JOINT}; put y 2 &; wait 50ms; kill 1; timeout 2; wait 700ms",
     "joint election": f"{JOINT}; kill 1; restart 4; timeout 2; wait 100ms",
     "joint write": (
         f"{LEARNERS}; hold all -> 1; members 1 4 5 by force &; wait 20ms; kill 2; put y 2 &; "
         "wait 20ms; release all; wait 100ms"
     ),
+    "last voter": "members 1",
+    "joint crashes": f"{LEARNERS}; members 1 4 5 &; wait 5ms; kill 2 4; wait 1ms",
     "joint check-quorum": f"{JOINT}; wait 700ms; restart 4; wait 700ms",
 }
 SETTINGS = {"joint check-quorum": {"check_quorum": True, "pre_vote": True}}

@@ -42,7 +42,6 @@ _ROLE_REASONS = {
     RoleReason.HIGHER_TERM: "a message carried a higher term (§5.1)",
     RoleReason.LEADER_EXISTS: "it heard from the leader of its term",
     RoleReason.QUORUM_LOST: "it heard from no majority for an election timeout",
-    RoleReason.REMOVED: "the committed configuration has no vote for it",
     RoleReason.FORGOTTEN: "it lost its persistent state",
 }
 _SHARED_ROLE_REASONS = {
