@@ -8,14 +8,13 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
-from raftviz.model.screen_parts import LogMark
 from raftviz.tui.draw.arrangement import CLUSTER, DIAGRAM, FEED, LOGS, SERVER, VOTES, WHY
 from raftviz.tui.draw.canvas import Canvas
 from raftviz.tui.draw.cutter import CLUSTER_ROWS
 from raftviz.tui.output.mirror import Mirror, Part
 from raftviz.tui.panels import Panels
 from raftviz.tui.scene.logs.drawing import draw_table
-from raftviz.tui.scene.logs.numbers import are_marks_chosen
+from raftviz.tui.scene.logs.machines import cites_machines
 from raftviz.tui.scene.logs.plan import StepMemory
 from raftviz.tui.scene.logs.rows import DENSE, SPACED
 from raftviz.tui.scene.logs.table import LogTable, arrange
@@ -125,7 +124,7 @@ class PhonePictures:
             return min(SPACED * servers + LOGS_EXTRA_ROWS, PHONE_ROWS)
         rows = DENSE * servers + DENSE_LOGS_EXTRA_ROWS
         sides = len(groups_of(state.view))
-        if sides > 1 and are_marks_chosen(state) and state.shows_mark(LogMark.STATE):
+        if sides > 1 and cites_machines(state):
             rows += sides  # the boundary has taken the rows of the states
         return min(rows, PHONE_ROWS)
 

@@ -50,7 +50,7 @@ class Tab:
         self._running = ExitStack()
         self.files, self.downloads = {}, []
 
-    def open(self, link, place=None):
+    def open(self, link, place=None, size=PHONE):
         """Load the page, with a file system of its own."""
         self.close()
         home = next(self._folders)
@@ -61,7 +61,7 @@ class Tab:
         self._recorder = self._running.enter_context(frame_recorder(FRAME))
         self.page = Page(
             link,
-            *PHONE,
+            *size,
             draw=len,
             say=len,
             wake=lambda: None,
@@ -72,7 +72,7 @@ class Tab:
             progress_file=home / "progress.json",
             loop=self._recorder.loop,
         )
-        self.page.resized(*PHONE, is_picture_only=True)
+        self.page.resized(*size, is_picture_only=True)
         self.page.return_to(json.dumps(place))
         self._recorder.follow(self.page.main, lambda: self.page.explorer)
         self._recorder.wait_until(lambda: self.shown.get("place"))
@@ -126,6 +126,11 @@ class Tab:
         for line in self.guide.run.step.solution[:lines]:
             self.act("run", line)
 
+    def show_result(self):
+        """Play the step's solution at full speed."""
+        self._recorder.call(lambda: self.guide.guide.playback.show_result(self.guide.run))
+        self.settle()
+
     def finish(self):
         """Answer the last question with A, and go on to the ending."""
         self.go_to(len(self.guide.lesson.steps) - 1)
@@ -152,6 +157,12 @@ class Tab:
     def picture(self):
         servers = self.page.explorer.state.view.servers.values()
         return [(one.process.alive, one.role, one.term, one.log.last_index) for one in servers]
+
+    @property
+    def screen(self):
+        """The text of the page's terminal."""
+        rows = self._recorder.screen()
+        return "\n".join("".join(segment.text for segment in row) for row in rows)
 
     def observe(self):
         """Return what a reload must keep."""

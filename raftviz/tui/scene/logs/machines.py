@@ -8,13 +8,14 @@ from itertools import islice
 from raft.machine.kv import Get
 from raft.printable import printable
 from raftviz.model.key_value import commands_of
-from raftviz.model.screen_parts import ScreenPart
+from raftviz.model.screen_parts import LogMark, ScreenPart
 from raftviz.model.server.log import LogChange
 from raftviz.model.server_view import ServerView
 from raftviz.model.text.prefixes import common_prefix
 from raftviz.tui.draw.canvas import Piece, clip, width_of
 from raftviz.tui.draw.graphemes import grapheme_starts
 from raftviz.tui.scene.logs.labels import ranges
+from raftviz.tui.scene.logs.numbers import are_marks_chosen
 from raftviz.tui.scene.logs.rows import Group
 from raftviz.tui.state.screen import ScreenState
 
@@ -41,13 +42,21 @@ def is_fresh(change: LogChange | None, server: ServerView, state: ScreenState) -
     return state.virtual - change.at < max(settings.heartbeat_interval, settings.delay)
 
 
+def cites_machines(state: ScreenState) -> bool:
+    """Return whether a step lists the state machines among its marks, so its text needs them."""
+    return are_marks_chosen(state) and state.shows_mark(LogMark.STATE)
+
+
 def shows_machines(state: ScreenState) -> bool:
     """Return whether the table shows the state machines, once any holds a value.
 
-    In a tour, the cards hold their values. Under load, they change too fast to be read.
+    In a tour, the cards hold their values. Under load, they change too fast to be read. A step
+    that cites them also shows that they lack what is committed, as after a restart.
     """
     if ScreenPart.STATE in state.lesson.hidden or state.lesson.is_touring or state.view.load:
         return False
+    if cites_machines(state) and state.shown.committed.last:
+        return True
     machines = (server.machine for server in state.view.servers.values())
     return any(
         machine.kv or machine.unknown_through or machine.not_compared for machine in machines
