@@ -150,18 +150,30 @@ def missed_write(read: OperationView, view: ClusterView) -> OperationView | None
     return None if any(_explains(write, read) for write in current) else latest
 
 
+def overlapped_write(read: OperationView, view: ClusterView) -> OperationView | None:
+    """Return the key's last write, if it succeeded while a read ran whose answer lacks it."""
+    if read.kind is not OperationKind.GET or read.outcome is not Outcome.OK:
+        return None
+    writes = [write for write in view.operations if _may_have_written(write, read.key)]
+    if not writes or writes[-1].outcome is not Outcome.OK:
+        return None
+    latest = writes[-1]
+    overlaps = not (_precedes(latest, read) or _precedes(read, latest))
+    return latest if overlaps and not _explains(latest, read) else None
+
+
 def _may_have_written(operation: OperationView, key: bytes) -> bool:
     is_write = operation.kind is not OperationKind.GET
     return is_write and operation.key == key and operation.outcome is not Outcome.FAILED
 
 
-def _precedes(write: OperationView, other: OperationView) -> bool:
-    """Return whether a write was acknowledged before another operation was invoked."""
-    if write.outcome is not Outcome.OK or write.returned is None:
+def _precedes(first: OperationView, second: OperationView) -> bool:
+    """Return whether an operation had succeeded before another one was invoked."""
+    if first.outcome is not Outcome.OK or first.returned is None:
         return False
-    if write.returned == other.invoked:  # as in frozen time
-        return write.returned_in < other.invoked_in
-    return write.returned < other.invoked
+    if first.returned == second.invoked:  # as in frozen time
+        return first.returned_in < second.invoked_in
+    return first.returned < second.invoked
 
 
 def _explains(write: OperationView, read: OperationView) -> bool:

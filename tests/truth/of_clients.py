@@ -19,6 +19,9 @@ RUNS = {
     "lost answer to a read": "cut 1 -> client; get x &; wait 1200ms",
     "commit after a crash": "put y 2 @1 &; wait 15ms; kill 1; timeout 2; wait 100ms",
     "reads": "get x; get x @2; get x lease; get x stale @3",
+    "overlapping read": (
+        "wait 60ms; delay 2 -> client 50ms; get x stale @2 &; wait 5ms; put x 2; wait 60ms"
+    ),
     "lease reads": "wait 100ms; get x lease; get x lease via 2; delay client 30ms; get x lease",
     "lease of a new leader": "transfer 2 &; wait leader == 2; get x lease @2",
     "outdated lease": (
@@ -210,6 +213,11 @@ def follower_answered(real, server, other):
 def used_lease(real, server):
     has_led = any(server.id in leaders for leaders in real.winners.values())
     return real.options.check_quorum and has_led and _answered_at_once(real, server)
+
+
+@claim("{server} timed its lease by its slow clock")
+def had_slow_clock(real, server):
+    return used_lease(real, server) and server.host.clock.factor < 1
 
 
 @claim("{server} asked no other server")

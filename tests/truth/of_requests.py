@@ -75,6 +75,13 @@ def misses_a_write(real, operation, write):
     return is_named and read.reply.value != latest.value
 
 
+@claim("it overlapped (?P<write>.+?)(?:, so either may come first)?")
+def overlapped_a_write(real, operation, write):
+    read = _calls(real, operation, Outcome.OK)[-1]
+    other = _calls(real, write, Outcome.OK)[-1]
+    return other.began <= read.ended and read.began <= other.ended
+
+
 @claim("{operation} got no answer", "the client has given up")
 def gave_up(real, operation):
     return _calls(real, operation, Outcome.UNKNOWN)

@@ -4,11 +4,13 @@ from __future__ import annotations
 
 from dataclasses import replace
 
+from raft.core.messages import ServerId
 from raft.wire.frames import Consistency
-from raftviz.explain.requests import outcome_of
+from raftviz.explain.requests import outcome_of, overlapped_write
 from raftviz.explain.statement import Statement
 from raftviz.model.events import OperationReturned, Outcome
 from raftviz.model.operation_view import OperationView
+from raftviz.model.text.values import operation_text
 from raftviz.model.view import ClusterView
 
 
@@ -21,9 +23,11 @@ def of_answer(what: OperationReturned, view: ClusterView) -> Statement | None:
     is_answered_read = operation.kind.is_read and operation.outcome is Outcome.OK
     if statement is None or not is_answered_read or view.settings.programs:
         return statement
+    if not statement.is_bad and (write := overlapped_write(operation, view)):
+        return _beside_write(statement, write)
     served = operation.read
     if served is not None and served.by_lease:
-        return _after_redirect(_under_lease(statement, f"S{served.leader}"), operation)
+        return _after_redirect(_under_lease(statement, served.leader, view), operation)
     if statement.is_bad or view.broken:  # such a server may skip the confirmation
         return statement
     if operation.consistency is Consistency.LINEARIZABLE:
@@ -36,10 +40,18 @@ def of_answer(what: OperationReturned, view: ClusterView) -> Statement | None:
     return statement
 
 
-def _under_lease(answer: Statement, leader: str) -> Statement:
-    brief = f"{leader} relied on its lease"
+def _beside_write(answer: Statement, write: OperationView) -> Statement:
+    """State why a read may lack a write that the picture shows as successful."""
+    brief = f"it overlapped {operation_text(write)}"
+    return replace(answer, reason=f"{brief}, so either may come first").or_briefly(brief)
+
+
+def _under_lease(answer: Statement, leader: ServerId, view: ClusterView) -> Statement:
+    brief = f"S{leader} relied on its lease"
     if answer.is_bad:
-        return replace(answer, reason=f"{answer.reason}; {brief}")
+        is_slow = leader in view.servers and view.servers[leader].host.clock < 1
+        cause = f"S{leader} timed its lease by its slow clock" if is_slow else brief
+        return replace(answer, reason=f"{answer.reason}; {cause}")
     return replace(answer, reason=f"{brief}, and asked no other server").or_briefly(brief)
 
 

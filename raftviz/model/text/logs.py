@@ -86,9 +86,10 @@ def log_table(
         columns["commitIndex"] = [
             str(server.commit_index) if server.process.alive else "down" for server in servers
         ]
-    leases = [server.lease_left(view.time) for server in servers]
+    leases = [server.lease_left_by_own_clock(view.time) for server in servers]
     if any(leases) and ScreenPart.TIMERS not in hidden:
-        columns["lease"] = [f"{duration_text(left)} left" if left else "none" for left in leases]
+        texts = [f"{duration_text(left)} left" if left else "none" for left in leases]
+        columns["lease, by its own clock"] = texts
     if ScreenPart.STATE not in hidden:
         columns["state machine"] = [
             _machine(server) if server.process.alive else "down" for server in servers

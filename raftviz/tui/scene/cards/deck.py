@@ -39,7 +39,7 @@ def draw_timer(canvas: Canvas, region: Region, face: Face, left: float, palette:
 
 
 def draw_lease(canvas: Canvas, region: Region, face: Face, left: float, palette: Palette) -> None:
-    """Write on a leader's card for how many more seconds its lease lasts, if it has one.
+    """Write on a leader's card for how many more seconds of its clock its lease lasts.
 
     The text takes the place of a follower's timer or, on a card of two rows, of the role.
     """
