@@ -109,14 +109,9 @@ class ServerHandler:
     def _cannot_snapshot(self, server: ServerId) -> str | None:
         if reason := self._cluster.not_running(server):
             return reason
-        known = self._context.view.servers[server]
-        last_applied = known.machine.last_applied
-        if known.log.snapshot is None:
-            return None if last_applied else f"S{server} has applied no entry yet"
-        last_included_index, _ = known.log.snapshot
-        if last_applied > last_included_index:
+        if self._context.view.servers[server].has_applied_since_snapshot:
             return None
-        return f"S{server}'s snapshot includes all that it has applied"
+        return f"S{server} has applied no entry that a snapshot could add"
 
     async def _snapshots(self, servers: Sequence[ServerId]) -> str:
         """Ask servers for a snapshot at once, and describe the outcomes, each only once."""

@@ -19,6 +19,7 @@ from raftviz.tui.scene.offers.menus import (
     Item,
     OfServer,
     OfStall,
+    OfVoters,
     Topic,
     menu_of,
     notes_of,
@@ -182,7 +183,11 @@ class MenuScreen(Dialog):
 
     def _take(self, item: Item) -> None:
         if item.opens is not None:
+            row = self._choices.highlighted
+            is_tick_box = isinstance(self._tabs.topic, OfVoters)
             self._show(item.opens)
+            if is_tick_box:
+                self._choices.highlighted = row
         elif self.is_active:
             self.dismiss()
             self._choose(item)

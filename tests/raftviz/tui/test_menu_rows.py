@@ -25,7 +25,15 @@ from raftviz.model.simulation import SIMULATIONS
 from raftviz.tui.explorer import Explorer
 from raftviz.tui.recorder.frames import frame_recorder
 from raftviz.tui.scene.offers import menus
-from raftviz.tui.scene.offers.menus import OfCluster, OfLink, OfMessage, OfServer, OfStall, menu_of
+from raftviz.tui.scene.offers.menus import (
+    OfCluster,
+    OfLink,
+    OfMessage,
+    OfServer,
+    OfStall,
+    OfVoters,
+    menu_of,
+)
 from raftviz.tui.screens.palette import PaletteScreen
 from tests.support.cases import each_once
 
@@ -202,6 +210,10 @@ def only_in_running_time(user):
     return not user.at_stop
 
 
+def can_change_members(user):
+    return user.version > 1 or not user.at_stop
+
+
 HEALTHY = ""
 HELD = "hold #{heartbeat}"
 FREEZE = Case(
@@ -221,6 +233,7 @@ SERVER = (
     Case("fast clock", lambda user: user.s2.host.clock > 1),
     Case("normal clock", lambda user: user.s2.host.clock == 1),
     Case("power cut", lambda user: user.without_power == {2}),
+    Case("take a snapshot", lambda user: user.s2.log.snapshot, "advance 100ms", takes="10ms"),
     Case("link to S1 …", lambda user: user.opened == OfLink(2, 1)),
     Case("link to S3 …", lambda user: user.opened == OfLink(2, 3)),
 )
@@ -265,8 +278,14 @@ CLUSTER = (
         "add a server",
         lambda user: 4 in user.view.configuration.voters,
         HEALTHY,
-        is_offered=lambda user: user.version > 1 or not user.at_stop,
+        is_offered=can_change_members,
         takes="200ms",
+    ),
+    Case(
+        "change the voters …",
+        lambda user: user.opened == OfVoters(frozenset({1, 2, 3})),
+        HEALTHY,
+        is_offered=can_change_members,
     ),
     Case("power cut on all running servers", lambda user: user.without_power == {1, 2}, "pause 3"),
     Case("restart all dead servers", lambda user: not user.dead),
@@ -279,6 +298,31 @@ CLUSTER = (
     UNDO,
     Case("start afresh, with a new cluster", lambda user: user.view.term == 0),
     Case("all keys and commands …", lambda user: isinstance(user.app.screen, PaletteScreen)),
+)
+VOTERS = (
+    Case(
+        "[✓] S1",
+        lambda user: user.opened == OfVoters(frozenset({2})),
+        HEALTHY,
+        is_offered=can_change_members,
+    ),
+    Case(
+        "[✓] S2",
+        lambda user: user.opened == OfVoters(frozenset({1})),
+        is_offered=can_change_members,
+    ),
+    Case(
+        "[ ] S3",
+        lambda user: user.opened == OfVoters(frozenset({1, 2, 3})),
+        is_offered=can_change_members,
+    ),
+    Case(
+        "make these the voters",
+        lambda user: user.view.configuration.voters == (1, 2),
+        "advance 100ms",
+        is_offered=can_change_members,
+        takes="200ms",
+    ),
 )
 FAULTS = (
     Case("S2 is down", lambda user: user.dead == {3}, "kill 2 3"),
@@ -312,6 +356,7 @@ MENUS = {
     "link": (OfLink(2, 3), LINK),
     "message": (OfMessage, MESSAGE),
     "network": (OfCluster.NETWORK, NETWORK),
+    "voters": (OfVoters(frozenset({1, 2})), VOTERS),
     "faults": (OfCluster.FAULTS, FAULTS),
     "stall": (OfStall(), STALLED),
     "read-only": (OfCluster.ALL, READ_ONLY),

@@ -17,6 +17,7 @@ from raftviz.api.options import max_servers
 from raftviz.commands.availability import refusal
 from raftviz.commands.begin import Fork
 from raftviz.commands.language import parse
+from raftviz.commands.members import Members
 from raftviz.commands.syntax.reader import format_duration
 from raftviz.diagnosis.stalls.stall import Remedy
 from raftviz.model.active_faults import active_faults
@@ -67,6 +68,13 @@ class OfStall:
     """The subject of the menu that explains a stall, and offers its remedies."""
 
 
+@value
+class OfVoters:
+    """The subject of the menu that changes the voters: the servers that are ticked so far."""
+
+    chosen: frozenset[ServerId]
+
+
 class OfCluster(enum.Enum):
     """The menus that belong to no single server."""
 
@@ -75,7 +83,7 @@ class OfCluster(enum.Enum):
     FAULTS = "faults"
 
 
-Topic = OfServer | OfLink | OfMessage | OfStall | OfCluster
+Topic = OfServer | OfLink | OfMessage | OfStall | OfVoters | OfCluster
 Tab = OfServer | OfCluster
 
 
@@ -150,12 +158,20 @@ def _has_dead_server(view: ClusterView) -> bool:
     return not all(server.process.alive for server in view.servers.values())
 
 
-def _can_add_server(view: ClusterView) -> bool:
+def _can_change_members(view: ClusterView) -> bool:
     simulation = simulation_of(view.settings.simulation)
     if view.clock.rate == 0 and not simulation.changes_members_while_frozen:
         return False
+    return view.settings.supports.membership and view.leader is not None
+
+
+def _can_add_server(view: ClusterView) -> bool:
     has_room = len(view.servers) < max_servers(in_process=view.settings.in_process)
-    return has_room and view.leader is not None
+    return has_room and _can_change_members(view)
+
+
+def _can_take_snapshot(server: ServerView) -> bool:
+    return server.process.is_running and server.has_applied_since_snapshot
 
 
 def _has_faulty_link(view: ClusterView) -> bool:
@@ -186,6 +202,7 @@ _SERVER: tuple[_Row[ServerView], ...] = (
     _Row("repair disk", DISK.remover, applies=_has_faulty_disk),
     _Row("fast clock", CLOCK.preset, applies=lambda server: server.host.clock == 1),
     _Row("normal clock", CLOCK.remover, applies=CLOCK.affects),
+    _Row("take a snapshot", "snapshot {a}", applies=_can_take_snapshot),
 )
 _LINK: tuple[_Row[_Link], ...] = (
     _Row("heal", "heal {a} {b}", applies=lambda link: not link.is_healthy),
@@ -222,12 +239,14 @@ _UNDO: _Row[ClusterView] = _Row("undo the last change", "undo", "undo")
 _FREEZE: _Row[ClusterView] = _Row(
     "freeze time", "freeze", "freeze", lambda view: view.clock.rate > 0
 )
-_CLUSTER: tuple[_Row[ClusterView], ...] = (
+_REQUESTS: tuple[_Row[ClusterView], ...] = (
     _Row("write …", None, "put", lambda view: view.settings.supports.key_value),
     _Row("read …", None, "get", lambda view: view.settings.supports.key_value),
     _Row("propose …", None, "put", lambda view: not view.settings.supports.key_value),
     _Row("query …", None, "get", lambda view: not view.settings.supports.key_value),
     _Row("add a server", "add {new}", applies=_can_add_server),
+)
+_CLUSTER: tuple[_Row[ClusterView], ...] = (
     _Row("power cut on all running servers", "power all", applies=_has_running_server),
     _Row("restart all dead servers", "restart all", applies=_has_dead_server),
     _Row("start a client load", "load 20/s", applies=lambda view: not view.load),
@@ -248,6 +267,8 @@ def tab_of(topic: Topic) -> Tab:
         return OfServer(topic.server)
     if isinstance(topic, OfMessage):
         return OfCluster.NETWORK
+    if isinstance(topic, OfVoters):
+        return OfCluster.ALL
     return OfCluster.FAULTS if isinstance(topic, OfStall) else topic
 
 
@@ -345,12 +366,41 @@ def _own_menu(topic: Topic, state: ScreenState) -> Menu:
             rows = _NETWORK if view.links else ()
             return Menu("the whole network", list(_items(rows, view, state)))
         case OfCluster.ALL:
-            items = _items(_CLUSTER, view, state, new=_unused_id(state))
-            return Menu("the whole cluster", list(items))
+            return Menu("the whole cluster", list(_cluster_items(state)))
+        case OfVoters(chosen):
+            return Menu("choose the voters", list(_voter_items(chosen, state)))
         case OfCluster.FAULTS:
             return _faults_menu(state)
         case _:
             assert_never(topic)
+
+
+def _cluster_items(state: ScreenState) -> Iterator[Item]:
+    view = state.view
+    yield from _items(_REQUESTS, view, state, new=_unused_id(state))
+    if _can_choose_voters(state):
+        yield Item("change the voters …", opens=OfVoters(frozenset(view.configuration.voters)))
+    yield from _items(_CLUSTER, view, state)
+
+
+def _can_choose_voters(state: ScreenState) -> bool:
+    known = state.view.configuration
+    has_choice = len((*known.voters, *known.learners)) > 1 and not known.outgoing
+    return has_choice and _can_change_members(state.view) and not state.is_read_only
+
+
+def _voter_items(chosen: frozenset[ServerId], state: ScreenState) -> Iterator[Item]:
+    """Yield a tick box for each member, and then the change to the ticked ones, if it is one."""
+    if not _can_choose_voters(state):
+        return
+    known = state.view.configuration
+    members = sorted((*known.voters, *known.learners))
+    for member in members:
+        box = "[✓]" if member in chosen else "[ ]"
+        yield Item(f"{box} S{member}", opens=OfVoters(chosen ^ {member}))
+    voters = tuple(member for member in members if member in chosen)
+    if voters and voters != known.voters:
+        yield Item("make these the voters", (str(Members(voters)),))
 
 
 def _unused_id(state: ScreenState) -> int:

@@ -21,7 +21,7 @@ def snapshot_indexes(view):
 async def test_only_the_named_servers_take_a_snapshot(lab):
     assert await lab.do("snapshot 2") == "S2 took a snapshot up to index 2"
     assert snapshot_indexes(lab.view) == [None, 2, None]
-    assert await lab.refused("snapshot 2") == "S2's snapshot includes all that it has applied"
+    assert await lab.refused("snapshot 2") == "S2 has applied no entry that a snapshot could add"
     assert await lab.do("snapshot all") == "S1 and S3 took a snapshot up to index 2"
     assert snapshot_indexes(lab.view) == [2, 2, 2]
 
