@@ -12,6 +12,7 @@ from raft.core.messages import Index, ServerId
 from raft.core.quorum import majority
 from raft.core.value import value
 
+C_OLD = "C_old"
 C_OLD_NEW = "C_old,new"
 C_NEW = "C_new"
 

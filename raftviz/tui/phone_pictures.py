@@ -15,6 +15,7 @@ from raftviz.tui.output.mirror import Mirror, Part
 from raftviz.tui.panels import Panels
 from raftviz.tui.scene.logs.drawing import draw_table
 from raftviz.tui.scene.logs.machines import cites_machines
+from raftviz.tui.scene.logs.majority_lines import lines_for_majorities
 from raftviz.tui.scene.logs.plan import StepMemory
 from raftviz.tui.scene.logs.rows import DENSE, SPACED
 from raftviz.tui.scene.logs.table import LogTable, arrange
@@ -103,6 +104,7 @@ class PhonePictures:
         rows = CLUSTER_ROWS if self._is_crowded else PHONE_ROWS
         canvas = self._state.new_canvas(min(PHONE_WIDTH, room), rows)
         gliding = self._state.animation.gliding
+        self._cluster.is_without_logs = self._panels.cluster.is_without_logs
         self._cluster.draw(canvas)
         self._state.animation.gliding = (
             gliding  # drawing sets it, but it must describe the teacher's cards
@@ -122,7 +124,7 @@ class PhonePictures:
         servers = len(state.view.servers)
         if not self._is_crowded:
             return min(SPACED * servers + LOGS_EXTRA_ROWS, PHONE_ROWS)
-        rows = DENSE * servers + DENSE_LOGS_EXTRA_ROWS
+        rows = DENSE * servers + DENSE_LOGS_EXTRA_ROWS + lines_for_majorities(state, PHONE_WIDTH)
         sides = len(groups_of(state.view))
         if sides > 1 and cites_machines(state):
             rows += sides  # the boundary has taken the rows of the states

@@ -54,6 +54,8 @@ WIDE_PAGE = 110
 """What replaces ``SIDE_BY_SIDE_WIDTH`` if only the picture is shown. Upright tablets have fewer."""
 DENSE_LOGS_EXTRA_ROWS = 2
 """The rows that the densest logs need besides one per server: for their rule and the indexes."""
+MAJORITIES_ROWS = 2
+"""The further rows that they need for the two groups of a tally."""
 
 
 class LessonLayout:
@@ -230,6 +232,8 @@ class LessonLayout:
         situation = self._situation
         if self._is_narrow(area):
             dense_logs = max(situation.servers + DENSE_LOGS_EXTRA_ROWS, MIN_STACKED_ROWS)
+            if situation.is_changing_voters:
+                dense_logs += MAJORITIES_ROWS
             cutter.stacked(area, least=0 if situation.is_tour else dense_logs)
             logs = cutter.result.regions.get(LOGS)
             if logs is not None and logs.height <= dense_logs and not situation.is_tour:

@@ -19,7 +19,7 @@ _GAUGE_WIDTH = 1
 
 
 def draw_two_rows(card: Canvas, face: Face, palette: Palette) -> Timer:
-    """Draw the id and term above the tally, a fault or the role. Return the timer to draw."""
+    """Draw the id and term above the tally, a note or the role. Return the timer to draw."""
     styles = parts.flat_styles(face, palette)
     _clear(card, styles)
     right = card.width - _PADDING
@@ -34,8 +34,8 @@ def draw_two_rows(card: Canvas, face: Face, palette: Palette) -> Timer:
     lower_term = parts.term_after_role(face, right - value_x)
     width = card.width - len(lower_term)
     second_row = _role_or_tally(face, styles, width)
-    if face.faults and not face.tally:
-        second_row = _sign_and_fault(face, styles, palette, width)
+    if (face.faults or face.configuration) and not face.tally:
+        second_row = _sign_and_note(face, styles, palette, width)
     role_end = card.spans(0, 1, [*second_row, (lower_term, styles.term)])
     gauge = Region(max(role_end, right - _GAUGE_WIDTH), 1, _GAUGE_WIDTH, height=1)
     if face.is_paused:
@@ -43,8 +43,8 @@ def draw_two_rows(card: Canvas, face: Face, palette: Palette) -> Timer:
     return Timer(gauge, parts.GAUGE, on=styles.fill)
 
 
-def _sign_and_fault(face: Face, styles: CardStyles, palette: Palette, card_width: int) -> Pieces:
-    """Return the second row of a faulty server's card, such as ``★ clock ×2``."""
+def _sign_and_note(face: Face, styles: CardStyles, palette: Palette, card_width: int) -> Pieces:
+    """Return the second row of a card with a note, such as ``★ clock ×2`` or ``★ C_new``."""
     sign = f" {face.status.sign} " if face.status.sign else " "
     room = card_width - len(sign)
     if face.has_timer or face.is_paused:

@@ -18,6 +18,7 @@ from raftviz.tui.draw.canvas import (
     Piece,
     Pieces,
     clip,
+    first_that_fits,
     fit_or_clip,
     fit_or_overflow,
     width_of,
@@ -226,6 +227,24 @@ def tally_spans(face: Face, styles: CardStyles, width: int) -> Pieces:
 
 
 def note_spans(face: Face, palette: Palette, width: int) -> Pieces:
+    """Return a server's main note, and after it any name of its configuration.
+
+    The name takes the place of an activity if both do not fit, but never that of a fault.
+    """
+    if not face.configuration:
+        return _main_note(face, palette, width)
+    style = card_styles(face, palette).name
+    if face.faults:
+        name = first_that_fits(face.configuration, width - len("! "))
+        badge = _main_note(face, palette, width - len(f" {name}") if name else width)
+        return [*badge, (f" {name}", style)] if name else badge
+    name, *_ = face.configuration
+    activity = face.activities[0] if face.activities else ()
+    forms = [*(f"{form} · {name}" for form in activity), *face.configuration]
+    return [(fit_or_clip(_padded_and_bare(forms), width), style)]
+
+
+def _main_note(face: Face, palette: Palette, width: int) -> Pieces:
     """Return a server's first fault or else its first activity, if any, in a form that fits.
 
     A fault, such as a bad disk, is a red badge with the number of further faults. An activity is

@@ -10,6 +10,7 @@ from raft.core.events import Role
 from raftviz.tui.scene.logs.columns import Column, ColumnWidths, Logs
 from raftviz.tui.scene.logs.form import USUAL_COMMAND, EntryForm, column_widths, is_figure
 from raftviz.tui.scene.logs.labels import text_width
+from raftviz.tui.scene.logs.majority_lines import lines_for_majorities
 from raftviz.tui.scene.sides import groups_of
 from raftviz.tui.state.forecast import Forecast, forecast_of
 from raftviz.tui.state.screen import ScreenState
@@ -92,12 +93,12 @@ def spare_lines(state: ScreenState, plan: EntryPlan, height: int) -> int:
     return height - INDEX_LINES - len(view.servers) * plan.pitch - boundaries
 
 
-def is_outgrown(state: ScreenState, plan: EntryPlan, height: int) -> bool:
-    """Return whether a plan has no room for a server, or for an entry that must not scroll away.
+def is_outgrown(state: ScreenState, plan: EntryPlan, width: int, height: int) -> bool:
+    """Return whether a plan lacks room for a server, a tally, or an entry that must stay in view.
 
     A figure is about all its entries, and a walkthrough's scene may replace the logs altogether.
     """
-    if spare_lines(state, plan, height) < 0:
+    if spare_lines(state, plan, height) < lines_for_majorities(state, width):
         return True
     if not (is_figure(state) or state.lesson.in_walkthrough):
         return False

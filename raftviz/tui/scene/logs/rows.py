@@ -61,6 +61,9 @@ class Section(NamedTuple):
     rows: tuple[LogRow, ...]
     below: range
 
+    def has(self, server: ServerView) -> bool:
+        return any(member.id == server.id for row in self.rows for member in row.servers)
+
 
 class Rows(NamedTuple):
     """The vertical layout of the table."""

@@ -353,9 +353,9 @@ def test_remark_stands_above_the_states():
         assert re.search("3 of 5.*state", "".join(lines_of(state, 30, height)))
 
 
-def test_remark_counts_both_halves_of_a_joint_configuration():
+def test_without_a_leader_the_remark_counts_both_halves_of_a_joint_configuration():
     log = [members(1, (3, 4, 5), (1, 2, 3))]
-    state = state_of([log, log, log, [], []], leader=1)
+    state = state_of([log, log, log, [], []])
     state.view.servers[1].configuration = ConfigurationChanged(1, (3, 4, 5), (1, 2, 3), ())
     text = "".join(lines_of(state, 100, 20, is_main=True))
     assert "on 3 of 3 old, 1 of 3 new: not committed" in text
