@@ -373,6 +373,7 @@ async def test_a_write_in_whose_place_another_was_committed_has_failed(unborn):
     await step_until(unborn, lambda view: view.operations[0].outcome is not None)
     left = unborn.view.operations[0]
     assert left.outcome is Outcome.FAILED
+    assert left.overwritten
     assert left.detail == "another leader's entry was committed in its place"
     assert unborn.view.servers[1].machine.kv == {b"y": b"right"}
 

@@ -209,9 +209,11 @@ def check_picture(state, size, calls, faulty_links):
     for client in picture.clients:
         servers = set()
         for operation in reversed(client.operations):
-            is_latest = operation is client.operations[-1]
+            latest = client.operations[-1]
+            is_latest = operation is latest
+            has_ended_later = operation.returned_in > latest.returned_in > 0
             call = calls.get(operation.id)
-            if call is None or not (is_latest or operation.outcome is None):
+            if call is None or not (is_latest or has_ended_later or operation.outcome is None):
                 continue
             arrows = fitting_arrows(call, faulty_links)
             if call.server not in servers and needs_arrow(operation, call, state.view):
