@@ -140,3 +140,12 @@ def test_a_refusal_quotes_the_start_of_a_long_command():
     rules = attempt(Step("Step", "Text", par=1, allow=("kill",)))
     quoted, _, reason = rules.refusal(parse(f"put x {'y' * 99}"), VIEW).partition(" is not ")
     assert (len(quoted), reason) == (40, "allowed; this challenge allows kill")
+
+
+@pytest.mark.parametrize("text", ["members 1 2", "snapshot 2"])
+def test_the_wildcard_allows_members_and_snapshot_only_by_name(text):
+    verb, *_ = text.split()
+    by_wildcard = attempt(Step("Step", "Text", par=1, allow=("*",)))
+    by_name = attempt(Step("Step", "Text", par=1, allow=("*", verb)))
+    assert "is not allowed" in by_wildcard.refusal(parse(text), VIEW)
+    assert by_name.refusal(parse(text), VIEW) is None
