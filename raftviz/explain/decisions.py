@@ -7,11 +7,16 @@ from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field
 
 from raft.core import events as core
-from raft.core.messages import ServerId
+from raft.core.messages import EntryKind, ServerId
 from raft.core.value import value
 from raft.printable import printable
 from raftviz.explain.client_rules import CLIENT_RULES, client_decision
-from raftviz.explain.membership_rules import commit_rule, counting_statement, membership_decision
+from raftviz.explain.membership_rules import (
+    USED_AT_ONCE,
+    commit_rule,
+    counting_statement,
+    membership_decision,
+)
 from raftviz.explain.news.item import News
 from raftviz.model.events import Event, Payload
 from raftviz.model.quorum import votes_of
@@ -175,12 +180,15 @@ def _is_outcome(what: Payload, decision: Decision) -> bool:
 
 
 def _restate_by_membership(decision: Decision, outcome: Payload, view: ClusterView) -> None:
-    """Explain a win or a commit by §6, if that decided who counts. A broken rule matters more."""
+    """Explain an outcome by §6, where that applies. A broken rule matters more."""
     server = view.servers.get(decision.server)
     if server is None or server.host.broken:
         return
     if isinstance(outcome, core.RoleChanged) and outcome.reason in _WINS:
         decision.statement = counting_statement(votes_of(server, view), server)
+    elif isinstance(outcome, core.EntriesAppended):
+        if any(entry.kind is EntryKind.CONFIGURATION for entry in outcome.entries):
+            decision.statement = f"{USED_AT_ONCE} {rule_statement(decision.reason.rule)}"
     elif isinstance(outcome, core.CommitAdvanced):
         commit = view.commit_by(server, outcome.index)
         if commit is not None and (statement := counting_statement(commit.tally, server)):

@@ -20,9 +20,10 @@ from raftviz.model.view import ClusterView
 
 _TWO_MAJORITIES = "In joint consensus, a decision needs separate majorities of C_old and C_new (§6)"
 _OUTSIDE = "A leader outside C_new does not count itself, and steps down once C_new commits (§6)"
+USED_AT_ONCE = "A server uses the latest configuration in its log, committed or not (§6)."
 _TWO_PHASES = (
     "A change of several voters goes through C_old,new, so that C_old and C_new can never both "
-    "decide alone. A server uses a configuration as soon as it appends it (§6)."
+    f"decide alone. {USED_AT_ONCE}"
 )
 
 
