@@ -41,7 +41,8 @@ def test_next_walks_through_figure_11_and_back():
 @pytest.mark.thorough
 def test_a_leader_that_removes_itself_is_explained_although_its_card_is_gone():
     with three_servers() as audience:
-        audience.press(*ELECTED, ":put x 1", ":advance 100ms", ":remove 1 by force")
+        audience.press(*ELECTED, ":remove 1 by force")
+        assert audience.next().startswith("S1 appends C_new")
         audience.next()
         removal = "S1 is removed: it committed C_new without counting itself, and stepped down."
         assert audience.next() == removal

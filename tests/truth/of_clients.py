@@ -1,6 +1,7 @@
 """The claims of the captions about redirects, lost replies, retries, duplicates and reads (§8)."""
 
 from raft.core import messages as rpc
+from raft.machine.batch import decode_batch
 from raft.machine.sessions import Perform, decode_request, is_session_request
 from raft.wire import frames
 from raftviz.model.events import Outcome
@@ -52,6 +53,13 @@ def _serial_of(command):
     """Return a command's session and serial number; None if it has none."""
     request = decode_request(command) if is_session_request(command) else None
     return (request.session, request.sequence) if isinstance(request, Perform) else None
+
+
+def _serials_in(entries):
+    """Yield the session and serial number of each command in these entries that has them."""
+    for entry in entries:
+        commands = decode_batch(entry.data) if entry.kind is rpc.EntryKind.BATCH else [entry.data]
+        yield from filter(None, map(_serial_of, commands))
 
 
 def _calls(real, operation):
@@ -149,8 +157,7 @@ def skips_duplicate(real, server, index):
     entry = server.memory.entry(index)
     if entry is None:  # it has been compacted
         return index <= server.memory.compacted
-    _, number = _serial_of(entry.data)
-    return has_executed(real, server, index, number)
+    return any(has_executed(real, server, index, number) for _, number in _serials_in([entry]))
 
 
 @claim(
@@ -159,7 +166,7 @@ def skips_duplicate(real, server, index):
 )
 def has_executed(real, server, index, count):
     entries = filter(None, map(server.memory.entry, range(1, index + 1)))
-    is_repeated = _has_repeated((_serial_of(entry.data) for entry in entries), count)
+    is_repeated = _has_repeated(_serials_in(entries), count)
     return index <= server.core.last_applied and is_repeated
 
 

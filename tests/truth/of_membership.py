@@ -1,7 +1,10 @@
 """The claims of the captions about membership changes (§6), and the runs that show them."""
 
+import re
+
 from raftviz.api.holds import NextStop
 from tests.truth.claims import claim, numbers_in
+from tests.truth.counts import copies
 from tests.truth.reality import is_majority
 
 LEARNERS = "add 4 as learner; add 5 as learner; wait settled"
@@ -119,3 +122,47 @@ def removed(real, id):
 def removed_itself(real, id):
     commits = (commit for (leader, _), commit in real.counts.commits.items() if leader == id)
     return any(is_own and id not in count.voters for count, is_own in commits)
+
+
+# --- The drawn groups --------------------------------------------------------------------------
+
+GROUP = re.compile(r"C_(?P<half>old|new)(?P<servers>(?: +S\d+✓?)+) +(?P<verdict>\d.*)")
+GROUPS = r" \| (?P<lines>.+)"
+"""The lines below a heading. The audit joins them all with " | "."""
+
+
+def _draws(count, server, lines):
+    """Return whether the lines have each voter, each mark and each verdict of a core's count."""
+    drawn = [group.groupdict() for group in map(GROUP.fullmatch, lines.split(" | ")) if group]
+    if [group["half"] for group in drawn] != (["old", "new"] if count.is_joint else ["new"]):
+        return False
+    for group, voters, (have, total) in zip(drawn, count.electorates, count.share, strict=True):
+        names = [f"S{voter}{'✓' * (voter in count.agreeing)}" for voter in sorted(voters)]
+        verdict = "majority" if is_majority([(have, total)]) else "no majority"
+        if (group["servers"].split(), group["verdict"]) != (names, f"{have} of {total}: {verdict}"):
+            return False
+    return ("not counted" in lines) == (server.id not in count.voters)
+
+
+@claim(f"{{server}} counts (?:pre-)?votes for term {{term}}{GROUPS}")
+def drawn_votes(real, server, lines):
+    return _draws(real.counts.latest_votes[server.id], server, lines)
+
+
+@claim(f"{{server}} won term {{term}}{GROUPS}")
+def drawn_win(real, server, term, lines):
+    return _draws(real.counts.wins[server.id, term], server, lines)
+
+
+@claim(f"{{server}} counts copies of (?:index {{index}}|{{configuration}}){GROUPS}")
+def drawn_copies(real, server, lines, index=None):
+    count = copies(server.core._leadership, index or server.core.configuration_index)
+    return _draws(count, server, lines)
+
+
+@claim(f"{{server}} committed (?:index {{index}}|{{configuration}}){GROUPS}")
+def drawn_commit(real, server, lines, index=None):
+    last = server.core.commit_index
+    return index in (None, last) and _draws(
+        real.counts.commits[server.id, last].count, server, lines
+    )

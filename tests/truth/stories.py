@@ -5,6 +5,7 @@ A story does not know how its cluster fares, so any of its commands may be refus
 
 import random
 import sys
+import traceback
 from collections import Counter
 from itertools import count
 
@@ -116,7 +117,12 @@ def main(seeds):
     checked = Counter()
     failed = 0
     for seed in range(first, last + 1):
-        findings = told(seed)
+        try:
+            findings = told(seed)
+        except Exception:
+            failed += 1
+            print(f"seed {seed}: {traceback.format_exc(limit=-2)}", flush=True)
+            continue
         checked += findings.checked
         failed += bool(findings.examples)
         for name, example in findings.examples.items():
