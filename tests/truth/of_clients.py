@@ -1,13 +1,12 @@
 """The claims of the captions about redirects, lost replies, retries, duplicates and reads (§8)."""
 
 from raft.core import messages as rpc
-from raft.machine.batch import decode_batch
 from raft.machine.sessions import Perform, decode_request, is_session_request
 from raft.wire import frames
 from raftviz.model.events import Outcome
 from tests.truth.claims import claim
 from tests.truth.of_requests import is_committed
-from tests.truth.reality import EPSILON, messages
+from tests.truth.reality import EPSILON, commands_in, messages
 
 RUNS = {
     "redirect": "put y 2 via 2; put z 3 once via 3",
@@ -58,8 +57,7 @@ def _serial_of(command):
 def _serials_in(entries):
     """Yield the session and serial number of each command in these entries that has them."""
     for entry in entries:
-        commands = decode_batch(entry.data) if entry.kind is rpc.EntryKind.BATCH else [entry.data]
-        yield from filter(None, map(_serial_of, commands))
+        yield from filter(None, map(_serial_of, commands_in(entry)))
 
 
 def _calls(real, operation):
@@ -130,7 +128,7 @@ def is_a_read(real, operation):
 @claim("it repeats serial number {count}(?:, so the write takes effect at most once)?")
 def repeats_serial_number(real, count):
     commands = (command for each in _requests(real) for command in _commands_in(each.frame))
-    return _has_repeated(map(_serial_of, commands), count)
+    return _has_repeated(map(_serial_of, commands_in(entry)), count)
 
 
 def _has_repeated(serials, number):
@@ -165,7 +163,8 @@ def skips_duplicate(real, server, index):
     "it knows serial number {count}",
 )
 def has_executed(real, server, index, count):
-    entries = filter(None, map(server.memory.entry, range(1, index + 1)))
+    held = real.entries_held.items()
+    entries = [entry for (at, term), entry in held if at <= index and real.is_committed(at, term)]
     is_repeated = _has_repeated(_serials_in(entries), count)
     return index <= server.core.last_applied and is_repeated
 

@@ -29,11 +29,11 @@ def timed_out_as_candidate(real, server, quorum):
 
 @claim("its election timeout elapsed without a (?P<missing>heartbeat)")
 def timed_out(real, server, missing):
-    is_due = server.before.deadline <= server.host.clock.to_own(real.now) + EPSILON
+    now = server.host.clock.to_own(real.now) + EPSILON
     was_follower = server.before.role is Role.FOLLOWER
     if server.role is Role.PRE_CANDIDATE:  # another round changes neither its role nor its term
-        return is_due
-    return is_due and was_follower == (missing == "heartbeat")
+        return server.earlier_deadline <= now
+    return server.before.deadline <= now and was_follower == (missing == "heartbeat")
 
 
 @claim("they timed out at the same time")

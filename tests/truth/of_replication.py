@@ -7,7 +7,7 @@ from tests.truth.claims import Prediction, claim, misses, require
 from tests.truth.counts import copies
 from tests.truth.of_elections import REQUESTS
 from tests.truth.probes import is_reliable
-from tests.truth.reality import is_majority, messages
+from tests.truth.reality import commands_in, is_majority, messages
 
 SERVING_SECONDS = 1.0
 """The interval over which the header measures the load."""
@@ -156,10 +156,11 @@ def committed_unknowingly(real, server, index, term):
 @claim("the client has sent it again")
 def retried(real, index, term):
     """The same request, with its session and serial number, was appended in an earlier term."""
-    copies = filter(None, (machine.memory.entry(index) for machine in real))
-    data = {entry.data for entry in copies if entry.term == term}
-    logs = (log for machine in real for log in (machine.memory.entries, *machine.deleted.values()))
-    return any(entry.term < term and entry.data in data for log in logs for entry in log)
+    held = real.entries_held
+    earlier = [entry for entry in held.values() if entry.term < term]
+    return set(commands_in(held[index, term])) <= {
+        command for entry in earlier for command in commands_in(entry)
+    }
 
 
 @claim("{names} stores? {text}")

@@ -9,7 +9,8 @@ from itertools import combinations
 from typing import NamedTuple
 
 from raft.core.events import Role
-from raft.core.messages import Granted, RequestVoteReply
+from raft.core.messages import EntryKind, Granted, RequestVoteReply
+from raft.machine.batch import decode_batch
 from raft.storage.reading import Reader, read_directory
 from raft.testing.disk import Fate, SimulatedDisk
 from raft.wire.encoding import decode
@@ -130,6 +131,10 @@ class Machine:
         """The entries that the latest truncation at each index deleted."""
         self.terms_held = {}
         """The term of each entry that the log has held, by index. Compaction removes none."""
+        self.entries_held = {}
+        """Each entry that the log has ever held, by its index and term."""
+        self.earlier_deadline = 0.0
+        """The timer's deadline before it was last reset."""
         self.appended_from = 0
         """The first index of the latest entries that the log got."""
         self.committed_before_append = 0
@@ -159,6 +164,8 @@ class Machine:
         self.last_transferee = self.core.transferee or self.last_transferee
         if (self.role, self.term) != (self.standing.role, self.standing.term):
             self.before, self.changed_at = self.standing, now
+        if self.core.deadline != self.standing.deadline:
+            self.earlier_deadline = self.standing.deadline
         self.standing = Standing(now, self.role, self.term, self.core.deadline)
         self._observe_log(committed)
         self._observe_pause(now)
@@ -200,6 +207,7 @@ class Machine:
             self.committed_before_append = len(committed)
         for index, entry in numbered:
             self.terms_held[index] = entry.term
+            self.entries_held[index, entry.term] = entry
 
     @property
     def is_syncing(self):
@@ -281,6 +289,10 @@ class Machine:
 
 def is_majority(share):
     return bool(share) and all(count > total // 2 for count, total in share)
+
+
+def commands_in(entry):
+    return decode_batch(entry.data) if entry.kind is EntryKind.BATCH else [entry.data]
 
 
 def _diverge(log, other):
@@ -425,6 +437,11 @@ class Reality:
         for index, term, _, in_term in self.commits.values():
             if in_term < leader.term and not self.holds(leader.memory, index, term):
                 self.incomplete_leaders.add((leader.id, leader.term, index, term))
+
+    @property
+    def entries_held(self):
+        """Each entry that any log has held, even if it is compacted, by its index and term."""
+        return {place: entry for machine in self for place, entry in machine.entries_held.items()}
 
     def is_committed(self, index, term):
         return any((server, index, term) in self.commits for server in self.machines) or (
