@@ -167,8 +167,9 @@ class LessonRun:
     def reading(self) -> LessonProgress:
         """The reader's progress, as it is saved.
 
-        After a solved step, a lesson resumes at the next. A question that a quiz skipped is not
-        done, and is asked on resuming. The current step is not done while its verdict is unseen.
+        After a solved step, a lesson resumes at the next. The current step is not done while its
+        verdict is unseen. Nor is a question that a quiz skipped, but it has shown its answer, and
+        so stays skipped.
         """
         is_verdict_unseen = self.goal_met and self.awaits_verdict and not self._is_quiz
         is_solved = self.goal_met and not (self.asks or is_verdict_unseen or self._is_quiz)
@@ -177,12 +178,7 @@ class LessonRun:
         done = self.done - self._skipped
         if is_verdict_unseen:
             done.discard(self.index)
-        return LessonProgress.of(self.lesson, Position(at, done, self._choices))
-
-    @property
-    def _choices(self) -> dict[int, int]:
-        """The answers, without the skipped questions."""
-        return {index: choice for index, choice in self.answers.items() if choice is not None}
+        return LessonProgress.of(self.lesson, Position(at, done, self.answers))
 
     @property
     def _skipped(self) -> set[int]:
@@ -200,20 +196,19 @@ class LessonRun:
     def resume(self, reading: LessonProgress) -> int:
         """Restore saved progress, and return the index of the step to continue with."""
         position = reading.position_in(self.lesson)
-        self.done |= position.done
         self.answers.update(position.answers)
-        begun = position.answers.keys() - position.done
+        self.done |= position.done - self._skipped
+        begun = position.answers.keys() - position.done - self._skipped
         self._unjudged |= {index for index in begun if self.lesson.steps[index].has_prediction}
         return position.at
 
     @property
     def work(self) -> ReaderWork:
         """The reader's answers and completed steps, for ``recall``."""
-        progress = LessonProgress.of(self.lesson, Position(self.index, self.done, self._choices))
+        progress = LessonProgress.of(self.lesson, Position(self.index, self.done, self.answers))
         return ReaderWork(
             done=progress.done,
             answers=progress.answers,
-            skipped=self._ids_of(self._skipped),
             unjudged=self._ids_of(self._unjudged),
         )
 
@@ -221,9 +216,6 @@ class LessonRun:
         """Add an earlier run's work. An answer that this run already has stays."""
         position = LessonProgress(done=work.done, answers=work.answers).position_in(self.lesson)
         self.done |= position.done
-        for index, step in enumerate(self.lesson.steps):
-            if step.id in work.skipped:
-                self.answers.setdefault(index, None)
         for index, choice in position.answers.items():
             if self.answers.setdefault(index, choice) != choice:
                 continue
@@ -264,8 +256,8 @@ class LessonRun:
             self.done.add(self.index)
 
     def set_done(self, indexes: Iterable[int]) -> None:
-        """Count exactly these steps as done."""
-        self.done = set(indexes)
+        """Count exactly these steps as done, unless a quiz skipped them."""
+        self.done = set(indexes) - self._skipped
 
     def lose(self, reason: str) -> None:
         """Report in ``notice`` that the attempt is lost, for a reason outside the cluster."""

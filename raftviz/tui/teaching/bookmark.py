@@ -2,7 +2,7 @@
 
 The web page keeps a bookmark in each entry of the browser's history, for a reload and for Back.
 Saved progress cannot serve there. All tabs share it, and it says where a later visit begins: after
-a solved step, at the start of a finished lesson, and with the skipped questions open.
+a solved step, or at the start of a finished lesson.
 """
 
 from __future__ import annotations
@@ -89,7 +89,6 @@ def _work_to_json(work: ReaderWork) -> dict[str, Any]:
     return {
         "done": sorted(work.done),
         "answers": dict(work.answers),
-        "skipped": sorted(work.skipped),
         "unjudged": sorted(work.unjudged),
     }
 
@@ -98,7 +97,6 @@ def _work_from_json(members: Any) -> ReaderWork:
     return ReaderWork(
         done=frozenset(members["done"]),
         answers={step: int(choice) for step, choice in members["answers"].items()},
-        skipped=frozenset(members["skipped"]),
         unjudged=frozenset(members["unjudged"]),
     )
 

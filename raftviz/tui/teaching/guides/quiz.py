@@ -58,7 +58,7 @@ def _erase_answers(run: WatchedRun) -> None:
 class QuizRecord:
     """Keeps a quiz's answers in a store. The first answer is final, also if another run gave it.
 
-    The answers, and so the score, stay until the reader erases them.
+    The answers and the skipped questions, and so the score, stay until the reader erases them.
     """
 
     def __init__(self, quiz: Quiz, store: ProgressStore) -> None:
@@ -75,9 +75,9 @@ class QuizRecord:
         return left_at if requested is None else requested
 
     def recall(self, run: WatchedRun, work: ReaderWork) -> None:
-        """Add the skipped questions. Answers that the store has seen erased stay erased."""
-        is_stored = self._name in self._store.names()
-        run.recall(ReaderWork(skipped=work.skipped) if is_stored else work)
+        """Add the work if the store has none. Answers that it has seen erased stay erased."""
+        if self._name not in self._store.names():
+            run.recall(work)
 
     def save(self, run: WatchedRun, *, is_finished: bool) -> None:
         """Save the progress if it has changed."""
