@@ -27,12 +27,12 @@ class SheetView {
     const json = JSON.stringify(sheet);
     if (json === this.#shown) return; // Replacing the elements would clear the reader's selection.
     this.#shown = json;
-    const { title, step, steps, folded, premise, prompt } = sheet;
+    const { title, step, steps, folded, premise, prompt, isClosed } = sheet;
     const isOpen = ({ kind, mark }) => kind === "choice" && (mark === "open" || mark === "guessed");
     const isAsking = prompt.some(isOpen);
     const isInPoll = (block) => block.kind === "question" ? keepsPinned : isOpen(block) || (isAsking && prompt.includes(block));
     const blocks = [...premise, ...prompt].filter((block) => this.#choose || !isInPoll(block));
-    const elements = blocks.map((block) => this.#block(block, isAsking && isOpen(block)));
+    const elements = blocks.map((block) => this.#block(block, isAsking && isOpen(block) && !isClosed));
     const startsWithNarrative = keepsPinned && sheet.pinned[0]?.kind === "text";
     if (startsWithNarrative && sheet.isNarrativePast) elements[0].classList.add("past");
     const heading = SheetView.#element("h2", [title]);
@@ -41,6 +41,7 @@ class SheetView {
     earlier.append(SheetView.#element("summary", ["Earlier in this step"]), ...folded.map((block) => this.#block(block, false)));
     earlier.hidden = !folded.length;
     earlier.open = this.#step === `${step} ${title}` && this.#root.querySelector("details").open;
+    this.#root.classList.toggle("closed", Boolean(isClosed));
     this.#root.replaceChildren(heading, earlier, ...elements);
     const keys = blocks.map((block) => JSON.stringify(block));
     const added = elements.filter((_, index) => !this.#blocks.has(keys[index]));

@@ -566,7 +566,7 @@ class LessonNavigator:
         if self.run is None:
             return
         if self.revisits.is_active:
-            if self.step_index != self.run.index or not self.situation(self.run).awaits_answer:
+            if not self._shows_step_of_open_question:
                 self.state.prompt.notice = (
                     FINAL_ANSWER if self.state.lesson.is_quiz else CLOSED_QUESTION
                 )
@@ -581,6 +581,14 @@ class LessonNavigator:
         else:
             self.guide.flow.choose(self.run, choice)
             self.after_change()
+
+    @property
+    def _shows_step_of_open_question(self) -> bool:
+        """Whether the step on the screen is the present one, and still awaits its answer."""
+        run = self.run
+        return (
+            run is not None and self.step_index == run.index and self.situation(run).awaits_answer
+        )
 
     def point_at(self, choice: int) -> None:
         """Take a clicked choice. A double click or a double tap does not confirm it."""
@@ -729,9 +737,10 @@ class LessonNavigator:
         visit = self.revisits.shown
         if visit is None:
             return self._present_sheet
+        sheet = replace(visit.sheet, is_closed=not self._shows_step_of_open_question)
         if self.revisits.is_animating:
-            return replace(visit.sheet, buttons=(next_button(FINISH), BACK), is_narrative_past=True)
-        return visit.sheet
+            return replace(sheet, buttons=(next_button(FINISH), BACK), is_narrative_past=True)
+        return sheet
 
     @property
     def _present_sheet(self) -> LessonSheet:

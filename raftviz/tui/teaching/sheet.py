@@ -96,6 +96,8 @@ class LessonSheet:
     """Whether the experiment has begun, so that the narrative no longer describes the picture."""
     is_ending: bool = False
     """Whether the sheet follows the last step, as a summary or a score does."""
+    is_closed: bool = False
+    """Whether the sheet is shown again, and its choices can no longer be chosen."""
 
     @property
     def position(self) -> str:

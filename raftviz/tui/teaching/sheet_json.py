@@ -32,6 +32,7 @@ def encode_sheet(sheet: LessonSheet) -> dict[str, Any]:
         "pinned": [_block(block) for block in sheet.pinned],
         "isNarrativePast": sheet.is_narrative_past,
         "isEnding": sheet.is_ending,
+        "isClosed": sheet.is_closed,
     }
 
 
