@@ -94,8 +94,8 @@ export class Opening {
   }
 
   // Show the first scene of a link. "kept" has the stored files, and "screen" is "desktop" or "phone".
-  // "formerStep" is the id of the step to which a reload or Back returns.
-  async open(address, kept, screen, formerStep) {
+  // "place" is where a reload or Back returns to, if anywhere.
+  async open(address, kept, screen, place) {
     this.#screen = screen;
     const query = new URLSearchParams(address);
     const lesson = OTHER_CONTENT.some((name) => query.has(name)) ? null : query.get("lesson");
@@ -105,7 +105,7 @@ export class Opening {
     this.#themes = new Themes(await themes, kept.settings);
     const unsaved = lesson === TOUR ? parsed(kept.scenes) : undefined;
     const progress = unsaved ?? parsed(kept.progress)?.lessons?.[lesson];
-    const former = this.#scenes.findIndex(({ id }) => id && id === formerStep);
+    const former = this.#scenes.findIndex(({ id }) => id && id === place?.step);
     const first = former < 0 ? firstStep(this.#scenes, query, progress?.at) : former;
     at("loading").className = first < 0 ? "cluster" : film;
     if (first < 0) {
@@ -114,7 +114,7 @@ export class Opening {
     } else if (lesson === TOUR) {
       if (Array.isArray(unsaved?.done)) this.#done = new Set(unsaved.done);
       this.#takeInput();
-      this.go(first + 1);
+      this.go(place?.hasTourEnded ? this.ending : first + 1);
     } else {
       const scene = this.#scenes[first];
       const isAnswered = !query.has("class") && progress?.answers?.[scene.id] !== undefined;

@@ -63,10 +63,13 @@ function openCurrentEntry() {
 // Note the reader's place in the history, for a reload and for Back. Page._place describes it.
 function notePlace(place) {
   if (openVisit !== latestVisit) return; // The place belongs to the entry that the reader has left.
-  const isOtherContent = place && history.state && place.link !== history.state.link;
+  const isOtherContent = place && history.state?.link && place.link !== history.state.link;
   if (isOtherContent) history.pushState(place, "", place.link);
-  else history.replaceState(place, "", place?.link);
+  else history.replaceState(withToursEnding(place), "", place?.link);
 }
+
+// Add to a place whether the tour has ended. Its saved progress cannot tell, because a later visit begins anew.
+const withToursEnding = (place) => (opening.step ? { ...place, hasTourEnded: opening.step === opening.ending } : place);
 
 // Whether the reader had gone beyond a step's beginning, which is all that a lesson's film shows of it.
 function isPastFilm(place) {
@@ -169,10 +172,10 @@ function followTour() {
 }
 
 // A reload continues the tour, so the address must not lead back to the step that it opened.
-function dropStepFromAddress() {
+function noteToursPlace() {
   const query = new URLSearchParams(location.search);
   query.delete("step");
-  history.replaceState(history.state, "", `?${query}`);
+  history.replaceState(withToursEnding(history.state), "", `?${query}`);
 }
 
 function fit() {
@@ -331,7 +334,7 @@ at("skip").onclick = (event) => {
   visit(event);
 };
 // The opening comes first, because Python's files would leave it little bandwidth.
-await opening.open(isPastFilm(history.state) ? "" : address, files.texts, screenClass(), history.state?.step);
+await opening.open(isPastFilm(history.state) ? "" : address, files.texts, screenClass(), history.state);
 
 const worker = new Worker(new URL("./worker.js", import.meta.url), { type: "module" });
 const send = (typed) => ask({ typed });
@@ -345,7 +348,7 @@ if (opening.step) followTour();
 else worker.postMessage({ follow: 0 });
 opening.ontheme = () => worker.postMessage({ theme: opening.theme });
 opening.onstep = () => {
-  dropStepFromAddress();
+  noteToursPlace();
   followTour();
 };
 

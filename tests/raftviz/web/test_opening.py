@@ -187,6 +187,24 @@ def test_links_and_reloads_open_their_scene_without_python(address, tmp_path):
         page.until(f"!window.isOld && {scene(ids.index('heartbeats') + 2)}")
 
 
+def test_a_reload_keeps_the_tours_ending_but_a_new_visit_begins_anew(address, link, tmp_path):
+    with browser(tmp_path) as page:
+        page.open(address)
+        page.until(scene(1))
+        for _ in STEPS:
+            page.press("n")
+        page.until(reads("The cluster is yours"))
+        page.reload()
+        page.until(reads("The cluster is yours"))
+        link.has_python.set()
+        page.until(f"{LIVE} && {drawn('5 of 5 up')}")
+        page.reload()
+        page.until(f"{LIVE} && {reads('The cluster is yours', 'sheet')}")
+        page.new_tab()
+        page.open(f"{address}?lesson=tour")
+        page.until(scene(1))
+
+
 @pytest.mark.parametrize(
     ("start", "screen"), [(browser, "phone"), (browser, "laptop"), (firefox, "")]
 )
