@@ -32,17 +32,20 @@ from raftviz.tui.state.keys import KEYS, KEYS_BY_NAME, LESSON_KEYS, PROMPTING, o
 from raftviz.tui.widgets.invitation import LATER_OFFERS, OFFERS, sentence
 from raftviz.web.menus import (
     MORE,
+    STEPS,
     Control,
     Menus,
     button_of,
     disable_if_futile,
     key_control,
     label_of,
+    steps_menu,
 )
 from raftviz.web.quizzes import UnfinishedQuiz, random_seed, unfinished_quizzes
 
 if TYPE_CHECKING:
     from raftviz.lesson import Outline
+    from raftviz.tui.teaching.navigator import LessonNavigator
     from raftviz.tui.teaching.sheet import Block, LessonSheet
     from raftviz.web.hand_in import StoredHandIn
     from raftviz.web.search_dialog import SearchDialog
@@ -87,7 +90,7 @@ class Controls:
     def act(self, action: str, argument: str) -> None:
         """Handle a button: press a key, run a command, answer a question or open a dialog."""
         actions, lesson = self._explorer.actions, self._explorer.panels.lesson
-        if action in ("press", "run", "enter", "close"):
+        if action in ("press", "run", "enter", "step", "close"):
             self.menus.topic = None
         match action:
             case "open":
@@ -98,6 +101,10 @@ class Controls:
                 self.list_lessons()
             case "press" if argument == "glossary":
                 self._search.open()
+            case "press" if argument == STEPS and self.navigator is not None:
+                self.menus.topic = STEPS
+            case "step" if self.navigator is not None:
+                self.navigator.open_step(int(argument))
             case "press":
                 actions.press(argument)
             case "run":
@@ -121,6 +128,16 @@ class Controls:
             case "quit":
                 self._explorer.exit()
 
+    @property
+    def navigator(self) -> LessonNavigator | None:
+        """The navigator of the open lesson, quiz or homework. A walkthrough has none."""
+        lesson = self._explorer.panels.lesson
+        if lesson is None:
+            return None
+        from raftviz.tui.teaching.navigator import LessonNavigator
+
+        return lesson if isinstance(lesson, LessonNavigator) else None
+
     def _download(self, homework: StoredHandIn) -> None:
         from raftviz.tui.teaching.guides.homework import deliver, whereabouts
 
@@ -139,12 +156,9 @@ class Controls:
 
     def _choose(self, letter: str) -> None:
         """Take the choice that the reader has tapped, perhaps while Python was loading."""
-        from raftviz.tui.teaching.navigator import LessonNavigator
-
-        lesson = self._explorer.panels.lesson
-        if isinstance(lesson, LessonNavigator):
-            lesson.turn_to_prompt()
-            lesson.point_at(ascii_uppercase.index(letter))
+        if (navigator := self.navigator) is not None:
+            navigator.turn_to_prompt()
+            navigator.point_at(ascii_uppercase.index(letter))
 
     @cached_property
     def _search(self) -> SearchDialog:
@@ -235,11 +249,19 @@ class Controls:
             now |= {"keys": SPLIT_CONTROLS, "invitation": None}
         now["serverState"] = self.menus.server_state()
         now["menuNotes"] = self.menus.notes()
-        now["menu"] = self.menus.describe(in_lesson=lesson is not None)
+        now["menu"] = self._menu()
         changes = {name: value for name, value in now.items() if self._shown.get(name, ()) != value}
         if changes:
             self._shown |= changes
             self._show(json.dumps(changes))
+
+    def _menu(self) -> dict[str, object] | None:
+        if self.menus.topic != STEPS:
+            return self.menus.describe(in_lesson=self._explorer.panels.lesson is not None)
+        navigator = self.navigator
+        if navigator is None or navigator.run is None:
+            return None
+        return steps_menu(navigator.run, shown=navigator.step_index)
 
     def _homework(self) -> dict[str, object] | None:
         if self.homework is None:

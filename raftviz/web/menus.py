@@ -5,7 +5,7 @@
 
 from __future__ import annotations
 
-from typing import NamedTuple
+from typing import TYPE_CHECKING, NamedTuple
 
 from raft.core.events import Role
 from raftviz.model.active_faults.links import network_faults
@@ -36,8 +36,13 @@ from raftviz.tui.state.keys import (
 from raftviz.tui.state.screen import ScreenState
 from raftviz.tui.widgets.server import ServerPanel
 
+if TYPE_CHECKING:
+    from raftviz.lesson import LessonRun
+
 ALL_KEYS = "actions"
 """The name of the menu that has a button for each key."""
+STEPS = "steps"
+"""The name of the menu that lists a lesson's steps, and of the key that it stands for."""
 REQUESTS = ("put", "get")
 """The keys whose buttons open a menu of proposed requests, which has the key's name."""
 WITHOUT_BUTTON = (
@@ -133,7 +138,7 @@ class Menus:
         self._state = state
         self._gestures = gestures
         self.topic: Topic | str | None = None
-        """The open menu, if any. A string is ``ALL_KEYS`` or one of ``REQUESTS``."""
+        """The open menu, if any. A string is ``ALL_KEYS``, ``STEPS`` or one of ``REQUESTS``."""
         self._server = ServerPanel(state, id="server")
         self._server.lists_entries = True
 
@@ -211,6 +216,17 @@ class Menus:
             for command, remark, is_default in proposals(verb, self._state)
         ]
         return [*rows, _Row(Control("type another …", "edit", f"{verb} "))]
+
+
+def steps_menu(run: LessonRun, shown: int) -> dict[str, object]:
+    """Describe the menu ``STEPS``, in which the step with the index ``shown`` stands out."""
+    from raftviz.tui.screens.lessons import step_label, step_mark
+
+    rows = []
+    for index in range(len(run.lesson.steps)):
+        label = f"{index + 1}. {step_label(run, index)} {step_mark(run, index)}".rstrip()
+        rows.append(_Row(Control(label, "step", str(index), is_primary=index == shown)))
+    return {"title": STEPS, "tabs": [], "groups": {"": rows}}
 
 
 def _item_row(item: Item) -> _Row:

@@ -127,18 +127,21 @@ class StepsScreen(_ListScreen):
 
 
 def _step_row(run: LessonRun, index: int) -> Text:
-    """Return a step's title or, while that could answer it, its question. Done steps get a mark."""
+    return Text(f"{step_mark(run, index)} {index + 1:>2}  {step_label(run, index)}")
+
+
+def step_label(run: LessonRun, index: int) -> str:
+    """Return a step's title or, while that could answer it, its question."""
     step = run.lesson.steps[index]
     is_judged = run.is_past_question(index) and not step.has_prediction
     if step.question is None or is_judged or index in run.done:
-        label = printable(step.title)
-    else:
-        one_line = " ".join(step.question.text.replace("`", "").split())
-        label = printable(one_line, MAX_QUESTION)
-    return Text(f"{_step_mark(run, index)} {index + 1:>2}  {label}")
+        return printable(step.title)
+    one_line = " ".join(step.question.text.replace("`", "").split())
+    return printable(one_line, MAX_QUESTION)
 
 
-def _step_mark(run: LessonRun, index: int) -> str:
+def step_mark(run: LessonRun, index: int) -> str:
+    """Return the mark of a done step, or else a blank."""
     if index not in run.done:
         return " "
     if run.lesson.steps[index].question is not None and not run.has_verdict(index):

@@ -2,7 +2,6 @@
 // raftviz.web.controls describes their state.
 import { menu } from "./menu.js";
 import { search } from "./search.js";
-import { ignoreDoubleTaps } from "./taps.js";
 
 const at = (id) => document.getElementById(id);
 
@@ -28,7 +27,8 @@ function fitKeys() {
 export function controls(act, focusPicture, visit, leaveFilm) {
   const sheet = new SheetView(at("sheet"), (letter) => act("answer", letter));
   const [form, field] = [at("command"), at("command").querySelector("input")];
-  ignoreDoubleTaps();
+  // A lesson's next gets another meaning with each press, even if Python has yet to change its label.
+  ignoreDoubleTaps("#steps [name=next], #hand-in, #warning button");
   // The text log opens at its newest line, and returns there when its size changes.
   new ResizeObserver(() => (at("words").scrollTop = at("words").scrollHeight)).observe(at("words"));
 
@@ -89,8 +89,6 @@ export function controls(act, focusPicture, visit, leaveFilm) {
   }
   new ResizeObserver(() => requestAnimationFrame(fitKeys)).observe(at("touch"));
   for (const button of at("invitation").querySelectorAll("button")) button.onclick = () => act("press", button.name);
-  // The list of steps opens in the picture, so the picture must be in sight.
-  at("steps").onclick = ({ target }) => target.name === "steps" && at("sheet").classList.remove("asks-on-paper");
   at("lessons").onclick = () => act("list", "");
   at("terms").onclick = () => act("press", "glossary");
   at("suggestion").onclick = visit;

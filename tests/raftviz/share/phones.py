@@ -138,10 +138,11 @@ class Tab:
         button = f"{BUTTONS}[{choice}]"
         return bool(await self.evaluate(f"{button}?.checkVisibility() && !{button}.click()"))
 
-    async def touch(self, choice):
-        """Press and release a choice, with all the events that a pointer causes."""
+    async def touch(self, choice, at):
+        """Press and release a choice at a Unix time, with all the events that a pointer causes."""
         box = await self.evaluate(f"{BUTTONS}[{choice}].getBoundingClientRect().toJSON()")
         place = {"x": box["x"] + box["width"] / 2, "y": box["y"] + box["height"] / 2}
+        place["timestamp"] = at
         for kind in ("mousePressed", "mouseReleased"):
             await self.ask(
                 "Input.dispatchMouseEvent", type=kind, button="left", clickCount=1, **place

@@ -1,5 +1,6 @@
 """A phone shows a class readably, and follows the projector, in a real browser."""
 
+import time
 from contextlib import asynccontextmanager
 from dataclasses import replace
 
@@ -8,7 +9,7 @@ import pytest
 from tests.gallery.student import student_of
 from tests.raftviz.share.phones import BUTTONS, SIDEWAYS, UPRIGHT, classroom
 from tests.raftviz.tui.teaching.test_guidance import LESSON, QUESTION, STEP
-from tests.raftviz.web.browser import CHROMIUM
+from tests.raftviz.web.browser import CHROMIUM, DOUBLE_TAP
 
 pytestmark = [pytest.mark.thorough, pytest.mark.skipif(CHROMIUM is None, reason="needs Chromium")]
 
@@ -86,20 +87,17 @@ async def go_back_to(teacher, words):
 
 async def test_the_rest_of_a_double_tap_does_not_vote(tmp_path):
     async with at_the_vote(tmp_path) as (teacher, room, tab):
-        await tab.evaluate("globalThis.clock = performance.now(), performance.now = () => clock")
-        await tab.touch(0)
+        first = time.time()
+        await tab.touch(0, at=first)
         await tab.until_counted(0)
-        await tab.evaluate("clock += 100")
         teacher.navigator.open_step(1)
         await room.until(lambda: teacher.run.index == 1 and teacher.run.ready)
         await teacher.press("n", "n")
         await tab.until("document.querySelector('#ask h1').innerText === 'And now?' && asked")
-        await tab.evaluate("clock += 100")
-        await tab.touch(0)
+        await tab.touch(0, at=first + DOUBLE_TAP)
         assert await tab.evaluate("cast.number") == 1
 
-        await tab.evaluate("clock += 1000")
-        await tab.touch(1)
+        await tab.touch(1, at=first + 1)
         await tab.until_counted(1)
 
 

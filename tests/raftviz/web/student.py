@@ -8,7 +8,7 @@ from collections.abc import Iterator
 from contextlib import contextmanager
 from pathlib import Path
 
-from tests.raftviz.web.browser import POLL_INTERVAL, ChromiumPage, browser, drawn
+from tests.raftviz.web.browser import POLL_INTERVAL, ChromiumPage, browser
 from tests.raftviz.web.test_sheet import PHONE
 from tests.support.deadline import DEADLINE
 
@@ -75,10 +75,7 @@ class Student:
     def go_to(self, number: int) -> None:
         """Choose a step from the list of steps."""
         self.page.click("#steps [name=steps]")
-        self.page.until(drawn("Enter goes there"))
-        self.page.evaluate("terminal.focus()")
-        for key in (*str(number), "Enter"):
-            self.page.press(key)
+        self.page.click(f"#menu .rows button:nth-child({number})")
         self.await_step(number)
 
     def open_from_list(self, title: str) -> None:

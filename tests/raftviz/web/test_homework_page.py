@@ -173,5 +173,8 @@ def test_the_list_of_questions_tells_right_answers_from_wrong_ones(page, address
     student.go_to(2)
     student.confirm("ABCDE"[second.answer])
     page.click("#steps [name=steps]")
-    page.until(drawn("✓  2  "))
-    assert page.evaluate(drawn("×  1  "))
+    page.until("document.getElementById('menu').open")
+    rows = page.evaluate(
+        "[...document.querySelectorAll('#menu .rows button')].map((row) => row.innerText)"
+    )
+    assert [row.strip()[-1] for row in rows[:2]] == ["×", "✓"]

@@ -4,6 +4,7 @@ import json
 from contextlib import ExitStack
 from itertools import count
 from random import Random
+from string import ascii_uppercase
 
 import pytest
 
@@ -11,6 +12,7 @@ from raftviz.tui.recorder.frames import frame_recorder
 from raftviz.tui.screens.lessons import _step_row
 from raftviz.tui.teaching.bookmark import Bookmark
 from raftviz.tui.teaching.navigator import LessonNavigator
+from raftviz.web.menus import Control
 from raftviz.web.start import Page
 from tests.support import sample
 from tests.support.cases import slow
@@ -247,6 +249,45 @@ def test_the_core_quiz_keeps_its_score_and_its_skipped_question(tab):
     assert_reload_changes_nothing(tab)
     tab.open("?lesson=core-quiz")
     assert tab.marks[0].startswith("×"), "a new visit has the answers too"
+
+
+def test_a_skipped_question_stays_closed_at_a_new_visit_until_the_answers_are_erased(tab):
+    tab.open(QUESTION)
+    right = ascii_uppercase[tab.guide.run.step.question.answer]
+    tab.press("next", "next")
+    tab.open(QUESTION)
+    tab.act("answer", right)
+    assert "Skipped." in tab.guide.sheet.text
+    assert (tab.guide.run.answers, tab.marks[0][0]) == ({0: None}, " ")
+    tab.press("next", "again", "again")
+    tab.open(QUESTION)
+    tab.act("answer", right)
+    assert tab.marks[0][0] == "✓"
+
+
+def test_back_shows_neither_a_proof_as_playing_nor_a_closed_question_as_open(tab):
+    tab.open("?lesson=core-quiz")
+    assert not tab.shown["sheet"]["isClosed"]
+    tab.page.act("answer", "A")
+    tab._recorder.wait_until(lambda: "plays the proof" in tab.guide.sheet.text)
+    tab.press("next", "back")
+    assert tab.guide.sheet.step == 1
+    assert "plays the proof" not in tab.guide.sheet.text
+    tab.press("back")
+    assert set(tab.choices.values()) == {"open"}
+    assert tab.shown["sheet"]["isClosed"]
+
+
+def test_the_list_of_steps_is_a_menu_with_the_marks(tab):
+    tab.open("?lesson=core-quiz")
+    tab.act("answer", "B")
+    tab.press("next", "steps")
+    rows = [Control(*control) for control, _, _ in tab.shown["menu"]["groups"][""]]
+    assert len(rows) == len(tab.guide.lesson.steps)
+    assert rows[0].label.endswith("×")
+    assert [row.label[0] for row in rows if row.is_primary] == ["2"]
+    tab.act(rows[2].action, rows[2].argument)
+    assert (tab.guide.sheet.step, tab.shown["menu"]) == (3, None)
 
 
 @pytest.mark.thorough

@@ -8,7 +8,7 @@ from importlib.util import find_spec
 import pytest
 
 from raftviz import lesson
-from tests.raftviz.web.browser import CHROMIUM, ROWS, ChromiumPage, browser, drawn
+from tests.raftviz.web.browser import CHROMIUM, ROWS, ChromiumPage, browser
 from tests.raftviz.web.host import served
 
 pytestmark = [
@@ -92,9 +92,8 @@ def test_a_quiz_shows_each_question_from_its_top_and_then_the_verdict(page, addr
         assert is_in_next_frame(page, "#screen canvas") != has_own_logs
         if has_own_logs:
             page.click("#steps [name=steps]")
-            page.until(f"{drawn('Enter goes there')} && {in_sight('#screen canvas')}")
-            page.click("#leave")
-            page.until(f"!{drawn('Enter goes there')}")
+            page.until(in_sight("#menu .rows .main"))
+            page.click("#menu form button")
         answer_wrongly(page, step.question)
         if not has_own_logs:  # that proof plays several terms, which takes long
             page.until("document.querySelector('#sheet .remark code')")  # the proof has ended

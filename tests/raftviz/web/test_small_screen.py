@@ -13,6 +13,8 @@ from tests.raftviz.web.test_sheet import WHOLE_SHEET, address, in_sight, middle,
 pytestmark = test_sheet.pytestmark
 
 PHONE = 390, 720
+FINGER = 44
+"""The least height of what is to be tapped, in CSS pixels."""
 RECORD_PRESSES = """if (!window.presses) {
         document.body.addEventListener("click", ({ target }) => presses.push(target.textContent));
         addEventListener("click", () => taps++, { capture: true });
@@ -65,6 +67,39 @@ def test_a_double_tap_on_confirm_shows_the_verdict_however_fast_python_is(studen
         assert presses_of_double_tap(page, "#steps [name=next]", between) == ["confirm A"]
         page.until(in_sight("#sheet .choice.right"))
         tap(page, "#steps [name=next]")
+
+
+def test_a_double_tap_on_a_step_of_the_list_spares_the_picture(student):
+    page = student.page
+    student.open("?lesson=elections")
+    tap(page, "#steps [name=steps]")
+    row = "#menu .rows button:nth-child(2)"
+    page.until(in_sight(row))
+    assert page.evaluate(f"document.querySelector({row!r}).offsetHeight") >= FINGER
+    x, y = page.evaluate(middle(row))
+    page.evaluate("""window.presses = 0;
+        document.querySelector("#screen canvas").addEventListener("mousedown", () => presses++)""")
+    is_over_picture = f"document.elementFromPoint({x}, {y}).matches('#screen canvas')"
+    page.double_tap((x, y), is_over_picture)
+    student.await_step(2)
+    assert page.evaluate("presses") == 0
+    page.until(is_over_picture)
+    page.tap(x, y)
+    page.until("presses === 1")
+
+
+def test_a_double_tap_on_hand_in_downloads_once(student):
+    student.open(f"?homework={Assignment('week3', 2, 1, kinds=('vote',))}&student=amy")
+    assert presses_of_double_tap(student.page, "#hand-in") == ["Hand-in"]
+
+
+def test_the_choices_of_a_closed_question_are_no_buttons(student):
+    page = student.page
+    student.open("?lesson=unknown-outcome")
+    student.choose("A")
+    page.click("#steps [name=back]")
+    page.until("document.querySelector('#sheet.closed div.choice')")
+    assert not page.evaluate("Boolean(document.querySelector('#sheet button.choice'))")
 
 
 def test_a_score_is_in_sight_and_is_the_only_count(student):
