@@ -1,6 +1,7 @@
 """Each drawn arrow of a client agrees with the client's router, and none is missing."""
 
 import asyncio
+import math
 from contextlib import contextmanager
 from enum import Enum, auto
 from random import Random
@@ -211,7 +212,7 @@ def check_picture(state, size, calls, faulty_links):
         for operation in reversed(client.operations):
             latest = client.operations[-1]
             is_latest = operation is latest
-            has_ended_later = operation.returned_in > latest.returned_in > 0
+            has_ended_later = (operation.returned or 0) > (latest.returned or math.inf)
             call = calls.get(operation.id)
             if call is None or not (is_latest or has_ended_later or operation.outcome is None):
                 continue
@@ -377,6 +378,11 @@ def test_the_drawn_arrows_agree_with_the_router(seed, viewer, calls):
 @pytest.mark.parametrize("seed", [2056, 9012])
 def test_no_wire_of_a_client_hides_the_tip_of_another(seed, calls):
     assert check_random_run(seed, calls, StreamViewer, reconfigures=True)
+
+
+@pytest.mark.thorough
+def test_a_reply_that_outlasts_a_later_request_is_drawn_after_an_undo(calls):
+    assert check_random_run(1020, calls, StreamViewer)
 
 
 @pytest.mark.slow
