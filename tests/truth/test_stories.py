@@ -6,6 +6,7 @@ To try other seeds: ``python -m tests.truth.stories 1000..1299``.
 import pytest
 
 from tests.support.cases import slow, thorough
+from tests.truth.of_snapshots import SNAPSHOT
 from tests.truth.stories import told
 
 USUAL_SEEDS = [0, 7]
@@ -20,3 +21,4 @@ def test_no_claim_is_false_in_a_story(seed):
     findings = told(seed)
     assert findings.examples == {}
     assert findings.checked["committed_with"]
+    assert findings.checked[SNAPSHOT] or seed not in USUAL_SEEDS

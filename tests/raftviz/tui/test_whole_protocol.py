@@ -66,7 +66,7 @@ async def test_a_snapshot_and_a_transfer_are_in_the_servers_panel() -> None:
         await pilot.press("2")
         await show(pilot)
         text = text_of(pilot)
-        assert "snapshot     1–3" in text
+        assert "last included index 3, term 1" in text
         assert "log          4 " in text
         assert "transfer to  S3" in text
 

@@ -13,7 +13,7 @@ from raftviz.model.text.snapshots import (
     sessions_text,
     state_wordings,
 )
-from raftviz.tui.draw.canvas import Piece, Pieces, first_that_fits, width_of
+from raftviz.tui.draw.canvas import Piece, Pieces, clip, first_that_fits, width_of
 from raftviz.tui.scene.logs.bars import bar_of
 from raftviz.tui.scene.logs.machines import owners_of
 from raftviz.tui.scene.logs.snapshots import (
@@ -53,7 +53,8 @@ def contents_blocks(state: ScreenState, table: LogTable, width: int) -> Iterator
     for opening in openings:
         yield _styled(state, _flowed([*opening, *parts], width), title)
     for count in reversed(range(len(parts))):
-        yield _styled(state, _flowed([*openings[-1], *parts[:count]], width), title)
+        *lines, last = _flowed([*openings[-1], *parts[:count]], width) or [""]
+        yield _styled(state, [*lines, clip(f"{last} …", width)], title)
 
 
 def _is_state_in_bar(state: ScreenState, table: LogTable, holders: Sequence[ServerView]) -> bool:

@@ -48,7 +48,7 @@ def cites_machines(state: ScreenState) -> bool:
 
 
 def shows_machines(state: ScreenState) -> bool:
-    """Return whether the table shows the state machines, once any holds a value.
+    """Return whether the table shows the state machines, once any holds a value or a session.
 
     In a tour, the cards hold their values. Under load, they change too fast to be read. A step
     that cites them also shows that they lack what is committed, as after a restart.
@@ -59,7 +59,8 @@ def shows_machines(state: ScreenState) -> bool:
         return True
     machines = (server.machine for server in state.view.servers.values())
     return any(
-        machine.kv or machine.unknown_through or machine.not_compared for machine in machines
+        machine.kv or machine.unknown_through or machine.not_compared or machine.state.sessions
+        for machine in machines
     )
 
 

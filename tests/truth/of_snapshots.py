@@ -1,0 +1,95 @@
+"""Compares each snapshot on the screen with the one that the server's core holds (Figure 12)."""
+
+from functools import lru_cache
+
+from raft.core.messages import InstallSnapshot
+from raft.machine.batch import EntryMachine
+from raft.machine.kv import KeyValue
+from raft.machine.sessions import Sessions
+from raftviz.model.snapshots import snapshot_in, snapshot_of
+
+SNAPSHOT = "snapshot"
+"""The name under which the comparisons are counted."""
+ENDS = "index", "term"
+
+
+def comparisons(real, view):
+    """Yield the name, the shown parts and the real parts of each snapshot, stored or in flight.
+
+    In a correct cluster without load, the screen must know every part. Else it may know only where
+    the snapshot ends.
+    """
+    may_omit = view.load or view.broken or view.verdicts
+    for name, shown, own in _pairs(real, view):
+        shown_parts, own_parts = _shown_parts(shown), _real_parts(own)
+        if may_omit and shown is not None and shown.state is None:
+            shown_parts, own_parts = _only_ends(shown_parts), _only_ends(own_parts)
+        yield name, shown_parts, own_parts
+
+
+def _pairs(real, view):
+    own_by_end = {}
+    for server in view.servers.values():
+        machine = real.machines.get(server.id)
+        if machine is None or machine.core is None:
+            continue
+        own = machine.core.snapshot
+        if own is not None:
+            own_by_end.setdefault((own.index, own.term), own)
+        # A dead server's disk may have been wiped since.
+        if server.log.snapshot is not None or (own is not None and machine.alive):
+            yield f"S{server.id}'s snapshot", snapshot_of(server, view), own
+    for flight in view.flights.values():
+        request = flight.message
+        if isinstance(request, InstallSnapshot):
+            own = own_by_end.get((request.last_index, request.last_term))
+            if own is not None:
+                yield f"the snapshot for S{request.dst}", snapshot_in(request, view), own
+
+
+def _only_ends(parts):
+    return {name: parts.get(name) for name in ENDS}
+
+
+def _shown_parts(snapshot):
+    if snapshot is None:
+        return {}
+    return {
+        "index": snapshot.last_index,
+        "term": snapshot.last_term,
+        "state": snapshot.state,
+        "configuration": _members(snapshot.configuration),
+        "sessions": snapshot.sessions,
+    }
+
+
+def _real_parts(snapshot):
+    if snapshot is None:
+        return {}
+    state, serials = _decoded(bytes(snapshot.data))
+    sessions = {session: max(saved, default=0) for session, saved in serials.items()}
+    return {
+        "index": snapshot.index,
+        "term": snapshot.term,
+        "state": state,
+        "configuration": _members(snapshot.configuration),
+        "sessions": sessions,
+    }
+
+
+def _members(configuration):
+    if configuration is None or not configuration.voters:
+        return None
+    return configuration.voters, configuration.outgoing, configuration.learners
+
+
+@lru_cache(maxsize=16)
+def _decoded(data):
+    """Return the pairs in a snapshot's bytes, and the serial numbers that each session saved."""
+    store = KeyValue()
+    sessions = Sessions(store)
+    EntryMachine(sessions).restore(data)
+    saved = {
+        state.session: [kept.sequence for kept in state.answers] for state in sessions._states()
+    }
+    return dict(store.values), saved
