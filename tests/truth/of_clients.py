@@ -128,7 +128,7 @@ def is_a_read(real, operation):
 @claim("it repeats serial number {count}(?:, so the write takes effect at most once)?")
 def repeats_serial_number(real, count):
     commands = (command for each in _requests(real) for command in _commands_in(each.frame))
-    return _has_repeated(map(_serial_of, commands_in(entry)), count)
+    return _has_repeated(map(_serial_of, commands), count)
 
 
 def _has_repeated(serials, number):
