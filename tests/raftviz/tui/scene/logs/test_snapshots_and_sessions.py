@@ -15,7 +15,7 @@ from raftviz.export.figure.content import figure_of_cluster
 from raftviz.export.figure.drawing import figure_svg
 from raftviz.model.events import Verdict
 from raftviz.model.key_value import KnownMachine
-from raftviz.model.screen_parts import ScreenPart
+from raftviz.model.screen_parts import LogMark, ScreenPart
 from raftviz.model.snapshots import SnapshotContents, snapshot_of
 from raftviz.model.storage.prefix import CompactedPrefix
 from raftviz.model.text.logs import log_table
@@ -102,6 +102,13 @@ def test_the_details_the_text_and_a_slide_list_the_whole_snapshot():
     for text in details(state, 1), leader[headings.index("snapshot")], words(figure_svg(figure)):
         assert all(part in text for part in ("1–5", "x=3 y=2", *CONTENTS)), text
     assert follower[headings.index("index 4")] == "term 1, y=2, serial #1"
+
+
+def test_the_states_that_a_step_cites_come_before_a_snapshots_contents():
+    state = after(COMPACTED)
+    assert "state x=3" not in picture(state, 26, 9, is_main=False)
+    present(state, marks=frozenset({LogMark.STATE}))
+    assert "state x=3" in picture(state, 26, 9, is_main=False)
 
 
 def test_an_open_question_gets_only_the_indexes_of_a_snapshot():
