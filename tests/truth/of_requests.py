@@ -116,11 +116,7 @@ def _holds(entry, name):
 
 
 def is_committed(real, name):
-    return any(
-        _holds(entry := machine.memory.entry(index), name) and entry.term == term
-        for index, term in real.committed.items()
-        for machine in real
-    )
+    return any(_holds(real.entries_held.get(place), name) for place in real.committed.items())
 
 
 def _has_deleted(machine, name):

@@ -131,8 +131,6 @@ class Machine:
         """The entries that the latest truncation at each index deleted."""
         self.terms_held = {}
         """The term of each entry that the log has held, by index. Compaction removes none."""
-        self.entries_held = {}
-        """Each entry that the log has ever held, by its index and term."""
         self.earlier_deadline = 0.0
         """The timer's deadline before it was last reset."""
         self.appended_from = 0
@@ -142,7 +140,7 @@ class Machine:
         self._files = self._reading = None
         _spy(self.disk, "cut_power", lambda *fates: setattr(self, "lost_power", True))
 
-    def observe(self, now, committed):
+    def observe(self, now, committed, entries_held):
         self.alive = self.disk.user is not None
         has_started = self.alive and self.disk.user is not self.process
         if has_started:
@@ -167,7 +165,7 @@ class Machine:
         if self.core.deadline != self.standing.deadline:
             self.earlier_deadline = self.standing.deadline
         self.standing = Standing(now, self.role, self.term, self.core.deadline)
-        self._observe_log(committed)
+        self._observe_log(committed, entries_held)
         self._observe_pause(now)
         if has_started and self.starts > 1:
             self.started_from_disk = self.memory == self.read_disk()
@@ -185,7 +183,7 @@ class Machine:
         elif state != self._state_in_pause:
             self.has_acted_in_pause = True
 
-    def _observe_log(self, committed):
+    def _observe_log(self, committed, entries_held):
         log, old = self.core.log, self.memory
         self.memory = new = Persistent(
             self.term, self.core.voted_for, log.prev_index, tuple(log._entries)
@@ -207,7 +205,7 @@ class Machine:
             self.committed_before_append = len(committed)
         for index, entry in numbered:
             self.terms_held[index] = entry.term
-            self.entries_held[index, entry.term] = entry
+            entries_held[index, entry.term] = entry
 
     @property
     def is_syncing(self):
@@ -320,6 +318,8 @@ class Reality:
         self.calls = {}
         self.committed = {}
         """The term of the first entry that some core has committed, by index."""
+        self.entries_held = {}
+        """Each entry that any log has held, by its index and term. It may be long gone."""
         self.commits = {}
         """Each server's first ``Commit`` of an entry, by (server, index, term)."""
         self.has_broken_a_rule = False
@@ -380,7 +380,7 @@ class Reality:
             for server in self.fabric.servers
         }
         for machine in self:
-            machine.observe(self.now, self.committed)
+            machine.observe(self.now, self.committed, self.entries_held)
             if machine.leads:
                 self.winners.setdefault(machine.term, set()).add(machine.id)
             self._observe_committed(machine)
@@ -437,11 +437,6 @@ class Reality:
         for index, term, _, in_term in self.commits.values():
             if in_term < leader.term and not self.holds(leader.memory, index, term):
                 self.incomplete_leaders.add((leader.id, leader.term, index, term))
-
-    @property
-    def entries_held(self):
-        """Each entry that any log has held, even if it is compacted, by its index and term."""
-        return {place: entry for machine in self for place, entry in machine.entries_held.items()}
 
     def is_committed(self, index, term):
         return any((server, index, term) in self.commits for server in self.machines) or (
