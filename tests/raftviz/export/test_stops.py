@@ -105,17 +105,18 @@ def test_the_caption_of_an_action_is_about_that_action(shots, commands, caption)
 @pytest.mark.parametrize(
     ("commands", "title", "outcome"),
     [
-        (["remove 2", "advance 1s"], "S4 commits index 2", "S2 has left the cluster"),
-        (["thaw", "remove 2", "wait 100ms"], "S4 commits index 2", "S2 has left the cluster"),
+        (["remove 2", "advance 1s"], "S2 is removed", "S2 has left the cluster"),
+        (["thaw", "remove 2", "wait 100ms"], "S2 is removed", "S2 has left the cluster"),
         (["add 6", "advance 1s"], "S4 commits index 3", "S6 is a voter now."),
         (["kill 1 2 3", "add 6", "advance 5100ms"], "S4 cannot commit", "not known whether S6"),
+        (["thaw", "remove 4 by force", "wait 100ms"], "S4 is removed", "S4 has left the cluster"),
         (
-            ["thaw", "remove 4 by force", "wait 100ms"],
-            "The outcome of remove 4 by force",
-            "S4 has left the cluster",
+            ["thaw", "kill 1 2 3", "remove 5 by force", "wait 100ms"],
+            "The outcome of remove 5 by force",
+            "not known whether S5",
         ),
     ],
-    ids=["left", "while time runs", "joined", "timed out", "between stops"],
+    ids=["left", "while time runs", "joined", "timed out", "leader left", "between stops"],
 )
 def test_one_page_has_the_outcome_of_a_membership_change(shots, commands, title, outcome):
     save_session(*ELECTION, *commands)
