@@ -136,7 +136,7 @@ def test_one_page_has_the_outcome_of_a_membership_change(shots, commands, title,
 def test_with_stops_an_old_reply_is_not_drawn(shots, monkeypatch, options, is_drawn):
     wires = []
     monkeypatch.setattr(
-        paint, "draw_client_wire", lambda canvas, frame, wire, route: wires.append(wire)
+        paint, "_draw_client_wire", lambda canvas, wire, route, palette: wires.append(wire)
     )
     save_session(*ELECTION, "put x 1", "advance 200ms", "kill 2")
     assert raftviz("export", "a.txt", "--to", "pdf", *shlex.split(options)).exit_code == 0
