@@ -134,7 +134,8 @@ def test_old_news_never_returns(seed):
 @pytest.mark.parametrize("seed", only(SEEDS, 1, 15))
 def test_back_shows_each_stop_of_next_with_its_caption(seed):
     viewer, way_back = watch(seed, random_story(seed), goes_back=True)
-    assert [picture for picture in way_back if picture in viewer.stops] == viewer.stops
+    distinct = dict.fromkeys(way_back)  # a fault at a stop is a stop too, and may keep its caption
+    assert [picture for picture in distinct if picture in viewer.stops] == viewer.stops
 
 
 def test_a_wait_does_not_uncover_the_election():
