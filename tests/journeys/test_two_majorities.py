@@ -86,6 +86,7 @@ def test_each_phase_of_figure_11_shows_who_counts(size):
         assert "S1 committed C_new" in audience.picture.text
         assert group(audience, C_NEW) == ("3✓ 4✓ 5", "majority")
         assert faces_of(audience.state.view, ())[0].status is CardStatus.STEPPED_DOWN
+        assert audience.picture.shows("stepped down: S1 not in C_new|C_new, so it stepped down")
 
         give(audience, "timeout 3", "advance 50ms", "remove 1", "remove 2", "advance 100ms")
         assert configurations(audience) == [None] * 3, "the change is over"
@@ -99,6 +100,8 @@ def test_an_election_shows_the_missing_majority_and_then_the_win(size):
         give(audience, *LEARNERS, "partition 2 3 | 1 4 5", "members 1 2 3 4 5 by force")
         give(audience, "advance 20ms", "timeout 4", "advance 20ms")
         assert "S4 counts votes" in audience.picture.text
+        if size == SMALL:
+            assert "higher term 2 deposed S1" in audience.picture.text
         assert group(audience, "old") == ("1✓ 2 3", "no majority")
         assert group(audience, "new") == ("1✓ 2 3 4✓ 5✓", "majority")
 

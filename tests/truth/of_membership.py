@@ -141,7 +141,9 @@ def _draws(count, server, lines):
         verdict = "majority" if is_majority([(have, total)]) else "no majority"
         if (group["servers"].split(), group["verdict"]) != (names, f"{have} of {total}: {verdict}"):
             return False
-    return ("not counted" in lines) == (server.id not in count.voters)
+    reason = "not counted" if server.leads else "so it stepped down"
+    is_outside = server.id not in count.voters
+    return (reason in lines) if is_outside else len(drawn) == len(lines.split(" | "))
 
 
 @claim(f"{{server}} counts (?:pre-)?votes for term {{term}}{GROUPS}")

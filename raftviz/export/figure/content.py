@@ -18,7 +18,13 @@ from raftviz.model.server.log import LogView
 from raftviz.model.server_view import ServerView
 from raftviz.model.sessions import newest_session, servers_by_serial
 from raftviz.model.snapshots import snapshot_of
-from raftviz.model.text.snapshots import metadata_texts, serial_text, snapshot_names, state_wordings
+from raftviz.model.text.snapshots import (
+    metadata_texts,
+    serial_text,
+    session_name,
+    snapshot_names,
+    state_wordings,
+)
 from raftviz.model.view import ClusterView
 from raftviz.script.example import NO_EXAMPLE, Example
 from raftviz.script.subject import NO_SUBJECT, Subject
@@ -247,7 +253,7 @@ class _ClusterFigure:
             f"{serial_text(serial)} on {self._names(server.id for server in servers)}"
             for serial, servers in servers_by_serial(session, self._view).items()
         ]
-        return f"session {session}: executed {' · '.join(executed)}" if executed else ""
+        return f"{session_name(session)}: executed {' · '.join(executed)}" if executed else ""
 
     def _names(self, servers: Iterable[ServerId]) -> str:
         return ", ".join(map(self._label, servers))

@@ -4,9 +4,10 @@ from __future__ import annotations
 
 from dataclasses import dataclass, field
 
-from raft.core.events import EntriesTruncated, TermChanged
+from raft.core.events import EntriesTruncated, SnapshotInstalled, TermChanged
 from raft.core.messages import Entry, ServerId
 from raftviz.model import events as ev
+from raftviz.model.server_view import ServerView
 from raftviz.model.view import ClusterView
 
 NEXT_ACTION = (
@@ -23,7 +24,7 @@ NEXT_ACTION = (
 
 @dataclass(slots=True)
 class Overwrites:
-    """The entries that each server deleted last (§5.3), by their indexes.
+    """The entries that each server deleted last (§5.3, §7), by their indexes.
 
     They are kept until the next request, crash, start, pause or change of a link, or until the
     server enters another term.
@@ -39,7 +40,25 @@ class Overwrites:
         elif isinstance(what, TermChanged):
             self.deleted.pop(event.source, None)
         elif isinstance(what, EntriesTruncated) and event.source in view.servers:
+            self._record(view.servers[event.source], what.from_index)
+        elif isinstance(what, SnapshotInstalled) and event.source in view.servers:
             server = view.servers[event.source]
-            first = max(what.from_index, server.log.first_index)
-            entries = server.log.entries[first - server.log.first_index :]
-            self.deleted[server.id] = dict(enumerate(entries, start=first))
+            if (conflict := _first_conflict(server, what, view)) is not None:
+                self._record(server, conflict)
+
+    def _record(self, server: ServerView, from_index: int) -> None:
+        first = max(from_index, server.log.first_index)
+        entries = server.log.entries[first - server.log.first_index :]
+        self.deleted[server.id] = dict(enumerate(entries, start=first))
+
+
+def _first_conflict(server: ServerView, what: SnapshotInstalled, view: ClusterView) -> int | None:
+    """Return the first index at which a server's entry is known to differ from a snapshot's."""
+    logs = (other.log for other in view.servers.values())
+    source = next((log for log in logs if log.snapshot == (what.index, what.term)), None)
+    if source is None or what.retained:
+        return None
+    for index in range(server.log.first_index, min(server.log.last_index, what.index) + 1):
+        if source.known_entry(index) not in (None, server.log.entry(index)):
+            return index
+    return None

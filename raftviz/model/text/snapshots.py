@@ -52,14 +52,31 @@ def executed_text(serial: int) -> str:
     return f"executed {serial_text(serial)}"
 
 
+def session_name(session: int) -> str:
+    """Return ``session id 2``. A bare number would read as a count."""
+    return f"session id {session}"
+
+
 def sessions_text(sessions: Mapping[int, int] | None) -> str:
-    """Return ``session 2: executed #3`` for each session, or their number; empty without any."""
+    """Return ``session id 2: executed #3`` for each session, or their number; empty without any."""
     if not sessions:
         return ""
     if len(sessions) > MAX_SESSIONS:
         return f"{len(sessions)} sessions"
-    listed = sorted(sessions.items())
-    return ", ".join(f"session {session}: {executed_text(serial)}" for session, serial in listed)
+    return ", ".join(
+        f"{session_name(session)}: {executed_text(serial)}"
+        for session, serial in sorted(sessions.items())
+    )
+
+
+def brief_sessions_text(sessions: Mapping[int, int] | None) -> str:
+    """Return ``session at #3`` for a single session, or else their number; empty without any."""
+    if not sessions:
+        return ""
+    if len(sessions) > 1:
+        return f"{len(sessions)} sessions"
+    (serial,) = sessions.values()
+    return f"session at {serial_text(serial)}" if serial else "1 session"
 
 
 def last_included_text(snapshot: SnapshotContents) -> str:

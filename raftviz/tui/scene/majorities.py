@@ -36,17 +36,21 @@ class Majorities(NamedTuple):
 
     @property
     def exclusions(self) -> tuple[str, ...]:
-        """Ways to say that the server does not count itself, longest first; none if it does."""
+        """Ways to say that the server has no vote, longest first; none if it has one."""
         if self.server.id in self.tally.voters:
             return ()
         name = f"S{self.server.id}"
         reasons = f"{name} is not in {C_NEW}", f"{name} not in {C_NEW}"
         if self.server.id in self.server.configuration.learners:
             reasons = f"{name} has no vote in {C_NEW}", f"{name} has no vote"
-        wordings = tuple(f"{reason}: not counted" for reason in reasons)
-        if has_stepped_down(self.server):
-            return f"{wordings[0]}, stepped down", *wordings
-        return wordings
+        if not has_stepped_down(self.server):
+            return tuple(f"{reason}: not counted" for reason in reasons)
+        in_full, in_brief = reasons
+        return (
+            f"{in_full}, so it stepped down",
+            f"stepped down: {in_brief}",
+            f"stepped down: {in_brief.removeprefix(f'{name} ')}",
+        )
 
     @property
     def text(self) -> str:

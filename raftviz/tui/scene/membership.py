@@ -83,6 +83,11 @@ def is_member(server: ServerId, configuration: ConfigurationChanged) -> bool:
     return server in (*configuration.voters, *configuration.outgoing, *configuration.learners)
 
 
+def is_deposed(server: ServerView) -> bool:
+    """Return whether a server's current term ended its leadership, and has no known leader yet."""
+    return server.deposed_by == server.term and server.leader is None
+
+
 def has_stepped_down(server: ServerView) -> bool:
     """Return whether a follower's last act as leader was to commit without having a vote (§6)."""
     return server.role is Role.FOLLOWER and server.has_committed_own_removal

@@ -28,19 +28,28 @@ def draw_two_rows(card: Canvas, face: Face, palette: Palette) -> Timer:
     if face.value:
         card.spans(value_x, 0, parts.value_and_term(face, styles, palette, right - value_x))
     else:
+        if face.tally and _shows_note(face):
+            name_end = card.text(value_x, 0, _votes_received(face), styles.role)
         term = fit_or_clip((f" {form}" for form in face.terms), right - name_end)
         card.text(right - len(term), 0, term, styles.term)
 
     lower_term = parts.term_after_role(face, right - value_x)
     width = card.width - len(lower_term)
     second_row = _role_or_tally(face, styles, width)
-    if (face.faults or face.configuration) and not face.tally:
+    if _shows_note(face):
         second_row = _sign_and_note(face, styles, palette, width)
     role_end = card.spans(0, 1, [*second_row, (lower_term, styles.term)])
     gauge = Region(max(role_end, right - _GAUGE_WIDTH), 1, _GAUGE_WIDTH, height=1)
     if face.is_paused:
         card.text(gauge.x, gauge.y, PAUSE_MARK, palette.warn_bold)
     return Timer(gauge, parts.GAUGE, on=styles.fill)
+
+
+def _shows_note(face: Face) -> bool:
+    """Return whether a note takes the second row. Joint votes then move to the first."""
+    if face.tally:
+        return bool(face.configuration) and len(face.tally) > 1
+    return bool(face.faults or face.configuration)
 
 
 def _sign_and_note(face: Face, styles: CardStyles, palette: Palette, card_width: int) -> Pieces:
@@ -105,8 +114,13 @@ def _one_row_details(face: Face, styles: CardStyles) -> list[Pieces]:
     if not face.tally:
         return [[term], [(face.doubt, styles.term)]]
     votes_of_needed = f" {parts.fractions(face.tally)}", styles.role
-    votes = "●" + "+".join(str(count.have) for count in face.tally), styles.role
+    votes = _votes_received(face), styles.role
     return [[term, votes_of_needed], [term, votes], [votes_of_needed], [votes], []]
+
+
+def _votes_received(face: Face) -> str:
+    """Return ``●2``, or ``●1+3`` for the old and the new voters."""
+    return "●" + "+".join(str(count.have) for count in face.tally)
 
 
 def _clear(card: Canvas, styles: CardStyles) -> None:

@@ -194,7 +194,9 @@ def _draw_top_note(card: Canvas, face: Face, styles: CardStyles, palette: Palett
     if not note:
         _draw_pid(card, face, palette)
         return
-    if face.status.body in (Body.SOLID, Body.TINTED) and not face.is_subject:
+    is_filled = face.status.body in (Body.SOLID, Body.TINTED) and not face.is_subject
+    keeps_edge = palette.ascii and bool(face.configuration)  # or all cards would lose their tops
+    if is_filled and not keeps_edge:
         # This edge is half a row high, but text fills a whole row. So the edge rises to meet it.
         raised_edge = ("▐", styles.edge), (" " * inner_width, styles.name), ("▌", styles.edge)
         card.spans(0, 0, raised_edge)

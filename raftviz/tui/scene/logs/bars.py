@@ -33,7 +33,8 @@ class Bar(NamedTuple):
     width: int
     text: BarText
     has_second_line: bool
-    touches: bool
+    has_edges: bool
+    """Whether characters mark its ends, as beside touching cells, and in ASCII."""
     is_synced: bool
 
 
@@ -50,7 +51,9 @@ def bar_of(state: ScreenState, table: LogTable, server: ServerView) -> Bar | Non
     may_go_below = _has_line_below(table)
     text = _text(state, server, room, beside=not table.form.has_command_below, below=may_go_below)
     has_second_line = text.is_below or (table.is_stacked and may_go_below)
-    return Bar(covered[0], width, text, has_second_line, touches, is_synced)
+    first_line = text.name if has_second_line else f"{text.name} {text.detail}".rstrip()
+    has_ascii_edges = state.palette.ascii and width_of(first_line) + ENDS <= width
+    return Bar(covered[0], width, text, has_second_line, touches or has_ascii_edges, is_synced)
 
 
 def _has_line_below(table: LogTable) -> bool:

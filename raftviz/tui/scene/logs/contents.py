@@ -8,6 +8,7 @@ from raftviz.model.screen_parts import ScreenPart
 from raftviz.model.server_view import ServerView
 from raftviz.model.snapshots import SnapshotContents, snapshot_of
 from raftviz.model.text.snapshots import (
+    brief_sessions_text,
     configuration_wordings,
     last_included_text,
     sessions_text,
@@ -15,6 +16,7 @@ from raftviz.model.text.snapshots import (
 )
 from raftviz.tui.draw.canvas import Piece, Pieces, clip, first_that_fits, width_of
 from raftviz.tui.scene.logs.bars import bar_of
+from raftviz.tui.scene.logs.labels import ranges
 from raftviz.tui.scene.logs.machines import owners_of
 from raftviz.tui.scene.logs.snapshots import (
     GREY_TERM,
@@ -42,19 +44,25 @@ def contents_blocks(state: ScreenState, table: LogTable, width: int) -> Iterator
     if _is_state_in_bar(state, table, holders):
         snapshot = snapshot._replace(state=None)
     owners = owners_of(state, holders)
-    parts = _parts(snapshot, width)
     title = f"snapshot on {owners}"
-    last_included = last_included_text(snapshot)
     position = f"index {snapshot.last_index}, term {snapshot.last_term}"
-    openings = (
-        [title, first_that_fits([last_included, f"last {position}", position], width)],
-        [first_that_fits([f"snapshot to {position}", f"snap to {position}", position], width)],
-    )
-    for opening in openings:
-        yield _styled(state, _flowed([*opening, *parts], width), title)
-    for count in reversed(range(len(parts))):
-        *lines, last = _flowed([*openings[-1], *parts[:count]], width) or [""]
-        yield _styled(state, [*lines, clip(f"{last} …", width)], title)
+    last_included = [last_included_text(snapshot), f"last {position}", position]
+    shortest = f"snap on {owners}: index {snapshot.last_index}, t{snapshot.last_term}"
+    openings = [f"{title}: {position}", f"snap on {owners}: {position}", shortest, position]
+    opening = first_that_fits(openings, width)
+    parts = _parts(snapshot, width)
+    brief_parts = _brief_parts(snapshot, width)
+    blocks = [
+        [title, first_that_fits(last_included, width), *parts],
+        [opening, *parts],
+        [opening, *brief_parts],
+        [first_that_fits([shortest, position], width), *brief_parts],
+    ]
+    for texts in blocks:
+        yield _styled(state, _flowed(texts, width), title)
+    for count in reversed(range(len(brief_parts))):
+        *lines, last = _flowed([opening, *brief_parts[:count]], width) or [""]
+        yield _styled(state, [*lines, clip(f"{last}{_SEPARATOR}…", width)], title)
 
 
 def _is_state_in_bar(state: ScreenState, table: LogTable, holders: Sequence[ServerView]) -> bool:
@@ -64,9 +72,27 @@ def _is_state_in_bar(state: ScreenState, table: LogTable, holders: Sequence[Serv
 
 def _parts(snapshot: SnapshotContents, width: int) -> list[str]:
     """Return the state, the configuration and the sessions, as far as they are known and fit."""
-    states = (_STATE_LABEL + wording for wording in state_wordings(snapshot.state))
-    wordings = states, configuration_wordings(snapshot), [sessions_text(snapshot.sessions)]
-    return [text for forms in wordings if (text := first_that_fits(forms, width))]
+    sessions = sessions_text(snapshot.sessions), brief_sessions_text(snapshot.sessions)
+    return _fitting([_states(snapshot), configuration_wordings(snapshot), sessions], width)
+
+
+def _brief_parts(snapshot: SnapshotContents, width: int) -> list[str]:
+    """Return the same parts with the voters as ranges, and without the sessions' ids."""
+    configurations = configuration_wordings(snapshot)
+    known = snapshot.configuration
+    if known is not None and not (known.outgoing or known.learners):
+        configurations = ["voters S" + ranges(known.voters, shortest=2).replace(" ", ",")]
+    sessions = [brief_sessions_text(snapshot.sessions)]
+    return _fitting([_states(snapshot), configurations[-1:], sessions], width)
+
+
+def _states(snapshot: SnapshotContents) -> list[str]:
+    return [_STATE_LABEL + wording for wording in state_wordings(snapshot.state)]
+
+
+def _fitting(parts: Sequence[Sequence[str]], width: int) -> list[str]:
+    """Return the first wording of each part that has one that fits."""
+    return [text for wordings in parts if (text := first_that_fits(wordings, width))]
 
 
 def _flowed(texts: Sequence[str], width: int) -> list[str]:

@@ -11,6 +11,7 @@ from collections.abc import Iterable, Iterator, Sequence
 from typing import NamedTuple
 
 from raft.core.messages import ServerId
+from raftviz.model.server_view import ServerView
 from raftviz.model.tally import Half, Tally
 from raftviz.tui.draw.canvas import Canvas, Piece, Pieces, first_that_fits, width_of_pieces
 from raftviz.tui.draw.theme import Palette
@@ -111,6 +112,16 @@ def voter_change_forms(state: ScreenState) -> list[Pieces]:
         line = "  ".join(f"{name}{sign}{voters}" for name, voters in texts)
         forms.append([(line, state.palette.text)])
     return forms
+
+
+def deposition_forms(server: ServerView, palette: Palette) -> list[Pieces]:
+    """Return ways to say why a deposed server no longer leads."""
+    name = f"S{server.id}"
+    wordings = (
+        f"{name} stepped down when it saw the higher term {server.term}",
+        f"higher term {server.term} deposed {name}",
+    )
+    return [[(text, palette.text)] for text in wordings]
 
 
 def draw_majorities(canvas: Canvas, state: ScreenState, top: int) -> None:

@@ -2,11 +2,14 @@
 
 from __future__ import annotations
 
+from raft.wire.frames import SkipReason
 from raftviz.model.key_value import session_commands_of
+from raftviz.model.screen_parts import ScreenPart
 from raftviz.model.sessions import newest_session, servers_by_serial
-from raftviz.model.text.snapshots import executed_text, serial_text
+from raftviz.model.text.snapshots import executed_text, serial_text, session_name
 from raftviz.tui.draw.canvas import Piece, Pieces
-from raftviz.tui.scene.logs.machines import owners_of
+from raftviz.tui.scene.logs.labels import SKIPPED
+from raftviz.tui.scene.logs.machines import owners_of, shows_machines
 from raftviz.tui.scene.logs.table import LogTable
 from raftviz.tui.state.screen import ScreenState
 
@@ -31,8 +34,27 @@ def executed_forms(state: ScreenState, table: LogTable) -> list[Pieces]:
     whole = list(furthest)
     for serial in earlier:
         whole += [(" · ", palette.dim), (serial_text(serial), palette.text), where(serial)]
-    title = f"session {session}: ", palette.dim
+    title = f"{session_name(session)}: ", palette.dim
     return [[title, *whole], whole, [title, *furthest], furthest]
+
+
+def duplicate_forms(state: ScreenState, table: LogTable) -> list[Pieces]:
+    """Return ways to explain the skipped entries in view, if all are duplicates of one command."""
+    skips = {
+        (skip.session, skip.serial, skip.reason)
+        for server in state.view.servers.values()
+        for skip in server.machine.skips
+        if table.column(skip.index) is not None and server.log.has(skip.index)
+    }
+    is_withheld = not state.lesson.hidden.isdisjoint((ScreenPart.REMARKS, ScreenPart.TERMS))
+    if len(skips) != 1 or is_withheld or not shows_machines(state):
+        return []
+    ((_, serial, reason),) = skips
+    if reason is not SkipReason.DUPLICATE:
+        return []
+    number = serial_text(serial)
+    reasons = f"{number} was already executed", f"{number} is a duplicate", "a duplicate"
+    return [[(f"{SKIPPED}: {text}", state.palette.dim)] for text in reasons]
 
 
 def batch_forms(state: ScreenState, table: LogTable) -> list[Pieces]:

@@ -5,12 +5,13 @@ from dataclasses import replace
 import pytest
 from textual.geometry import Region
 
-from raft.core.events import Role
+from raft.core.events import LeaderChanged, Role, RoleChanged, RoleReason
 from raft.core.messages import InstallSnapshot, LogBehind
 from raftviz.model import events as ev
 from raftviz.model.faults import DiskChanged
 from raftviz.tui.draw.canvas import Canvas
 from raftviz.tui.draw.theme import DARK, Palette
+from raftviz.tui.output.ascii import to_ascii
 from raftviz.tui.scene.cards.deck import draw_card, draw_timer
 from raftviz.tui.scene.cards.face import face_of
 from raftviz.tui.scene.cards.parts import bar, card_styles
@@ -139,7 +140,47 @@ def test_a_card_names_the_state_of_its_server(fields, text):
 def test_a_server_that_has_not_heard_of_its_removal_is_marked():
     view = cluster()
     view.servers[1].configuration = members([1, 3, 4, 5], index=3)
+    assert "removed" not in card(view, 2), "the change may still be overwritten"
+    view.servers[1].commit_index = 3
     assert ["removed" in card(view, server) for server in (1, 2, 3)] == [False, True, False]
+
+
+@pytest.mark.parametrize("learners", [(), (2,)])
+def test_a_server_without_a_vote_has_a_timer_only_until_that_is_committed(learners):
+    view = cluster()
+    server = view.servers[2]
+    server.configuration = members([1, 3, 4, 5], learners=learners, index=3)
+    assert face_of(server, view).has_timer
+    server.commit_index = 3
+    assert not face_of(server, view).has_timer
+
+
+def test_a_deposed_leader_is_marked_only_during_a_change_and_until_it_has_a_successor():
+    view = cluster()
+    server = view.servers[1]
+    server.apply(LeaderChanged(2, None))
+    server.apply(RoleChanged(Role.FOLLOWER, 2, RoleReason.HIGHER_TERM))
+    assert "follower" in card(view, 1)
+    server.configuration = members([3, 4, 5], outgoing=range(1, 6), index=3)
+    assert "deposed" in card(view, 1)
+    server.apply(LeaderChanged(2, 3))
+    assert "follower" in card(view, 1)
+
+
+def test_a_joint_candidate_of_two_rows_shows_its_votes_and_its_configuration():
+    view = cluster()
+    view.servers[4].configuration = members(range(1, 6), outgoing=(1, 2, 3), index=3)
+    campaign(view.servers[4], [3, 4, 5])
+    upper, lower = card(view, 4, size=(13, 2)).splitlines()
+    assert upper.split() == ["S4", "●1+3", "t1"]
+    assert "◇ C_old,new" in lower
+
+
+def test_a_card_keeps_its_top_edge_beside_its_configuration_in_ascii():
+    view = cluster()
+    view.servers[1].configuration = members([3, 4, 5], outgoing=range(1, 6), index=3)
+    top, *_ = card(view, 3, size=(15, 5), palette=replace(PALETTE, ascii=True)).splitlines()
+    assert to_ascii(top) == "------- C_old -"
 
 
 def test_a_snapshot_shows_its_progress_until_it_is_installed_or_lost():

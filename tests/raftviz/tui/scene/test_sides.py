@@ -41,6 +41,16 @@ def test_a_joint_configuration_needs_both_majorities():
         "no majority 1 of 3 old, 3 of 5 new",
         "no majority 2 of 3 old, 2 of 5 new",
     ]
+    assert [side.labels[1] for side in sides_of(view)] == ["no C_old majority", "no C_new majority"]
+
+
+def test_a_side_names_its_configuration_during_a_change_of_voters():
+    view = cluster()
+    split(view, (1, 2), (3, 4, 5))
+    for server in 1, 2:
+        view.servers[server].configuration = members((1, 2, 3))
+    view.servers[3].configuration = members(range(1, 6), outgoing=(1, 2, 3), index=2)
+    assert "C_old: majority 2 of 3" in labels(view)
 
 
 def test_servers_that_cannot_vote_are_not_counted():

@@ -12,7 +12,7 @@ from tests.raftviz.tui.harness import NARROW
     ("name", "step_id", "mark"),
     [
         ("members", "learner", "○4"),
-        ("members", "joint-consensus", "1/3 old, 3/5 new"),
+        ("members", "joint-consensus", "no C_old majority"),
         ("timeouts", "too-short", "delay 300 ms"),
     ],
 )

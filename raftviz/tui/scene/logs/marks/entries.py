@@ -48,13 +48,20 @@ def overwrite_marks(state: ScreenState, server: ServerView, *, is_busy: bool) ->
         return []
     named = [f"{name} {verb}" for name in names for verb in ("overwritten", "lost")]
     mark = RowMark(
-        wordings=(*named, *_UNNAMED),
+        wordings=(*named, *_unnamed(state, server)),
         style=state.palette.fill_bad,
         log_index=first,
         is_loss=True,
         preposition="from" if len(lost) > 1 else "at",
     )
     return [mark]
+
+
+def _unnamed(state: ScreenState, server: ServerView) -> Sequence[str]:
+    """Return the forms that name no value. Of a configuration, most would be about the servers."""
+    deleted = state.shown.overwrites.deleted.get(server.id, {}).values()
+    has_configuration = any(entry.kind is EntryKind.CONFIGURATION for entry in deleted)
+    return _UNNAMED[:1] if has_configuration else _UNNAMED
 
 
 def _with_values(entries: dict[int, Entry]) -> dict[int, Entry]:

@@ -275,7 +275,9 @@ async def test_duplicate_is_marked_and_leaves_the_state_machine_unchanged():
     narrow = "".join(lines_of(state, 26, 20))
     assert "x=bear on S2–5" in narrow
     assert "S2–5: skipped at 7" in narrow
-    assert "".join(lines_of(state, 26, 20, is_airy=True)).count("skipped") == 4
+    airy = lines_of(state, 26, 20, is_airy=True)
+    assert [line.strip() for line in airy].count("skipped") == 4
+    assert " skipped: a duplicate" in airy
 
 
 @pytest.mark.thorough

@@ -245,7 +245,8 @@ def test_configurations_name_their_members():
 def test_configurations_have_one_notation_at_any_width(width):
     log = [members(1, (1, 2, 3, 5)), members(1, (1, 2, 3))]
     picture = "\n".join(lines_of(state_of([log]), width, 8))
-    assert all(text in picture for text in ("{1–3 5}", "{1–3}", "{voters}"))
+    assert all(text in picture for text in ("{1–3 5}", "{1–3}"))
+    assert "{voters}" not in picture, "plain voters need no legend"
     assert "○learners" not in picture
     assert "{old}" not in picture
 
@@ -425,7 +426,7 @@ def test_the_footer_names_a_snapshot_that_is_out_of_view():
     state = state_of([writes(20)] * 3, commits=[20] * 3)
     for server in 1, 2:
         compact(state.view.servers[server], 10)
-    assert "snapshot 1–10 on S1–2" in "".join(lines_of(state, 26, 14))
+    assert "snap 1–10 on S1–2: x=0" in "".join(lines_of(state, 26, 14))
     assert "on S1–2" not in "".join(lines_of(state, 26, 14, scrolled_to=11))
 
 

@@ -7,13 +7,15 @@ from functools import cache
 
 import pytest
 
+from raft.core.events import SnapshotInstalled
 from raft.core.messages import Entry, EntryKind
 from raft.machine.batch import encode_batch
 from raft.machine.kv import Put, encode_command
 from raft.machine.sessions import OpenSession, Perform, encode_request
+from raft.wire.frames import CommandSkipped, SkipReason
 from raftviz.export.figure.content import figure_of_cluster
 from raftviz.export.figure.drawing import figure_svg
-from raftviz.model.events import Verdict
+from raftviz.model.events import Event, Verdict
 from raftviz.model.key_value import KnownMachine
 from raftviz.model.screen_parts import LogMark, ScreenPart
 from raftviz.model.snapshots import SnapshotContents, snapshot_of
@@ -21,6 +23,8 @@ from raftviz.model.storage.prefix import CompactedPrefix
 from raftviz.model.text.logs import log_table
 from raftviz.model.view import ClusterView
 from raftviz.script.subject import parse_subject
+from raftviz.tui.output.ascii import to_ascii
+from raftviz.tui.scene.logs.contents import contents_blocks
 from raftviz.tui.state.screen import ScreenState
 from raftviz.tui.widgets.server import ServerPanel
 from tests.gallery.scenes import Run
@@ -35,7 +39,7 @@ WRITTEN = "timeout 1; wait settled; kill 3; put x 1; put y 2 once; put x 3; wait
 COMPACTED = f"{WRITTEN}; snapshot 1"
 MOVED_ON = f"{COMPACTED}; put x 4; wait 100ms"
 SENT = f'{COMPACTED}; freeze; restart 3; step until messages.exists(m, m.kind == "snapshot")'
-CONTENTS = "index 5, term 1", "voters S1 S2 S3", "session 3: executed #1"
+CONTENTS = "index 5, term 1", "voters S1 S2 S3", "session id 3: executed #1"
 PANELS = [(26, 16, False), (43, 20, False), (55, 14, True), (110, 20, True)]
 """The width and height of the logs beside the cluster, on a phone, and as the main picture."""
 
@@ -65,7 +69,39 @@ def details(state, server):
 def test_a_new_snapshot_shows_all_of_figure_12(panel):
     text = picture(after(COMPACTED), *panel)
     assert re.search(r"snap(shot)? 1–5", text)
-    assert all(part in text for part in ("x=3 y=2", *CONTENTS)), text
+    assert all(part in text for part in ("x=3 y=2", *CONTENTS[:2])), text
+    assert re.search(r"session (id 3: executed|at) #1", text)
+
+
+@pytest.mark.parametrize(("width", "lines"), [(29, 2), (54, 1)])
+def test_the_lowest_whole_block_names_the_holder_the_voters_and_the_session(width, lines):
+    state = after(COMPACTED)
+    table, _ = drawn(state, 110, 20, is_main=True)
+    block = next(block for block in contents_blocks(state, table, width) if len(block) <= lines)
+    text = " ".join(text for line in block for text, _ in line)
+    assert all(part in text for part in ("on S1: index 5", "voters S1–3", "session at #1")), text
+
+
+def test_a_bar_has_edges_in_ascii():
+    state = after(COMPACTED)
+    state.palette = replace(state.palette, ascii=True)
+    assert re.search(r"\| +snapshot 1-5: x=3 y=2 +\|", to_ascii(picture(state)))
+
+
+def test_a_snapshot_out_of_view_is_named_with_its_state():
+    state = after(f"{COMPACTED}; {'put x 4; ' * 9}wait 100ms")
+    assert "snapshot 1–5 on S1: x=3 y=2" in picture(state, 60)
+
+
+@pytest.mark.parametrize("conflicts", [True, False])
+def test_an_installed_snapshot_marks_only_a_conflicting_entry_as_overwritten(conflicts):
+    own = put(1, "x", "1") if conflicts else put(2, "x", "2")
+    state = state_of([[noop(1), own], [noop(1), put(2, "x", "2"), noop(2)]], commits=[1, 3])
+    compact(state.view.servers[2], 3)
+    installed = Event(1, 0.0, 0.0, 1, SnapshotInstalled(3, 2, retained=False))
+    state.shown.overwrites.apply(installed, state.view)
+    state.view.servers[1].apply(installed.what)
+    assert ("overwritten" in picture(state)) == conflicts
 
 
 def test_an_older_snapshot_keeps_its_state_and_lists_the_rest_only_as_the_subject():
@@ -189,17 +225,25 @@ def test_duplicates_have_the_serial_number_that_was_executed_and_a_mark_each():
     assert marks == ["", "skipped", "skipped"]
     without_marks = picture(state, 36, 14, is_main=False)
     assert "all: skipped at 3 and 4" in without_marks
-    assert "session 1: executed #1 on all" in without_marks
+    assert "session id 1: executed #1 on all" in without_marks
     slide = words(figure_svg(figure_of_cluster(state.view, commands=True)))
     assert "1 #1 x=a 1, skipped #1 x=a" in slide
-    assert "session 1: executed #1 on S1, S2" in slide
+    assert "session id 1: executed #1 on S1, S2" in slide
+
+
+@pytest.mark.parametrize("reason", SkipReason)
+def test_a_skipped_entry_is_explained_if_the_server_has_called_it_a_duplicate(reason):
+    state = applied(*[Entry(1, data=in_session(1, b"a"))] * 2)
+    state.view.servers[1].machine.note_skip(CommandSkipped(3, session=1, serial=1, reason=reason))
+    is_explained = "skipped: #1 was already executed" in picture(state)
+    assert is_explained == (reason is SkipReason.DUPLICATE)
 
 
 def test_servers_that_have_executed_less_are_named():
     state = applied(Entry(1, data=in_session(1, b"a")), Entry(1, data=in_session(2, b"b")))
     behind = state.view.servers[2]
     behind.machine.rebuild(behind.log, 2)
-    assert "session 1: executed #2 on S1 · #1 on S2" in picture(state)
+    assert "session id 1: executed #2 on S1 · #1 on S2" in picture(state)
 
 
 def test_writes_that_share_an_entry_are_called_a_batch():
