@@ -20,6 +20,8 @@ The following loop wrote the other files. Release 3349094 ran it for all its les
 Releases dc82badc, 348488fd and f3829ddd wrote ``progress.json`` with the same progress in all their
 lessons. Release 1a2f8034 writes the same file as dc82badc, and cc7e194c the same as f3829ddd.
 
+``version-3/progress.json`` has a quiz whose first question is skipped.
+
 A stored answer is the index of a choice in the release that stored it. ``choices.json`` has the
 ``choices`` and the ``answer`` of each question of release fa43432b, by lesson and step id. The
 earlier releases have their choices in the same order.
@@ -36,7 +38,7 @@ import pytest
 from raftviz.lesson import LessonRun, load
 from raftviz.lesson.curriculum.former_questions import as_answered
 from raftviz.lesson.ids import former_steps
-from raftviz.lesson.saved_progress import LessonProgress, ProgressStore
+from raftviz.lesson.saved_progress import SKIPPED, LessonProgress, ProgressStore
 from raftviz.web.address import parse_link
 from tests.compatibility.renamed_values import with_current_values
 
@@ -108,6 +110,27 @@ def test_progress_opens_and_survives_a_save(tmp_path):
     )
     assert progress.load("café") == LessonProgress(done=frozenset({"S1 → S2"}))
     assert (tmp_path / "lessons.json").read_bytes() == legacy
+
+
+def test_a_stored_skip_stays_a_skip():
+    progress = ProgressStore(GOLDEN / "progress/version-3/progress.json").load("quiz")
+    assert progress == LessonProgress("two", frozenset({"two"}), {"one": SKIPPED, "two": 1})
+
+
+def test_progress_has_version_3_only_while_it_holds_a_skipped_question(tmp_path):
+    file = Path(shutil.copy(BY_ID, tmp_path))
+    store = ProgressStore(file)
+
+    def version_after_saving(lesson, **answers):
+        store.save(lesson, LessonProgress(answers=answers))
+        return json.loads(file.read_bytes())["version"]
+
+    assert version_after_saving("quiz", one=0) == 2
+    assert version_after_saving("quiz", one=0, two=SKIPPED) == 3
+    assert version_after_saving("another", one=1) == 3
+    assert version_after_saving("quiz") == 2
+    assert store.load("elections") == ProgressStore(BY_ID).load("elections")
+    assert list(tmp_path.iterdir()) == [file], "no save has needed a backup"
 
 
 @pytest.mark.parametrize("name", RELEASED)

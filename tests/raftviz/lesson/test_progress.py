@@ -130,7 +130,7 @@ def test_nothing_is_kept_where_nothing_can_be_written(tmp_path: Path) -> None:
 
 
 def test_a_file_of_a_newer_version_is_left_alone(tmp_path):
-    file, text = tmp_path / "progress.json", '{"version": 3, "lessons": {"a": {"at": "One"}}}'
+    file, text = tmp_path / "progress.json", '{"version": 4, "lessons": {"a": {"at": "One"}}}'
     file.write_text(text)
     ProgressStore(file).save("a", HALF)
     assert ProgressStore(file).load("a") == LessonProgress()
