@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections import defaultdict, deque
+from collections.abc import Collection
 
 from raft.core.value import value
 from raftviz.explain.statement import has_guesses
@@ -16,6 +17,7 @@ from raftviz.model.events import (
     Verdict,
 )
 from raftviz.model.presentation import Weight
+from raftviz.model.screen_parts import ScreenPart
 from raftviz.model.text.events import describe, weight_of
 from raftviz.model.text.logs import log_table
 from raftviz.model.text.searches import AttemptLine, attempt_line
@@ -47,9 +49,24 @@ class _Sentence:
     """The client's search for the leader that the sentence is about, if any."""
 
 
-def _spoken_logs(view: ClusterView) -> str:
-    """Return a line for each distinct log, which starts with the servers that have it."""
-    table = log_table(view, NEWEST)
+def spoken_servers(view: ClusterView, hidden: Collection[ScreenPart] = ()) -> str:
+    """Say how many servers are alive, who leads, and in which term, unless a lesson hides that."""
+    alive = sum(server.process.alive for server in view.servers.values())
+    leader = f"S{view.leader} leads" if view.leader else "there is no leader"
+    term = f"the term is {view.term}"
+    if has_guesses(view):
+        leader = f"{f'S{view.leader}' if view.leader else 'no server'} appears to lead"
+        term = f"the term appears to be {view.term}"
+    text = f"{alive} of {len(view.servers)} servers are alive"
+    if ScreenPart.ROLES not in hidden:
+        text += f", and {leader}"
+    if ScreenPart.TERMS not in hidden:
+        text += f"; {term}"
+    return text
+
+
+def spoken_logs(table: list[list[str]]) -> str:
+    """Return a line for each distinct log of a ``log_table``, after the servers that have it."""
     servers_by_log = defaultdict(list)
     for name, *cells in table[1:]:
         _, *headings = table[0]
@@ -139,23 +156,16 @@ class Narrator:
         """Return a line for each distinct log, at the start and after a change in frozen time."""
         if self._told_logs is not None and self._view.clock.rate:
             return None
-        text = _spoken_logs(self._view)
+        text = spoken_logs(log_table(self._view, NEWEST))
         told, self._told_logs = self._told_logs, text
         return text if text and text != told else None
 
     def _state(self) -> str:
         view = self._view
-        alive = sum(server.process.alive for server in view.servers.values())
-        leader = f"S{view.leader} leads" if view.leader else "there is no leader"
-        term = f"the term is {view.term}"
-        if has_guesses(view):
-            leader = f"{f'S{view.leader}' if view.leader else 'no server'} appears to lead"
-            term = f"the term appears to be {view.term}"
         violated = (
             f"; {name} is violated"
             for name, (_, verdict) in view.verdicts.items()
             if verdict.violated
         )
         frozen = "" if view.clock.rate else "; time is frozen"
-        state = f"{alive} of {len(view.servers)} servers are alive, and {leader}"
-        return f"{state}; {term}{frozen}{''.join(violated)}"
+        return f"{spoken_servers(view)}{frozen}{''.join(violated)}"

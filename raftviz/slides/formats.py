@@ -1,4 +1,4 @@
-"""Has Pillow encode shots as PDF, PNG or GIF. Each function raises SlidesError."""
+"""Has Pillow encode shots as PNG, GIF or, without Typst, PDF. Each function raises SlidesError."""
 
 from __future__ import annotations
 
@@ -23,7 +23,7 @@ PALETTE_SAMPLES = 12
 """The number of frames from which a GIF's colours are chosen."""
 
 
-def pdf_file(shots: list[Shot], theme: str, show: ShowProgress) -> bytes:
+def bitmap_pdf_file(shots: list[Shot], theme: str, show: ShowProgress) -> bytes:
     first, *others = _images(shots, SlidePainter(theme, PAGE_ZOOM), show)
     quality = {"resolution": PAGE_DPI, "quality": JPEG_QUALITY, "subsampling": 0}
     return _encoded(first, "PDF", save_all=True, append_images=others, **quality)

@@ -15,6 +15,8 @@ from raftviz.export.figure.marks import (
 )
 from raftviz.model.view import ClusterView
 from raftviz.slides.clips import Clip
+from raftviz.slides.deck import Deck, Page, Picture
+from raftviz.slides.description import description_of, description_of_figure
 from raftviz.slides.playback import ClipPlayback
 from raftviz.slides.seats import bands_of_pages, sides_after
 from raftviz.slides.shots import BOTH, Shot, narration, slide_recorder
@@ -36,11 +38,27 @@ def page_shots(clips: Sequence[Clip], theme: str, pictures: tuple[str, ...]) -> 
             picture: Rows | LogsFigure
             if shows_only_logs and not state.is_guessed:
                 picture = _figure(clip, state)
+                description = description_of_figure(picture)
             else:
                 picture = recorder.screen()
+                description = description_of(state)
             caption = scene.caption if clip.is_rehearsed else scene.caption or narration(state)
-            shots.append(Shot(scene.title, picture, caption))
+            shots.append(Shot(scene.title, picture, caption, description=description))
     return _with_one_layout(shots)
+
+
+def deck_of(title: str, shots: Sequence[Shot]) -> Deck:
+    """Return a deck with a page and a bookmark for each shot."""
+    pages = (
+        Page(
+            title=shot.title,
+            picture=Picture(shot.picture, shot.description),
+            body=(shot.caption,),
+            bookmark=shot.title,
+        )
+        for shot in shots
+    )
+    return Deck(title, tuple(pages))
 
 
 def _figure(clip: Clip, state: ScreenState) -> LogsFigure:

@@ -15,12 +15,12 @@ from rich.text import Text
 
 from raft.printable import printable
 from raftviz.export.figure.content import FigureRow, LogsFigure
-from raftviz.export.figure.drawing import FONTS, FigureColours, figure_svg
+from raftviz.export.figure.drawing import FONTS, figure_svg
 from raftviz.export.figure.fonts import font_warning, undrawable_character
 from raftviz.slides.clips import SlidesError
+from raftviz.slides.colours import figure_colours
 from raftviz.slides.shots import Shot
 from raftviz.tui.draw.graphemes import phrases
-from raftviz.tui.draw.theme import THEMES, Palette, mix
 from raftviz.tui.output import svg
 from raftviz.tui.output.screenshot import png_of
 
@@ -40,25 +40,6 @@ DESCENDER_ROOM, WIDEST_CHARACTER = 0.25, 1.5
 """Generous bounds on the space that a text takes, relative to the font's size."""
 CHARACTER_WIDTHS = {"normal": 0.55, "bold": 0.68}
 """The mean width of a character in the widest of ``FONTS``, relative to the font's size."""
-FILLING_SHARE, SHADE_SHARE, DEEP_SHADE_SHARE = 0.2, 0.09, 0.55
-"""The share of ink in each grey of ``FigureColours``."""
-
-
-def figure_colours(theme: str) -> FigureColours:
-    """Return the colours that the screen has in a theme, for a figure."""
-    palette = Palette.of(next(known for known in THEMES if known.name == f"raftviz-{theme}"))
-    background = palette.variables["background"]
-    ink = palette.variables["foreground"]
-    return FigureColours(
-        background=background,
-        ink=ink,
-        dim=palette.variables["rv-dim"],
-        term_fill=lambda term: palette.colours(term).committed,
-        term_outline=lambda term: palette.colours(term).full,
-        filling=mix(background, ink, FILLING_SHARE),
-        shade=mix(background, ink, SHADE_SHARE),
-        deep_shade=mix(background, ink, DEEP_SHADE_SHARE),
-    )
 
 
 class SlidePainter:

@@ -32,6 +32,8 @@ class Shot:
     picture: Rows | LogsFigure
     caption: str
     seconds: float = FRAME
+    description: str = ""
+    """A page's picture in words."""
 
 
 def narration(state: ScreenState) -> str:

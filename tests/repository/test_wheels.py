@@ -46,6 +46,7 @@ def test_the_install_needs_no_compiler(system, machine, python):
     by_default = resolved(platform, python)
     assert "pillow==" in by_default
     assert "resvg-py==" in by_default
+    assert ("typst==" in by_default) == ((system, machine) != WINDOWS_ON_ARM)
     with_extras = resolved(platform, python, extras_for(system, machine))
     has_pycapnp = python != "3.15" and (system, machine) != WINDOWS_ON_ARM
     assert ("pycapnp==" in with_extras) == has_pycapnp

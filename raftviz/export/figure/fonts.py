@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import unicodedata
-from collections.abc import Callable
+from collections.abc import Callable, Sequence
 from html import escape
 from io import BytesIO
 
@@ -12,7 +12,7 @@ from raftviz.export.figure.content import LogsFigure
 from raftviz.export.figure.drawing import FONTS
 from raftviz.export.figure.symbols import OUTLINES
 
-_IN_NO_FONT = "\U000dfffd"
+IN_NO_FONT = "\U000dfffd"
 """An unassigned character, which a renderer draws as it draws every character that it lacks."""
 _SPECIMEN_SIZE = 32
 MAX_NAMED = 5
@@ -27,18 +27,21 @@ def undrawable_character(figure: LogsFigure, render: Callable[[str], bytes]) -> 
     labels = "".join(printable(row.label) for row in figure.rows)
     samples = {"DIGIT": "1"}
     for character in labels:
-        if not character.isascii() and not character.isspace() and _has_glyph(character):
+        if not character.isascii() and not character.isspace() and has_glyph(character):
             script, _, _ = unicodedata.name(character, "").partition(" ")
             samples.setdefault(script, character)
-    missing = render(_specimen(_IN_NO_FONT))
+    missing = render(_specimen(IN_NO_FONT))
     return next((text for text in samples.values() if render(_specimen(text)) == missing), None)
 
 
 def font_warning(text: str, render: Callable[[str], bytes]) -> str | None:
     """Return a warning if ``render`` has no font for some characters of a text or an SVG."""
     missing = _missing_characters(text, render)
-    if not missing:
-        return None
+    return no_font_message(missing) if missing else None
+
+
+def no_font_message(missing: Sequence[str]) -> str:
+    """Name the characters that no font has."""
     names = ", ".join(
         f"'{character}' (U+{ord(character):04X})" for character in missing[:MAX_NAMED]
     )
@@ -54,7 +57,7 @@ def _missing_characters(text: str, render: Callable[[str], bytes]) -> list[str]:
         return []
     from PIL import Image  # it is in the same extra as the renderer
 
-    sheet = Image.open(BytesIO(render(_specimen(_IN_NO_FONT + "".join(characters)))))
+    sheet = Image.open(BytesIO(render(_specimen(IN_NO_FONT + "".join(characters)))))
     side = sheet.width
 
     def pixels(row: int) -> bytes:
@@ -68,10 +71,10 @@ def _may_lack_font(character: str) -> bool:
     is_in_every_font = bool(character.encode("cp1252", "ignore"))
     if is_in_every_font or character in OUTLINES:
         return False
-    return _has_glyph(character)
+    return has_glyph(character)
 
 
-def _has_glyph(character: str) -> bool:
+def has_glyph(character: str) -> bool:
     """Return whether a character is drawn by itself, unlike a control, a joiner or a selector."""
     is_escaped = not printable(character).endswith(character)
     return character.isprintable() and not is_escaped

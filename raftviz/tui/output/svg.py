@@ -35,9 +35,11 @@ UNDERLINE_TOP = 14
 """The distance from the top of a cell to an underline."""
 DEFAULT_INK = "#808080"
 """The colour of text that has none: a grey that is legible on dark and light backgrounds."""
+FONT_SIZE = 13.28
+"""The size at which a character of the first of ``FONTS`` is as wide as a cell."""
 FONTS = '"DejaVu Sans Mono", Menlo, Consolas, monospace'
 STYLE = (
-    f"text{{font-family:{FONTS};font-size:13.28px;fill:currentColor}}.bold{{font-weight:700}}"
+    f"text{{font-family:{FONTS};font-size:{FONT_SIZE}px;fill:currentColor}}.bold{{font-weight:700}}"
     ".paper,.block{fill:currentColor;shape-rendering:crispEdges}"
     ".light,.heavy{fill:none;stroke:currentColor}.heavy{stroke-width:2.5}"
 )

@@ -335,7 +335,7 @@ def test_a_missing_choice_lists_the_choices_on_one_line(command: str, choices: s
 def test_the_explorer_does_not_import_what_slides_need() -> None:
     code = "import sys, raftviz.cli.main, raftviz.tui.explorer; print(*sys.modules)"
     imported = subprocess.check_output([sys.executable, "-c", code], encoding="utf-8").split()
-    assert {"PIL", "resvg_py"}.isdisjoint(imported)
+    assert {"PIL", "resvg_py", "typst"}.isdisjoint(imported)
 
 
 @pytest.mark.thorough

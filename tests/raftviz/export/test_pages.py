@@ -74,7 +74,7 @@ def deck(tmp_path, monkeypatch):
         assert result.exit_code == 0, (result.stderr, result.exception)
         return list(shots)
 
-    monkeypatch.setattr("raftviz.slides.formats.pdf_file", collect)
+    monkeypatch.setattr("raftviz.cli.slides._typeset_shots", collect)
     return export
 
 

@@ -47,11 +47,11 @@ def shots(monkeypatch):
     """Collects what a PDF or a GIF would show, in place of painting it."""
     collected = []
 
-    def collect(shots, theme, show):
+    def collect(shots, *settings):
         collected.extend(shots)
         return b""
 
-    monkeypatch.setattr("raftviz.slides.formats.pdf_file", collect)
+    monkeypatch.setattr("raftviz.cli.slides._typeset_shots", collect)
     monkeypatch.setattr("raftviz.slides.formats.gif_file", collect)
     return collected
 
@@ -69,7 +69,7 @@ def text_of(shot):
 @pytest.mark.thorough
 def test_a_pdf_has_a_wide_page_for_each_scene():
     export("figure-8 --to pdf --output a.pdf")
-    boxes = re.findall(rb"/MediaBox \[ 0 0 (\d+)\S* (\d+)", Path("a.pdf").read_bytes())
+    boxes = re.findall(rb"/MediaBox ?\[ ?0 0 (\d+)\S* (\d+)", Path("a.pdf").read_bytes())
     assert boxes == [(b"960", b"540")] * 9
 
 
@@ -209,7 +209,7 @@ def test_a_missing_extra_is_named(monkeypatch, module):
 def test_a_missing_font_is_an_error(monkeypatch):
     without_fonts = partial(resvg_py.svg_to_bytes, skip_system_fonts=True)
     monkeypatch.setattr(resvg_py, "svg_to_bytes", without_fonts)
-    assert "found no font" in export("a.txt --to pdf", status=2)
+    assert "found no font" in export("a.txt --to png", status=2)
 
 
 @pytest.mark.slow

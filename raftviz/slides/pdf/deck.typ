@@ -1,0 +1,192 @@
+// Lays out the pages that content.py encodes. All text arrives as JSON, and is never evaluated.
+//
+// A picture's `scale` is the font size of its cells. Its own lengths are multiples of that.
+
+#import "text.typ": *
+
+#let deck = json(bytes(sys.inputs.content))
+#let colours = deck.colours.pairs().map(((name, hex)) => (name, rgb(hex))).to-dict()
+
+#let (page-width, page-height) = (960pt, 540pt)
+// Projectors crop the edges. Pictures have blank cells at theirs, and may go further than text.
+#let margin = (x: 30pt, top: 12pt, bottom: 14pt)
+#let picture-margin = 12pt
+#let width = page-width - 2 * margin.x
+#let height = page-height - margin.top - margin.bottom
+#let (gap, max-gap) = (6pt, 16pt)
+#let column-gap = 24pt
+
+#let title-sizes = (26pt, 24pt, 22pt, 20pt)
+#let max-title-height = height / 4
+#let strip-size = 16pt
+// Of each list, a page takes the first size at which it holds its whole text.
+#let sizes-with-picture = (20pt, 19pt, 18pt)
+#let sizes-without-picture = (26pt, 24pt, 22pt, 20pt)
+#let cover-sizes = (44pt, 32pt, 20pt)
+
+// Prose continues on another page rather than push a picture below `legible-scale`. Choices must
+// be seen together, and push it down to `min-scale`.
+#let (max-scale, legible-scale, min-scale) = (22pt, 18pt, 13pt)
+// The room that a picture leaves for text: three lines below it, or a column beside it.
+#let min-text-height = 72pt
+#let min-text-width = 320pt
+
+#set document(title: deck.title, date: none)
+#set page(
+  width: page-width,
+  height: page-height,
+  margin: margin,
+  fill: colours.paper,
+  foreground: context place(
+    bottom + right,
+    dx: -6pt,
+    dy: -6pt,
+    pdf.artifact(text(size: 10pt, fill: colours.dim, str(here().page()))),
+  ),
+)
+// The edges make each line's box hold all of its glyphs, so that boxes which touch do not overlap.
+#set text(font: sans, fill: colours.ink, lang: "en", top-edge: 0.92em, bottom-edge: -0.24em)
+#set text(ligatures: false, overhang: false)
+#set par(leading: 0.04em, spacing: paragraph-gap)
+#set block(spacing: paragraph-gap)
+#set list(spacing: paragraph-gap)
+#set enum(spacing: paragraph-gap)
+#show raw: set text(font: mono, size: code-scale * 1.25em) // Typst's own rule has 0.8em
+#show heading: set block(spacing: 0pt)
+#show heading.where(bookmarked: true): none
+
+#let first-that(sizes, fits, otherwise) = {
+  let size = sizes.find(fits)
+  if size == none { otherwise } else { size }
+}
+
+#let title-of(slide, size, width) = {
+  show heading: set text(size: size)
+  folding(width, heading(bookmarked: false, line-of(slide.title.runs)))
+}
+
+// The title, on one line if some size allows that, and the strip.
+#let header-of(slide) = {
+  let parts = slide.strip.map(part => toned(part.tone, colours, line-of(part.runs)))
+  let strip = text(size: strip-size, fill: colours.dim, parts.join(" · "))
+  let strip-width = calc.min(measure(strip).width, width / 2)
+  let title-width = if parts == () { width } else { width - strip-width - column-gap }
+  let is-one-line(size) = measure(title-of(slide, size, width)).width <= title-width
+  let size = first-that(title-sizes, is-one-line, title-sizes.last())
+  let title = title-of(slide, size, title-width)
+  assert(
+    height-of(title, title-width) <= max-title-height,
+    message: "the title '"
+      + slide.title.runs.map(run => run.text).join().clusters().chunks(39).at(0, default: ()).join()
+      + "…' is too long for a slide; shorten it",
+  )
+  grid(
+    columns: (title-width, 1fr, strip-width),
+    align: (start + horizon, auto, end + horizon),
+    title, block(height: title-sizes.first() * 1.16), strip,
+  )
+}
+
+#let body-of(slide, size, width, room) = {
+  set text(size: size)
+  context nodes-of(slide.body, width, room, colours)
+}
+
+#let has-choices(slide) = slide.body.any(node => node.kind == "choice")
+
+#let tallest-body(slides, size, width) = calc.max(
+  0pt,
+  ..slides.map(slide => height-of(body-of(slide, size, width, none), width)),
+)
+
+// The frame of a group's pages: the pictures' scale and left edge, and the text's corner and size.
+// `extent` is the size of the largest picture, and `room` is the height below the header.
+#let text-below(slides, extent, room) = {
+  let scale-above(text-height) = (room - gap - text-height) / extent.height
+  let (largest, .., smallest) = sizes-with-picture
+  let widest = calc.min(max-scale, (page-width - 2 * picture-margin) / extent.width)
+  let tallest = tallest-body(slides, largest, width)
+  let legible = calc.min(legible-scale, scale-above(min-text-height))
+  let for-prose = calc.max(scale-above(tallest), legible)
+  let questions = slides.filter(has-choices)
+  let for-choices = calc.max(scale-above(tallest-body(questions, smallest, width)), min-scale)
+  let scale = calc.min(widest, for-prose, for-choices)
+  let spare = room - scale * extent.height - tallest
+  let top = scale * extent.height + calc.max(gap, calc.min(spare, max-gap))
+  (scale: scale, picture-left: (width - scale * extent.width) / 2, text: (left: 0pt, top: top))
+}
+
+#let text-beside(extent, room) = {
+  let widest = (width - min-text-width - column-gap) / extent.width
+  let scale = calc.min(max-scale, widest, room / extent.height)
+  (scale: scale, picture-left: 0pt, text: (left: scale * extent.width + column-gap, top: 0pt))
+}
+
+#let frame-of(slides, room) = {
+  let pictures = slides.map(slide => slide.picture)
+  let extent = (
+    width: calc.max(..pictures.map(picture => picture.width)),
+    height: calc.max(..pictures.map(picture => picture.height)),
+  )
+  let below = text-below(slides, extent, room)
+  let beside = text-beside(extent, room)
+  if beside.scale > below.scale { beside } else { below }
+}
+
+#let picture-of(picture, frame) = {
+  let margin = picture.margin * frame.scale
+  place(dx: frame.picture-left - margin, dy: -margin, image(
+    bytes(picture.svg),
+    format: "svg",
+    alt: picture.description,
+    width: picture.width * frame.scale + 2 * margin,
+    height: picture.height * frame.scale + 2 * margin,
+  ))
+}
+
+// A page with `head` above its text. If the text continues, the next page repeats `head`.
+#let page-of(slide, head, head-height, left, sizes) = {
+  let (width, room) = (width - left, height - head-height)
+  let fits(size) = height-of(body-of(slide, size, width, none), width) <= room + 0.01pt
+  let size = first-that(sizes, fits, sizes-with-picture.first())
+  page({
+    if slide.bookmark != "" { place(pdf.artifact(heading(bookmarked: true, slide.bookmark))) }
+    grid(
+      columns: 100%,
+      grid.header(block(height: head-height, width: 100%, breakable: false, head)),
+      pad(left: left, body-of(slide, size, width, room)),
+    )
+  })
+}
+
+#let cover-of(slide) = {
+  let fits(size) = height-of(title-of(slide, size, width), width) <= max-title-height
+  let size = first-that(cover-sizes, fits, cover-sizes.last())
+  let head = {
+    v(height / 4)
+    title-of(slide, size, width)
+    block(above: 12pt, line(length: 120pt, stroke: 3pt + colours.accent))
+    v(18pt)
+  }
+  page-of(slide, head, height-of(head, width), 0pt, sizes-without-picture)
+}
+
+#let group-of(slides) = context {
+  let illustrated = slides.filter(slide => slide.picture != none)
+  let header-height(slides) = calc.max(0pt, ..slides.map(slide => height-of(header-of(slide), width))) + gap
+  let top = header-height(illustrated)
+  let frame = if illustrated != () { frame-of(illustrated, height - top) }
+  for slide in slides {
+    if slide.is-cover {
+      cover-of(slide)
+    } else if slide.picture == none {
+      let top = header-height((slide,)) + column-gap
+      page-of(slide, header-of(slide), top, 0pt, sizes-without-picture)
+    } else {
+      let head = header-of(slide) + place(std.top, dy: top, block(width: width, picture-of(slide.picture, frame)))
+      page-of(slide, head, top + frame.text.top, frame.text.left, sizes-with-picture)
+    }
+  }
+}
+
+#deck.groups.map(group-of).join()
