@@ -22,8 +22,8 @@ class Picture:
 
 
 @dataclass(frozen=True, slots=True)
-class Page:
-    """One slide. A text that is too long for it continues on a copy, below the same picture."""
+class Slide:
+    """One page. A text that is too long for it continues on a copy, below the same picture."""
 
     title: Text
     picture: Picture | None = None
@@ -43,4 +43,4 @@ class Deck:
     """The pages of one PDF."""
 
     title: str
-    pages: tuple[Page, ...]
+    pages: tuple[Slide, ...]

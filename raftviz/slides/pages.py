@@ -15,7 +15,7 @@ from raftviz.export.figure.marks import (
 )
 from raftviz.model.view import ClusterView
 from raftviz.slides.clips import Clip
-from raftviz.slides.deck import Deck, Page, Picture
+from raftviz.slides.deck import Deck, Picture, Slide
 from raftviz.slides.description import description_of, description_of_figure
 from raftviz.slides.playback import ClipPlayback
 from raftviz.slides.seats import bands_of_pages, sides_after
@@ -50,7 +50,7 @@ def page_shots(clips: Sequence[Clip], theme: str, pictures: tuple[str, ...]) -> 
 def deck_of(title: str, shots: Sequence[Shot]) -> Deck:
     """Return a deck with a page and a bookmark for each shot."""
     pages = (
-        Page(
+        Slide(
             title=shot.title,
             picture=Picture(shot.picture, shot.description),
             body=(shot.caption,),

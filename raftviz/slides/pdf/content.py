@@ -10,7 +10,7 @@ from raft.printable import printable
 from raftviz.export.figure.content import LogsFigure
 from raftviz.export.figure.drawing import FigureColours, figure_svg
 from raftviz.slides.colours import figure_colours, palette_of
-from raftviz.slides.deck import Deck, Page, Picture
+from raftviz.slides.deck import Deck, Picture, Slide
 from raftviz.slides.pdf.prose import line_of, nodes_of
 from raftviz.slides.shots import SMALL_CELLS
 from raftviz.tui.output import svg
@@ -38,7 +38,7 @@ def content_of(deck: Deck, theme: str) -> dict[str, Any]:
     }
 
 
-def _group(pages: Sequence[Page], colours: FigureColours) -> list[dict[str, Any]]:
+def _group(pages: Sequence[Slide], colours: FigureColours) -> list[dict[str, Any]]:
     return [
         {
             "title": line_of(page.title),
