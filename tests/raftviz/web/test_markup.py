@@ -24,6 +24,21 @@ def test_only_a_web_address_becomes_a_link(text, nodes):
 
 
 @pytest.mark.parametrize(
+    ("text", "nodes"),
+    [
+        ("2*3*4", ["2", "*", "3", "*", "4"]),
+        ("(a)*b + 2*c", ["(a)", "*", "b + 2", "*", "c"]),
+        ("*see 2**3**4*", [["em", "see 2", "**", "3", "**", "4"]]),
+        ("two *vote*s", ["two ", ["em", "vote"], "s"]),
+        ("これは*重要*です", ["これは", ["em", "重要"], "です"]),
+    ],
+)
+def test_an_asterisk_after_an_operand_is_no_emphasis(text, nodes):
+    sheet = encode_sheet(LessonSheet("title", premise=(Block(Kind.TEXT, text),)))
+    assert sheet["premise"][0]["nodes"] == [["p", *nodes]]
+
+
+@pytest.mark.parametrize(
     ("text", "warning"),
     [
         (r"It is $\lfloor n/2 \rfloor + 1$.", r"the mathematics $\lfloor n/2 \rfloor + 1$ is"),
