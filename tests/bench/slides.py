@@ -1,10 +1,10 @@
-"""The processor time for each page of Figure 8's PDF, as a ratio to another checkout.
+"""The processor time and the size of the PDF of ``clients``, against those of another checkout.
 
     python -m tests.bench.slides CHECKOUT [--rounds 3]
 
-The checkouts take turns, so that whatever else the machine does hits both. Each exports its own
-scenario twice in one process. The first export includes the start of Python and the imports, which
-favours the longer deck. The second does not.
+The checkouts take turns, so that whatever else the machine does hits both. An export includes the
+start of Python and the imports. Then this checkout exports a script of 5 scenes and one of 50, to
+show how time and memory grow with the pages.
 """
 
 from __future__ import annotations
@@ -14,27 +14,38 @@ import os
 import subprocess
 import sys
 import tempfile
+from dataclasses import dataclass
 from pathlib import Path
 from statistics import median
 
 from tests.bench.machine import describe
 
 HERE = Path(__file__).parents[2]
-EXPORT_TWICE = """
-import time
+FEW_SCENES, MANY_SCENES = 5, 50
+EXPORT = """
+import resource, sys, time
 from raftviz.cli.main import main
 
-for _ in range(2):
-    main("export figure-8 --to pdf --output deck.pdf".split(), standalone_mode=False)
-    print(time.process_time())
+main(["export", sys.argv[1], "--output", "deck.pdf"], standalone_mode=False)
+print(time.process_time(), resource.getrusage(resource.RUSAGE_SELF).ru_maxrss)
 """
+MAXRSS_PER_MB = 2**20 if sys.platform == "darwin" else 2**10
 
 
-def measure_in(checkout: Path) -> dict[str, float]:
-    """Return the seconds for each page with the packages of ``checkout``."""
+@dataclass(frozen=True)
+class Cost:
+    """What one export takes."""
+
+    seconds: float
+    memory_mb: float
+    file_kb: float
+
+
+def measure_in(checkout: Path, source: str) -> Cost:
+    """Export a scenario or a script with the packages of ``checkout``."""
     with tempfile.TemporaryDirectory(prefix="raftviz-bench-") as folder:
         result = subprocess.run(
-            [sys.executable, "-c", EXPORT_TWICE],
+            [sys.executable, "-c", EXPORT, source],
             env={**os.environ, "PYTHONPATH": str(checkout.resolve())},
             cwd=folder,
             capture_output=True,
@@ -44,9 +55,26 @@ def measure_in(checkout: Path) -> dict[str, float]:
         deck = Path(folder, "deck.pdf")
         if not deck.exists():
             sys.exit(result.stderr)
-        pages = deck.read_bytes().count(b"/MediaBox")
-    first, both = map(float, result.stdout.split())
-    return {"first export": first / pages, "second export": (both - first) / pages}
+        seconds, maxrss = map(float, result.stdout.split())
+        return Cost(seconds, maxrss / MAXRSS_PER_MB, deck.stat().st_size / 1000)
+
+
+def measure_scenes(count: int) -> Cost:
+    """Export a script in which each scene has another picture."""
+    scenes = (f"# @scene Write {n}\n# A write.\nwait settled\nput x {n}\n" for n in range(count))
+    with tempfile.TemporaryDirectory(prefix="raftviz-bench-") as folder:
+        script = Path(folder, "script.txt")
+        script.write_text("".join(scenes), encoding="utf-8")
+        return measure_in(HERE, str(script))
+
+
+def report(case: str, pairs: list[tuple[Cost, Cost]]) -> None:
+    """Print the medians of the first and of the second costs, and their ratios."""
+    print(case)
+    for field in ("seconds", "memory_mb", "file_kb"):
+        ours = median(getattr(first, field) for first, _ in pairs)
+        theirs = median(getattr(second, field) for _, second in pairs)
+        print(f"  {field}: {ours:.2f} against {theirs:.2f}, {ours / theirs:.2f} times")
 
 
 def main() -> None:
@@ -57,11 +85,15 @@ def main() -> None:
     if not (options.checkout / "raftviz").is_dir():
         parser.error(f"{options.checkout} is not a checkout of raftviz")
     print(describe())
-    rounds = [(measure_in(HERE), measure_in(options.checkout)) for _ in range(options.rounds)]
-    for case in ("first export", "second export"):
-        ours = median(here[case] for here, _ in rounds)
-        theirs = median(other[case] for _, other in rounds)
-        print(f"{case}: {ours:.3f} s a page against {theirs:.3f} s, {ours / theirs:.2f} times")
+    rounds = range(options.rounds)
+    report(
+        f"clients, here against {options.checkout}",
+        [(measure_in(HERE, "clients"), measure_in(options.checkout, "clients")) for _ in rounds],
+    )
+    report(
+        f"{MANY_SCENES} scenes against {FEW_SCENES}",
+        [(measure_scenes(MANY_SCENES), measure_scenes(FEW_SCENES)) for _ in rounds],
+    )
 
 
 if __name__ == "__main__":
