@@ -88,12 +88,13 @@ has_lessons() {
 has_browser() { has chromium google-chrome; }
 has_deno() { .venv/bin/python -c 'import deno' 2>/dev/null; }
 
-# For the tests of the real terminal, of captured traffic and of the pages.
+# For the tests of the real terminal, of captured traffic, of PDFs and of the pages.
 install_system_tools() {
     local missing=()
     has tmux || missing+=(tmux)
     has zsh || missing+=(zsh)
     has capnp || missing+=(capnproto)
+    has pdftotext || missing+=(poppler-utils)
     has_browser || missing+=(chromium fonts-dejavu-core)
     ((${#missing[@]} == 0)) || install_packages "${missing[@]}" ||
         warn "SOME TESTS ARE SKIPPED: cannot install ${missing[*]}"

@@ -30,7 +30,8 @@ def description_of_figure(figure: LogsFigure) -> str:
 
 
 def _name(row: FigureRow) -> str:
-    remarks = ", ".join(filter(None, (row.remark, row.reply and row.reply.text)))
+    reply = "" if row.reply is None else row.reply.text
+    remarks = ", ".join(filter(None, (row.remark, reply)))
     return f"{row.label} ({remarks})" if remarks else row.label
 
 

@@ -5,11 +5,13 @@ import tarfile
 import zipfile
 
 from raftviz import __version__, lesson
+from raftviz.cli.slides import has_typst
 from tests.portable.installation import Installation, built_wheel, run
 from tests.support.paths import ROOT
+from tests.support.pdf import use_only_fonts_in
 
 
-def test_the_wheel_has_its_data_and_finds_it_without_the_checkout(tmp_path):
+def test_the_wheel_has_its_data_and_finds_it_without_the_checkout(tmp_path, monkeypatch):
     wheel = built_wheel(tmp_path)
     with zipfile.ZipFile(wheel) as archive:
         packed = set(archive.namelist())
@@ -35,6 +37,12 @@ def test_the_wheel_has_its_data_and_finds_it_without_the_checkout(tmp_path):
     assert __version__ in run(installed.raftviz, "--version", cwd=elsewhere)
     readme = (ROOT / "README.md").read_text(encoding="utf-8")
     assert readme.strip() in run(installed.raftviz, "manual", "readme", cwd=elsewhere)
+
+    if has_typst():
+        use_only_fonts_in(tmp_path / "no-fonts", monkeypatch)
+        (elsewhere / "logs.txt").write_text("1 3 | 2 3 | 1")
+        run(installed.raftviz, "export", "logs.txt", "--output", "logs.pdf", cwd=elsewhere)
+        assert b"LiberationSans-Bold" in (elsewhere / "logs.pdf").read_bytes()
 
 
 def test_the_sdist_has_the_scripts_and_workflows_that_its_tests_read(tmp_path):

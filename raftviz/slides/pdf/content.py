@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-from collections.abc import Sequence
 from itertools import groupby
 from typing import Any
 
@@ -17,12 +16,14 @@ from raftviz.tui.output import svg
 
 FIGURE_ZOOM = 1.5
 """A figure's units for each unit of the cells whose place it takes. It has that size as PNG."""
+QUOTED_LENGTH = 40
+"""The most characters of a title in an error."""
 
 
 def content_of(deck: Deck, theme: str) -> dict[str, Any]:
     colours = figure_colours(theme)
     variables = palette_of(theme).variables
-    groups = groupby(deck.pages, key=lambda page: page.group)
+    groups = groupby(deck.pages, key=lambda slide: slide.group)
     return {
         "title": printable(deck.title),
         "colours": {
@@ -34,22 +35,21 @@ def content_of(deck: Deck, theme: str) -> dict[str, Any]:
             "good": variables["success"],
             "bad": variables["error"],
         },
-        "groups": [_group(list(pages), colours) for _, pages in groups],
+        "groups": [[_slide(slide, colours) for slide in slides] for _, slides in groups],
     }
 
 
-def _group(pages: Sequence[Slide], colours: FigureColours) -> list[dict[str, Any]]:
-    return [
-        {
-            "title": line_of(page.title),
-            "bookmark": printable(page.bookmark),
-            "strip": [line_of(text) for text in page.strip],
-            "picture": page.picture and _picture(page.picture, colours),
-            "body": [node for text in page.body for node in nodes_of(text)],
-            "is-cover": page.is_cover,
-        }
-        for page in pages
-    ]
+def _slide(slide: Slide, colours: FigureColours) -> dict[str, Any]:
+    title = slide.title
+    return {
+        "title": line_of(title),
+        "short-title": printable(title if isinstance(title, str) else title.text, QUOTED_LENGTH),
+        "bookmark": printable(slide.bookmark),
+        "strip": [line_of(text) for text in slide.strip],
+        "picture": slide.picture and _picture(slide.picture, colours),
+        "body": [node for text in slide.body for node in nodes_of(text)],
+        "is-cover": slide.is_cover,
+    }
 
 
 def _picture(picture: Picture, colours: FigureColours) -> dict[str, Any]:

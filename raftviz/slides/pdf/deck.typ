@@ -60,6 +60,8 @@
   if size == none { otherwise } else { size }
 }
 
+#let too-long(slide) = "the title '" + slide.short-title + "' is too long for a slide; shorten it"
+
 #let title-of(slide, size, width) = {
   show heading: set text(size: size)
   folding(width, heading(bookmarked: false, line-of(slide.title.runs)))
@@ -74,12 +76,7 @@
   let is-one-line(size) = measure(title-of(slide, size, width)).width <= title-width
   let size = first-that(title-sizes, is-one-line, title-sizes.last())
   let title = title-of(slide, size, title-width)
-  assert(
-    height-of(title, title-width) <= max-title-height,
-    message: "the title '"
-      + slide.title.runs.map(run => run.text).join().clusters().chunks(39).at(0, default: ()).join()
-      + "…' is too long for a slide; shorten it",
-  )
+  assert(height-of(title, title-width) <= max-title-height, message: too-long(slide))
   grid(
     columns: (title-width, 1fr, strip-width),
     align: (start + horizon, auto, end + horizon),
@@ -87,12 +84,21 @@
   )
 }
 
+#let header-height(slides) = {
+  calc.max(0pt, ..slides.map(slide => height-of(header-of(slide), width))) + gap
+}
+
 #let body-of(slide, size, width, room) = {
   set text(size: size)
   context nodes-of(slide.body, width, room, colours)
 }
 
-#let has-choices(slide) = slide.body.any(node => node.kind == "choice")
+// A slide without the text that follows its last choice.
+#let up-to-last-choice(slide) = {
+  let body = slide.body
+  while body != () and body.last().kind != "choice" { let _ = body.pop() }
+  slide + (body: body)
+}
 
 #let tallest-body(slides, size, width) = calc.max(
   0pt,
@@ -108,7 +114,7 @@
   let tallest = tallest-body(slides, largest, width)
   let legible = calc.min(legible-scale, scale-above(min-text-height))
   let for-prose = calc.max(scale-above(tallest), legible)
-  let questions = slides.filter(has-choices)
+  let questions = slides.map(up-to-last-choice)
   let for-choices = calc.max(scale-above(tallest-body(questions, smallest, width)), min-scale)
   let scale = calc.min(widest, for-prose, for-choices)
   let spare = room - scale * extent.height - tallest
@@ -130,12 +136,14 @@
   )
   let below = text-below(slides, extent, room)
   let beside = text-beside(extent, room)
-  if beside.scale > below.scale { beside } else { below }
+  let nodes = slides.map(slide => slide.body).flatten()
+  let needs-width = nodes.any(node => node.kind in ("code", "table"))
+  if beside.scale > below.scale and not needs-width { beside } else { below }
 }
 
-#let picture-of(picture, frame) = {
+#let picture-of(picture, frame, header) = {
   let margin = picture.margin * frame.scale
-  place(dx: frame.picture-left - margin, dy: -margin, image(
+  place(top + left, dx: frame.picture-left - margin, dy: header - margin, image(
     bytes(picture.svg),
     format: "svg",
     alt: picture.description,
@@ -161,7 +169,8 @@
 
 #let cover-of(slide) = {
   let fits(size) = height-of(title-of(slide, size, width), width) <= max-title-height
-  let size = first-that(cover-sizes, fits, cover-sizes.last())
+  let size = cover-sizes.find(fits)
+  assert(size != none, message: too-long(slide))
   let head = {
     v(height / 4)
     title-of(slide, size, width)
@@ -173,18 +182,17 @@
 
 #let group-of(slides) = context {
   let illustrated = slides.filter(slide => slide.picture != none)
-  let header-height(slides) = calc.max(0pt, ..slides.map(slide => height-of(header-of(slide), width))) + gap
-  let top = header-height(illustrated)
-  let frame = if illustrated != () { frame-of(illustrated, height - top) }
+  let header = header-height(illustrated)
+  let frame = if illustrated != () { frame-of(illustrated, height - header) }
   for slide in slides {
     if slide.is-cover {
       cover-of(slide)
     } else if slide.picture == none {
-      let top = header-height((slide,)) + column-gap
-      page-of(slide, header-of(slide), top, 0pt, sizes-without-picture)
+      let head-height = header-height((slide,)) + max-gap
+      page-of(slide, header-of(slide), head-height, 0pt, sizes-without-picture)
     } else {
-      let head = header-of(slide) + place(std.top, dy: top, block(width: width, picture-of(slide.picture, frame)))
-      page-of(slide, head, top + frame.text.top, frame.text.left, sizes-with-picture)
+      let head = header-of(slide) + picture-of(slide.picture, frame, header)
+      page-of(slide, head, header + frame.text.top, frame.text.left, sizes-with-picture)
     }
   }
 }

@@ -20,7 +20,7 @@ from raftviz.tui.teaching.sheet import Block, Kind, split_at_code
 Run = dict[str, Any]
 Node = dict[str, Any]
 
-_SENTENCE_END = re.compile(r"(?<=[.?!] )(?![a-z])|(?<=[。？！])")
+_SENTENCE_END = re.compile(r"(?<=[.?!] )(?![a-z])|(?<=\N{IDEOGRAPHIC FULL STOP})")
 _TAB_SIZE = 4
 
 

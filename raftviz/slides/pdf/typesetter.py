@@ -15,7 +15,7 @@ from raftviz.slides.deck import Deck
 from raftviz.slides.pdf.content import content_of
 
 _FOLDER = Path(__file__).parent
-_NOT_DRAWN = "description", "bookmark", "address"
+_NOT_DRAWN = "description", "bookmark", "address", "short-title"
 """The keys of the content whose texts need no font."""
 _REFUSAL = "assertion failed: "
 """How Typst begins the message with which the template refuses a page."""

@@ -45,7 +45,8 @@ def test_every_symbol_of_pictures_and_captions_has_an_outline(no_fonts):
     root = Path(raftviz.__file__).parent
     folders = "tui/draw", "explain", "export/figure", "slides", "scenarios"
     paths = [path for folder in folders for path in (root / folder).rglob("*.*")]
-    texts = [path.read_text("utf-8") for path in paths if "__pycache__" not in path.parts]
+    sources = [path for path in paths if "__pycache__" not in path.parts and path.suffix != ".ttf"]
+    texts = [path.read_text("utf-8") for path in sources]
     characters = set("".join(texts))
     assert "★" in characters
     assert font_warning("".join(filter(svg.needs_font, characters)), png_of) is None

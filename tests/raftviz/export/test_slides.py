@@ -209,7 +209,7 @@ def test_a_missing_extra_is_named(monkeypatch, module):
 def test_a_missing_font_is_an_error(monkeypatch):
     without_fonts = partial(resvg_py.svg_to_bytes, skip_system_fonts=True)
     monkeypatch.setattr(resvg_py, "svg_to_bytes", without_fonts)
-    assert "found no font" in export("a.txt --to png", status=2)
+    assert "found no font" in export("a.txt --output a.png", status=2)
 
 
 @pytest.mark.slow
