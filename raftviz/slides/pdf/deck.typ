@@ -105,7 +105,7 @@
   ..slides.map(slide => height-of(body-of(slide, size, width, none), width)),
 )
 
-// The frame of a group's pages: the pictures' scale and left edge, and the text's corner and size.
+// A group's *frame* has the scale of its pictures, and the upper left corners of picture and text.
 // `extent` is the size of the largest picture, and `room` is the height below the header.
 #let text-below(slides, extent, room) = {
   let scale-above(text-height) = (room - gap - text-height) / extent.height
@@ -117,15 +117,23 @@
   let questions = slides.map(up-to-last-choice)
   let for-choices = calc.max(scale-above(tallest-body(questions, smallest, width)), min-scale)
   let scale = calc.min(widest, for-prose, for-choices)
-  let spare = room - scale * extent.height - tallest
-  let top = scale * extent.height + calc.max(gap, calc.min(spare, max-gap))
-  (scale: scale, picture-left: (width - scale * extent.width) / 2, text: (left: 0pt, top: top))
+  let spare = room - scale * extent.height - gap - tallest
+  let padding = calc.max(0pt, calc.min(spare / 2, max-gap - gap))
+  (
+    scale: scale,
+    picture: (left: (width - scale * extent.width) / 2, top: padding),
+    text: (left: 0pt, top: scale * extent.height + gap + 2 * padding),
+  )
 }
 
 #let text-beside(extent, room) = {
   let widest = (width - min-text-width - column-gap) / extent.width
   let scale = calc.min(max-scale, widest, room / extent.height)
-  (scale: scale, picture-left: 0pt, text: (left: scale * extent.width + column-gap, top: 0pt))
+  (
+    scale: scale,
+    picture: (left: 0pt, top: 0pt),
+    text: (left: scale * extent.width + column-gap, top: 0pt),
+  )
 }
 
 #let frame-of(slides, room) = {
@@ -143,7 +151,9 @@
 
 #let picture-of(picture, frame, header) = {
   let margin = picture.margin * frame.scale
-  place(top + left, dx: frame.picture-left - margin, dy: header - margin, image(
+  let dx = frame.picture.left - margin
+  let dy = header + frame.picture.top - margin
+  place(top + left, dx: dx, dy: dy, image(
     bytes(picture.svg),
     format: "svg",
     alt: picture.description,
