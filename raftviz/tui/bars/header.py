@@ -125,6 +125,15 @@ class Header(Panel):
         elif at.x in self._stall_columns:
             self.post_message(self.Pressed("why"))
 
+    def facts(self, width: int) -> dict[str, str]:
+        """Return the items by name, each in its longest form that has at most this width."""
+        return {
+            name: "".join(text for text, _ in form).strip()
+            for name, item in self._items().items()
+            for form in item
+            if width_of_pieces(form) <= width
+        }
+
     def _items(self) -> dict[str, Item]:
         """Return the items by name, without those that a lesson hides.
 
@@ -268,7 +277,7 @@ class Header(Panel):
         Less can be checked if an external program does not report its roles, terms or logs.
         """
         view = self.state.view
-        violated = self._violated_properties()
+        violated = self.violated_properties()
         if violated:
             return self._violation(violated)
         if LINEARIZABILITY in view.verdicts:
@@ -310,7 +319,7 @@ class Header(Panel):
             return []
         return self._badges("stalled", STALL_TEXTS[stall.kind], on="warning")
 
-    def _violated_properties(self) -> list[str]:
+    def violated_properties(self) -> list[str]:
         """Return the names of the violated properties, the ``PUBLIC`` ones first.
 
         Those are linearizability and Raft's safety properties. During a lesson the others are left

@@ -20,10 +20,21 @@ def secrets_in(stage: Stage, run: WatchedRun) -> frozenset[Secret]:
     progress = StepProgress(
         is_past_question=stage not in BEFORE_THE_ANSWER,
         has_begun_task=run.has_begun_task,
-        has_outcome=_has_outcome(stage, run),
+        has_outcome=_has_outcome(stage, run.step, is_goal_met=run.goal_met),
         is_solved=run.goal_met or run.was_solved_earlier,
     )
     return secrets_of(run.step, progress, is_graded=run.lesson.is_graded)
+
+
+def secrets_on_page(stage: Stage, step: Step, *, is_task_done: bool) -> frozenset[Secret]:
+    """Return what a page of a deck may not show. Its task is either done or not yet begun."""
+    progress = StepProgress(
+        is_past_question=stage not in BEFORE_THE_ANSWER,
+        has_begun_task=is_task_done,
+        has_outcome=_has_outcome(stage, step, is_goal_met=is_task_done),
+        is_solved=is_task_done,
+    )
+    return secrets_of(step, progress, is_graded=False)
 
 
 def hidden_in(step: Step, secrets: frozenset[Secret]) -> frozenset[ScreenPart]:
@@ -52,10 +63,10 @@ def _parts_that_show(secret: Secret) -> set[ScreenPart]:
             assert_never(secret)
 
 
-def _has_outcome(stage: Stage, run: WatchedRun) -> bool:
+def _has_outcome(stage: Stage, step: Step, *, is_goal_met: bool) -> bool:
     """Return whether the stage shows how the task ends: at its goal, or after it was skipped."""
     if stage in BEFORE_THE_ANSWER:
         return False
-    if stage is Stage.VERDICT and run.step.has_prediction:
+    if stage is Stage.VERDICT and step.has_prediction:
         return True
-    return stage is Stage.EXPLANATION or run.goal_met
+    return stage is Stage.EXPLANATION or is_goal_met

@@ -11,7 +11,7 @@ from raftviz.tui.teaching.guides.demonstration import Demonstration
 from raftviz.tui.teaching.guides.guide import LessonGuide
 from raftviz.tui.teaching.guides.protocols import GuideHost, PollState, StageView
 from raftviz.tui.teaching.guides.reader import feedback_with, notice_of, restart
-from raftviz.tui.teaching.stages import BEFORE_THE_ANSWER, Stage, for_class
+from raftviz.tui.teaching.stages import BEFORE_THE_ANSWER, Stage, for_class, slides_of
 
 OPEN = Stage.CHOICES, Stage.VOTES
 """The slides on which answers are accepted."""
@@ -54,21 +54,8 @@ class SlideFlow:
 
     def stages(self, step: Step) -> list[Stage]:
         """Return the step's slides. The votes slide appears only once guests have voted."""
-        slides = [Stage.TEXT]
-        if step.question:
-            slides += [Stage.QUESTION, Stage.CHOICES]
-            if any(self._state.sharing.votes) or self._slide is Stage.VOTES:
-                slides.append(Stage.VOTES)
-        if step.has_prediction:
-            slides += [Stage.TASK, Stage.VERDICT]
-        else:
-            if step.question:
-                slides.append(Stage.VERDICT)
-            if step.task:
-                slides.append(Stage.TASK)
-        if step.explanation:
-            slides.append(Stage.EXPLANATION)
-        return slides
+        has_votes = any(self._state.sharing.votes) or self._slide is Stage.VOTES
+        return slides_of(step, has_votes=has_votes)
 
     def view(self, run: WatchedRun) -> StageView:
         label = self._next_label(run)
