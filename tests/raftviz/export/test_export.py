@@ -369,9 +369,6 @@ def test_runs_without_a_common_event_are_not_said_to_match(recording, tmp_path):
     assert "match" not in said
 
 
-@pytest.mark.parametrize(
-    ("name", "problem"), [("replication", "is a lesson"), ("missing", "does not exist")]
-)
-def test_a_name_that_is_no_file_is_told_what_is_expected(name, problem):
-    result = raftviz("export", name, "--to", "pdf")
-    assert f"'{name}' {problem}; expected a recording" in result.stderr
+def test_a_name_that_is_no_file_is_told_what_is_expected():
+    result = raftviz("export", "missing", "--to", "pdf")
+    assert "'missing' does not exist; expected a recording" in result.stderr

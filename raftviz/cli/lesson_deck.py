@@ -1,0 +1,39 @@
+"""The part of ``raftviz export`` that makes a deck of a lesson."""
+
+from __future__ import annotations
+
+from raftviz.api.lab import LabError
+from raftviz.cli.console import fail, failing_on, progress_bar
+from raftviz.cli.scene_choice import chosen_steps
+from raftviz.cli.slides import SlidesRequest, check_output, has_typst, typeset, write_files
+from raftviz.lesson.curriculum.core_path import load
+from raftviz.lesson.lesson import LessonError
+from raftviz.slides.clips import SlidesError
+from raftviz.slides.lesson.edition import Edition
+
+
+def export_lesson(name: str, request: SlidesRequest, edition: Edition) -> None:
+    """Write the PDF of a built-in lesson or of a ``.md`` file, or print an error and exit."""
+    check_output(request)
+    if not has_typst():
+        fail(
+            "a lesson's slides need the Python package typst, which is not installed; "
+            "some platforms have no wheel of it"
+        )
+    with failing_on(LessonError):
+        lesson = load(name)
+    if lesson.is_students_copy:
+        fail(f"{name}: this is a students' copy, which lacks solutions; export the original")
+    from raftviz.slides.lesson.pages import lesson_deck  # it imports Textual
+
+    try:
+        indexes = chosen_steps(request.scene, lesson)
+        steps = lesson.steps if indexes is None else [lesson.steps[index] for index in indexes]
+        if not any(map(edition.includes, steps)):
+            raise SlidesError("--questions-only finds no question or challenge in these steps")
+        with failing_on(LabError), progress_bar("running  ") as show:
+            deck = lesson_deck(lesson, indexes, edition, request.theme, show)
+        pdf = typeset(deck, request.theme)
+    except SlidesError as error:
+        fail(f"{name}: {error}")
+    write_files(request, [pdf])

@@ -1,0 +1,286 @@
+"""Says in one sentence what was done in a step's experiment, without keys or commands."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Sequence
+from dataclasses import dataclass, field
+
+from raft.core.messages import ServerId
+from raft.printable import printable
+from raft.wire.frames import Consistency, PeerMessage
+from raftviz.commands import clients, hosts, members, messages, network, rules, servers, time
+from raftviz.commands.begin import Begin
+from raftviz.commands.language import Command, try_parse, verb
+from raftviz.commands.syntax.reader import CommandError, Selector, Servers
+from raftviz.commands.syntax.spec import Links
+from raftviz.lesson.challenge.rules import counts_towards_par
+from raftviz.model import events as ev
+from raftviz.model.text.lists import series
+from raftviz.model.text.messages import SHORT, message_name
+from raftviz.model.text.servers import end_text, listed
+from raftviz.model.text.values import operation_text, value_text
+from raftviz.model.view import ClusterView
+from raftviz.slides.lesson.takes import Take
+
+MAX_CLAUSES = 7
+"""The most actions that a sentence names. Of more, it names only the last ones."""
+LAST_CLAUSES = 2
+MAX_NAMED_MESSAGES = 2
+"""More messages than this are only counted."""
+MILLISECOND = 0.001
+_DELIVERING = time.StepCommand | time.StepUntil | messages.Deliver
+_ROLES = {
+    Selector.ALL: "all servers",
+    Selector.LEADER: "the leader",
+    Selector.FOLLOWERS: "the followers",
+    Selector.CANDIDATE: "the candidate",
+}
+_ONE_SERVER = Selector.LEADER, Selector.CANDIDATE
+
+
+@dataclass(slots=True)
+class _Action:
+    """A command of the solution, and what came of it."""
+
+    command: Command
+    start: float
+    end: float = 0.0
+    """The time of its last event."""
+    answer: str = ""
+    operation: ev.OperationInvoked | None = None
+    """The request of a client's command."""
+    delivered: list[PeerMessage] = field(default_factory=list)
+    dropped: list[PeerMessage] = field(default_factory=list)
+    duplicated: list[PeerMessage] = field(default_factory=list)
+
+    @property
+    def takes_time(self) -> bool:
+        return self.end - self.start >= MILLISECOND
+
+
+def experiment_of(take: Take) -> str:
+    """Return a sentence such as ``Experiment: S1 crashes; 190 ms pass.``; empty if nothing is done.
+
+    It is plain text with `code` in backticks.
+    """
+    if not take.experiment:
+        return ""
+    clauses = list(_timed_clauses(take))
+    if len(clauses) > MAX_CLAUSES:
+        first, *others = clauses[-LAST_CLAUSES:]
+        clauses = [f"after {len(clauses) - LAST_CLAUSES} other actions, {first}", *others]
+    return take.step.example.relabel(f"Experiment: {'; '.join(clauses)}.") if clauses else ""
+
+
+def _timed_clauses(take: Take) -> Iterator[str]:
+    """Yield a clause for each action, with the time before it, and one for the time that remains.
+
+    Deliveries account for the time that they take.
+    """
+    now = take.scene[-1].virtual_time
+    has_actions = False
+    for action in _merged(_actions(take)):
+        if clause := _clause(action):
+            has_actions = True
+            pause = action.start - now
+            yield f"after {_duration(pause)}, {clause}" if pause >= MILLISECOND else clause
+            now = action.end if isinstance(action.command, _DELIVERING) else action.start
+    rest = take.experiment[-1].virtual_time - now
+    if rest >= MILLISECOND:
+        yield (
+            f"{_duration(rest)} pass"
+            if has_actions
+            else f"the cluster runs on for {_duration(rest)}"
+        )
+
+
+def _actions(take: Take) -> list[_Action]:
+    """Return the commands of the experiment, each with the events until the next one."""
+    view = ClusterView()
+    for event in take.scene:
+        view.apply(event)
+    actions: list[_Action] = []
+    for event in take.experiment:
+        if isinstance(event.what, ev.CommandBegun):
+            command = try_parse(event.what.text)
+            if not isinstance(command, CommandError | Begin):
+                actions.append(_Action(command, event.virtual_time))
+        elif isinstance(event.what, ev.LabStarted):
+            timeouts = event.what.election_timeout_min, event.what.election_timeout_max
+            settings = Begin(election_timeout=timeouts)
+            actions.append(_Action(settings, event.virtual_time))
+        elif actions:
+            actions[-1].end = event.virtual_time
+            _note(actions[-1], event.what, view)
+        view.apply(event)
+    return actions
+
+
+def _note(action: _Action, what: ev.Payload, view: ClusterView) -> None:
+    """Add an event to the action that it follows. ``view`` is the cluster just before it."""
+    match what:
+        case ev.CommandGiven(answer=answer) if not action.answer:
+            action.answer = answer
+        case ev.OperationInvoked() if action.operation is None:
+            action.operation = what
+        case ev.MessageDelivered(message_id=number) if flight := view.flight(number):
+            action.delivered.append(flight.message)
+        case ev.MessageDropped(message_id=number) if flight := view.flight(number):
+            action.dropped.append(flight.message)
+        case ev.MessageDuplicated(message_id=number) if flight := view.flight(number):
+            action.duplicated.append(flight.message)
+
+
+def _merged(actions: Sequence[_Action]) -> Iterator[_Action]:
+    """Yield the actions that change the cluster, and one for each run of deliveries."""
+    deliveries: _Action | None = None
+    for action in actions:
+        if isinstance(action.command, _DELIVERING):
+            deliveries = deliveries or _Action(action.command, action.start)
+            deliveries.end = action.end
+            deliveries.delivered += action.delivered
+        elif counts_towards_par(action.command):
+            yield from filter(None, (deliveries, action))
+            deliveries = None
+    yield from filter(None, [deliveries])
+
+
+def _clause(action: _Action) -> str:
+    """Say what an action does. The lab's answer says that for the commands without a case."""
+    match action.command:
+        case time.StepUntil() if len(action.delivered) > MAX_NAMED_MESSAGES and action.takes_time:
+            return ""  # it only waits
+        case time.StepCommand() | time.StepUntil() | messages.Deliver():
+            return _arrivals(action.delivered)
+        case messages.Drop():
+            return f"the network drops {_messages(action.dropped)}" if action.dropped else ""
+        case messages.Duplicate():
+            return f"the network duplicates {_messages(action.duplicated)}"
+        case messages.Release():
+            return "the delayed messages are let through"
+        case Begin(election_timeout=(shortest, longest)):
+            timeouts = f"{_duration(shortest)} to {_duration(longest)}"
+            return f"a new cluster starts, with election timeouts of {timeouts}"
+        case command if isinstance(command, clients.ClientCommand) and action.operation:
+            return _request(action.operation)
+        case command:
+            clause = _of_servers(command) or _of_members(command) or _of_network(command)
+            return clause or printable(action.answer)
+
+
+def _of_servers(command: Command) -> str:
+    match command:
+        case servers.Kill(servers=who):
+            return _doing(who, "crashes", "crash")
+        case servers.Restart(servers=who):
+            return _doing(who, "restarts", "restart")
+        case servers.Pause(servers=who):
+            return _doing(who, "is paused", "are paused")
+        case servers.Resume(servers=who):
+            return _doing(who, "continues", "continue")
+        case servers.Timeout(servers=who):
+            return _doing(who, "times out", "time out")
+        case servers.Stop(servers=who):
+            return _doing(who, "is asked to shut down", "are asked to shut down")
+        case hosts.Power(servers=who):
+            return _doing(who, "loses power", "lose power")
+        case hosts.Clock(servers=who, factor=factor):
+            return f"the clock of {_names(who)} runs at {factor:g} times its normal speed"
+        case hosts.Disk(servers=who, fault=hosts.DiskFault.NONE):
+            return f"the disk of {_names(who)} is repaired"
+        case time.Fire(servers=who):
+            return f"the timer of {_names(who)} fires"
+        case rules.Mend(servers=who):
+            return _doing(who, "gets the corrected code", "get the corrected code")
+        case _:
+            return ""
+
+
+def _of_members(command: Command) -> str:
+    match command:
+        case members.Add(server=server, learner=is_learner):
+            return f"{end_text(server)} is added{' as a learner' if is_learner else ''}"
+        case members.Change(server=who, force=is_forced):
+            manner = " by force" if is_forced else ""
+            return f"the leader is asked to {verb(command)} {_names(who)}{manner}"
+        case members.Replace(old=old, new=new):
+            return f"the leader is asked to replace {_names(old)} with {end_text(new)}"
+        case members.Transfer(server=who):
+            return f"the leader is asked to hand over to {_names(who)}"
+        case _:
+            return ""
+
+
+def _of_network(command: Command) -> str:
+    match command:
+        case network.Heal(links=links) if links.everywhere:
+            return "the network heals"
+        case network.Heal(links=links):
+            return f"the links {_links(links)} heal"
+        case network.Cut(links=links) if not links.kind:
+            return f"the links {_links(links)} are cut"
+        case network.Isolate(servers=who):
+            return _doing(who, "is cut off", "are cut off")
+        case network.Delay(links=links, seconds=seconds, jitter=0.0) if not links.kind:
+            where = "" if links.everywhere else f" {_links(links)}"
+            return f"the message delay{where} becomes {_duration(seconds)}"
+        case network.Partition(groups=(side, other_side)):
+            return f"a partition separates {_names(side)} from {_names(other_side)}"
+        case network.Partition(groups=(_, _, *_) as groups):
+            return f"the network splits into {series(f'({_names(group)})' for group in groups)}"
+        case _:
+            return ""
+
+
+def _request(operation: ev.OperationInvoked) -> str:
+    through = f" through {end_text(operation.server)}" if operation.server else ""
+    key = printable(operation.key, SHORT)
+    match operation.kind:
+        case ev.OperationKind.PUT:
+            return f"a client writes `{key}={value_text(operation.value, SHORT)}`{through}"
+        case ev.OperationKind.GET if operation.consistency is Consistency.LINEARIZABLE:
+            return f"a client reads `{key}`{through}"
+        case ev.OperationKind.GET:
+            return f"a client makes a {operation.consistency.name.lower()} read of `{key}`{through}"
+        case _:
+            return f"a client sends `{operation_text(operation)}`{through}"
+
+
+def _arrivals(delivered: Sequence[PeerMessage]) -> str:
+    receivers: dict[str, list[ServerId]] = {}
+    for message in delivered:
+        receivers.setdefault(message_name(message), []).append(message.dst)
+    has_repeats = any(len(set(ids)) < len(ids) for ids in receivers.values())
+    if has_repeats or len(receivers) > MAX_NAMED_MESSAGES:
+        return f"{len(delivered)} messages arrive"
+    return ", and ".join(f"{name} reaches {listed(sorted(ids))}" for name, ids in receivers.items())
+
+
+def _messages(affected: Sequence[PeerMessage]) -> str:
+    if len(affected) > MAX_NAMED_MESSAGES:
+        return f"{len(affected)} messages"
+    return series(f"{message_name(sent)} to {end_text(sent.dst)}" for sent in affected)
+
+
+def _links(links: Links) -> str:
+    near, far = _names(links.a), _names(links.b)
+    if links.a is Selector.ALL and links.b is not Selector.ALL:
+        near = "the others"
+    elif links.b is Selector.ALL and links.a is not Selector.ALL:
+        far = "the others"
+    return f"between {near} and {far}" if links.both_ways else f"from {near} to {far}"
+
+
+def _doing(who: Servers, singular: str, plural: str) -> str:
+    """Return the servers with the form of the verb that agrees with them."""
+    is_one = who in _ONE_SERVER if isinstance(who, Selector) else len(who) == 1
+    return f"{_names(who)} {singular if is_one else plural}"
+
+
+def _names(who: Servers) -> str:
+    return _ROLES[who] if isinstance(who, Selector) else listed(who)
+
+
+def _duration(seconds: float) -> str:
+    milliseconds = round(seconds / MILLISECOND)
+    return f"{milliseconds} ms" if milliseconds < 1 / MILLISECOND else f"{seconds:.1f} s"

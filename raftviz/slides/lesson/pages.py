@@ -1,0 +1,245 @@
+"""Makes the pages of a lesson from the stages and the texts of class mode."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Iterator, Sequence
+from dataclasses import dataclass, replace
+from textwrap import wrap
+
+from raft.printable import printable
+from raftviz.lesson.lesson import Lesson, Step
+from raftviz.lesson.public_markdown import public_markdown
+from raftviz.lesson.quiz.questions import Quiz
+from raftviz.slides.clips import ShowProgress
+from raftviz.slides.deck import Deck, Picture, Slide, Text
+from raftviz.slides.lesson.edition import Edition
+from raftviz.slides.lesson.experiment import experiment_of
+from raftviz.slides.lesson.pictures import Exposure, Still, Studio, open_studio
+from raftviz.slides.lesson.prose import code_blocks, for_audience
+from raftviz.slides.lesson.takes import Take, takes_of
+from raftviz.tui.teaching.hiding import secrets_on_page
+from raftviz.tui.teaching.sheet import Blocks, ChoiceMark, Kind
+from raftviz.tui.teaching.stages import (
+    Reading,
+    Stage,
+    block,
+    for_class,
+    further_reading,
+    heading_of,
+    slides_of,
+    summary_of,
+)
+
+USUAL_FACTS = "load", "time"
+"""The items of the explorer's header that every page has, unless the step hides them."""
+ALL_FACTS = "up", "safety", *USUAL_FACTS
+"""Those for a step whose texts refer to the header. A violation of safety is always shown."""
+LINES_OF_PAGE = 21
+"""The rows of a legible picture and the lines of text below it, together."""
+LINE_LENGTH = 100
+"""About this many characters fit on a line."""
+MAX_CODE_LINES = 4
+"""The most lines of code below a picture. More of them take its place."""
+_CITES_HEADER = re.compile(r'\bheader\b|\bsafety verdict\b|"safe"|\d+ of \d+ up\b')
+_CITES_CAPTION = re.compile(r"\bcaption\b")
+_CLASS = Reading(is_class=True)
+
+
+def lesson_deck(
+    lesson: Lesson, indexes: Sequence[int] | None, edition: Edition, theme: str, show: ShowProgress
+) -> Deck:
+    """Return the pages of some steps or, with None, all pages. Raises SlidesError and LabError."""
+    if isinstance(lesson, Quiz):
+        lesson = replace(lesson, steps=tuple(map(_as_prediction, lesson.steps)))
+    is_whole = indexes is None
+    is_handout = edition is Edition.HANDOUT
+    chosen = range(len(lesson.steps)) if indexes is None else indexes
+    shown = [index for index in chosen if edition.includes(lesson.steps[index])]
+    takes = takes_of(lesson, shown, show, with_experiments=not is_handout)
+    title = printable(lesson.title)
+    pages = [Slide(title, is_cover=True)] if is_whole else []
+    with open_studio(theme, title) as studio:
+        for take in takes:
+            pages += _StepPages.of(take, studio, edition).pages()
+    ending = *summary_of(lesson), *further_reading(lesson)
+    has_secrets = is_handout or any(step.par for step in lesson.steps)
+    if ending and is_whole and not has_secrets:
+        pages.append(Slide("Summary", body=ending, bookmark="Summary"))
+    return Deck(title, tuple(pages))
+
+
+def _as_prediction(step: Step) -> Step:
+    """Return a quiz's step. Its verdict stands beside its proof, as that of a prediction does."""
+    assert step.question is not None
+    return replace(step, question=replace(step.question, is_prediction=True))
+
+
+def _stages_of(step: Step, edition: Edition) -> list[Stage]:
+    """Return those of class mode's stages that get a page.
+
+    A question shares the page of its choices, and a prediction's experiment that of its verdict.
+    """
+    if step.par or step.plays:
+        return [Stage.TEXT]
+    if edition is Edition.HANDOUT:
+        return [Stage.CHOICES]
+    shared = {Stage.QUESTION, Stage.TASK} if step.has_prediction else {Stage.QUESTION}
+    return [stage for stage in slides_of(step) if stage not in shared]
+
+
+def _exposure_of(step: Step, stage: Stage) -> Exposure:
+    """Return the moment that a stage shows: the goal from the task on, and until then the scene."""
+    slides = slides_of(step)
+    is_done = step.plays or Stage.TASK in slides[: slides.index(stage) + 1]
+    return Exposure(is_done, secrets_on_page(stage, step, is_task_done=is_done))
+
+
+def _as_read_out(take: Take) -> Step:
+    """Return a step with its texts as an audience gets them. A challenge keeps only its problem."""
+    step = take.step
+    explanation = public_markdown(step.explanation)
+    step = replace(
+        step,
+        narrative=for_audience(public_markdown(step.narrative)),
+        explanation=for_audience(explanation, has_listing=bool(take.listing)),
+    )
+    return replace(step, question=None, explanation="") if step.par else step
+
+
+@dataclass(frozen=True, slots=True)
+class _StepPages:
+    """The pages of one step."""
+
+    take: Take
+    edition: Edition
+    stills: dict[Stage, Still]
+    """The picture of each stage that has a page, in their order."""
+    listing: Picture | None
+    """The bytes that the explanation describes."""
+
+    @classmethod
+    def of(cls, take: Take, studio: Studio, edition: Edition) -> _StepPages:
+        stages = _stages_of(take.step, edition)
+        exposures = {stage: _exposure_of(take.step, stage) for stage in stages}
+        drawn = studio.stills(take, list(dict.fromkeys(exposures.values())))
+        stills = {stage: drawn[exposure] for stage, exposure in exposures.items()}
+        listing = None
+        if take.listing:
+            listing = studio.listing(take.listing, stills[Stage.TEXT].size)
+        return cls(replace(take, step=_as_read_out(take)), edition, stills, listing)
+
+    @property
+    def _step(self) -> Step:
+        return self.take.step
+
+    @property
+    def _number(self) -> int:
+        return self.take.index + 1
+
+    def pages(self) -> Iterator[Slide]:
+        """Yield the pages. A bookmark is seen from the start, so it has the opening title."""
+        first, *others = map(self._page, self.stills)
+        yield replace(first, bookmark=self._opening_title())
+        yield from (page for page in others if page.body)
+        if self.edition is Edition.TEACHER and self._step.notes:
+            paragraphs = (" ".join(part.split()) for part in self._step.notes.split("\n\n"))
+            notes = tuple(note for part in paragraphs for note in block(Kind.TASK, part))
+            yield Slide(f"Notes on step {self._number}", body=notes)
+
+    def _page(self, stage: Stage) -> Slide:
+        still = self.stills[stage]
+        body = self._body(stage)
+        picture: Picture | None = still.picture
+        has_long_code = sum(_code_lines(text.text) for text in body) > MAX_CODE_LINES
+        if stage is Stage.EXPLANATION and self.listing is not None:
+            picture = self.listing
+        elif has_long_code and len(self.stills) > 1:  # another page has the picture
+            picture = None
+        return Slide(
+            title=self._title(stage),
+            picture=picture,
+            body=body,
+            strip=() if self._step.plays or picture is None else self._strip(still),
+            group="tour" if self._step.plays else self.take.index,
+        )
+
+    def _opening_title(self) -> str:
+        heading = printable(heading_of(self._step, Stage.TEXT, guess=None))
+        return heading if self._step.question is None else f"{heading} {self._number}"
+
+    def _title(self, stage: Stage) -> Text:
+        """Return a page's title. The question stays there until it has its verdict."""
+        question = self._step.question
+        if stage is Stage.TEXT or self.edition is Edition.HANDOUT:
+            return self._opening_title()
+        if question is not None and stage in (Stage.CHOICES, Stage.VERDICT):
+            return block(Kind.QUESTION, question.text)[0]
+        return printable(heading_of(self._step, stage, guess=None))
+
+    def _body(self, stage: Stage) -> Blocks:
+        step = self._step
+        parts = for_class(step, stage, _CLASS)
+        if step.par:
+            return *parts.premise, *_challenge(step)
+        if self.edition is Edition.HANDOUT:
+            return *parts.folded, *parts.prompt
+        match stage:
+            case Stage.CHOICES:
+                choices = tuple(choice for choice in parts.prompt if choice.kind is Kind.CHOICE)
+                room = LINES_OF_PAGE - self.stills[stage].size.height - len(choices)
+                return (*parts.folded, *choices) if _is_repeated(step.narrative, room) else choices
+            case Stage.TASK:
+                return *self._experiment(), *self._caption(stage)
+            case Stage.VERDICT:
+                experiment = self._experiment() if step.has_prediction else ()
+                answer = (choice for choice in parts.premise if choice.mark is ChoiceMark.RIGHT)
+                return self._with_cited_caption(stage, (*experiment, *answer, *parts.prompt))
+            case _:
+                return self._with_cited_caption(stage, parts.premise)
+
+    def _experiment(self) -> Blocks:
+        """Return what was done or, if the step has no solution, what its task asks for."""
+        if not self._step.solution:
+            return block(Kind.TASK, for_audience(self._step.task or ""))
+        return block(Kind.TASK, experiment_of(self.take))
+
+    def _caption(self, stage: Stage) -> Blocks:
+        return block(Kind.REMARK, self.stills[stage].caption)
+
+    def _with_cited_caption(self, stage: Stage, texts: Blocks) -> Blocks:
+        is_cited = any(_CITES_CAPTION.search(text.text) for text in texts)
+        return (*self._caption(stage), *texts) if is_cited else texts
+
+    def _strip(self, still: Still) -> tuple[Text, ...]:
+        """Return the facts of the header, which the picture lacks."""
+        step = self._step
+        texts = step.narrative, step.task or "", step.explanation, step.notes
+        why = "" if step.question is None else step.question.why
+        is_cited = any(map(_CITES_HEADER.search, (*texts, why)))
+        facts = dict(still.facts)
+        alarm = block(Kind.BAD, facts.pop("safety", "")) if still.is_unsafe else ()
+        names = ALL_FACTS if is_cited else USUAL_FACTS
+        return *alarm, *(facts[name] for name in names if name in facts)
+
+
+def _is_repeated(narrative: str, room: int) -> bool:
+    """Return whether a step's text is repeated above its choices, as class mode does given room.
+
+    ``room`` is in lines. A few quoted lines are always repeated: the question is about them.
+    """
+    if blocks := code_blocks(narrative):
+        is_quoted = not any(block.language for block in blocks)
+        return is_quoted and _code_lines(narrative) <= MAX_CODE_LINES
+    return sum(len(wrap(paragraph, LINE_LENGTH)) for paragraph in narrative.split("\n\n")) <= room
+
+
+def _code_lines(markdown: str) -> int:
+    return sum(block.lines for block in code_blocks(markdown))
+
+
+def _challenge(step: Step) -> Blocks:
+    """Return a challenge's task and its par."""
+    commands = "1 command" if step.par == 1 else f"{step.par} commands"
+    task = block(Kind.QUESTION, for_audience(step.task or ""))
+    return *task, *block(Kind.REMARK, f"Par: {commands}.")

@@ -1,0 +1,219 @@
+"""``raftviz export`` for a lesson: its names, its options and its refusals."""
+
+from pathlib import Path
+
+import pytest
+
+from raftviz.cli.scene_choice import MAX_SCENES
+from raftviz.lesson.students_copy import students_copy
+from tests.raftviz.cli.test_main import raftviz
+from tests.support.pdf import bookmarks, needs_poppler, needs_typst, page_pieces, page_texts
+
+pytestmark = needs_typst
+
+PDF = Path("deck.pdf")
+FRONT = """+++
+format = 7
+simulation = 2
+title = "Mine"
+servers = 3
+summary = ["Two of three suffice."]
++++
+"""
+QUESTION = """
+## It succeeds
+
+```toml
+id = "write"
+leader = 1
+scene = ["kill 3"]
+task = "Type `:put x 1`."
+goal = 'last.outcome == "ok"'
+solution = ["put x 1"]
+notes = "Ask for a show of hands."
+
+[question]
+text = "Is 2*3*4 #1 for $5?"
+choices = ["It is 2*3*4", "It is #read(\\"mine.md\\")"]
+answer = 1
+shuffle = false
+verdict = "after-task"
+why = "Two servers are a majority."
+```
+
+S3 has crashed. <!-- Only for me. -->
+
+---
+
+The header counts the servers.
+"""
+CHALLENGE = """
+## Depose S1
+
+```toml
+id = "depose"
+leader = 1
+task = "Make S2 the leader."
+goal = "leader == 2"
+moves = []
+par = 1
+hints = ["A timer helps."]
+solution = ["timeout 2"]
+```
+
+S1 leads.
+
+---
+
+A higher term deposes it.
+"""
+
+
+def text_step(number):
+    return f'\n## Text {number}\n\n```toml\nid = "text-{number}"\n```\n\nIt is quiet.\n'
+
+
+@pytest.fixture(autouse=True)
+def folder(tmp_path, monkeypatch):
+    monkeypatch.chdir(tmp_path)
+    write(QUESTION)
+
+
+def write(*steps):
+    Path("mine.md").write_text(FRONT + "".join(steps), encoding="utf-8")
+
+
+def exported(*arguments):
+    result = raftviz("export", *arguments, "--output", str(PDF))
+    assert result.exit_code == 0, result.output
+    return page_texts(PDF)
+
+
+def refusal(*arguments):
+    result = raftviz("export", "--output", str(PDF), *arguments)
+    assert result.exit_code == 2, result.output
+    assert [path.name for path in Path().iterdir()] == ["mine.md"]
+    return " ".join(result.stderr.split())
+
+
+@needs_poppler
+def test_a_teachers_step_becomes_four_pages():
+    cover, scene, question, verdict, explanation, summary = exported("mine.md")
+    assert cover.startswith("Mine")
+    assert "S3 has crashed." in scene
+    assert "Is 2*3*4 #1 for $5?" in question
+    assert 'A It is 2*3*4 B It is #read("mine.md")' in question
+    assert "Experiment: a client writes x=1; 20 ms pass." in verdict
+    assert "Two servers are a majority." in verdict
+    assert "It succeeds 2 of 3 up · ✓ safe" in explanation
+    assert "Two of three suffice." in summary
+    assert bookmarks(PDF) == [("Question 1", 2), ("Summary", 6)]
+    for private in ("show of hands", "Only for me", ":put"):
+        assert private not in " ".join(page_texts(PDF))
+
+
+@needs_poppler
+def test_notes_follow_their_step():
+    *_, explanation, notes, _ = exported("mine.md", "--notes")
+    assert "The header counts" in explanation
+    assert "Notes on step 1 Ask for a show of hands." in notes
+
+
+@needs_poppler
+def test_a_handout_has_a_page_for_each_problem_and_no_answer():
+    write(QUESTION, text_step(2), CHALLENGE)
+    _, question, challenge = pages = exported("mine.md", "--questions-only")
+    assert "S3 has crashed. Is 2*3*4 #1 for $5? A It is 2*3*4 B" in question
+    assert "S1 leads. Make S2 the leader. Par: 1 command." in challenge
+    for answer in (
+        "It succeeds",
+        "majority",
+        "Experiment",
+        "timer helps",
+        "higher term",
+        "suffice",
+    ):
+        assert answer not in " ".join(pages)
+
+
+@needs_poppler
+def test_scene_selects_steps():
+    write(*map(text_step, range(1, 6)))
+    assert "no step has the title 'Text'" in refusal("mine.md", "--scene", "Text")
+    exported("mine.md", "--scene", "5,text 2")
+    assert bookmarks(PDF) == [("Text 2", 1), ("Text 5", 2)]
+
+
+@needs_poppler
+@pytest.mark.slow
+def test_the_limit_counts_steps_and_not_pages():
+    write(
+        *(
+            QUESTION.replace("write", f"write-{number}").replace("It succeeds", f"Write {number}")
+            for number in range(MAX_SCENES)
+        )
+    )
+    assert len(exported("mine.md")) > 4 * MAX_SCENES
+
+
+@needs_poppler
+@pytest.mark.thorough
+def test_a_scenario_keeps_its_name_and_mentions_its_lesson():
+    result = raftviz("export", "figure-8", "--scene", "1", "--output", str(PDF))
+    assert "For the lesson's slides, export lesson:figure-8." in result.stderr
+    assert "Question" not in page_texts(PDF)[0]
+    assert "Question 1" in exported("lesson:figure-8", "--scene", "1")[0]
+
+
+@needs_poppler
+@pytest.mark.thorough
+def test_a_built_in_lesson_is_exported_by_name_in_a_theme():
+    Path("wire").mkdir()
+    assert "Question 5" in exported("wire", "--scene", "5")[0]
+    light = {piece.colour for piece in page_pieces(PDF)[0]}
+    exported("wire", "--scene", "5", "--theme", "dark")
+    assert {piece.colour for piece in page_pieces(PDF)[0]} != light
+
+
+@pytest.mark.parametrize(
+    ("arguments", "reason"),
+    [
+        ("members --to png", "a lesson is exported as pdf, not png"),
+        ("mine.md --to json", "a lesson is exported as pdf, not json"),
+        ("members --stops", "--stops does not apply to a lesson"),
+        ("members --show logs", "--show does not apply to a lesson"),
+        ("members --notes --questions-only", "which --notes would give away"),
+        ("figure-8 --notes", "only to a lesson. This is the scenario figure-8. For the lesson's"),
+        ("clients --questions-only", "--questions-only applies only to a lesson."),
+        ("tour --questions-only", "no question or challenge"),
+        ("lesson:member", "did you mean members?"),
+        ("week3.q10.v1", "is homework, which has no slides"),
+        ("mine.md --output mine.md --to pdf --overwrite", "mine.md"),
+    ],
+)
+def test_what_cannot_be_exported_is_refused_with_the_reason(arguments, reason):
+    assert reason in refusal(*arguments.split())
+
+
+@pytest.mark.parametrize(
+    ("old", "new", "reason"),
+    [
+        ('["kill 3"]', '["save stolen.txt"]', "mine.md, line"),
+        ('["kill 3"]', '["restart 3"]', "step 1"),
+        ('["put x 1"]', '["kill 2"]', "still does not hold"),
+    ],
+)
+def test_a_broken_lesson_is_refused(old, new, reason):
+    write(QUESTION.replace(old, new))
+    assert reason in refusal("mine.md")
+
+
+def test_a_students_copy_is_refused():
+    copy = students_copy(FRONT + CHALLENGE, "mine.md", is_graded=True)
+    Path("mine.md").write_text(copy, encoding="utf-8")
+    assert "export the original" in refusal("mine.md")
+
+
+def test_a_lesson_is_refused_without_typst(monkeypatch):
+    monkeypatch.setattr("raftviz.cli.lesson_deck.has_typst", lambda: False)
+    assert "need the Python package typst" in refusal("members")

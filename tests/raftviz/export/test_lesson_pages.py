@@ -1,0 +1,183 @@
+"""The pages of the built-in lessons' decks."""
+
+import re
+from functools import cache
+from itertools import groupby
+
+import pytest
+
+from raftviz.cli.slides import typeset
+from raftviz.lesson.curriculum.core_path import load
+from raftviz.lesson.curriculum.listing import listed_names
+from raftviz.slides.lesson.edition import Edition
+from raftviz.slides.lesson.pages import lesson_deck
+from raftviz.tui.teaching.sheet import Block, ChoiceMark, Kind
+from tests.support.cases import slow, thorough
+from tests.support.pdf import bookmarks, needs_poppler, needs_typst, page_texts
+
+USUAL = "debugging"
+THOROUGH = "core-challenges", "figure-8", "tour", "wire"
+OTHERS = sorted(set(listed_names()) - {USUAL, *THOROUGH})
+LESSONS = [USUAL, *map(thorough, THOROUGH), *map(slow, OTHERS)]
+
+COMMENTARY = re.compile(r"\d+ of \d+(?: old|: )|(?:majority|minority) \d|: (?:not )?committed")
+JUDGEMENT = re.compile(r"\bsafe\b|violated|breaks a rule")
+FAULT = re.compile(r"partition|\bcut\b|slow|stalled")
+INSTRUCTION = re.compile(r"\b(?:[Pp]ress|[Tt]ype) `|[Rr]esume time|`Space`|dot key")
+
+
+@cache
+def deck_of(name, *numbers, edition=Edition.CLASS):
+    """Return the deck of a lesson, or of some of its steps."""
+    indexes = [number - 1 for number in numbers] or None
+    return lesson_deck(load(name), indexes, edition, "light", lambda share: None)
+
+
+def steps_with_pages(name):
+    """Yield each step of a lesson that is no tour, with its pages."""
+    steps = load(name).steps
+    for group, pages in groupby(deck_of(name).pages, key=lambda page: page.group):
+        if isinstance(group, int):
+            yield steps[group], list(pages)
+
+
+def text_of(*texts):
+    words = (text.text if isinstance(text, Block) else text for text in texts)
+    return " ".join(" ".join(words).split())
+
+
+def drawing_of(page):
+    rows = page.picture.drawing if page.picture else ()
+    return "\n".join("".join(segment.text for segment in row) for row in rows)
+
+
+def is_verdict(page):
+    return any(isinstance(text, Block) and text.mark is ChoiceMark.RIGHT for text in page.body)
+
+
+@pytest.mark.parametrize("name", LESSONS)
+def test_nothing_gives_an_answer_away_before_its_verdict(name):
+    for step, pages in steps_with_pages(name):
+        if step.question is None:
+            continue
+        verdict = next(at for at, page in enumerate(pages) if is_verdict(page))
+        scene, question = pages[:verdict]
+        assert scene.title == scene.bookmark == f"Question {scene.group + 1}"
+        assert not any(page.bookmark for page in pages[1:])
+        assert text_of(question.title) == text_of(step.question.text)
+        choices = [text for text in question.body if text.kind is Kind.CHOICE]
+        assert [choice.text for choice in choices] == list(step.question.choices)
+        assert {choice.mark for choice in choices} == {ChoiceMark.OPEN}
+        assert [text for text in question.body if text not in choices] in ([], list(scene.body))
+        assert set(text_of(*scene.body).split()) <= set(step.narrative.split())
+        assert scene.picture in (None, question.picture)
+        shown = text_of(drawing_of(question), question.picture.description, *question.strip)
+        assert not COMMENTARY.search(shown)
+        assert "§" not in shown, "only a caption cites the paper"
+        assert not (FAULT if step.conceal else JUDGEMENT).search(shown)
+
+
+def test_the_goal_has_what_the_question_conceals():
+    step, pages = list(steps_with_pages("debugging"))[3]
+    assert step.conceal
+    assert COMMENTARY.search(drawing_of(pages[-1]))
+    assert FAULT.search(drawing_of(pages[-1]))
+    assert text_of(*pages[0].strip).startswith("× Election Safety violated")
+
+
+@pytest.mark.parametrize("name", LESSONS)
+def test_a_picture_keeps_its_size_and_no_text_names_a_key(name):
+    for step, pages in steps_with_pages(name):
+        drawings = [page.picture.drawing for page in pages if page.picture]
+        sizes = {(len(rows), sum(cell.cell_length for cell in rows[0])) for rows in drawings}
+        assert len(sizes) == 1, step.title
+        assert all(page.picture.description for page in pages if page.picture)
+        assert not INSTRUCTION.search(text_of(*(text for page in pages for text in page.body)))
+
+
+@pytest.mark.parametrize("name", LESSONS)
+def test_the_result_of_each_experiment_says_what_was_done(name):
+    for step, pages in steps_with_pages(name):
+        said = [text_of(page.body[0]) for page in pages if page.body]
+        experiments = [text for text in said if text.startswith("Experiment: ")]
+        assert len(experiments) == (1 if step.solution and not step.par else 0), step.title
+
+
+@needs_typst
+@needs_poppler
+@pytest.mark.parametrize("name", LESSONS)
+def test_the_pdf_has_every_question_as_text(name, tmp_path):
+    pdf = tmp_path / "deck.pdf"
+    pdf.write_bytes(typeset(deck_of(name), "light"))
+    text = "".join("".join(page_texts(pdf)).split())
+    steps = load(name).steps
+    for step in steps:
+        asked = (step.question.text, *step.question.choices) if step.question else (step.title,)
+        assert all("".join(part.replace("`", "").split()) in text for part in asked)
+    assert len([title for title, _ in bookmarks(pdf) if title != "Summary"]) == len(steps)
+
+
+def test_a_prediction_has_its_verdict_at_the_goal():
+    scene, _, verdict, explanation = deck_of("figure-8", 4).pages
+    assert text_of(verdict.body[0]) == (
+        "Experiment: S5 times out; after 20 ms, a client reads `x`; 80 ms pass."
+    )
+    assert "not found" in drawing_of(verdict)
+    assert "not found" not in drawing_of(scene)
+    assert text_of(*verdict.strip) == "× Leader Completeness violated 0.180 s"
+    assert explanation.title == "Without the rule"
+    assert explanation.picture == verdict.picture
+
+
+def test_another_question_has_its_verdict_on_the_scene():
+    _, (_, question, verdict, result, _) = next(steps_with_pages("debugging"))
+    assert is_verdict(verdict)
+    assert verdict.strip == question.strip
+    assert "crashed" not in drawing_of(verdict)
+    assert "crashed" in drawing_of(result)
+    assert text_of(result.body[1]).startswith("S2 commits index 3")
+
+
+def test_a_quiz_has_its_verdict_beside_the_proof():
+    _, _, verdict = deck_of("core-quiz", 2).pages
+    assert is_verdict(verdict)
+    assert "LEADER" in drawing_of(verdict)
+
+
+@pytest.mark.thorough
+def test_a_challenge_shows_only_its_problem():
+    challenges = list(steps_with_pages("core-challenges"))
+    assert len(deck_of("core-challenges").pages) == 1 + len(challenges)
+    for step, (page,) in challenges:
+        assert text_of(*page.body) == text_of(step.narrative, step.task, "Par: 2 commands.")
+
+
+def test_a_part_of_a_tour_has_the_pictures_of_the_whole():
+    _, continued = deck_of("tour", 2, 3).pages
+    (alone,) = deck_of("tour", 3).pages
+    assert "crashed" in drawing_of(alone)
+    assert alone == continued
+
+
+def test_a_page_has_the_caption_and_the_bytes_that_its_text_cites():
+    explanation = deck_of("elections", 1).pages[-1]
+    assert text_of(*explanation.body).startswith("S1 sends heartbeats")
+    explanation = deck_of("wire", 2).pages[-1]
+    assert "The listing lets you compare the sizes." in text_of(*explanation.body)
+    assert re.search(
+        r"224 bytes.*more lines.*as JSON 183 bytes", drawing_of(explanation), re.DOTALL
+    )
+
+
+@pytest.mark.thorough
+def test_a_page_has_the_latency_that_its_text_cites():
+    verdict = next(filter(is_verdict, deck_of("handing-over", 4).pages))
+    assert "p99 20 ms" in text_of(*verdict.strip)
+
+
+@pytest.mark.thorough
+def test_a_picture_grows_until_it_has_all_of_figure_7():
+    rows = drawing_of(deck_of("log-repair", 1).pages[0]).splitlines()
+    assert rows[0].split()[1:13] == [str(index) for index in range(1, 13)]
+    assert "(f) S7" in rows[-4]
+    assert "known committed" in rows[-1]
