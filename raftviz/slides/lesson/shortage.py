@@ -14,6 +14,7 @@ from raftviz.tui.scene.sizes import SHORT_CARD
 
 ROWS_AROUND_LOGS = 3
 """The rows of the indexes, of a remark and of the legend."""
+NEWEST_INDEXES = 3
 
 
 class Shortage(NamedTuple):
@@ -32,9 +33,17 @@ def shortage_of(panels: Panels) -> Shortage:
     if LOGS in panels.slide and table is not None:
         of_rows += _lacking_in_rows(table, panels.logs.content_size.height)
         if not panels.state.view.load:  # no page has room for the entries of a load
-            of_columns += len(table.logs.everything) - len(table.columns)
+            of_columns += sum(table.column(index) is None for index in _needed_indexes(table))
             of_columns += not (table.shows_commands or is_figure(panels.state))
     return Shortage(of_columns, of_rows)
+
+
+def _needed_indexes(table: LogTable) -> set[int]:
+    """Return all indexes for the main picture. Beside the cluster, old ones may be left out."""
+    logs = table.logs
+    if table.is_main:
+        return set(logs.everything)
+    return {*logs.anchors(), *logs.everything[-NEWEST_INDEXES:]}
 
 
 def _lacking_in_cluster(seats: Seating) -> int:
