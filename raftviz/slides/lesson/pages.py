@@ -143,8 +143,8 @@ class _StepPages:
         yield replace(first, bookmark=self._opening_title())
         yield from (page for page in others if page.body)
         if self.edition is Edition.TEACHER and self._step.notes:
-            paragraphs = (" ".join(part.split()) for part in self._step.notes.split("\n\n"))
-            notes = tuple(note for part in paragraphs for note in block(Kind.TASK, part))
+            lines = self._step.notes.splitlines()
+            notes = tuple(note for line in lines for note in block(Kind.TASK, line.strip()))
             yield Slide(f"Notes on step {self._number}", body=notes)
 
     def _page(self, stage: Stage) -> Slide:
