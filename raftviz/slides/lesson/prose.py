@@ -17,7 +17,11 @@ _SENTENCE = re.compile(
     re.VERBOSE,
 )
 _LISTING = re.compile(r"\AType\s+`:bytes\s[^`]*`\s+to\b")
-_RESUMING_THEN = re.compile(r"\AResume\s+time,\s+and\b")
+_PREMISES = {
+    re.compile(r"\AResume\s+time,\s+and\b"): "Afterwards,",
+    re.compile(r"\AType\s+`:heal`,?\s+and\s+resume\s+time\b"): "Suppose that the network heals",
+}
+"""The instructions on which the following text depends, each with the words that replace it."""
 _INSTRUCTION = re.compile(
     r"""
     \b[Tt]ype\s+`:
@@ -54,7 +58,8 @@ def for_audience(markdown: str, *, has_listing: bool = False) -> str:
 
     def reworded(sentence: re.Match[str]) -> str:
         text = _LISTING.sub("The listing lets you", sentence[0]) if has_listing else sentence[0]
-        text = _RESUMING_THEN.sub("Afterwards,", text)
+        for instruction, premise in _PREMISES.items():
+            text = instruction.sub(premise, text)
         text = _APPENDED_INSTRUCTION.sub(r".\g<space>", text)
         return "" if _INSTRUCTION.search(text) else text
 

@@ -8,9 +8,10 @@ from raftviz.slides.lesson.prose import for_audience
 @pytest.mark.parametrize(
     ("text", "expected"),
     [
-        ("It waits. Type `:heal` and\nresume time. It answers.", "It waits. It answers."),
+        ("It waits. Type `:kill 1` and\nresume time. It answers.", "It waits. It answers."),
         ("Press `.` to step. S1 leads (§5.2).", "S1 leads (§5.2)."),
         ("It is safe: press `r` to restart S1. But not up.", "It is safe. But not up."),
+        ("Type `:heal` and resume time. It ends.", "Suppose that the network heals. It ends."),
         ("Resume time, and S3 answers.", "Afterwards, S3 answers."),
         ("It ends. `?` lists all keys.\n\nNext.", "It ends. \n\nNext."),
         ("- One\n- Two. Press `k` now\n- Three", "- One\n- Two. \n- Three"),
