@@ -20,7 +20,8 @@ def progress(tmp_path):
 @pytest.mark.thorough
 async def test_the_quiz_resumes_with_its_answers_and_leads_to_the_challenges(progress):
     async with student_of(load("core-quiz"), NARROW, progress=progress) as student:
-        await student.answer(student.run.step.question.answer)
+        first = student.run.step.question
+        await student.answer(first.answer)
         await student.press("n")
     async with student_of(load("core-quiz"), NARROW, progress=progress) as student:
         assert student.run.index == 1
@@ -33,7 +34,11 @@ async def test_the_quiz_resumes_with_its_answers_and_leads_to_the_challenges(pro
         assert all(proof.is_cancelled or proof.is_finished for proof in proofs)
         await student.press("n")
         await student.until(lambda: student.navigator.position == ("core-challenges", 1))
-    assert progress.load("core-quiz") == LessonProgress(done={"question-1"})
+    assert progress.load("core-quiz") == LessonProgress(
+        at="question-8",
+        done={"question-1"},
+        answers={"question-1": first.saved_as[first.answer]},
+    )
 
 
 async def test_the_list_marks_progress_and_offers_the_first_unfinished_part(progress):
