@@ -159,6 +159,12 @@ def is_script_command(text: str) -> bool:
     return isinstance(try_parse(text), scripts.ScriptCommand)
 
 
+def waits_for_time(text: str) -> bool:
+    """Return whether the line is a ``wait`` for a duration or a time. No other line is parsed."""
+    spec, _ = _spec_and_reader(text)
+    return spec is _BY_NAME["wait"] and isinstance(try_parse(text), scripts.Wait | scripts.Until)
+
+
 def is_blank(text: str) -> bool:
     """Return whether the line is empty or only a comment."""
     return normalize(text).lstrip()[:1] in ("", "#")
