@@ -26,7 +26,7 @@ def description_of_figure(figure: LogsFigure) -> str:
     """Return the logs of a figure in words. Unlike a cluster's, they need not be possible."""
     headings = ["server", *(f"index {index}" for index in figure.indexes)]
     rows = [[_name(row), *(_entry(row, index) for index in figure.indexes)] for row in figure.rows]
-    return spoken_logs([headings, *rows])
+    return "\n".join((spoken_logs([headings, *rows]), *figure.notes))
 
 
 def _name(row: FigureRow) -> str:
@@ -38,6 +38,7 @@ def _name(row: FigureRow) -> str:
 def _entry(row: FigureRow, index: int) -> str:
     entry = row.entries.get(index)
     if entry is None:
-        return "in the snapshot" if index in row.compacted else "none"
+        is_compacted = row.snapshot is not None and index in row.snapshot.indexes
+        return "in the snapshot" if is_compacted else "none"
     facts = f"term {entry.term}", entry.command, "committed" if entry.is_committed else ""
     return ", ".join(filter(None, facts))
