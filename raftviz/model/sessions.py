@@ -5,13 +5,14 @@ from __future__ import annotations
 from collections.abc import Iterable, Mapping
 
 from raft.core.messages import Entry
+from raft.machine.sessions import SessionProgress
 from raftviz.model.key_value import session_commands_of
 from raftviz.model.server_view import ServerView
 from raftviz.model.view import ClusterView
 
 
-def sessions_of(server: ServerView, view: ClusterView) -> Mapping[int, int]:
-    """Return the latest serial number of each session in a server's state machine, if known.
+def sessions_of(server: ServerView, view: ClusterView) -> Mapping[int, SessionProgress]:
+    """Return the progress of each session in a server's state machine, if known.
 
     Under load, they change too fast to be read.
     """
@@ -25,11 +26,12 @@ def newest_session(entries: Iterable[Entry]) -> int:
     return sessions[-1] if sessions else 0
 
 
-def servers_by_serial(session: int, view: ClusterView) -> dict[int, list[ServerView]]:
-    """Group the servers that know a session by its latest serial number, the highest first."""
-    groups: dict[int, list[ServerView]] = {}
+def servers_by_progress(session: int, view: ClusterView) -> dict[SessionProgress, list[ServerView]]:
+    """Group the servers that know a session by what they have executed, the furthest first."""
+    groups: dict[SessionProgress, list[ServerView]] = {}
     for server in view.servers.values():
-        serial = sessions_of(server, view).get(session)
-        if serial is not None:
-            groups.setdefault(serial, []).append(server)
-    return {serial: groups[serial] for serial in sorted(groups, reverse=True)}
+        progress = sessions_of(server, view).get(session)
+        if progress is not None:
+            groups.setdefault(progress, []).append(server)
+    furthest_first = sorted(groups, key=lambda progress: (-progress.latest, len(progress.gaps)))
+    return {progress: groups[progress] for progress in furthest_first}

@@ -9,6 +9,7 @@ from typing import NamedTuple
 from raft.core.events import ConfigurationChanged
 from raft.core.membership import Configuration, ConfigurationError
 from raft.core.messages import Entry, Index, InstallSnapshot, Term
+from raft.machine.sessions import SessionProgress
 from raftviz.model.screen_parts import ScreenPart
 from raftviz.model.server_view import ServerView
 from raftviz.model.storage.prefix import Replay
@@ -24,8 +25,8 @@ class SnapshotContents(NamedTuple):
     last_term: Term
     state: Mapping[bytes, bytes] | None = None
     configuration: Members | None = None
-    sessions: Mapping[int, int] | None = None
-    """The latest serial number that each open session has executed, or 0."""
+    sessions: Mapping[int, SessionProgress] | None = None
+    """The serial numbers that each open session has executed."""
 
     def unless_hidden(self, hidden: Collection[ScreenPart]) -> SnapshotContents:
         """Return only where the snapshot ends, if a lesson hides what would show its contents."""

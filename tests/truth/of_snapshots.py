@@ -59,15 +59,24 @@ def _shown_parts(snapshot):
         "term": snapshot.last_term,
         "state": snapshot.state,
         "configuration": _members(snapshot.configuration),
-        "sessions": snapshot.sessions,
+        "sessions": _shown_serials(snapshot.sessions),
+    }
+
+
+def _shown_serials(sessions):
+    """Return the serial numbers that a reader takes to be executed in each session."""
+    if sessions is None:
+        return None
+    return {
+        session: set(range(1, progress.latest + 1)).difference(progress.gaps)
+        for session, progress in sessions.items()
     }
 
 
 def _real_parts(snapshot):
     if snapshot is None:
         return {}
-    state, serials = _decoded(bytes(snapshot.data))
-    sessions = {session: max(saved, default=0) for session, saved in serials.items()}
+    state, sessions = _decoded(bytes(snapshot.data))
     return {
         "index": snapshot.index,
         "term": snapshot.term,
@@ -85,11 +94,13 @@ def _members(configuration):
 
 @lru_cache(maxsize=16)
 def _decoded(data):
-    """Return the pairs in a snapshot's bytes, and the serial numbers that each session saved."""
+    """Return the pairs in a snapshot's bytes, and the serial numbers that each session executed."""
     store = KeyValue()
     sessions = Sessions(store)
     EntryMachine(sessions).restore(data)
-    saved = {
-        state.session: [kept.sequence for kept in state.answers] for state in sessions._states()
-    }
-    return dict(store.values), saved
+    return dict(store.values), {state.session: _executed(state) for state in sessions._states()}
+
+
+def _executed(session):
+    """Return the serial numbers that the client is done with, and those with a saved answer."""
+    return {*range(1, session.first_unanswered), *(kept.sequence for kept in session.answers)}

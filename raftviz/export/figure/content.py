@@ -16,10 +16,11 @@ from raftviz.model.active_faults.bundles import partition_of
 from raftviz.model.key_value import command_text, session_commands_of
 from raftviz.model.server.log import LogView
 from raftviz.model.server_view import ServerView
-from raftviz.model.sessions import newest_session, servers_by_serial
+from raftviz.model.sessions import newest_session, servers_by_progress
 from raftviz.model.snapshots import snapshot_of
 from raftviz.model.text.snapshots import (
     metadata_texts,
+    progress_text,
     serial_text,
     session_name,
     snapshot_names,
@@ -250,8 +251,8 @@ class _ClusterFigure:
         entries = (server.log.entry(index) for index in indexes for server in self._servers)
         session = newest_session(filter(None, entries))
         executed = [
-            f"{serial_text(serial)} on {self._names(server.id for server in servers)}"
-            for serial, servers in servers_by_serial(session, self._view).items()
+            f"{progress_text(progress)} on {self._names(server.id for server in servers)}"
+            for progress, servers in servers_by_progress(session, self._view).items()
         ]
         return f"{session_name(session)}: executed {' · '.join(executed)}" if executed else ""
 

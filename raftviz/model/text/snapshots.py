@@ -5,11 +5,12 @@ from __future__ import annotations
 from collections.abc import Mapping
 
 from raft.core.words import configuration_text
+from raft.machine.sessions import SessionProgress
 from raft.printable import printable
 from raftviz.model.snapshots import SnapshotContents
 
-MAX_PAIRS, MAX_SESSIONS = 8, 2
-"""The most key-value pairs and sessions that are listed. More are only counted."""
+MAX_PAIRS, MAX_SESSIONS, MAX_GAPS = 8, 2, 3
+"""The most key-value pairs, sessions and gaps that are listed. More are only counted."""
 _MAX_TEXT = 40
 """The most characters of a key, and of a value."""
 
@@ -47,9 +48,20 @@ def serial_text(serial: int) -> str:
     return f"#{serial}" if serial else "none"
 
 
-def executed_text(serial: int) -> str:
-    """Return ``executed #3`` for the latest serial number of a session."""
-    return f"executed {serial_text(serial)}"
+def progress_text(progress: SessionProgress) -> str:
+    """Return a session's latest serial number, with any that it has overtaken: ``#3 (not #2)``."""
+    latest = serial_text(progress.latest)
+    if not progress.gaps:
+        return latest
+    if len(progress.gaps) > MAX_GAPS:
+        return f"{latest} (not {len(progress.gaps)} earlier)"
+    gaps = ", ".join(map(serial_text, progress.gaps))
+    return f"{latest} (not {gaps})"
+
+
+def executed_text(progress: SessionProgress) -> str:
+    """Return ``executed #3``."""
+    return f"executed {progress_text(progress)}"
 
 
 def session_name(session: int) -> str:
@@ -57,26 +69,26 @@ def session_name(session: int) -> str:
     return f"session id {session}"
 
 
-def sessions_text(sessions: Mapping[int, int] | None) -> str:
+def sessions_text(sessions: Mapping[int, SessionProgress] | None) -> str:
     """Return ``session id 2: executed #3`` for each session, or their number; empty without any."""
     if not sessions:
         return ""
     if len(sessions) > MAX_SESSIONS:
         return f"{len(sessions)} sessions"
     return ", ".join(
-        f"{session_name(session)}: {executed_text(serial)}"
-        for session, serial in sorted(sessions.items())
+        f"{session_name(session)}: {executed_text(progress)}"
+        for session, progress in sorted(sessions.items())
     )
 
 
-def brief_sessions_text(sessions: Mapping[int, int] | None) -> str:
+def brief_sessions_text(sessions: Mapping[int, SessionProgress] | None) -> str:
     """Return ``session at #3`` for a single session, or else their number; empty without any."""
     if not sessions:
         return ""
     if len(sessions) > 1:
         return f"{len(sessions)} sessions"
-    (serial,) = sessions.values()
-    return f"session at {serial_text(serial)}" if serial else "1 session"
+    (progress,) = sessions.values()
+    return f"session at {progress_text(progress)}" if progress.latest else "1 session"
 
 
 def last_included_text(snapshot: SnapshotContents) -> str:

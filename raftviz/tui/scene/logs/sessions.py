@@ -2,11 +2,12 @@
 
 from __future__ import annotations
 
+from raft.machine.sessions import SessionProgress
 from raft.wire.frames import SkipReason
 from raftviz.model.key_value import session_commands_of
 from raftviz.model.screen_parts import ScreenPart
-from raftviz.model.sessions import newest_session, servers_by_serial
-from raftviz.model.text.snapshots import executed_text, serial_text, session_name
+from raftviz.model.sessions import newest_session, servers_by_progress
+from raftviz.model.text.snapshots import executed_text, progress_text, serial_text, session_name
 from raftviz.tui.draw.canvas import Piece, Pieces
 from raftviz.tui.scene.logs.labels import SKIPPED
 from raftviz.tui.scene.logs.machines import owners_of, shows_machines
@@ -15,25 +16,25 @@ from raftviz.tui.state.screen import ScreenState
 
 
 def executed_forms(state: ScreenState, table: LogTable) -> list[Pieces]:
-    """Return ways to state the latest serial number that the state machines have executed.
+    """Return ways to state the serial numbers that the state machines have executed.
 
     They are about the session of the newest entry in view that has one.
     """
     indexes = (column.log_index for column in table.columns)
     session = newest_session(entry for index in indexes for entry in table.logs.entries_at(index))
-    servers = servers_by_serial(session, state.view) if session else {}
+    servers = servers_by_progress(session, state.view) if session else {}
     if not servers:
         return []
     palette = state.palette
     latest, *earlier = servers
 
-    def where(serial: int) -> Piece:
-        return f" on {owners_of(state, servers[serial])}", palette.dim
+    def where(progress: SessionProgress) -> Piece:
+        return f" on {owners_of(state, servers[progress])}", palette.dim
 
     furthest = [(executed_text(latest), palette.text), where(latest)]
     whole = list(furthest)
-    for serial in earlier:
-        whole += [(" · ", palette.dim), (serial_text(serial), palette.text), where(serial)]
+    for progress in earlier:
+        whole += [(" · ", palette.dim), (progress_text(progress), palette.text), where(progress)]
     title = f"{session_name(session)}: ", palette.dim
     return [[title, *whole], whole, [title, *furthest], furthest]
 

@@ -246,6 +246,26 @@ def test_servers_that_have_executed_less_are_named():
     assert "session id 1: executed #2 on S1 · #1 on S2" in picture(state)
 
 
+def test_a_serial_number_that_was_overtaken_is_named_until_it_is_executed():
+    first, overtaken, third = (Entry(1, data=in_session(serial, b"a")) for serial in (1, 2, 3))
+    state = applied(first, third, overtaken)
+    behind = state.view.servers[2]
+    behind.machine.rebuild(behind.log, 3)
+    note = "session id 1: executed #3 on S1 · #3 (not #2) on S2"
+    assert note in picture(state)
+    assert note in words(figure_svg(figure_of_cluster(state.view, commands=True)))
+    assert "session id 1: executed #3 (not #2)" in details(state, 2)
+
+
+@pytest.mark.parametrize(
+    ("serial", "first_unanswered", "text"),
+    [(3, 1, "#3 (not #1, #2)"), (3, 2, "#3 (not #2)"), (3, 3, "#3"), (9, 1, "#9 (not 8 earlier)")],
+)
+def test_a_gap_has_the_serial_numbers_that_can_still_be_executed(serial, first_unanswered, text):
+    request = Perform(1, serial, first_unanswered, encode_command(Put(b"x", b"a")))
+    assert f"executed {text} on all" in picture(applied(Entry(1, data=encode_request(request))))
+
+
 def test_writes_that_share_an_entry_are_called_a_batch():
     batch = encode_batch([in_session(1, b"a"), in_session(2, b"b")])
     text = picture(applied(Entry(1, EntryKind.BATCH, batch), noop(1)))
