@@ -19,12 +19,22 @@ def comparisons(real, view):
     In a correct cluster without load, the screen must know every part. Else it may know only where
     the snapshot ends.
     """
-    may_omit = view.load or view.broken or view.verdicts
+    may_omit = may_omit_contents(view)
     for name, shown, own in _pairs(real, view):
         shown_parts, own_parts = _shown_parts(shown), _real_parts(own)
         if may_omit and shown is not None and shown.state is None:
             shown_parts, own_parts = _only_ends(shown_parts), _only_ends(own_parts)
         yield name, shown_parts, own_parts
+
+
+def may_omit_contents(view):
+    return bool(view.load or view.broken or view.verdicts)
+
+
+def saved_state(snapshot):
+    """Return the key-value pairs in a core's snapshot."""
+    state, _ = _decoded(bytes(snapshot.data))
+    return state
 
 
 def _pairs(real, view):
