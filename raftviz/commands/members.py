@@ -161,7 +161,7 @@ SPECS: tuple[CommandSpec[MemberCommand], ...] = (
     ),
     CommandSpec(
         "members SERVERS [by force]",
-        "make these the only voters, in one configuration change; removed servers keep running",
+        "make these the only voters, through C_old,new if several change; removed servers run on",
         "members 3 4 5",
         _members,
         Takes.SERVERS,

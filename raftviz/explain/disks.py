@@ -7,7 +7,7 @@ from typing import NamedTuple
 from raft.core.messages import ServerId
 from raftviz.explain.statement import Statement
 from raftviz.model.presentation import Weight
-from raftviz.model.quorum import cluster_configuration, count_for, is_quorum
+from raftviz.model.quorum import cluster_tally, count_for, is_quorum
 from raftviz.model.reach import forgotten_among
 from raftviz.model.server_view import ServerView
 from raftviz.model.storage.power import lost_entries
@@ -16,7 +16,6 @@ from raftviz.model.storage.text import (
     power_cut_text,
     unsynced_text,
 )
-from raftviz.model.tally import count
 from raftviz.model.text.servers import Group, names_of
 from raftviz.model.view import ClusterView
 
@@ -118,6 +117,5 @@ def _brief_loss(server: ServerView, view: ClusterView) -> str:
     if entries.uncommitted == server.unsynced:
         return f"{loss}, unsynced and uncommitted"
     if entries.on_majority == server.unsynced:
-        voters = count((), cluster_configuration(view))
-        return f"{loss}, which {voters.agree('stores', 'store')}"
+        return f"{loss}, which {cluster_tally(view).agree('stores', 'store')}"
     return f"{loss}, not yet synced"

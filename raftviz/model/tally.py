@@ -148,7 +148,7 @@ class Commit:
     tally: Tally
     """The copies of the last of the ``indexes``."""
     configuration_name: str = ""
-    """``C_OLD_NEW`` or ``C_NEW``, if the entry of that configuration is among the ``indexes``."""
+    """``C_OLD_NEW`` or ``C_NEW``, if this is the first commit of that configuration's entry."""
 
     @property
     def index(self) -> Index:

@@ -70,6 +70,9 @@ class CoreCounts:
         """The ``Count`` that made a leader, by (leader, term)."""
         self.commits = {}
         """Each ``CommitCount``, by (leader, its new commitIndex)."""
+        self._committed_configurations = set()
+        self.repeated_commits = set()
+        """The keys of those ``commits`` that include a configuration which was committed before."""
         self.undecided = defaultdict(list)
         """Each server's counts after a vote or an acknowledgement, since ``forget_undecided``."""
 
@@ -130,6 +133,12 @@ class CoreCounts:
         includes_configuration = previous_commit < state.configurations.index <= index
         count = copies(leadership, index)
         self.commits[state.me, index] = CommitCount(count, includes_configuration)
+        self.repeated_commits.discard((state.me, index))
+        if includes_configuration:
+            entry = state.configurations.index, state.configuration
+            if entry in self._committed_configurations:
+                self.repeated_commits.add((state.me, index))
+            self._committed_configurations.add(entry)
 
 
 def _then(first, second):

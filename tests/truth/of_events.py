@@ -58,7 +58,8 @@ def committed_with(real, id, index, listed, share=None, configuration=None, outs
 @claim(r"{id} commits up to {index} \({configuration}\)")
 def committed_configuration(real, id, index, configuration):
     count, includes_configuration = real.counts.commits[id, index]
-    return includes_configuration and count.is_joint == (configuration == "C_old,new")
+    is_first = includes_configuration and (id, index) not in real.counts.repeated_commits
+    return is_first and count.is_joint == (configuration == "C_old,new")
 
 
 @claim(

@@ -25,6 +25,11 @@ RUNS = {
         "wait 20ms; release all; wait 100ms"
     ),
     "last voter": "members 1",
+    "single step": "members 1 2",
+    "restart after a change": (
+        f"{LEARNERS}; promote 4 5; put y 2; kill all; restart all; timeout 2; wait 100ms"
+    ),
+    "successor of a removed leader": "remove 1 by force; timeout 2; wait 100ms",
     "joint crashes": f"{LEARNERS}; members 1 4 5 &; wait 5ms; kill 2 4; wait 1ms",
     "joint check-quorum": f"{JOINT}; wait 700ms; restart 4; wait 700ms",
 }
@@ -58,11 +63,16 @@ def use_at_once(real, names, index):
     return names.among(using & real.ids(lambda machine: machine.core.commit_index < index))
 
 
-@claim("{server} commits {configuration}")
-def commits_configuration(real, server, index, configuration):
+def _reaches_configuration(real, server, index, configuration):
     count, includes_configuration = real.counts.commits[server.id, index]
     is_named = includes_configuration and count.is_joint == (configuration == "C_old,new")
     return is_named and server.core.commit_index == index
+
+
+@claim("{server} commits {configuration}")
+def commits_configuration(real, server, index, configuration):
+    is_first = (server.id, index) not in real.counts.repeated_commits
+    return is_first and _reaches_configuration(real, server, index, configuration)
 
 
 @claim("the change is complete")
@@ -77,7 +87,7 @@ def has_no_vote(real, server):
 
 @claim("{server} commits C_new and steps down")
 def commits_and_steps_down(real, server, index):
-    return commits_configuration(real, server, index, "C_new") and not server.leads
+    return _reaches_configuration(real, server, index, "C_new") and not server.leads
 
 
 @claim("{share} store it(?P<outside>, not counting {server})?")

@@ -58,11 +58,12 @@ def stepped_down(commit: Commit, at: NewsContext) -> Statement:
 def of_removal(news: News) -> Statement:
     """State that the lab has stopped a removed server, which is no longer in the view.
 
+    That outranks the commit of C_new in the same instant: it explains why a card is gone.
     A leader that removes itself commits, steps down and is stopped in one instant.
     """
     headline = f"S{news.server} is removed"
     if not news.committed_own_removal:
-        return Statement(headline, "the lab has stopped it", Weight.NEWS)
+        return Statement(headline, "the lab has stopped it", Weight.TURN, is_decisive=True)
     commit = f"it committed {C_NEW} without counting itself"
     stepped = Statement(headline, f"{commit}, and stepped down").or_briefly(commit)
     reason = f"{commit}, stepped down, and was stopped"

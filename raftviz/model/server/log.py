@@ -6,7 +6,7 @@ from dataclasses import dataclass, field
 from typing import NamedTuple
 
 from raft.core import events as core
-from raft.core.messages import Entry, Index, Term
+from raft.core.messages import Entry, EntryKind, Index, Term
 from raft.wire.frames import ServerState
 from raftviz.model.key_value import ENTRY_CACHE_SIZE, KnownMachine, shared
 from raftviz.model.storage.prefix import CompactedPrefix, Replay
@@ -73,6 +73,12 @@ class LogView:
             return self.entry(index)
         back = self.first_index - index
         return self.compacted.entries[-back] if 1 <= back <= len(self.compacted.entries) else None
+
+    def has_configuration_in(self, indexes: range) -> bool:
+        """Return whether a known entry with one of these indexes is a configuration."""
+        known = range(max(indexes.start, self.known_from), indexes.stop)
+        entries = filter(None, map(self.known_entry, known))
+        return any(entry.kind is EntryKind.CONFIGURATION for entry in entries)
 
     @property
     def known_from(self) -> Index:

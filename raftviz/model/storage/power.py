@@ -4,9 +4,8 @@ from __future__ import annotations
 
 from typing import NamedTuple
 
-from raftviz.model.quorum import cluster_configuration
+from raftviz.model.quorum import cluster_tally
 from raftviz.model.server_view import ServerView
-from raftviz.model.tally import count
 from raftviz.model.view import ClusterView
 
 
@@ -30,7 +29,7 @@ def lost_entries(view: ClusterView, server: ServerView) -> LostEntries:
     shared = {other.id: _shared_through(server, other) for other in view.servers.values()}
     synced = {other.id: min(shared[other.id], other.synced_index) for other in _trusted(view)}
     committed = max(min(shared[other.id], other.commit_index) for other in view.servers.values())
-    electorate = count((), cluster_configuration(view))
+    electorate = cluster_tally(view)
     end_of_safe = lost.start
     for index in synced.values():
         holders = [holder for holder, last in synced.items() if last >= index]

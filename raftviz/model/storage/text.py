@@ -6,10 +6,9 @@ from collections.abc import Iterator
 
 from raft.wire.frames import DiskSynced
 from raftviz.model.events import ServerExited, Verdict
-from raftviz.model.quorum import cluster_configuration
+from raftviz.model.quorum import cluster_tally
 from raftviz.model.server_view import ServerView
 from raftviz.model.storage.power import lost_entries
-from raftviz.model.tally import count
 from raftviz.model.text.lists import series
 from raftviz.model.text.servers import listed, servers_text
 from raftviz.model.view import ClusterView
@@ -103,7 +102,7 @@ def kill_remark(server: ServerView) -> str:
 def _consequences(view: ClusterView, server: ServerView) -> Iterator[str]:
     """Yield why the loss is harmless, or that it is not."""
     entries = lost_entries(view, server)
-    voters = count((), cluster_configuration(view))
+    voters = cluster_tally(view)
     copies = f"{voters.requirement} of synced copies"
     if entries.on_majority:
         holders = voters.agree("still has", "still have")
