@@ -50,8 +50,6 @@ class MembershipHandler:
         self._gone: set[ServerId] = set()
         """The ids of removed servers. They are never reused, because the other servers remember
         the old server's votes and acknowledgements."""
-        self._left_running: set[ServerId] = set()
-        """The servers that ``members`` was asked to remove. ``remove`` can still end them."""
 
     async def execute(self, command: cmd.MemberCommand) -> Awaitable[str]:
         """Start the change, and return an awaitable of its outcome.
@@ -73,7 +71,7 @@ class MembershipHandler:
                 await self._start(new)
                 return partial(self._replace, leaving, new, self._limit())
             case cmd.Remove(servers, force):
-                server = self._removable(servers)
+                server = self._one(servers)  # a removed server may still have a process to end
                 self._keep_a_voter(server)
                 return partial(self._remove, server, self._limit(), force=force)
             case cmd.Members(voters, force):
@@ -95,10 +93,6 @@ class MembershipHandler:
         (server,) = self._members((self._one(servers),))
         return server
 
-    def _removable(self, servers: Servers) -> ServerId:
-        server = self._one(servers)
-        return server if server in self._left_running else self._member(servers)
-
     def _one(self, servers: Servers) -> ServerId:
         server, *others = resolve(servers, self._context.view)
         if others:
@@ -110,11 +104,8 @@ class MembershipHandler:
         members = (*known.voters, *known.outgoing, *known.learners)
         meant = resolve(servers, self._context.view)
         for server in meant:
-            if server in members:
-                continue
-            if server in self._left_running:
-                raise CommandRefused(f"S{server} was removed; a new server needs a new number")
-            raise CommandRefused(f"S{server} is not a member of the cluster")
+            if server not in members:
+                raise CommandRefused(f"S{server} is not a member; a new server needs a new number")
         return meant
 
     def _keep_a_voter(self, leaving: ServerId) -> None:
@@ -229,7 +220,6 @@ class MembershipHandler:
         subject = f"{voters} is the only voter" if len(servers) == 1 else f"the voters are {voters}"
         if not changes:
             raise CommandRefused(f"{subject} already")
-        self._left_running.update(leaving)
         change = partial(self._raft.change_membership, changes, inf, known.index, force=force)
         return partial(self._change, change, f"{subject} now")
 

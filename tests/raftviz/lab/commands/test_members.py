@@ -125,9 +125,19 @@ async def test_members_makes_one_joint_change_and_ends_no_process(five):
     assert changes - {((), (1, 2, 3))} == {((1, 2, 3), (3, 4, 5)), ((), (3, 4, 5))}
     assert all(server.process.is_running for server in five.view.servers.values())
 
-    assert await five.refused("members 1 3") == "S1 was removed; a new server needs a new number"
+    refusal = await five.refused("members 1 3")
+    assert refusal == "S1 is not a member; a new server needs a new number"
     assert await five.do("remove 1") == "S1 has left the cluster, and its process has ended"
     assert list(five.view.servers) == [2, 3, 4, 5]
+
+
+async def test_remove_ends_a_server_whose_removal_was_committed_too_late(five):
+    await five.do("kill 2 3")
+    assert (await five.do("remove 5 by force")).startswith("it is not known whether S5 is a member")
+    await five.do("restart 2")
+    await five.do("wait 1s")
+    assert five.view.configuration.learners == (4,)
+    assert await five.do("remove 5") == "S5 has left the cluster, and its process has ended"
 
 
 async def test_members_leaves_other_learners_alone_and_hands_over_the_leadership(five):
