@@ -9,8 +9,8 @@ ELECTED = ":timeout 1", ":advance 100ms"
 LEARNERS = ":add 4 as learner", ":advance 100ms", ":add 5 as learner", ":advance 100ms"
 
 
-def three_servers():
-    return audience_of(SMALL, seed=7, servers=3, rate=0.0, simulation=2)
+def three_servers(size=SMALL):
+    return audience_of(size, seed=7, servers=3, rate=0.0, simulation=2)
 
 
 def why_cites_section_6(audience):
@@ -48,6 +48,15 @@ def test_a_leader_that_removes_itself_is_explained_although_its_card_is_gone():
         assert audience.next() == removal
         assert why_cites_section_6(audience)
         assert not any("crashed" in line.text for line in audience.state.shown.history.everything)
+
+
+@pytest.mark.thorough
+def test_the_events_panel_has_room_to_say_that_a_leader_did_not_count_itself():
+    with three_servers((120, 30)) as audience:
+        audience.press(*ELECTED, ":remove 1 by force")
+        for _ in range(3):
+            audience.next()
+        assert "S1 commits C_new without itself" in audience.picture.text
 
 
 @pytest.mark.thorough

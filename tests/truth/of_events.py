@@ -10,7 +10,7 @@ from raftviz.model.events import ServerExited
 from tests.truth.claims import claim, numbers_in
 from tests.truth.reality import is_majority
 
-COUNTING = re.compile(r"\d+ of \d+|majorit|votes of|ha(?:s|ve) it|C_(?:old|new)")
+COUNTING = re.compile(r"\d+ of \d+|majorit|votes of|ha(?:s|ve) (?:it|index)|C_(?:old|new)")
 LISTED = r"(?P<listed>S\d+(?: S\d+)*)"
 BOTH_COUNTS = r"(?: \({share}\))?"
 
@@ -46,7 +46,9 @@ def counted_pre_vote(real, id, share, voter=None):
 
 @claim(
     rf"{{id}} commits up to {{index}}(?: \({{configuration}}\))?: {LISTED} ha(?:s|ve) it"
-    rf"{BOTH_COUNTS}(?P<outside>; S\d+ does not count itself)?"
+    f"{BOTH_COUNTS}",
+    f"{{id}} commits (?:{{configuration}}|up to \\d+) (?P<outside>without itself): {LISTED} "
+    f"ha(?:s|ve) index {{index}}{BOTH_COUNTS}",
 )
 def committed_with(real, id, index, listed, share=None, configuration=None, outside=None):
     count, _ = real.counts.commits[id, index]
@@ -95,7 +97,7 @@ def ended_by_a_fault(real, id):
 TWO_MAJORITIES = r"In joint consensus, a decision needs separate majorities .* \(§6\)"
 OUTSIDE = r"A leader outside C_new does not count itself, .* \(§6\)"
 RULE = re.compile(rf"(?:(?P<joint>{TWO_MAJORITIES})|{OUTSIDE})\. S\d+ counts (?P<share>.+)\.")
-COMMIT = re.compile(r"S\d+ commits up to (\d+)")
+COMMIT = re.compile(r"S\d+ commits (?:up to|C_new without itself: .* index) (\d+)")
 WIN = re.compile(r"S\d+ wins term (\d+)")
 
 
