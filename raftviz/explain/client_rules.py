@@ -11,6 +11,7 @@ from raftviz.explain.attempts import ClientStep, redirecting_server, step_of
 from raftviz.model.events import AttemptChanged, Event, OperationReturned, Outcome
 from raftviz.model.operation_view import OperationView
 from raftviz.model.text.values import operation_text
+from raftviz.model.quorum import read_quorum
 from raftviz.model.view import ClusterView
 
 CLIENT_RULES = {
@@ -149,7 +150,8 @@ def _rule_of_read(read: OperationView, view: ClusterView) -> RuleApplied | None:
     facts = {"leader": f"S{served.leader}", "term": served.term, "read_index": served.index}
     if served.by_lease:
         return _applied("lease", "answered at once", **facts)
+    confirmed = f"confirmed by {read_quorum(view)}"
     if read.consistency is Consistency.LEASE:
         check_quorum = view.settings.check_quorum
-        return _applied("no lease", "confirmed by a majority", check_quorum=check_quorum, **facts)
-    return _applied("read index", "confirmed by a majority", **facts)
+        return _applied("no lease", confirmed, check_quorum=check_quorum, **facts)
+    return _applied("read index", confirmed, **facts)

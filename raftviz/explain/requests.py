@@ -14,7 +14,7 @@ from raftviz.model.events import OperationKind, Outcome
 from raftviz.model.link_rules import CLIENT
 from raftviz.model.operation_view import OperationView
 from raftviz.model.presentation import Weight
-from raftviz.model.quorum import count_for
+from raftviz.model.quorum import count_for, quorum_noun
 from raftviz.model.reach import connected_to, is_connected_to_quorum
 from raftviz.model.stranded import LATEST_REQUESTS, is_stranded, is_with_minority
 from raftviz.model.text.messages import LONG, SHORT
@@ -65,6 +65,8 @@ def _of_minority(operation: OperationView, view: ClusterView) -> Statement | Non
     if is_connected_to_quorum(asked, view):
         return None  # lost disks are to blame, and the leader's situation says so
     missing = count_for(connected_to(asked, view), asked, view).shortfall
+    if operation.kind.is_read:
+        missing = quorum_noun([asked])
     obstacle = (
         f"S{asked.id} is paused"
         if asked.process.paused

@@ -24,6 +24,7 @@ PLACEHOLDERS = {
     "share": r"\d+ of \d+(?: old(?: and|,) \d+ of \d+ new)?",
     "majority": r"majority(?: of the (?:old|new))?",
     "quorum": "a majority|both majorities|a quorum",
+    "noun": "majority|quorum",
     "configuration": "C_old,new|C_new",
     "id": r"S\d+",  # unlike ``server``, it may have left the lab
     "verb": "reach(?:es)?|hears? back from",
@@ -95,6 +96,12 @@ def misses(majority, share):
     if majority == "majority":
         return all(is_lacking)
     return is_lacking == [majority.endswith("old"), majority.endswith("new")]
+
+
+def covers(noun, servers):
+    """Return whether "majority" or "quorum" is the word for what all these servers need."""
+    is_any_joint = any(len(server.electorates) > 1 for server in servers)
+    return noun == ("quorum" if is_any_joint else "majority")
 
 
 def require(quorum, servers):

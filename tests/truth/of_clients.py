@@ -4,7 +4,7 @@ from raft.core import messages as rpc
 from raft.machine.sessions import Perform, decode_request, is_session_request
 from raft.wire import frames
 from raftviz.model.events import Outcome
-from tests.truth.claims import claim
+from tests.truth.claims import claim, covers
 from tests.truth.of_requests import is_committed
 from tests.truth.reality import EPSILON, commands_in, messages
 
@@ -188,10 +188,12 @@ def _answered_at_once(real, server):
 
 
 @claim(
-    "a majority first confirmed that (?:the leader|{server}) still led",
-    "a majority confirmed that (?:the leader|{server}) led",
+    "a {noun} first confirmed that (?:the leader|{server}) still led",
+    "a {noun} confirmed that (?:the leader|{server}) led",
 )
-def read_was_confirmed(real, server=None):
+def read_was_confirmed(real, noun, server=None):
+    if noun == "majority" and server and not covers(noun, [server]):
+        return False
     read = _latest_read(real)
     meanwhile = [passage for passage in real.delivered if read.began <= passage.at <= read.ended]
 

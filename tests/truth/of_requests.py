@@ -3,7 +3,7 @@
 from raftviz.model.events import Outcome
 from raftviz.model.key_value import command_text
 from raftviz.model.link_rules import CLIENT
-from tests.truth.claims import Prediction, claim, misses
+from tests.truth.claims import Prediction, claim, covers, misses
 from tests.truth.probes import is_blocked
 
 
@@ -92,11 +92,19 @@ def waits(real, operation):
     return _calls(real, operation, None)
 
 
-@claim("{server} {verb} no {majority}(?P<as_leader> to confirm that it still leads)?")
-def reaches_no_majority(real, server, verb, majority, as_leader=None):
-    if not misses(majority, server.share(real.contacts(server, verb))):
-        return False
-    return (server.leads or not as_leader) and not real.contacts_majority(server, verb)
+@claim("{server} {verb} no {majority}")
+def reaches_no_majority(real, server, verb, majority):
+    is_missing = misses(majority, server.share(real.contacts(server, verb)))
+    return is_missing and not real.contacts_majority(server, verb)
+
+
+@claim(
+    "{server} {verb} no {noun} (?P<as_leader>to confirm that it still leads)",
+    "{server} {verb} no (?P<noun>quorum)",
+)
+def cannot_confirm_a_read(real, server, verb, noun, as_leader=None):
+    is_cut_off = covers(noun, [server]) and not real.contacts_majority(server, verb)
+    return is_cut_off and (server.leads or not as_leader)
 
 
 @claim("the client's link to {server} is blocked")

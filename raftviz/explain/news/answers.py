@@ -10,6 +10,7 @@ from raftviz.explain.requests import outcome_of, overlapped_write
 from raftviz.explain.statement import Statement
 from raftviz.model.events import OperationReturned, Outcome
 from raftviz.model.operation_view import OperationView
+from raftviz.model.quorum import read_quorum
 from raftviz.model.text.values import operation_text
 from raftviz.model.view import ClusterView
 
@@ -31,7 +32,7 @@ def of_answer(what: OperationReturned, view: ClusterView) -> Statement | None:
     if statement.is_bad or view.broken:  # such a server may skip the confirmation
         return statement
     if operation.consistency is Consistency.LINEARIZABLE:
-        return _confirmed(statement, operation)
+        return _confirmed(statement, operation, view)
     if served is not None:
         return _without_lease(statement, operation, view)
     if operation.consistency is Consistency.STALE and operation.replied_by:
@@ -64,19 +65,20 @@ def _after_redirect(answer: Statement, read: OperationView) -> Statement:
     return replace(answer, reason=reason)
 
 
-def _confirmed(answer: Statement, read: OperationView) -> Statement:
-    """Name the leader that a majority has confirmed. An older recording does not tell which."""
+def _confirmed(answer: Statement, read: OperationView, view: ClusterView) -> Statement:
+    """Name the leader that a quorum has confirmed. An older recording does not tell which."""
     served = read.read
     leader = "the leader" if served is None else f"S{served.leader}"
-    reason = f"a majority first confirmed that {leader} still led"
+    quorum = read_quorum(view)
+    reason = f"{quorum} first confirmed that {leader} still led"
     if served is not None and read.replied_by != served.leader:
         reason = f"{reason}; S{read.replied_by} answered with its read index"
-    return replace(answer, reason=reason).or_briefly(f"a majority confirmed that {leader} led")
+    return replace(answer, reason=reason).or_briefly(f"{quorum} confirmed that {leader} led")
 
 
 def _without_lease(answer: Statement, read: OperationView, view: ClusterView) -> Statement:
     """State why a lease read has taken a round of heartbeats."""
-    confirmed = _confirmed(answer, read)
+    confirmed = _confirmed(answer, read, view)
     if view.settings.check_quorum:
         cause = brief = f"S{read.replied_by} had no usable lease"
     else:
