@@ -8,7 +8,7 @@ from statistics import median_low
 from raft.core.events import Role
 from raft.core.messages import RequestVote
 from raftviz.model.link_rules import CLIENT
-from tests.truth.claims import claim, has_claim, misses, numbers_in
+from tests.truth.claims import claim, covers, has_claim, misses, numbers_in
 from tests.truth.probes import is_reliable, latencies, pass_rate
 from tests.truth.reality import REPLICATION, VOTING, messages
 
@@ -217,11 +217,18 @@ def too_few_voters(real, share, majority):
     return misses(majority, share) and any(machine.share(able) <= share for machine in real)
 
 
-@claim("no candidate gets votes from a majority", "no voter can (?P<start>start) an election")
-def nobody_electable(real, start=None):
+def _is_word_of_campaigns(real, noun):
+    """Return whether a noun suits the running candidates. Those that are down may decide it."""
+    if noun == "quorum":
+        return covers(noun, real)
+    return covers(noun, [each for each in real if each.runs and each.core._state.may_campaign])
+
+
+@claim("no candidate gets votes from a {noun}", "no voter can (?P<start>start) an election")
+def nobody_electable(real, noun=None, start=None):
     if start:
         return not any(machine.runs and machine.core._state.may_campaign for machine in real)
-    return not _electable(real)
+    return _is_word_of_campaigns(real, noun) and not _electable(real)
 
 
 def _has_prompt_majority(real, candidate):
@@ -241,9 +248,9 @@ def _is_slow_link(real, src, dst):
 
 
 @claim(
-    "only {names} {verb} a majority(?P<in_time> in time)?, (?:with stale logs|but its log is stale)"
+    "only {names} {verb} a {noun}(?P<in_time> in time)?, (?:with stale logs|but its log is stale)"
 )
-def stale_logs(real, names, verb, in_time=None):
+def stale_logs(real, names, verb, noun, in_time=None):
     ends = {machine.id: machine.log_end for machine in real}
     is_stale = all(ends[server] < max(ends.values()) for server in names.ids)
     rivals = [real.machines[server] for server in _electable(real) - names.ids]
@@ -253,7 +260,7 @@ def stale_logs(real, names, verb, in_time=None):
         others = (machine for machine in real if machine.id not in names.ids)
         voters = (machine for machine in others if machine.core._state.may_campaign)
         rivals += [voter for voter in voters if _asks_a_majority(real, voter, verb)]
-    return is_stale and not rivals
+    return is_stale and not rivals and _is_word_of_campaigns(real, noun)
 
 
 def _asks_a_majority(real, candidate, verb):
@@ -292,8 +299,10 @@ def too_few_followers(real, share, majority, server=None):
     return misses(majority, share) and min(shares) <= share
 
 
-@claim("{server} has no majority, (?:yet still leads {names}|and no other server can win one)")
-def leads_a_minority(real, server, names=None):
+@claim("{server} has no {noun}, (?:yet still leads {names}|and no other server can win one)")
+def leads_a_minority(real, server, noun, names=None):
+    if not _is_word_of_campaigns(real, noun):
+        return False
     loyal = real.ids(
         lambda machine: machine.term <= server.term and machine.role is not Role.PRE_CANDIDATE
     )
@@ -314,8 +323,10 @@ def _chance_of_majority(real, server, kinds):
     return sum(chance for heard, chance in outcomes if server.is_majority(heard))
 
 
-@claim("(?:(?P<votes>candidates) rarely hear|(?:a leader|{server}) rarely hears) from a majority")
-def by_chance(real, server=None, votes=None):
+@claim("(?:(?P<votes>candidates) rarely hear|(?:a leader|{server}) rarely hears) from a {noun}")
+def by_chance(real, noun, server=None, votes=None):
+    if (server and not covers(noun, [server])) or (votes and not _is_word_of_campaigns(real, noun)):
+        return False
     kinds = VOTING if votes else REPLICATION
     askers = [server] if server else [machine for machine in real if machine.runs]
     is_rare = [_chance_of_majority(real, asker, kinds) < RARELY for asker in askers]
@@ -397,8 +408,10 @@ def slow_votes(real, duration, timeouts, at_least=None):
     return _is_round_trip(real, duration, VOTING, at_least) and election_timeouts(real, timeouts)
 
 
-@claim(f"(?:a leader|{{server}}) waits {AT_LEAST}{{duration}} for a majority")
-def slow_commits(real, duration, at_least=None):
+@claim(f"(?:a leader|{{server}}) waits {AT_LEAST}{{duration}} for a {{noun}}")
+def slow_commits(real, duration, noun, server=None, at_least=None):
+    if server and not covers(noun, [server]):
+        return False
     return _is_round_trip(real, duration, REPLICATION, at_least)
 
 

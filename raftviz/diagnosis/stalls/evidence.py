@@ -14,7 +14,7 @@ from raftviz.diagnosis.stalls.stall import StallFactor, StallKind
 from raftviz.diagnosis.stalls.symptoms import Symptom
 from raftviz.diagnosis.stalls.wording import obstacle_text
 from raftviz.model.link_rules import DELAY
-from raftviz.model.quorum import count_for
+from raftviz.model.quorum import count_for, quorum_noun
 from raftviz.model.text.durations import duration_text
 from raftviz.model.text.messages import LONG
 from raftviz.model.text.nouns import plural
@@ -31,7 +31,8 @@ def observations(symptom: Symptom, record: LivenessRecord, view: ClusterView) ->
     since = clock_text(symptom.since).strip()
     match symptom.kind:
         case StallKind.NO_LEADER:
-            yield f"No running leader has had a majority since {since}."
+            quorum = quorum_noun(view.servers.values())
+            yield f"No running leader has had a {quorum} since {since}."
             yield from _elections(symptom, record, view)
         case StallKind.CHANGING_LEADERS:
             for reign in list(record.deposed)[-QUOTED:]:
