@@ -10,8 +10,8 @@ from raft.wire.frames import CommandSkipped, Consistency, SkipReason
 from raftviz.explain.attempts import ClientStep, redirecting_server, step_of
 from raftviz.model.events import AttemptChanged, Event, OperationReturned, Outcome
 from raftviz.model.operation_view import OperationView
-from raftviz.model.text.values import operation_text
 from raftviz.model.quorum import read_quorum
+from raftviz.model.text.values import operation_text
 from raftviz.model.view import ClusterView
 
 CLIENT_RULES = {

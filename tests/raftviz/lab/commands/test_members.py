@@ -131,13 +131,13 @@ async def test_members_makes_one_joint_change_and_ends_no_process(five):
     assert list(five.view.servers) == [2, 3, 4, 5]
 
 
-async def test_remove_ends_a_server_whose_removal_was_committed_too_late(five):
+async def test_remove_ends_a_server_whose_addition_was_overwritten(five):
     await five.do("kill 2 3")
-    assert (await five.do("remove 5 by force")).startswith("it is not known whether S5 is a member")
-    await five.do("restart 2")
-    await five.do("wait 1s")
-    assert five.view.configuration.learners == (4,)
-    assert await five.do("remove 5") == "S5 has left the cluster, and its process has ended"
+    assert (await five.do("add 6 as learner")).startswith("it is not known whether S6 is a member")
+    for command in "kill 1", "restart 2 3", "wait 1s":
+        await five.do(command)
+    assert five.view.configuration.learners == (4, 5)
+    assert await five.do("remove 6") == "S6 has left the cluster, and its process has ended"
 
 
 async def test_members_leaves_other_learners_alone_and_hands_over_the_leadership(five):
