@@ -7,6 +7,7 @@ import pytest
 from raft.core.events import ConfigurationChanged
 from raftviz.model.server_view import ServerView
 from raftviz.model.tally import C_NEW, C_OLD, C_OLD_NEW, count
+from raftviz.model.view import ClusterView
 from raftviz.tui.draw.theme import THEMES, Palette
 from raftviz.tui.scene.cards.face import CardStatus, faces_of
 from raftviz.tui.scene.logs.majority_lines import majority_blocks
@@ -40,6 +41,29 @@ def group(audience, name):
     )
     assert line is not None, audience.picture.text
     return " ".join(line[1].replace("S", "").split()), line[2]
+
+
+def past_decisions(view):
+    """Return what a view knows beyond the servers' present state. Equality ignores it."""
+    return [
+        (
+            server.last_commit,
+            server.election.winning_tally,
+            server.configuration_name,
+            server.configuration in view.committed_configurations,
+        )
+        for server in view.servers.values()
+    ]
+
+
+def assert_a_late_viewer_knows_as_much(view):
+    late = ClusterView()
+    for event in view.as_events():
+        late.apply(event)
+    assert past_decisions(late) == past_decisions(view)
+    assert [face.status for face in faces_of(late, ())] == [
+        face.status for face in faces_of(view, ())
+    ]
 
 
 def configurations(audience):
@@ -87,6 +111,7 @@ def test_each_phase_of_figure_11_shows_who_counts(size):
         assert group(audience, C_NEW) == ("3✓ 4✓ 5", "majority")
         assert faces_of(audience.state.view, ())[0].status is CardStatus.STEPPED_DOWN
         assert audience.picture.shows("stepped down: S1 not in C_new|C_new, so it stepped down")
+        assert_a_late_viewer_knows_as_much(audience.state.view)
 
         give(audience, "timeout 3", "advance 50ms", "remove 1", "remove 2", "advance 100ms")
         assert configurations(audience) == [None] * 3, "the change is over"
@@ -107,6 +132,7 @@ def test_an_election_shows_the_missing_majority_and_then_the_win(size):
 
         give(audience, "heal", "kill 3", "timeout 4", "step until leader == 4")
         assert "S4 won" in audience.picture.text
+        assert_a_late_viewer_knows_as_much(audience.state.view)
         assert group(audience, "old") == ("1✓ 2✓ 3", "majority")
 
 
