@@ -24,7 +24,7 @@ RUNS = {
         f"{LEARNERS}; hold all -> 1; members 1 4 5 by force &; wait 20ms; kill 2; put y 2 &; "
         "wait 20ms; release all; wait 100ms"
     ),
-    "joint stall": f"{JOINT}; kill 1; cut RequestVote all -> 4; restart 4; wait 2s",
+    "joint stall": f"{JOINT}; kill 1; cut RequestVote all; restart 4 5; wait 1500ms",
     "joint read": f"{JOINT}; get x @1 &; wait 50ms; restart 4; wait 200ms",
     "last voter": "members 1",
     "single step": "members 1 2",
