@@ -38,9 +38,14 @@ class BarReader:
             description = f"S{row.server.id}'s row is {' '.join(line.split())!r}"
             if own is None:
                 yield f"{description}, without a snapshot", "snap" not in line
-            elif covered := [column for column in table.columns if column.log_index <= own.index]:
+            elif covered := self._discarded_columns(table, row.server.id):
                 text = _bar_text(state, table, canvas, row, covered)
                 yield f"{description}, with {text!r} for index {own.index}", _describes(text, own)
+
+    def _discarded_columns(self, table, server):
+        """A server can keep some of the entries that its snapshot covers, and these have cells."""
+        first_index = self._real.machines[server].core.log.first_index
+        return [column for column in table.columns if column.log_index < first_index]
 
 
 def _bar_text(state, table, canvas, row, columns):
