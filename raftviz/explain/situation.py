@@ -371,9 +371,15 @@ def _syncs_own_vote(server: ServerView) -> bool:
     return is_unsynced and has_waiting_requests(server)
 
 
+def _with_configuration(view: ClusterView) -> list[ServerView]:
+    """Return all servers but the new ones, which wait for a leader to send them a configuration."""
+    servers = list(view.servers.values())
+    return [server for server in servers if server.configuration.voters] or servers
+
+
 def _why_nobody_can_win(view: ClusterView) -> str:
     """Blame lost disks if some server is connected to a majority, and otherwise their reach."""
-    for server in view.servers.values():
+    for server in _with_configuration(view):
         if is_connected_to_quorum(server, view):
             forgotten = forgotten_among(connected_to(server, view), view)
             return f"{names_of(forgotten)} lost stored data, and cannot vote"
@@ -381,7 +387,7 @@ def _why_nobody_can_win(view: ClusterView) -> str:
 
 
 def _without_leader(view: ClusterView) -> Statement:
-    if not any(may_win(server, view) for server in view.servers.values()):
+    if not any(may_win(server, view) for server in _with_configuration(view)):
         # A server that breaks a rule may win without a majority.
         is_uncertain = bool(view.broken) or is_readmission_in_flight(view)
         headline = "There is no leader" if is_uncertain else "No leader can be elected"

@@ -25,6 +25,10 @@ RUNS = {
         "wait 20ms; release all; wait 100ms"
     ),
     "joint stall": f"{JOINT}; kill 1; cut RequestVote all; restart 4 5; wait 1500ms",
+    "newcomers without a configuration": (
+        "kill 2 3; add 4 as learner &; add 5 as learner &; add 6 as learner &; add 7 as learner &; "
+        "wait 50ms; kill 1; wait 100ms"
+    ),
     "joint read": f"{JOINT}; get x @1 &; wait 50ms; restart 4; wait 200ms",
     "last voter": "members 1",
     "single step": "members 1 2",
