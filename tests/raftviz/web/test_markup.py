@@ -29,11 +29,20 @@ def test_only_a_web_address_becomes_a_link(text, nodes):
         ("2*3*4", ["2", "*", "3", "*", "4"]),
         ("(a)*b + 2*c", ["(a)", "*", "b + 2", "*", "c"]),
         ("*see 2**3**4*", [["em", "see 2", "**", "3", "**", "4"]]),
+        ("x[1]*2*y", ["x[1]", "*", "2", "*", "y"]),
+        ("λ*μ*π", ["λ", "*", "μ", "*", "π"]),
+        ("n²*3*4", ["n²", "*", "3", "*", "4"]),
+        ("x**2 + y**2", ["x", "**", "2 + y", "**", "2"]),
+        ("pre**fix**.", ["pre", ["strong", "fix"], "."]),
+        ("un*believ*able", ["un", ["em", "believ"], "able"]),
+        ("the 3*rd* term", ["the 3", ["em", "rd"], " term"]),
+        ("Raft**の安全性**です", ["Raft", ["strong", "の安全性"], "です"]),
+        ("S1*が*S2", ["S1", ["em", "が"], "S2"]),
         ("two *vote*s", ["two ", ["em", "vote"], "s"]),
         ("これは*重要*です", ["これは", ["em", "重要"], "です"]),
     ],
 )
-def test_an_asterisk_after_an_operand_is_no_emphasis(text, nodes):
+def test_only_asterisks_between_operands_are_no_emphasis(text, nodes):
     sheet = encode_sheet(LessonSheet("title", premise=(Block(Kind.TEXT, text),)))
     assert sheet["premise"][0]["nodes"] == [["p", *nodes]]
 
