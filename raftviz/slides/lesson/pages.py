@@ -8,6 +8,7 @@ from dataclasses import dataclass, replace
 from textwrap import wrap
 
 from raft.printable import printable
+from raftviz.lesson.curriculum.listing import listed_names
 from raftviz.lesson.lesson import Lesson, Step
 from raftviz.lesson.public_markdown import public_markdown
 from raftviz.lesson.quiz.questions import Quiz
@@ -16,9 +17,10 @@ from raftviz.slides.deck import Deck, Picture, Slide, Text
 from raftviz.slides.lesson.edition import Edition
 from raftviz.slides.lesson.experiment import experiment_of
 from raftviz.slides.lesson.pictures import Exposure, Still, Studio, open_studio
-from raftviz.slides.lesson.prose import code_blocks, for_audience
+from raftviz.slides.lesson.prose import for_audience
 from raftviz.slides.lesson.takes import Take, takes_of
 from raftviz.tui.teaching.hiding import secrets_on_page
+from raftviz.tui.teaching.pages.markdown import parse
 from raftviz.tui.teaching.sheet import Blocks, ChoiceMark, Kind
 from raftviz.tui.teaching.stages import (
     Reading,
@@ -57,11 +59,12 @@ def lesson_deck(
     chosen = range(len(lesson.steps)) if indexes is None else indexes
     shown = [index for index in chosen if edition.includes(lesson.steps[index])]
     takes = takes_of(lesson, shown, show, with_experiments=not is_handout)
+    is_built_in = lesson.name in listed_names()
     title = printable(lesson.title)
     pages = [Slide(title, is_cover=True)] if is_whole else []
     with open_studio(theme, title) as studio:
         for take in takes:
-            pages += _StepPages.of(take, studio, edition).pages()
+            pages += _StepPages.of(take, studio, edition, is_built_in=is_built_in).pages()
     ending = *summary_of(lesson), *further_reading(lesson)
     has_secrets = is_handout or any(step.par for step in lesson.steps)
     if ending and is_whole and not has_secrets:
@@ -95,16 +98,24 @@ def _exposure_of(step: Step, stage: Stage) -> Exposure:
     return Exposure(is_done, secrets_on_page(stage, step, is_task_done=is_done))
 
 
-def _as_read_out(take: Take) -> Step:
-    """Return a step with its texts as an audience gets them. A challenge keeps only its problem."""
-    step = take.step
-    explanation = public_markdown(step.explanation)
-    step = replace(
+def _public(step: Step) -> Step:
+    """Return a step without its author's comments. A challenge keeps only its problem."""
+    step = replace(step, narrative=public_markdown(step.narrative))
+    if step.par:
+        return replace(step, question=None, explanation="")
+    return replace(step, explanation=public_markdown(step.explanation))
+
+
+def _without_instructions(step: Step, *, has_listing: bool) -> Step:
+    """Return a built-in step without its sentences about keys. A challenge keeps its whole task."""
+    question = step.question
+    return replace(
         step,
-        narrative=for_audience(public_markdown(step.narrative)),
-        explanation=for_audience(explanation, has_listing=bool(take.listing)),
+        narrative=for_audience(step.narrative),
+        task=step.task if step.par else for_audience(step.task or ""),
+        question=question and replace(question, why=for_audience(question.why)),
+        explanation=for_audience(step.explanation, has_listing=has_listing),
     )
-    return replace(step, question=None, explanation="") if step.par else step
 
 
 @dataclass(frozen=True, slots=True)
@@ -119,7 +130,7 @@ class _StepPages:
     """The bytes that the explanation describes."""
 
     @classmethod
-    def of(cls, take: Take, studio: Studio, edition: Edition) -> _StepPages:
+    def of(cls, take: Take, studio: Studio, edition: Edition, *, is_built_in: bool) -> _StepPages:
         stages = _stages_of(take.step, edition)
         exposures = {stage: _exposure_of(take.step, stage) for stage in stages}
         drawn = studio.stills(take, list(dict.fromkeys(exposures.values())))
@@ -127,7 +138,10 @@ class _StepPages:
         listing = None
         if take.listing:
             listing = studio.listing(take.listing, stills[Stage.TEXT].size)
-        return cls(replace(take, step=_as_read_out(take)), edition, stills, listing)
+        step = _public(take.step)
+        if is_built_in:
+            step = _without_instructions(step, has_listing=listing is not None)
+        return cls(replace(take, step=step), edition, stills, listing)
 
     @property
     def _step(self) -> Step:
@@ -201,7 +215,7 @@ class _StepPages:
     def _experiment(self) -> Blocks:
         """Return what was done or, if the step has no solution, what its task asks for."""
         if not self._step.solution:
-            return block(Kind.TASK, for_audience(self._step.task or ""))
+            return block(Kind.TASK, self._step.task)
         return block(Kind.TASK, experiment_of(self.take))
 
     def _caption(self, stage: Stage) -> Blocks:
@@ -228,18 +242,19 @@ def _is_repeated(narrative: str, room: int) -> bool:
 
     ``room`` is in lines. A few quoted lines are always repeated: the question is about them.
     """
-    if blocks := code_blocks(narrative):
-        is_quoted = not any(block.language for block in blocks)
-        return is_quoted and _code_lines(narrative) <= MAX_CODE_LINES
+    if lines := _code_lines(narrative):
+        is_quoted = not any(token.info for token in parse(narrative) if token.type == "fence")
+        return is_quoted and lines <= MAX_CODE_LINES
     return sum(len(wrap(paragraph, LINE_LENGTH)) for paragraph in narrative.split("\n\n")) <= room
 
 
 def _code_lines(markdown: str) -> int:
-    return sum(block.lines for block in code_blocks(markdown))
+    blocks = (token for token in parse(markdown) if token.type in ("fence", "code_block"))
+    return sum(len(code.content.splitlines()) for code in blocks)
 
 
 def _challenge(step: Step) -> Blocks:
     """Return a challenge's task and its par."""
     commands = "1 command" if step.par == 1 else f"{step.par} commands"
-    task = block(Kind.QUESTION, for_audience(step.task or ""))
+    task = block(Kind.QUESTION, step.task)
     return *task, *block(Kind.REMARK, f"Par: {commands}.")

@@ -1,21 +1,16 @@
-"""Fits a lesson's prose to slides, whose audience cannot operate the explorer."""
+"""Fits a built-in lesson's prose to slides, whose audience cannot operate the explorer.
+
+The patterns know only the wording of those lessons, and would remove facts from any other text.
+"""
 
 from __future__ import annotations
 
 import re
-from typing import NamedTuple
+from itertools import pairwise
 
-_FENCED_BLOCK = re.compile(
-    r"(^ {0,3}(?:```|~~~).*?^ {0,3}(?:```|~~~)[^\n]*)", re.MULTILINE | re.DOTALL
-)
-_SENTENCE = re.compile(
-    r"""
-    (?=[^\s>*+-]|\*\S)                  # after the mark of a quote or a list
-    (?:`[^`]*`|[^\n]|\n(?![ ]*(?:\n|[*+-][ ])))+?
-    (?:[.!?][)"*]*(?=\s|\Z)[ ]*|(?=\n[ ]*(?:\n|[*+-][ ]))|\Z)
-    """,
-    re.VERBOSE,
-)
+from raftviz.tui.teaching.pages.markdown import parse
+
+_SENTENCE = re.compile(r"""(?=\S)(?:`[^`]*`|e\.g\.|.)+?(?:[.!?][)"*]*\s+|\Z)""", re.DOTALL)
 _LISTING = re.compile(r"\AType\s+`:bytes\s[^`]*`\s+to\b")
 _PREMISES = {
     re.compile(r"\AResume\s+time,\s+and\b"): "Afterwards,",
@@ -38,24 +33,26 @@ _INSTRUCTION = re.compile(
 _APPENDED_INSTRUCTION = re.compile(r":\s+(?:type|press)\s+`.*?(?P<space>\s*)\Z", re.DOTALL)
 
 
-class CodeBlock(NamedTuple):
-    """A fenced block: the language that it names, if any, and the number of its lines."""
-
-    language: str
-    lines: int
-
-
-def code_blocks(markdown: str) -> list[CodeBlock]:
-    blocks = (block.splitlines() for block in _FENCED_BLOCK.findall(markdown))
-    return [CodeBlock(opening.strip("`~ "), len(code)) for opening, *code, _ in blocks]
-
-
 def for_audience(markdown: str, *, has_listing: bool = False) -> str:
-    """Return a text without its instructions. Blocks of code stay, and so do mentions of commands.
+    """Return a text without the instructions in its paragraphs. Tables and code stay as they are.
 
     If the page ``has_listing`` of a message's bytes, the text refers to that.
     """
+    lines = markdown.split("\n")
+    for opening, inline in reversed(list(pairwise(parse(markdown)))):
+        if opening.type != "paragraph_open":
+            continue
+        kept = _without_instructions(inline.content, has_listing=has_listing)
+        if kept != inline.content:
+            assert opening.map is not None
+            start, end = opening.map
+            first_line = inline.content.splitlines()[0].strip()
+            marks_of_list_or_quote, _, _ = lines[start].partition(first_line)
+            lines[start:end] = [marks_of_list_or_quote + kept] if kept else []
+    return "\n".join(lines).strip("\n")
 
+
+def _without_instructions(paragraph: str, *, has_listing: bool) -> str:
     def reworded(sentence: re.Match[str]) -> str:
         text = _LISTING.sub("The listing lets you", sentence[0]) if has_listing else sentence[0]
         for instruction, premise in _PREMISES.items():
@@ -63,6 +60,4 @@ def for_audience(markdown: str, *, has_listing: bool = False) -> str:
         text = _APPENDED_INSTRUCTION.sub(r".\g<space>", text)
         return "" if _INSTRUCTION.search(text) else text
 
-    parts = _FENCED_BLOCK.split(markdown)
-    parts[::2] = [_SENTENCE.sub(reworded, prose) for prose in parts[::2]]
-    return "".join(parts).strip()
+    return _SENTENCE.sub(reworded, paragraph).rstrip()

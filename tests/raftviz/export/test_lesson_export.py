@@ -113,6 +113,19 @@ def test_a_teachers_step_becomes_four_pages():
 
 
 @needs_poppler
+def test_a_teachers_text_keeps_its_sentences_about_keys():
+    question = QUESTION.replace("S3 has crashed.", "Time is frozen.")
+    question = question.replace("Two servers", "Press `n` to see. Two servers")
+    question = question.replace("The header counts", "Operators who press `Ctrl-C` stop")
+    write(question, CHALLENGE.replace("the leader.", "the leader; press `:` to type."))
+    _, scene, _, verdict, explanation, challenge, *_ = exported("mine.md")
+    assert "Time is frozen." in scene
+    assert "Press n to see. Two servers" in verdict
+    assert "Operators who press Ctrl-C stop the servers." in explanation
+    assert "Make S2 the leader; press : to type." in challenge
+
+
+@needs_poppler
 def test_notes_follow_their_step():
     *_, explanation, notes, _ = exported("mine.md", "--notes")
     assert "The header counts" in explanation

@@ -1,6 +1,7 @@
 """The pages of the built-in lessons' decks."""
 
 import re
+from dataclasses import replace
 from functools import cache
 from itertools import groupby
 
@@ -150,6 +151,18 @@ def test_a_challenge_shows_only_its_problem():
     assert len(deck_of("core-challenges").pages) == 1 + len(challenges)
     for step, (page,) in challenges:
         assert text_of(*page.body) == text_of(step.narrative, step.task, "Par: 2 commands.")
+
+
+def test_a_built_in_verdict_loses_its_keys_and_a_challenge_keeps_them():
+    def last_text(name, **changes):
+        lesson = load(name)
+        lesson = replace(lesson, steps=(replace(lesson.steps[0], **changes),))
+        deck = lesson_deck(lesson, [0], Edition.CLASS, "light", lambda share: None)
+        return text_of(*deck.pages[-1].body)
+
+    question = replace(load("elections").steps[0].question, why="It is so. Press `n` to see.")
+    assert last_text("elections", question=question, explanation="").endswith("It is so.")
+    assert "Win; press `t`." in last_text("core-challenges", task="Win; press `t`.")
 
 
 def test_a_part_of_a_tour_has_the_pictures_of_the_whole():

@@ -1,4 +1,4 @@
-"""What a lesson's text loses on a slide."""
+"""What a built-in lesson's text loses on a slide."""
 
 import pytest
 
@@ -13,8 +13,10 @@ from raftviz.slides.lesson.prose import for_audience
         ("It is safe: press `r` to restart S1. But not up.", "It is safe. But not up."),
         ("Type `:heal` and resume time. It ends.", "Suppose that the network heals. It ends."),
         ("Resume time, and S3 answers.", "Afterwards, S3 answers."),
-        ("It ends. `?` lists all keys.\n\nNext.", "It ends. \n\nNext."),
-        ("- One\n- Two. Press `k` now\n- Three", "- One\n- Two. \n- Three"),
+        ("It ends. `?` lists all keys.\n\nNext.", "It ends.\n\nNext."),
+        ("- One\n- Two. Press `k` now\n- Three", "- One\n- Two.\n- Three"),
+        ("1. One.\n2. Press `n` twice.\n3. Three.", "1. One.\n3. Three."),
+        ("> Press `n`, e.g. twice.\n> S1 leads.", "> S1 leads."),
         ("Type `:bytes #1` to see it. It is short.", "It is short."),
     ],
 )
@@ -28,6 +30,8 @@ def test_an_instruction_is_removed(text, expected):
         "The command `:add 4` performs both steps.",
         "The type `Entry` has a term. `x` shows the value.",
         "2*3*4 costs $5. # is a sign.\n\n> 日本語。\n\n| a | b |\n| - | - |\n| 1 | 2 |",
+        "| Key | Effect |\n| - | - |\n| press `k` | kills |",
+        "Code:\n\n    press `x`\n    y = 1",
         "Run this:\n\n```sh\necho Press `k` now.\n```",
     ],
 )
