@@ -364,7 +364,7 @@ NOTABLE: list[tuple[Emitted, str]] = [
     ),
     (
         becomes(Role.FOLLOWER, RoleReason.REMOVED),
-        "S3 becomes a follower: it is no longer a member",
+        "S3 becomes a follower: it is no longer a voter",
     ),
     ((1, PreVoteCast(T4, S3, Granted())), "S1 would vote for S3 in term 4"),
     (
