@@ -7,7 +7,7 @@ from collections.abc import Sequence
 
 from raftviz.api.options import LabOptions
 from raftviz.commands.syntax.reader import format_duration
-from raftviz.script.walkthrough import Walkthrough
+from raftviz.script.walkthrough import Scene, Walkthrough
 from raftviz.slides.clips import Clip, SlidesError, script_span
 from raftviz.slides.scenes import scene_clips, shown_scenes
 from raftviz.slides.speed import GifTooLongError, plan_speed
@@ -28,8 +28,8 @@ def scene_advice(
 ) -> str:
     """Return what to export instead of these scenes: the first of them, or a span of one."""
     scenes = shown_scenes(walkthrough)
-    fitting = [clip.scene.lines for clip in clips[: error.fitting_clips]]
-    numbers = [number for number, scene in enumerate(scenes, 1) if scene.lines in fitting]
+    fitting = [_line_numbers(clip.scene) for clip in clips[: error.fitting_clips]]
+    numbers = [number for number, scene in enumerate(scenes, 1) if _line_numbers(scene) in fitting]
     if numbers:
         return f"this part fits: --scene {scene_list(numbers)}"
     start = round(clips[error.fitting_clips].start, 3)
@@ -50,6 +50,11 @@ def scene_list(numbers: Sequence[int]) -> str:
     lasts = [number for number in numbers if number + 1 not in numbers]
     ranges = zip(firsts, lasts, strict=True)
     return ",".join(str(first) if first == last else f"{first}-{last}" for first, last in ranges)
+
+
+def _line_numbers(scene: Scene) -> list[int]:
+    """Identify a scene in any reading of its script. Lines with a condition never compare equal."""
+    return [line.number for line in scene.lines]
 
 
 def _last_millisecond_before(time: float) -> float:

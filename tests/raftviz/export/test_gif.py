@@ -14,6 +14,7 @@ from tests.raftviz.export.test_slides import export
 
 WRITES = "wait leader != 0\n" + "put x 1\n" * 8
 SCENES = "# @scene Write\nput x 1\n" * 12
+CONDITIONS = "# @scene Write\nput x 1\nexpect leader != 0\n" * 12
 
 
 @pytest.fixture(autouse=True)
@@ -59,6 +60,7 @@ def test_every_scenario_fits_and_says_if_it_is_sped_up(plans, scenario):
         pytest.param("a.txt", SCENES, "", "--scene 1-", id="scenes"),
         pytest.param("a.txt", SCENES, "--scene 3-12", "--scene 3-", id="later scenes"),
         pytest.param("a.txt", SCENES, "--scene 1,3-12", "--scene 1,3", id="list"),
+        pytest.param("a.txt", CONDITIONS, "", "--scene 1-", id="conditions"),
         pytest.param("a.txt", WRITES, "", "--from 0s", id="one scene"),
         pytest.param("a.txt", WRITES, "--from 100ms", "--from 100ms", id="span"),
         pytest.param("a.raftviz", WRITES, "", "--from 0s", id="recording"),
