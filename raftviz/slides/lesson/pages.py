@@ -16,6 +16,7 @@ from raftviz.slides.clips import ShowProgress
 from raftviz.slides.deck import Deck, Picture, Slide, Text
 from raftviz.slides.lesson.edition import Edition
 from raftviz.slides.lesson.experiment import experiment_of
+from raftviz.slides.lesson.given_logs import given_logs, without_given_logs
 from raftviz.slides.lesson.pictures import Exposure, Still, Studio, open_studio
 from raftviz.slides.lesson.prose import for_audience
 from raftviz.slides.lesson.takes import Take, takes_of
@@ -73,9 +74,12 @@ def lesson_deck(
 
 
 def _as_prediction(step: Step) -> Step:
-    """Return a quiz's step. Its verdict stands beside its proof, as that of a prediction does."""
+    """Return a quiz's step. Its verdict stands beside its proof, as that of a prediction does.
+
+    A verdict on given logs stays with them, because the proof may end with other logs.
+    """
     assert step.question is not None
-    return replace(step, question=replace(step.question, is_prediction=True))
+    return replace(step, question=replace(step.question, is_prediction=not given_logs(step)))
 
 
 def _stages_of(step: Step, edition: Edition) -> list[Stage]:
@@ -100,7 +104,7 @@ def _exposure_of(step: Step, stage: Stage) -> Exposure:
 
 def _public(step: Step) -> Step:
     """Return a step without its author's comments. A challenge keeps only its problem."""
-    step = replace(step, narrative=public_markdown(step.narrative))
+    step = replace(step, narrative=public_markdown(without_given_logs(step.narrative)))
     if step.par:
         return replace(step, question=None, explanation="")
     return replace(step, explanation=public_markdown(step.explanation))

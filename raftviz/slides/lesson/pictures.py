@@ -12,13 +12,16 @@ from rich.segment import Segment
 from textual.geometry import Region, Size
 
 from raft.printable import printable
+from raft.wire.frames import Consistency
 from raftviz.lesson.lesson import Step
 from raftviz.lesson.secrecy import Secret
 from raftviz.model.events import ClockChanged, Event
 from raftviz.model.screen_parts import ScreenPart
+from raftviz.model.view import ClusterView
 from raftviz.script.subject import resolve_subject
 from raftviz.slides.deck import Picture
 from raftviz.slides.description import description_of
+from raftviz.slides.lesson.given_logs import given_logs
 from raftviz.slides.lesson.shortage import Shortage, shortage_of
 from raftviz.slides.lesson.takes import Take
 from raftviz.slides.playback import FRAME
@@ -126,7 +129,10 @@ class Studio:
                 holds_goal=exposure.is_after_experiment and step.goal is not None,
             )
             self._present(presentation)
-            stills[exposure] = self._still(size)
+            still = self._still(size)
+            if (logs := given_logs(step)) and not exposure.is_after_experiment:
+                still = replace(still, picture=self.listing(logs, size), facts={})
+            stills[exposure] = still
         return stills
 
     def _set_scene(self, take: Take) -> None:
@@ -160,12 +166,15 @@ class Studio:
         facts = self._header.facts(MAX_FACT)
         if state.view.measured is None:  # until then, the header repeats the load's command
             facts.pop("load", None)
+        is_unsafe = bool(self._header.violated_properties())
+        if not is_unsafe and _has_unchecked_read(state.view):  # "safe" would seem to vouch for it
+            facts.pop("safety", None)
         return Still(
             picture=Picture(rows, description_of(state)),
             size=size,
             caption=narration(state),
             facts=facts,
-            is_unsafe=bool(self._header.violated_properties()),
+            is_unsafe=is_unsafe,
             shortage=shortage_of(self._panels),
         )
 
@@ -187,6 +196,10 @@ def _panels_of(step: Step) -> tuple[str, ...]:
     if ScreenPart.LOGS in step.hidden:
         return (CLUSTER,)
     return (LOGS,) if step.layout == LOGS else BOTH
+
+
+def _has_unchecked_read(view: ClusterView) -> bool:
+    return any(asked.consistency is not Consistency.LINEARIZABLE for asked in view.operations)
 
 
 def _shortage(stills: Stills) -> Shortage:

@@ -194,3 +194,22 @@ def test_a_picture_grows_until_it_has_all_of_figure_7():
     assert rows[0].split()[1:13] == [str(index) for index in range(1, 13)]
     assert "(f) S7" in rows[-4]
     assert "known committed" in rows[-1]
+
+
+def test_a_question_on_given_logs_shows_them_until_its_verdict():
+    *asking, verdict, proof = deck_of("core-quiz", 6).pages
+    assert is_verdict(verdict)
+    for page in (*asking, verdict):
+        assert "S2: 1 2 2 3 5" in drawing_of(page)
+        assert "empty" not in drawing_of(page)
+    assert "rejected" in drawing_of(proof)
+
+
+def test_no_page_calls_an_unchecked_read_safe():
+    lesson = load("reads")
+    step = replace(lesson.steps[-1], explanation="Look at the header.")
+    deck = lesson_deck(replace(lesson, steps=(step,)), [0], Edition.CLASS, "light", lambda _: None)
+    result = deck.pages[-1]
+    assert "x=old" in drawing_of(result)
+    assert "5 of 5 up" in text_of(*result.strip)
+    assert "safe" not in text_of(*result.strip)
