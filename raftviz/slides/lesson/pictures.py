@@ -139,7 +139,11 @@ class Studio:
         step = take.step
         if step.par:  # the room that the logs keep for a solution's entries would be a hint
             step = replace(step, solution=())
-        presentation = replace(step_presentation(step, take.index), is_touring=step.plays)
+        presentation = replace(
+            step_presentation(step, take.index),
+            is_touring=step.plays,
+            frames_subject=False,  # on paper, a thick border fuses with the labels beside it
+        )
         self._present(replace(presentation, is_setting_up=True))
         self._fold(take.scene)
         self._present(presentation)

@@ -213,3 +213,11 @@ def test_no_page_calls_an_unchecked_read_safe():
     assert "x=old" in drawing_of(result)
     assert "5 of 5 up" in text_of(*result.strip)
     assert "safe" not in text_of(*result.strip)
+
+
+def test_the_subject_has_a_highlighted_name_instead_of_a_thick_border():
+    scene = deck_of("members", 8).pages[0]
+    assert "▛" not in drawing_of(scene)
+    segments = [segment for row in scene.picture.drawing for segment in row]
+    on_card, on_log = (segment.style for segment in segments if segment.text.strip() == "S4")
+    assert on_card.bgcolor == on_log.bgcolor

@@ -14,6 +14,7 @@ from __future__ import annotations
 from collections.abc import Sequence
 from functools import lru_cache
 
+from rich.style import Style
 from textual.geometry import Region
 
 from raftviz.tui.draw.canvas import Canvas, Pieces, fit_or_clip, width_of_pieces
@@ -56,7 +57,7 @@ def draw_full(card: Canvas, face: Face, palette: Palette) -> Timer:
     has_digits = _has_block_digits(card, face, palette)
     tab_term = ""
     if has_digits:
-        text_x = _draw_id_in_digits(card, face, styles)
+        text_x = _draw_id_in_digits(card, face, styles, palette)
         _draw_beside_digits(card, face, styles, palette, text_x)
     else:
         text_x = INSET
@@ -82,6 +83,11 @@ def draw_full(card: Canvas, face: Face, palette: Palette) -> Timer:
 # --- The inside ----------------------------------------------------------------------------------
 
 
+def _name_style(face: Face, usual: Style, palette: Palette) -> Style:
+    """Return the style of a server's name. A subject without a halo has that of its log's name."""
+    return palette.fill_ask if face.is_subject and not face.has_halo else usual
+
+
 def _has_block_digits(card: Canvas, face: Face, palette: Palette) -> bool:
     """Return whether a card has room for its id in block digits, and the terminal can draw them."""
     has_room = card.width >= _DIGITS_CARD_WIDTH and card.height >= _ROOMY_HEIGHT
@@ -95,13 +101,13 @@ def block_digits(number: int) -> Sequence[str]:
     return [" ".join(row[start : start + _DIGIT_WIDTH] for start in starts) for row in _DIGIT_ROWS]
 
 
-def _draw_id_in_digits(card: Canvas, face: Face, styles: CardStyles) -> int:
+def _draw_id_in_digits(card: Canvas, face: Face, styles: CardStyles, palette: Palette) -> int:
     """Draw the id in block digits, and return the x at which the text beside it begins.
 
     A single digit leaves room for a small ``S`` before it, and for a wider gap after it.
     """
     if face.id < 10:
-        x = card.text(INSET, _TIMER_ROW, "S", styles.accent) + len(" ")
+        x = card.text(INSET, _TIMER_ROW, "S", _name_style(face, styles.accent, palette)) + len(" ")
         gap = 2
     else:
         x = INSET
@@ -138,7 +144,7 @@ def _draw_plain(card: Canvas, face: Face, styles: CardStyles, palette: Palette) 
     Return the term if it is left to a candidate's tab, so that the tally keeps its words.
     """
     name = face.name_within(card.width - INSET - _EDGE - len(f" {face.terms.short}"))
-    name_end = card.text(INSET, _UPPER_ROW, name, styles.name)
+    name_end = card.text(INSET, _UPPER_ROW, name, _name_style(face, styles.name, palette))
     right = card.width - INSET
     room = right - name_end
     if face.value:
@@ -194,7 +200,7 @@ def _draw_top_note(card: Canvas, face: Face, styles: CardStyles, palette: Palett
     if not note:
         _draw_pid(card, face, palette)
         return
-    is_filled = face.status.body in (Body.SOLID, Body.TINTED) and not face.is_subject
+    is_filled = face.status.body in (Body.SOLID, Body.TINTED) and not face.has_halo
     keeps_edge = palette.ascii and bool(face.configuration)  # or all cards would lose their tops
     if is_filled and not keeps_edge:
         # This edge is half a row high, but text fills a whole row. So the edge rises to meet it.
@@ -205,7 +211,7 @@ def _draw_top_note(card: Canvas, face: Face, styles: CardStyles, palette: Palett
 
 def _draw_pid(card: Canvas, face: Face, palette: Palette) -> None:
     """Draw the pid on the right of the top edge, unless it would be clipped or break a halo."""
-    if not face.pid or face.is_subject:
+    if not face.pid or face.has_halo:
         return
     for text in (f" pid {face.pid} ", f"pid {face.pid}"):
         x = card.width - _EDGE - len(text)
@@ -233,7 +239,7 @@ def _replace_edge_with_timer(card: Canvas, face: Face, palette: Palette, right: 
 
     A follower's edge is erased, because its corners would stick out beside the timer.
     """
-    if face.has_timer and face.status.body is Body.TINTED and not face.is_subject:
+    if face.has_timer and face.status.body is Body.TINTED and not face.has_halo:
         card.text(0, _TIMER_ROW, " " * card.width, palette.text)
     region = Region(_EDGE, _TIMER_ROW, right - _EDGE, height=1)
     return Timer(region, parts.HIGH_BAR, on="background")
