@@ -2,31 +2,32 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Sequence
-from dataclasses import dataclass, field
+from collections.abc import Iterable, Iterator, Sequence
+from dataclasses import dataclass, field, replace
 
-from raft.core.messages import ServerId
+from raft.core.messages import RequestVote, RequestVoteReply, ServerId
 from raft.printable import printable
 from raft.wire.frames import Consistency, PeerMessage
 from raftviz.commands import clients, hosts, members, messages, network, rules, servers, time
 from raftviz.commands.begin import Begin
 from raftviz.commands.language import Command, try_parse, verb
 from raftviz.commands.syntax.reader import CommandError, Selector, Servers
-from raftviz.commands.syntax.spec import Links
+from raftviz.commands.syntax.spec import Links, format_kind
 from raftviz.lesson.challenge.rules import counts_towards_par
 from raftviz.model import events as ev
 from raftviz.model.text.lists import series
-from raftviz.model.text.messages import SHORT, message_name
+from raftviz.model.text.messages import SHORT, MessageKind, message_name
 from raftviz.model.text.servers import end_text, listed
 from raftviz.model.text.values import operation_text, value_text
 from raftviz.model.view import ClusterView
+from raftviz.slides.lesson.given_logs import given_logs
 from raftviz.slides.lesson.takes import Take
 
 MAX_CLAUSES = 7
 """The most actions that a sentence names. Of more, it names only the last ones."""
 LAST_CLAUSES = 2
 MAX_NAMED_MESSAGES = 2
-"""More messages than this are only counted."""
+"""More messages than this are described together."""
 MILLISECOND = 0.001
 _DELIVERING = time.StepCommand | time.StepUntil | messages.Deliver
 _ROLES = {
@@ -34,6 +35,12 @@ _ROLES = {
     Selector.LEADER: "the leader",
     Selector.FOLLOWERS: "the followers",
     Selector.CANDIDATE: "the candidate",
+}
+_DISK_FAULTS = {
+    hosts.DiskFault.FULL: "fills up",
+    hosts.DiskFault.TEAR: "tears a write",
+    hosts.DiskFault.NONE: "is repaired",
+    hosts.DiskFault.WIPE: "is wiped",
 }
 _ONE_SERVER = Selector.LEADER, Selector.CANDIDATE
 
@@ -52,6 +59,12 @@ class _Action:
     delivered: list[PeerMessage] = field(default_factory=list)
     dropped: list[PeerMessage] = field(default_factory=list)
     duplicated: list[PeerMessage] = field(default_factory=list)
+    is_election: bool = False
+    """Whether it is a timeout together with the votes that follow."""
+
+    @property
+    def delivers(self) -> bool:
+        return isinstance(self.command, _DELIVERING)
 
     @property
     def takes_time(self) -> bool:
@@ -68,7 +81,9 @@ def experiment_of(take: Take) -> str:
     clauses = list(_timed_clauses(take))
     if len(clauses) > MAX_CLAUSES:
         first, *others = clauses[-LAST_CLAUSES:]
-        clauses = [f"after {len(clauses) - LAST_CLAUSES} other actions, {first}", *others]
+        clauses = [f"at the end of a longer run, {first}", *others]
+    if given_logs(take.step):
+        clauses.insert(0, "correct servers try to produce those logs")
     return take.step.example.relabel(f"Experiment: {'; '.join(clauses)}.") if clauses else ""
 
 
@@ -79,12 +94,12 @@ def _timed_clauses(take: Take) -> Iterator[str]:
     """
     now = take.scene[-1].virtual_time
     has_actions = False
-    for action in _merged(_actions(take)):
+    for action in _with_elections(_merged(_actions(take))):
         if clause := _clause(action):
             has_actions = True
             pause = action.start - now
             yield f"after {_duration(pause)}, {clause}" if pause >= MILLISECOND else clause
-            now = action.end if isinstance(action.command, _DELIVERING) else action.start
+            now = action.end if action.delivers or action.is_election else action.start
     rest = take.experiment[-1].virtual_time - now
     if rest >= MILLISECOND:
         yield (
@@ -135,7 +150,7 @@ def _merged(actions: Sequence[_Action]) -> Iterator[_Action]:
     """Yield the actions that change the cluster, and one for each run of deliveries."""
     deliveries: _Action | None = None
     for action in actions:
-        if isinstance(action.command, _DELIVERING):
+        if action.delivers:
             deliveries = deliveries or _Action(action.command, action.start)
             deliveries.end = action.end
             deliveries.delivered += action.delivered
@@ -145,6 +160,19 @@ def _merged(actions: Sequence[_Action]) -> Iterator[_Action]:
     yield from filter(None, [deliveries])
 
 
+def _with_elections(actions: Iterable[_Action]) -> list[_Action]:
+    """Return the actions, with one for a timeout and the round of votes that follows it."""
+    joined: list[_Action] = []
+    for action in actions:
+        kinds = {type(message) for message in action.delivered}
+        is_voting = action.delivers and kinds == {RequestVote, RequestVoteReply}
+        if is_voting and joined and isinstance(joined[-1].command, servers.Timeout):
+            joined[-1] = replace(joined[-1], end=action.end, is_election=True)
+        else:
+            joined.append(action)
+    return joined
+
+
 def _clause(action: _Action) -> str:
     """Say what an action does. The lab's answer says that for the commands without a case."""
     match action.command:
@@ -152,20 +180,24 @@ def _clause(action: _Action) -> str:
             return ""  # it only waits
         case time.StepCommand() | time.StepUntil() | messages.Deliver():
             return _arrivals(action.delivered)
+        case servers.Timeout(servers=who) if action.is_election:
+            return _doing(who, "holds an election", "hold elections")
         case messages.Drop():
             return f"the network drops {_messages(action.dropped)}" if action.dropped else ""
         case messages.Duplicate():
             return f"the network duplicates {_messages(action.duplicated)}"
         case messages.Release():
             return "the delayed messages are let through"
+        case messages.Hold():
+            return "the network delays messages in flight"
         case Begin(election_timeout=(shortest, longest)):
             timeouts = f"{_duration(shortest)} to {_duration(longest)}"
             return f"a new cluster starts, with election timeouts of {timeouts}"
         case command if isinstance(command, clients.ClientCommand) and action.operation:
             return _request(action.operation)
         case command:
-            clause = _of_servers(command) or _of_members(command) or _of_network(command)
-            return clause or printable(action.answer)
+            kinds = _of_servers, _of_disks, _of_members, _of_network, _of_links
+            return next(filter(None, (word(command) for word in kinds)), printable(action.answer))
 
 
 def _of_servers(command: Command) -> str:
@@ -186,14 +218,31 @@ def _of_servers(command: Command) -> str:
             return _doing(who, "loses power", "lose power")
         case hosts.Clock(servers=who, factor=factor):
             return f"the clock of {_names(who)} runs at {factor:g} times its normal speed"
-        case hosts.Disk(servers=who, fault=hosts.DiskFault.NONE):
-            return f"the disk of {_names(who)} is repaired"
+        case servers.Snapshot(servers=who):
+            return _doing(who, "takes a snapshot", "take snapshots")
+        case servers.Preempt(servers=who, seconds=seconds):
+            return f"{_doing(who, 'is paused', 'are paused')} for {_duration(seconds)}"
+        case rules.Break(servers=who, rule=rule):
+            return f"{_doing(who, 'gets', 'get')} the bug `{rule}`"
         case time.Fire(servers=who):
             return f"the timer of {_names(who)} fires"
         case rules.Mend(servers=who):
             return _doing(who, "gets the corrected code", "get the corrected code")
         case _:
             return ""
+
+
+def _of_disks(command: Command) -> str:
+    if not isinstance(command, hosts.Disk):
+        return ""
+    disk = f"the disk of {_names(command.servers)}"
+    match command.fault:
+        case hosts.Slow(delay=delay):
+            return f"{disk} starts to take {_duration(delay)} for an fsync"
+        case hosts.Flip():
+            return f"{disk} corrupts a file"
+        case fault:
+            return f"{disk} {_DISK_FAULTS[fault]}"
 
 
 def _of_members(command: Command) -> str:
@@ -205,6 +254,8 @@ def _of_members(command: Command) -> str:
             return f"the leader is asked to {verb(command)} {_names(who)}{manner}"
         case members.Replace(old=old, new=new):
             return f"the leader is asked to replace {_names(old)} with {end_text(new)}"
+        case members.Members(voters=voters):
+            return f"the leader is asked to make {_names(voters)} the voters"
         case members.Transfer(server=who):
             return f"the leader is asked to hand over to {_names(who)}"
         case _:
@@ -228,6 +279,33 @@ def _of_network(command: Command) -> str:
             return f"a partition separates {_names(side)} from {_names(other_side)}"
         case network.Partition(groups=(_, _, *_) as groups):
             return f"the network splits into {series(f'({_names(group)})' for group in groups)}"
+        case network.Ring():
+            return "the network becomes a ring"
+        case network.Bridge(servers=who, side=side, other_side=other_side):
+            return f"{_names(side)} can reach {_names(other_side)} only through {_names(who)}"
+        case _:
+            return ""
+
+
+def _of_links(command: Command) -> str:
+    match command:
+        case network.Cut(links=links):
+            return f"the network starts to drop {_traffic(links)}"
+        case network.Stall(links=links) | messages.HoldSent(links=links):
+            return f"the network starts to hold back {_traffic(links)}"
+        case network.Reset(links=links):
+            return f"the connections {_links(links)} break"
+        case network.Delay(links=links, seconds=seconds):
+            return f"{_traffic(links)} start to take about {_duration(seconds)}"
+        case network.Loss(links=links, share=share):
+            return f"the network starts to drop {share:.0%} of {_traffic(links)}"
+        case network.Reorder(links=links, share=share):
+            return f"the network starts to reorder {share:.0%} of {_traffic(links)}"
+        case messages.Duplication(links=links, share=share):
+            return f"the network starts to duplicate {share:.0%} of {_traffic(links)}"
+        case network.Bandwidth(links=links, bytes=limit):
+            rate = f"{limit:,.0f} bytes per second" if limit else "unlimited"
+            return f"the bandwidth {_links(links)} becomes {rate}"
         case _:
             return ""
 
@@ -249,17 +327,43 @@ def _request(operation: ev.OperationInvoked) -> str:
 def _arrivals(delivered: Sequence[PeerMessage]) -> str:
     receivers: dict[str, list[ServerId]] = {}
     for message in delivered:
-        receivers.setdefault(message_name(message), []).append(message.dst)
+        receivers.setdefault(_name(message), []).append(message.dst)
     has_repeats = any(len(set(ids)) < len(ids) for ids in receivers.values())
     if has_repeats or len(receivers) > MAX_NAMED_MESSAGES:
-        return f"{len(delivered)} messages arrive"
+        return _exchange(delivered)
     return ", and ".join(f"{name} reaches {listed(sorted(ids))}" for name, ids in receivers.items())
+
+
+def _exchange(delivered: Sequence[PeerMessage]) -> str:
+    """Describe many deliveries by the servers that take part."""
+    pairs = [{message.src, message.dst} for message in delivered]
+    first = delivered[0]
+    hub = next((end for end in (first.src, first.dst) if all(end in pair for pair in pairs)), None)
+    ends = set().union(*pairs)
+    if hub is None:
+        return f"{listed(sorted(ends))} exchange messages"
+    peers = listed(sorted(ends - {hub}))
+    if all(message.src == hub for message in delivered):
+        return f"{end_text(hub)}'s messages reach {peers}"
+    if all(message.dst == hub for message in delivered):
+        return f"{end_text(hub)} hears from {peers}"
+    return f"{end_text(hub)} exchanges messages with {peers}"
+
+
+def _name(message: PeerMessage) -> str:
+    """Return a message's name. A rejected request need not have had entries."""
+    return message_name(message).replace(MessageKind.APPEND_REFUSED.value, "rejection")
 
 
 def _messages(affected: Sequence[PeerMessage]) -> str:
     if len(affected) > MAX_NAMED_MESSAGES:
-        return f"{len(affected)} messages"
-    return series(f"{message_name(sent)} to {end_text(sent.dst)}" for sent in affected)
+        return "several messages"
+    return series(f"{_name(sent)} to {end_text(sent.dst)}" for sent in affected)
+
+
+def _traffic(links: Links) -> str:
+    what = f"the {format_kind(links.kind)} messages" if links.kind else "the messages"
+    return what if links.everywhere else f"{what} {_links(links)}"
 
 
 def _links(links: Links) -> str:

@@ -226,8 +226,9 @@ class _StepPages:
         return block(Kind.REMARK, self.stills[stage].caption)
 
     def _with_cited_caption(self, stage: Stage, texts: Blocks) -> Blocks:
-        is_cited = any(_CITES_CAPTION.search(text.text) for text in texts)
-        return (*self._caption(stage), *texts) if is_cited else texts
+        caption = self.stills[stage].caption
+        is_cited = caption and any(_CITES_CAPTION.search(text.text) for text in texts)
+        return (*block(Kind.REMARK, f"Caption: {caption}"), *texts) if is_cited else texts
 
     def _strip(self, still: Still) -> tuple[Text, ...]:
         """Return the facts of the header, which the picture lacks."""

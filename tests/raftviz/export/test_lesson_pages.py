@@ -174,7 +174,7 @@ def test_a_part_of_a_tour_has_the_pictures_of_the_whole():
 
 def test_a_page_has_the_caption_and_the_bytes_that_its_text_cites():
     explanation = deck_of("elections", 1).pages[-1]
-    assert text_of(*explanation.body).startswith("S1 sends heartbeats")
+    assert text_of(*explanation.body).startswith("Caption: S1 sends heartbeats")
     explanation = deck_of("wire", 2).pages[-1]
     assert "The listing lets you compare the sizes." in text_of(*explanation.body)
     assert re.search(
@@ -221,3 +221,21 @@ def test_the_subject_has_a_highlighted_name_instead_of_a_thick_border():
     segments = [segment for row in scene.picture.drawing for segment in row]
     on_card, on_log = (segment.style for segment in segments if segment.text.strip() == "S4")
     assert on_card.bgcolor == on_log.bgcolor
+
+
+def test_a_timeout_and_its_votes_are_one_election():
+    verdict = deck_of("core-quiz", 5).pages[-1]
+    assert text_of(verdict.body[0]) == (
+        "Experiment: S2 holds an election; S4 holds an election; S1 holds an election."
+    )
+
+
+def test_an_experiment_words_the_faults_of_links_and_disks():
+    lesson = load("snapshots")
+    solution = "loss all 20%", "cut AppendEntries 1 -> 2", "disk 3 full"
+    step = replace(lesson.steps[0], solution=solution, goal=None)
+    deck = lesson_deck(replace(lesson, steps=(step,)), [0], Edition.CLASS, "light", lambda _: None)
+    assert text_of(deck.pages[3].body[0]).startswith(
+        "Experiment: the network starts to drop 20% of the messages; the network starts to drop "
+        "the AppendEntries messages from S1 to S2; the disk of S3 fills up"
+    )
