@@ -7,6 +7,8 @@ from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, replace
 from textwrap import wrap
 
+from rich.cells import cell_len
+
 from raft.printable import printable
 from raftviz.lesson.curriculum.listing import listed_names
 from raftviz.lesson.lesson import Lesson, Step
@@ -22,7 +24,7 @@ from raftviz.slides.lesson.prose import for_audience
 from raftviz.slides.lesson.takes import Take, takes_of
 from raftviz.tui.teaching.hiding import secrets_on_page
 from raftviz.tui.teaching.pages.markdown import parse
-from raftviz.tui.teaching.sheet import Blocks, ChoiceMark, Kind
+from raftviz.tui.teaching.sheet import Block, Blocks, ChoiceMark, Kind
 from raftviz.tui.teaching.stages import (
     Reading,
     Stage,
@@ -42,8 +44,8 @@ LINES_OF_PAGE = 21
 """The rows of a legible picture and the lines of text below it, together."""
 LINE_LENGTH = 100
 """About this many characters fit on a line."""
-MAX_CODE_LINES = 4
-"""The most lines of code below a picture. More of them take its place."""
+MAX_TITLE_CELLS = 2 * LINE_LENGTH
+"""A longer question stands in the body of its pages."""
 _CITES_HEADER = re.compile(r'\bheader\b|\bsafety verdict\b|"safe"|\d+ of \d+ up\b')
 _CITES_CAPTION = re.compile(r"\bcaption\b")
 _CLASS = Reading(is_class=True)
@@ -67,7 +69,7 @@ def lesson_deck(
         for take in takes:
             pages += _StepPages.of(take, studio, edition, is_built_in=is_built_in).pages()
     ending = *summary_of(lesson), *further_reading(lesson)
-    has_secrets = is_handout or any(step.par for step in lesson.steps)
+    has_secrets = is_handout or all(step.par for step in lesson.steps)
     if ending and is_whole and not has_secrets:
         pages.append(Slide("Summary", body=ending, bookmark="Summary"))
     return Deck(title, tuple(pages))
@@ -161,24 +163,22 @@ class _StepPages:
         yield replace(first, bookmark=self._opening_title())
         yield from (page for page in others if page.body)
         if self.edition is Edition.TEACHER and self._step.notes:
-            lines = self._step.notes.splitlines()
-            notes = tuple(note for line in lines for note in block(Kind.TASK, line.strip()))
+            notes = block(Kind.TEXT, self._step.notes)
             yield Slide(f"Notes on step {self._number}", body=notes)
 
     def _page(self, stage: Stage) -> Slide:
         still = self.stills[stage]
+        has_listing = stage is Stage.EXPLANATION and self.listing is not None
+        title = self._title(stage)
         body = self._body(stage)
-        picture: Picture | None = still.picture
-        has_long_code = sum(_code_lines(text.text) for text in body) > MAX_CODE_LINES
-        if stage is Stage.EXPLANATION and self.listing is not None:
-            picture = self.listing
-        elif has_long_code and len(self.stills) > 1:  # another page has the picture
-            picture = None
+        if isinstance(title, Block) and cell_len(title.text) > MAX_TITLE_CELLS:
+            body = _with_question(body, title) if stage is Stage.CHOICES else (title, *body)
+            title = self._opening_title()
         return Slide(
-            title=self._title(stage),
-            picture=picture,
+            title=title,
+            picture=self.listing if has_listing else still.picture,
             body=body,
-            strip=() if self._step.plays or picture is None else self._strip(still),
+            strip=() if self._step.plays else self._strip(still),
             group="tour" if self._step.plays else self.take.index,
         )
 
@@ -242,20 +242,20 @@ class _StepPages:
         return *alarm, *(facts[name] for name in names if name in facts)
 
 
+def _with_question(body: Blocks, question: Block) -> Blocks:
+    """Return a page's body with its question above the choices."""
+    first_choice = [text.kind for text in body].index(Kind.CHOICE)
+    return *body[:first_choice], question, *body[first_choice:]
+
+
 def _is_repeated(narrative: str, room: int) -> bool:
     """Return whether a step's text is repeated above its choices, as class mode does given room.
 
-    ``room`` is in lines. A few quoted lines are always repeated: the question is about them.
+    ``room`` is in lines. Code is always repeated: the question is about it.
     """
-    if lines := _code_lines(narrative):
-        is_quoted = not any(token.info for token in parse(narrative) if token.type == "fence")
-        return is_quoted and lines <= MAX_CODE_LINES
+    if any(token.type in ("fence", "code_block") for token in parse(narrative)):
+        return True
     return sum(len(wrap(paragraph, LINE_LENGTH)) for paragraph in narrative.split("\n\n")) <= room
-
-
-def _code_lines(markdown: str) -> int:
-    blocks = (token for token in parse(markdown) if token.type in ("fence", "code_block"))
-    return sum(len(code.content.splitlines()) for code in blocks)
 
 
 def _challenge(step: Step) -> Blocks:

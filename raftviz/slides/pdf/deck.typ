@@ -21,11 +21,11 @@
 #let strip-size = 16pt
 // Of each list, a page takes the first size at which it holds its whole text.
 #let sizes-with-picture = (20pt, 19pt, 18pt)
-#let sizes-without-picture = (26pt, 24pt, 22pt, 20pt)
+#let sizes-without-picture = (26pt, 24pt, 22pt, 20pt, 18pt)
 #let cover-sizes = (44pt, 32pt, 20pt)
 
 // Prose continues on another page rather than push a picture below `legible-scale`. Choices must
-// be seen together, and push it down to `min-scale`.
+// be seen together, and push it down to `min-scale`. If that is not enough, they get their own page.
 #let (max-scale, legible-scale, min-scale) = (22pt, 18pt, 13pt)
 // The room that a picture leaves for text: three lines below it, or a column beside it.
 #let min-text-height = 72pt
@@ -64,6 +64,7 @@
 
 #let title-of(slide, size, width) = {
   show heading: set text(size: size)
+  set text(dir: direction-of(slide.title))
   folding(width, heading(bookmarked: false, line-of(slide.title.runs)))
 }
 
@@ -88,9 +89,20 @@
   calc.max(0pt, ..slides.map(slide => height-of(header-of(slide), width))) + gap
 }
 
+#let is-asked(node) = node.kind == "choice" or node.at("tone", default: none) == "question"
+#let ends-with-choice(slide) = slide.body != () and slide.body.last().kind == "choice"
+
+// A question and its choices are divided only if they are taller than the `room` on a page.
 #let body-of(slide, size, width, room) = {
   set text(size: size)
-  context nodes-of(slide.body, width, room, colours)
+  let start = if ends-with-choice(slide) { slide.body.position(is-asked) }
+  context if start == none {
+    nodes-of(slide.body, width, room, colours)
+  } else {
+    let asked = nodes-of(slide.body.slice(start), width, room, colours)
+    nodes-of(slide.body.slice(0, start), width, room, colours)
+    block(breakable: room != none and height-of(asked, width) > room + 0.01pt, asked)
+  }
 }
 
 // A slide without the text that follows its last choice.
@@ -115,8 +127,8 @@
   let legible = calc.min(legible-scale, scale-above(min-text-height))
   let for-prose = calc.max(scale-above(tallest), legible)
   let questions = slides.map(up-to-last-choice)
-  let for-choices = calc.max(scale-above(tallest-body(questions, smallest, width)), min-scale)
-  let scale = calc.min(widest, for-prose, for-choices)
+  let for-choices = questions.map(slide => scale-above(tallest-body((slide,), smallest, width)))
+  let scale = calc.min(widest, for-prose, ..for-choices.filter(scale => scale >= min-scale))
   let spare = room - scale * extent.height - gap - tallest
   let padding = calc.max(0pt, calc.min(spare / 2, max-gap - gap))
   (
@@ -190,19 +202,51 @@
   page-of(slide, head, height-of(head, width), 0pt, sizes-without-picture)
 }
 
+// The index from which a body needs a page without the picture, or none. Neither a question with
+// its choices nor a block of code is divided to fit the `room` that the picture leaves.
+#let start-of-overflow(slide, width, room) = {
+  let fits(body, size) = tallest-body((slide + (body: body),), size, width) <= room + 0.01pt
+  let (largest, .., smallest) = sizes-with-picture
+  if fits(slide.body, smallest) { return none }
+  if not fits(up-to-last-choice(slide).body, smallest) {
+    return slide.body.position(node => node.kind == "code" or is-asked(node))
+  }
+  slide.body.position(node => node.kind == "code" and not fits((node,), largest))
+}
+
+#let plain-page-of(slide) = {
+  let head-height = header-height((slide,)) + max-gap
+  page-of(slide, header-of(slide), head-height, 0pt, sizes-without-picture)
+}
+
+// A question that has no room beside its picture does without it, if an earlier page has shown it.
+#let illustrated-pages-of(slide, frame, header, is-picture-known) = {
+  let head = header-of(slide) + picture-of(slide.picture, frame, header)
+  let head-height = header + frame.text.top
+  let with-picture(slide) = page-of(slide, head, head-height, frame.text.left, sizes-with-picture)
+  let start = start-of-overflow(slide, width - frame.text.left, height - head-height)
+  if start == none {
+    with-picture(slide)
+  } else if is-picture-known and ends-with-choice(slide) {
+    plain-page-of(slide)
+  } else {
+    with-picture(slide + (body: slide.body.slice(0, start)))
+    plain-page-of(slide + (body: slide.body.slice(start), bookmark: ""))
+  }
+}
+
 #let group-of(slides) = context {
   let illustrated = slides.filter(slide => slide.picture != none)
   let header = header-height(illustrated)
   let frame = if illustrated != () { frame-of(illustrated, height - header) }
-  for slide in slides {
+  for (index, slide) in slides.enumerate() {
     if slide.is-cover {
       cover-of(slide)
     } else if slide.picture == none {
-      let head-height = header-height((slide,)) + max-gap
-      page-of(slide, header-of(slide), head-height, 0pt, sizes-without-picture)
+      plain-page-of(slide)
     } else {
-      let head = header-of(slide) + picture-of(slide.picture, frame, header)
-      page-of(slide, head, header + frame.text.top, frame.text.left, sizes-with-picture)
+      let is-picture-known = slides.slice(0, index).any(other => other.picture == slide.picture)
+      illustrated-pages-of(slide, frame, header, is-picture-known)
     }
   }
 }

@@ -6,6 +6,8 @@ A *run* is some text in one style. A *node* is a paragraph, a list or the like, 
 from __future__ import annotations
 
 import re
+import unicodedata
+from collections import Counter
 from collections.abc import Iterable, Iterator
 from typing import Any
 
@@ -27,11 +29,20 @@ _TAB_SIZE = 4
 def line_of(text: Text) -> Node:
     """Encode a text whose only markup is a block's code in backticks."""
     if isinstance(text, str):
-        return {"tone": Kind.TEXT, "runs": [_run(text)]}
-    if text.text.count("`") % 2:  # a backtick without a partner is no markup
-        return {"tone": text.kind, "runs": [_run(text.text)]}
-    runs = [_run(part, code=is_code) for part, is_code in split_at_code(text.text)]
-    return {"tone": text.kind, "runs": runs}
+        runs = [_run(text)]
+    elif text.text.count("`") % 2:  # a backtick without a partner is no markup
+        runs = [_run(text.text)]
+    else:
+        runs = [_run(part, code=is_code) for part, is_code in split_at_code(text.text)]
+    tone = Kind.TEXT if isinstance(text, str) else text.kind
+    return {"tone": tone, "runs": runs, "direction": _direction_of(runs)}
+
+
+def _direction_of(runs: Iterable[Run]) -> str:
+    """Return the direction of most letters outside code. The first one is often that of "S1"."""
+    prose = "".join(run["text"] for run in runs if not run.get("code"))
+    classes = Counter(map(unicodedata.bidirectional, prose))
+    return "rtl" if classes["R"] + classes["AL"] > classes["L"] else "ltr"
 
 
 def nodes_of(text: Text) -> list[Node]:
@@ -43,7 +54,7 @@ def nodes_of(text: Text) -> list[Node]:
             return [{"kind": "choice", "letter": text.letter, "mark": text.mark, **line_of(text)}]
         case _:
             line = line_of(text)
-            return [_paragraph(line["runs"], line["tone"])]
+            return [_paragraph(line["runs"], line["tone"]) | {"direction": line["direction"]}]
 
 
 def _paragraph(runs: Iterable[Run], tone: Kind = Kind.TEXT) -> Node:
@@ -57,7 +68,7 @@ def _paragraph(runs: Iterable[Run], tone: Kind = Kind.TEXT) -> Node:
 
 
 def _nodes(parent: SyntaxTreeNode) -> list[Node]:
-    return [_node(child) for child in parent.children]
+    return [_node(child) | {"direction": _direction_of(_runs(child))} for child in parent.children]
 
 
 def _node(node: SyntaxTreeNode) -> Node:

@@ -12,6 +12,8 @@
 #let cell-padding = 8pt
 #let widest-letter = 44pt
 
+#let direction-of(node) = (ltr: ltr, rtl: rtl).at(node.direction)
+
 #let height-of(body, width) = measure(block(width: width, body)).height
 
 // Lets a word that is wider than its column break anywhere. Japanese and the like do so anyway.
@@ -69,12 +71,12 @@
   block(spacing: 0.15em, grid(columns: (indent, 1fr), letter, body))
 }
 
-// Code shrinks rather than wraps, as long as it stays legible.
-#let code-of(node, width) = context {
+// Code shrinks rather than wraps, as long as it stays legible. It is whole on one page if it fits.
+#let code-of(node, width, room) = context {
   let code = raw(node.text, block: true)
   let fitting = text.size * (width / calc.max(measure(code).width, 1pt))
   set text(size: calc.max(min-code-size, calc.min(fitting - 0.01pt, text.size)))
-  code
+  context block(breakable: room != none and height-of(code, width) > room, code)
 }
 
 #let table-of(node, width, colours) = {
@@ -95,12 +97,13 @@
 #let nodes-of(nodes, width, room, colours) = for node in nodes {
   let nested(nodes) = nodes-of(nodes, width - indent, room, colours)
   let kind = node.kind
+  set text(dir: direction-of(node))
   if kind == "paragraph" {
     folding(width, paragraph-of(node, width, room, colours))
   } else if kind == "choice" {
     choice-of(node, width, colours)
   } else if kind == "code" {
-    folding(width, code-of(node, width))
+    folding(width, code-of(node, width, room))
   } else if kind == "bullets" {
     list(..node.items.map(nested))
   } else if kind == "numbers" {

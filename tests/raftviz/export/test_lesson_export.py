@@ -133,6 +133,46 @@ def test_notes_follow_their_step():
 
 
 @needs_poppler
+def test_notes_are_markdown():
+    write(QUESTION.replace("Ask for a show of hands.", r"Ask the **class**,\nand wait."))
+    *_, notes, _ = exported("mine.md", "--notes")
+    assert "Ask the class, and wait." in notes
+    assert len({piece.top for piece in page_pieces(PDF)[-2] if piece.size > 10}) == 2
+
+
+@needs_poppler
+def test_a_long_question_stands_above_its_choices():
+    asked = "Suppose that one more server crashes. " * 13 + "What then?"
+    write(QUESTION.replace("Is 2*3*4 #1 for $5?", asked))
+    _, question, verdict, *_ = exported("mine.md", "--scene", "1")
+    assert question.startswith("Question 1")
+    assert f"{asked} A It is" in question
+    assert asked in verdict
+
+
+@needs_poppler
+def test_code_is_repeated_with_its_question_and_keeps_its_picture():
+    code = "\n\n```go\n" + "step()\n" * 5 + "```"
+    write(QUESTION.replace("crashed.", f"crashed.{code}\n").replace("servers.\n", f"S1.{code}\n"))
+    pages = exported("mine.md")
+    assert next(page for page in pages if "B It is" in page).count("step()") == 5
+    assert "LEADER" in next(page for page in pages if "The header counts" in page)
+
+
+@needs_poppler
+def test_a_challenge_among_other_steps_leaves_the_summary():
+    write(text_step(1), CHALLENGE)
+    assert "Two of three suffice." in exported("mine.md")[-1]
+
+
+def test_a_lesson_with_another_suffix_is_told_which_it_needs():
+    Path("mine.md").rename("mine.markdown")
+    result = raftviz("export", "mine.markdown", "--output", str(PDF))
+    assert result.exit_code == 2
+    assert "whose name must end in .md" in " ".join(result.stderr.split())
+
+
+@needs_poppler
 def test_a_handout_has_a_page_for_each_problem_and_no_answer():
     write(QUESTION, text_step(2), CHALLENGE)
     _, question, challenge = pages = exported("mine.md", "--questions-only")

@@ -156,6 +156,44 @@ def test_choices_share_a_page_and_the_verdict_moves_none(typeset):
     assert before == after
 
 
+def test_long_choices_stay_with_their_question_on_a_page_without_the_picture(typeset):
+    question = Block(Kind.QUESTION, "Which?")
+    long_choices = (Block(Kind.CHOICE, sentences(6), letter) for letter in "ABCD")
+    slide = Slide("Handout", picture(), ("The scene.", question, *long_choices), bookmark="One")
+    pdf = typeset(slide)
+    scene, asked = page_texts(pdf)
+    assert "The scene." in scene
+    assert "Which?" in asked
+    assert asked.count("Sentence 5") == 4
+    assert [bool(corners(page)) for page in page_pieces(pdf)] == [True, False]
+    assert bookmarks(pdf) == [("One", 1)]
+
+
+def test_choices_after_a_long_text_continue_together(typeset):
+    code = markdown("```\n" + "step()\n" * 16 + "```")
+    _, asked = page_texts(typeset(Slide("Which?", body=(code, *choices(8)))))
+    assert asked.count("Choice") == 8
+
+
+def test_long_code_is_whole_and_its_introduction_keeps_the_picture(typeset):
+    text = markdown("S1 does this:\n\n```\n" + "step()\n" * 12 + "```")
+    pdf = typeset(Slide("Code", picture(), (text,)))
+    introduction, code = page_texts(pdf)
+    assert "S1 does this:" in introduction
+    assert corners(page_pieces(pdf)[0])
+    assert code.count("step()") == 12
+
+
+def test_hebrew_runs_from_right_to_left(typeset):
+    text = "S1 שלום עולם S2 שלום עולם"
+    bodies = text, markdown(text), markdown(f"- {text}"), Block(Kind.CHOICE, text, "A")
+    slides = [Slide(text), *(Slide("", body=(body,)) for body in bodies)]
+    for page in page_pieces(typeset(*slides)):
+        from_left = "".join(piece.text for piece in sorted(page, key=lambda piece: piece.left))
+        assert from_left.index("S2") < from_left.index("S1")
+        assert min(piece.left for piece in page) > WIDTH / 2
+
+
 def test_a_text_stands_beside_a_tall_picture(typeset):
     (page,) = page_pieces(typeset(Slide("Tall", picture(40, 20), (sentences(6),))))
     text = next(piece for piece in page if "Sentence 0" in piece.text)
