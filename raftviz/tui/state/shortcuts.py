@@ -52,8 +52,11 @@ _KEYPAD = {
 """The characters of the keypad's keys that have their own names under kitty's keyboard protocol."""
 WORD_PAUSE = 1.0
 """The most real seconds between two keys of a command that is typed without its colon."""
-_VERB_START = re.compile(r"[a-e]{2,}.|..")
-"""The first two letters of a command, or as many as distinguish it from a change of answer."""
+_VERB_START = re.compile(r"[a-e]{2,}.|.n.|..")
+"""The first two letters of a command.
+
+There are more if they would otherwise be a change of answer, or end with n, which must not wait.
+"""
 _VERB_STARTS = tuple(start[0] for spec in TABLE if (start := _VERB_START.match(f"{spec.name} ")))
 _CERTAIN_STARTS = tuple(
     f"{spec.name} "[: len(start) + 1] for spec, start in zip(TABLE, _VERB_STARTS, strict=True)

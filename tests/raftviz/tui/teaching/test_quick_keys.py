@@ -33,6 +33,8 @@ def record_shortcuts(app):
         (WITH_QUESTION, "ban.", ["next", "step"]),
         (WITH_TASK, "th.", ["timeout", "heal", "step"]),
         (WITH_TASK, "sh.", ["again", "heal", "step"]),
+        (WITH_TASK, "snn", ["again", "next", "next"]),
+        (WITH_TASK, "un", ["layout", "next"]),
     ],
 )
 async def test_quick_keys_all_act_in_order(lesson, keys, acting, monkeypatch):
@@ -61,6 +63,7 @@ async def test_a_waiting_key_acts_after_a_pause():
         (WITH_QUESTION, "leader", ["light"]),
         (WITH_QUESTION, "patrition", ["pause"]),
         (WITH_TASK, "read", ["restart"]),
+        (WITH_QUESTION, "snapshot", ["again", "next"]),
     ],
 )
 async def test_the_second_letter_of_a_command_does_not_act(lesson, word, acting, monkeypatch):
