@@ -16,7 +16,7 @@ from raftviz.model.server_view import ServerView
 from raftviz.model.tally import C_NEW, C_OLD, C_OLD_NEW, Commit, Half, Tally
 from raftviz.model.text.servers import listed
 from raftviz.model.view import ClusterView
-from raftviz.tui.scene.membership import has_stepped_down, voter_change
+from raftviz.tui.scene.membership import describe_change, has_stepped_down, voter_change
 from raftviz.tui.state.screen import ScreenState
 
 _SPOILED_BY_TALLY = ScreenPart.REMARKS, ScreenPart.COMMIT
@@ -73,7 +73,7 @@ def _half_text(half: Half) -> str:
 def membership_texts(state: ScreenState) -> list[str]:
     """Describe the names on the cards and the tally in words, for a reader without the picture."""
     change = voter_change(state.view)
-    texts = [] if change is None else [change.describe(state.view)]
+    texts = [] if change is None else [describe_change(change, state.view)]
     majorities = shown_majorities(state)
     return texts if majorities is None else [*texts, majorities.text]
 

@@ -4,42 +4,23 @@ from __future__ import annotations
 
 from raft.core.events import ConfigurationChanged, Role
 from raft.core.messages import ServerId
-from raft.core.value import value
 from raftviz.model.server_view import ServerView
 from raftviz.model.tally import C_NEW, C_OLD, C_OLD_NEW
 from raftviz.model.text.servers import listed
 from raftviz.model.view import ClusterView
+from raftviz.model.voter_change import VoterChange
 
 
-@value
-class VoterChange:
-    """The voters before and after a change. ``old`` is empty once no server uses it any more."""
-
-    old: tuple[ServerId, ...]
-    new: tuple[ServerId, ...]
-
-    def name_of(self, configuration: ConfigurationChanged) -> str:
-        """Return a configuration's name in this change; nothing if it belongs to another change."""
-        if configuration.outgoing:
-            return C_OLD_NEW if self == _change_of_joint(configuration) else ""
-        if not configuration.voters:
-            return ""
-        return {self.old: C_OLD, self.new: C_NEW}.get(configuration.voters, "")
-
-    @property
-    def voters_by_name(self) -> dict[str, tuple[ServerId, ...]]:
-        return {name: voters for name, voters in ((C_OLD, self.old), (C_NEW, self.new)) if voters}
-
-    def describe(self, view: ClusterView) -> str:
-        """Say who is in each configuration, and which servers use it."""
-        sentences = [f"{name} is {listed(voters)}." for name, voters in self.voters_by_name.items()]
-        names = {server.id: self.name_of(server.configuration) for server in view.servers.values()}
-        for name in (C_OLD, C_OLD_NEW, C_NEW):
-            users = [server for server, used in names.items() if used == name]
-            verb = "uses" if len(users) == 1 else "use"
-            if users:
-                sentences.append(f"{listed(users)} {verb} {name}.")
-        return " ".join(sentences)
+def describe_change(change: VoterChange, view: ClusterView) -> str:
+    """Say who is in each configuration, and which servers use it."""
+    sentences = [f"{name} is {listed(voters)}." for name, voters in change.voters_by_name.items()]
+    names = {server.id: change.name_of(server.configuration) for server in view.servers.values()}
+    for name in (C_OLD, C_OLD_NEW, C_NEW):
+        users = [server for server, used in names.items() if used == name]
+        verb = "uses" if len(users) == 1 else "use"
+        if users:
+            sentences.append(f"{listed(users)} {verb} {name}.")
+    return " ".join(sentences)
 
 
 def voter_change(view: ClusterView) -> VoterChange | None:
@@ -60,16 +41,12 @@ def voter_change(view: ClusterView) -> VoterChange | None:
     for configuration in in_use:
         halves = configuration.outgoing, configuration.voters
         if configuration.outgoing and newest.voters in halves:
-            return _change_of_joint(configuration)
+            return VoterChange.of_joint(configuration)
         if configuration.voters != newest.voters:
             return VoterChange(old=configuration.voters, new=newest.voters)
     if any(server.configuration == newest and not is_member(server.id, newest) for server in live):
         return VoterChange(old=(), new=newest.voters)
     return None
-
-
-def _change_of_joint(joint: ConfigurationChanged) -> VoterChange:
-    return VoterChange(old=joint.outgoing, new=joint.voters)
 
 
 def _last_committed_by_leaders(servers: list[ServerView]) -> list[ConfigurationChanged]:
