@@ -322,7 +322,7 @@ def test_the_partition_demo_tells_its_story_without_an_undone_crash(shots, pause
         ("load 100/s\nwait 200ms\nload off\nwait 100ms", ["The end"]),
         ("loss all 10%\nheal all", ["Fault: .*10", "heals"]),
         ("freeze\ntimeout followers\ndrop all", ["Split vote", "messages dropped"]),
-        ("remove 5", ["new configuration: voters S1 S2 S3 S4", "The end"]),
+        ("remove 5", ["appends C_new: voters S1 S2 S3 S4", "S5 is removed"]),
         ("kill all", ["5 servers crashed: that leaves 0 of 5 voters"]),
         ("clock all x2", ["S1's clock.*S3's clock.*2 more events"]),
         ("begin\nwait leader != 0", ["wins term 1"]),

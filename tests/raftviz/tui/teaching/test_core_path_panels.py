@@ -6,7 +6,7 @@ import pytest
 
 from raftviz.lesson import load
 from raftviz.lesson.curriculum.listing import listed
-from raftviz.lesson.saved_progress import LessonProgress, ProgressStore
+from raftviz.lesson.saved_progress import SKIPPED, LessonProgress, ProgressStore
 from raftviz.tui.teaching.guides.solutions import WORKERS
 from tests.gallery.student import student_of
 from tests.raftviz.tui.harness import NARROW
@@ -37,7 +37,7 @@ async def test_the_quiz_resumes_with_its_answers_and_leads_to_the_challenges(pro
     assert progress.load("core-quiz") == LessonProgress(
         at="question-8",
         done={"question-1"},
-        answers={"question-1": first.saved_as[first.answer]},
+        answers={"question-1": first.saved_as[first.answer], "question-8": SKIPPED},
     )
 
 
