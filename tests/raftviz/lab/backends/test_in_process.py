@@ -23,6 +23,7 @@ SHOWS = {
     "figure-7": ("log-not-compared", "expect s4.voted_for == 0 && s5.voted_for == 0"),
     "figure-8": ("older-terms-committed", "expect s1.commit < 2"),
     "full-disk": ("answered-before-saved", "expect s1.commit == 2"),
+    "joint-consensus": ("changed-in-one-step", "expect s3.commit == 3"),
     "log-compaction": ("applied-twice", 'step until last.outcome == "ok"'),
     "one-way-link": ("higher-terms-ignored in 1", 'expect s1.role == "follower"'),
     "outage-cloudflare": ("log-not-compared", "Leader Completeness is violated"),
