@@ -37,9 +37,9 @@ def symbols(palette: Palette, supports: Capabilities = BUILT_IN) -> dict[str, li
         table["Your program"] = _program_symbols(palette)
     table["Servers (colour = term)"] = _server_symbols(palette)
     table["Messages"] = _message_symbols(palette)
-    table["Clients"] = _client_symbols(palette)
     table["Links"] = _link_symbols(palette)
     table["Logs"] = _log_symbols(palette)
+    table["Clients"] = _client_symbols(palette)
     return table
 
 
