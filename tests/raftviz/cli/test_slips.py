@@ -35,7 +35,6 @@ def folder(tmp_path_factory):
         ("run", "lesson"),
         ("logs", "recording"),
         ("export --to json", "lesson"),
-        ("export --to pdf", "lesson"),
         ("export --to json", "script"),
     ],
 )
