@@ -65,7 +65,7 @@ class KeyFilter:
             return [*waiting, key]
         follows_answer = self._follows_answer
         self._follows_answer = _is_answer(key, lesson_keys)
-        if waiting and key.character and key.character.isalpha():
+        if waiting and _continues_word(key):
             self._bare_command.assume_command()
         if not self._bare_command.takes(key):
             self._theme_before_key = self._app.theme
@@ -109,6 +109,12 @@ class KeyFilter:
         elif self._state.prompt.notice == self._layout_notice:
             self._state.prompt.notice = ""
         return shortcut
+
+
+def _continues_word(key: Key) -> bool:
+    """Return whether a key is more likely a letter of a word than a shortcut, which n is not."""
+    character = key.character or ""
+    return character.isalpha() and character != "n"
 
 
 def _is_answer(key: Key, lesson_keys: Callable[[], list[Button]]) -> bool:

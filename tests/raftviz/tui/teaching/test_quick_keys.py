@@ -34,6 +34,7 @@ def record_shortcuts(app):
         (WITH_TASK, "th.", ["timeout", "heal", "step"]),
         (WITH_TASK, "sh.", ["again", "heal", "step"]),
         (WITH_TASK, "snn", ["again", "next", "next"]),
+        (WITH_TASK, "thn", ["timeout", "heal", "next"]),
         (WITH_TASK, "un", ["layout", "next"]),
     ],
 )
