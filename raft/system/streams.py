@@ -25,8 +25,8 @@ It writes exactly one character for each terminal cell that the original would o
 
 _LOOKS_LIKE = dict(
     zip(
-        "◄►•♥·…‹›«»‑–—−×±≤≥≪≡§←→↑↓↔↖↗↘↙↯↪⇥⏎␣✓✗✕‖★●○◌◉◇◆◔▪■▶▷◀▲▼❄╱╲░▒▓",
-        r"<>*h..<><>----x~<><=S<>^v=\/\/!>><_vXx=*@oo@%#c.#>)<^v*/\::#",
+        "◄►•♥·…‹›«»‑–—−×±≤≥≪≡§←→↑↓↔↖↗↘↙↯↪⇥⏎␣✓✗✕‖★●○◌◉◇◆◔▪■▶▷◀◁▲△▼▽❄╱╲░▒▓",
+        r"<>*h..<><>----x~<><=S<>^v=\/\/!>><_vXx=*@oo@%#c.#>)<(^nvu*/\::#",
         strict=True,
     )
 )

@@ -14,7 +14,7 @@ from tests.repository.test_borders import nodes
 from tests.support.paths import ROOT
 
 TABLES_OF_INPUT = {"printable.py", "typography.py", "shortcuts.py", "graphemes.py", "alignment.py"}
-ONLY_IN_INPUT = set("¡¿Ú′\ufffd\ufeff\xa0\uf0e0≠⩽⩾µμ’∅➔➜⟶🡪⋯✔✘＋－＝＠\ufe0f")
+ONLY_IN_INPUT = set("¡¿Ú′\ufffd\ufeff\xa0\uf0e0≠⩽⩾µμ’∅➔➜⟶🡪⋯✔✘＋－＝＠\ufe0f²³\u0391ω‘“”\ufdd0")
 """Characters that the readers of commands and files recognize, and that nothing draws."""
 ONLY_IN_IMAGES = set("⌊⌋\U000dfffd")
 """Characters of users' texts that exported images can draw, and the probe for a missing glyph."""
