@@ -23,7 +23,7 @@ from tests.raftviz.tui.colour import contrast
 from tests.raftviz.tui.harness import NARROW, show
 from tests.support.cases import only
 
-ALLOWED = re.compile("[ -~\u2500-\u259f★✓×●○◇■▲▼◄►…–·§]")
+ALLOWED = re.compile("[ -~\u2500-\u259f★✓×●○◇■▲▼◄►△▽◁▷→…–·§]")
 """ASCII, box drawing, block elements, and the symbols that common terminal fonts have."""
 MOST_SERVERS_WITH_DETAILS = 9
 cached_contrast = cache(contrast)

@@ -103,11 +103,15 @@ def test_tiny_panels_and_an_empty_cluster_can_be_drawn():
     assert picture(view).isspace()
 
 
+HELP_COLUMNS, LINES_FOR_SYMBOLS = 2, 17
+
+
 @pytest.mark.parametrize("palette", PALETTES)
 def test_the_symbols_are_readable_and_fit_one_page_of_help(palette):
     table = symbols(palette)
     rows = [symbol for section in table.values() for symbol in section]
-    assert len(table) + len(rows) <= 30
+    spacers = len(table) - HELP_COLUMNS
+    assert len(table) + len(rows) + spacers <= HELP_COLUMNS * LINES_FOR_SYMBOLS
     for symbol in rows:
         assert width_of(symbol.sample) <= 11
         assert len(symbol.meaning) <= 24
@@ -231,6 +235,14 @@ def check_tally(text, region, server):
         assert list(map(int, brief[1].split("+"))) == [have for have, _ in votes], text
 
 
+JOINT_VERDICTS = {
+    (True, True): "both majorities",
+    (True, False): "no C_new majority",
+    (False, True): "no C_old majority",
+    (False, False): "neither majority",
+}
+
+
 def check_label(canvas, region, servers, configuration, palette):
     able = [
         server.id
@@ -238,10 +250,13 @@ def check_label(canvas, region, servers, configuration, palette):
         if server.process.alive and not server.process.paused and not server.forgotten
     ]
     halves, text = counted(able, configuration), text_in(canvas, region)
-    numbers = re.findall(r"(\d+)(?:/| of )(\d+)", text)
-    assert [tuple(map(int, pair)) for pair in numbers] == halves, text
-    wins = all(2 * have > voters for have, voters in halves)
-    assert bool(re.match("[▲▼ ]*(majority|✓)", text)) == wins, text
+    majorities = tuple(2 * have > voters for have, voters in halves)
+    wins = all(majorities)
+    if numbers := re.findall(r"(\d+)(?:/| of )(\d+)", text):
+        assert [tuple(map(int, pair)) for pair in numbers] == halves, text
+        assert bool(re.match("[▲▼ ]*(C_(old|new): )?(majority|✓)", text)) == wins, text
+    else:
+        assert text.strip("▲▼ ") == JOINT_VERDICTS[majorities]
     style = canvas.rows[region.y][1][region.x]
     assert style.color == (palette.good if wins else palette.bad).color
 
