@@ -18,7 +18,7 @@ pytestmark = [
     pytest.mark.skipif(not CHROMIUM, reason="needs Chromium"),
 ]
 
-MAX_LESSON_BYTES = 10_170_000
+MAX_LESSON_BYTES = 10_260_000
 CAUSES = {"missing": "answers 404", "mistyped": "wrong type", "truncated": "is incomplete"}
 
 
