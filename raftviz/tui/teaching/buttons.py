@@ -69,6 +69,11 @@ def task_needs(run: WatchedRun, hint: str, state: ScreenState) -> tuple[str, ...
 
 
 def _is_action_running(state: ScreenState) -> bool:
-    """Return whether the reader's last command changes the cluster, and has no answer yet."""
+    """Return whether the reader's last command changes the cluster, and is yet to be seen whole.
+
+    Its answer may arrive before its events, from which the referee learns of it.
+    """
     last = state.prompt.last_command
-    return last is not None and last.answer is None and as_action(last.line.parsed) is not None
+    if last is None or as_action(last.line.parsed) is None:
+        return False
+    return last.answer is None or last.answer.sequence > state.live.view.sequence

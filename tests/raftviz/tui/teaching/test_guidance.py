@@ -4,6 +4,8 @@ from dataclasses import replace
 
 import pytest
 
+from raftviz.api.lab import Answer
+from raftviz.commands.language import CommandText
 from raftviz.lesson import Lesson, LessonRun, Question, Step, load
 from raftviz.lesson.proof import Proof
 from raftviz.lesson.quiz.questions import compose, eligible
@@ -11,6 +13,8 @@ from raftviz.lesson.saved_progress import LessonProgress, ProgressStore
 from raftviz.lesson.watched_run import WatchedRun
 from raftviz.model.events import Verdict
 from raftviz.tui.state.concealment import concealed
+from raftviz.tui.state.user import CommandStatus
+from raftviz.tui.teaching.buttons import task_needs
 from raftviz.tui.teaching.guides.proofs import ProofPlayback
 from raftviz.tui.teaching.guides.solutions import WORKERS
 from raftviz.web.menus import Menus
@@ -80,6 +84,16 @@ async def test_a_sheet_names_what_its_task_needs_unless_that_is_the_puzzle():
         await student.have_shown()
         await student.press("n")
         assert (student.navigator.sheet.step, student.navigator.sheet.needs) == (2, ("step",))
+
+
+async def test_a_move_is_not_needed_again_while_its_answer_is_ahead_of_the_picture():
+    step = replace(STEP, question=None, scene=("freeze",), solution=("kill 2", "step"))
+    async with student_of(replace(LESSON, steps=(step,)), NARROW) as student:
+        state = student.app.state
+        assert task_needs(student.run, "", state) == ("kill 2", "step")
+        answer = Answer(True, "S2 killed", sequence=state.live.view.sequence + 1)
+        state.prompt.last_command = CommandStatus(CommandText("kill 2"), answer)
+        assert task_needs(student.run, "", state) == ("step",)
 
 
 async def test_a_write_by_keys_or_by_buttons_goes_to_the_leader_that_the_task_names():
