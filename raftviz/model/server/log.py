@@ -76,7 +76,7 @@ class LogView:
 
     def has_configuration_in(self, indexes: range) -> bool:
         """Return whether a known entry with one of these indexes is a configuration."""
-        known = range(max(indexes.start, self.known_from), indexes.stop)
+        known = range(max(indexes.start, self.known_from), min(indexes.stop, self.last_index + 1))
         entries = filter(None, map(self.known_entry, known))
         return any(entry.kind is EntryKind.CONFIGURATION for entry in entries)
 

@@ -72,6 +72,7 @@ from raftviz.model.events import (
 from raftviz.model.journal import RECENT, Flight
 from raftviz.model.key_value import KnownMachine, command_text
 from raftviz.model.link_rules import LinkRules
+from raftviz.model.server.log import LogView
 from raftviz.model.storage import prefix
 from raftviz.model.view import OPERATIONS_KEPT, ClusterView, LinkView
 from tests.raftviz.model.simulated import SimulatedLab
@@ -707,3 +708,7 @@ def test_every_refusal_round_trips(outcome: StaleTerm | AlreadyVoted | LogBehind
     again = fold(view.as_events())
     assert again.servers[S1].election.refused == view.servers[S1].election.refused
     assert again.servers[S3].election.votes == view.servers[S3].election.votes == {S1: outcome}
+
+
+def test_a_search_for_configurations_ends_with_the_log_whatever_index_an_event_names():
+    assert not LogView().has_configuration_in(range(1, 2**64))
