@@ -25,10 +25,11 @@ def draw_two_rows(card: Canvas, face: Face, palette: Palette) -> Timer:
     right = card.width - _PADDING
     name_end = card.text(_PADDING, 0, face.name_within(right - _PADDING), styles.name)
     value_x = name_end + len(" ")
+    shows_note = _shows_note(face, right - value_x)
     if face.value:
         card.spans(value_x, 0, parts.value_and_term(face, styles, palette, right - value_x))
     else:
-        if face.tally and _shows_note(face):
+        if face.tally and shows_note:
             name_end = card.text(value_x, 0, _votes_received(face), styles.role)
         term = fit_or_clip((f" {form}" for form in face.terms), right - name_end)
         card.text(right - len(term), 0, term, styles.term)
@@ -36,7 +37,7 @@ def draw_two_rows(card: Canvas, face: Face, palette: Palette) -> Timer:
     lower_term = parts.term_after_role(face, right - value_x)
     width = card.width - len(lower_term)
     second_row = _role_or_tally(face, styles, width)
-    if _shows_note(face):
+    if shows_note:
         second_row = _sign_and_note(face, styles, palette, width)
     role_end = card.spans(0, 1, [*second_row, (lower_term, styles.term)])
     gauge = Region(max(role_end, right - _GAUGE_WIDTH), 1, _GAUGE_WIDTH, height=1)
@@ -45,11 +46,15 @@ def draw_two_rows(card: Canvas, face: Face, palette: Palette) -> Timer:
     return Timer(gauge, parts.GAUGE, on=styles.fill)
 
 
-def _shows_note(face: Face) -> bool:
-    """Return whether a note takes the second row. Joint votes then move to the first."""
-    if face.tally:
-        return bool(face.configuration) and len(face.tally) > 1
-    return bool(face.faults or face.configuration)
+def _shows_note(face: Face, room: int) -> bool:
+    """Return whether a note takes the second row.
+
+    Joint votes then move to the first, and must fit the ``room`` after the name, with the term.
+    """
+    if not face.tally:
+        return bool(face.faults or face.configuration)
+    is_joint = bool(face.configuration) and len(face.tally) > 1
+    return is_joint and len(f"{_votes_received(face)} {face.terms.short}") <= room
 
 
 def _sign_and_note(face: Face, styles: CardStyles, palette: Palette, card_width: int) -> Pieces:

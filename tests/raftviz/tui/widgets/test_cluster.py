@@ -214,6 +214,10 @@ def check_card(canvas, region, server, palette):
         _, second_row = text.splitlines()  # the fault takes the place of the role's word
         assert word == "follower" or second_row[1] in signs, text
         assert re.search("rule|broken|lost|wiped|disk|clock|!", second_row), text
+    elif region.height == 2 and (shown := re.search("C_[a-z,]+", text)):
+        _, second_row = text.splitlines()  # so does the configuration's name
+        assert word == "follower" or second_row[1] in signs, text
+        assert (shown[0] == "C_old,new") == bool(server.configuration.outgoing), text
     else:
         assert word in text or (region.height == 2 and is_candidate and signs in text), text
     term = re.search(r"(?:term | t|  t)(\d+)", text)
@@ -228,7 +232,7 @@ def check_tally(text, region, server):
     text = "\n".join(text.splitlines()[: 3 if region.height > 2 else 2])
     if numbers := re.findall(r"(\d+)(?:/| of | votes? of )(\d+)", text):
         assert [tuple(map(int, pair)) for pair in numbers] == votes, text
-    elif region.height > 1:
+    elif region.height > 1 and not re.search(r"●\d", text):
         dots = [(run.count("●"), len(run)) for run in re.findall("[●○]+", text)]
         assert dots == [(have, max(have, needed)) for have, needed in votes], text
     elif brief := re.search(r"●([\d+]+)", text):
@@ -256,7 +260,7 @@ def check_label(canvas, region, servers, configuration, palette):
         assert [tuple(map(int, pair)) for pair in numbers] == halves, text
         assert bool(re.match("[▲▼ ]*(C_(old|new): )?(majority|✓)", text)) == wins, text
     else:
-        assert text.strip("▲▼ ") == JOINT_VERDICTS[majorities]
+        assert text.strip("▲▼━┃ ") == JOINT_VERDICTS[majorities]
     style = canvas.rows[region.y][1][region.x]
     assert style.color == (palette.good if wins else palette.bad).color
 
@@ -302,6 +306,10 @@ NO_SHRINKING = settings(phases=[Phase.reuse, Phase.generate])  # a smaller seed 
 @given(PICTURES)
 def test_every_server_and_count_is_readable_and_true(inputs):
     check_picture(*inputs)
+
+
+def test_a_small_card_keeps_its_term_if_joint_votes_have_many_digits():
+    check_picture(63, 186766, 126, 42, 1)
 
 
 @pytest.mark.slow
