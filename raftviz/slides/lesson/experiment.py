@@ -11,8 +11,8 @@ from raft.wire.frames import Consistency, PeerMessage
 from raftviz.commands import clients, hosts, members, messages, network, rules, servers, time
 from raftviz.commands.begin import Begin
 from raftviz.commands.language import Command, try_parse, verb
-from raftviz.commands.syntax.reader import CommandError, Selector, Servers
-from raftviz.commands.syntax.spec import Links, format_kind
+from raftviz.commands.syntax.reader import CommandError, Selector, Servers, format_kind
+from raftviz.commands.syntax.spec import Links
 from raftviz.lesson.challenge.rules import counts_towards_par
 from raftviz.model import events as ev
 from raftviz.model.text.lists import series
