@@ -278,7 +278,7 @@ async def test_the_core_quiz_keeps_a_former_question_that_has_a_saved_answer(tmp
     async with student_of(load("core-quiz"), NARROW, progress=progress) as student:
         assert "✓ C The leader's messages reset its timer." in student.box
         await student.press("j", "2", "enter")
-        assert "S3 times out first." in student.box
+        assert "If S3 times out first" in student.box
         await student.answer(student.run.step.question.answer)
     saved = progress.load("core-quiz")
     assert saved.answers == {"question-1": 1, "question-2": 5}
