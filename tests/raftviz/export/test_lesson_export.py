@@ -270,3 +270,9 @@ def test_a_students_copy_is_refused():
 def test_a_lesson_is_refused_without_typst(monkeypatch):
     monkeypatch.setattr("raftviz.cli.lesson_deck.has_typst", lambda: False)
     assert "need the Python package typst" in refusal("members")
+
+
+@needs_poppler
+@pytest.mark.thorough
+def test_a_handout_of_adapted_questions_keeps_their_credit():
+    assert "CC BY 4.0" in " ".join(exported("lesson:quiz", "--questions-only"))
