@@ -57,14 +57,15 @@ def _pinned(text: str, row: int, column: int) -> str:
         width = cell_len(grapheme)
         if _DISPUTED.search(grapheme):
             blanks = " " * width  # for the cell that a narrower grapheme leaves
-            output += blanks, _move_to(row, column), grapheme, _move_to(row, column + width)
+            output += blanks, move_to(row, column), grapheme, move_to(row, column + width)
         else:
             output.append(grapheme)
         column += width
     return "".join(output)
 
 
-def _move_to(row: int, column: int) -> str:
+def move_to(row: int, column: int) -> str:
+    """Return the escape sequence that places the cursor. Rows and columns count from 1."""
     return f"\x1b[{row};{column}H"
 
 

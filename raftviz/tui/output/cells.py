@@ -20,7 +20,7 @@ from textual.strip import Strip
 from textual.widget import Widget
 
 from raftviz.tui.draw.canvas import Span, width_of
-from raftviz.tui.output.alignment import may_overflow
+from raftviz.tui.output.alignment import may_overflow, move_to
 
 
 def write(widget: Widget, runs: Sequence[Span]) -> None:
@@ -99,13 +99,18 @@ class _Update(CompositorUpdate):
 
     def render_segments(self, console: Console) -> str:
         """Return the escape sequences, grouped by style: a colour is longer than a cursor move."""
-        by_style: dict[Style, list[str]] = {}
-        for x, y, text, style in self._runs:
-            # ESC [ row ; column H moves the cursor, and counts from 1.
-            by_style.setdefault(style, []).append(f"\x1b[{y + 1};{x + 1}H{text}")
+        by_style: dict[Style | None, list[str]] = {}
+        for run, segment in zip(self._runs, self._filtered(), strict=True):
+            cursor_move = move_to(row=run.y + 1, column=run.x + 1)
+            by_style.setdefault(segment.style, []).append(cursor_move + segment.text)
         segments = [Segment("".join(texts), style) for style, texts in by_style.items()]
         strip = Strip(segments, cell_length=0)  # unused, and given so that it is not measured
-        for line_filter in self._widget.get_line_filters():
-            _parent_background, background = self._widget.background_colors
-            strip = strip.apply_filter(line_filter, background)
         return strip.render(console)
+
+    def _filtered(self) -> list[Segment]:
+        """Return a segment for each span. A filter takes only text, never an escape sequence."""
+        segments = [Segment(run.text, run.style) for run in self._runs]
+        _parent_background, background = self._widget.background_colors
+        for line_filter in self._widget.get_line_filters():
+            segments = line_filter.apply(segments, background)
+        return segments

@@ -106,6 +106,18 @@ def test_a_leader_is_killed_with_a_key_and_another_takes_over(terminal: Terminal
     assert alive == []
 
 
+def test_in_ascii_no_part_of_an_escape_sequence_is_shown() -> None:
+    terminal = Terminal(NARROW, "--ascii", "--in-process", "--rate", "1", "--seed", "7")
+    try:
+        terminal.until(lambda screen: "* leader S" in screen)
+        terminal.press("k")
+        screen = terminal.until(lambda screen: "4 of 5 up" in screen and "crashed" in screen)
+    finally:
+        terminal.close()
+    assert screen.isascii()
+    assert re.findall(r"\d+;\d+H", screen) == []
+
+
 def test_what_follows_a_text_is_in_its_column_however_tmux_measures_it(tmp_path: Path) -> None:
     output = tmp_path / "output"
     rows = (
