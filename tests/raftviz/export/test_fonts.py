@@ -19,8 +19,8 @@ from raftviz.tui.output.screenshot import png_of
 from tests.raftviz.export.test_slides import export
 
 BLANK = [[Segment(" " * 78)]]
-RARE = "\U00030edd"
-"""A character that common fonts lack."""
+RARE = "\U00030000"
+"""A character that common fonts lack, even those of Noto."""
 
 
 @pytest.fixture
@@ -60,7 +60,7 @@ def test_a_missing_emoji_is_named(no_fonts, shot):
 
 
 def test_a_warning_names_only_the_missing_characters():
-    assert f"no font for '{RARE}' (U+30EDD);" in font_warning(f"Ж ★ {RARE}", png_of)
+    assert f"no font for '{RARE}' (U+30000);" in font_warning(f"Ж ★ {RARE}", png_of)
 
 
 def test_short_and_long_captions_start_at_the_same_place():
