@@ -23,6 +23,7 @@ SECRETS = {
     "348488fd": b"8fec0e771ca69cfa8292dfc57d27023e06c5b3155a61cad837f1dda09307c8be",
     "f3829ddd": b"34ed1f0afab33dcfb98857bd36198ccf72527fbff8bbafd4e986213dd44aac02",
     "cc7e194c": b"5beb3580c8545959e3ecc1a623299f4c2b3efecce282c6e6cc7e3f2e114d5e58",
+    "bfd5c950": b"40119e9b6e3950aa38a3988a733c054b890da8a3e6436025091a30c6c8d4a68a",
 }
 EXPIRY = {
     "5d39f32": datetime.date(2036, 12, 23),
@@ -31,6 +32,7 @@ EXPIRY = {
     "348488fd": datetime.date(2036, 12, 24),
     "f3829ddd": datetime.date(2037, 1, 2),
     "cc7e194c": datetime.date(2037, 1, 2),
+    "bfd5c950": datetime.date(2037, 1, 5),
 }
 HOLDERS = {
     "client-alice.pem": Subject("golden", Holder.CLIENT, "alice"),

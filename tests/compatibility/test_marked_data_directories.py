@@ -7,10 +7,12 @@ without which a server records no removal. All were killed after these commands:
     raft put x 1; raft add 4 127.0.0.1:28754; raft remove 4; raft snapshot 1
     raft put y 2; raft status --check; raft append x +
 
+Release bfd5c950 ran the same commands, and then restarted server 2, which took a generation.
 An unpacked directory is a copy, and its mark says so.
 """
 
 from contextlib import closing
+from dataclasses import dataclass
 
 import pytest
 
@@ -27,10 +29,36 @@ from raft.storage.formats.founding import Founding, founding_of, is_confirmed, r
 from tests.compatibility.test_data_directories import alone, content, load, replayed, unpack
 
 FOUNDERS = (1, 2, 3)
-FOUNDING = Founding(history=0x0C0B7E777E0DB60E, index=2, founders=3)
 SNAPSHOT_INDEX = 9
-DISKS = {1: 0x50D17F23D8294D02, 2: 0x49B29EC982C334EC, 3: 0x0DB05657FAABA303, 4: 0xCEC8E757CCAADAAD}
 VOTE = HardState(term=1, voted_for=1)
+RESTARTED = 2
+
+
+@dataclass(frozen=True)
+class Release:
+    """What differs between the releases' directories."""
+
+    commit: str
+    history: int
+    disks: tuple[int, ...]
+    """The disk IDs of the servers 1 to 4."""
+    generation: int = 0
+    """That of the server ``RESTARTED``, if the release has restarted it."""
+
+
+RELEASES = (
+    Release(
+        "cc7e194c",
+        history=0x0C0B7E777E0DB60E,
+        disks=(0x50D17F23D8294D02, 0x49B29EC982C334EC, 0x0DB05657FAABA303, 0xCEC8E757CCAADAAD),
+    ),
+    Release(
+        "bfd5c950",
+        history=0x11AAC8A519650E26,
+        disks=(0x7161EBD7B1104B84, 0xD94A14A9088EC1A8, 0x35819D8C38706040, 0x9275DBD8DB116BF4),
+        generation=16,
+    ),
+)
 
 
 def address(server):
@@ -39,15 +67,21 @@ def address(server):
 
 def members(voters, *, learners=(), removed=(), is_confirmed=True):
     addresses = tuple((server, address(server)) for server in (*voters, *learners))
-    return voters, learners, addresses, removed, FOUNDING, is_confirmed
+    return voters, learners, addresses, removed, is_confirmed
 
 
-def described(found):
+def described(found, release):
     """Describe a configuration as ``members`` does, and return other content as it is."""
     if not isinstance(found, Configuration):
         return found
-    history = founding_of(found), is_confirmed(found)
-    return found.voters, found.learners, found.addresses, removed_servers(found), *history
+    assert founding_of(found) == Founding(release.history, index=2, founders=len(FOUNDERS))
+    return (
+        found.voters,
+        found.learners,
+        found.addresses,
+        removed_servers(found),
+        is_confirmed(found),
+    )
 
 
 LOG = [
@@ -69,9 +103,14 @@ def server(request):
     return request.param
 
 
+@pytest.fixture(params=RELEASES, ids=lambda release: release.commit)
+def release(request):
+    return request.param
+
+
 @pytest.fixture
-def directory(server, tmp_path):
-    return unpack("cc7e194c", server, tmp_path / "data")
+def directory(release, server, tmp_path):
+    return unpack(release.commit, server, tmp_path / "data")
 
 
 def hard_state_at_start(directory, server):
@@ -81,15 +120,16 @@ def hard_state_at_start(directory, server):
         return wal.load().hard_state
 
 
-def test_log_snapshot_and_vote(server, directory):
+def test_log_snapshot_and_vote(release, server, directory):
     found, _ = load(directory, server)
     first = SNAPSHOT_INDEX if server == 1 else 0
     assert found.hard_state == VOTE
-    assert [described(content(entry)) for entry in found.entries] == LOG[first:]
+    log = [*LOG, None] if release.generation else LOG  # a no-op follows a generation
+    assert [described(content(entry), release) for entry in found.entries] == log[first:]
     assert {entry.term for entry in found.entries} == {1}
     if server == 1:
         assert (found.snapshot.index, found.snapshot.term) == (first, 1)
-        assert described(found.snapshot.configuration) == LOG[first - 1]
+        assert described(found.snapshot.configuration, release) == LOG[first - 1]
     else:
         assert found.snapshot is None
     assert load(directory, server)[0] == found, "the first start rewrites the files"
@@ -101,12 +141,14 @@ def test_values(server, directory):
     assert sessions.open_sessions == 0
 
 
-def test_founders_disks_and_the_removal(server, directory):
+def test_founders_disks_and_the_removal(release, server, directory):
     assert read_founders(RealDisk(), directory) == FOUNDERS
     _, disks = load(directory, server)
-    assert {server: disks.mine, **disks.others} == DISKS
-    assert all(disks.once_had(peer, address(peer)) for peer in DISKS if peer != server)
+    assert {server: disks.mine, **disks.others} == dict(enumerate(release.disks, 1))
+    assert all(disks.once_had(peer, address(peer)) for peer in (*FOUNDERS, 4) if peer != server)
     assert disks.removed == {4}
+    generation = disks.generation if server == RESTARTED else disks.generations.get(RESTARTED, 0)
+    assert generation == release.generation
 
 
 def test_the_mark_makes_a_copy_recover(server, directory):
@@ -118,6 +160,6 @@ def test_a_copy_counts_once_its_move_is_confirmed(server, directory):
     assert hard_state_at_start(directory, server) == VOTE
 
 
-def test_inspect(directory, capsys):
+def test_inspect(release, directory, capsys):
     assert command_line.main(["inspect", str(directory)]) == 0
-    assert f"history id {FOUNDING.history:016x}\n" in capsys.readouterr().out
+    assert f"history id {release.history:016x}\n" in capsys.readouterr().out

@@ -4,8 +4,9 @@ Commit 4bdcea2 wrote recordings of format 1, releases 9a1ba67 and dc82badc of fo
 1a2f8034 of format 3, commit a71bf292 of format 4, release 0072c85c of format 5, release 348488fd
 of format 6, release ea8c7695 of format 7, release 3e46f83e of format 8, commit 88697107 of
 format 9, release 9e85b536 of format 10, releases 9274d72e, 960b5793, 9fb9148c, 88a1bab4,
-74f6a3e6, 05876d38, fd2aa89e and f3829ddd of format 11, and release cc7e194c of format 12. Each
-version ran these commands on the scripts in ``golden/recordings``::
+74f6a3e6, 05876d38, fd2aa89e and f3829ddd of format 11, release cc7e194c of format 12, and release
+bfd5c950 of format 13. Each version ran these commands on the scripts in
+``golden/recordings``::
 
     raftviz run failover.txt --servers 3 --seed 7 --in-process --record failover.raftviz \
         --json > failover.jsonl
@@ -15,7 +16,11 @@ version ran these commands on the scripts in ``golden/recordings``::
     raftviz run program.txt --servers 3 --seed 7 --maelstrom --record program.raftviz \
         --program 'all=python tests/programs/printing.py' --json > program.jsonl  # from 1a2f8034
     raftviz run clients.txt --servers 3 --seed 7 --in-process --check-quorum \
-        --record clients.raftviz --json > clients.jsonl  # from cc7e194c
+        --record clients.raftviz --json > clients.jsonl  # cc7e194c
+    raftviz run members.txt --servers 4 --seed 7 --in-process --record members.raftviz \
+        --json > members.jsonl  # bfd5c950
+    cat members.txt load.txt | raftviz run - --servers 4 --seed 7 --in-process \
+        --record load.raftviz  # bfd5c950
 
 Release 5d39f32 had neither ``--in-process`` nor ``--record``, and wrote only ``failover.jsonl``.
 """
@@ -48,6 +53,10 @@ ADDED_BY_FORMAT_12 = (
     {"type": "ReadServed", "by_lease": True},
     {"type": "RequestSent", "attempts": [{"operation_id": 3, "number": 1}]},
 )
+ADDED_BY_FORMAT_13 = (
+    {"type": "OperationReturned", "overwritten": True},
+    {"type": "ServerExited", "removed": True},
+)
 
 
 def folded(events):
@@ -78,11 +87,16 @@ def test_every_field_of_json_events_is_read(version):
     assert view.servers[view.leader].machine.kv == {b"x": b"1", b"y": "é".encode()}
 
 
-def test_attempts_sessions_and_lease_reads_keep_every_field():
-    path = GOLDEN / "json-events" / "cc7e194c" / "clients.jsonl"
+@pytest.mark.parametrize(
+    ("name", "additions"),
+    [("cc7e194c/clients", ADDED_BY_FORMAT_12), ("bfd5c950/members", ADDED_BY_FORMAT_13)],
+    ids=["format 12", "format 13"],
+)
+def test_the_additions_of_a_format_keep_every_field(name, additions):
+    path = GOLDEN / "json-events" / f"{name}.jsonl"
     stored = [json.loads(line) for line in path.read_text().splitlines()]
     assert contains([json.loads(event_json(event)) for event in open_json_events(path)], stored)
-    for added in ADDED_BY_FORMAT_12:
+    for added in additions:
         assert any(contains(line["event"], added) for line in stored), added
 
 
@@ -127,6 +141,9 @@ def test_attempts_sessions_and_lease_reads_keep_every_field():
         ("cc7e194c", "failover", 12),
         ("cc7e194c", "program", 12),
         ("cc7e194c", "clients", 12),
+        ("bfd5c950", "failover", 13),
+        ("bfd5c950", "program", 13),
+        ("bfd5c950", "members", 13),
     ],
 )
 def test_a_recording_has_the_events_that_its_version_printed(version, name, number):
@@ -148,6 +165,7 @@ def test_a_recording_has_the_events_that_its_version_printed(version, name, numb
         ("9a1ba67/faults", 1, 1035),
         ("dc82badc/faults", 1, 1035),
         ("1a2f8034/faults", 1, 1035),
+        ("bfd5c950/load", 3, 4962),
     ],
 )
 def test_every_chapter_opens_with_the_state_that_the_events_lead_to(

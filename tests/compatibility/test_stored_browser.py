@@ -6,6 +6,9 @@
 That of cc7e194c also has the answers of ``QUIZZES``, and a hand-in that was downloaded between its
 two answers. The files ``tour`` and ``homework CODE`` are as ``page.js`` and ``homework.js`` write
 them; only those scripts read them.
+
+That of bfd5c950 has a prediction, a quiz with a skipped question, and a solved challenge.
+``history.json`` has the states of those visits' history entries, and that of a walkthrough.
 """
 
 import json
@@ -15,12 +18,14 @@ from unittest import mock
 import pytest
 
 from raftviz.lesson import LessonRun
-from raftviz.lesson.saved_progress import LessonProgress, ProgressStore
+from raftviz.lesson.saved_progress import SKIPPED, LessonProgress, ProgressStore
+from raftviz.tui.teaching.bookmark import Bookmark
 from raftviz.tui.teaching.guides.quiz import QuizRecord
 from raftviz.web.address import parse_link
 from raftviz.web.hand_in import StoredHandIn
 from raftviz.web.start import TOUR, Page
 from raftviz.web.storage import BrowserStorage, StoredProgress
+from tests.compatibility.test_recordings import contains
 
 GOLDEN = Path(__file__).parent / "golden" / "browser"
 QUIZZES = {
@@ -29,6 +34,7 @@ QUIZZES = {
     "?question=possible.v1.f4f349f8d0560b09": {0: 1},
 }
 """For each link, the position of the chosen answer on the screen, by the question's index."""
+HISTORY = json.loads((GOLDEN / "bfd5c950" / "history.json").read_text(encoding="utf-8"))
 
 
 def stored_by(release):
@@ -72,3 +78,27 @@ def test_a_hand_in_keeps_its_answers_and_its_outdated_download(storage, tmp_path
     hand_in = StoredHandIn(request.homework, request.guide, storage, lambda name, text: None)
     assert hand_in.answers == {0: 1, 1: 2}
     assert hand_in.is_download_outdated
+
+
+@pytest.fixture
+def later_storage():
+    return BrowserStorage(stored_by("bfd5c950"), lambda name, text: None)
+
+
+def test_a_skipped_question_stays_skipped(later_storage, tmp_path):
+    saved = StoredProgress(tmp_path / "progress.json", later_storage).load("?quiz=7")
+    assert saved.answers == {"majorities-half": 2, "elections-election-restriction": SKIPPED}
+
+
+def test_a_hand_in_keeps_its_solved_challenge(later_storage, tmp_path, monkeypatch):
+    monkeypatch.chdir(tmp_path)
+    request = parse_link("?homework=week4.challenges&student=alice")
+    hand_in = StoredHandIn(request.homework, request.guide, later_storage, lambda name, text: None)
+    (solution,) = hand_in.answers.solutions_of(request.guide).values()
+    assert [command for _, command in solution.commands] == ["timeout 2", "thaw", "freeze"]
+
+
+@pytest.mark.parametrize("place", HISTORY.values(), ids=HISTORY)
+def test_a_history_entry_keeps_its_whole_bookmark(place):
+    bookmark = {name: value for name, value in place.items() if name not in ("link", "student")}
+    assert contains(Bookmark.from_json(place).to_json(), bookmark)

@@ -2,8 +2,8 @@
 
 ``golden/hand-ins/1`` has format version 1. ``SavedAnswers.save`` wrote the files in its ``inbox``:
 one has every answer right, so that a change of any answer shows. ``grades.csv`` is the output of
-``raftviz grade week3.q12.v1 inbox``. Releases f3829ddd and cc7e194c save each stored hand-in
-unchanged. Where cc7e194c prints more columns, ``grades-cc7e194c.csv`` has its table.
+``raftviz grade week3.q12.v1 inbox``. Releases f3829ddd, cc7e194c and bfd5c950 save each stored
+hand-in unchanged. Where the last two print more columns, ``grades-cc7e194c.csv`` has their table.
 """
 
 import csv
@@ -48,4 +48,11 @@ def test_the_grades_of_chosen_kinds_are_the_same(monkeypatch):
     """``golden/hand-ins/3`` has format version 3. Alice has every answer right."""
     monkeypatch.chdir(GOLDEN.with_name("3"))
     result = raftviz("grade", "week5.q6.safe-vote-commit.v1", "inbox")
+    assert_stored_columns_are_kept(result.stdout)
+
+
+def test_the_grades_of_a_challenge_with_hints_are_the_same(monkeypatch):
+    """Release bfd5c950 saved and graded this hand-in. ``test_stored_lessons`` has the copy."""
+    monkeypatch.chdir(GOLDEN.with_name("bfd5c950"))
+    result = raftviz("grade", "week7.challenges", "inbox", "--lesson", "hinted.md")
     assert_stored_columns_are_kept(result.stdout)

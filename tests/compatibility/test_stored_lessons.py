@@ -13,6 +13,11 @@ Releases 88a1bab4, 74f6a3e6, 05876d38, fd2aa89e, f3829ddd and cc7e194c write the
 9fb9148c. Release cc7e194c wrote ``golden/students-copies`` (format 8) from ``hand-ins/2`` with::
 
     raftviz quiz --assign week4 --lesson own.md
+
+Release bfd5c950 writes the same files as cc7e194c. From ``hand-ins/bfd5c950/hinted.md``, it also
+wrote a copy for a site, ``hinted.md``, and one for homework, which keeps some of the hints::
+
+    raftviz quiz --assign week7 --lesson hinted.md
 """
 
 from dataclasses import replace
@@ -21,12 +26,15 @@ from pathlib import Path
 import pytest
 
 from raftviz.lesson import load
+from raftviz.lesson.homework import challenges
 from raftviz.lesson.students_copy import is_unedited_copy
 from raftviz.lesson.traits import traits_of
 from tests.raftviz.cli.test_main import raftviz
 
 GOLDEN = Path(__file__).parent / "golden" / "lessons"
 STUDENTS_COPY = GOLDEN.with_name("students-copies") / "cc7e194c" / "week4.challenges.md"
+HINTED = STUDENTS_COPY.parents[1] / "bfd5c950"
+IDEA, MOVE = "A leader steps down when it sees a higher term.", "Type `timeout 3`."
 SLOW = pytest.mark.slow
 TOO_EARLY = (
     "✗ line 43: Who knows that it is committed?: "
@@ -72,5 +80,22 @@ def test_a_students_copy_has_all_of_its_original_but_the_solutions():
         assert step == replace(whole, solution=(), withheld=traits, line=step.line)
 
 
-def test_a_students_copy_is_recognised_as_unedited():
-    assert is_unedited_copy(STUDENTS_COPY.read_text(encoding="utf-8"))
+@pytest.mark.parametrize(
+    ("name", "hints"), [("hinted.md", [IDEA, MOVE]), ("week7.challenges.md", [IDEA])]
+)
+def test_a_students_copy_with_hints_opens_whole(name, hints):
+    (step,) = load(str(HINTED / name)).steps
+    assert [hint.text for hint in step.hints] == hints
+    assert [loss.condition for loss in step.lost] == ["!s3.alive", "!s1.alive && !s2.alive"]
+
+
+def test_a_students_copy_with_hints_opens_as_homework():
+    (item,) = challenges(str(HINTED / "week7.challenges.md")).items
+    assert (item.step.id, item.step.par) == ("depose", 1)
+
+
+@pytest.mark.parametrize(
+    "copy", [STUDENTS_COPY, *sorted(HINTED.iterdir())], ids=lambda copy: copy.name
+)
+def test_a_students_copy_is_recognised_as_unedited(copy):
+    assert is_unedited_copy(copy.read_text(encoding="utf-8"))

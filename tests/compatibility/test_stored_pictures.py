@@ -7,6 +7,10 @@ Release cc7e194c wrote ``golden/pictures/cc7e194c`` from its stored recording an
     raftviz export failover.raftviz --from 0.2s --until 0.201s --output export.gif
     raftviz logs 'S1: 1' --figure logs.png
     raftviz experiment experiment.toml --csv trials.csv --svg experiment.svg
+
+Release bfd5c950 writes the same files, except for the PDF. It also wrote the slides of a lesson::
+
+    raftviz lesson new mine.md; raftviz export mine.md --output export-lesson.pdf
 """
 
 from pathlib import Path
@@ -15,12 +19,12 @@ import pytest
 
 from raftviz.environment.export_mark import ExportKind
 
-GOLDEN = Path(__file__).parent / "golden" / "pictures" / "cc7e194c"
+GOLDEN = Path(__file__).parent / "golden" / "pictures"
 
 
 @pytest.mark.parametrize(
-    "name", ["export.svg", "export.pdf", "export.gif", "logs.png", "experiment.svg"]
+    "path", sorted(GOLDEN.glob("*/*")), ids=lambda path: f"{path.parent.name}/{path.name}"
 )
-def test_a_stored_picture_is_recognised_as_unchanged(name):
-    subcommand, file_format = name.split(".")
-    assert ExportKind(subcommand, file_format).is_kind_of(GOLDEN / name)
+def test_a_stored_picture_is_recognised_as_unchanged(path):
+    subcommand, _, _ = path.stem.partition("-")
+    assert ExportKind(subcommand, path.suffix.removeprefix(".")).is_kind_of(path)

@@ -5,7 +5,7 @@ from recordings that release 9a1ba67 made with ``raftviz run --in-process --reco
 
     python -m tests.compatibility.test_traces 9a1ba67 --raftviz PATH/TO/THAT/RELEASE/bin/raftviz
 
-Releases dc82badc, 1a2f8034 and cc7e194c produce the same traces. Release ea8c7695 added
+Releases dc82badc, 1a2f8034, cc7e194c and bfd5c950 produce the same traces. Release ea8c7695 added
 ``torn-writes``.
 
 Without ``--raftviz`` the command runs this checkout. It only adds traces that the current
