@@ -4,7 +4,7 @@ import subprocess
 
 from tests.support.paths import ROOT
 
-LATEST_RELEASE = "cc7e194c"
+LATEST_RELEASE = "bfd5c950"
 """The one release with which the current code shares clusters."""
 
 
