@@ -14,6 +14,7 @@ from raft.client.queue import MAX_BATCH
 from raft.machine import batch, sessions
 from raft.machine.sessions import MAX_DEEP_UNANSWERED, MAX_UNANSWERED
 from raft.testing import simulate
+from raft.wire.frames import REVISION
 from tests.raft.server.identity.hosts import GIVE_UP, SECRET, THREE, address, until
 from tests.raft.server.journal import Journal
 from tests.random_operator.releases import earlier
@@ -76,7 +77,9 @@ def write_all(client, size=0):
 
 
 @pytest.mark.parametrize("is_lost", [True, False], ids=["crash", "transfer"])
-def test_an_older_leader_takes_over_and_applies_each_write_once(is_lost, old, depths):
+def test_a_leader_of_the_latest_release_takes_over_and_applies_each_write_once(
+    is_lost, old, depths
+):
     async def main():
         async with cluster([raft, old, old]) as (servers, client):
             await asyncio.gather(*(client.propose(b"first") for _ in range(WARM_UP)))
@@ -133,12 +136,14 @@ def test_a_timeout_between_an_answer_and_its_delivery_does_not_deny_the_write(mo
     assert set(map(type, simulate(main()))) == {bytes, raft.OutcomeUnknownError}
 
 
-@pytest.mark.parametrize("cause", ["old leader", "large answers", "large commands"])
-def test_a_session_does_not_go_deep_where_that_could_harm(cause, old, depths):
+@pytest.mark.parametrize("cause", ["lower revision", "large answers", "large commands"])
+def test_a_session_does_not_go_deep_where_that_could_harm(cause, depths, monkeypatch):
+    if cause == "lower revision":
+        monkeypatch.setattr(session, "DEEP_SESSIONS", REVISION + 1)
+
     async def main():
-        releases = [old if cause == "old leader" else raft, raft, raft]
         machine = Wordy if cause == "large answers" else Journal
-        async with cluster(releases, machine) as (_, client):
+        async with cluster(3 * [raft], machine) as (_, client):
             await client.propose(b"first", GIVE_UP)
             await write_all(client, 2000 if cause == "large commands" else 0)
 
