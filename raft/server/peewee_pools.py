@@ -17,28 +17,29 @@ class PeeweePools:
     """The pools of this program. peewee keeps no list of them."""
 
     def __init__(self) -> None:
-        self._without_models: WeakSet[Any] | None = None
+        self._found: WeakSet[Any] | None = None
 
     def close_connections(self) -> None:
         """Close the calling thread's connection to each pool, if it has one."""
         pool_class = getattr(sys.modules.get("playhouse.pool"), "PooledDatabase", None)
         if pool_class is None:
             return
-        for pool in _pools_of_models(pool_class) or self._search_once(pool_class):
+        for pool in _pools_of_models(pool_class) | self._search_once(pool_class):
             if pool.thread_safe:  # or its one connection is the application's
                 with suppress(Exception):  # it is not initialized, or the connection is broken
                     pool.manual_close()
 
     def _search_once(self, pool_class: type) -> set[Any]:
         """Find pools by their references to their class, which takes as long as a collection."""
-        if self._without_models is None:
+        if self._found is None:
             classes = _family(pool_class)
             referrers = gc.get_referrers(*classes)
-            self._without_models = WeakSet(each for each in referrers if type(each) in classes)
-        return set(self._without_models)
+            self._found = WeakSet(each for each in referrers if type(each) in classes)
+        return set(self._found)
 
 
 def _pools_of_models(pool_class: type) -> set[Any]:
+    """Return the pools to which models are bound now, which may be newer than the search."""
     peewee = sys.modules["peewee"]
     bound = (model._meta.database for model in _family(peewee.Model) if hasattr(model, "_meta"))
     databases = (each.obj if isinstance(each, peewee.Proxy) else each for each in bound)
