@@ -332,3 +332,10 @@ def test_a_damaged_record_of_disk_ids_is_named_but_changes_no_status(
     report = Report(capsys, wal.path)
     assert report.status == 0
     assert "disks: the record at byte 24 is torn or damaged" in report.line("?")
+
+
+def test_missing_disk_ids_are_named(wal: Wal, capsys: pytest.CaptureFixture[str]) -> None:
+    (wal.path / "disks").unlink()
+    assert "disks is missing or empty" in Report(capsys, wal.path).line("?")
+    (wal.path / "disks").touch()
+    assert "disks is missing or empty" in Report(capsys, wal.path).line("?")
