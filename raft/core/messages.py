@@ -24,7 +24,7 @@ class EntryKind(enum.IntEnum):
     """The type of a log entry."""
 
     NOOP = 0
-    """An empty entry. A new leader appends one so that it can commit older entries (§5.4.2, §8)."""
+    """No command. A new leader appends one so that it can commit older entries (§5.4.2, §8)."""
     COMMAND = 1
     """A command for the state machine."""
     CONFIGURATION = 2

@@ -1,181 +1,168 @@
-"""Decides when a server takes the snapshot with which every restart resets its state machine.
+"""Makes all servers start from one state, to which every restart resets their machines.
 
 A machine that keeps its state in a file still has it after a restart, and only ``restore`` resets
-it. So a server stores a first snapshot before it changes the machine at all. It does not do so at
-the founding, because an application may still load its data then.
+it. So a server stores a first snapshot before it changes the machine at all, and stops if it
+cannot. It does not do so at the founding, because an application may still load its data then.
 
-That snapshot also replaces the start of the log. A *newcomer*, which is a server that was added or
-has lost its disk, must start from it and not from its own file. So a leader takes it before it
-sends a newcomer the log.
-
-Many a ``snapshot`` fails while the state is empty. The machine is then *exposed*: it changes, and a
-restart would apply the same commands to it again. The store records that, and the server repeats
-the snapshot after the next entries and before it stops. After a crash, a snapshot that still fails
-shows the empty state. If it works, the server cannot tell what the machine has, and stops.
+A *newcomer*, which is a server that was added or has lost its disk, starts from the leader's
+snapshot. A founder starts from its own, which may be the only copy of some data. So the leader
+*announces* its snapshot in a no-op before the first command, and a founder with another one stops
+there. A founder that lags until the leader drops the start of its log gets the leader's snapshot.
 """
 
 from __future__ import annotations
 
-import logging
-from collections import Counter
+import struct
 from collections.abc import Callable
 
 from raft.core.core import Core
-from raft.core.messages import AppendEntries, Index, Message, ServerId
+from raft.core.events import Role
+from raft.core.messages import AppendEntries, Entry, EntryKind, Message, ServerId, Term
 from raft.core.quorum import majority
-from raft.machine.base import StateMachine, StateMachineError
+from raft.core.ready import Declined
+from raft.machine.base import StateMachineError
+from raft.machine.sessions import is_initial_snapshot
 from raft.storage.base import StorageError
-from raft.storage.served import Chores, ServedStore
+from raft.storage.formats.founding import founding_of
 
-PROMPT_RETRIES = 8
-"""How often a failed snapshot is repeated after a single entry. Then the distance doubles."""
+_EXEMPTION = (
+    "Only if the machine keeps nothing on disk, and always starts empty, you may instead give its "
+    "class `starts_fresh = True`"
+)
+SNAPSHOT_REQUIRED = (
+    "A server applies no command before it has stored a snapshot, or a restart could apply it "
+    f"twice. Give the machine a `snapshot` that works on its initial state too. {_EXEMPTION}"
+)
+_STATES_DIFFER = (
+    "to start from the leader's state: their first snapshots differ. This server has stopped "
+    "before the first command, with its data intact. If a majority runs on with the right data, "
+    "restart this server on an empty data directory with Config(members=()); it then gets their "
+    "state. Otherwise stop all servers, found the cluster again on empty data directories with "
+    "only the server that has the right data, and add the others. That also works if equal states "
+    f"give different bytes, as with a timestamp or a set. {_EXEMPTION}"
+)
 
-ATTEMPTS_PER_NEWCOMER = 10
-"""How often a leader tries the snapshot for a newcomer, once a heartbeat, before it gives up."""
+_MARK = b"initial\n"
+_ANNOUNCEMENT = struct.Struct("<8sQI")
+"""The data of the no-op: _MARK, and the size and the CRC-32 of the leader's snapshot."""
 
-_log = logging.getLogger(__name__)
+
+def refuse_exposed_machine(record: str) -> None:
+    """Raise StorageError if a store without a snapshot has an ``exposure_record``."""
+    if record:
+        raise StorageError(
+            "the state machine may already have commands that this start would apply again, "
+            "because the server stopped before any `snapshot` had worked. Put the machine's own "
+            "files, if it has any, back as they were before its first command. Then delete "
+            f"{record}. The log still has every command. {_EXEMPTION}"
+        )
 
 
 class FirstSnapshot:
-    """Follows a server that starts without a snapshot, until it has stored one.
+    """Holds back one server's first command. ``go_on`` must schedule a turn of the server."""
 
-    ``go_on`` must schedule another turn of the server.
-    """
-
-    def __init__(
-        self,
-        core: Core,
-        machine: StateMachine,
-        store: ServedStore,
-        chores: Chores,
-        go_on: Callable[[], None],
-    ) -> None:
+    def __init__(self, core: Core, go_on: Callable[[], None]) -> None:
         self._core = core
-        self._machine = machine
-        self._store = store
-        self._chores = chores
         self._schedule_turn = go_on
-        self._earlier_exposure = store.exposure_record()
-        self._waiting: set[ServerId] = set()
-        """The newcomers that have asked for the log since the latest attempt."""
-        self._failures_for: Counter[ServerId] = Counter()
-        self._exposed_failures = 0
-        self._failed_at = Index(0)
-        """The value of lastApplied at the latest failure that left the machine exposed."""
-        self._is_recording = False
-        self._is_stopping = False
-
-    @property
-    def is_exposed(self) -> bool:
-        """Whether commands are applied although no snapshot is stored."""
-        return self._exposed_failures > 0
+        self.is_stored = core.snapshot is not None
+        """Whether a snapshot is on disk, so that every later start begins with ``restore``."""
+        self._is_wanted = False
+        self._founders: tuple[ServerId, ...] = ()
+        self._announced_in: Term | None = None
+        self._admitted_in: Term | None = None
 
     @property
     def holds_machine(self) -> bool:
-        """Whether no further entry may be applied for now."""
-        is_being_stored = self._core.snapshot is not None
-        return is_being_stored or self._is_recording or self.has_failed_for_good
+        """Whether no entry may be applied, because the snapshot is being stored."""
+        return not self.is_stored and self._core.snapshot is not None
 
-    @property
-    def has_failed_for_good(self) -> bool:
-        """Whether the server stops, and the snapshot of its last state has failed."""
-        is_unchanged = self._core.last_applied == self._failed_at
-        return self._is_stopping and self.is_exposed and is_unchanged
-
-    def is_due(self, *, before_command: bool) -> bool:
+    def is_due(self, next_entry: Entry | None) -> bool:
         """Return whether to take the snapshot now.
 
         The log of an early release may have commands where no snapshot is possible yet.
         """
-        if not self._core.may_compact or self.holds_machine:
+        if self._core.snapshot is not None or not self._core.may_compact:
             return False
-        if self.is_exposed:
-            return self._core.last_applied >= self._failed_at + self._retry_distance()
-        return before_command or bool(self._waiting)
+        return self._is_wanted or (next_entry is not None and _needs_initial_state(next_entry))
 
-    def _retry_distance(self) -> int:
-        doublings = 0 if self._is_stopping else self._exposed_failures - PROMPT_RETRIES
-        return 1 << max(0, doublings)
+    def compacting(self) -> int:
+        """Record the founders, and return how many entries to keep: all, for a lagging founder."""
+        self._founders = self._core.first_configuration.members
+        return self._core.last_applied
 
-    def prepare_stop(self) -> None:
-        """Make a last attempt due if the machine has changed since the latest one."""
-        self._is_stopping = True
+    # --- Founders --------------------------------------------------------------------------------
 
-    # --- Results ---------------------------------------------------------------------------------
+    def prepare_for_commands(self) -> bool:
+        """As the leader, announce the initial state if that is owed. Return False until then."""
+        core = self._core
+        if core.role is not Role.LEADER or self._admitted_in == core.term:
+            return True
+        if self._owes_announcement():
+            self._announce()
+            if self._announced_in != core.term:
+                return False
+        self._admitted_in = core.term
+        return True
 
-    def succeeded(self) -> None:
-        """Raise StorageError if the snapshot may have commands that will be applied again."""
-        if self._earlier_exposure and not self.is_exposed:
-            raise StorageError(
-                "the state machine may already have commands that this start would apply again, "
-                "because the server stopped before any `snapshot` had worked. Put the machine's "
-                "own files, if it has any, back as they were before its first command. Then delete "
-                f"{self._earlier_exposure}. The log still has every command"
-            )
+    def _owes_announcement(self) -> bool:
+        """Return whether the cluster has several founders, and no command or announcement yet."""
+        core = self._core
+        founding = founding_of(core.configuration)
+        if founding is not None and founding.founders == 1:
+            return False
+        indexes = range(core.log.first_index, core.log.last_index + 1)
+        if any(_needs_initial_state(core.log.entry(index)) for index in indexes):
+            return False
+        return core.snapshot is None or is_initial_snapshot(core.snapshot.data)
 
-    def failed(self, error: StateMachineError, *, before_command: bool) -> None:
-        """Let the server go on without the snapshot."""
-        self._count_for_newcomers(error)
-        if not self.is_exposed and not before_command:
+    def _announce(self) -> None:
+        core = self._core
+        if not self.is_stored:
+            self._is_wanted = True
+            if core.log.last_term != core.term:  # a snapshot needs a committed entry
+                core.propose_all([b""], EntryKind.NOOP)
+        elif not isinstance(core.propose_all([self._announcement()], EntryKind.NOOP), Declined):
+            self._announced_in = core.term
+
+    def _announcement(self) -> bytes:
+        core = self._core
+        assert core.snapshot is not None
+        return _ANNOUNCEMENT.pack(_MARK, len(core.snapshot.data), core.snapshot_checksum)
+
+    def compare(self, entry: Entry) -> None:
+        """Raise StateMachineError if an entry announces another initial state than this one."""
+        snapshot = self._core.snapshot
+        if not _is_announcement(entry) or snapshot is None:
             return
-        if not self.is_exposed:
-            self._expose(error)
-        self._exposed_failures += 1
-        self._failed_at = self._core.last_applied
-
-    def _expose(self, error: StateMachineError) -> None:
-        _log.warning(
-            "%s. The server tries again after the next commands. Until `snapshot` works, a restart "
-            "applies all commands again, so the machine must start empty; and the server stops "
-            "when a snapshot is due",
-            error,
-        )
-        if _inherits_snapshot(self._machine):
-            return  # it has always had to start empty, and may gain the method later
-        self._is_recording = True
-        self._chores.between_saves(self._store.record_exposure)
-        self._chores.after_chores(self._recorded)
-
-    def _recorded(self) -> None:
-        self._is_recording = False
-        self._schedule_turn()
-
-    def stored(self) -> None:
-        """Note that a snapshot is on disk, so that every later start begins with ``restore``."""
-        if self._earlier_exposure or self.is_exposed:
-            self._chores.between_saves(self._store.clear_exposure)
+        if entry.data != self._announcement() and is_initial_snapshot(snapshot.data):
+            raise StateMachineError(_STATES_DIFFER)
 
     # --- Newcomers -------------------------------------------------------------------------------
 
     def request_for(self, message: Message) -> bool:
-        """Make the snapshot due if it must replace this message. Return whether it must."""
+        """Prepare the snapshot if it must replace this message. Return whether it must."""
         if not isinstance(message, AppendEntries) or message.prev_log_index > 0:
             return False
-        is_given_up = self.is_exposed or self._failures_for[message.dst] >= ATTEMPTS_PER_NEWCOMER
-        if is_given_up or not self._is_newcomer(message.dst) or not self._can_be_taken():
+        if not self._is_newcomer(message.dst) or not self._can_be_taken():
             return False
-        self._waiting.add(message.dst)
+        self._is_wanted = True
+        self._core.drop_kept_entries()
         self._schedule_turn()
         return True
 
-    def _count_for_newcomers(self, error: StateMachineError) -> None:
-        waiting, self._waiting = self._waiting, set()
-        for server in sorted(waiting):
-            self._failures_for[server] += 1
-            if self._failures_for[server] == ATTEMPTS_PER_NEWCOMER:
-                _log.warning(
-                    "%s. Server %d gets only the log, so its machine must start as this one did",
-                    error,
-                    server,
-                )
-
     def _is_newcomer(self, server: ServerId) -> bool:
-        progress = self._core.progress.get(server)
-        has_lost_disk = progress is not None and progress.rejoin_id != 0
-        return has_lost_disk or server not in self._core.first_configuration.members
+        core = self._core
+        progress = core.progress.get(server)
+        if progress is not None and progress.rejoin_id != 0:
+            return True
+        if core.snapshot is None:
+            return server not in core.first_configuration.members
+        # A founder may have applied an earlier leader's commands, and then lost its log unnoticed.
+        is_first_leader = self._announced_in == core.term or self._owes_announcement()
+        return server not in self._founders or not is_first_leader
 
     def _can_be_taken(self) -> bool:
-        """Return whether this leader can apply an entry while the newcomers wait."""
+        """Return whether this leader has applied an entry, or can while the newcomers wait."""
         core = self._core
         waiting = {
             server
@@ -183,8 +170,12 @@ class FirstSnapshot:
             if progress.next_index == 1 and self._is_newcomer(server)
         }
         others = set(core.configuration.members) - waiting
-        return core.may_compact or core.configuration.is_quorum(others, majority)
+        return core.last_applied > 0 or core.configuration.is_quorum(others, majority)
 
 
-def _inherits_snapshot(machine: StateMachine) -> bool:
-    return getattr(type(machine), "snapshot", StateMachine.snapshot) is StateMachine.snapshot
+def _is_announcement(entry: Entry) -> bool:
+    return entry.kind is EntryKind.NOOP and entry.data.startswith(_MARK)
+
+
+def _needs_initial_state(entry: Entry) -> bool:
+    return entry.kind in (EntryKind.COMMAND, EntryKind.BATCH) or _is_announcement(entry)

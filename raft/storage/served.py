@@ -51,14 +51,8 @@ class ServedStore(LogStore, ABC):
         """Return the disk ids of the loaded store."""
 
     def exposure_record(self) -> str:
-        """Return where ``record_exposure`` has left its record, or "". Raises StorageError."""
+        """Return the file by which release 0.20 has marked commands without a snapshot, or ""."""
         return ""
-
-    def record_exposure(self) -> None:
-        """Record durably that the state machine changes without a snapshot. Raises StorageError."""
-
-    def clear_exposure(self) -> None:
-        """Remove that record, if there is one. Raises StorageError."""
 
     def claim_lock(self) -> None:
         """Keep the store's lock from the processes that this one forks from now on."""

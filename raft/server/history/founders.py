@@ -8,11 +8,15 @@ another empty log. It does so on both sides, because a peer of an earlier releas
 It still asks for votes, by which its peers notice a forgotten ``--join``. It still votes for a log
 with entries, and follows a leader. What it has seen holds until its process ends, so a founding
 survives the crash of a minority.
+
+A sole founder has nobody to ask, but the servers that it added before it lost its disk keep dialing
+it. So it gives them time at each start, and acknowledges nothing while one of them calls.
 """
 
 from __future__ import annotations
 
 import logging
+import math
 
 from raft.clock import host_time
 from raft.core.core import Core
@@ -27,6 +31,9 @@ from raft.core.messages import (
     ServerId,
 )
 from raft.security.histories import KnownHistories
+from raft.security.problems import LASTS_SECONDS
+from raft.storage.formats.founders import has_first_members
+from raft.transport.peer_link import BACKOFF_MAX
 from raft.wire.frames import Problem
 
 USUAL_WAIT_SECONDS = 10.0
@@ -47,6 +54,31 @@ class Founders:
         """The history id that each founder last claimed, committed or not; 0 for none."""
         self._waiting_since: float | None = None
         self._logged: set[tuple[int, Problem]] = set()
+        self._earlier_cluster_called_at = -math.inf
+
+    def wait_for_calls(self, now: float) -> None:
+        """Postpone a sole founder's election by the longest pause between two calls of a peer."""
+        if self._has_always_been_alone():
+            self._core.wait_anew(now + BACKOFF_MAX)
+
+    def earlier_cluster_called(self) -> None:
+        """Record the call of a peer that has a history, and knew this server on another disk."""
+        self._earlier_cluster_called_at = host_time()
+
+    def objection(self) -> str:
+        """Return why this server must not serve its clients; an empty string if it may."""
+        is_called = host_time() < self._earlier_cluster_called_at + LASTS_SECONDS
+        if not (is_called and self._core.role is Role.LEADER and self._has_always_been_alone()):
+            return ""
+        return (
+            f"server {self._core.config.server} has founded a cluster on an empty disk, but "
+            "servers of its earlier cluster still run. To return to them, restart it on an empty "
+            f"directory with {self._histories.problems.words.join}. To start anew, stop them"
+        )
+
+    def _has_always_been_alone(self) -> bool:
+        core = self._core
+        return core.configuration.members == (core.config.server,) and has_first_members(core)
 
     def attached(self, peer: ServerId) -> None:
         """Count a peer that makes no claims as empty. Any other is about to send its claim."""

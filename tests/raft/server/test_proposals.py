@@ -128,7 +128,7 @@ async def test_servers_of_both_kinds_have_one_state(monkeypatch: pytest.MonkeyPa
             assert states == [states[0]] * 3
             return {entry.kind for entry in core.log.entries(Index(before + 1), last)}
 
-        assert await write(0) == {EntryKind.COMMAND}
+        assert await write(0) == {EntryKind.NOOP, EntryKind.COMMAND}  # the initial state first
         older.clear()
         link = raft._server._links._links[THREE]
         assert link._connection is not None
