@@ -31,6 +31,7 @@ class Violation(enum.Enum):
     STALE_COUNTED = "a disk that lacks what its server acknowledged counted without a recovery"
     WRONG_ADDRESS = "the configuration lists a member where it does not run"
     UNNOTICED = "a server kept running without one of its files"
+    CHANGED = "a server changed a machine that it should have refused"
 
 
 def _agree(first: list[bytes], second: list[bytes]) -> bool:

@@ -134,9 +134,9 @@ class Cluster:
             with suppress(RaftError):
                 await client.transfer_leadership(server, REQUEST_SECONDS)
 
-    async def commits(self, seconds: float = RECOVERY_SECONDS) -> bool:
-        """Return whether a new write is acknowledged in time."""
-        async with client_of(self.ports) as client:
+    async def commits(self, seconds: float = RECOVERY_SECONDS, via: ServerId | None = None) -> bool:
+        """Return whether a new write is acknowledged in time, to a client of all or of ``via``."""
+        async with client_of(self.ports if via is None else {via: self.ports[via]}) as client:
             with suppress(TimeoutError):
                 async with asyncio.timeout(seconds):
                     while not await self._write(client):
@@ -225,7 +225,9 @@ class Cluster:
     async def _require_caught_up(self, process: Process, expected: list[bytes], when: str) -> None:
         def is_caught_up() -> bool:
             if not process.is_running:
-                self.fail(Violation.EXITED, f"{when}: {process.storage_error}")
+                self.fail(
+                    Violation.EXITED, f"{when}: {process.storage_error or process.machine_error}"
+                )
             status = process.server.status()
             counts = not (status.forgotten or status.recovering)
             return counts and expected[-1] in process.journal.records

@@ -6,7 +6,7 @@ survive each of them with all its writes and members.
 
 from __future__ import annotations
 
-from collections.abc import Awaitable, Callable
+from collections.abc import Awaitable, Callable, Sequence
 from contextlib import suppress
 
 from tests.random_operator.checker import Violation
@@ -16,6 +16,7 @@ from tests.random_operator.episodes import (
     deletions,
     empty_majority,
     founding,
+    initial_states,
     moves,
     old_disks,
     twins,
@@ -34,6 +35,11 @@ FOUNDINGS: dict[Episode, int] = {
     founding.fumble_first_start: 2,
     founding.found_with_typo: 1,
     founding.found_on_existing_data: 2,
+    initial_states.found_on_equal_data: 1,
+    initial_states.found_on_different_data: 2,
+    initial_states.found_with_failing_snapshot: 1,
+    initial_states.found_with_unequal_bytes: 1,
+    initial_states.found_with_exempt_machines: 1,
 }
 WEIGHTS: dict[Episode, int] = {
     copies.run_copy: 4,
@@ -58,6 +64,7 @@ WEIGHTS: dict[Episode, int] = {
     old_disks.miss_mounts: 2,
     empty_majority.forget_join: 2,
     empty_majority.found_alone: 3,
+    empty_majority.write_to_stray_founder: 3,
     deletions.delete_log: 2,
     deletions.delete_any_file: 1,
     typos.mistype_peer: 2,
@@ -69,6 +76,8 @@ WEIGHTS: dict[Episode, int] = {
 SILENT: set[Episode] = {
     founding.found,
     founding.found_on_existing_data,
+    initial_states.found_on_equal_data,
+    initial_states.found_with_exempt_machines,
     upkeep.change_releases,
     upkeep.change_members,
     upkeep.add_learner,
@@ -86,11 +95,14 @@ class MeddlingOperator:
         self._rng = site.rng
         self._cluster = Cluster(site, SERVERS[: self._rng.choice(SIZES)], newest)
 
-    async def run(self) -> None:
-        [first] = self._draw(FOUNDINGS, 1)
+    async def run(self, pinned: Sequence[Episode] = ()) -> None:
+        """Play a founding and EPISODES more. ``pinned`` keeps a seed's run when weights change."""
+        drawn = self._draw(FOUNDINGS, 1)
+        [first] = pinned[:1] or drawn
         if first is founding.found and self._rng.random() < 0.5:
             self._mix_releases()
-        await self.play([first, *self._draw(WEIGHTS, EPISODES), check_properties])
+        drawn = self._draw(WEIGHTS, EPISODES)
+        await self.play([first, *(pinned[1:] or drawn), check_properties])
 
     async def play(self, episodes: list[Episode]) -> None:
         """Play episodes until the first violation."""

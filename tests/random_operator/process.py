@@ -22,8 +22,9 @@ class Process:
         self.command = command
         self.directory = directory
         file = directory.machine_file if site.has_machine_files else None
-        self.journal = Journal(checker, directory.ever_applied, file)
+        self.journal = site.machine(checker, directory.ever_applied, file)
         self.storage_error: Exception | None = None
+        self.machine_error: Exception | None = None
         self.is_running = False
         self.has_recovered = False
         """Whether this process was seen to recover from the loss of its disk."""
@@ -54,7 +55,8 @@ class Process:
         try:
             store = self.directory.open(command.members, command.release)
             config = self._site.config(command)
-            as_member = {"snapshots_first": True} if self._site.has_machine_files else {}
+            is_member = self._site.has_machine_files or self._site.machine is not Journal
+            as_member = {"snapshots_first": True} if is_member else {}
             self.server = command.release.Server(config, store, self.journal, **as_member)
             await self.server.start()
             self.is_running = True
@@ -64,6 +66,11 @@ class Process:
         except command.release.StorageError as error:
             log.warning("exits: %s", error)
             self.storage_error = error
+        except command.release.StateMachineError as error:
+            log.warning("exits: %s", error)
+            self.machine_error = error
+            if not self._site.has_machine_mistake:
+                self._site.checker.report(Violation.REFUSED, str(error))
         finally:
             self.is_running = False
             self._started.set()

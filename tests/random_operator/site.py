@@ -68,11 +68,15 @@ class Site:
         self.store_kind = StoreKind.WAL
         self.has_machine_files = False
         """Whether the state machines of the meddling operator keep their state in files."""
+        self.machine = Journal
+        """The class of those machines. Any other than Journal runs as in a ``Member``."""
+        self.has_machine_mistake = False
+        """Whether a server has a reason to refuse its machine."""
         self.warnings: list[str] = []
         self.pre_vote = rng.random() < 0.6
         self._check_quorum = rng.random() < 0.6
         self._is_textbook = rng.random() < 0.25
-        self._snapshot_entries = rng.choice((0, 0, 1, 2, 10))
+        self.snapshot_entries = rng.choice((0, 0, 1, 2, 10))
         self._commands = (b"w%d" % number for number in itertools.count())
         self._tasks: list[asyncio.Task[Any]] = []
 
@@ -156,7 +160,7 @@ class Site:
             SECRET,
             listen=address(command.port),
             peers=peers,
-            snapshots=release.SnapshotPolicy(entries=self._snapshot_entries),
+            snapshots=release.SnapshotPolicy(entries=self.snapshot_entries),
             held=held,
             advertise=address(command.advertised_port) if command.advertised_port else "",
         )

@@ -6,13 +6,21 @@ import pytest
 
 from raft.server.history.keeper import HistoryKeeper
 from tests.random_operator.checker import Violation
-from tests.random_operator.run import OPERATORS, run
+from tests.random_operator.episodes import copies, founding, twins, upkeep
+from tests.random_operator.meddling import Episode, MeddlingOperator
+from tests.random_operator.run import OPERATORS, run, run_scenario
 from tests.support.cases import each_once
 
 SEEDS = (2, 8, 10, 25, 30)
 MEDDLING_SEED = 196
 LEARNING_CLIENT_SEED = 5163
 """A copy's client learns the original's addresses in the middle of a request."""
+LEARNING_CLIENT_EPISODES = (
+    founding.found,
+    twins.start_id_twice,
+    copies.run_partial_copy,
+    upkeep.replace_disk,
+)
 
 
 @pytest.mark.thorough_variants
@@ -24,9 +32,11 @@ def test_operator_causes_no_violation(operator: str, seed: int) -> None:
 
 
 @pytest.mark.thorough_variants
-@pytest.mark.parametrize("seed", [MEDDLING_SEED, LEARNING_CLIENT_SEED])
-def test_cluster_survives_the_meddling_operator(seed: int) -> None:
-    checker, _ = run("meddling", seed)
+@pytest.mark.parametrize(
+    ("seed", "episodes"), [(MEDDLING_SEED, ()), (LEARNING_CLIENT_SEED, LEARNING_CLIENT_EPISODES)]
+)
+def test_cluster_survives_the_meddling_operator(seed: int, episodes: tuple[Episode, ...]) -> None:
+    checker, _ = run_scenario(lambda site: MeddlingOperator(site).run(episodes), seed)
     assert not checker.violations
     assert checker.acknowledged
 

@@ -10,6 +10,9 @@ from tests.random_operator.cluster import Cluster
 from tests.random_operator.command import Command
 from tests.random_operator.episodes.founding import FOUNDING_SECONDS
 
+REDIAL_SECONDS = 1.5
+"""The time within which every server dials a peer that has refused or missed its last call."""
+
 
 async def forget_join(cluster: Cluster) -> None:
     """The hosts reboot, most of them without their mounts. The others may stay down meanwhile."""
@@ -49,6 +52,34 @@ async def found_alone(cluster: Cluster) -> None:
     cluster.site.network.partition([])
     await cluster.start_empty(server)
     await cluster.settle("after a member founded a cluster of its own")
+
+
+async def write_to_stray_founder(cluster: Cluster) -> None:
+    """A member loses its disk, and starts as a sole founder. Its client knows no other server.
+
+    While it is cut off, nobody writes to it: that would be a first start like any other.
+    """
+    rng, network = cluster.rng, cluster.site.network
+    server = rng.choice(cluster.voters)
+    port = cluster.ports[server]
+    await cluster.kill([server])
+    await asyncio.sleep(rng.uniform(0, REDIAL_SECONDS))
+    is_cut_off = rng.random() < 0.5
+    network.partition([port] if is_cut_off else [])
+    stray = cluster.empty_directory(server)
+    alone = Command(server, port, (server,), {}, cluster.newest)
+    await cluster.start(stray, alone)
+    if is_cut_off:
+        await asyncio.sleep(FOUNDING_SECONDS)
+        network.partition([])
+        if rng.random() < 0.5:
+            await cluster.start(stray, alone)
+        else:
+            await asyncio.sleep(REDIAL_SECONDS)
+    await cluster.commits(FOUNDING_SECONDS, via=server)
+
+    await cluster.start_empty(server)
+    await cluster.settle("after a write to a stray founder")
 
 
 def _first_command(cluster: Cluster, server: ServerId) -> Command:

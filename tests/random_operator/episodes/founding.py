@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import asyncio
+from collections.abc import Iterable
 
 from raft.core.messages import ServerId
 from tests.random_operator.checker import Violation
@@ -23,20 +24,24 @@ REPORT_SECONDS = 0.5
 
 async def found(cluster: Cluster) -> None:
     for server in cluster.founders:
-        await _start_founder(cluster, server)
+        await start_founder(cluster, server)
     await cluster.settle("after the founding")
 
 
 async def found_on_existing_data(cluster: Cluster) -> None:
+    cluster.site.has_machine_files = True
+    await found_alone_and_grow(cluster, cluster.members[0], [EXISTING_DATA])
+
+
+async def found_alone_and_grow(cluster: Cluster, founder: ServerId, data: list[bytes]) -> None:
     """One server has data in its machine's file, and adds the others before the first command.
 
     Those have empty files, or leftovers.
     """
-    cluster.site.has_machine_files = True
-    founder, *joiners = cluster.members
+    joiners = cluster.others(founder)
     cluster.founders = (founder,)
     directory = cluster.empty_directory(founder)
-    directory.machine_file.append(EXISTING_DATA)
+    directory.machine_file += data
     await cluster.start(directory, Command(founder, founder, (founder,), {}, cluster.newest))
     async with client_of({founder: founder}) as client:
         for server in joiners:
@@ -46,8 +51,12 @@ async def found_on_existing_data(cluster: Cluster) -> None:
             await client.add(server, address(server), RECOVERY_SECONDS)
             await cluster.restart(cluster.rng.choice(([], [], [server])))
     await cluster.settle("after a founding on existing data")
+    require_data(cluster, data)
+
+
+def require_data(cluster: Cluster, data: list[bytes]) -> None:
     for server, process in cluster.processes.items():
-        if process.journal.records[0] != EXISTING_DATA:
+        if process.journal.records[: len(data)] != data:
             cluster.fail(Violation.LOST, f"the existing data, on server {server}")
 
 
@@ -56,7 +65,7 @@ async def found_with_typo(cluster: Cluster) -> None:
     command = with_typo(cluster, cluster.founding_command(mistaken))
     await cluster.start(cluster.empty_directory(mistaken), command)
     for server in cluster.others(mistaken):
-        await _start_founder(cluster, server)
+        await start_founder(cluster, server)
     await cluster.settle("after a founding with a typo")
 
 
@@ -69,12 +78,12 @@ async def fumble_first_start(cluster: Cluster) -> None:
     early = rng.sample(cluster.founders, rng.randint(2, cluster.spare + 1))
     emptied, *kept = early
     for server in early:
-        await _start_founder(cluster, server)
+        await start_founder(cluster, server)
     await asyncio.sleep(MEETING_SECONDS)
     await cluster.kill(early)
 
     for server in cluster.others(*kept):
-        await _start_founder(cluster, server)
+        await start_founder(cluster, server)
     replacement = cluster.processes[emptied].directory
     replacement.is_intact = False
     # Only a mutant founds the cluster without the early founders.
@@ -99,7 +108,8 @@ async def _survive_crashes(cluster: Cluster) -> None:
     await cluster.settle("after a minority crashed")
 
 
-async def _start_founder(cluster: Cluster, server: ServerId) -> None:
+async def start_founder(cluster: Cluster, server: ServerId, data: Iterable[bytes] = ()) -> None:
     directory = cluster.empty_directory(server)
     directory.is_intact = True
+    directory.machine_file += data
     await cluster.start(directory, cluster.founding_command(server))
