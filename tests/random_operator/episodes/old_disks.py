@@ -40,7 +40,7 @@ async def restore_backup(cluster: Cluster) -> None:
 
 
 async def restore_backup_from_before_upgrade(cluster: Cluster) -> None:
-    """Put a voter back on a copy that has no mark, because its release wrote none."""
+    """Put a voter back on a copy without a mark, which the earlier release last used."""
     server = cluster.rng.choice(cluster.voters)
     cluster.releases[server] = earlier()
     await cluster.restart([server])
