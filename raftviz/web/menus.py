@@ -28,6 +28,7 @@ from raftviz.tui.scene.offers.proposals import proposals
 from raftviz.tui.state.keys import (
     KEYS_BY_NAME,
     Key,
+    asks_for_target,
     by_topic,
     label_with_target,
     offered,
@@ -106,6 +107,8 @@ def disable_if_futile(control: Control, state: ScreenState) -> Control:
 
 def _can_act(name: str, state: ScreenState) -> bool:
     """Return whether the key with this name has anything to act on."""
+    if asks_for_target(name, state):
+        return True
     match name:
         case "heal":  # a disabled button would give away that a lesson hides no fault
             return state.shown.conceals or any(network_faults(state.live.view))

@@ -97,8 +97,9 @@ class Gestures:
             self.point_at(next_in_cycle(self._state.selected, servers))
 
     def follow_leader(self) -> None:
-        """Make the selection follow the leader again."""
-        self._state.selection.chosen = None
+        """Make the selection follow the leader again. In homework, select the present leader."""
+        state = self._state
+        state.selection.chosen = state.view.leader if state.lesson.leaves_targets_open else None
 
     # --- Cuts and partitions -----------------------------------------------------------------
 
@@ -108,7 +109,10 @@ class Gestures:
             self._state.selection.pending_cut = PendingCut(self._state.selected, both_ways)
 
     def begin_split(self) -> None:
-        """Preview the present partition, or else one with the leader in the minority."""
+        """Preview the present partition, or else one with the leader in the minority.
+
+        In homework, all servers begin on one side.
+        """
         state = self._state
         groups = groups_of(state.view)
         if state.is_read_only:
@@ -119,6 +123,8 @@ class Gestures:
             state.prompt.notice = "a partition needs at least two servers"
         elif len(groups) > 1:
             state.selection.pending_split = PendingSplit(groups)
+        elif state.lesson.leaves_targets_open:
+            state.selection.pending_split = PendingSplit((tuple(state.view.servers), ()))
         else:
             state.selection.pending_split = PendingSplit.around_leader(state.view)
 

@@ -9,10 +9,12 @@ from raftviz.tui.actions.context import ActionContext
 from raftviz.tui.actions.lessons import LessonOpener
 from raftviz.tui.actions.screen_keys import ScreenKeys
 from raftviz.tui.actions.story import STEP_KEYS, StoryActions
+from raftviz.tui.scene.offers.menus import OfMove
 from raftviz.tui.state.keys import (
     KEYS_BY_NAME,
     LESSON_KEYS,
     STORY_KEYS,
+    asks_for_target,
 )
 
 _ARROWS_OF_REMOTE = {"older": "back", "up": "back", "newer": "next", "down": "next"}
@@ -55,6 +57,8 @@ class KeyRouter:
             self._story.step(key)
         elif name == "freeze" and self._state.has_just_reached_goal:
             self._story.keep_fresh_goal()
+        elif asks_for_target(name, self._state):
+            self._gestures.open_menu(OfMove(name))
         elif name == "kill" and self._state.invitation.proposes_kill:
             self._accept_invitation()
         elif name in _LESSON_KEY_NAMES and (name not in STORY_KEYS or self._follows_lesson):

@@ -76,7 +76,8 @@ STORY_KEYS = ("next", "back")
 PROMPTING = ("lessons", "cut", "cut_one_way", "partition", "messages", "put", "get", "command")
 """The names of the shortcuts that run a lab command only after asking for further input."""
 
-
+_ON_A_SERVER = ("kill", "restart", "pause", "timeout", "isolate", "cut", "cut_one_way")
+"""The names of the keys that act on the selected server."""
 _VERBS = {
     "slower": "rate",
     "faster": "rate",
@@ -107,8 +108,16 @@ def request_label(name: str | None, lab: LabStarted) -> str | None:
     return verb
 
 
+def asks_for_target(name: str, state: ScreenState) -> bool:
+    """Return whether the key with this name needs a server that the user has yet to choose."""
+    has_chosen = state.selection.chosen in state.view.servers
+    return state.lesson.leaves_targets_open and name in _ON_A_SERVER and not has_chosen
+
+
 def target_of(name: str, state: ScreenState) -> ServerId | None:
     """Return the server on which the key with this name would act at once, if there is one."""
+    if asks_for_target(name, state):
+        return None
     match name:
         case "kill" if state.invitation.proposes_kill:
             return state.live.view.leader
@@ -120,7 +129,9 @@ def target_of(name: str, state: ScreenState) -> ServerId | None:
 
 
 def label_with_target(name: str, state: ScreenState) -> str | None:
-    """Return a label such as "kill S2", if the key with this name would act on a server."""
+    """Return a label such as "kill S2" or "kill …", if the key would act on a server."""
+    if asks_for_target(name, state):
+        return f"{KEYS_BY_NAME[name].label} …"
     target = target_of(name, state)
     if target is None or target not in state.view.servers:
         return None

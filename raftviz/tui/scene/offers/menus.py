@@ -49,6 +49,13 @@ class OfServer:
 
 
 @value
+class OfMove:
+    """The subject of the menu that asks on which server the key with this name should act."""
+
+    key: str
+
+
+@value
 class OfLink:
     """The subject of a link's menu."""
 
@@ -83,7 +90,7 @@ class OfCluster(enum.Enum):
     FAULTS = "faults"
 
 
-Topic = OfServer | OfLink | OfMessage | OfStall | OfVoters | OfCluster
+Topic = OfServer | OfMove | OfLink | OfMessage | OfStall | OfVoters | OfCluster
 Tab = OfServer | OfCluster
 
 
@@ -204,6 +211,8 @@ _SERVER: tuple[_Row[ServerView], ...] = (
     _Row("normal clock", CLOCK.remover, applies=CLOCK.affects),
     _Row("take a snapshot", "snapshot {a}", applies=_can_take_snapshot),
 )
+_CUTS = ("cut", "cut_one_way")
+"""The names of the keys that begin at a server, and need the other end of a link."""
 _LINK: tuple[_Row[_Link], ...] = (
     _Row("heal", "heal {a} {b}", applies=lambda link: not link.is_healthy),
     _Row("cut", "cut {a} {b}", applies=lambda link: link.is_open),
@@ -267,7 +276,7 @@ def tab_of(topic: Topic) -> Tab:
         return OfServer(topic.server)
     if isinstance(topic, OfMessage):
         return OfCluster.NETWORK
-    if isinstance(topic, OfVoters):
+    if isinstance(topic, OfVoters | OfMove):
         return OfCluster.ALL
     return OfCluster.FAULTS if isinstance(topic, OfStall) else topic
 
@@ -356,6 +365,8 @@ def _own_menu(topic: Topic, state: ScreenState) -> Menu:
     match topic:
         case OfServer(server):
             return Menu(f"S{server}", list(_server_items(server, state)))
+        case OfMove(key):
+            return Menu(f"{KEYS_BY_NAME[key].label}: which server?", list(_move_items(key, state)))
         case OfLink(server, other):
             return Menu(f"link S{server} ↔ S{other}", list(_link_items(server, other, state)))
         case OfMessage(flight):
@@ -419,6 +430,16 @@ def _server_items(server: ServerId, state: ScreenState) -> Iterator[Item]:
             yield Item(f"link to S{other} …", opens=OfLink(server, other))
 
 
+def _move_items(key: str, state: ScreenState) -> Iterator[Item]:
+    """Yield a key's move on each server that it applies to. A cut leads to the server's links."""
+    for server in state.view.servers:
+        if key in _CUTS:
+            yield Item(f"a link of S{server} …", opens=OfServer(server))
+        for item in _server_items(server, state):
+            if item.key == key:
+                yield Item(f"{item.label} S{server}", item.commands)
+
+
 def _link_items(server: ServerId, other: ServerId, state: ScreenState) -> Iterator[Item]:
     links = state.view.links
     if (server, other) in links:
@@ -437,7 +458,8 @@ def _stall_menu(state: ScreenState) -> Menu:
     """Return an item for each remedy of the stall, and one that opens the why panel."""
     stall = state.stall
     items = []
-    if stall is not None and not state.is_read_only:
+    offers_remedies = not (state.is_read_only or state.lesson.leaves_targets_open)
+    if stall is not None and offers_remedies:
         items += [_remedy_item(remedy, state) for remedy in stall.remedies]
     if state.view.settings.supports.known_rules:
         items.append(Item("explain a server's last decision", key="why"))

@@ -32,7 +32,8 @@ def proposals(verb: str, state: ScreenState) -> list[Proposal]:
     """Return the proposals for "put" or "get"; none for any other text.
 
     During a partition, or with several leaders, each leader gets one. So does the server that a
-    lesson's task names for the request, and that one is the default.
+    lesson's task names for the request, and that one is the default. In homework, every server
+    gets one, and the default names none.
     """
     if verb not in ("put", "get") or state.is_read_only:
         return []
@@ -41,12 +42,14 @@ def proposals(verb: str, state: ScreenState) -> list[Proposal]:
         return []
     key = _latest_key(state)
     request = Put(key, _next_value(key, state)) if verb == "put" else Get(key, None)
+    plain = Proposal(str(request), "the client finds the leader", is_default=True)
+    if state.lesson.leaves_targets_open:
+        return [plain, *_to_each_server(request, state)]
     leaders = [server for server in view.servers.values() if server.role is Role.LEADER]
     leaders.sort(key=lambda leader: leader.term)
     sides = sides_of(view)
     named = _named_by_task(verb, state)
     if named is None and (not leaders or len(leaders) == len(sides) == 1):
-        plain = Proposal(str(request), "the client finds the leader", is_default=True)
         return [plain, *_via_follower(request, state)]
     default = named or _default_leader(leaders, state)
     destinations = leaders if default.role is Role.LEADER else [default, *leaders]
@@ -58,6 +61,13 @@ def proposals(verb: str, state: ScreenState) -> list[Proposal]:
             is_default=server is default,
         )
         for server in destinations
+    ]
+
+
+def _to_each_server(request: Put | Get, state: ScreenState) -> list[Proposal]:
+    return [
+        Proposal(str(replace(request, server=(server,))), f"to S{server}", is_default=False)
+        for server in state.view.servers
     ]
 
 

@@ -91,3 +91,13 @@ def test_lesson_check_reports_a_solution_over_par():
 def test_a_link_opens_the_built_in_challenges():
     request = parse_link("?homework=week4.challenges&student=alice")
     assert request.guide.steps == challenges(None).steps
+
+
+async def test_a_key_in_homework_asks_for_its_server_until_one_is_selected(tmp_path):
+    answers = SavedAnswers(HandIn(WEEK, "alice"), tmp_path)
+    async with student_of(answers.quiz(OWN), SMALL) as student:
+        assert "kill S1" not in student.text()
+        await student.press("k")
+        assert "kill: which server?" in student.text()
+        await student.press("escape", "0", "k")
+        await student.until(lambda: not student.app.state.live.view.servers[1].process.alive)
