@@ -3,12 +3,14 @@
 from __future__ import annotations
 
 from pathlib import Path
+from urllib.parse import quote
 
 import click
 
 from raft.printable import printable
 from raft.system.shell import quote_path
 from raftviz.cli.console import fail, failing_on, print_error
+from raftviz.cli.course import NAME
 from raftviz.environment.outputs import NamedOutput, create_all
 from raftviz.environment.text_file import TextError, read_text
 from raftviz.exam.homework import Assignment
@@ -16,9 +18,12 @@ from raftviz.lesson import LessonError, library
 from raftviz.lesson.homework import challenges_of
 from raftviz.lesson.lint import lost_steps
 from raftviz.lesson.parsing.parser import parse
-from raftviz.lesson.spoilers import spells_out_move
 from raftviz.lesson.students_copy import is_unedited_copy, students_copy
 
+NO_HINTS = (
+    "Homework leaves out all hints, and does not say why an attempt is lost.\n"
+    "Any help that students should get belongs in the task."
+)
 PUBLIC = (
     "The built-in challenges are public: `raftviz lesson challenges` tells how to solve them.\n"
     "For a grade that matters, write your own, and give their file as --lesson."
@@ -37,13 +42,10 @@ def announce(assignment: Assignment, lesson: str | None) -> None:
         if is_own_file:
             handed_out = f"{assignment}{library.SUFFIX}"
             _write_students_copy(lesson, Path(handed_out))
-            alternative = (
-                f"together with {handed_out}, "
-                "or the address of your web page (see `raftviz page --lessons`)"
-            )
+            alternative = f"together with {handed_out}, {alternative}"
         to_do += f" --lesson {handed_out}"
         to_grade += f" --lesson {printable(quote_path(lesson))}"
-        link += f"&lesson={printable(Path(lesson).stem)}"
+        link += f"&lesson={quote(Path(lesson).stem, errors='replace')}"
     click.echo(
         "Hand out this command:\n"
         f"  raftviz quiz --homework {to_do}\n"
@@ -52,11 +54,19 @@ def announce(assignment: Assignment, lesson: str | None) -> None:
         "Grade a folder of the students' files, or your learning platform's zip:\n"
         f"  raftviz grade {to_grade} FOLDER --output {assignment.name}.csv"
     )
-    if assignment.of_challenges and not is_own_file:
-        click.echo(PUBLIC)
+    if assignment.of_challenges:
+        click.echo(NO_HINTS)
+        click.echo(_step_for_site(assignment) if is_own_file else PUBLIC)
 
 
-def holds_students_copy(file: Path) -> bool:
+def _step_for_site(assignment: Assignment) -> str:
+    return (
+        f"For the link to work, put {assignment}{library.SUFFIX} into your course folder, "
+        "without the original,\nand build the page with `raftviz page site --lessons FOLDER`."
+    )
+
+
+def _holds_students_copy(file: Path) -> bool:
     """Return whether a file is a students' copy as raftviz wrote it."""
     try:
         is_regular = file.is_file() and not file.is_symlink()
@@ -69,9 +79,9 @@ def _write_students_copy(lesson: str, file: Path) -> None:
     """Write the students' copy of a lesson's file, or exit. Only such a copy is replaced."""
     with failing_on(LessonError):
         original = library.find(lesson)
-        copy = students_copy(original.text, original.file, is_graded=True)
+        copy = _copy_for_homework(original)
     try:
-        if holds_students_copy(file):
+        if _holds_students_copy(file):
             NamedOutput(file, overwrite=True).write(copy.encode())
         else:
             create_all({file: copy.encode()})
@@ -80,19 +90,17 @@ def _write_students_copy(lesson: str, file: Path) -> None:
         fail(f"{problem}; move it, or give the assignment another name")
     except OSError as error:
         fail(f"{file}: {error.strerror or error}")
-    click.echo(f"Wrote {file}, without your notes and the challenges' solutions and explanations.")
-    _report_withheld_hints(original)
+    click.echo(f"Wrote {file}: the challenges, without your notes, solutions and explanations.")
     click.echo(f"Keep {printable(lesson)} from the students.")
     for warnings in lost_steps(original.text, original.file).values():
         for warning in warnings:  # a block that has become text keeps its solution
             print_error(f"warning: {original.file}: {warning}")
 
 
-def _report_withheld_hints(original: library.LessonFile) -> None:
-    """Name each hint that the copy lacks, so that the teacher can reword it."""
-    challenges = (step for step in parse(*original).steps if step.par)
-    for step in challenges:
-        for number, hint in enumerate(step.hints, 1):
-            if spells_out_move(hint, step):
-                title = printable(step.title)
-                click.echo(f"It lacks hint {number} of {title}, which spells out a move.")
+def _copy_for_homework(original: library.LessonFile) -> str:
+    """Return the text to hand out. Raises LessonError."""
+    if parse(*original).is_students_copy:
+        raise LessonError(original.file, 1, "this is a students' copy", "name the original")
+    name = Path(original.file).stem
+    origin = name if NAME.fullmatch(name) else ""
+    return students_copy(original.text, original.file, is_graded=True, origin=origin)

@@ -27,7 +27,8 @@ from raftviz.environment.exit_status import FAILED
     type=click.Path(exists=True, file_okay=False, path_type=Path),
     metavar="DIR",
     help="Check the lessons (.md) and scenarios (.txt) in this folder, and add them. "
-    "If one fails, nothing is written.",
+    "A students' copy from `quiz --assign` becomes homework. "
+    "If one file fails, nothing is written.",
 )
 def page(folder: Path, course: Path | None) -> None:
     """Build a static website with the explorer and all lessons and scenarios.

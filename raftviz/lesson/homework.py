@@ -13,19 +13,20 @@ from raftviz.environment.text_file import EncodingError, TextError, read_text, r
 from raftviz.exam.homework import MAX_BYTES, Assignment, HandIn, HomeworkError, Solution
 from raftviz.lesson import LessonError, load
 from raftviz.lesson.challenge.rules import count
-from raftviz.lesson.library import CHALLENGES
+from raftviz.lesson.library import CHALLENGES, homework, load_homework
 from raftviz.lesson.quiz.generated import generated_quiz
 from raftviz.lesson.quiz.questions import Quiz, QuizItem, compose
-from raftviz.lesson.spoilers import without_early_spoilers
+from raftviz.lesson.secrecy import without_help
 
 
 def challenges(name: str | None) -> Quiz:
     """Return a lesson's challenges as homework; by default the built-in. Raises HomeworkError."""
+    name = name or CHALLENGES
     try:
-        lesson = load(name or CHALLENGES)
+        lesson = load_homework(name) if name in homework() else load(name)
     except LessonError as error:
         raise HomeworkError(str(error)) from None
-    items = [QuizItem(lesson, without_early_spoilers(step)) for step in lesson.steps if step.par]
+    items = [QuizItem(lesson, without_help(step)) for step in lesson.steps if step.par]
     if not items:
         raise HomeworkError(f"{printable(lesson.name)} has no challenges; expected a step with par")
     return compose(items)

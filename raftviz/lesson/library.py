@@ -25,6 +25,10 @@ CHALLENGES = "challenges"
 """The name of the built-in lesson of challenges."""
 COURSE = "course.txt"
 """The file in the lessons' folder that lists those that a teacher added to a web page."""
+HOMEWORK = "homework.txt"
+"""The file that lists a web page's homework: on each line a copy's name, and then its lesson's."""
+HOMEWORK_SUFFIX = ".homework"
+"""Ends the file of such a copy. It differs from ``SUFFIX``, so that no list of lessons has it."""
 
 
 class LessonFile(NamedTuple):
@@ -47,6 +51,19 @@ def course() -> list[str]:
     """Return those of ``names()`` that a teacher added to this web page."""
     file = folder() / COURSE
     return file.read_text(encoding="utf-8").split() if file.is_file() else []
+
+
+def homework() -> dict[str, str]:
+    """Return the students' copies that this web page sets as homework, each with its lesson."""
+    file = folder() / HOMEWORK
+    lines = file.read_text(encoding="utf-8").splitlines() if file.is_file() else []
+    return dict(map(str.split, lines))
+
+
+def load_homework(copy: str) -> Lesson:
+    """Read one of the copies in ``homework()``. Raises LessonError."""
+    file = copy + HOMEWORK_SUFFIX
+    return parse(*_open(copy, folder() / file, file))
 
 
 def outlines() -> list[Outline]:

@@ -28,7 +28,6 @@ from raftviz.lesson.parsing.sections import (
     split_sections,
     text_start,
 )
-from raftviz.lesson.referee.effects import parse_action
 from raftviz.lesson.table import Source
 from raftviz.lesson.traits import keys_of_store
 from raftviz.model.link_rules import CLIENT
@@ -217,15 +216,3 @@ def _problem_with(text: str, servers: set[ServerId] | None) -> str | None:
     if servers is not None and (unknown := {*servers_named(command)} - {CLIENT, *servers}):
         return f"there is no server {min(unknown)}; this step has {listed(sorted(servers))}"
     return None
-
-
-# --- Solutions that a student can read -------------------------------------------------------
-
-
-def quotes_solution(step: Step) -> bool:
-    """Return whether a step's hints and explanation quote every action of its solution."""
-    texts = (step.explanation, *(hint.text for hint in step.hints))
-    spans = (span["code"] for text in texts for span in _CODE.finditer(text))
-    quoted = [parse_action(code.removeprefix(":")) for code in spans]
-    actions = [action for action in map(parse_action, step.solution) if action is not None]
-    return bool(actions) and all(action in quoted for action in actions)

@@ -8,9 +8,13 @@ cannot wait, so the students' copy lacks what is secret at the start, unless the
 from __future__ import annotations
 
 import enum
+from dataclasses import replace
 from typing import NamedTuple
 
 from raftviz.lesson.lesson import Step
+
+NEUTRAL_LOSS = "This attempt can no longer reach the goal."
+"""Stands in for each text of ``lost`` in homework."""
 
 
 class Secret(enum.Enum):
@@ -29,7 +33,7 @@ class Secret(enum.Enum):
     SOLUTION = enum.auto()
     """The commands that solve a challenge."""
     SPOILERS = enum.auto()
-    """The texts that tell how a challenge is solved: see ``raftviz.lesson.spoilers``."""
+    """The texts that can tell how a challenge is solved: its explanation, and any help."""
 
 
 IN_THE_EVENTS = frozenset({Secret.COMMENTARY, Secret.JUDGEMENTS, Secret.NEXT_EVENT, Secret.FAULTS})
@@ -60,6 +64,16 @@ def secrets_of(step: Step, progress: StepProgress, *, is_graded: bool) -> frozen
         if is_graded:
             secrets.add(Secret.SPOILERS)
     return frozenset(secrets)
+
+
+def without_help(challenge: Step) -> Step:
+    """Return a challenge as homework sets it: without hints, and without reasons for a loss.
+
+    It also lacks a prediction, because homework gives every verdict at once.
+    """
+    lost = tuple(replace(dead_end, text=NEUTRAL_LOSS) for dead_end in challenge.lost)
+    question = None if challenge.has_prediction else challenge.question
+    return replace(challenge, hints=(), lost=lost, question=question)
 
 
 def _secrets_of_question(step: Step, progress: StepProgress) -> set[Secret]:

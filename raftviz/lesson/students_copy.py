@@ -2,17 +2,18 @@
 
 The copy is written anew from the parsed tables, so it has none of their comments. It lacks the
 notes, and a challenge has the traits of its solution in place of the commands. A copy for homework
-also lacks the challenges' spoilers.
+has only what homework shows: the challenges, without their spoilers.
 """
 
 from __future__ import annotations
 
 import hashlib
+import re
 from collections.abc import Container
 
 from raftviz.environment.toml_text import toml_lines
 from raftviz.lesson import library
-from raftviz.lesson.lesson import Advice, LessonError, Step
+from raftviz.lesson.lesson import Advice, Step
 from raftviz.lesson.parsing.front_matter import FORMAT_WITH_COPIES, read_format
 from raftviz.lesson.parsing.parser import parse
 from raftviz.lesson.parsing.sections import (
@@ -24,27 +25,35 @@ from raftviz.lesson.parsing.sections import (
     split_sections,
 )
 from raftviz.lesson.public_markdown import public_markdown
-from raftviz.lesson.secrecy import AT_THE_START, Secret, secrets_of
-from raftviz.lesson.spoilers import without_early_spoilers
+from raftviz.lesson.secrecy import AT_THE_START, Secret, secrets_of, without_help
 from raftviz.lesson.table import Source, Table
 from raftviz.lesson.traits import traits_of
 
 _TEACHERS_KEYS = ("notes",)
-_KEYS_OF_SOLUTION = ("solution", "moves", "rule")
+_KEYS_OF_SOLUTION = ("solution", "moves", "rule", "withheld")
 """Besides the solution, the keys that can hint at it, and that no attempt at a challenge reads."""
+_KEYS_OF_ENDING = ("summary", "reading")
+"""The front matter that a lesson shows after its last step. Homework has an ending of its own."""
 _STAMP = f"{FRONT}\n# The students' copy of a lesson, written by raftviz. Checksum: "
 _CHECKSUM_DIGITS = 16
+_ORIGIN = "# Homework from the lesson: "
+"""Precedes the original's name. It is a comment, because only the build of a site reads it."""
 
 
-def students_copy(text: str, file: str, *, is_graded: bool = False) -> str:
-    """Return the text of the students' copy. ``file`` is named in errors. Raises LessonError."""
+def students_copy(text: str, file: str, *, is_graded: bool = False, origin: str = "") -> str:
+    """Return the text of the students' copy. ``file`` is named in errors. Raises LessonError.
+
+    ``origin`` is the lesson's name in links, which ``origin_of`` returns. The copy of a copy lacks
+    what an earlier release or an editor has left in that.
+    """
     lesson = parse(file, text, file)
-    if lesson.is_students_copy:
-        raise LessonError(file, 1, "this is a students' copy", "name the original")
     source = Source(file, tuple(text.split("\n")))
     front, front_end = split_front(source)
-    lines = [*toml_lines(_front_matter(front)), FRONT]
+    lines = [_ORIGIN + origin] if origin else []
+    lines += [*toml_lines(_front_matter(front, is_graded=is_graded)), FRONT]
     for section, step in zip(split_sections(source, front_end), lesson.steps, strict=True):
+        if is_graded and not step.par:
+            continue
         table, prose = split_block(source, section)
         secrets = secrets_of(step, AT_THE_START, is_graded=is_graded)
         lines += ["", f"## {section.title}", "", *_step_lines(table, prose, step, secrets)]
@@ -52,6 +61,12 @@ def students_copy(text: str, file: str, *, is_graded: bool = False) -> str:
     # The copy can exceed a limit, and a step may have no text but a comment.
     library.read(file, copy.encode(), f"the students' copy of {file}")
     return copy
+
+
+def origin_of(copy: str) -> str:
+    """Return the name of the lesson from which a copy for homework came; empty if it has none."""
+    stated = re.search(f"^{re.escape(_ORIGIN)}(?P<name>.*)$", copy, re.MULTILINE)
+    return stated["name"] if stated else ""
 
 
 def is_unedited_copy(text: str) -> bool:
@@ -65,9 +80,10 @@ def _stamped(body: str) -> str:
     return f"{_STAMP}{checksum}\n{body}"
 
 
-def _front_matter(front: Table) -> dict[str, object]:
+def _front_matter(front: Table, *, is_graded: bool) -> dict[str, object]:
     formats = {"format": FORMAT_WITH_COPIES, "original_format": read_format(front)}
-    return formats | front.values_without(formats)
+    values = formats | front.values_without(formats)
+    return _without(values, _KEYS_OF_ENDING) if is_graded else values
 
 
 def _step_lines(table: Table, prose: str, step: Step, secrets: frozenset[Secret]) -> list[str]:
@@ -83,17 +99,19 @@ def _step_lines(table: Table, prose: str, step: Step, secrets: frozenset[Secret]
 
 
 def _without_spoilers(values: dict[str, object], challenge: Step) -> dict[str, object]:
-    shown = without_early_spoilers(challenge)
-    values = _without(values, ["hints"] if shown.question else ["hints", "question"])
-    if shown.hints:
-        values["hints"] = [_hint_value(hint) for hint in shown.hints]
-    if shown.lost != challenge.lost:
-        values = _without(values, ["lost"]) | {"lost": list(map(_hint_value, shown.lost))}
+    shown = without_help(challenge)
+    values = _without(values, ["hints", "lost"])
+    if shown.question is None:
+        values = _without(values, ["question"])
+    if shown.lost:
+        values["lost"] = [_advice_value(dead_end) for dead_end in shown.lost]
     return values
 
 
-def _hint_value(hint: Advice) -> object:
-    return hint.text if hint.condition is None else {"when": hint.condition, "text": hint.text}
+def _advice_value(advice: Advice) -> object:
+    if advice.condition is None:
+        return advice.text
+    return {"when": advice.condition, "text": advice.text}
 
 
 def _without_solution(values: dict[str, object], text: str, challenge: Step) -> dict[str, object]:

@@ -25,16 +25,18 @@ export class SignIn {
   #student; // the ID of the open homework, if any
   #start;
   #visit;
+  #download;
   #upload; // a promise of the chosen file's bytes
   #suggested; // the ID that the form took from that file
   #isRequired = false; // whether nothing is open or on its way, so that the form must stay
 
   // "start" takes the query string with the ID, and the bytes of a chosen file or a place to return to.
-  // "visit" handles a click on a link to this page.
-  constructor(files, start, visit) {
+  // "visit" handles a click on a link to this page, and "download" offers a file with a name and a text.
+  constructor(files, start, visit, download) {
     this.#files = files;
     this.#start = start;
     this.#visit = visit;
+    this.#download = download;
     const { upload, cancel } = this.#fields;
     this.#dialog.onsubmit = () => this.#submit();
     this.#dialog.addEventListener("close", () => this.#isRequired && this.#ask());
@@ -62,6 +64,7 @@ export class SignIn {
     this.#isRequired = false;
     this.#student = undefined;
     at("student").hidden = this.#fields.cancel.hidden = true;
+    at("saved").replaceChildren();
   }
 
   // Let the list of lessons lead back to each opened homework, except that of the link on screen.
@@ -88,6 +91,7 @@ export class SignIn {
     } else {
       this.#student = this.#query.get("student");
       if (file) this.#rememberLink();
+      else this.#offerDownloads();
       at("student").hidden = this.#fields.cancel.hidden = !file;
     }
   }
@@ -96,6 +100,15 @@ export class SignIn {
     const query = new URLSearchParams(this.#query);
     query.delete("student");
     this.#files.save(`${LINK} ${codeOf(query)}`, `?${query}`);
+  }
+
+  // The link does not work, so no explorer offers the work that this browser has saved for it.
+  #offerDownloads() {
+    const buttons = this.#begunHandIns.map(({ name, text, student, items }) => {
+      const textContent = `Download the hand-in of ${student} (${items.length} answered)`;
+      return Object.assign(document.createElement("button"), { textContent, onclick: () => this.#download({ name, text }) });
+    });
+    at("saved").replaceChildren(...buttons);
   }
 
   #ask() {
@@ -108,7 +121,8 @@ export class SignIn {
   // The hand-ins of this homework that have answers in this browser.
   get #begunHandIns() {
     const code = codeOf(this.#query);
-    return Object.values(this.#files.texts).map(parsed).filter((file) => file?.assignment === code && file.items?.length);
+    const files = Object.entries(this.#files.texts).map(([name, text]) => ({ ...parsed(text), name, text }));
+    return files.filter((file) => file.assignment === code && file.items?.length);
   }
 
   #offer({ student, items }) {

@@ -323,7 +323,7 @@ const handlers = {
 const isFirstVisit = !currentAddress() && !location.hash && !Object.keys(files.texts).length;
 if (isFirstVisit) history.replaceState(null, "", "?lesson=tour"); // A reload continues it.
 const address = currentAddress();
-const signIn = new SignIn(files, start, visit);
+const signIn = new SignIn(files, start, visit, handlers.download);
 openCurrentEntry();
 onpopstate = () => (isRunning ? reopen() : location.reload());
 document.body.classList.toggle("stacked", STACKED.matches);

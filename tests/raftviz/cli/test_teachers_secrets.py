@@ -150,21 +150,36 @@ def test_built_in_challenges_need_no_file_and_are_called_public():
     assert "are public" not in raftviz("quiz", "--assign", "week3").stdout
 
 
-def test_the_copy_for_homework_lacks_the_explanation_and_a_hint_with_the_solution(original):
+def test_the_copy_for_homework_lacks_the_explanation_and_every_hint(original):
     original.write_text(WITH_SPOILERS)
-    printed = raftviz(*ASSIGN).stdout
+    raftviz(*ASSIGN)
     assert_is_for_students(COPY.read_text())
-    assert "Who may campaign?" in COPY.read_text()
+    assert "Who may campaign?" not in COPY.read_text()
     assert "S2 campaigned" not in COPY.read_text()
-    assert re.findall(r"hint \d of [^,]*", printed) == ["hint 2 of A new leader"]
 
 
-def test_a_web_page_keeps_them_for_practice_with_a_warning(original, monkeypatch):
+@pytest.mark.parametrize("lesson", ["SECRET/mine.md", "challenges"])
+def test_the_teacher_learns_that_help_belongs_in_the_task(lesson):
+    printed = raftviz("quiz", "--assign", "week4", "--lesson", lesson).stdout
+    assert "leaves out all hints" in printed
+    assert "belongs in the task" in printed
+    assert (f"put {COPY} into your course folder" in printed) == (lesson != "challenges")
+
+
+def test_a_copy_is_not_assigned():
+    raftviz(*ASSIGN)
+    result = raftviz("quiz", "--assign", "week5", "--lesson", str(COPY))
+    assert (result.exit_code, result.stdout) == (2, "")
+    assert "this is a students' copy; name the original" in result.stderr
+
+
+def test_a_web_page_keeps_them_for_practice_and_names_the_step_to_homework(original, monkeypatch):
     added = {}
     monkeypatch.setattr("raftviz.web.build.build", lambda *given: added.update(given[-1]))
     original.write_text(WITH_SPOILERS)
     result = raftviz("page", "site", "--lessons", str(original.parent))
-    assert "A new leader: its hints or explanation spell out" in result.stderr
+    assert "mine.md is for practice" in result.stderr
+    assert "put only the students' copy into the folder" in result.stderr
     assert "Type `:timeout 2`." in added["lessons/mine.md"]
     assert "S2 campaigned" in added["lessons/mine.md"]
 
@@ -180,7 +195,6 @@ def test_a_web_page_gets_the_students_copy(original, monkeypatch):
     added = {}
     monkeypatch.setattr("raftviz.web.build.build", lambda *given: added.update(given[-1]))
     monkeypatch.chdir(original.parent)
-    raftviz("quiz", "--assign", "week4", "--lesson", "mine.md")
     assert raftviz("page", "../site", "--lessons", ".").exit_code == 0
     assert_is_for_students(added["lessons/mine.md"])
     assert added["lessons/course.txt"] == "mine"

@@ -108,7 +108,6 @@ def test_a_quiz_does_not_ask_what_it_cannot_prove():
         ("original_format = 4", "", "withheld: there is no such key"),
         ("par = 1", "", "stands only for a challenge's solution"),
         ('"none"', '"never"', "time: 'never' is unknown"),
-        ("", "", "this is a students' copy"),
     ],
 )
 def test_an_unusable_copy_is_refused(old, new, problem):

@@ -91,6 +91,10 @@ class Student:
     def named_file(self) -> Path:
         """Return the file that the page says to hand in, once the browser has saved it."""
         (name,) = set(FILE_NAME.findall(self.text))
+        return self.saved_file(name)
+
+    def saved_file(self, name: str) -> Path:
+        """Return a download, once the browser has saved it."""
         file = self.downloads / name
         deadline = time.monotonic() + DEADLINE
         while not (file.exists() and file.stat().st_size):

@@ -10,6 +10,7 @@ from raftviz import scenarios
 from raftviz.exam.homework import Assignment, HandIn
 from raftviz.lesson import library
 from raftviz.lesson.curriculum.listing import following
+from raftviz.lesson.students_copy import students_copy
 from raftviz.web.address import parse_link
 from raftviz.web.start import Page
 from tests.support.deadline import DEADLINE
@@ -67,6 +68,16 @@ def course(tmp_path, monkeypatch):
     (folder / library.COURSE).write_text("ours")
     monkeypatch.setattr(library, "folder", lambda: folder)
     monkeypatch.chdir(tmp_path)
+
+
+def set_as_homework(lesson):
+    """Replace the lesson "ours" by the homework a.challenges."""
+    folder = library.folder()
+    (folder / "ours.md").unlink()
+    (folder / library.COURSE).write_text("")
+    copy = students_copy(lesson, "ours.md", is_graded=True)
+    (folder / f"a.challenges{library.HOMEWORK_SUFFIX}").write_text(copy)
+    (folder / library.HOMEWORK).write_text("a.challenges ours")
 
 
 class Visit:
@@ -157,7 +168,7 @@ def test_a_link_turns_class_mode_on_and_the_list_turns_it_off(course):
 @pytest.mark.thorough
 def test_the_picture_names_no_key_on_a_phone(course):
     with_write = LESSON.replace("kill 1", "put x 1").replace("par = 1", 'par = 1\nallow = ["put"]')
-    (library.folder() / "ours.md").write_text(with_write)
+    set_as_homework(with_write)
     with Visit("?homework=a.challenges&lesson=ours&student=alice") as visit:
         visit.until(lambda: "w writes" in visit.screen())
         visit.page.resized(55, 28, is_picture_only=True)
@@ -188,6 +199,7 @@ def test_markup_is_drawn_as_text(course):
 @pytest.mark.thorough
 @pytest.mark.parametrize(("code", "more"), [("a.q2.v1", ""), ("a.challenges", "&lesson=ours")])
 def test_an_unfinished_hand_in_can_be_downloaded_repeatedly(course, code, more):
+    set_as_homework(LESSON)
     with Visit(f"?homework={code}&student=alice{more}") as visit:
         for _ in range(2):
             visit.page.act("download", "")

@@ -1,6 +1,8 @@
 """A teacher publishes a course, a student takes it on a phone, and the teacher grades it."""
 
+import gzip
 import time
+import zlib
 from importlib.util import find_spec
 
 import pytest
@@ -18,6 +20,8 @@ pytestmark = [
     pytest.mark.skipif(find_spec("deno") is None, reason="needs the extra `page`"),
     pytest.mark.skipif(not CHROMIUM, reason="needs Chromium"),
 ]
+HINT = "The first server must go."
+HINTS = f"hints = [{HINT!r}]"
 SCENARIO = "# Our own demo\nwait leader != 0\nkill leader\n"
 
 
@@ -57,6 +61,17 @@ def hand_in(page, address, inbox):
         page.evaluate("new Promise(requestAnimationFrame)")
 
 
+def open_homework_as_lesson(page, address):
+    page.open(f"{address}?lesson=ours")
+    page.until(written("#problem", "is homework"))
+
+
+def files_with(words, site):
+    unpack = {".gz": gzip.decompress, ".film": zlib.decompress}
+    contents = {file: unpack.get(file.suffix, bytes)(file.read_bytes()) for file in site.iterdir()}
+    return [file.name for file, content in contents.items() if words.encode() in content]
+
+
 def present(page, address):
     page.resize(1920, 1080)
     page.open(f"{address}?lesson=mine")
@@ -73,20 +88,24 @@ def present(page, address):
     page.until(written("body", "You have left"))
 
 
-def test_a_course_is_published_taken_on_a_phone_and_graded(tmp_path):
+def test_a_course_is_published_taken_on_a_phone_and_graded(tmp_path, monkeypatch):
     course, site, inbox = tmp_path / "course", tmp_path / "site", tmp_path / "inbox"
     course.mkdir()
     raftviz("lesson", "new", mine := course / "mine.md")
     mine.write_text(mine.read_text().replace('"Majorities"', '"Majorities of ours"'))
-    (course / "ours.md").write_text(LESSON)
+    (course / "practice.md").write_text(LESSON.replace("par = 1", ""))
+    (original := tmp_path / "ours.md").write_text(LESSON.replace("par = 1", f"par = 1\n{HINTS}"))
+    monkeypatch.chdir(course)
+    raftviz("quiz", "--assign", "week4", "--lesson", original)
     (course / "demo.txt").write_text(SCENARIO)
     assert "Compiling" in raftviz("page", site, "--lessons", course)
+    assert files_with(HINT, site) == []
+    assert files_with("Stop S1 with", site) != []
     with served(site) as address, browser(tmp_path / "profile") as page:
         page.resize(390, 844, touch=True)
         take_the_lesson(page, address)
         hand_in(page, address, inbox)
+        open_homework_as_lesson(page, address)
         present(page, address)
         assert page.errors == []
-    assert "alice,1,1,1,ok" in raftviz(
-        "grade", "week4.challenges", "--lesson", course / "ours.md", inbox
-    )
+    assert "alice,1,1,1,ok" in raftviz("grade", "week4.challenges", "--lesson", original, inbox)

@@ -159,6 +159,25 @@ def test_the_quiz_link_and_the_list_lead_back_to_all_unfinished_work(student):
     assert (student.step, student.chosen) == (1, None)
 
 
+def test_a_link_to_homework_that_the_site_lacks_offers_the_saved_hand_in(student):
+    page = student.page
+    link = "?homework=week4.challenges&student=amy"
+    student.open(link)
+    student.go_to(2)
+    page.click("#keys button", "restart …")
+    page.click("#menu .rows button", "restart S4")
+    page.click("#keys button", "resume")
+    page.until("Object.values(localStorage).some((text) => text.includes('restart 4'))")
+
+    page.open(f"{student.address}{link}&lesson=mine")
+    page.until("document.getElementById('problem')?.innerText.includes('ask your teacher')")
+    page.click("#saved button", "hand-in of amy (1 answered)")
+    file = student.saved_file("raftviz-week4.challenges-amy.json")
+    assert list(read_hand_in(file, Assignment.parse("week4.challenges")).solutions) == [
+        "three-down"
+    ]
+
+
 def test_a_challenge_from_a_hand_in_is_solved_also_after_a_reload(student, tmp_path):
     assignment = Assignment.parse("week4.challenges")
     step = challenges(None).items[0].step

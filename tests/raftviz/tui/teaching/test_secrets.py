@@ -133,10 +133,9 @@ async def test_homework_explains_a_challenge_only_once_it_is_solved(tmp_path):
         def is_explained():
             return bool(media_with(first.explanation, student.navigator.sheet))
 
-        for _ in first.hints:
-            await student.press("m")
-            assert "Hint:" in student.box
-            assert "timeout 2" not in student.text()
+        await student.press("m")
+        assert "Hint:" not in student.box
+        assert student.app.state.prompt.notice == "there is no hint"
         await student.press("n", "n")
         assert student.run.index == 1
         await student.press("N")
