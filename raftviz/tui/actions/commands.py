@@ -34,7 +34,6 @@ from raftviz.tui.actions.lessons import LessonOpener
 from raftviz.tui.actions.undo import Undo
 from raftviz.tui.scene.offers.menus import OfCluster
 from raftviz.tui.sharing import NO_LAB, LeftBehind, Sharing
-from raftviz.tui.state.concealment import LINKS_ARE_CONCEALED
 
 PAST = "this is the past: f forks from here, Esc returns to the present"
 WATCHED_PAST = "this is the past: Esc returns to the present"
@@ -203,7 +202,7 @@ class CommandRunner:
             case ShowStatus() if conceals or self._state.lesson.hidden & STATUS_PARTS:
                 return "status would show what this step of the lesson hides"
             case ShowLinks() if conceals:
-                return LINKS_ARE_CONCEALED
+                return "links would show the fault that this step of the lesson hides"
         return ""
 
     @property

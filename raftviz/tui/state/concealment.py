@@ -19,8 +19,6 @@ PUBLIC = frozenset(
     {LINEARIZABILITY, *(safety_property.value for safety_property in SafetyProperty)}
 )
 """The properties that may be named during a lesson. Any other would give away a broken rule."""
-LINKS_ARE_CONCEALED = "links would show the fault that this step of the lesson hides"
-"""The refusal of the command that lists the links' faults."""
 
 
 def concealed(event: ev.Event) -> ev.Event | None:

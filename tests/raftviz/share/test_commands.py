@@ -9,9 +9,12 @@ from websockets.exceptions import ConnectionClosed
 
 from raftviz.api.trust import Trusted
 from raftviz.commands.language import CommandText
+from raftviz.lesson import load
+from raftviz.model.active_faults import active_faults
 from raftviz.share import commands, tls
 from raftviz.share.endpoint import ShareError, listen
-from raftviz.share.server import ShareServer
+from raftviz.share.files import REQUIRED
+from raftviz.share.server import EXPLORER_PATH, ShareServer
 from tests.gallery.student import student_of
 from tests.raftviz.share.guest import line_to
 from tests.raftviz.share.test_page import RED
@@ -62,7 +65,7 @@ async def test_the_teacher_hands_the_cluster_over_and_takes_it_back(monkeypatch)
 
 
 @pytest.mark.thorough_variants
-@pytest.mark.parametrize("keys", [["comma"], ["n", "n", "pageup"]], ids=["rewind", "earlier slide"])
+@pytest.mark.parametrize("keys", [["comma"], [*"nnn", "pageup"]], ids=["rewind", "earlier slide"])
 async def test_a_command_is_refused_while_the_teacher_shows_the_past(keys, monkeypatch):
     monkeypatch.setattr(commands, "MIN_INTERVAL", 0)
     async with student_of(LESSON, (120, 30), in_class=True) as teacher:
@@ -78,6 +81,53 @@ async def test_a_command_is_refused_while_the_teacher_shows_the_past(keys, monke
             giving = asyncio.create_task(give(line, "kill 3"))
             await teacher.until(giving.done)  # the lab waits for the lesson
             await teacher.until(lambda: not state.view.servers[3].process.alive)
+
+
+async def answer_to(teacher, line, text):
+    giving = asyncio.create_task(give(line, text))
+    await teacher.until(giving.done)  # the lab waits for the lesson
+    return giving.result()
+
+
+@pytest.mark.thorough_variants
+@pytest.mark.parametrize("path", ["", EXPLORER_PATH], ids=["screen", "own explorer"])
+async def test_a_command_is_refused_until_a_concealed_fault_is_shown(path, monkeypatch, tmp_path):
+    monkeypatch.setattr(commands, "MIN_INTERVAL", 0)
+    for name in REQUIRED:
+        (tmp_path / name).touch()
+    async with student_of(load("debugging"), (120, 30), in_class=True) as teacher:
+        state = teacher.app.state
+        room = await teacher.app.sharing.start("127.0.0.1", str(tmp_path), tls="")
+        teacher.app.sharing.allow_commands(on=True)
+        async with line_to(room.endpoint, path, max_size=None) as line:
+            faults = active_faults(state.live.view)
+            assert faults
+            while not state.lesson.shows_task:
+                assert "hides a fault" in await answer_to(teacher, line, "heal")
+                await teacher.press("n")
+            for text in ("heal", "links", "kill 1", "get x"):
+                assert "hides a fault" in await answer_to(teacher, line, text)
+            assert active_faults(state.live.view) == faults
+            await teacher.have_shown()
+            assert "hides a fault" not in await answer_to(teacher, line, "kill 1")
+            assert not state.live.view.servers[1].process.alive
+
+
+async def test_a_command_is_refused_while_a_vote_is_open(monkeypatch):
+    monkeypatch.setattr(commands, "MIN_INTERVAL", 0)
+    async with student_of(LESSON, (120, 30), in_class=True) as teacher:
+        servers = teacher.app.state.live.view.servers
+        room = await teacher.app.sharing.start("127.0.0.1", tls="")
+        teacher.app.sharing.allow_commands(on=True)
+        async with line_to(room.endpoint) as line:
+            while teacher.navigator.poll is None:
+                await teacher.press("n")
+            while teacher.navigator.poll.takes_votes:
+                assert "after the vote" in await answer_to(teacher, line, "kill 3")
+                await teacher.press("n")
+            assert servers[3].process.alive
+            await answer_to(teacher, line, "kill 3")
+            await teacher.until(lambda: not servers[3].process.alive)
 
 
 async def test_without_tls_a_command_ends_the_connection(room):
