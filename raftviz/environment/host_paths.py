@@ -1,4 +1,4 @@
-"""Finds the paths of this computer in a text, and removes their directories."""
+"""Finds the paths of this computer in a text, and hides them."""
 
 from __future__ import annotations
 
@@ -11,16 +11,18 @@ from itertools import islice
 
 HIDDEN = "…"
 _KNOWN = "\ufdd0"
-"""What stands for a known folder while the rest of its path is guessed. It is a noncharacter."""
+"""What stands for a known folder while the rest of its path is examined. It is a noncharacter."""
 _SEPARATOR = r"[/\\]"
 _NAME = r"""[^\s/\\"'`<>|:,;()]"""
 """A character of a file's name that is not also punctuation around a path."""
 _START = r"(?<![\w/\\.~…-])"
 _FILE = rf"{_NAME}*\.[A-Za-z]\w{{0,7}}"
-_WORDS_IN_NAME = 4
-"""The most further words of a directory's name, as in "Course Notes (old)"."""
-_DIRECTORY = rf"""[^\s/\\"`:]*(?: [^\s/\\"`:]+){{0,{_WORDS_IN_NAME}}}{_SEPARATOR}"""
-_REST = rf"(?:{_DIRECTORY})*{_NAME}*"
+_WORD = rf"(?:{_NAME}|{_SEPARATOR})*"
+_KNOWN_PATH = re.compile(
+    rf"""(?=(?:file:)?{_WORD}[{_KNOWN}{HIDDEN}])(?P<path>(?:file:)?{_WORD})"""
+    rf"""(?P<rest>[:"'][^/\\{_KNOWN}]*)?"""
+)
+"""A path in a known folder that has no space, and the rest of its line, which has no separator."""
 _WEB_ADDRESS = r"(?P<address>\bhttps?://\S+)"
 _TEMPORARY_FOLDER_VARIABLES = "TMPDIR", "TEMP", "TMP"
 _MAX_PROGRAM_PATHS = 32
@@ -32,27 +34,31 @@ _MAX_DEPTH = 16
 class HostPaths:
     """Tells this computer's paths from other texts with a slash, such as "3/5" or "/config/x".
 
-    Known folders are replaced whole, whatever their names: the home, working and temporary folders,
-    and those of ``programs``, which are the paths of the user's code. Other paths are guessed. They
-    begin with a directory that the root or the working directory has, with ``~``, ``.`` or a drive,
-    or else end with a file's suffix. The directories are listed once, so that no text makes this
-    class look at the disk.
+    A name can have spaces, so nothing tells where a path ends, and the rest of its line is hidden
+    with it. A path begins with a known folder, with a directory of the root or with a drive, or
+    else it ends with a file's suffix.
+
+    The known folders are the home, working and temporary ones, the directories in the working one,
+    and those of ``programs``, which are the paths of the user's code. A path in one of these keeps
+    its file's name and its line, if a colon, a quote or the line's end follows without a space.
+
+    The directories are listed once, so that no text makes this class look at the disk.
     """
 
     def __init__(self, programs: Iterable[str] = ()) -> None:
         known = _any_of(_known_folders(programs)).replace(r"\ ", r"\\?\ ")  # as a shell escapes it
-        self._known = re.compile(f"{_WEB_ADDRESS}|{known}")
-        top_level = _any_of(_directories_in(os.sep))
-        absolute = rf"/{top_level}(?!\w)|[A-Za-z]:(?={_SEPARATOR})|\\(?=\\\w+\\)"
         relative = rf"(?:~\w*|\.\.?|{_any_of(_directories_in(os.curdir))})(?={_SEPARATOR})"
-        known_start = rf"{_KNOWN}|{_START}(?:file://)?(?:{absolute}|{relative})"
-        to_file = rf"{_START}{_SEPARATOR}?(?:{_NAME}+{_SEPARATOR})+{_FILE}(?!\w)"
-        self._guessed = re.compile(rf"{_WEB_ADDRESS}|(?:{known_start}){_REST}|{to_file}")
+        self._known = re.compile(f"{_WEB_ADDRESS}|{known}|{_START}{relative}")
+        top_level = _any_of(_directories_in(os.sep))
+        absolute = rf"/{top_level}(?!\w)|[A-Za-z]:{_SEPARATOR}|\\\\\w+\\"
+        to_file = rf"{_SEPARATOR}?(?:{_NAME}+{_SEPARATOR})+{_FILE}(?!\w)"
+        start = rf"{_KNOWN}|{_START}(?:(?:file://)?(?:{_KNOWN}|{absolute})|{to_file})"
+        self._from_path = re.compile(rf"{_WEB_ADDRESS}|(?:{start})[^\r\n]*")
 
     def hide(self, text: str) -> str:
-        """Return a text in which each path is only a file's name, as in "…/bank.py", or "…"."""
+        """Return a text with "…" for each path and the rest of its line, or with "…/bank.py"."""
         marked = self._known.sub(lambda found: found["address"] or _KNOWN, text)
-        return self._guessed.sub(_replacement, marked)
+        return self._from_path.sub(lambda found: found["address"] or _hidden(found[0]), marked)
 
 
 def paths_in(command: str) -> list[str]:
@@ -70,13 +76,17 @@ def has_separator(text: str) -> bool:
     return "/" in text or "\\" in text
 
 
-def _replacement(found: re.Match[str]) -> str:
-    if found["address"]:
-        return found[0]
-    name = re.split(_SEPARATOR, found[0])[-1]
-    is_folder = _KNOWN in name or os.path.expanduser("~").endswith(name)
-    is_file = re.fullmatch(_FILE, name) and not is_folder
-    return f"{HIDDEN}/{name}" if is_file else HIDDEN
+def _hidden(from_path: str) -> str:
+    """Return what may be shown of a line, from the start of a path."""
+    known = _KNOWN_PATH.fullmatch(from_path)
+    if known is None:
+        return HIDDEN
+    name = re.split(_SEPARATOR, known["path"])[-1]
+    rest = known["rest"] or ""
+    if re.fullmatch(_FILE, name) and _KNOWN not in name:
+        return f"{HIDDEN}/{name}{rest}"
+    may_be_apostrophe = rest.startswith("'")
+    return HIDDEN if may_be_apostrophe else HIDDEN + rest
 
 
 def _any_of(texts: Iterable[str]) -> str:

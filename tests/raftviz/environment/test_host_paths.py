@@ -1,8 +1,10 @@
-"""Paths lose their directories, and other texts with a slash stay as they are."""
+"""No part of a folder's name is shown, and other texts with a slash stay as they are."""
 
 import pytest
 
 from raftviz.environment.host_paths import HostPaths
+
+LONG_NAME = "My Raft course notes for the second term"
 
 
 @pytest.fixture
@@ -15,18 +17,39 @@ def paths(tmp_path, monkeypatch):
 @pytest.mark.parametrize(
     ("text", "hidden"),
     [
-        ('File "/usr/Ada King/exam (old)/bank.py", line 3', 'File "…/bank.py", line 3'),
+        ('File "/usr/Ada King/exam (old)/bank.py", line 3', 'File "…'),
+        (f"cannot read /usr/{LONG_NAME}/bank.py: no such file", "cannot read …"),
+        (f"in /usr/{LONG_NAME}\r\nthe next line", "in …\r\nthe next line"),
+        ("in /usr/week 4: the answers", "in …"),
         ("in /usr/ada", "in …"),
-        ("--data=~/exam/bin", "--data=…"),
-        ("./exam/raft -v", "… -v"),
-        ("my course/raft: not found", "…: not found"),
-        ("…da/exam/raft.go:212", "…/raft.go:212"),
-        (r"C:\Users\Ada King\bank.py:Bank", "…/bank.py:Bank"),
+        (r"C:\Users\Ada King\bank.py:Bank", "…"),
         (r"\\campus\ada\exam", "…"),
+        ("in exam/bank.py and more", "in …"),
+        (f"in ~/{LONG_NAME}", "in …"),
+        (f"in my course/{LONG_NAME}/bank.py", "in …"),
+        ("in my course/Node.js exam answers", "in …"),
+        ("in my course/v1.x: the answers/bank.py", "in …"),
+        ("in my course/Ada's answers", "in …"),
+        ("./exam/raft -v", "…"),
     ],
 )
-def test_a_path_keeps_at_most_the_name_of_its_file(paths, text, hidden):
+def test_the_rest_of_the_line_is_hidden_from_the_start_of_an_unknown_path(paths, text, hidden):
     assert paths.hide(text) == hidden
+
+
+@pytest.mark.parametrize(
+    ("text", "hidden"),
+    [
+        ('File "my course/exam/bank.py", line 3', 'File "…/bank.py", line 3'),
+        ("python3 './bank.py'", "python3 '…/bank.py'"),
+        ("--data=~/exam/bin", "--data=…"),
+        ("my course/raft: not found", "…: not found"),
+        ("…da/exam/raft.go:212", "…/raft.go:212"),
+    ],
+)
+def test_a_path_in_a_known_folder_keeps_its_files_name_and_its_line(paths, text, hidden):
+    assert paths.hide(text) == hidden
+    assert paths.hide(hidden) == hidden
 
 
 @pytest.mark.parametrize(
@@ -34,9 +57,6 @@ def test_a_path_keeps_at_most_the_name_of_its_file(paths, text, hidden):
 )
 def test_other_text_stays(paths, text):
     assert paths.hide(text) == text
-
-
-LONG_NAME = "My Raft course notes for the second term"
 
 
 @pytest.mark.parametrize("known_as", ["HOME", "TMPDIR", "cwd", "in home", "above cwd", "program"])

@@ -173,6 +173,14 @@ async def test_the_folder_of_the_users_code_is_hidden_whatever_its_name(is_machi
         assert "cannot read …/prices.csv" in listener.guest.text
 
 
+async def test_no_word_of_an_unknown_folder_is_sent():
+    lab = FakeLab(*cluster(3, leader=2, term=3))
+    async with explorer(lab) as pilot, eavesdropper(pilot) as listener:
+        lab.feed(ev.Warned(f"cannot read /usr/{' '.join(SECRET * 9)}/prices.csv"))
+        await listener.until(lambda: "cannot read …" in listener.guest.text)
+        await listener.catch_up()
+
+
 def troubles(home):
     """Return events that quote paths, as those of a failing program do."""
     return [
