@@ -27,19 +27,20 @@ _MICROSECOND = 1e-6
 _MOVES_TIME = StepCommand, StepUntil, Advance, RunUntil
 
 
-def scenario(events: Iterable[ev.Event]) -> Iterator[str]:
+def scenario(events: Iterable[ev.Event], end: float | None = None) -> Iterator[str]:
     """Yield the lines of the script. Raises RecordingError if the run cannot be replayed.
 
     Refused commands are omitted, because they would abort the script. A change that failed only
-    later stays, because the cluster has worked on it meanwhile.
+    later stays, because the cluster has worked on it meanwhile. The script runs until the time
+    ``end``, by default that of the last event.
     """
-    lines = list(_lines(with_current_commands(events)))
+    lines = list(_lines(with_current_commands(events), end))
     if sum(len(line.encode()) + 1 for line in lines) > MAX_BYTES:
         raise RecordingError(f"its commands exceed the {MAX_BYTES} bytes that a script may have")
     yield from lines
 
 
-def _lines(events: Iterable[ev.Event]) -> Iterator[str]:
+def _lines(events: Iterable[ev.Event], end: float | None) -> Iterator[str]:
     steps = _Steps()
     now = 0.0
     for event in events:
@@ -56,7 +57,8 @@ def _lines(events: Iterable[ev.Event]) -> Iterator[str]:
                 steps.refused(number, now)
             case ev.ClockChanged(rate=rate):
                 steps.clock(now, runs=rate > 0)
-    yield from list(steps.lines(now)) or ["wait 0s"]  # a script needs a command
+    lines = list(steps.lines(now if end is None else end))
+    yield from lines or ["wait 0s"]  # a script needs a command
 
 
 def _escaped(command: Command, typed: str) -> str:

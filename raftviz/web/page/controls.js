@@ -111,7 +111,7 @@ export function controls(act, focusPicture, visit, leaveFilm) {
 
   // "Stay" has the focus, because the keys that follow a mistyped q often include Enter.
   const leaving = element("dialog", "", { id: "quit", ariaLabel: "Quit" }), answers = element("form", "", { method: "dialog" });
-  answers.append(element("h2", "Quit, and lose this cluster?"), element("button", "Stay", { className: "main" }));
+  answers.append(element("h2", "Quit the explorer?"), element("button", "Stay", { className: "main" }));
   answers.append(element("button", "Quit", { onclick: () => act("quit", "") }));
   document.body.appendChild(leaving).append(answers);
 

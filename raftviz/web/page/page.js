@@ -15,6 +15,7 @@ const LESSON_GRID = [82, 32]; // the columns and rows of a lesson's picture on a
 const PYTHON_FILES = ["pyodide-lock.json", "python.zip.gz", "pyodide.asm.wasm.gz"];
 const HOST_TIMEOUT = 2000; // the milliseconds after which a silent host counts as unreachable
 const STAGES = ["Loading Python …", "Loading the explorer …", "Starting the servers …"];
+const REPLAYING = "Returning to your cluster …";
 const PAUSED = "This view is paused, because it could give away the answer to this step. It continues by itself.";
 
 const at = (id) => document.getElementById(id);
@@ -44,18 +45,26 @@ function ask(message, label) {
 // and "place" what notePlace has kept.
 async function start(address, { upload, place = null }) {
   await terminalIsReady;
-  ask({ start: { address, upload, place: JSON.stringify(place), visit: latestVisit, theme: opening.theme } });
+  const request = { address, upload, place: JSON.stringify(place), visit: latestVisit, theme: opening.theme };
+  ask({ start: request }, isFreePlay(place) ? REPLAYING : undefined);
 }
+
+const isFreePlay = (place) => place?.run !== undefined; // raftviz.web.free_play describes such a place
 
 const isHomework = (address) => new URLSearchParams(address).has("homework");
 
-// Return the query string of the history's current entry.
-const currentAddress = () => history.state?.link ?? (location.search || document.documentElement.dataset.opens || "");
+// Return the query string of the history's current entry. Free play has moved on from the address bar's.
+function currentAddress() {
+  if (isFreePlay(history.state)) return "";
+  return history.state?.link ?? (location.search || document.documentElement.dataset.opens || "");
+}
 
 // Open the history's current entry, at the place where the reader has left it.
 function openCurrentEntry() {
   const place = history.state;
   latestVisit += 1;
+  at("new").hidden = !isFreePlay(place);
+  warning.noteLostRun("");
   if (isHomework(currentAddress())) signIn.open(currentAddress(), place?.student, place);
   else start(currentAddress(), { place });
 }
@@ -63,9 +72,29 @@ function openCurrentEntry() {
 // Note the reader's place in the history, for a reload and for Back. Page._place describes it.
 function notePlace(place) {
   if (openVisit !== latestVisit) return; // The place belongs to the entry that the reader has left.
-  const isOtherContent = place && history.state?.link && place.link !== history.state.link;
+  at("new").hidden = !isFreePlay(place);
+  if (isFreePlay(place)) return noteRun(place);
+  const hasContent = history.state?.link || isFreePlay(history.state);
+  const isOtherContent = place && hasContent && place.link !== history.state.link;
   if (isOtherContent) history.pushState(place, "", place.link);
   else history.replaceState(withToursEnding(place), "", place?.link);
+}
+
+function noteRun(place) {
+  try {
+    history.replaceState(place, "");
+    warning.isRunUnsaved = false;
+  } catch {
+    warning.isRunUnsaved = true;
+  }
+  warning.update();
+}
+
+// The new cluster gets an entry of its own, so that Back returns to the former one.
+function startNewCluster() {
+  history.pushState(null, "", "./#cluster");
+  if (isRunning) terminal.focus();
+  onpopstate();
 }
 
 // Add to a place whether the tour has ended. Its saved progress cannot tell, because a later visit begins anew.
@@ -215,6 +244,7 @@ const parts = {
     else if (held && isLive && (!opening.step || opening.step === step)) takeOver();
   },
   place: notePlace,
+  lostRun: (text) => warning.noteLostRun(text),
   homework(open) {
     at("hand-in").hidden = !open;
     at("class-mode").parentElement.hidden = Boolean(open); // Homework has no class mode.
@@ -237,7 +267,8 @@ const parts = {
 // The handlers of the worker's messages, by key.
 const handlers = {
   stage(number) {
-    at("stage").textContent = STAGES[number];
+    const isReplaying = number === STAGES.length - 1 && isFreePlay(history.state);
+    at("stage").textContent = isReplaying ? REPLAYING : STAGES[number];
     at("progress").value = number + 1;
   },
   opened: (visit) => (openVisit = visit),
@@ -326,6 +357,7 @@ const address = currentAddress();
 const signIn = new SignIn(files, start, visit, handlers.download);
 openCurrentEntry();
 onpopstate = () => (isRunning ? reopen() : location.reload());
+at("new").onclick = startNewCluster;
 document.body.classList.toggle("stacked", STACKED.matches);
 parts.inClass(new URLSearchParams(address).has("class"));
 at("skip").hidden = new URLSearchParams(address).get("lesson") !== "tour";

@@ -52,7 +52,7 @@ class Tab:
         self._running = ExitStack()
         self.files, self.downloads = {}, []
 
-    def open(self, link, place=None, size=PHONE):
+    def open(self, link, place=None, size=PHONE, awaited="place"):
         """Load the page, with a file system of its own."""
         self.close()
         home = next(self._folders)
@@ -77,7 +77,7 @@ class Tab:
         self.page.resized(*size, is_picture_only=True)
         self.page.return_to(json.dumps(place))
         self._recorder.follow(self.page.main, lambda: self.page.explorer)
-        self._recorder.wait_until(lambda: self.shown.get("place"))
+        self._recorder.wait_until(lambda: self.shown.get(awaited))
         self.settle()
 
     def close(self):

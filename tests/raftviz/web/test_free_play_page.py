@@ -1,0 +1,99 @@
+"""Free play survives a reload, Back and Forward, in Chromium on a phone."""
+
+from importlib.util import find_spec
+
+import pytest
+
+from raftviz.lesson import load
+from tests.raftviz.web.browser import CHROMIUM, drawn
+from tests.raftviz.web.host import served
+from tests.raftviz.web.student import IS_LIVE, student_at
+from tests.raftviz.web.test_offline import type_command
+from tests.raftviz.web.test_page import written
+from tests.raftviz.web.test_sheet import in_sight
+
+pytestmark = [
+    pytest.mark.slow,
+    pytest.mark.skipif(find_spec("deno") is None, reason="needs the extra `page`"),
+    pytest.mark.skipif(not CHROMIUM, reason="needs Chromium"),
+]
+
+IS_READY = "!document.querySelector('#touch[inert]')"
+ENDLESS_RUN = "?seed=7&do=wait until 3000s"
+
+
+@pytest.fixture
+def student(page_folder, tmp_path):
+    with served(page_folder) as address, student_at(address, tmp_path) as student:
+        student.page.open(f"{address}?seed=7&servers=3")
+        await_cluster(student.page, "3 of 3 up")
+        yield student
+
+
+def await_cluster(page, words):
+    page.until_loaded(f"{IS_READY} && {drawn(words)}")
+
+
+def kill(page, server):
+    type_command(page, f"kill {server}")
+    page.until(f"history.state?.run?.includes('kill%20{server}')")
+
+
+def reload_with(page, state):
+    """Reload with a state that the running explorer cannot overwrite."""
+    page.evaluate(f"history.replaceState({state}, ''); history.replaceState = () => {{}}")
+    page.reload()
+
+
+def test_a_reload_back_and_forward_keep_free_play_and_its_address(student):
+    page = student.page
+    kill(page, 1)
+    page.click("#share")
+    page.until("location.search.includes('do=')")
+    copied = page.evaluate("location.href")
+    kill(page, 2)
+    page.reload()
+    await_cluster(page, "1 of 3 up")
+    assert page.evaluate("location.href") == copied
+    assert page.evaluate(in_sight("header button"))
+
+    page.click("#new")
+    await_cluster(page, "5 of 5 up")
+    kill(page, 3)
+    page.evaluate("history.back()")
+    await_cluster(page, "1 of 3 up")
+    page.evaluate("history.forward()")
+    await_cluster(page, "4 of 5 up")
+
+    student.open_from_list(load("elections").title)
+    page.until(f"{IS_LIVE} && history.state?.link && document.getElementById('new').hidden")
+    page.evaluate("history.back()")
+    await_cluster(page, "4 of 5 up")
+
+
+def test_a_replay_survives_a_reload_and_ends_at_one_press(student):
+    page = student.page
+    reload_with(page, {"run": ENDLESS_RUN})
+    page.until(written("#stage", "Returning to your cluster"))
+    page.reload()
+    page.until(written("#stage", "Returning to your cluster"))
+    assert page.evaluate("history.state.run") == ENDLESS_RUN
+    page.click("#new")
+    await_cluster(page, "5 of 5 up")
+
+    page.evaluate("history.back()")  # this replay runs without a new load of the page
+    page.until(f"history.state?.run === {ENDLESS_RUN!r} && !{drawn('5 of 5 up')}")
+    page.click("#new")
+    await_cluster(page, "5 of 5 up")
+
+
+def test_the_page_says_that_a_run_is_lost_or_cannot_be_saved(student):
+    page = student.page
+    reload_with(page, {"run": "?seed=7&do=kill 9"})
+    await_cluster(page, "5 of 5 up")
+    assert "could not be restored" in student.text
+    page.evaluate("history.replaceState = () => { throw new DOMException('', 'SecurityError') }")
+    type_command(page, "kill 1")
+    page.until(written("#warning", "cannot save your cluster"))
+    page.evaluate("delete history.replaceState")
+    page.until("document.getElementById('warning').hidden")
