@@ -351,7 +351,7 @@ const handlers = {
   },
 };
 
-const isFirstVisit = !currentAddress() && !location.hash && !Object.keys(files.texts).length;
+const isFirstVisit = !history.state && !currentAddress() && !location.hash && !Object.keys(files.texts).length;
 if (isFirstVisit) history.replaceState(null, "", "?lesson=tour"); // A reload continues it.
 const address = currentAddress();
 const signIn = new SignIn(files, start, visit, handlers.download);

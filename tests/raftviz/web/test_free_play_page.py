@@ -55,7 +55,7 @@ def test_a_reload_back_and_forward_keep_free_play_and_its_address(student):
     page.reload()
     await_cluster(page, "1 of 3 up")
     assert page.evaluate("location.href") == copied
-    assert page.evaluate(in_sight("header button"))
+    assert page.evaluate(in_sight("#lessons, #new, #in-words"))
 
     page.click("#new")
     await_cluster(page, "5 of 5 up")
