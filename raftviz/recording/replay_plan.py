@@ -25,6 +25,7 @@ from raftviz.commands.clients import ClientCommand
 from raftviz.commands.language import LabCommand, try_parse
 from raftviz.commands.scripts import ScriptCommand
 from raftviz.commands.syntax.reader import MAX_ECHO, CommandError, Selector
+from raftviz.commands.time import Advance, StepCommand, StepUntil
 from raftviz.model import events as ev
 from raftviz.model.text.values import clock_text
 from raftviz.model.trace import TraceEntry, change_of
@@ -213,6 +214,8 @@ class ReplayPlan:
             submissions[-1] = _cut(submissions[-1], lines, late[0])
         elif submissions and late and late[0].after == event:
             submissions[-1] = _cut(submissions[-1], lines, late[0], keeps_waits=True)
+        elif submissions and lines and late and _is_step(lines[-1]):
+            submissions[-1] = _cut(submissions[-1], lines, late[0])
         return replace(self, submissions=tuple(submissions), lines=lines)
 
     def changed(self, fork: Fork) -> ReplayPlan:
@@ -271,6 +274,11 @@ def _is_script_command(text: str) -> bool:
         shown = printable(text, MAX_ECHO)
         raise RecordingError(f"it has the unknown command `{shown}`: {parsed.reason}")
     return isinstance(parsed, ScriptCommand)
+
+
+def _is_step(command: LoggedCommand) -> bool:
+    """Return whether a command moves frozen time. A replay has no running time to stop in it."""
+    return isinstance(try_parse(command.text), StepCommand | StepUntil | Advance)
 
 
 def _share_an_instant(command: LoggedCommand, other: LoggedCommand) -> bool:

@@ -12,7 +12,8 @@ from tests.raftviz.web.test_reload import Tab
 from tests.support import sample
 from tests.support.cases import slow
 
-LINK = "?seed=7&servers=3"
+LINK = "?seed=7&simulation=2&servers=3"
+"""In simulation version 1, clients retry during a freeze, which no link repeats."""
 SAFARIS_LIMIT, SAFARIS_PERIOD = 100, 30
 """Safari refuses more changes of the history than this, within this many seconds."""
 KEYS = "kill", "restart", "put", "heal", "undo", "freeze", "step", "next", "timeout"
