@@ -311,6 +311,40 @@ def test_founders_are_compared_under_a_newcomer_that_has_compacted(tmp_path):
     assert simulate(main()) == {2}
 
 
+class CountsRestores(AppendsToFile):
+    """Gives other bytes for the same state after each ``restore``, like SQLite's ``backup``."""
+
+    restores = 0
+
+    def snapshot(self):
+        return b"%d " % self.restores + super().snapshot()
+
+    def restore(self, snapshot):
+        self.restores += 1
+        super().restore(snapshot.partition(b" ")[2])
+
+
+@pytest.mark.parametrize("leader", [1, 3], ids=["founder leads", "newcomer leads"])
+def test_a_newcomers_own_snapshot_of_the_restored_state_stops_no_server(leader, tmp_path):
+    async def main():
+        async with Cluster(tmp_path, (1, 2)) as cluster:
+            for server in (1, 2):
+                cluster.file(server).write_bytes(EXISTING)
+            members = await cluster.found(CountsRestores)
+            members[3] = await cluster.start(3, CountsRestores, joins=True)
+            await members[1].add(3, address(3))
+            await members[1].transfer_leadership(leader)
+            await cluster.content_of(members[3])
+            await members[3].snapshot(3)
+            await cluster.try_to_write()
+            written = 3 * [EXISTING + b"x\n"]
+            files = [cluster.file(server) for server in members]
+            await until(lambda: cluster.failures or [f.read_bytes() for f in files] == written)
+            return cluster.failures
+
+    assert not simulate(main())
+
+
 def test_a_founder_that_loses_its_log_unnoticed_is_reset_by_a_later_leader(tmp_path):
     async def main():
         async with Cluster(tmp_path, THREE) as cluster:
