@@ -124,7 +124,18 @@ class CarelessOperator:
             self._servers_with(leader)
             for leader in self._site.leaders()
             if self._history_of(leader) not in (None, directory.history)
+            and not self._has_strayed_from(directory.history, leader)
         ]
+
+    def _has_strayed_from(self, history: bytes | None, server: ServerId) -> bool:
+        """Return whether a server of this history has since founded a cluster of its own.
+
+        It then rightly refuses requests while a server of that history calls.
+        """
+        *earlier, current = self._site.directories[server]
+        is_alone = current.members == (server,) and self._servers_with(server) == [server]
+        was_member = history is not None and any(old.history == history for old in earlier)
+        return is_alone and was_member
 
     def _servers_with(self, server: ServerId) -> list[ServerId]:
         """Return the running servers that share this server's history."""
