@@ -5,12 +5,25 @@ from __future__ import annotations
 from dataclasses import replace
 
 from raft.core.value import value
+from raftviz.commands import needs
 from raftviz.commands.syntax.reader import Reader, ReadingError, format_duration
 from raftviz.commands.syntax.spec import CommandSpec, written
+from raftviz.commands.traits import NOTHING, Access, Purpose, Traits
 
 CHAOS_EVERY = 2.0
 """The default interval between faults, in simulated seconds."""
 MAX_SEED = 999_999_999
+DISK_KINDS = frozenset({"power", "disk"})
+"""The kinds of faults that need a simulated disk."""
+
+_CHAOS = Traits(
+    purpose=Purpose.CHANGE,
+    access=Access.USER,
+    needs=(),
+    adds=NOTHING,
+    concerns_faults=True,
+    may_be_pending=False,
+)
 
 
 @value
@@ -25,6 +38,12 @@ class ChaosOn:
     kinds: tuple[str, ...] = ()
     every: float = CHAOS_EVERY
 
+    @property
+    def traits(self) -> Traits:
+        if DISK_KINDS.isdisjoint(self.kinds):
+            return _CHAOS
+        return replace(_CHAOS, needs=(needs.DISK_CHAOS,))
+
     def __str__(self) -> str:
         seed = "" if self.seed is None else f" seed {self.seed}"
         kinds = f" kinds {' '.join(self.kinds)}" if self.kinds else ""
@@ -34,6 +53,8 @@ class ChaosOn:
 @written("chaos off")
 class ChaosOff:
     """``chaos off``: inject no more faults, and heal the active ones."""
+
+    traits = _CHAOS
 
 
 ChaosCommand = ChaosOn | ChaosOff

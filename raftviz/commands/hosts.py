@@ -4,8 +4,10 @@ from __future__ import annotations
 
 import enum
 import re
+from dataclasses import replace
 
 from raft.core.value import value
+from raftviz.commands import needs
 from raftviz.commands.syntax.reader import (
     Reader,
     ReadingError,
@@ -14,12 +16,22 @@ from raftviz.commands.syntax.reader import (
     format_servers,
     read_rate,
 )
-from raftviz.commands.syntax.spec import CommandSpec, OnServers, Takes, on_servers, written
+from raftviz.commands.syntax.spec import CommandSpec, Form, OnServers, Takes, on_servers, written
+from raftviz.commands.traits import NOTHING, Access, Purpose, Traits
 from raftviz.model.text.lists import alternatives
 
 DISK_WORDS = ("slow", "full", "failsync", "tear", "ok", "flip", "wipe")
 FILES = ("log", "vote", "snapshot")
 FASTEST, SLOWEST = 10.0, 0.1
+
+_HOST_FAULT = Traits(
+    purpose=Purpose.CHANGE,
+    access=Access.USER,
+    needs=(),
+    adds=NOTHING,
+    concerns_faults=True,
+    may_be_pending=False,
+)
 
 
 class DiskFault(enum.Enum):
@@ -60,6 +72,8 @@ class Flip:
 class Power(OnServers):
     """``power 3``: cut the power of a server's host."""
 
+    traits = replace(_HOST_FAULT, needs=(needs.POWER_CUTS,))
+
 
 @written("disk {servers:servers} {fault}")
 class Disk:
@@ -71,6 +85,12 @@ class Disk:
     servers: Servers
     fault: DiskFault | Slow | Flip
 
+    @property
+    def traits(self) -> Traits:
+        if self.fault is DiskFault.WIPE:
+            return _HOST_FAULT
+        return replace(_HOST_FAULT, needs=(needs.DISK_FAULTS,))
+
 
 @value
 class Clock:
@@ -78,6 +98,8 @@ class Clock:
 
     servers: Servers
     factor: float
+
+    traits = replace(_HOST_FAULT, needs=(needs.TIMERS,))
 
     def __str__(self) -> str:
         factor = "ok" if self.factor == 1 else f"x{format_rate(self.factor)}"
@@ -144,6 +166,7 @@ SPECS: tuple[CommandSpec[HostCommand], ...] = (
         Takes.SERVERS,
         more=("disk leader full", "disk 3 flip log #120", "disk all ok"),
         words=(*DISK_WORDS, *FILES),
+        plain=Form("disk SERVERS wipe", "empty the data directory", "disk 3 wipe"),
     ),
     CommandSpec(
         "clock SERVERS xRATE | ok",

@@ -5,12 +5,23 @@ from __future__ import annotations
 from dataclasses import replace
 
 from raft.core.value import value
+from raftviz.commands import needs
 from raftviz.commands.syntax.quantities import PER_SECOND, PERCENT, read_quantity
 from raftviz.commands.syntax.reader import Reader, ReadingError, format_number, read_count
 from raftviz.commands.syntax.spec import CommandSpec, written
+from raftviz.commands.traits import NOTHING, Access, Purpose, Traits
 
 MAX_LOAD, MAX_CLIENTS, MAX_KEYS, MAX_SESSIONS = 5000.0, 500, 10_000, 50
 MAX_SIZE = 16384
+
+_WORKLOAD = Traits(
+    purpose=Purpose.CHANGE,
+    access=Access.USER,
+    needs=(),
+    adds=NOTHING,
+    concerns_faults=False,
+    may_be_pending=False,
+)
 
 
 @value
@@ -46,6 +57,15 @@ class Load:
     size: int = 0
     """The size of each written value, in bytes. 0 makes values just long enough to be unique."""
 
+    @property
+    def traits(self) -> Traits:
+        needed = [needs.KEYS]
+        if self.mix.delete:
+            needed.append(needs.DELETES)
+        if self.sessions:
+            needed.append(needs.SESSIONS)
+        return replace(_WORKLOAD, needs=tuple(needed))
+
     def __str__(self) -> str:
         who = f"{self.clients} clients" if self.clients else f"{format_number(self.rate)}/s"
         sessions = f" sessions {self.sessions}" if self.sessions else ""
@@ -56,6 +76,8 @@ class Load:
 @written("load off")
 class LoadOff:
     """``load off``: stop the client workload."""
+
+    traits = _WORKLOAD
 
 
 LoadCommand = Load | LoadOff

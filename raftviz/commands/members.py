@@ -3,16 +3,33 @@
 from __future__ import annotations
 
 from collections.abc import Callable
+from dataclasses import replace
 from typing import TypeVar
 
 from raft.core.messages import ServerId
 from raft.core.value import value
+from raftviz.commands import needs
 from raftviz.commands.syntax.reader import Reader, ReadingError, Selector, Servers, format_servers
 from raftviz.commands.syntax.spec import CommandSpec, Takes, written
+from raftviz.commands.traits import NOTHING, Access, Growth, Purpose, Traits
 
 Made = TypeVar("Made", bound="Change")
 
 _NEW = "the number of a new server"
+
+_ENTRIES_OF_LEARNER = 1
+_ENTRIES_OF_VOTERS = 2
+"""A change of the voters appends the joint configuration, and then the new one (§6)."""
+
+_REQUEST = Traits(
+    purpose=Purpose.CHANGE,
+    access=Access.USER,
+    needs=(needs.MEMBERSHIP,),
+    adds=NOTHING,
+    concerns_faults=False,
+    may_be_pending=True,
+)
+_CHANGE_OF_VOTERS = replace(_REQUEST, adds=Growth(entries=_ENTRIES_OF_VOTERS))
 
 
 @value
@@ -24,6 +41,11 @@ class Add:
 
     server: ServerId
     learner: bool = False
+
+    @property
+    def traits(self) -> Traits:
+        entries = _ENTRIES_OF_LEARNER + (0 if self.learner else _ENTRIES_OF_VOTERS)
+        return replace(_REQUEST, adds=Growth(entries=entries, server=self.server))
 
     def __str__(self) -> str:
         return f"add {self.server}{' as learner' if self.learner else ''}"
@@ -53,15 +75,21 @@ class Change(OnMember):
 class Promote(Change):
     """``promote 6`` · ``promote 6 7``: make learners voters in one configuration change (§6)."""
 
+    traits = _CHANGE_OF_VOTERS
+
 
 @value
 class Demote(Change):
     """``demote 3``: make a voter a learner, which still receives the log."""
 
+    traits = _CHANGE_OF_VOTERS
+
 
 @value
 class Remove(Change):
     """``remove 3`` · ``remove leader``: remove a server from the configuration, then stop it."""
+
+    traits = _CHANGE_OF_VOTERS
 
 
 @written("replace {old:servers} {new}")
@@ -70,6 +98,11 @@ class Replace:
 
     old: Servers
     new: ServerId
+
+    @property
+    def traits(self) -> Traits:
+        entries = _ENTRIES_OF_LEARNER + 2 * _ENTRIES_OF_VOTERS  # a promotion, and then a removal
+        return replace(_REQUEST, adds=Growth(entries=entries, server=self.new))
 
 
 @value
@@ -82,6 +115,8 @@ class Members:
     voters: Servers
     force: bool = False
 
+    traits = _CHANGE_OF_VOTERS
+
     def __str__(self) -> str:
         return f"members {format_servers(self.voters)}{' by force' if self.force else ''}"
 
@@ -90,16 +125,10 @@ class Members:
 class Transfer(OnMember):
     """``transfer 4``: transfer leadership to a server."""
 
+    traits = _REQUEST
+
 
 MemberCommand = Add | Promote | Demote | Remove | Replace | Members | Transfer
-
-
-def added(command: object) -> ServerId | None:
-    """Return the server that a command adds to the lab, None if it adds none."""
-    match command:
-        case Add(server) | Replace(new=server):
-            return server
-    return None
 
 
 def _new_server(reader: Reader) -> ServerId:

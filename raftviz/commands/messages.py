@@ -2,9 +2,23 @@
 
 from __future__ import annotations
 
+from dataclasses import replace
+
 from raft.core.value import value
 from raftviz.commands.syntax.reader import Reader
 from raftviz.commands.syntax.spec import CommandSpec, Links, Takes, alone, read_links, written
+from raftviz.commands.traits import NOTHING, Access, Purpose, Traits
+
+_INTERVENTION = Traits(
+    purpose=Purpose.CHANGE,
+    access=Access.GUESTS,
+    needs=(),
+    adds=NOTHING,
+    concerns_faults=False,
+    may_be_pending=False,
+)
+_FAULT_OR_REPAIR = replace(_INTERVENTION, concerns_faults=True)
+_LISTING = replace(_INTERVENTION, purpose=Purpose.INSPECT)
 
 
 @value
@@ -32,15 +46,21 @@ class OnMessages:
 class Deliver(OnMessages):
     """``deliver #12`` · ``deliver AppendEntries 2 -> 3``: deliver messages now."""
 
+    traits = _INTERVENTION
+
 
 @value
 class Drop(OnMessages):
     """``drop #12``: drop messages in flight."""
 
+    traits = _INTERVENTION
+
 
 @value
 class Duplicate(OnMessages):
     """``duplicate #12``: send a copy of messages in flight."""
+
+    traits = _INTERVENTION
 
 
 @written("duplicate {links} {share:percent}")
@@ -50,6 +70,8 @@ class Duplication:
     links: Links
     share: float
 
+    traits = _FAULT_OR_REPAIR
+
 
 @value
 class Hold(OnMessages):
@@ -57,6 +79,8 @@ class Hold(OnMessages):
 
     ``hold #12`` holds one message. ``hold AppendEntries 2 -> 3`` also holds future messages.
     """
+
+    traits = _FAULT_OR_REPAIR
 
 
 @written("hold sent {links}")
@@ -68,6 +92,8 @@ class HoldSent:
 
     links: Links
 
+    traits = _FAULT_OR_REPAIR
+
 
 @value
 class Release(OnMessages):
@@ -76,10 +102,14 @@ class Release(OnMessages):
     Examples: ``release #12``, ``release AppendEntries 2 -> 3``, ``release all``.
     """
 
+    traits = _FAULT_OR_REPAIR
+
 
 @written("messages")
 class ShowMessages:
     """``messages``: list the messages in flight, with their ids."""
+
+    traits = _LISTING
 
 
 @written("bytes {messages}")
@@ -88,9 +118,12 @@ class ShowBytes:
 
     messages: Messages
 
+    traits = _LISTING
 
-Shown = ShowMessages | ShowBytes
-MessageCommand = Deliver | Drop | Duplicate | Duplication | Hold | HoldSent | Release | Shown
+
+MessageCommand = (
+    Deliver | Drop | Duplicate | Duplication | Hold | HoldSent | Release | ShowMessages | ShowBytes
+)
 
 
 def _messages(reader: Reader) -> Messages:

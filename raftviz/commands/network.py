@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import re
+from dataclasses import replace
 
 from raft.core.messages import ServerId
 from raft.core.value import value
@@ -27,11 +28,21 @@ from raftviz.commands.syntax.spec import (
     on_servers,
     read_links,
 )
+from raftviz.commands.traits import NOTHING, Access, Growth, Purpose, Traits
 from raftviz.model.link_rules import Distribution
 
 _LIKE_DURATION = re.compile(r"[0-9.]+([a-zA-Z]|\s*(#|$))")
 SHARES = ("1%", "10%", "50%", "100%")
 _DISTRIBUTIONS = {distribution.name.lower(): distribution for distribution in Distribution}
+
+_FAULT_OR_REPAIR = Traits(
+    purpose=Purpose.CHANGE,
+    access=Access.GUESTS,
+    needs=(),
+    adds=NOTHING,
+    concerns_faults=True,
+    may_be_pending=False,
+)
 
 # --- Blocking links ----------------------------------------------------------------------------
 
@@ -40,15 +51,21 @@ _DISTRIBUTIONS = {distribution.name.lower(): distribution for distribution in Di
 class Cut(OnLinks):
     """``cut 1 -> 2`` (one way) · ``cut 1 2`` (both ways): drop every message on the link."""
 
+    traits = _FAULT_OR_REPAIR
+
 
 @value
 class Stall(OnLinks):
     """``stall 1 -> 2``: messages wait until the link is healed, and arrive late."""
 
+    traits = _FAULT_OR_REPAIR
+
 
 @value
 class Reset(OnLinks):
     """``reset 1 2``: break the connection, and allow no new one until the link is healed."""
+
+    traits = _FAULT_OR_REPAIR
 
 
 @value
@@ -57,6 +74,8 @@ class Heal(OnLinks):
 
     ``heal 1 -> 2`` restores one direction, ``heal 1 2`` both, and ``heal`` alone every link.
     """
+
+    traits = _FAULT_OR_REPAIR
 
 
 # --- Topologies --------------------------------------------------------------------------------
@@ -71,6 +90,11 @@ class Partition:
 
     groups: tuple[Servers, ...]
 
+    @property
+    def traits(self) -> Traits:
+        sides = max(len(self.groups), 2)  # a single group is split from the unlisted servers
+        return replace(_FAULT_OR_REPAIR, adds=Growth(sides=sides))
+
     def __str__(self) -> str:
         return "partition " + " | ".join(map(format_servers, self.groups))
 
@@ -79,12 +103,16 @@ class Partition:
 class Isolate(OnServers):
     """``isolate leader``: cut every link between a server and the others, both ways."""
 
+    traits = replace(_FAULT_OR_REPAIR, adds=Growth(sides=2))
+
 
 @value
 class Ring:
     """``ring`` · ``ring 1 3 5 2 4``: each server can reach its two neighbours only."""
 
     servers: Servers
+
+    traits = _FAULT_OR_REPAIR
 
     def __str__(self) -> str:
         return "ring" if self.servers is Selector.ALL else f"ring {format_servers(self.servers)}"
@@ -97,6 +125,8 @@ class Bridge:
     servers: Servers
     side: Servers
     other_side: Servers
+
+    traits = _FAULT_OR_REPAIR
 
     def __str__(self) -> str:
         sides = f"{format_servers(self.side)} | {format_servers(self.other_side)}"
@@ -119,6 +149,8 @@ class Delay:
     jitter: float = 0.0
     distribution: Distribution = Distribution.UNIFORM
 
+    traits = _FAULT_OR_REPAIR
+
     def __str__(self) -> str:
         plain = self.links == everywhere()
         shape = self.distribution
@@ -137,10 +169,14 @@ class Delay:
 class Loss(ShareOfLinks):
     """``loss all 10%`` · ``loss AppendEntries 2 -> 3 50%``: drop this fraction of messages."""
 
+    traits = _FAULT_OR_REPAIR
+
 
 @value
 class Reorder(ShareOfLinks):
     """``reorder 1 2 20%``: let later messages overtake this fraction of messages."""
+
+    traits = _FAULT_OR_REPAIR
 
 
 @value
@@ -150,6 +186,8 @@ class Bandwidth:
     links: Links
     bytes: float
 
+    traits = _FAULT_OR_REPAIR
+
     def __str__(self) -> str:
         return f"bandwidth {self.links} {format_bandwidth(self.bytes)}"
 
@@ -157,6 +195,8 @@ class Bandwidth:
 @value
 class ShowLinks:
     """``links``: list the links that are cut, slow or otherwise faulty, one per line."""
+
+    traits = replace(_FAULT_OR_REPAIR, purpose=Purpose.INSPECT)
 
     def __str__(self) -> str:
         return "links"

@@ -3,8 +3,9 @@
 from __future__ import annotations
 
 from raftviz.commands.language import TABLE
+from raftviz.commands.syntax.spec import Takes
 
-_TAKES_PATH = frozenset({"lesson", "save", "share"})
+_TAKES_PATH = frozenset(spec.name for spec in TABLE if spec.takes in (Takes.PATH, Takes.LESSON))
 _VERBS = tuple(spec.name for spec in TABLE)
 
 

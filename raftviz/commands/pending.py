@@ -1,6 +1,6 @@
 """Reads the marks that a ``CommandGiven`` stores: the answer ``PENDING``, and the number 0.
 
-In frozen time, the lab answers a membership change, ``stop`` or ``snapshot`` with ``PENDING``. A
+In frozen time, the lab answers ``PENDING`` to a command with the trait ``may_be_pending``. A
 second ``CommandGiven`` later reports the outcome. Its number is 0, like that of a command of chaos,
 which gives none of these. A client's request has events of its own for its start and its end.
 """
@@ -9,11 +9,10 @@ from __future__ import annotations
 
 from typing import TypeGuard
 
-from raftviz.commands.members import SPECS
+from raftviz.commands.language import try_parse
+from raftviz.commands.syntax.reader import CommandError
 from raftviz.model.events import CommandGiven, Payload
 from raftviz.model.text.answers import PENDING
-
-_VERBS_OF_CHANGES = frozenset({"stop", "snapshot", *(spec.name for spec in SPECS)})
 
 
 def begins_pending_change(what: Payload) -> bool:
@@ -32,5 +31,5 @@ def is_from_chaos(given: CommandGiven) -> bool:
 
 
 def _takes_time(given: CommandGiven) -> bool:
-    verb, _, _ = given.text.strip().lower().partition(" ")
-    return verb in _VERBS_OF_CHANGES
+    command = try_parse(given.text)
+    return not isinstance(command, CommandError) and command.traits.may_be_pending

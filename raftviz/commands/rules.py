@@ -3,8 +3,19 @@
 from __future__ import annotations
 
 from raft.core.value import value
+from raftviz.commands import needs
 from raftviz.commands.syntax.reader import Reader, ReadingError, Selector, Servers, format_servers
 from raftviz.commands.syntax.spec import CommandSpec, Takes
+from raftviz.commands.traits import NOTHING, Access, Purpose, Traits
+
+_CHANGE_OF_RULES = Traits(
+    purpose=Purpose.CHANGE,
+    access=Access.USER,
+    needs=(needs.BREAKABLE_RULES,),
+    adds=NOTHING,
+    concerns_faults=True,
+    may_be_pending=False,
+)
 
 
 @value
@@ -13,6 +24,8 @@ class Break:
 
     rule: str
     servers: Servers
+
+    traits = _CHANGE_OF_RULES
 
     def __str__(self) -> str:
         return f"break {self.rule}{_where(self.servers)}"
@@ -24,6 +37,8 @@ class Mend:
 
     rule: str | None
     servers: Servers
+
+    traits = _CHANGE_OF_RULES
 
     def __str__(self) -> str:
         rule = "" if self.rule is None else f" {self.rule}"

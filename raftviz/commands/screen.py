@@ -8,11 +8,21 @@ from __future__ import annotations
 from raft.core.value import value
 from raftviz.commands.syntax.reader import Reader
 from raftviz.commands.syntax.spec import CommandSpec, written
+from raftviz.commands.traits import NOTHING, Access, Purpose, Traits
 from raftviz.model.text.lists import alternatives
 
 LAYOUT_NAMES = ("auto", "cluster", "logs", "lesson", "projector", "everything")
 THEME_NAMES = ("dark", "light", "high-contrast", "colour-blind")
 SCREENSHOT_PARTS = ("cluster", "logs")
+
+_WRITES_FILE = Traits(
+    purpose=Purpose.MANAGE,
+    access=Access.TYPED,
+    needs=(),
+    adds=NOTHING,
+    concerns_faults=False,
+    may_be_pending=False,
+)
 
 
 @written("layout {name}")
@@ -21,6 +31,8 @@ class SetLayout:
 
     name: str
 
+    traits = _WRITES_FILE
+
 
 @written("theme {name}")
 class SetTheme:
@@ -28,12 +40,16 @@ class SetTheme:
 
     name: str
 
+    traits = _WRITES_FILE
+
 
 @value
 class SetAscii:
     """``ascii on`` · ``ascii off``: draw with ASCII characters only, or with all."""
 
     on: bool
+
+    traits = _WRITES_FILE
 
     def __str__(self) -> str:
         return "ascii on" if self.on else "ascii off"
@@ -44,6 +60,8 @@ class Screenshot:
     """``screenshot`` · ``screenshot logs``: save the screen, or one panel, as an image."""
 
     part: str | None = None
+
+    traits = _WRITES_FILE
 
     def __str__(self) -> str:
         return f"screenshot {self.part}" if self.part else "screenshot"

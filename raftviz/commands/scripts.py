@@ -9,10 +9,20 @@ from functools import partial
 from raft.core.value import value
 from raftviz.commands.syntax.reader import MAX_TIME, TIME, Reader, format_duration, read_duration
 from raftviz.commands.syntax.spec import CommandSpec, Takes, written
+from raftviz.commands.traits import NOTHING, Access, Purpose, Traits
 
 WAIT_SECONDS = 30.0
 """The default timeout of ``wait CONDITION`` in simulated seconds, which ``within`` overrides."""
 _LIKE_DURATION = re.compile(r"[0-9.][0-9.,'\u2019_\s]*+[^\W\d]*+\s*+(#|$)")
+
+_WAITING = Traits(
+    purpose=Purpose.PACE,
+    access=Access.USER,
+    needs=(),
+    adds=NOTHING,
+    concerns_faults=False,
+    may_be_pending=False,
+)
 
 
 @written("wait {seconds:duration}")
@@ -20,6 +30,8 @@ class Wait:
     """``wait 2s``: pause the script for that much simulated time."""
 
     seconds: float
+
+    traits = _WAITING
 
 
 @written("wait until {moment:duration}")
@@ -30,6 +42,8 @@ class Until:
     """
 
     moment: float
+
+    traits = _WAITING
 
 
 @value
@@ -44,6 +58,8 @@ class Expect:
     within: float
     is_set_up: bool = field(default=False, compare=False)
     """Whether it was written as ``wait``. ``raftviz check`` blames no program if that fails."""
+
+    traits = _WAITING
 
     def __str__(self) -> str:
         limit = f" within {format_duration(self.within)}" if self.within else ""

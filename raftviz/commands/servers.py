@@ -2,49 +2,76 @@
 
 from __future__ import annotations
 
+from dataclasses import replace
 from functools import partial
 
 from raft.core.value import value
+from raftviz.commands import needs
 from raftviz.commands.syntax.reader import Reader, Servers, format_servers, read_duration
 from raftviz.commands.syntax.spec import CommandSpec, OnServers, Takes, on_servers, written
+from raftviz.commands.traits import NOTHING, Access, Purpose, Traits
 
 MAX_STALL = 5.0
 MAX_INDEX = 999_999_999
+
+_INTERVENTION = Traits(
+    purpose=Purpose.CHANGE,
+    access=Access.GUESTS,
+    needs=(),
+    adds=NOTHING,
+    concerns_faults=False,
+    may_be_pending=False,
+)
+_FAULT_OR_REPAIR = replace(_INTERVENTION, concerns_faults=True)
 
 
 @value
 class Kill(OnServers):
     """``kill 2`` · ``kill leader``: crash a server, as with SIGKILL."""
 
+    traits = _FAULT_OR_REPAIR
+
 
 @value
 class Restart(OnServers):
     """``restart 2`` · ``restart all``: restart a dead server from the data on its disk."""
+
+    traits = _FAULT_OR_REPAIR
 
 
 @value
 class Pause(OnServers):
     """``pause leader``: suspend a server, as with SIGSTOP."""
 
+    traits = _FAULT_OR_REPAIR
+
 
 @value
 class Resume(OnServers):
     """``resume 2``: continue a paused server, as with SIGCONT."""
+
+    traits = _FAULT_OR_REPAIR
 
 
 @value
 class Timeout(OnServers):
     """``timeout 3``: the server starts an election now."""
 
+    traits = replace(_INTERVENTION, needs=(needs.TIMERS,))
+
 
 @value
 class Stop(OnServers):
     """``stop leader``: shut a server down (SIGTERM). A leader first transfers its leadership."""
 
+    traits = replace(_FAULT_OR_REPAIR, may_be_pending=True)
+
 
 @value
 class Snapshot(OnServers):
     """``snapshot 2``: the server takes a snapshot of its applied state now (§7)."""
+
+    traits = replace(_INTERVENTION, needs=(needs.SNAPSHOTS,), may_be_pending=True)
 
 
 @written("preempt {servers:servers} {seconds:duration}")
@@ -53,6 +80,8 @@ class Preempt:
 
     servers: Servers
     seconds: float
+
+    traits = replace(_INTERVENTION, needs=(needs.THREADS,))
 
 
 def _preempt(reader: Reader) -> Preempt:
@@ -67,6 +96,8 @@ class Probe:
     servers: Servers
     next_index: int
     fast_backup: bool = False
+
+    traits = replace(_INTERVENTION, needs=(needs.NEXT_INDEX,))
 
     def __str__(self) -> str:
         text = f"probe {format_servers(self.servers)} at {self.next_index}"

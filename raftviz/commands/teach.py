@@ -5,6 +5,7 @@ from __future__ import annotations
 from raft.core.value import value
 from raftviz.commands.syntax.reader import Reader, quote
 from raftviz.commands.syntax.spec import CommandSpec
+from raftviz.commands.traits import NOTHING, Access, Purpose, Traits
 
 
 @value
@@ -22,6 +23,15 @@ class Teach:
     """The teacher's notes for the current step of the lesson."""
     is_waiting: bool = False
     """Whether the student waits for the step's goal, so that the automatic rate hurries."""
+
+    traits = Traits(
+        purpose=Purpose.MANAGE,
+        access=Access.USER,
+        needs=(),
+        adds=NOTHING,
+        concerns_faults=False,
+        may_be_pending=False,
+    )
 
     def __str__(self) -> str:
         texts = (self.lesson, self.step, self.notes)

@@ -4,8 +4,10 @@ from __future__ import annotations
 
 import enum
 import re
+from dataclasses import replace
 
 from raft.core.value import value
+from raftviz.commands import needs
 from raftviz.commands.syntax.reader import RATE, Reader, Servers, format_servers, read_rate
 from raftviz.commands.syntax.spec import (
     CommandSpec,
@@ -15,12 +17,22 @@ from raftviz.commands.syntax.spec import (
     on_servers,
     written,
 )
+from raftviz.commands.traits import NOTHING, Access, Purpose, Traits
 from raftviz.model.pace import StatedRate
 
 MAX_STEPS = 1000
 RUN_SECONDS = 30.0
 """The default timeout of ``run until`` in simulated seconds, which ``within`` overrides."""
 _DIGIT = re.compile("[0-9]")
+
+_PACING = Traits(
+    purpose=Purpose.PACE,
+    access=Access.USER,
+    needs=(needs.SIMULATED_TIME,),
+    adds=NOTHING,
+    concerns_faults=False,
+    may_be_pending=False,
+)
 
 
 @written("rate {rate:rate}")
@@ -32,10 +44,14 @@ class Rate:
 
     rate: StatedRate
 
+    traits = _PACING
+
 
 @written("freeze")
 class Freeze:
     """``freeze``: freeze time, so that no message arrives and no timer fires."""
+
+    traits = _PACING
 
 
 @value
@@ -47,6 +63,8 @@ class FreezeAt:
 
     violation: bool
 
+    traits = _PACING
+
     def __str__(self) -> str:
         return f"freeze at {'violation' if self.violation else 'nothing'}"
 
@@ -54,6 +72,8 @@ class FreezeAt:
 @written("thaw")
 class Thaw:
     """``thaw``: resume time at the rate that it had before it was frozen."""
+
+    traits = _PACING
 
 
 class Due(enum.Enum):
@@ -81,6 +101,8 @@ class StepCommand:
     due: Due = Due.ANY
     servers: Servers | None = None
 
+    traits = _PACING
+
     def __str__(self) -> str:
         which = ""
         if self.servers is not None:
@@ -95,12 +117,16 @@ class StepUntil:
 
     condition: str
 
+    traits = _PACING
+
 
 @written("advance {seconds:duration}")
 class Advance:
     """``advance 50ms``: while time is frozen, run everything that is due in the next 50 ms."""
 
     seconds: float
+
+    traits = _PACING
 
 
 @written("run until {condition} within {within:duration}")
@@ -113,10 +139,14 @@ class RunUntil:
     condition: str
     within: float
 
+    traits = _PACING
+
 
 @value
 class Fire(OnServers):
     """``fire 3``: fire a server's election or heartbeat timer now."""
+
+    traits = replace(_PACING, purpose=Purpose.CHANGE, needs=(needs.TIMERS,))
 
 
 TimeCommand = Rate | Freeze | FreezeAt | Thaw | StepCommand | StepUntil | Advance | RunUntil | Fire

@@ -12,7 +12,6 @@ from typing import NamedTuple
 from raft.core.messages import ServerId
 from raftviz.commands import language
 from raftviz.commands.begin import BeginCommand
-from raftviz.commands.members import added
 from raftviz.commands.scripts import ScriptCommand
 from raftviz.commands.syntax.reader import CommandError
 from raftviz.commands.targets import servers_named
@@ -197,7 +196,7 @@ def _possible_servers(step: Step, named: list[str]) -> set[ServerId] | None:
     for command in map(language.try_parse, (*step.scene, *step.solution, *named)):
         if isinstance(command, BeginCommand | OpenLogs):
             return None
-        if (server := added(command)) is not None:
+        if not isinstance(command, CommandError) and (server := command.traits.adds.server):
             servers.add(server)
     return servers
 

@@ -2,13 +2,9 @@
 
 from __future__ import annotations
 
-from raftviz.commands.clients import Get, QueryText
-from raftviz.commands.language import try_parse
-from raftviz.commands.messages import Shown
-from raftviz.commands.network import ShowLinks
-from raftviz.commands.scripts import ScriptCommand
-from raftviz.commands.status import ShowStatus
-from raftviz.commands.time import Fire, TimeCommand
+from raftviz.commands.language import Command, try_parse
+from raftviz.commands.syntax.reader import CommandError
+from raftviz.commands.traits import Purpose
 
 
 def is_undoable(text: str) -> bool:
@@ -16,8 +12,11 @@ def is_undoable(text: str) -> bool:
     return is_change(try_parse(text))
 
 
-def is_change(command: object) -> bool:
-    """Return whether a parsed command does more than read, wait or move time."""
-    if isinstance(command, Get | QueryText | ShowStatus | ShowLinks | Shown):
-        return False
-    return isinstance(command, Fire) or not isinstance(command, TimeCommand | ScriptCommand)
+def is_change(command: Command | CommandError) -> bool:
+    """Return whether a parsed command does more than read, wait or move time.
+
+    A text that does not parse counts, because an event holds only the start of a long command.
+    """
+    if isinstance(command, CommandError):
+        return True
+    return command.traits.purpose in (Purpose.CHANGE, Purpose.MANAGE)

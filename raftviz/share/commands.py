@@ -8,11 +8,8 @@ from collections.abc import Awaitable, Callable
 
 from raftviz.api.lab import Answer
 from raftviz.commands import language as cmd
-from raftviz.commands.clients import KeyCommand
-from raftviz.commands.messages import MessageCommand
-from raftviz.commands.network import NetworkCommand
-from raftviz.commands.servers import ServerCommand
 from raftviz.commands.syntax.reader import CommandError
+from raftviz.commands.traits import Access
 
 MAX_COMMAND = 200
 """The longest command, in bytes, that a guest (a browser watching the screen) may send."""
@@ -22,10 +19,6 @@ It applies to all of them together, so that the audience can follow each command
 MAX_IN_FLIGHT = 8
 NOT_HANDED_OVER = "the teacher has not handed the cluster over"
 _CONTROL = re.compile(r"[\x00-\x1f\x7f-\x9f\u2028\u2029]")
-
-ALLOWED = ServerCommand | NetworkCommand | MessageCommand | KeyCommand
-"""The command types that a guest (a browser watching the screen) may send. None of them touches the
-teacher's files, screen or lesson, reaches the code of ``--machine``, or keeps the computer busy."""
 
 
 class GuestCommands:
@@ -52,7 +45,7 @@ class GuestCommands:
             command = cmd.parse(text)
         except CommandError as error:
             return Answer(False, str(error))
-        if not isinstance(command, ALLOWED):
+        if command.traits.access is not Access.GUESTS:
             return Answer(
                 False, "that is for the teacher; try kill, restart, cut, heal, put or get"
             )

@@ -5,7 +5,7 @@ from __future__ import annotations
 import enum
 import re
 from collections.abc import Callable
-from typing import Any, Generic, TypeVar, dataclass_transform
+from typing import Any, Generic, NamedTuple, TypeVar, dataclass_transform
 
 from raft.core.value import value
 from raftviz.commands.syntax.reader import (
@@ -48,6 +48,16 @@ class Takes(enum.Enum):
     CONDITION = enum.auto()
     RULE = enum.auto()
     SETTINGS = enum.auto()
+    PATH = enum.auto()
+    """An argument may be a path, so guests never see the line. Only ``words`` are suggested."""
+
+
+class Form(NamedTuple):
+    """The help on one way to write a command."""
+
+    syntax: str
+    summary: str
+    example: str
 
 
 @value
@@ -71,6 +81,8 @@ class CommandSpec(Generic[Command]):
     """Further examples of how to write the command, besides the main one in ``example``."""
     words: tuple[str, ...] = ()
     """The words specific to this command that completion suggests as its arguments."""
+    plain: Form | None = None
+    """The form that the help shows instead if a lab refuses one of the examples."""
 
     @property
     def name(self) -> str:

@@ -5,6 +5,7 @@ from __future__ import annotations
 from raft.printable import printable
 from raftviz.commands import language as cmd
 from raftviz.commands.begin import BeginCommand
+from raftviz.commands.syntax.reader import CommandError
 from raftviz.commands.time import Due, StepCommand, TimeCommand
 from raftviz.exam.homework import MAX_COMMANDS, MAX_SECONDS, Solution
 from raftviz.lesson.lesson import Step
@@ -138,12 +139,12 @@ def count(solution: Solution) -> int:
     return sum(_cost(cmd.try_parse(text)) for _, text in solution.commands)
 
 
-def counts_towards_par(command: object) -> bool:
+def counts_towards_par(command: cmd.Command | CommandError) -> bool:
     """Return whether a result of ``try_parse`` is a move in a challenge."""
     return _cost(command) > 0
 
 
-def _cost(command: object) -> int:
+def _cost(command: cmd.Command | CommandError) -> int:
     """Return what a command counts towards par, the challenge's target number of commands.
 
     An action counts as one, and so does each step that chooses what happens next. Other time

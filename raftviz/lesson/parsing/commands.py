@@ -9,7 +9,6 @@ from types import MappingProxyType
 from raft.core.messages import ServerId
 from raftviz.commands import language
 from raftviz.commands.begin import BeginCommand
-from raftviz.commands.members import added
 from raftviz.commands.scripts import Expect, ScriptCommand, Until, Wait
 from raftviz.commands.syntax.reader import CommandError
 from raftviz.commands.targets import servers_named
@@ -106,7 +105,7 @@ def read_commands(
         if unknown := {*servers_named(command)} - {CLIENT, *known}:
             right = f"this step has {listed(sorted(known))}"
             raise table.error(key, f"`{text}` names server {min(unknown)}", right, near=text)
-        if (server := added(command)) is not None:
+        if (server := command.traits.adds.server) is not None:
             known.add(server)
         if isinstance(command, Expect):
             check_condition(table, key, command.condition, max(known), near=text)

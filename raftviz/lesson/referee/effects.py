@@ -15,26 +15,24 @@ from typing import Any
 from raft.core.events import Role
 from raft.core.messages import ServerId
 from raftviz.commands import language as cmd
-from raftviz.commands.begin import Begin, BeginCommand
+from raftviz.commands.begin import Begin
 from raftviz.commands.clients import Cas, Delete, Get, Put
 from raftviz.commands.hosts import Power
 from raftviz.commands.members import Members
-from raftviz.commands.messages import Numbered, OnMessages, Release, Shown
-from raftviz.commands.network import Bridge, Cut, Heal, Isolate, Partition, Ring, ShowLinks
+from raftviz.commands.messages import Numbered, OnMessages, Release
+from raftviz.commands.network import Bridge, Cut, Heal, Isolate, Partition, Ring
 from raftviz.commands.servers import Kill, Pause, Restart, Resume, Stop, Timeout
-from raftviz.commands.status import ShowStatus
-from raftviz.commands.syntax.reader import Selector
+from raftviz.commands.syntax.reader import CommandError, Selector
 from raftviz.commands.syntax.spec import Links, OnServers
 from raftviz.commands.targets import CommandRefused, resolve
-from raftviz.commands.teach import Teach
-from raftviz.commands.time import Fire, TimeCommand
+from raftviz.commands.time import Fire
+from raftviz.commands.traits import Purpose
 from raftviz.model.link_rules import LinkId
 from raftviz.model.server_view import ServerView
 from raftviz.model.view import ClusterView, LinkView
 
 Effect = cmd.Command
 
-_PASSIVE = TimeCommand | BeginCommand | Teach | ShowLinks | ShowStatus | Shown
 _APPLIES: dict[type, Callable[[ServerView], bool]] = {
     Restart: lambda server: not server.process.alive,
     Resume: lambda server: server.process.paused,
@@ -47,12 +45,11 @@ _APPLIES: dict[type, Callable[[ServerView], bool]] = {
 """For each command, the servers on which it acts when a role such as ``all`` selects them."""
 
 
-def as_action(command: object) -> cmd.Command | None:
-    """Return the result of ``try_parse`` if it is a command that changes the cluster."""
-    if isinstance(command, Fire | Begin):
-        return command
-    is_passive = isinstance(command, _PASSIVE)
-    return command if isinstance(command, cmd.LabCommand) and not is_passive else None
+def as_action(command: cmd.Command | CommandError) -> cmd.Command | None:
+    """Return the result of ``try_parse`` if it changes the cluster or sends it a request."""
+    if isinstance(command, CommandError):
+        return None
+    return command if command.traits.purpose in (Purpose.CHANGE, Purpose.READ) else None
 
 
 def parse_action(text: str) -> cmd.Command | None:

@@ -6,23 +6,9 @@ import asyncio
 from collections.abc import Awaitable, Callable
 
 from raftviz.api.lab import Answer, Lab
-from raftviz.commands.begin import Begin, Fork
-from raftviz.commands.chaos import ChaosCommand
-from raftviz.commands.hosts import HostCommand
 from raftviz.commands.language import CommandText
-from raftviz.commands.messages import Duplication, Hold, HoldSent, Release
-from raftviz.commands.network import NetworkCommand
-from raftviz.commands.rules import RuleCommand
-from raftviz.commands.servers import Kill, Pause, Restart, Resume, Stop
+from raftviz.commands.syntax.reader import CommandError
 from raftviz.tui.state.time_travel import TimeTravel
-
-_CHANGE_OF_FAULTS = (
-    (Begin | Fork)
-    | (Kill | Stop | Pause | Restart | Resume)
-    | (Duplication | Hold | HoldSent | Release)
-    | (ChaosCommand | HostCommand | NetworkCommand | RuleCommand)
-)
-"""The commands that change the active faults, and that the lab answers while time is frozen."""
 
 
 class CommandOrder:
@@ -46,7 +32,7 @@ class CommandOrder:
 
     async def send(self, line: CommandText) -> Answer:
         """Send a command whose turn has come."""
-        if not isinstance(line.parsed, _CHANGE_OF_FAULTS):
+        if isinstance(line.parsed, CommandError) or not line.parsed.traits.concerns_faults:
             return await self._perform(line)
         lab = self._travel.lab
         answered = asyncio.Event()

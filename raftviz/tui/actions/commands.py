@@ -22,6 +22,7 @@ from raftviz.commands.servers import Kill
 from raftviz.commands.status import ShowStatus
 from raftviz.commands.syntax.reader import CommandError
 from raftviz.commands.targets import select, servers_named
+from raftviz.commands.traits import Access
 from raftviz.commands.typed_conditions import impossible_comparison
 from raftviz.model.conditions.error import ConditionError
 from raftviz.model.text.logs import STATUS_PARTS
@@ -40,8 +41,6 @@ WATCHED_PAST = "this is the past: Esc returns to the present"
 PAST_WITHOUT_KEYS = "this is the past: return to the present first"
 KEPT_COMMANDS = 8
 """The number of recent commands that ``take_back_since`` can reach."""
-_TYPED_ONLY = cmd.Share | cmd.ShareCommands | cmd.Save | ScreenCommand
-"""The commands that open a port or write a file, which no lesson, link or guest may run."""
 REVISITED = "an earlier picture: go on, or reset the step"
 
 
@@ -162,7 +161,7 @@ class CommandRunner:
                 self._lessons.open_by_name(name, text)
             case cmd.OpenLogs():
                 self._lessons.open_logs(command, text)
-            case _ if isinstance(command, _TYPED_ONLY):
+            case _ if command.traits.access is Access.TYPED:
                 self._answers.refuse(text, "this command must be typed on the : line")
             case cmd.Compare():
                 self._app.run_worker(self._compare(text), group="save", exclusive=True)

@@ -6,14 +6,10 @@ from functools import lru_cache
 from typing import NamedTuple
 
 from raft.printable import printable
-from raftviz.commands.clients import Cas, Delete, ProposeText, Put
+from raftviz.commands.clients import Put
 from raftviz.commands.language import try_parse
-from raftviz.commands.members import Add, Change, Members, Replace
-from raftviz.commands.network import Isolate, Partition
+from raftviz.commands.syntax.reader import CommandError
 from raftviz.model.text.snapshots import serial_text
-
-_ENTRIES_OF_CHANGE = 2
-"""A change of the voters appends the joint configuration, and then the new one (§6)."""
 
 
 class Forecast(NamedTuple):
@@ -31,28 +27,16 @@ class Forecast(NamedTuple):
 @lru_cache(maxsize=16)
 def forecast_of(commands: tuple[str, ...]) -> Forecast:
     """Return what these commands add, without running them."""
-    entries = 0
-    writes = []
-    servers = set()
-    sides = 1
-    for text in commands:
-        match try_parse(text):
-            case Put(key=key, value=value, once=once):
-                entries += 1
-                serial = f"{serial_text(1)} " if once else ""
-                writes.append(f"{serial}{printable(key)}={printable(value)}")
-            case Cas() | Delete() | ProposeText():
-                entries += 1
-            case Add(server=server, learner=stays_learner):
-                entries += 1 if stays_learner else 1 + _ENTRIES_OF_CHANGE
-                servers.add(server)
-            case Replace(new=server):
-                entries += 1 + 2 * _ENTRIES_OF_CHANGE  # an addition, and then a removal
-                servers.add(server)
-            case Change() | Members():
-                entries += _ENTRIES_OF_CHANGE
-            case Partition(groups=groups):
-                sides = max(sides, len(groups), 2)
-            case Isolate():
-                sides = max(sides, 2)
-    return Forecast(entries, tuple(writes), frozenset(servers), sides)
+    parsed = [each for each in map(try_parse, commands) if not isinstance(each, CommandError)]
+    growths = [command.traits.adds for command in parsed]
+    return Forecast(
+        entries=sum(growth.entries for growth in growths),
+        writes=tuple(_entry_text(command) for command in parsed if isinstance(command, Put)),
+        servers=frozenset(growth.server for growth in growths if growth.server is not None),
+        sides=max((growth.sides for growth in growths), default=1),
+    )
+
+
+def _entry_text(put: Put) -> str:
+    serial = f"{serial_text(1)} " if put.once else ""
+    return f"{serial}{printable(put.key)}={printable(put.value)}"

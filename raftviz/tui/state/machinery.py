@@ -5,8 +5,8 @@ from __future__ import annotations
 from functools import lru_cache
 
 from raftviz.commands.language import try_parse
-from raftviz.commands.scripts import ScriptCommand
-from raftviz.commands.time import Fire, TimeCommand
+from raftviz.commands.syntax.reader import CommandError
+from raftviz.commands.traits import Purpose
 from raftviz.model.events import ClockChanged, CommandBegun, CommandGiven, StepTaught
 from raftviz.tui.state.feed import MAX_LINES, FeedLine
 
@@ -29,4 +29,4 @@ def is_machinery(line: FeedLine, set_up_end: int) -> bool:
 def _only_paces(text: str) -> bool:
     """Return whether a command waits, checks or moves time, and does nothing to a server."""
     command = try_parse(text)
-    return isinstance(command, ScriptCommand | TimeCommand) and not isinstance(command, Fire)
+    return not isinstance(command, CommandError) and command.traits.purpose is Purpose.PACE

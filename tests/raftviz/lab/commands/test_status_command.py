@@ -5,10 +5,10 @@ from click.testing import CliRunner
 
 from raftviz.cli.main import main
 from raftviz.commands.language import parse
+from raftviz.commands.traits import Access
 from raftviz.lesson.referee.effects import parse_action
 from raftviz.model.screen_parts import ScreenPart
 from raftviz.recording.changes import is_undoable
-from raftviz.share.commands import ALLOWED
 from tests.raftviz.tui.harness import explorer
 from tests.raftviz.tui.presenting import present
 from tests.support.fake_lab import FakeLab, cluster
@@ -34,7 +34,7 @@ def test_undo_skips_a_listing(listing):
 
 
 def test_guests_cannot_ask_for_the_status():
-    assert not isinstance(parse("status"), ALLOWED)
+    assert parse("status").traits.access is not Access.GUESTS
 
 
 @pytest.mark.thorough
