@@ -4,15 +4,22 @@ from __future__ import annotations
 
 from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import dataclass, field, replace
+from typing import assert_never
 
 from raft.core.messages import RequestVote, RequestVoteReply, ServerId
 from raft.printable import printable
 from raft.wire.frames import Consistency, PeerMessage
 from raftviz.commands import clients, hosts, members, messages, network, rules, servers, time
-from raftviz.commands.begin import Begin
+from raftviz.commands.begin import Begin, BeginCommand
+from raftviz.commands.chaos import ChaosCommand
 from raftviz.commands.language import Command, try_parse, verb
+from raftviz.commands.load import LoadCommand
+from raftviz.commands.scripts import ScriptCommand
+from raftviz.commands.status import ShowStatus
 from raftviz.commands.syntax.reader import CommandError, Selector, Servers, format_kind
 from raftviz.commands.syntax.spec import Links
+from raftviz.commands.teach import Teach
+from raftviz.commands.viewer import ViewerCommand
 from raftviz.lesson.challenge.rules import counts_towards_par
 from raftviz.model import events as ev
 from raftviz.model.text.lists import series
@@ -35,12 +42,6 @@ _ROLES = {
     Selector.LEADER: "the leader",
     Selector.FOLLOWERS: "the followers",
     Selector.CANDIDATE: "the candidate",
-}
-_DISK_FAULTS = {
-    hosts.DiskFault.FULL: "fills up",
-    hosts.DiskFault.TEAR: "tears a write",
-    hosts.DiskFault.NONE: "is repaired",
-    hosts.DiskFault.WIPE: "is wiped",
 }
 _ONE_SERVER = Selector.LEADER, Selector.CANDIDATE
 
@@ -174,33 +175,41 @@ def _with_elections(actions: Iterable[_Action]) -> list[_Action]:
 
 
 def _clause(action: _Action) -> str:
-    """Say what an action does. The lab's answer says that for the commands without a case."""
-    match action.command:
-        case time.StepUntil() if len(action.delivered) > MAX_NAMED_MESSAGES and action.takes_time:
-            return ""  # it only waits
-        case time.StepCommand() | time.StepUntil() | messages.Deliver():
-            return _arrivals(action.delivered)
-        case servers.Timeout(servers=who) if action.is_election:
-            return _doing(who, "holds an election", "hold elections")
-        case messages.Drop():
-            return f"the network drops {_messages(action.dropped)}" if action.dropped else ""
-        case messages.Duplicate():
-            return f"the network duplicates {_messages(action.duplicated)}"
-        case messages.Release():
-            return "the delayed messages are let through"
-        case messages.Hold():
-            return "the network delays messages in flight"
-        case Begin(election_timeout=(shortest, longest)):
-            timeouts = f"{_duration(shortest)} to {_duration(longest)}"
-            return f"a new cluster starts, with election timeouts of {timeouts}"
-        case command if isinstance(command, clients.ClientCommand) and action.operation:
-            return _request(action.operation)
-        case command:
-            kinds = _of_servers, _of_disks, _of_members, _of_network, _of_links
-            return next(filter(None, (word(command) for word in kinds)), printable(action.answer))
+    """Say what an action does; nothing if it is not worth a mention.
+
+    Each function below covers a whole family of commands, so mypy reports one without a clause.
+    """
+    command = action.command
+    if isinstance(command, servers.ServerCommand):
+        return _of_servers(command, action)
+    if isinstance(command, hosts.HostCommand):
+        return _of_hosts(command)
+    if isinstance(command, rules.RuleCommand):
+        return _of_rules(command)
+    if isinstance(command, members.MemberCommand):
+        return _of_members(command)
+    if isinstance(command, network.NetworkCommand):
+        return _of_network(command, action)
+    if isinstance(command, messages.MessageCommand):
+        return _of_messages(command, action)
+    if isinstance(command, clients.ClientCommand):
+        return _request(action.operation) if action.operation else _as_answered(action)
+    if isinstance(command, LoadCommand | ChaosCommand):
+        return _as_answered(action)
+    if isinstance(command, time.TimeCommand):
+        return _of_time(command, action)
+    if isinstance(command, BeginCommand):
+        return _of_new_cluster(command, action)
+    if isinstance(command, ShowStatus | Teach | ScriptCommand | ViewerCommand):
+        return ""
+    assert_never(command)
 
 
-def _of_servers(command: Command) -> str:
+def _as_answered(action: _Action) -> str:
+    return printable(action.answer)
+
+
+def _of_servers(command: servers.ServerCommand, action: _Action) -> str:
     match command:
         case servers.Kill(servers=who):
             return _doing(who, "crashes", "crash")
@@ -210,42 +219,61 @@ def _of_servers(command: Command) -> str:
             return _doing(who, "is paused", "are paused")
         case servers.Resume(servers=who):
             return _doing(who, "continues", "continue")
+        case servers.Timeout(servers=who) if action.is_election:
+            return _doing(who, "holds an election", "hold elections")
         case servers.Timeout(servers=who):
             return _doing(who, "times out", "time out")
         case servers.Stop(servers=who):
             return _doing(who, "is asked to shut down", "are asked to shut down")
-        case hosts.Power(servers=who):
-            return _doing(who, "loses power", "lose power")
-        case hosts.Clock(servers=who, factor=factor):
-            return f"the clock of {_names(who)} runs at {factor:g} times its normal speed"
         case servers.Snapshot(servers=who):
             return _doing(who, "takes a snapshot", "take snapshots")
         case servers.Preempt(servers=who, seconds=seconds):
             return f"{_doing(who, 'is paused', 'are paused')} for {_duration(seconds)}"
+        case servers.Probe():
+            return _as_answered(action)
+    assert_never(command)
+
+
+def _of_hosts(command: hosts.HostCommand) -> str:
+    match command:
+        case hosts.Power(servers=who):
+            return _doing(who, "loses power", "lose power")
+        case hosts.Clock(servers=who, factor=factor):
+            return f"the clock of {_names(who)} runs at {factor:g} times its normal speed"
+        case hosts.Disk(servers=who, fault=fault):
+            return f"the disk of {_names(who)} {_of_disk_fault(fault)}"
+    assert_never(command)
+
+
+def _of_disk_fault(fault: hosts.DiskFault | hosts.Slow | hosts.Flip) -> str:
+    match fault:
+        case hosts.Slow(delay=delay):
+            return f"starts to take {_duration(delay)} for an fsync"
+        case hosts.Flip():
+            return "corrupts a file"
+        case hosts.DiskFault.FULL:
+            return "fills up"
+        case hosts.DiskFault.FAIL_SYNC:
+            return "fails its next fsync"
+        case hosts.DiskFault.TEAR:
+            return "tears a write"
+        case hosts.DiskFault.NONE:
+            return "is repaired"
+        case hosts.DiskFault.WIPE:
+            return "is wiped"
+    assert_never(fault)
+
+
+def _of_rules(command: rules.RuleCommand) -> str:
+    match command:
         case rules.Break(servers=who, rule=rule):
             return f"{_doing(who, 'gets', 'get')} the bug `{rule}`"
-        case time.Fire(servers=who):
-            return f"the timer of {_names(who)} fires"
         case rules.Mend(servers=who):
             return _doing(who, "gets the corrected code", "get the corrected code")
-        case _:
-            return ""
+    assert_never(command)
 
 
-def _of_disks(command: Command) -> str:
-    if not isinstance(command, hosts.Disk):
-        return ""
-    disk = f"the disk of {_names(command.servers)}"
-    match command.fault:
-        case hosts.Slow(delay=delay):
-            return f"{disk} starts to take {_duration(delay)} for an fsync"
-        case hosts.Flip():
-            return f"{disk} corrupts a file"
-        case fault:
-            return f"{disk} {_DISK_FAULTS[fault]}"
-
-
-def _of_members(command: Command) -> str:
+def _of_members(command: members.MemberCommand) -> str:
     match command:
         case members.Add(server=server, learner=is_learner):
             return f"{end_text(server)} is added{' as a learner' if is_learner else ''}"
@@ -258,56 +286,106 @@ def _of_members(command: Command) -> str:
             return f"the leader is asked to make {_names(voters)} the voters"
         case members.Transfer(server=who):
             return f"the leader is asked to hand over to {_names(who)}"
-        case _:
-            return ""
+    assert_never(command)
 
 
-def _of_network(command: Command) -> str:
+def _of_network(command: network.NetworkCommand, action: _Action) -> str:
     match command:
-        case network.Heal(links=links) if links.everywhere:
-            return "the network heals"
         case network.Heal(links=links):
-            return f"the links {_links(links)} heal"
+            return "the network heals" if links.everywhere else f"the links {_links(links)} heal"
         case network.Cut(links=links) if not links.kind:
             return f"the links {_links(links)} are cut"
+        case network.Cut(links=links):
+            return f"the network starts to drop {_traffic(links)}"
+        case network.Stall(links=links):
+            return _holding_back(links)
+        case network.Reset(links=links):
+            return f"the connections {_links(links)} break"
         case network.Isolate(servers=who):
             return _doing(who, "is cut off", "are cut off")
-        case network.Delay(links=links, seconds=seconds, jitter=0.0) if not links.kind:
-            where = "" if links.everywhere else f" {_links(links)}"
-            return f"the message delay{where} becomes {_duration(seconds)}"
-        case network.Partition(groups=(side, other_side)):
-            return f"a partition separates {_names(side)} from {_names(other_side)}"
-        case network.Partition(groups=(_, _, *_) as groups):
-            return f"the network splits into {series(f'({_names(group)})' for group in groups)}"
+        case network.Partition(groups=groups):
+            return _of_partition(groups) if len(groups) > 1 else _as_answered(action)
         case network.Ring():
             return "the network becomes a ring"
         case network.Bridge(servers=who, side=side, other_side=other_side):
             return f"{_names(side)} can reach {_names(other_side)} only through {_names(who)}"
-        case _:
-            return ""
-
-
-def _of_links(command: Command) -> str:
-    match command:
-        case network.Cut(links=links):
-            return f"the network starts to drop {_traffic(links)}"
-        case network.Stall(links=links) | messages.HoldSent(links=links):
-            return f"the network starts to hold back {_traffic(links)}"
-        case network.Reset(links=links):
-            return f"the connections {_links(links)} break"
-        case network.Delay(links=links, seconds=seconds):
-            return f"{_traffic(links)} start to take about {_duration(seconds)}"
+        case network.Delay():
+            return _of_delay(command)
         case network.Loss(links=links, share=share):
             return f"the network starts to drop {share:.0%} of {_traffic(links)}"
         case network.Reorder(links=links, share=share):
             return f"the network starts to reorder {share:.0%} of {_traffic(links)}"
-        case messages.Duplication(links=links, share=share):
-            return f"the network starts to duplicate {share:.0%} of {_traffic(links)}"
         case network.Bandwidth(links=links, bytes=limit):
             rate = f"{limit:,.0f} bytes per second" if limit else "unlimited"
             return f"the bandwidth {_links(links)} becomes {rate}"
-        case _:
+        case network.ShowLinks():
             return ""
+    assert_never(command)
+
+
+def _of_partition(groups: Sequence[Servers]) -> str:
+    match groups:
+        case side, other_side:
+            return f"a partition separates {_names(side)} from {_names(other_side)}"
+        case _:
+            return f"the network splits into {series(f'({_names(group)})' for group in groups)}"
+
+
+def _of_delay(delay: network.Delay) -> str:
+    links, duration = delay.links, _duration(delay.seconds)
+    if links.kind or delay.jitter:
+        return f"{_traffic(links)} start to take about {duration}"
+    where = "" if links.everywhere else f" {_links(links)}"
+    return f"the message delay{where} becomes {duration}"
+
+
+def _of_messages(command: messages.MessageCommand, action: _Action) -> str:
+    match command:
+        case messages.Deliver():
+            return _arrivals(action.delivered)
+        case messages.Drop():
+            return f"the network drops {_messages(action.dropped)}" if action.dropped else ""
+        case messages.Duplicate():
+            return f"the network duplicates {_messages(action.duplicated)}"
+        case messages.Duplication(links=links, share=share):
+            return f"the network starts to duplicate {share:.0%} of {_traffic(links)}"
+        case messages.Hold():
+            return "the network delays messages in flight"
+        case messages.HoldSent(links=links):
+            return _holding_back(links)
+        case messages.Release():
+            return "the delayed messages are let through"
+        case messages.ShowMessages() | messages.ShowBytes():
+            return ""
+    assert_never(command)
+
+
+def _holding_back(links: Links) -> str:
+    return f"the network starts to hold back {_traffic(links)}"
+
+
+def _of_time(command: time.TimeCommand, action: _Action) -> str:
+    match command:
+        case time.Fire(servers=who):
+            return f"the timer of {_names(who)} fires"
+        case time.StepUntil() if len(action.delivered) > MAX_NAMED_MESSAGES and action.takes_time:
+            return ""  # it only waits
+        case time.StepCommand() | time.StepUntil():
+            return _arrivals(action.delivered)
+        case time.Rate() | time.Freeze() | time.FreezeAt() | time.Thaw():
+            return ""
+        case time.Advance() | time.RunUntil():
+            return ""  # the sentence states the time between its clauses
+    assert_never(command)
+
+
+def _of_new_cluster(command: BeginCommand, action: _Action) -> str:
+    match command:
+        case Begin(election_timeout=(shortest, longest)):
+            timeouts = f"{_duration(shortest)} to {_duration(longest)}"
+            return f"a new cluster starts, with election timeouts of {timeouts}"
+        case _:
+            return _as_answered(action)
 
 
 def _request(operation: ev.OperationInvoked) -> str:
