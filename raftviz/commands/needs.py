@@ -9,7 +9,7 @@ from raftviz.model.capabilities import Capabilities
 
 
 @value
-class Need:
+class Requirement:
     """A condition on the ``Capabilities`` of a lab's servers."""
 
     is_met: Callable[[Capabilities], bool]
@@ -19,83 +19,83 @@ class Need:
 
 # --- Time --------------------------------------------------------------------------------------
 
-SIMULATED_TIME = Need(
+SIMULATED_TIME = Requirement(
     lambda supports: supports.time_control,
     "a server is not in lockstep, so the whole lab runs in real time",
 )
-TIMERS = Need(
+TIMERS = Requirement(
     lambda supports: supports.timer_control,
     "{server} is not in lockstep: it uses its own clock",
 )
 
 # --- Faults ------------------------------------------------------------------------------------
 
-POWER_CUTS = Need(
+POWER_CUTS = Requirement(
     lambda supports: supports.disk_faults,
     "{server} writes its own files, so the lab cannot undo unsynced writes; use kill",
 )
-DISK_FAULTS = Need(
+DISK_FAULTS = Requirement(
     lambda supports: supports.disk_faults,
     "{server} writes its own files, so the only disk fault is wipe",
 )
-DISK_CHAOS = Need(
+DISK_CHAOS = Requirement(
     lambda supports: supports.disk_faults,
     "{server} writes its own files, so chaos has neither power nor disk faults",
 )
-BREAKABLE_RULES = Need(
+BREAKABLE_RULES = Requirement(
     lambda supports: supports.broken_rules,
     "{server} has no rules that the lab can break; edit the program instead",
 )
-THREADS = Need(
+THREADS = Requirement(
     lambda supports: supports.stalls,
     "{server} has no threads to stall",
 )
 
 # --- Raft --------------------------------------------------------------------------------------
 
-MEMBERSHIP = Need(
+MEMBERSHIP = Requirement(
     lambda supports: supports.membership,
     "{server} takes no requests to change the members or the leader",
 )
-SNAPSHOTS = Need(
+SNAPSHOTS = Requirement(
     lambda supports: supports.snapshots,
     "{server} takes no requests for a snapshot",
 )
-NEXT_INDEX = Need(
+NEXT_INDEX = Requirement(
     lambda supports: supports.known_rules,
     "{server} does not let the lab set nextIndex",
 )
 
 # --- Clients -----------------------------------------------------------------------------------
 
-KEYS = Need(
+KEYS = Requirement(
     lambda supports: supports.key_value,
     "{server} has your state machine instead of keys; use propose TEXT or query TEXT",
 )
-OWN_MACHINE = Need(
+OWN_MACHINE = Requirement(
     lambda supports: not supports.key_value,
     "{server} has a key-value store; use put or get, or start raftviz with --machine",
 )
-DELETES = Need(
+DELETES = Requirement(
     lambda supports: supports.deletes,
     "{server} serves only reads and writes, no deletes",
 )
-SESSIONS = Need(
+SESSIONS = Requirement(
     lambda supports: supports.sessions,
     "{server} has no client sessions",
 )
-WEAK_READS = Need(
+WEAK_READS = Requirement(
     lambda supports: supports.weak_reads,
     "{server} serves only linearizable reads",
 )
 
 # --- Lessons -----------------------------------------------------------------------------------
 
-LESSON_STORE = Need(
+LESSON_STORE = Requirement(
     lambda supports: supports.key_value,
     "{server} lacks the key-value store that lessons and walkthroughs write to",
 )
-LESSON_MESSAGES = Need(
+LESSON_MESSAGES = Requirement(
     lambda supports: supports.raft_messages,
     "{server} sends messages that no lesson or walkthrough knows",
 )

@@ -10,7 +10,7 @@ import enum
 
 from raft.core.messages import ServerId
 from raft.core.value import value
-from raftviz.commands.needs import Need
+from raftviz.commands.needs import Requirement
 
 
 class Purpose(enum.Enum):
@@ -61,7 +61,7 @@ class Traits:
 
     purpose: Purpose
     access: Access
-    needs: tuple[Need, ...]
+    needs: tuple[Requirement, ...]
     """What the servers must support. A lab refuses the command for the first need that is unmet."""
     adds: Growth
     """A lesson's picture reserves room for this."""
