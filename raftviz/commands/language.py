@@ -165,6 +165,18 @@ def waits_for_time(text: str) -> bool:
     return spec is _BY_NAME["wait"] and isinstance(try_parse(text), scripts.Wait | scripts.Until)
 
 
+def may_be_pending(text: str) -> bool:
+    """Return that trait of the verb that begins a text. The rest of the text is not parsed."""
+    spec, _ = _spec_and_reader(text)
+    return spec is not None and _example_of(spec.name).traits.may_be_pending
+
+
+@cache
+def _example_of(name: str) -> Command:
+    spec = _BY_NAME[name]
+    return spec.read(Reader(spec.example, len(name)))
+
+
 def is_blank(text: str) -> bool:
     """Return whether the line is empty or only a comment."""
     return normalize(text).lstrip()[:1] in ("", "#")

@@ -9,27 +9,21 @@ from __future__ import annotations
 
 from typing import TypeGuard
 
-from raftviz.commands.language import try_parse
-from raftviz.commands.syntax.reader import CommandError
+from raftviz.commands.language import may_be_pending
 from raftviz.model.events import CommandGiven, Payload
 from raftviz.model.text.answers import PENDING
 
 
 def begins_pending_change(what: Payload) -> bool:
     """Return whether an event answers a change that has yet to end."""
-    return isinstance(what, CommandGiven) and what.answer == PENDING and _takes_time(what)
+    return isinstance(what, CommandGiven) and what.answer == PENDING and may_be_pending(what.text)
 
 
 def ends_pending_change(what: Payload) -> TypeGuard[CommandGiven]:
     """Return whether an event reports the outcome of a change that was pending."""
-    return isinstance(what, CommandGiven) and not what.number and _takes_time(what)
+    return isinstance(what, CommandGiven) and not what.number and may_be_pending(what.text)
 
 
 def is_from_chaos(given: CommandGiven) -> bool:
     """Return whether chaos gave a command, rather than the user or a script."""
-    return not given.number and not _takes_time(given)
-
-
-def _takes_time(given: CommandGiven) -> bool:
-    command = try_parse(given.text)
-    return not isinstance(command, CommandError) and command.traits.may_be_pending
+    return not given.number and not may_be_pending(given.text)

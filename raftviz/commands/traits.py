@@ -69,4 +69,4 @@ class Traits:
     """Whether the lab sets, removes or lists faults for it. ``faults off`` waits for its answer."""
     may_be_pending: bool
     """Whether frozen time can postpone its outcome to a second ``CommandGiven``. That never holds
-    for a client's request, which has events of its own."""
+    for a client's request, which has events of its own. All forms of a verb agree in this."""

@@ -5,7 +5,7 @@ from typing import get_args
 import pytest
 
 from raftviz.commands.availability import refusal
-from raftviz.commands.language import TABLE, Command, parse, try_parse, verb
+from raftviz.commands.language import TABLE, Command, may_be_pending, parse, try_parse, verb
 from raftviz.commands.paths import may_name_file
 from raftviz.commands.traits import Access, Purpose, Traits
 from raftviz.lesson.challenge.rules import RESERVED
@@ -112,6 +112,11 @@ def test_only_changes_of_members_stops_and_snapshots_may_be_pending():
     assert verbs_that(lambda traits: traits.may_be_pending) == words(
         "stop snapshot add promote demote remove replace members transfer"
     )
+
+
+def test_the_verb_alone_decides_whether_a_command_may_be_pending():
+    for command in EXAMPLES:
+        assert may_be_pending(verb(command)) == command.traits.may_be_pending, command
 
 
 def test_faults_off_waits_for_every_command_that_sets_or_removes_a_fault():
