@@ -22,6 +22,7 @@ from raftviz.lesson.library import TOUR
 from raftviz.tui.output.mirror import Mirror
 from raftviz.tui.recorder.film_colours import RECORDED
 from raftviz.tui.recorder.frames import FrameRecorder, frame_recorder
+from raftviz.tui.state.preferences.appearance import textual_theme
 from raftviz.tui.teaching.guides.tour import HEAD_START
 from raftviz.tui.teaching.sheet import Kind, LessonSheet
 from raftviz.tui.teaching.sheet_json import encode_sheet
@@ -135,7 +136,7 @@ class _Camera:
         recorder.follow(page.main, lambda: page.explorer)
         assert page.explorer is not None
         self._explorer = explorer = page.explorer
-        explorer.register_theme(RECORDED)
+        explorer.register_theme(textual_theme(RECORDED))
         recorder.wait_until(lambda: explorer.is_running)
         recorder.call(lambda: setattr(explorer, "theme", RECORDED.name))
         recorder.wait_until(lambda: explorer.is_ready)

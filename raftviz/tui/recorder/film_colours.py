@@ -8,7 +8,8 @@ from __future__ import annotations
 
 from dataclasses import astuple, replace
 
-from raftviz.tui.draw.theme import DARK, TERM_COLOURS, THEMES, Palette
+from raftviz.tui.draw.palette import Palette
+from raftviz.tui.draw.theme import DARK, TERM_COLOURS, THEMES
 from raftviz.tui.scene.cards.parts import FADE_STEPS, fading_colour
 from raftviz.tui.state.preferences.appearance import THEME_PREFIX
 

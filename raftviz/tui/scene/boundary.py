@@ -7,7 +7,7 @@ from collections.abc import Sequence
 from textual.geometry import Region
 
 from raftviz.tui.draw.canvas import Canvas, fit_or_clip
-from raftviz.tui.draw.theme import Palette
+from raftviz.tui.draw.palette import Palette
 from raftviz.tui.scene.sides import Side
 
 DASH = "━━━ "

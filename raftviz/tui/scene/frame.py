@@ -13,7 +13,7 @@ from raftviz.model.screen_parts import ScreenPart
 from raftviz.model.view import ClusterView
 from raftviz.script.example import NO_EXAMPLE, Example
 from raftviz.script.subject import NO_SUBJECT, Subject
-from raftviz.tui.draw.theme import Palette
+from raftviz.tui.draw.palette import Palette
 from raftviz.tui.scene.clients import Wire
 from raftviz.tui.scene.seats import Seating
 from raftviz.tui.state.messages import SLOW, Look, MessageLooks, in_plain_words

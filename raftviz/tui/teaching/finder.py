@@ -28,7 +28,7 @@ from raftviz.text_search.results import (
     ResultPlace,
     SearchResult,
 )
-from raftviz.tui.draw.theme import Palette
+from raftviz.tui.draw.palette import Palette
 from raftviz.tui.screens.glossary import GlossaryScreen
 from raftviz.tui.screens.text import TextScreen
 from raftviz.tui.state.screen import ScreenState

@@ -11,7 +11,8 @@ import pytest
 
 from raftviz import lesson
 from raftviz.lesson.curriculum.core_path import COMPOSED
-from raftviz.tui.draw.theme import THEMES, Palette
+from raftviz.tui.draw.palette import Palette
+from raftviz.tui.draw.theme import THEMES
 from raftviz.tui.recorder.film_colours import RECORDED, colours_of, translations
 from raftviz.tui.state.preferences.appearance import THEME_PREFIX
 from raftviz.tui.teaching.guides.tour import HEAD_START

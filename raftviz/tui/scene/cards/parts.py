@@ -23,7 +23,7 @@ from raftviz.tui.draw.canvas import (
     fit_or_overflow,
     width_of,
 )
-from raftviz.tui.draw.theme import Palette, TermColours, mix
+from raftviz.tui.draw.palette import Palette, TermColours, mix
 from raftviz.tui.scene.cards.face import Body, CardStatus, Face
 
 INSET = 2

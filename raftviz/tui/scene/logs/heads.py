@@ -13,7 +13,7 @@ from raftviz.tui.draw.canvas import (
     fit_or_clip,
     width_of,
 )
-from raftviz.tui.draw.theme import Palette
+from raftviz.tui.draw.palette import Palette
 from raftviz.tui.scene.cards import parts
 from raftviz.tui.scene.cards.face import Body, Face, face_of, in_example, without
 from raftviz.tui.scene.cards.parts import PAUSE_MARK

@@ -4,13 +4,15 @@ from __future__ import annotations
 
 import os
 from collections.abc import Callable
+from dataclasses import asdict
 from typing import NamedTuple
 
 from textual.app import App
+from textual.theme import Theme
 
 from raftviz.commands.screen import THEME_NAMES
 from raftviz.tui.draw.stylesheet import CachedStylesheet
-from raftviz.tui.draw.theme import THEMES
+from raftviz.tui.draw.theme import THEMES, ColourTheme
 from raftviz.tui.state.keys import next_in_cycle
 from raftviz.tui.state.preferences.document import Preferences, Value
 from raftviz.tui.state.preferences.store import PreferenceStore
@@ -18,6 +20,10 @@ from raftviz.tui.state.screen import ScreenState
 
 THEME_PREFIX = "raftviz-"
 """What Textual's name for a theme of raftviz has before the name that users know."""
+
+
+def textual_theme(theme: ColourTheme) -> Theme:
+    return Theme(**asdict(theme))
 
 
 class EarlierLook(NamedTuple):
@@ -59,7 +65,7 @@ class Appearance:
         saved, problems = self._store.load()
         state.prompt.notice = problems
         for theme in THEMES:
-            self._app.register_theme(theme)
+            self._app.register_theme(textual_theme(theme))
         from_environment = os.environ.get("TEXTUAL_THEME")
         self._app.theme = self._first_known_theme(overrides.theme, from_environment, saved.theme)
         self._app.stylesheet = CachedStylesheet()

@@ -8,7 +8,7 @@ from typing import NamedTuple
 from textual.geometry import Offset, Region
 
 from raftviz.tui.draw.canvas import Canvas
-from raftviz.tui.draw.theme import Palette
+from raftviz.tui.draw.palette import Palette
 from raftviz.tui.teaching.pages.typeset import Row, draw_runs, trimmed
 from raftviz.tui.teaching.sheet import LessonSheet
 

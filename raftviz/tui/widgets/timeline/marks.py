@@ -10,7 +10,7 @@ from rich.style import Style
 from raftviz.explain.timeline import Mark
 from raftviz.model.presentation import MarkKind
 from raftviz.tui.draw.canvas import Canvas
-from raftviz.tui.draw.theme import Palette
+from raftviz.tui.draw.palette import Palette
 
 SIGNS = {
     MarkKind.COMMAND: "·",

@@ -6,7 +6,8 @@ from itertools import combinations
 import pytest
 from rich.color import Color, ColorSystem
 
-from raftviz.tui.draw.theme import COLOUR_BLIND, HIGH_CONTRAST, LIGHT, TERM_COLOURS, THEMES, Palette
+from raftviz.tui.draw.palette import Palette
+from raftviz.tui.draw.theme import COLOUR_BLIND, HIGH_CONTRAST, LIGHT, TERM_COLOURS, THEMES
 from tests.raftviz.tui.colour import DEFICIENCIES, contrast, difference
 
 TERMS = range(1, 9)

@@ -10,7 +10,8 @@ from raft.core.messages import InstallSnapshot, LogBehind
 from raftviz.model import events as ev
 from raftviz.model.faults import DiskChanged
 from raftviz.tui.draw.canvas import Canvas
-from raftviz.tui.draw.theme import DARK, Palette
+from raftviz.tui.draw.palette import Palette
+from raftviz.tui.draw.theme import DARK
 from raftviz.tui.output.ascii import to_ascii
 from raftviz.tui.scene.cards.deck import draw_card, draw_timer
 from raftviz.tui.scene.cards.face import face_of

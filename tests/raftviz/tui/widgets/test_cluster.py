@@ -13,7 +13,8 @@ from raftviz.model import events as ev
 from raftviz.model.faults import DiskChanged
 from raftviz.script.subject import Subject
 from raftviz.tui.draw.canvas import width_of
-from raftviz.tui.draw.theme import DARK, THEMES, Palette
+from raftviz.tui.draw.palette import Palette
+from raftviz.tui.draw.theme import DARK, THEMES
 from raftviz.tui.scene.cards.full import block_digits
 from raftviz.tui.scene.cards.glide import GLIDE_SECONDS
 from raftviz.tui.scene.grids import grid_height

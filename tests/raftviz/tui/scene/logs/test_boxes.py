@@ -9,7 +9,8 @@ from raft.core.messages import Appended, AppendEntries, AppendEntriesReply
 from raft.wire.frames import FollowerProgress
 from raftviz.model.journal import Flight
 from raftviz.script.subject import parse_subject
-from raftviz.tui.draw.theme import DARK, Palette
+from raftviz.tui.draw.palette import Palette
+from raftviz.tui.draw.theme import DARK
 from raftviz.tui.scene.logs.plan import StepMemory
 from raftviz.tui.state.screen import ScreenState
 from tests.gallery.scenes import Run
