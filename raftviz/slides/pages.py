@@ -20,8 +20,8 @@ from raftviz.slides.description import description_of, description_of_figure
 from raftviz.slides.playback import ClipPlayback
 from raftviz.slides.seats import bands_of_pages, sides_after
 from raftviz.slides.shots import BOTH, Shot, narration, slide_recorder
-from raftviz.tui.draw.arrangement import LOGS
 from raftviz.tui.output.svg import Rows
+from raftviz.tui.state.panel_names import LOGS
 from raftviz.tui.state.screen import ScreenState
 
 

@@ -10,10 +10,10 @@ from raftviz.export.figure.content import LogsFigure
 from raftviz.model.events import LabStarted
 from raftviz.slides.clips import Clip
 from raftviz.slides.playback import FRAME
-from raftviz.tui.draw.arrangement import CLUSTER, LOGS
 from raftviz.tui.explorer import Explorer
 from raftviz.tui.output.svg import Rows
 from raftviz.tui.recorder.frames import FrameRecorder, frame_recorder
+from raftviz.tui.state.panel_names import CLUSTER, LOGS
 from raftviz.tui.state.preferences.document import Preferences
 from raftviz.tui.state.screen import ScreenState
 

@@ -5,7 +5,7 @@ The Textual interface. It knows a lab only through ``raftviz.api``; see ``docs/a
 A frame takes these steps:
 
 1. ``Explorer.frame`` folds a batch of events into the ``ScreenState``, from which all panels draw.
-2. If the size or the ``Situation`` has changed, ``draw.layout`` assigns the regions again.
+2. If the size or the ``Situation`` has changed, ``layout`` assigns the regions again.
 3. ``Panels.animate`` draws the cluster in every frame, and the text panels in rotation.
 4. ``scene`` places the cards and wires. Neither depends on roles or traffic, so an election moves
    no card and no wire.

@@ -8,11 +8,11 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
-from raftviz.tui.draw.arrangement import CLUSTER, DIAGRAM, FEED, LOGS, SERVER, VOTES, WHY
 from raftviz.tui.draw.canvas import Canvas
-from raftviz.tui.draw.cutter import CLUSTER_ROWS
+from raftviz.tui.layout.cutter import CLUSTER_ROWS
 from raftviz.tui.output.mirror import Mirror, Part
 from raftviz.tui.panels import Panels
+from raftviz.tui.scene.blank import blank_canvas
 from raftviz.tui.scene.logs.drawing import draw_table
 from raftviz.tui.scene.logs.machines import cites_machines
 from raftviz.tui.scene.logs.majority_lines import lines_for_majorities
@@ -20,6 +20,7 @@ from raftviz.tui.scene.logs.plan import StepMemory
 from raftviz.tui.scene.logs.rows import DENSE, SPACED
 from raftviz.tui.scene.logs.table import LogTable, arrange
 from raftviz.tui.scene.sides import groups_of
+from raftviz.tui.state.panel_names import CLUSTER, DIAGRAM, FEED, LOGS, SERVER, VOTES, WHY
 from raftviz.tui.widgets.cluster import ClusterPanel
 from raftviz.tui.widgets.panel import Panel
 
@@ -75,7 +76,7 @@ class PhonePictures:
         content = mirror.paste(name, panel.picture, row=row, column=x)
         if y == panel.region.y or not panel.plain_title:
             return content
-        title = self._state.new_canvas(content.width, 1)
+        title = blank_canvas(self._state, content.width, 1)
         title.text(1, 0, panel.plain_title, self._state.palette.strong)
         above = mirror.paste(name, title, row=row - 1, column=x)
         return above._replace(height=above.height + content.height)
@@ -90,7 +91,7 @@ class PhonePictures:
             return latest
         picture = self._cluster_picture(room) if name == CLUSTER else self._logs_picture(room)
         if self._state.awaits_scene:
-            picture = self._state.new_canvas(picture.width, picture.height)
+            picture = blank_canvas(self._state, picture.width, picture.height)
         self._latest[name] = picture
         return picture
 
@@ -102,7 +103,7 @@ class PhonePictures:
     def _cluster_picture(self, room: int) -> Canvas:
         """Draw the cluster."""
         rows = CLUSTER_ROWS if self._is_crowded else PHONE_ROWS
-        canvas = self._state.new_canvas(min(PHONE_WIDTH, room), rows)
+        canvas = blank_canvas(self._state, min(PHONE_WIDTH, room), rows)
         gliding = self._state.animation.gliding
         self._cluster.is_without_logs = self._panels.cluster.is_without_logs
         self._cluster.draw(canvas)
@@ -115,7 +116,7 @@ class PhonePictures:
         """Draw the logs."""
         rows = self._logs_rows()
         self._choose_logs_width(rows)
-        canvas = self._state.new_canvas(min(self._logs_width, room), rows)
+        canvas = blank_canvas(self._state, min(self._logs_width, room), rows)
         draw_table(canvas, self._state, self._table(canvas.width, rows, self._memory))
         return canvas
 

@@ -27,11 +27,11 @@ from raftviz.slides.lesson.takes import Take
 from raftviz.slides.playback import FRAME
 from raftviz.slides.shots import BOTH, narration
 from raftviz.tui.bars.header import Header
-from raftviz.tui.draw.arrangement import CLUSTER, LOGS
 from raftviz.tui.explorer import Explorer
 from raftviz.tui.output.screenshot import rows_of
 from raftviz.tui.recorder.frames import FrameRecorder, frame_recorder
 from raftviz.tui.state.lesson import LessonPresentation
+from raftviz.tui.state.panel_names import CLUSTER, LOGS
 from raftviz.tui.state.preferences.document import Preferences
 from raftviz.tui.teaching.hiding import hidden_in
 from raftviz.tui.teaching.presentation import step_presentation

@@ -4,13 +4,13 @@ from __future__ import annotations
 
 from typing import NamedTuple
 
-from raftviz.tui.draw.arrangement import CLUSTER, LOGS
 from raftviz.tui.panels import Panels
 from raftviz.tui.scene.logs.form import is_figure
 from raftviz.tui.scene.logs.rows import SPACED
 from raftviz.tui.scene.logs.table import LogTable
 from raftviz.tui.scene.seats import Seating
 from raftviz.tui.scene.sizes import SHORT_CARD
+from raftviz.tui.state.panel_names import CLUSTER, LOGS
 
 ROWS_AROUND_LOGS = 3
 """The rows of the indexes, of a remark and of the legend."""

@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import math
-import re
 from dataclasses import replace
 
 from rich.style import Style
@@ -19,8 +18,10 @@ from raftviz.model.pace import PacePhase
 from raftviz.model.screen_parts import ScreenPart
 from raftviz.model.server_view import ServerView
 from raftviz.model.text.faults import broken_text
+from raftviz.model.text.titles import short_title
 from raftviz.model.text.values import enabled_options
-from raftviz.tui.draw.canvas import Canvas, Piece, Pieces, clip, width_of, width_of_pieces
+from raftviz.tui.draw.canvas import Canvas
+from raftviz.tui.draw.widths import Piece, Pieces, clip, width_of, width_of_pieces
 from raftviz.tui.scene.cards.face import doubt_of
 from raftviz.tui.scene.sides import is_stale
 from raftviz.tui.state.concealment import PUBLIC
@@ -450,11 +451,6 @@ def pace_text(rate: float) -> str:
     if rate == 1:
         return "real time"
     return f"{round(1 / rate, 2):g}× slower" if rate < 1 else f"{rate:g}× faster"
-
-
-def short_title(title: str) -> str:
-    """Return the part of a title before a colon or parenthesis, such as "Figure 8"."""
-    return re.split(r":| \(", title, maxsplit=1)[0].rstrip(".")
 
 
 def _title_forms(title: str) -> list[str]:

@@ -8,7 +8,8 @@ from typing import NamedTuple
 
 from textual.geometry import Offset
 
-from raftviz.tui.draw.canvas import Canvas, clip, width_of
+from raftviz.tui.draw.canvas import Canvas
+from raftviz.tui.draw.widths import clip, width_of
 from raftviz.tui.state.screen import ScreenState
 from raftviz.tui.widgets.panel import Panel
 

@@ -7,7 +7,8 @@ from collections.abc import Sequence
 from rich.style import Style
 from textual.geometry import Region
 
-from raftviz.tui.draw.canvas import Canvas, Pieces, width_of_pieces
+from raftviz.tui.draw.canvas import Canvas
+from raftviz.tui.draw.widths import Pieces, width_of_pieces
 
 ROUNDED = ("╭─╮", "│ │", "╰─╯")
 """The top, middle and bottom rows of a box, each as its left, inner and right character."""

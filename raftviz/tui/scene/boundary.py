@@ -6,8 +6,9 @@ from collections.abc import Sequence
 
 from textual.geometry import Region
 
-from raftviz.tui.draw.canvas import Canvas, fit_or_clip
+from raftviz.tui.draw.canvas import Canvas
 from raftviz.tui.draw.palette import Palette
+from raftviz.tui.draw.widths import fit_or_clip
 from raftviz.tui.scene.sides import Side
 
 DASH = "━━━ "

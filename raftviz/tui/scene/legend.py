@@ -9,8 +9,9 @@ from rich.style import Style
 from textual.geometry import Region
 
 from raftviz.model.capabilities import BUILT_IN, Capabilities
-from raftviz.tui.draw.canvas import Canvas, Piece, Pieces, width_of_pieces
+from raftviz.tui.draw.canvas import Canvas
 from raftviz.tui.draw.palette import Palette
+from raftviz.tui.draw.widths import Piece, Pieces, width_of_pieces
 from raftviz.tui.scene.boundary import DASH
 from raftviz.tui.scene.cards.face import CardStatus, Face
 from raftviz.tui.scene.cards.parts import fault_mark, fractions, timer_sample

@@ -19,9 +19,9 @@ from raftviz.lesson.saved_progress import ReaderWork
 from raftviz.lesson.watched_run import WatchedRun
 from raftviz.model.events import Event
 from raftviz.model.poll import Poll
-from raftviz.tui.draw.arrangement import AUTO, LESSON
 from raftviz.tui.state.keys import next_in_cycle
 from raftviz.tui.state.lesson import LessonPresentation
+from raftviz.tui.state.panel_names import AUTO, LESSON
 from raftviz.tui.state.screen import SETTING_UP, ScreenState
 from raftviz.tui.state.time_travel import TimeTravel
 from raftviz.tui.teaching.audience import poll_of, revisited_poll, teach_command, without_paths

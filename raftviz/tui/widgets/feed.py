@@ -18,8 +18,9 @@ from raftviz.model.checkers import timeline
 from raftviz.model.presentation import Sentence, Tone
 from raftviz.model.screen_parts import ScreenPart
 from raftviz.script.example import Example
-from raftviz.tui.draw.canvas import Canvas, clip, width_of
+from raftviz.tui.draw.canvas import Canvas
 from raftviz.tui.draw.palette import Palette
+from raftviz.tui.draw.widths import clip, width_of
 from raftviz.tui.draw.wrapping import wrap
 from raftviz.tui.state.feed import FeedFilter, FeedLine, on_screen
 from raftviz.tui.state.machinery import is_machinery

@@ -11,10 +11,11 @@ from textual.geometry import Region
 
 from raftviz.model.text.nouns import plural
 from raftviz.model.view import ClusterView
-from raftviz.tui.draw.arrangement import BORDERS
 from raftviz.tui.draw.box import draw_titled_box
-from raftviz.tui.draw.canvas import Canvas, first_that_fits, width_of_pieces
-from raftviz.tui.draw.layout import BOXED_GRAPHS_ROWS
+from raftviz.tui.draw.canvas import Canvas
+from raftviz.tui.draw.widths import first_that_fits, width_of_pieces
+from raftviz.tui.layout.arrangement import BORDERS
+from raftviz.tui.layout.regions import BOXED_GRAPHS_ROWS
 from raftviz.tui.state.load import PER_SECOND, Sample, lag_of
 from raftviz.tui.widgets.panel import Panel
 from raftviz.tui.widgets.timeline.lanes import round_up

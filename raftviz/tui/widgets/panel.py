@@ -16,9 +16,11 @@ from textual.widget import Widget
 
 from raft.core.messages import ServerId
 from raftviz.model.screen_parts import ScreenPart
-from raftviz.tui.draw.canvas import Canvas, Span, clip, width_of
+from raftviz.tui.draw.canvas import Canvas, Span
+from raftviz.tui.draw.widths import clip, width_of
 from raftviz.tui.draw.wrapping import wrap
 from raftviz.tui.output.cells import clear_line_cache, writable, write
+from raftviz.tui.scene.blank import blank_canvas
 from raftviz.tui.state.screen import ScreenState
 
 EXPLAINING = "feed", "why", "diagram"
@@ -157,7 +159,7 @@ class Panel(Widget):
         While a lesson asks for a prediction, a panel that could give it away shows only a note.
         """
         palette = self.state.palette
-        canvas = self.state.new_canvas(size.width, size.height)
+        canvas = blank_canvas(self.state, size.width, size.height)
         if self.state.awaits_scene and self.id in OF_THE_CLUSTER:
             return canvas
         if ScreenPart.REASONS in self.state.lesson.hidden and self.id in EXPLAINING:

@@ -12,7 +12,8 @@ from raft.core.events import Applied, CommitAdvanced, EntriesAppended
 from raft.core.messages import Entry, EntryKind, Index, Term
 from raft.machine.kv import Put, encode_command
 from raft.printable import printable
-from raftviz.tui.draw.canvas import Canvas, cells_of, clip, width_of
+from raftviz.tui.draw.canvas import Canvas
+from raftviz.tui.draw.widths import cells_of, clip, width_of
 from raftviz.tui.draw.wrapping import wrap
 from raftviz.tui.output import svg
 from raftviz.tui.output.ascii import to_ascii

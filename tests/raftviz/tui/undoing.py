@@ -6,10 +6,11 @@ from textual.geometry import Size
 
 from raftviz.api.options import LabOptions
 from raftviz.lab.launch.embedded import EmbeddedLab
-from raftviz.tui.draw.layout import MIN_HEIGHT, MIN_WIDTH
 from raftviz.tui.explorer import Explorer
+from raftviz.tui.layout.regions import MIN_HEIGHT, MIN_WIDTH
 from raftviz.tui.output.frame_rate import FrameRate
 from raftviz.tui.recorder.frames import frame_recorder
+from raftviz.tui.scene.blank import blank_canvas
 from raftviz.tui.state.messages import LINGER
 
 TERMINAL = MIN_WIDTH, MIN_HEIGHT
@@ -75,7 +76,7 @@ class Screen:
     def _drawn(self):
         panels = {panel.id: panel for panel in self.explorer.panels.widgets}
         for name, size in PANELS.items():
-            canvas = self.state.new_canvas(*size)
+            canvas = blank_canvas(self.state, *size)
             panels[name.split()[0]].draw(canvas)
             yield name, canvas
 

@@ -4,8 +4,9 @@ from __future__ import annotations
 
 from textual.geometry import Region
 
-from raftviz.tui.draw.canvas import Canvas, Pieces, fit_or_clip, fit_or_overflow
+from raftviz.tui.draw.canvas import Canvas
 from raftviz.tui.draw.palette import Palette
+from raftviz.tui.draw.widths import Pieces, fit_or_clip, fit_or_overflow
 from raftviz.tui.scene.cards import parts
 from raftviz.tui.scene.cards.face import Face
 from raftviz.tui.scene.cards.parts import PAUSE_MARK, CardStyles, Timer

@@ -8,8 +8,9 @@ from typing import NamedTuple
 from textual.geometry import Region, Size
 
 from raftviz.model.text.durations import duration_text
-from raftviz.tui.draw.canvas import Canvas, fit_or_clip
+from raftviz.tui.draw.canvas import Canvas
 from raftviz.tui.draw.palette import Palette
+from raftviz.tui.draw.widths import fit_or_clip
 from raftviz.tui.scene.cards.compact import draw_one_row, draw_two_rows
 from raftviz.tui.scene.cards.face import CardStatus, Face
 from raftviz.tui.scene.cards.full import MIN_FULL_HEIGHT, draw_full

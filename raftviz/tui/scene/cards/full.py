@@ -17,8 +17,9 @@ from functools import lru_cache
 from rich.style import Style
 from textual.geometry import Region
 
-from raftviz.tui.draw.canvas import Canvas, Pieces, fit_or_clip, width_of_pieces
+from raftviz.tui.draw.canvas import Canvas
 from raftviz.tui.draw.palette import Palette
+from raftviz.tui.draw.widths import Pieces, fit_or_clip, width_of_pieces
 from raftviz.tui.scene.cards import parts
 from raftviz.tui.scene.cards.face import Body, Face
 from raftviz.tui.scene.cards.parts import INSET, PAUSE_MARK, CardStyles, Timer

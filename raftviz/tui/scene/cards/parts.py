@@ -13,8 +13,9 @@ from raft.core.value import value
 from raftviz.model.tally import Half
 from raftviz.model.text.nouns import plural
 from raftviz.tui.draw.box import DASHED, FILLED, HEAVY, ROUNDED, draw_box
-from raftviz.tui.draw.canvas import (
-    Canvas,
+from raftviz.tui.draw.canvas import Canvas
+from raftviz.tui.draw.palette import Palette, TermColours, mix
+from raftviz.tui.draw.widths import (
     Piece,
     Pieces,
     clip,
@@ -23,7 +24,6 @@ from raftviz.tui.draw.canvas import (
     fit_or_overflow,
     width_of,
 )
-from raftviz.tui.draw.palette import Palette, TermColours, mix
 from raftviz.tui.scene.cards.face import Body, CardStatus, Face
 
 INSET = 2

@@ -7,7 +7,7 @@ from typing import NamedTuple
 from raftviz.model.server_view import ServerView
 from raftviz.model.snapshots import snapshot_of
 from raftviz.model.text.snapshots import replaced_indexes, snapshot_names, state_wordings
-from raftviz.tui.draw.canvas import first_that_fits, width_of
+from raftviz.tui.draw.widths import first_that_fits, width_of
 from raftviz.tui.scene.logs.columns import Column
 from raftviz.tui.scene.logs.form import ENDS
 from raftviz.tui.scene.logs.rows import DENSE

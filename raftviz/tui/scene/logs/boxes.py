@@ -7,8 +7,9 @@ from collections.abc import Sequence
 from textual.geometry import Region
 
 from raftviz.tui.draw.box import DASHED, FILLED, HEAVY, ROUNDED, draw_box
-from raftviz.tui.draw.canvas import Canvas, Piece, width_of, width_of_pieces
+from raftviz.tui.draw.canvas import Canvas
 from raftviz.tui.draw.palette import Palette
+from raftviz.tui.draw.widths import Piece, width_of, width_of_pieces
 from raftviz.tui.scene.cards.full import block_digits
 from raftviz.tui.scene.logs.cells import UNDERLINE, UNSYNCED_MARK, Cell, CellSlot, colours_of
 from raftviz.tui.scene.logs.form import EntryForm

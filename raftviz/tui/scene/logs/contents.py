@@ -14,7 +14,7 @@ from raftviz.model.text.snapshots import (
     sessions_text,
     state_wordings,
 )
-from raftviz.tui.draw.canvas import Piece, Pieces, clip, first_that_fits, width_of
+from raftviz.tui.draw.widths import Piece, Pieces, clip, first_that_fits, width_of
 from raftviz.tui.scene.logs.bars import bar_of
 from raftviz.tui.scene.logs.labels import ranges
 from raftviz.tui.scene.logs.machines import owners_of

@@ -6,14 +6,9 @@ from dataclasses import replace
 
 from raft.core.events import Role
 from raftviz.model.screen_parts import LogMark
-from raftviz.tui.draw.canvas import (
-    Canvas,
-    Pieces,
-    first_that_fits,
-    fit_or_clip,
-    width_of,
-)
+from raftviz.tui.draw.canvas import Canvas
 from raftviz.tui.draw.palette import Palette
+from raftviz.tui.draw.widths import Pieces, first_that_fits, fit_or_clip, width_of
 from raftviz.tui.scene.cards import parts
 from raftviz.tui.scene.cards.face import Body, Face, face_of, in_example, without
 from raftviz.tui.scene.cards.parts import PAUSE_MARK

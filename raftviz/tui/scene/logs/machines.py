@@ -12,8 +12,8 @@ from raftviz.model.screen_parts import LogMark, ScreenPart
 from raftviz.model.server.log import LogChange
 from raftviz.model.server_view import ServerView
 from raftviz.model.text.prefixes import common_prefix
-from raftviz.tui.draw.canvas import Piece, clip, width_of
 from raftviz.tui.draw.graphemes import grapheme_starts
+from raftviz.tui.draw.widths import Piece, clip, width_of
 from raftviz.tui.scene.logs.labels import ranges
 from raftviz.tui.scene.logs.numbers import are_marks_chosen
 from raftviz.tui.scene.logs.rows import Group

@@ -13,8 +13,9 @@ from typing import NamedTuple
 from raft.core.messages import ServerId
 from raftviz.model.server_view import ServerView
 from raftviz.model.tally import Half, Tally
-from raftviz.tui.draw.canvas import Canvas, Piece, Pieces, first_that_fits, width_of_pieces
+from raftviz.tui.draw.canvas import Canvas
 from raftviz.tui.draw.palette import Palette
+from raftviz.tui.draw.widths import Piece, Pieces, first_that_fits, width_of_pieces
 from raftviz.tui.scene.logs.labels import ranges
 from raftviz.tui.scene.logs.rows import Rows, Section
 from raftviz.tui.scene.majorities import Majorities, majorities_in, name_of_half, shown_majorities

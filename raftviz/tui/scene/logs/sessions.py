@@ -8,7 +8,7 @@ from raftviz.model.key_value import session_commands_of
 from raftviz.model.screen_parts import ScreenPart
 from raftviz.model.sessions import newest_session, servers_by_progress
 from raftviz.model.text.snapshots import executed_text, progress_text, serial_text, session_name
-from raftviz.tui.draw.canvas import Piece, Pieces
+from raftviz.tui.draw.widths import Piece, Pieces
 from raftviz.tui.scene.logs.labels import SKIPPED
 from raftviz.tui.scene.logs.machines import owners_of, shows_machines
 from raftviz.tui.scene.logs.table import LogTable

@@ -8,7 +8,7 @@ from raft.core.events import LogCompacted, SnapshotInstalled, SnapshotSent
 from raftviz.model.server_view import ServerView
 from raftviz.model.snapshots import snapshot_of
 from raftviz.model.text.snapshots import snapshot_names, state_wordings
-from raftviz.tui.draw.canvas import first_that_fits, width_of
+from raftviz.tui.draw.widths import first_that_fits, width_of
 from raftviz.tui.state.screen import ScreenState
 
 GREY_TERM = 0

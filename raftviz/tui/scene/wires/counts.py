@@ -15,8 +15,9 @@ from textual.geometry import Region
 
 from raftviz.model.screen_parts import ScreenPart
 from raftviz.model.text.nouns import plural
-from raftviz.tui.draw.canvas import Canvas, Piece, width_of
+from raftviz.tui.draw.canvas import Canvas
 from raftviz.tui.draw.palette import Palette
+from raftviz.tui.draw.widths import Piece, width_of
 from raftviz.tui.scene.frame import Frame
 from raftviz.tui.scene.wires.faults import LinkFault
 from raftviz.tui.scene.wires.traffic import Traffic

@@ -13,8 +13,9 @@ from rich.text import Text
 from rich.theme import Theme
 
 from raft.printable import printable
-from raftviz.tui.draw.canvas import Canvas, width_of
+from raftviz.tui.draw.canvas import Canvas
 from raftviz.tui.draw.palette import Palette
+from raftviz.tui.draw.widths import width_of
 from raftviz.tui.scene.cards.parts import bar
 from raftviz.tui.teaching.sheet import Block, Blocks, ChoiceMark, Kind, split_at_code
 

@@ -6,7 +6,8 @@ from rich.cells import cell_len
 from rich.style import Style
 
 from raft.printable import printable
-from raftviz.tui.draw.canvas import Canvas, Span, clip, width_of
+from raftviz.tui.draw.canvas import Canvas, Span
+from raftviz.tui.draw.widths import clip, width_of
 
 GROUND, INK = Style(color="#ffffff"), Style(color="#ff0000")
 

@@ -19,6 +19,7 @@ from raftviz.api.options import LabOptions
 from raftviz.lab.launch.embedded import EmbeddedLab
 from raftviz.model.events import CommandBegun
 from raftviz.model.link_rules import CLIENT
+from raftviz.tui.scene.blank import blank_canvas
 from raftviz.tui.scene.clients import REPLY_SECONDS
 from raftviz.tui.scene.wires.clients import routes_of_client
 from raftviz.tui.scene.wires.paint import HOLLOW_HEADS
@@ -156,9 +157,9 @@ class Picture:
 
     def __init__(self, state, size):
         panel = cluster.ClusterPanel(state, id="cluster")
-        self.canvas = state.new_canvas(*size)
+        self.canvas = blank_canvas(state, *size)
         panel.draw(self.canvas)
-        bare = state.new_canvas(*size)
+        bare = blank_canvas(state, *size)
         frames = []
         with pytest.MonkeyPatch.context() as patch:
             patch.setattr(cluster, "draw_client_wires", lambda _, frame: frames.append(frame))

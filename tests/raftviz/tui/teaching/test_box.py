@@ -3,9 +3,10 @@
 import pytest
 
 from raftviz.lesson import load, names
-from raftviz.tui.draw.canvas import Canvas, width_of
+from raftviz.tui.draw.canvas import Canvas
 from raftviz.tui.draw.palette import Palette
 from raftviz.tui.draw.theme import DARK
+from raftviz.tui.draw.widths import width_of
 from raftviz.tui.teaching.composition import SKIPPING_LEAVES_OPEN
 from raftviz.tui.teaching.pages.box import MIN_COLUMN, Box, draw_page, paginate, rows_needed
 from raftviz.tui.teaching.pages.page import BoxPage

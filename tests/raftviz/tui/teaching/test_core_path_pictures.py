@@ -8,10 +8,11 @@ import pytest
 
 from raftviz.lesson import load
 from raftviz.model.screen_parts import ALL_MARKS
-from raftviz.tui.draw.arrangement import LOGS, Situation
-from raftviz.tui.draw.layout import arrange
+from raftviz.tui.layout.arrangement import Situation
+from raftviz.tui.layout.regions import arrange
 from raftviz.tui.scene.seats import seating
 from raftviz.tui.scene.sides import groups_of
+from raftviz.tui.state.panel_names import LOGS
 from tests.gallery.student import student_of
 from tests.raftviz.tui.harness import NARROW
 from tests.raftviz.tui.teaching.core_path_claims import CLAIMS

@@ -12,6 +12,7 @@ from raftviz.script.parser import read_script
 from raftviz.script.walkthrough import parse_walkthrough
 from raftviz.tui.explorer import Explorer
 from raftviz.tui.output.screenshot import rows_of
+from raftviz.tui.scene.blank import blank_canvas
 from raftviz.tui.widgets.votes import VotesPanel
 from tests.raftviz.tui.harness import NARROW, explorer, show, text_of
 from tests.raftviz.tui.teaching.stacked import with_entries_on_one_line
@@ -109,7 +110,7 @@ async def test_the_votes_panel_makes_room_for_labels():
     async with opened("north: 1 | south: 1 2 | east: 1 2", (120, 30)) as pilot:
         await run(pilot, "timeout 1")
         state = pilot.app.state
-        canvas = state.new_canvas(40, 4)
+        canvas = blank_canvas(state, 40, 4)
         VotesPanel(state, id="votes").draw(canvas)
         assert canvas.read(0, 0, 40).startswith("Votes for north ")
         assert canvas.read(1, 0, 40).strip() == "north ● own vote"

@@ -6,8 +6,8 @@ import pytest
 
 from raftviz.lesson import load
 from raftviz.lesson.library import TOUR, names
-from raftviz.tui.draw.arrangement import CLUSTER, LOGS
 from raftviz.tui.phone_pictures import PhonePictures
+from raftviz.tui.state.panel_names import CLUSTER, LOGS
 from tests.raftviz.tui.teaching.test_core_path_pictures import (
     CORE_PARTS,
     PHONE,

@@ -12,9 +12,9 @@ from raft.core.events import Role
 from raftviz.model import events as ev
 from raftviz.model.faults import DiskChanged
 from raftviz.script.subject import Subject
-from raftviz.tui.draw.canvas import width_of
 from raftviz.tui.draw.palette import Palette
 from raftviz.tui.draw.theme import DARK, THEMES
+from raftviz.tui.draw.widths import width_of
 from raftviz.tui.scene.cards.full import block_digits
 from raftviz.tui.scene.cards.glide import GLIDE_SECONDS
 from raftviz.tui.scene.grids import grid_height

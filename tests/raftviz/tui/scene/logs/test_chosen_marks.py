@@ -9,7 +9,7 @@ from raft.wire.frames import FollowerProgress
 from raftviz.model.journal import Flight
 from raftviz.model.screen_parts import ALL_MARKS, LogMark
 from raftviz.script.subject import parse_subject
-from raftviz.tui.draw.arrangement import LOGS
+from raftviz.tui.state.panel_names import LOGS
 from tests.raftviz.lesson.test_format_7 import step_with
 from tests.raftviz.tui.presenting import present
 from tests.raftviz.tui.scene.logs.pictures import drawn, state_of

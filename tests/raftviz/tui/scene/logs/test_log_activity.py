@@ -10,10 +10,11 @@ from raftviz.model.journal import Flight
 from raftviz.model.screen_parts import ALL_MARKS
 from raftviz.model.server.log import LogChange
 from raftviz.script.subject import parse_subject
-from raftviz.tui.draw.arrangement import BOX, LOGS, RULE, Situation
-from raftviz.tui.draw.layout import arrange
+from raftviz.tui.layout.arrangement import BOX, RULE, Situation
+from raftviz.tui.layout.regions import arrange
 from raftviz.tui.output.screenshot import rows_of
 from raftviz.tui.state.messages import SLOW
+from raftviz.tui.state.panel_names import LOGS
 from raftviz.tui.state.screen import ScreenState
 from raftviz.tui.widgets.logs import LogsPanel
 from tests.gallery.scenes import SCENES, Run

@@ -25,10 +25,11 @@ from raft.wire.frames import FollowerProgress
 from raftviz.model.journal import Flight
 from raftviz.model.server.log import LogChange
 from raftviz.script.subject import Subject
-from raftviz.tui.draw.canvas import Canvas, cells_of, width_of
-from raftviz.tui.draw.cutter import MIN_WIDTH_BESIDE_LOGS, SIDE_BY_SIDE_WIDTH
+from raftviz.tui.draw.canvas import Canvas
 from raftviz.tui.draw.palette import Palette
 from raftviz.tui.draw.theme import THEMES
+from raftviz.tui.draw.widths import cells_of, width_of
+from raftviz.tui.layout.cutter import MIN_WIDTH_BESIDE_LOGS, SIDE_BY_SIDE_WIDTH
 from raftviz.tui.scene.logs.drawing import draw_grid
 from raftviz.tui.scene.logs.labels import entry_text, shortened
 from raftviz.tui.scene.logs.table import has_commit_below_name, name_of

@@ -9,18 +9,8 @@ from __future__ import annotations
 from textual.geometry import Region
 
 from raftviz.model.screen_parts import ScreenPart
-from raftviz.tui.draw.arrangement import (
-    CLUSTER,
-    DIAGRAM,
-    FEED,
-    FRAME_ROWS,
-    LESSON,
-    LOGS,
-    RULE,
-    SERVER,
-    TIMELINE,
-)
-from raftviz.tui.draw.cutter import (
+from raftviz.tui.layout.arrangement import FRAME_ROWS, RULE
+from raftviz.tui.layout.cutter import (
     CLUSTER_ROWS,
     MIN_ROWS,
     MIN_STACKED_ROWS,
@@ -30,6 +20,7 @@ from raftviz.tui.draw.cutter import (
     WIDE_SCREEN,
     Cutter,
 )
+from raftviz.tui.state.panel_names import CLUSTER, DIAGRAM, FEED, LESSON, LOGS, SERVER, TIMELINE
 
 COLUMN_SCREEN_WIDTH = 120
 COLUMN_BODY_ROWS = 24

@@ -13,28 +13,8 @@ from dataclasses import replace
 from textual.geometry import Region
 
 from raftviz.model.screen_parts import ScreenPart
-from raftviz.tui.draw.arrangement import (
-    AUTO,
-    BORDERS,
-    BOX,
-    CLUSTER,
-    DIAGRAM,
-    FEED,
-    GRAPHS,
-    INVITATION,
-    LAYOUTS,
-    LESSON,
-    LOGS,
-    RULE,
-    SERVER,
-    TIMELINE,
-    VOTES,
-    WHY,
-    Arrangement,
-    RowsWanted,
-    Situation,
-)
-from raftviz.tui.draw.cutter import (
+from raftviz.tui.layout.arrangement import BORDERS, BOX, RULE, Arrangement, RowsWanted, Situation
+from raftviz.tui.layout.cutter import (
     CLUSTER_ROWS,
     FEED_ROWS,
     LEGEND_ROWS,
@@ -45,7 +25,22 @@ from raftviz.tui.draw.cutter import (
     WIDE_SCREEN,
     Cutter,
 )
-from raftviz.tui.draw.lesson_layout import LessonLayout
+from raftviz.tui.layout.lesson import LessonLayout
+from raftviz.tui.state.panel_names import (
+    AUTO,
+    CLUSTER,
+    DIAGRAM,
+    FEED,
+    GRAPHS,
+    INVITATION,
+    LAYOUTS,
+    LESSON,
+    LOGS,
+    SERVER,
+    TIMELINE,
+    VOTES,
+    WHY,
+)
 
 # --- The sizes at which an arrangement changes ---------------------------------------------------
 

@@ -4,22 +4,16 @@ from __future__ import annotations
 
 from textual.geometry import Region
 
-from raftviz.tui.draw.arrangement import (
+from raftviz.tui.layout.arrangement import (
     BORDERS,
     BOX,
-    CLUSTER,
-    DIAGRAM,
-    FEED,
     FRAME_ROWS,
-    GRAPHS,
-    LOGS,
     RULE,
-    SERVER,
-    WHY,
     Arrangement,
     RowsWanted,
     Situation,
 )
+from raftviz.tui.state.panel_names import CLUSTER, DIAGRAM, FEED, GRAPHS, LOGS, SERVER, WHY
 
 SIDE_BY_SIDE_WIDTH = 76
 """The fewest columns in which the cluster and the logs stand side by side."""

@@ -1,4 +1,4 @@
-"""The names of the layouts and panels, what an arrangement depends on, and its result."""
+"""What an arrangement of the panels depends on, and its result."""
 
 from __future__ import annotations
 
@@ -9,32 +9,13 @@ from textual.geometry import Region
 
 from raft.core.value import value
 from raftviz.model.screen_parts import ScreenPart
-
-AUTO = "auto"
-LAYOUTS = {
-    AUTO: "chosen by the terminal's size and the activity",
-    "cluster": "the servers and their messages",
-    "logs": "the logs as the main picture",
-    "lesson": "the picture and the lesson's text",
-    "projector": "the biggest cards, with the logs if they fit",
-    "everything": "all panels that fit",
-}
-"""The name and the description of each layout."""
-
-# The names of the panels, which are also the ids of their widgets.
-CLUSTER = "cluster"
-LOGS = "logs"
-FEED = "feed"
-SERVER = "server"
-LESSON = "lesson"
-GRAPHS = "graphs"
-TIMELINE = "timeline"
-VOTES = "votes"
-INVITATION = "invitation"
-WHY = "why"
-"""The panel that explains a server's decisions. It replaces the text panels while it is open."""
-DIAGRAM = "diagram"
-"""The panel with the space-time diagram. It replaces the picture while it is open."""
+from raftviz.tui.state.panel_names import (
+    AUTO,
+    CLUSTER,
+    FEED,
+    LOGS,
+    SERVER,
+)
 
 BOX = "boxed"
 """The frame that is a border on all sides of a panel."""

@@ -1,0 +1,1 @@
+"""Which panels does the screen show at its size, and where?"""
