@@ -1,7 +1,7 @@
 """The one rule for what a student may not see yet at some point of a step.
 
 The screen, its text for screen readers and the guests' phones omit the parts that would show a
-secret (``raftviz.tui.teaching.hiding``). A guest's own explorer cannot, so it is paused. A file
+secret (``raftviz.presenter.hiding``). A guest's own explorer cannot, so it is paused. A file
 cannot wait, so the students' copy lacks what is secret at the start, unless the player needs it.
 """
 

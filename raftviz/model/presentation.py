@@ -109,4 +109,4 @@ class Concealment(enum.Enum):
     HIDDEN = enum.auto()
     """The event would give the fault away."""
     REDACTED = enum.auto()
-    """Only some of its values would; ``raftviz.tui.state.concealment`` removes them."""
+    """Only some of its values would; ``raftviz.viewer.concealment`` removes them."""

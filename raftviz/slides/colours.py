@@ -3,8 +3,8 @@
 from __future__ import annotations
 
 from raftviz.export.figure.drawing import FigureColours
-from raftviz.tui.draw.palette import Palette, mix
-from raftviz.tui.draw.theme import THEMES
+from raftviz.style.palette import Palette, mix
+from raftviz.style.theme import THEMES
 
 FILLING_SHARE, SHADE_SHARE, DEEP_SHADE_SHARE = 0.2, 0.09, 0.55
 """The share of ink in each grey of ``FigureColours``."""

@@ -6,8 +6,8 @@ from collections.abc import Hashable
 from dataclasses import dataclass
 
 from raftviz.export.figure.content import LogsFigure
-from raftviz.tui.output.svg import Rows
-from raftviz.tui.teaching.sheet import Block
+from raftviz.picture.cells.svg import Rows
+from raftviz.presenter.sheet import Block
 
 Text = str | Block
 """A string appears as it is written. A block is marked up, and looks, as its kind says."""

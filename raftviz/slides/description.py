@@ -5,7 +5,7 @@ from __future__ import annotations
 from raftviz.explain.narrator import spoken_logs, spoken_servers
 from raftviz.export.figure.content import FigureRow, LogsFigure
 from raftviz.model.text.logs import log_table
-from raftviz.tui.state.screen import ScreenState
+from raftviz.viewer.screen import ScreenState
 
 NEWEST = 12
 """The number of log indexes that are described."""

@@ -14,15 +14,15 @@ from raftviz.export.figure.marks import (
     vote_replies,
 )
 from raftviz.model.view import ClusterView
+from raftviz.picture.cells.svg import Rows
 from raftviz.slides.clips import Clip
 from raftviz.slides.deck import Deck, Picture, Slide
 from raftviz.slides.description import description_of, description_of_figure
 from raftviz.slides.playback import ClipPlayback
 from raftviz.slides.seats import bands_of_pages, sides_after
 from raftviz.slides.shots import BOTH, Shot, narration, slide_recorder
-from raftviz.tui.output.svg import Rows
-from raftviz.tui.state.panel_names import LOGS
-from raftviz.tui.state.screen import ScreenState
+from raftviz.viewer.panel_names import LOGS
+from raftviz.viewer.screen import ScreenState
 
 
 def page_shots(clips: Sequence[Clip], theme: str, pictures: tuple[str, ...]) -> list[Shot]:

@@ -17,11 +17,11 @@ from raft.printable import printable
 from raftviz.export.figure.content import FigureRow, LogsFigure
 from raftviz.export.figure.drawing import FONTS, figure_svg
 from raftviz.export.figure.fonts import font_warning, undrawable_character
+from raftviz.picture.cells import svg
 from raftviz.slides.clips import SlidesError
 from raftviz.slides.colours import figure_colours
 from raftviz.slides.shots import Shot
-from raftviz.tui.draw.graphemes import phrases
-from raftviz.tui.output import svg
+from raftviz.style.graphemes import phrases
 from raftviz.tui.output.screenshot import png_of
 
 WIDTH, HEIGHT = 1280, 720

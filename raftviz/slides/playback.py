@@ -11,11 +11,11 @@ from raftviz.model import events as ev
 from raftviz.model.pace import INSTANT, NOMINAL_RATE
 from raftviz.script.subject import Subject
 from raftviz.slides.clips import Clip
-from raftviz.tui.state.lesson import LessonPresentation
-from raftviz.tui.state.motion import STILL, next_move
-from raftviz.tui.state.screen import ScreenState
-from raftviz.tui.state.split import Sides
 from raftviz.tui.teaching.walkthrough import COMMAND_INTERVAL
+from raftviz.viewer.lesson import LessonPresentation
+from raftviz.viewer.motion import STILL, next_move
+from raftviz.viewer.screen import ScreenState
+from raftviz.viewer.split import Sides
 
 FRAME = 0.1
 """The seconds between two frames. A GIF counts in hundredths."""

@@ -10,9 +10,9 @@ from collections.abc import Iterator, Sequence
 
 from raft.core.messages import ServerId
 from raftviz.model.view import ClusterView
+from raftviz.picture.cells.seats import Groups, can_seat_in_bands
+from raftviz.picture.content.sides import groups_of
 from raftviz.slides.clips import Clip
-from raftviz.tui.scene.seats import Groups, can_seat_in_bands
-from raftviz.tui.scene.sides import groups_of
 
 
 def sides_after(clips: Sequence[Clip]) -> Iterator[Groups]:

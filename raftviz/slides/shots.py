@@ -8,14 +8,14 @@ from dataclasses import dataclass
 
 from raftviz.export.figure.content import LogsFigure
 from raftviz.model.events import LabStarted
+from raftviz.picture.cells.svg import Rows
 from raftviz.slides.clips import Clip
 from raftviz.slides.playback import FRAME
 from raftviz.tui.explorer import Explorer
-from raftviz.tui.output.svg import Rows
 from raftviz.tui.recorder.frames import FrameRecorder, frame_recorder
-from raftviz.tui.state.panel_names import CLUSTER, LOGS
-from raftviz.tui.state.preferences.document import Preferences
-from raftviz.tui.state.screen import ScreenState
+from raftviz.viewer.panel_names import CLUSTER, LOGS
+from raftviz.viewer.preferences.document import Preferences
+from raftviz.viewer.screen import ScreenState
 
 BOTH = CLUSTER, LOGS
 LARGE_CELLS = 78, 16

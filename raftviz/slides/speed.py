@@ -9,7 +9,7 @@ from itertools import groupby
 
 from raftviz.slides.clips import Clip, SlidesError
 from raftviz.slides.playback import FRAME, ClipPlayback
-from raftviz.tui.state.screen import ScreenState
+from raftviz.viewer.screen import ScreenState
 
 MAX_SECONDS = 60
 """The most seconds of movement in an animation. Pillow holds a megabyte for each frame."""

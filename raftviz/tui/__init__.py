@@ -7,8 +7,8 @@ A frame takes these steps:
 1. ``Explorer.frame`` folds a batch of events into the ``ScreenState``, from which all panels draw.
 2. If the size or the ``Situation`` has changed, ``layout`` assigns the regions again.
 3. ``Panels.animate`` draws the cluster in every frame, and the text panels in rotation.
-4. ``scene`` places the cards and wires. Neither depends on roles or traffic, so an election moves
-   no card and no wire.
+4. ``raftviz.picture.cells`` places the cards and wires. Neither depends on roles or traffic, so an
+   election moves no card and no wire.
 5. ``output.cells`` sends only the cells that differ from the previous frame.
 
 Each key, click or paste is handled before the next is routed. Only the repeats of a held key, and

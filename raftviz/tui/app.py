@@ -23,13 +23,13 @@ from raftviz.api.trust import Trusted
 from raftviz.environment import start_notice
 from raftviz.model.simulation import SIMULATION_VERSION
 from raftviz.tui.output.drivers import terminal_driver
-from raftviz.tui.state.preferences.document import NO_PREFERENCES, Preferences
+from raftviz.viewer.preferences.document import NO_PREFERENCES, Preferences
 
 if TYPE_CHECKING:
     from raftviz.lesson import Lesson
     from raftviz.lesson.saved_progress import ProgressStore
     from raftviz.script.walkthrough import Walkthrough
-    from raftviz.tui.state.screen import ScreenState
+    from raftviz.viewer.screen import ScreenState
 
 _Start = Callable[[], Coroutine[Any, Any, Lab]]
 
@@ -98,7 +98,7 @@ async def _explore(
     from raftviz.tui.explorer import Explorer
     from raftviz.tui.output.ascii import use_ascii
     from raftviz.tui.output.frame_rate import FrameRate
-    from raftviz.tui.state.preferences.file import SettingsFile
+    from raftviz.viewer.preferences.file import SettingsFile
 
     driver = terminal_driver()
     gc.freeze()  # later collections skip what has been imported
@@ -185,7 +185,7 @@ async def draw(past: Past, at: float) -> str:
     """Replay the recorded events in ``past``; return an SVG screenshot at simulated time ``at``."""
     from raftviz.tui.explorer import Explorer
     from raftviz.tui.output.screenshot import svg_of
-    from raftviz.tui.state.moment import Moment
+    from raftviz.viewer.moment import Moment
 
     last = past.events[-1]
     now = last.monotonic_time + at - last.virtual_time

@@ -8,21 +8,21 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
-from raftviz.tui.draw.canvas import Canvas
+from raftviz.picture.cells.blank import blank_canvas
+from raftviz.picture.cells.canvas import Canvas
+from raftviz.picture.cells.logs.drawing import draw_table
+from raftviz.picture.cells.logs.machines import cites_machines
+from raftviz.picture.cells.logs.majority_lines import lines_for_majorities
+from raftviz.picture.cells.logs.plan import StepMemory
+from raftviz.picture.cells.logs.rows import DENSE, SPACED
+from raftviz.picture.cells.logs.table import LogTable, arrange
+from raftviz.picture.content.sides import groups_of
 from raftviz.tui.layout.cutter import CLUSTER_ROWS
 from raftviz.tui.output.mirror import Mirror, Part
 from raftviz.tui.panels import Panels
-from raftviz.tui.scene.blank import blank_canvas
-from raftviz.tui.scene.logs.drawing import draw_table
-from raftviz.tui.scene.logs.machines import cites_machines
-from raftviz.tui.scene.logs.majority_lines import lines_for_majorities
-from raftviz.tui.scene.logs.plan import StepMemory
-from raftviz.tui.scene.logs.rows import DENSE, SPACED
-from raftviz.tui.scene.logs.table import LogTable, arrange
-from raftviz.tui.scene.sides import groups_of
-from raftviz.tui.state.panel_names import CLUSTER, DIAGRAM, FEED, LOGS, SERVER, VOTES, WHY
 from raftviz.tui.widgets.cluster import ClusterPanel
 from raftviz.tui.widgets.panel import Panel
+from raftviz.viewer.panel_names import CLUSTER, DIAGRAM, FEED, LOGS, SERVER, VOTES, WHY
 
 PHONE_WIDTH, PHONE_ROWS = 55, 21
 """The cells of the cluster as a phone shows it, and the most rows of the logs."""

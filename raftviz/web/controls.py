@@ -28,8 +28,8 @@ from raftviz.model.active_faults.links import network_faults
 from raftviz.model.screen_parts import ScreenPart
 from raftviz.model.text.logs import log_table
 from raftviz.tui.explorer import Explorer
-from raftviz.tui.state.keys import KEYS, KEYS_BY_NAME, LESSON_KEYS, PROMPTING, offered
 from raftviz.tui.widgets.invitation import LATER_OFFERS, OFFERS, sentence
+from raftviz.viewer.keys import KEYS, KEYS_BY_NAME, LESSON_KEYS, PROMPTING, offered
 from raftviz.web.menus import (
     MORE,
     STEPS,
@@ -45,8 +45,8 @@ from raftviz.web.quizzes import UnfinishedQuiz, random_seed, unfinished_quizzes
 
 if TYPE_CHECKING:
     from raftviz.lesson import Outline
-    from raftviz.tui.teaching.navigator import LessonNavigator
-    from raftviz.tui.teaching.sheet import Block, LessonSheet
+    from raftviz.presenter.navigator import LessonNavigator
+    from raftviz.presenter.sheet import Block, LessonSheet
     from raftviz.web.hand_in import StoredHandIn
     from raftviz.web.search_dialog import SearchDialog
 
@@ -134,12 +134,12 @@ class Controls:
         lesson = self._explorer.panels.lesson
         if lesson is None:
             return None
-        from raftviz.tui.teaching.navigator import LessonNavigator
+        from raftviz.presenter.navigator import LessonNavigator
 
         return lesson if isinstance(lesson, LessonNavigator) else None
 
     def _download(self, homework: StoredHandIn) -> None:
-        from raftviz.tui.teaching.guides.homework import deliver, whereabouts
+        from raftviz.presenter.guides.homework import deliver, whereabouts
 
         (outcome,) = deliver(homework.answers) or whereabouts(homework.answers)
         self._state.prompt.notice = self._download_notice = outcome.text.replace("`", "")
@@ -293,7 +293,7 @@ class Controls:
             return {"sheet": None, "invitation": self._invitation(), "keys": keys, "steps": []}
         if lesson.is_held and self._lesson_name == TOUR and self._shown.get("sheet"):
             return {}  # the last scene's sentence stays for as long as its picture
-        from raftviz.tui.teaching.sheet_json import encode_sheet
+        from raftviz.presenter.sheet_json import encode_sheet
 
         sheet, named = self._named(lesson.sheet)
         named = [disable_if_futile(control, self._state) for control in named]

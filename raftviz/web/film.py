@@ -19,14 +19,14 @@ from typing import Any, NamedTuple
 from raftviz import lesson
 from raftviz.lesson.ids import former_steps
 from raftviz.lesson.library import TOUR
+from raftviz.presenter.guides.tour import HEAD_START
+from raftviz.presenter.sheet import Kind, LessonSheet
+from raftviz.presenter.sheet_json import encode_sheet
+from raftviz.presenter.stages import Parts, Reading, Stage, block, for_reader
+from raftviz.tui.appearance import textual_theme
 from raftviz.tui.output.mirror import Mirror
 from raftviz.tui.recorder.film_colours import RECORDED
 from raftviz.tui.recorder.frames import FrameRecorder, frame_recorder
-from raftviz.tui.state.preferences.appearance import textual_theme
-from raftviz.tui.teaching.guides.tour import HEAD_START
-from raftviz.tui.teaching.sheet import Kind, LessonSheet
-from raftviz.tui.teaching.sheet_json import encode_sheet
-from raftviz.tui.teaching.stages import Parts, Reading, Stage, block, for_reader
 from raftviz.web.start import Page
 
 Scene = dict[str, Any]

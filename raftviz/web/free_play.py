@@ -16,7 +16,7 @@ from raftviz.web.address import AddressError, PageRequest, parse_link
 
 if TYPE_CHECKING:
     from raftviz.model.events import Event
-    from raftviz.tui.state.screen import ScreenState
+    from raftviz.viewer.screen import ScreenState
     from raftviz.web.lab import PageLab
 
 COMMAND_INTERVAL = 0.4

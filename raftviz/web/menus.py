@@ -8,11 +8,9 @@ from __future__ import annotations
 from typing import TYPE_CHECKING, NamedTuple
 
 from raft.core.events import Role
-from raftviz.model.active_faults.links import network_faults
-from raftviz.model.server_view import ServerView
-from raftviz.tui.actions.gestures import Gestures
-from raftviz.tui.draw.canvas import Canvas
-from raftviz.tui.scene.offers.menus import (
+from raftviz.menus.message_fields import fields_of
+from raftviz.menus.proposals import proposals
+from raftviz.menus.table import (
     Item,
     OfCluster,
     OfMessage,
@@ -23,9 +21,12 @@ from raftviz.tui.scene.offers.menus import (
     obstacle_of,
     tab_of,
 )
-from raftviz.tui.scene.offers.message_fields import fields_of
-from raftviz.tui.scene.offers.proposals import proposals
-from raftviz.tui.state.keys import (
+from raftviz.model.active_faults.links import network_faults
+from raftviz.model.server_view import ServerView
+from raftviz.picture.cells.canvas import Canvas
+from raftviz.tui.actions.gestures import Gestures
+from raftviz.tui.widgets.server import ServerPanel
+from raftviz.viewer.keys import (
     KEYS_BY_NAME,
     Key,
     asks_for_target,
@@ -34,8 +35,7 @@ from raftviz.tui.state.keys import (
     offered,
     target_of,
 )
-from raftviz.tui.state.screen import ScreenState
-from raftviz.tui.widgets.server import ServerPanel
+from raftviz.viewer.screen import ScreenState
 
 if TYPE_CHECKING:
     from raftviz.lesson import LessonRun

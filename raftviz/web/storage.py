@@ -13,7 +13,7 @@ from functools import partial
 from pathlib import Path
 
 from raftviz.lesson.saved_progress import LEGACY_FILE, LessonProgress, ProgressStore
-from raftviz.tui.state.preferences.store import PreferenceStore
+from raftviz.viewer.preferences.store import PreferenceStore
 
 PROGRESS, LEGACY_PROGRESS, SETTINGS = "progress", "lessons", "settings"
 """The names of stored files."""

@@ -8,7 +8,7 @@ from __future__ import annotations
 
 import json
 
-from raftviz.tui.draw.graphemes import cell_table
+from raftviz.style.graphemes import cell_table
 
 TABLE = "width-table.js"
 """The name of the module that ``page/widths.js`` imports."""

@@ -17,7 +17,7 @@ from typing import NamedTuple
 
 import psutil
 
-from raftviz.tui.teaching.guides.demonstration import FINISH
+from raftviz.presenter.guides.demonstration import FINISH
 from tests.bench.explorer import both_explorers, watch
 from tests.bench.idle import seconds_used
 from tests.bench.machine import describe

@@ -14,8 +14,8 @@ import time
 from pathlib import Path
 
 from raftviz.lab.launch.playback import RecordedLab
-from raftviz.tui.state.screen import ScreenState
-from raftviz.tui.state.time_travel import TimeTravel
+from raftviz.viewer.screen import ScreenState
+from raftviz.viewer.time_travel import TimeTravel
 from tests.bench.machine import describe, quantile
 
 

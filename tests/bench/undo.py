@@ -43,8 +43,8 @@ from raftviz.lab.launch.processes import ProcessEnvironments
 from raftviz.model.pace import BUSY_FACTOR, ROUTINE_HOP, waiting_rate
 from raftviz.tui.actions.undo import _last_change
 from raftviz.tui.explorer import BATCH_SIZE
-from raftviz.tui.state.screen import ScreenState
-from raftviz.tui.state.time_travel import TimeTravel
+from raftviz.viewer.screen import ScreenState
+from raftviz.viewer.time_travel import TimeTravel
 
 LOAD_SECONDS = 90.0
 REGRET_SECONDS = 15.0

@@ -16,9 +16,9 @@ from raftviz.api.client import LabClient
 from raftviz.api.flags import resolve_options
 from raftviz.commands.language import CommandText
 from raftviz.model.text.messages import MessageKind, kind_of
+from raftviz.picture.cells.wires.traffic import traffic_of
 from raftviz.tui.explorer import Explorer
 from raftviz.tui.output.frame_rate import FrameRate
-from raftviz.tui.scene.wires.traffic import traffic_of
 from tests.bench.machine import asked, describe
 
 AT_ONCE = 3

@@ -33,7 +33,7 @@ from raftviz.model.conditions import variables
 from raftviz.model.events import Event, Payload
 from raftviz.model.text.json import event_json
 from raftviz.scenarios import names as scenario_names
-from raftviz.tui.state.keys import KEYS, LESSON_KEYS
+from raftviz.viewer.keys import KEYS, LESSON_KEYS
 from raftviz.web.address import AddressError, parse_link
 from tests.compatibility.surface_library import text
 

@@ -4,7 +4,7 @@ import re
 
 import pytest
 
-from raftviz.tui.state.preferences import document
+from raftviz.viewer.preferences import document
 from tests.compatibility import shapes
 from tests.support.paths import ROOT
 

@@ -19,8 +19,8 @@ import pytest
 
 from raftviz.lesson import LessonRun
 from raftviz.lesson.saved_progress import SKIPPED, LessonProgress, ProgressStore
-from raftviz.tui.teaching.bookmark import Bookmark
-from raftviz.tui.teaching.guides.quiz import QuizRecord
+from raftviz.presenter.bookmark import Bookmark
+from raftviz.presenter.guides.quiz import QuizRecord
 from raftviz.web.address import parse_link
 from raftviz.web.hand_in import StoredHandIn
 from raftviz.web.start import TOUR, Page

@@ -6,8 +6,8 @@ each setting. Releases 1a2f8034, 348488fd, f3829ddd, cc7e194c and bfd5c950 write
 
 from pathlib import Path
 
-from raftviz.tui.state.preferences.document import Preferences
-from raftviz.tui.state.preferences.file import SettingsFile
+from raftviz.viewer.preferences.document import Preferences
+from raftviz.viewer.preferences.file import SettingsFile
 
 GOLDEN = Path(__file__).parent / "golden" / "settings"
 

@@ -9,8 +9,8 @@ from __future__ import annotations
 from collections import defaultdict
 from collections.abc import Sequence
 
-from raftviz.tui.draw.theme import DARK
-from raftviz.tui.output.svg import Rows, Shape, document, elements, shapes
+from raftviz.picture.cells.svg import Rows, Shape, document, elements, shapes
+from raftviz.style.theme import DARK
 
 REDUCED_MOTION = "@media(prefers-reduced-motion:reduce){g{animation:none!important}}"
 

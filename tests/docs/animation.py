@@ -12,8 +12,8 @@ from pathlib import Path
 
 from raftviz.api.flags import resolve_options
 from raftviz.lab.launch.embedded import EmbeddedLab
+from raftviz.picture.cells.svg import Rows
 from raftviz.tui.explorer import Explorer
-from raftviz.tui.output.svg import Rows
 from raftviz.tui.recorder.frames import frame_recorder
 from tests.docs.animated_svg import encode
 

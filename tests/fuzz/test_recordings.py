@@ -26,7 +26,7 @@ from raftviz.recording.chapters import (
     recorded_events,
 )
 from raftviz.recording.log_parts import LogPacker
-from raftviz.tui.state.moment import Moment
+from raftviz.viewer.moment import Moment
 from tests.fuzz.event_streams import consume, mutate_events, streams
 from tests.fuzz.mutations import BINARY, flip_bit, fuzz, mutate, randomize_span
 from tests.support import sample

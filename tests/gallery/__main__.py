@@ -4,7 +4,7 @@ import argparse
 import asyncio
 from pathlib import Path
 
-from raftviz.tui.draw.theme import THEMES
+from raftviz.style.theme import THEMES
 from raftviz.tui.output.screenshot import png_of, rows_of, svg_of
 from tests.gallery.scenes import SCENES
 from tests.gallery.sheets import COURSE, proofs_of, sheets_of

@@ -9,8 +9,8 @@ from rich.style import Style
 
 from raftviz.lesson import load, names
 from raftviz.lesson.curriculum import core_path
+from raftviz.picture.cells.svg import encode
 from raftviz.tui.output.screenshot import png_of
-from raftviz.tui.output.svg import encode
 from tests.journeys.demo import audience_of_demo, give_demo
 from tests.journeys.proofs import SETTLING
 from tests.journeys.steps import watch_steps

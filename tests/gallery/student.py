@@ -10,9 +10,9 @@ from textual.events import Paste
 
 from raftviz.api.options import LabOptions
 from raftviz.lab.launch.embedded import EmbeddedLab
+from raftviz.presenter.buttons import MORE
 from raftviz.tui.explorer import Explorer
 from raftviz.tui.output.screenshot import rows_of
-from raftviz.tui.teaching.buttons import MORE
 from tests.gallery.stage import settle
 from tests.raftviz.tui.fast_textual import speed_up
 from tests.raftviz.tui.harness import promise, show

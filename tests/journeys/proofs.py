@@ -6,7 +6,7 @@ from typing import NamedTuple
 
 import pytest
 
-from raftviz.tui.output.svg import Rows
+from raftviz.picture.cells.svg import Rows
 
 CLASSROOM = 120, 30
 """The size of the stored proofs."""

@@ -5,8 +5,8 @@ import re
 import pytest
 
 from raftviz.lesson.curriculum import core_path
-from raftviz.tui.teaching.pages.typeset import typeset
-from raftviz.tui.teaching.stages import Stage
+from raftviz.presenter.pages.typeset import typeset
+from raftviz.presenter.stages import Stage
 from tests.journeys.audience import audience_of_lesson
 from tests.journeys.proofs import proof_at_rest, proof_of
 

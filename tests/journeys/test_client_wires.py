@@ -5,8 +5,8 @@ from itertools import product
 import pytest
 
 from raftviz.lesson import load
+from raftviz.picture.cells.wires.traffic import traffic_of
 from raftviz.tui.output.screenshot import rows_of
-from raftviz.tui.scene.wires.traffic import traffic_of
 from raftviz.web.film import LESSON_SIZES
 from tests.gallery.stage import settle
 from tests.gallery.student import student_of

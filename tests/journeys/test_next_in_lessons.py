@@ -13,7 +13,7 @@ from raftviz.commands.scripts import ScriptCommand
 from raftviz.lab.launch.embedded import EmbeddedLab
 from raftviz.lesson import load, names
 from raftviz.model.text.logs import status_text
-from raftviz.tui.teaching.keystrokes import keystrokes_of
+from raftviz.presenter.keystrokes import keystrokes_of
 from tests.journeys.audience import audience_of_lesson
 from tests.support import cases
 

@@ -8,11 +8,11 @@ from raft.core.events import ConfigurationChanged
 from raftviz.model.server_view import ServerView
 from raftviz.model.tally import C_NEW, C_OLD, C_OLD_NEW, count
 from raftviz.model.view import ClusterView
-from raftviz.tui.draw.palette import Palette
-from raftviz.tui.draw.theme import THEMES
-from raftviz.tui.scene.cards.face import CardStatus, faces_of
-from raftviz.tui.scene.logs.majority_lines import majority_blocks
-from raftviz.tui.scene.majorities import Majorities, membership_texts
+from raftviz.picture.cells.logs.majority_lines import majority_blocks
+from raftviz.picture.content.faces import CardStatus, faces_of
+from raftviz.picture.content.majorities import Majorities, membership_texts
+from raftviz.style.palette import Palette
+from raftviz.style.theme import THEMES
 from tests.journeys.audience import audience_of
 
 SMALL, PHONE = (80, 24), (55, 22)

@@ -6,10 +6,10 @@ from dataclasses import replace
 import pytest
 
 from raftviz.lesson import load
-from raftviz.tui.teaching.barriers import LEAVING, UNSOLVED_AND_FROZEN
-from raftviz.tui.teaching.stages import Stage
+from raftviz.presenter.barriers import LEAVING, UNSOLVED_AND_FROZEN
+from raftviz.presenter.stages import Stage
 from tests.journeys.audience import audience_of_lesson
-from tests.raftviz.tui.teaching.test_guidance import LESSON, STEP
+from tests.raftviz.presenter.test_guidance import LESSON, STEP
 
 SIZE = 120, 30
 BURST = 12

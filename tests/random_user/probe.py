@@ -32,8 +32,8 @@ from raftviz.model.events import CommandBegun
 from raftviz.tui.actions.commands import CommandRunner
 from raftviz.tui.explorer import Explorer
 from raftviz.tui.output import watchdog
-from raftviz.tui.state.lab import LabEnding
-from raftviz.tui.state.screen import ScreenState
+from raftviz.viewer.lab import LabEnding
+from raftviz.viewer.screen import ScreenState
 from tests.random_user import reports
 from tests.random_user.verdicts import Alarms, Fault
 

@@ -13,7 +13,7 @@ from textual.dom import DOMNode
 from raftviz.commands.language import TABLE
 from raftviz.tui import screens
 from raftviz.tui.explorer import Explorer
-from raftviz.tui.state.keys import KEYS, LESSON_KEYS, PROGRAM_KEYS, PROMPTING, by_topic, key_name
+from raftviz.viewer.keys import KEYS, LESSON_KEYS, PROGRAM_KEYS, PROMPTING, by_topic, key_name
 
 ESCAPE = "\x1b[27u"
 """Esc in kitty's keyboard protocol. A bare escape character would merge with the next key."""

@@ -2,8 +2,8 @@
 
 import re
 
-from raftviz.tui.scene.logs.bars import bar_of
-from tests.raftviz.tui.scene.logs.pictures import drawn
+from raftviz.picture.cells.logs.bars import bar_of
+from tests.raftviz.picture.cells.logs.pictures import drawn
 from tests.truth.of_snapshots import may_omit_contents, saved_state
 
 BAR = "bar"

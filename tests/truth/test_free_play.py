@@ -8,8 +8,8 @@ import pytest
 from raftviz.api.options import LabOptions
 from raftviz.lab.launch.batch import run_batch
 from raftviz.model.view import ClusterView
-from raftviz.tui.scene.wires.faults import faults_of
-from raftviz.tui.state.screen import ScreenState
+from raftviz.picture.cells.wires.faults import faults_of
+from raftviz.viewer.screen import ScreenState
 
 SETTLED = "timeout 1; advance 100ms"
 

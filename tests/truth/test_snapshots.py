@@ -5,7 +5,7 @@ import pytest
 from raft.machine.sessions import SessionProgress
 from raftviz.model.key_value import KnownMachine
 from raftviz.model.snapshots import snapshot_of
-from raftviz.tui.scene.logs import bars, drawing
+from raftviz.picture.cells.logs import bars, drawing
 from tests.truth.audit import audit
 from tests.truth.of_bars import BAR
 from tests.truth.of_snapshots import SNAPSHOT

@@ -1,6 +1,6 @@
 // Shows a lesson's sheet as HTML, for the web explorer and for the guests' page.
 //
-// raftviz.tui.teaching.sheet_json describes the input. Its text is untrusted: it only ever becomes
+// raftviz.presenter.sheet_json describes the input. Its text is untrusted: it only ever becomes
 // text nodes, inside elements from a fixed list, and the address of a link to a web page.
 class SheetView {
   static #TAGS = new Set("p em strong s code pre ul ol li blockquote h3 br hr table thead tbody tr th td".split(" "));

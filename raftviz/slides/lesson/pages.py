@@ -14,18 +14,10 @@ from raftviz.lesson.curriculum.listing import listed_names
 from raftviz.lesson.lesson import Lesson, Step
 from raftviz.lesson.public_markdown import public_markdown
 from raftviz.lesson.quiz.questions import Quiz
-from raftviz.slides.clips import ShowProgress
-from raftviz.slides.deck import Deck, Picture, Slide, Text
-from raftviz.slides.lesson.edition import Edition
-from raftviz.slides.lesson.experiment import experiment_of
-from raftviz.slides.lesson.given_logs import given_logs, without_given_logs
-from raftviz.slides.lesson.pictures import Exposure, Still, Studio, open_studio
-from raftviz.slides.lesson.prose import for_audience
-from raftviz.slides.lesson.takes import Take, takes_of
-from raftviz.tui.teaching.hiding import secrets_on_page
-from raftviz.tui.teaching.pages.markdown import parse
-from raftviz.tui.teaching.sheet import Block, Blocks, ChoiceMark, Kind
-from raftviz.tui.teaching.stages import (
+from raftviz.presenter.hiding import secrets_on_page
+from raftviz.presenter.pages.markdown import parse
+from raftviz.presenter.sheet import Block, Blocks, ChoiceMark, Kind
+from raftviz.presenter.stages import (
     Reading,
     Stage,
     block,
@@ -35,6 +27,14 @@ from raftviz.tui.teaching.stages import (
     slides_of,
     summary_of,
 )
+from raftviz.slides.clips import ShowProgress
+from raftviz.slides.deck import Deck, Picture, Slide, Text
+from raftviz.slides.lesson.edition import Edition
+from raftviz.slides.lesson.experiment import experiment_of
+from raftviz.slides.lesson.given_logs import given_logs, without_given_logs
+from raftviz.slides.lesson.pictures import Exposure, Still, Studio, open_studio
+from raftviz.slides.lesson.prose import for_audience
+from raftviz.slides.lesson.takes import Take, takes_of
 
 USUAL_FACTS = "load", "time"
 """The items of the explorer's header that every page has, unless the step hides them."""

@@ -18,6 +18,8 @@ from raftviz.lesson.secrecy import Secret
 from raftviz.model.events import ClockChanged, Event
 from raftviz.model.screen_parts import ScreenPart
 from raftviz.model.view import ClusterView
+from raftviz.presenter.hiding import hidden_in
+from raftviz.presenter.presentation import step_presentation
 from raftviz.script.subject import resolve_subject
 from raftviz.slides.deck import Picture
 from raftviz.slides.description import description_of
@@ -30,11 +32,9 @@ from raftviz.tui.bars.header import Header
 from raftviz.tui.explorer import Explorer
 from raftviz.tui.output.screenshot import rows_of
 from raftviz.tui.recorder.frames import FrameRecorder, frame_recorder
-from raftviz.tui.state.lesson import LessonPresentation
-from raftviz.tui.state.panel_names import CLUSTER, LOGS
-from raftviz.tui.state.preferences.document import Preferences
-from raftviz.tui.teaching.hiding import hidden_in
-from raftviz.tui.teaching.presentation import step_presentation
+from raftviz.viewer.lesson import LessonPresentation
+from raftviz.viewer.panel_names import CLUSTER, LOGS
+from raftviz.viewer.preferences.document import Preferences
 
 SMALLEST = Size(86, 16)
 """The columns and rows that give letters of 18 pt above five lines of text."""

@@ -8,7 +8,7 @@ from __future__ import annotations
 import re
 from itertools import pairwise
 
-from raftviz.tui.teaching.pages.markdown import parse
+from raftviz.presenter.pages.markdown import parse
 
 _SENTENCE = re.compile(r"""(?=\S)(?:`[^`]*`|e\.g\.|.)+?(?:[.!?][)"*]*\s+|\Z)""", re.DOTALL)
 _LISTING = re.compile(r"\AType\s+`:bytes\s[^`]*`\s+to\b")

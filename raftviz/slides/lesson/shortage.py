@@ -4,13 +4,13 @@ from __future__ import annotations
 
 from typing import NamedTuple
 
+from raftviz.picture.cells.logs.form import is_figure
+from raftviz.picture.cells.logs.rows import SPACED
+from raftviz.picture.cells.logs.table import LogTable
+from raftviz.picture.cells.seats import Seating
+from raftviz.picture.cells.sizes import SHORT_CARD
 from raftviz.tui.panels import Panels
-from raftviz.tui.scene.logs.form import is_figure
-from raftviz.tui.scene.logs.rows import SPACED
-from raftviz.tui.scene.logs.table import LogTable
-from raftviz.tui.scene.seats import Seating
-from raftviz.tui.scene.sizes import SHORT_CARD
-from raftviz.tui.state.panel_names import CLUSTER, LOGS
+from raftviz.viewer.panel_names import CLUSTER, LOGS
 
 ROWS_AROUND_LOGS = 3
 """The rows of the indexes, of a remark and of the legend."""

@@ -8,11 +8,11 @@ from typing import Any
 from raft.printable import printable
 from raftviz.export.figure.content import LogsFigure
 from raftviz.export.figure.drawing import FigureColours, figure_svg
+from raftviz.picture.cells import svg
 from raftviz.slides.colours import figure_colours, palette_of
 from raftviz.slides.deck import Deck, Picture, Slide
 from raftviz.slides.pdf.prose import line_of, nodes_of
 from raftviz.slides.shots import SMALL_CELLS
-from raftviz.tui.output import svg
 
 FIGURE_ZOOM = 1.5
 """A figure's units for each unit of the cells whose place it takes. It has that size as PNG."""

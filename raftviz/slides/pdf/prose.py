@@ -15,9 +15,9 @@ from markdown_it.tree import SyntaxTreeNode
 
 from raft.printable import printable
 from raftviz.model.text.addresses import is_web_address
+from raftviz.presenter.pages.markdown import parse
+from raftviz.presenter.sheet import Block, Kind, split_at_code
 from raftviz.slides.deck import Text
-from raftviz.tui.teaching.pages.markdown import parse
-from raftviz.tui.teaching.sheet import Block, Kind, split_at_code
 
 Run = dict[str, Any]
 Node = dict[str, Any]

@@ -12,6 +12,7 @@ from typing import TYPE_CHECKING
 from textual.app import App
 
 from raftviz.api.lab import Lab
+from raftviz.menus.table import Topic
 from raftviz.tui.actions.answers import Answers
 from raftviz.tui.actions.commands import CommandRunner
 from raftviz.tui.actions.context import ActionContext
@@ -23,11 +24,10 @@ from raftviz.tui.actions.look import LookActions
 from raftviz.tui.actions.past import PastActions
 from raftviz.tui.actions.screen_keys import ScreenKeys
 from raftviz.tui.actions.story import StoryActions
+from raftviz.tui.appearance import Appearance
 from raftviz.tui.panels import Panels
-from raftviz.tui.scene.offers.menus import Topic
 from raftviz.tui.sharing import Sharing
-from raftviz.tui.state.preferences.appearance import Appearance
-from raftviz.tui.state.time_travel import TimeTravel
+from raftviz.viewer.time_travel import TimeTravel
 
 if TYPE_CHECKING:
     from raftviz.lesson import Lesson

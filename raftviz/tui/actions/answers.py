@@ -8,7 +8,7 @@ from raftviz.api.lab import Answer
 from raftviz.commands.language import CommandText
 from raftviz.tui.panels import Panels
 from raftviz.tui.screens.text import AnswerScreen
-from raftviz.tui.state.user import CommandStatus
+from raftviz.viewer.user import CommandStatus
 
 
 class Answers:

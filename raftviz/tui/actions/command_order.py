@@ -8,7 +8,7 @@ from collections.abc import Awaitable, Callable
 from raftviz.api.lab import Answer, Lab
 from raftviz.commands.language import CommandText
 from raftviz.commands.syntax.reader import CommandError
-from raftviz.tui.state.time_travel import TimeTravel
+from raftviz.viewer.time_travel import TimeTravel
 
 
 class CommandOrder:

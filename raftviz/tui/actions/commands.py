@@ -24,6 +24,7 @@ from raftviz.commands.syntax.reader import CommandError
 from raftviz.commands.targets import select, servers_named
 from raftviz.commands.traits import Access
 from raftviz.commands.typed_conditions import impossible_comparison
+from raftviz.menus.table import OfCluster
 from raftviz.model.conditions.error import ConditionError
 from raftviz.model.text.logs import STATUS_PARTS
 from raftviz.tui.actions.command_order import CommandOrder
@@ -33,7 +34,6 @@ from raftviz.tui.actions.files import FileActions
 from raftviz.tui.actions.help import open_help
 from raftviz.tui.actions.lessons import LessonOpener
 from raftviz.tui.actions.undo import Undo
-from raftviz.tui.scene.offers.menus import OfCluster
 from raftviz.tui.sharing import NO_LAB, LeftBehind, Sharing
 
 PAST = "this is the past: f forks from here, Esc returns to the present"

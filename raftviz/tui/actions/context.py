@@ -11,9 +11,9 @@ from raftviz.tui.actions.answers import Answers
 from raftviz.tui.actions.gestures import Gestures
 from raftviz.tui.actions.look import LookActions
 from raftviz.tui.actions.past import PastActions
+from raftviz.tui.appearance import Appearance
 from raftviz.tui.panels import Panels
-from raftviz.tui.state.preferences.appearance import Appearance
-from raftviz.tui.state.time_travel import TimeTravel
+from raftviz.viewer.time_travel import TimeTravel
 
 
 class ActionContext(NamedTuple):

@@ -7,15 +7,15 @@ from functools import partial
 
 from raft.core.messages import ServerId
 from raftviz.api.lab import Answer
+from raftviz.menus.table import Item, OfCluster, OfLink, OfServer, Topic
 from raftviz.model.screen_parts import ScreenPart
+from raftviz.picture.content.sides import groups_of
 from raftviz.tui.actions.answers import Answers
-from raftviz.tui.scene.offers.menus import Item, OfCluster, OfLink, OfServer, Topic
-from raftviz.tui.scene.sides import groups_of
-from raftviz.tui.state.keys import next_in_cycle
-from raftviz.tui.state.preferences.appearance import Appearance
-from raftviz.tui.state.screen import ScreenState
-from raftviz.tui.state.split import PendingSplit
-from raftviz.tui.state.user import PendingCut
+from raftviz.tui.appearance import Appearance
+from raftviz.viewer.keys import next_in_cycle
+from raftviz.viewer.screen import ScreenState
+from raftviz.viewer.split import PendingSplit
+from raftviz.viewer.user import PendingCut
 
 _LEADING_TO_WHY = ("why", "palette", "menu", "read", "freeze")
 """The keys after which a server still counts as just selected."""

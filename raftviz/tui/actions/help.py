@@ -7,7 +7,7 @@ from textual.app import App
 from raftviz.commands.language import help_text
 from raftviz.tui.panels import Panels
 from raftviz.tui.screens.text import TextScreen
-from raftviz.tui.state.keys import (
+from raftviz.viewer.keys import (
     Key,
     offered,
 )

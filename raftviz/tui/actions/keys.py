@@ -4,13 +4,13 @@ from __future__ import annotations
 
 from collections.abc import Callable
 
+from raftviz.menus.table import OfMove
 from raftviz.tui.actions.commands import REVISITED
 from raftviz.tui.actions.context import ActionContext
 from raftviz.tui.actions.lessons import LessonOpener
 from raftviz.tui.actions.screen_keys import ScreenKeys
 from raftviz.tui.actions.story import STEP_KEYS, StoryActions
-from raftviz.tui.scene.offers.menus import OfMove
-from raftviz.tui.state.keys import (
+from raftviz.viewer.keys import (
     KEYS_BY_NAME,
     LESSON_KEYS,
     STORY_KEYS,

@@ -16,12 +16,12 @@ from raftviz.api.trust import Trusted
 from raftviz.commands.language import TABLE
 from raftviz.commands.syntax.reader import CommandError
 from raftviz.tui.actions.commands import CommandRunner
+from raftviz.tui.appearance import Appearance, EarlierLook
+from raftviz.tui.keyboard import shortcuts
+from raftviz.tui.keyboard.bindings import CHOICES
 from raftviz.tui.panels import Panels
 from raftviz.tui.screens.dialog import Dialog
-from raftviz.tui.state import shortcuts
-from raftviz.tui.state.bindings import CHOICES
-from raftviz.tui.state.preferences.appearance import Appearance, EarlierLook
-from raftviz.tui.state.screen import ScreenState
+from raftviz.viewer.screen import ScreenState
 
 FIND = re.compile(r"\s*find\s(?P<text>.*)", re.IGNORECASE)
 TELLING_LETTERS = 3

@@ -10,8 +10,8 @@ from raftviz.api.lab import Answer
 from raftviz.commands.screen import ScreenCommand, Screenshot, SetAscii, SetLayout, SetTheme
 from raftviz.tui.actions.answers import Answers
 from raftviz.tui.actions.files import FileActions
+from raftviz.tui.appearance import Appearance
 from raftviz.tui.panels import Panels
-from raftviz.tui.state.preferences.appearance import Appearance
 
 
 class LookActions:

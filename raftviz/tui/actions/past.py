@@ -9,8 +9,8 @@ from textual.app import App
 
 from raftviz.explain.turns import cause_of, earlier_answers
 from raftviz.model.text.values import clock_text
-from raftviz.tui.state.screen import ScreenState
-from raftviz.tui.state.time_travel import TimeTravel
+from raftviz.viewer.screen import ScreenState
+from raftviz.viewer.time_travel import TimeTravel
 
 
 class PastActions:

@@ -11,18 +11,18 @@ from raft.wire.frames import JsonMessage
 from raftviz.api.lab import NOT_FORKING
 from raftviz.commands.language import CommandText
 from raftviz.explain.news.own_machine import problem_of_machine
+from raftviz.menus.table import OfStall
 from raftviz.tui.actions.commands import CommandRunner
 from raftviz.tui.actions.context import ActionContext
 from raftviz.tui.actions.help import offered_keys, open_help
 from raftviz.tui.actions.lessons import LessonOpener
 from raftviz.tui.actions.story import StoryActions
-from raftviz.tui.scene.offers.menus import OfStall
 from raftviz.tui.screens.ending import EndingScreen
 from raftviz.tui.screens.main import COPY_REQUESTED
 from raftviz.tui.screens.palette import PaletteActions, PaletteScreen, palette_entries
 from raftviz.tui.screens.text import JsonScreen, ProblemScreen
-from raftviz.tui.state.feed import Listing
-from raftviz.tui.state.keys import (
+from raftviz.viewer.feed import Listing
+from raftviz.viewer.keys import (
     request_verb,
 )
 

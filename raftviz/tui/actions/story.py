@@ -11,9 +11,9 @@ from textual.app import App
 from raftviz.api.holds import NextStop
 from raftviz.api.lab import Answer
 from raftviz.commands.time import Freeze
-from raftviz.tui.state.keys import Key
-from raftviz.tui.state.screen import ScreenState
-from raftviz.tui.state.time_travel import TimeTravel
+from raftviz.viewer.keys import Key
+from raftviz.viewer.screen import ScreenState
+from raftviz.viewer.time_travel import TimeTravel
 
 STEP_KEYS = ("step", "event")
 """The names of the keys that advance frozen time."""

@@ -18,7 +18,7 @@ from raftviz.recording.changes import is_undoable
 from raftviz.tui.actions.answers import Answers
 from raftviz.tui.actions.command_order import CommandOrder
 from raftviz.tui.panels import Panels
-from raftviz.tui.state.time_travel import TimeTravel
+from raftviz.viewer.time_travel import TimeTravel
 
 NOTHING_TO_UNDO = "there is no fault or write to undo"
 MAX_PENDING = 2

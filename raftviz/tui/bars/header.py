@@ -20,12 +20,12 @@ from raftviz.model.server_view import ServerView
 from raftviz.model.text.faults import broken_text
 from raftviz.model.text.titles import short_title
 from raftviz.model.text.values import enabled_options
-from raftviz.tui.draw.canvas import Canvas
-from raftviz.tui.draw.widths import Piece, Pieces, clip, width_of, width_of_pieces
-from raftviz.tui.scene.cards.face import doubt_of
-from raftviz.tui.scene.sides import is_stale
-from raftviz.tui.state.concealment import PUBLIC
+from raftviz.picture.cells.canvas import Canvas
+from raftviz.picture.content.faces import doubt_of
+from raftviz.picture.content.sides import is_stale
+from raftviz.style.widths import Piece, Pieces, clip, width_of, width_of_pieces
 from raftviz.tui.widgets.panel import Panel
+from raftviz.viewer.concealment import PUBLIC
 
 Item = list[Pieces]
 """The forms of one item of the header, shortest first. It has none if there is nothing to say."""

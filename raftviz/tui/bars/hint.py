@@ -10,10 +10,10 @@ from textual.geometry import Offset
 from raftviz.commands.availability import available
 from raftviz.commands.groups import COMMAND_GROUPS, INTERACTIVE_GROUPS
 from raftviz.commands.syntax.reader import CommandError
-from raftviz.tui.draw.canvas import Canvas
-from raftviz.tui.draw.widths import Piece, width_of
-from raftviz.tui.draw.wrapping import wrap
-from raftviz.tui.scene.offers.proposals import Proposal, proposals
+from raftviz.menus.proposals import Proposal, proposals
+from raftviz.picture.cells.canvas import Canvas
+from raftviz.style.widths import Piece, width_of
+from raftviz.style.wrapping import wrap
 from raftviz.tui.widgets.panel import Panel
 
 PROMPT = 2

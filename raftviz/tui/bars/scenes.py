@@ -8,10 +8,10 @@ from typing import NamedTuple
 
 from textual.geometry import Offset
 
-from raftviz.tui.draw.canvas import Canvas
-from raftviz.tui.draw.widths import clip, width_of
-from raftviz.tui.state.screen import ScreenState
+from raftviz.picture.cells.canvas import Canvas
+from raftviz.style.widths import clip, width_of
 from raftviz.tui.widgets.panel import Panel
+from raftviz.viewer.screen import ScreenState
 
 MAX_TITLE = 30
 MORE = "…"

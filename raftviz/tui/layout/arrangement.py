@@ -9,7 +9,7 @@ from textual.geometry import Region
 
 from raft.core.value import value
 from raftviz.model.screen_parts import ScreenPart
-from raftviz.tui.state.panel_names import (
+from raftviz.viewer.panel_names import (
     AUTO,
     CLUSTER,
     FEED,

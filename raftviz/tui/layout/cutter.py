@@ -13,7 +13,7 @@ from raftviz.tui.layout.arrangement import (
     RowsWanted,
     Situation,
 )
-from raftviz.tui.state.panel_names import CLUSTER, DIAGRAM, FEED, GRAPHS, LOGS, SERVER, WHY
+from raftviz.viewer.panel_names import CLUSTER, DIAGRAM, FEED, GRAPHS, LOGS, SERVER, WHY
 
 SIDE_BY_SIDE_WIDTH = 76
 """The fewest columns in which the cluster and the logs stand side by side."""

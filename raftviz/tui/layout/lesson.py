@@ -20,7 +20,7 @@ from raftviz.tui.layout.cutter import (
     WIDE_SCREEN,
     Cutter,
 )
-from raftviz.tui.state.panel_names import CLUSTER, DIAGRAM, FEED, LESSON, LOGS, SERVER, TIMELINE
+from raftviz.viewer.panel_names import CLUSTER, DIAGRAM, FEED, LESSON, LOGS, SERVER, TIMELINE
 
 COLUMN_SCREEN_WIDTH = 120
 COLUMN_BODY_ROWS = 24

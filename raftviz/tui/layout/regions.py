@@ -26,7 +26,7 @@ from raftviz.tui.layout.cutter import (
     Cutter,
 )
 from raftviz.tui.layout.lesson import LessonLayout
-from raftviz.tui.state.panel_names import (
+from raftviz.viewer.panel_names import (
     AUTO,
     CLUSTER,
     DIAGRAM,

@@ -13,7 +13,7 @@ from rich.cells import cell_len
 from rich.console import Console
 from textual._compositor import CompositorUpdate
 
-from raftviz.tui.draw.graphemes import graphemes
+from raftviz.style.graphemes import graphemes
 
 _DISPUTED = re.compile("[\u0900-\u1cff\u200d\ua800-\uabff\ufe0e\ufe0f\U00010000-\U0010ffff]")
 """Brahmic scripts, the joiner, the selectors of emoji, and the planes with most emoji."""

@@ -19,8 +19,8 @@ from textual.geometry import Region
 from textual.strip import Strip
 from textual.widget import Widget
 
-from raftviz.tui.draw.canvas import Span
-from raftviz.tui.draw.widths import width_of
+from raftviz.picture.cells.canvas import Span
+from raftviz.style.widths import width_of
 from raftviz.tui.output.alignment import may_overflow, move_to
 
 

@@ -17,8 +17,8 @@ from rich.segment import ControlType
 from rich.style import Style
 from textual.geometry import Region
 
-from raftviz.tui.draw.canvas import Canvas, Span
-from raftviz.tui.draw.widths import cells_of
+from raftviz.picture.cells.canvas import Canvas, Span
+from raftviz.style.widths import cells_of
 
 MAX_STYLES = 4096
 """The size of the cache of canonical styles."""

@@ -11,7 +11,7 @@ from textual.app import App
 from textual.geometry import Region
 
 from raftviz.environment.outputs import create_all
-from raftviz.tui.output.svg import Rows, encode
+from raftviz.picture.cells.svg import Rows, encode
 
 ZOOM = 2.0
 """Pixels per SVG unit in a PNG, which makes 120 columns about as wide as a full-HD slide."""

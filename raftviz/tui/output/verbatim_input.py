@@ -13,9 +13,9 @@ from textual.strip import Strip
 from textual.widgets import Input
 
 from raft.printable import printable, printable_forms
-from raftviz.tui.draw.canvas import Canvas
-from raftviz.tui.draw.graphemes import graphemes
-from raftviz.tui.draw.widths import width_of
+from raftviz.picture.cells.canvas import Canvas
+from raftviz.style.graphemes import graphemes
+from raftviz.style.widths import width_of
 
 
 class VerbatimInput(Input):

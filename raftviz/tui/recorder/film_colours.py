@@ -8,10 +8,10 @@ from __future__ import annotations
 
 from dataclasses import astuple, replace
 
-from raftviz.tui.draw.palette import Palette
-from raftviz.tui.draw.theme import DARK, TERM_COLOURS, THEMES
-from raftviz.tui.scene.cards.parts import FADE_STEPS, fading_colour
-from raftviz.tui.state.preferences.appearance import THEME_PREFIX
+from raftviz.picture.cells.cards.parts import FADE_STEPS, fading_colour
+from raftviz.style.palette import Palette
+from raftviz.style.theme import DARK, TERM_COLOURS, THEMES
+from raftviz.tui.appearance import THEME_PREFIX
 
 OUTLINE_VARIABLES = "rv-outline-"
 """The prefix of variables that only some themes have. A term's colours include their values."""

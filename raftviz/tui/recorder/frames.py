@@ -10,10 +10,10 @@ from collections.abc import Callable, Iterator
 from contextlib import contextmanager
 from typing import TypeVar
 
+from raftviz.picture.cells.svg import Rows
 from raftviz.tui.explorer import Explorer
 from raftviz.tui.output.page import replaced_clock
 from raftviz.tui.output.screenshot import rows_of
-from raftviz.tui.output.svg import Rows
 from raftviz.tui.recorder.loop import PageLoop
 
 _T = TypeVar("_T")

@@ -9,7 +9,7 @@ from rich.text import Text
 from textual.binding import Binding, BindingType
 
 from raftviz.tui.screens.text import TextScreen
-from raftviz.tui.state.screen import ScreenState
+from raftviz.viewer.screen import ScreenState
 
 OFFER = " starts a new lab. A lesson keeps its step and your answers."
 

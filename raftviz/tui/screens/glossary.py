@@ -9,7 +9,7 @@ from rich.text import Text
 
 from raftviz.lesson.glossary import Definition, definitions, mentioned_in, search
 from raftviz.tui.screens.text import SearchScreen
-from raftviz.tui.state.screen import ScreenState
+from raftviz.viewer.screen import ScreenState
 
 INDENT = "  "
 

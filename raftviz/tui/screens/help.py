@@ -13,10 +13,10 @@ from raft.printable import printable
 from raftviz.commands.availability import available
 from raftviz.commands.groups import COMMAND_GROUPS
 from raftviz.model.text.values import settings_text
-from raftviz.tui.scene.legend import Symbol, symbols
+from raftviz.picture.cells.legend import Symbol, symbols
 from raftviz.tui.screens.text import SearchScreen
-from raftviz.tui.state.keys import Key, by_topic
-from raftviz.tui.state.screen import ScreenState
+from raftviz.viewer.keys import Key, by_topic
+from raftviz.viewer.screen import ScreenState
 
 KEY_WIDTH = 8
 SAMPLE_WIDTH = 12

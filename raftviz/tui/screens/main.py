@@ -7,8 +7,8 @@ from textual.screen import Screen
 from textual.selection import Selection
 from textual.widget import Widget
 
-from raftviz.tui.state.screen import ScreenState
 from raftviz.tui.widgets.panel import Panel
+from raftviz.viewer.screen import ScreenState
 
 MARKED = "the screen is held while text is selected · Ctrl-C copies it · Esc deselects"
 COPY_REQUESTED = "sent to the clipboard, unconfirmed · Esc deselects"

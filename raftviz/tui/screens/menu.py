@@ -15,7 +15,7 @@ from textual.containers import Container, Vertical, VerticalScroll
 from textual.widgets import OptionList, Static
 
 from raft.core.messages import ServerId
-from raftviz.tui.scene.offers.menus import (
+from raftviz.menus.table import (
     Item,
     OfServer,
     OfStall,
@@ -27,9 +27,9 @@ from raftviz.tui.scene.offers.menus import (
 )
 from raftviz.tui.screens.dialog import Dialog
 from raftviz.tui.screens.menu_tabs import MenuTabs
-from raftviz.tui.state.keys import KEYS_BY_NAME
-from raftviz.tui.state.screen import ScreenState
 from raftviz.tui.widgets.server import ServerPanel
+from raftviz.viewer.keys import KEYS_BY_NAME
+from raftviz.viewer.screen import ScreenState
 
 USAGE = "↑ ↓ Enter choose · ← → other menus · [@click=screen.dismiss]Esc closes[/]"
 SIDE_BY_SIDE = 72

@@ -6,10 +6,10 @@ from collections.abc import Callable
 
 from textual.geometry import Offset, Region
 
-from raftviz.tui.draw.canvas import Canvas
-from raftviz.tui.scene.offers.menus import OfCluster, OfLink, OfServer, Tab, Topic, tab_of
-from raftviz.tui.state.screen import ScreenState
+from raftviz.menus.table import OfCluster, OfLink, OfServer, Tab, Topic, tab_of
+from raftviz.picture.cells.canvas import Canvas
 from raftviz.tui.widgets.panel import Panel
+from raftviz.viewer.screen import ScreenState
 
 
 class MenuTabs(Panel):

@@ -14,15 +14,15 @@ from textual.containers import Vertical, VerticalScroll
 from textual.widgets import OptionList, Static
 
 from raft.wire.frames import JsonMessage
+from raftviz.menus.message_fields import fields_of, heading_of
+from raftviz.menus.table import OfMessage, obstacle_of
 from raftviz.model.journal import Flight
 from raftviz.model.text.durations import duration_text
 from raftviz.model.text.messages import message_text
-from raftviz.tui.scene.offers.menus import OfMessage, obstacle_of
-from raftviz.tui.scene.offers.message_fields import fields_of, heading_of
 from raftviz.tui.screens.dialog import Dialog
 from raftviz.tui.screens.text import JsonScreen
-from raftviz.tui.state.messages import arrival
-from raftviz.tui.state.screen import ScreenState
+from raftviz.viewer.messages import arrival
+from raftviz.viewer.screen import ScreenState
 
 BUTTONS = (
     "[@click=screen.send('deliver')]Enter delivers[/] · [@click=screen.send('drop')]d drops[/] · "

@@ -19,14 +19,14 @@ from raftviz.commands.availability import available
 from raftviz.commands.groups import INTERACTIVE_GROUPS
 from raftviz.commands.syntax.reader import CommandError
 from raftviz.commands.syntax.spec import CommandSpec, Scope
+from raftviz.menus.table import OfCluster, OfServer, Topic, menu_of
 from raftviz.recording.path_guard import PathGuard
-from raftviz.tui.draw.palette import Palette
+from raftviz.style.palette import Palette
 from raftviz.tui.output.verbatim_input import VerbatimInput
-from raftviz.tui.scene.offers.menus import OfCluster, OfServer, Topic, menu_of
 from raftviz.tui.screens.dialog import Dialog
-from raftviz.tui.state.keys import Key, by_topic
-from raftviz.tui.state.panel_names import LAYOUTS
-from raftviz.tui.state.screen import ScreenState
+from raftviz.viewer.keys import Key, by_topic
+from raftviz.viewer.panel_names import LAYOUTS
+from raftviz.viewer.screen import ScreenState
 
 if TYPE_CHECKING:
     from raftviz.text_search.results import SearchResult

@@ -1,4 +1,4 @@
-"""How are lessons and walkthroughs shown?
+"""Which panels show a lesson and a walkthrough, and how does a search open one?
 
-This package contains the panels and dialogs for lessons and for scripts played line by line.
+``raftviz.presenter`` decides what a lesson's panel shows.
 """

@@ -19,6 +19,7 @@ from raftviz.commands.viewer import Learn
 from raftviz.lesson.glossary import mentioned_in
 from raftviz.script.shipped import scenario_walkthrough
 from raftviz.script.walkthrough import Walkthrough
+from raftviz.style.palette import Palette
 from raftviz.text_search import catalogue
 from raftviz.text_search.results import (
     InGlossary,
@@ -28,10 +29,9 @@ from raftviz.text_search.results import (
     ResultPlace,
     SearchResult,
 )
-from raftviz.tui.draw.palette import Palette
 from raftviz.tui.screens.glossary import GlossaryScreen
 from raftviz.tui.screens.text import TextScreen
-from raftviz.tui.state.screen import ScreenState
+from raftviz.viewer.screen import ScreenState
 
 REPLACES_CLUSTER = "Opening this replaces the current cluster."
 SETTING_REPLACES_CLUSTER = "Changing this setting replaces the current cluster."

@@ -21,19 +21,19 @@ from raftviz.diagnosis.origin import Origin
 from raftviz.model.events import Event, LabStarted
 from raftviz.model.text.values import clock_text
 from raftviz.model.view import ClusterView
+from raftviz.picture.cells.canvas import Canvas
+from raftviz.presenter.bookmark import Bookmark, ScriptPosition
+from raftviz.presenter.pages import column
+from raftviz.presenter.pages.typeset import Row, Run, draw_runs, wrapped
+from raftviz.presenter.sheet import Block, Kind, LessonSheet, next_button
 from raftviz.script.subject import NO_SUBJECT, Subject
 from raftviz.script.walkthrough import Scene, Walkthrough, WalkthroughRun, is_assertion
 from raftviz.tui.bars.scenes import ScenesBar
-from raftviz.tui.draw.canvas import Canvas
-from raftviz.tui.state.keys import Button
-from raftviz.tui.state.lesson import LessonPresentation
-from raftviz.tui.state.screen import ScreenState
-from raftviz.tui.teaching.bookmark import Bookmark, ScriptPosition
-from raftviz.tui.teaching.pages import column
-from raftviz.tui.teaching.pages.typeset import Row, Run, draw_runs, wrapped
-from raftviz.tui.teaching.sheet import Block, Kind, LessonSheet, next_button
 from raftviz.tui.widgets.caption import form_that_fits
 from raftviz.tui.widgets.panel import Panel
+from raftviz.viewer.keys import Button
+from raftviz.viewer.lesson import LessonPresentation
+from raftviz.viewer.screen import ScreenState
 
 INDENT = 3
 """The column of the text. The accent bar and the sign for more text stand before it."""

@@ -8,9 +8,9 @@ from textual.geometry import Offset
 
 from raftviz.explain.news.own_machine import problem_of_machine
 from raftviz.explain.statement import Statement
-from raftviz.tui.draw.canvas import Canvas
-from raftviz.tui.draw.widths import width_of
-from raftviz.tui.draw.wrapping import wrap
+from raftviz.picture.cells.canvas import Canvas
+from raftviz.style.widths import width_of
+from raftviz.style.wrapping import wrap
 from raftviz.tui.widgets.panel import Panel
 
 TEXT_COLUMN = 3

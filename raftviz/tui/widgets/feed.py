@@ -17,14 +17,14 @@ from raft.wire.frames import JsonMessage
 from raftviz.model.checkers import timeline
 from raftviz.model.presentation import Sentence, Tone
 from raftviz.model.screen_parts import ScreenPart
+from raftviz.picture.cells.canvas import Canvas
 from raftviz.script.example import Example
-from raftviz.tui.draw.canvas import Canvas
-from raftviz.tui.draw.palette import Palette
-from raftviz.tui.draw.widths import clip, width_of
-from raftviz.tui.draw.wrapping import wrap
-from raftviz.tui.state.feed import FeedFilter, FeedLine, on_screen
-from raftviz.tui.state.machinery import is_machinery
+from raftviz.style.palette import Palette
+from raftviz.style.widths import clip, width_of
+from raftviz.style.wrapping import wrap
 from raftviz.tui.widgets.panel import MIN_WRAP, NOTE_MARGINS, Panel, draw_note
+from raftviz.viewer.feed import FeedFilter, FeedLine, on_screen
+from raftviz.viewer.machinery import is_machinery
 
 MARK = 3
 """The cells for a line's glyph and the blanks around it."""

@@ -11,14 +11,14 @@ from textual.geometry import Region
 
 from raftviz.model.text.nouns import plural
 from raftviz.model.view import ClusterView
-from raftviz.tui.draw.box import draw_titled_box
-from raftviz.tui.draw.canvas import Canvas
-from raftviz.tui.draw.widths import first_that_fits, width_of_pieces
+from raftviz.picture.cells.box import draw_titled_box
+from raftviz.picture.cells.canvas import Canvas
+from raftviz.style.widths import first_that_fits, width_of_pieces
 from raftviz.tui.layout.arrangement import BORDERS
 from raftviz.tui.layout.regions import BOXED_GRAPHS_ROWS
-from raftviz.tui.state.load import PER_SECOND, Sample, lag_of
 from raftviz.tui.widgets.panel import Panel
 from raftviz.tui.widgets.timeline.lanes import round_up
+from raftviz.viewer.load import PER_SECOND, Sample, lag_of
 
 BARS = " ▁▂▃▄▅▆▇█"
 """A cell that is filled to 0, 1, … 8 eighths of its height."""

@@ -8,7 +8,7 @@ from typing import NamedTuple
 
 from textual.geometry import Region
 
-from raftviz.tui.draw.canvas import Canvas
+from raftviz.picture.cells.canvas import Canvas
 from raftviz.tui.widgets.panel import Panel
 
 
@@ -16,7 +16,7 @@ class _Offer(NamedTuple):
     """Something to try, and the key that does it."""
 
     name: str
-    """The name of the key in ``raftviz.tui.state.keys``."""
+    """The name of the key in ``raftviz.viewer.keys``."""
     key: str
     label: str
     remark: str

@@ -3,8 +3,8 @@
 from __future__ import annotations
 
 from raft.printable import printable
-from raftviz.tui.draw.canvas import Canvas
-from raftviz.tui.draw.wrapping import wrap
+from raftviz.picture.cells.canvas import Canvas
+from raftviz.style.wrapping import wrap
 from raftviz.tui.widgets.panel import MIN_WRAP, Panel
 
 

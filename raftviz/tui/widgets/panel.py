@@ -16,12 +16,12 @@ from textual.widget import Widget
 
 from raft.core.messages import ServerId
 from raftviz.model.screen_parts import ScreenPart
-from raftviz.tui.draw.canvas import Canvas, Span
-from raftviz.tui.draw.widths import clip, width_of
-from raftviz.tui.draw.wrapping import wrap
+from raftviz.picture.cells.blank import blank_canvas
+from raftviz.picture.cells.canvas import Canvas, Span
+from raftviz.style.widths import clip, width_of
+from raftviz.style.wrapping import wrap
 from raftviz.tui.output.cells import clear_line_cache, writable, write
-from raftviz.tui.scene.blank import blank_canvas
-from raftviz.tui.state.screen import ScreenState
+from raftviz.viewer.screen import ScreenState
 
 EXPLAINING = "feed", "why", "diagram"
 """The panels that could answer an open question, and show only ``WITHHELD`` meanwhile."""
@@ -63,7 +63,7 @@ class Panel(Widget):
 
     @dataclass
     class Pressed(Message):
-        """A button was clicked. ``name`` is the name of its key in ``raftviz.tui.state.keys``."""
+        """A button was clicked. ``name`` is the name of its key in ``raftviz.viewer.keys``."""
 
         name: str
 

@@ -1,4 +1,4 @@
-// The widths of characters for xterm.js, by the rules of raftviz.tui.draw.graphemes. raftviz.web.widths
+// The widths of characters for xterm.js, by the rules of raftviz.style.graphemes. raftviz.web.widths
 // writes the table. RANGES has a sorted [first, last, width] for the characters that do not take one cell.
 import { RANGES, WIDE_AS_EMOJI } from "./width-table.js";
 

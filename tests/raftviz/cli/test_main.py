@@ -20,7 +20,7 @@ from raftviz.commands.language import TABLE
 from raftviz.lesson import outlines
 from raftviz.lesson.curriculum.core_path import PARTS
 from raftviz.lesson.saved_progress import LessonProgress, ProgressStore
-from raftviz.tui.state.preferences.document import Preferences
+from raftviz.viewer.preferences.document import Preferences
 
 
 def raftviz(*arguments: str, given: str | None = None) -> Result:

@@ -12,7 +12,7 @@ from raftviz.lesson.challenge.rules import RESERVED
 from raftviz.lesson.referee.effects import as_action
 from raftviz.model.capabilities import BUILT_IN, MAELSTROM, OWN_MACHINE, capabilities
 from raftviz.recording.changes import is_change
-from raftviz.tui.state.forecast import Forecast, forecast_of
+from raftviz.viewer.forecast import Forecast, forecast_of
 
 EXAMPLES = [parse(text) for spec in TABLE for text in spec.examples]
 LABS = {

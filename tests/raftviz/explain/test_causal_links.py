@@ -6,7 +6,7 @@ from raft.core import events as core
 from raft.core.events import Role, RoleReason
 from raft.core.messages import AppendEntries
 from raftviz.model import events as ev
-from raftviz.tui.state.moment import Moment
+from raftviz.viewer.moment import Moment
 from tests.support.fake_lab import Stream, cluster, entries
 
 LED = cluster(3, leader=1, term=1, log=entries(1), commit=0)

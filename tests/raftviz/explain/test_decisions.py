@@ -12,7 +12,7 @@ from raft.core.events import (
     RuleValue,
     TermChanged,
 )
-from raftviz.tui.state.moment import Moment
+from raftviz.viewer.moment import Moment
 from tests.support.fake_lab import Stream, cluster, entries
 
 

@@ -12,9 +12,9 @@ from rich.segment import Segment
 import raftviz
 from raftviz.export.figure.fonts import font_warning
 from raftviz.export.figure.symbols import OUTLINES
+from raftviz.picture.cells import svg
 from raftviz.slides.painter import SlidePainter, missing_font_warning
 from raftviz.slides.shots import Shot
-from raftviz.tui.output import svg
 from raftviz.tui.output.screenshot import png_of
 from tests.raftviz.export.test_slides import export
 
@@ -43,8 +43,9 @@ def test_every_outline_is_visible(no_fonts):
 
 def test_every_symbol_of_pictures_and_captions_has_an_outline(no_fonts):
     root = Path(raftviz.__file__).parent
-    folders = "tui/draw", "explain", "export/figure", "slides", "scenarios"
+    folders = "style", "explain", "export/figure", "slides", "scenarios"
     paths = [path for folder in folders for path in (root / folder).rglob("*.*")]
+    paths.append(root / "picture/cells/box.py")
     sources = [path for path in paths if "__pycache__" not in path.parts and path.suffix != ".ttf"]
     texts = [path.read_text("utf-8") for path in sources]
     characters = set("".join(texts))

@@ -10,9 +10,9 @@ import pytest
 from raftviz.cli.slides import typeset
 from raftviz.lesson.curriculum.core_path import load
 from raftviz.lesson.curriculum.listing import listed_names
+from raftviz.presenter.sheet import Block, ChoiceMark, Kind
 from raftviz.slides.lesson.edition import Edition
 from raftviz.slides.lesson.pages import lesson_deck
-from raftviz.tui.teaching.sheet import Block, ChoiceMark, Kind
 from tests.support.cases import slow, thorough
 from tests.support.pdf import bookmarks, needs_poppler, needs_typst, page_texts
 

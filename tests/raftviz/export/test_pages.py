@@ -9,12 +9,12 @@ from hypothesis import strategies as st
 
 from raftviz.exam.answers.walkthrough import REWIND_NOTICE
 from raftviz.export.figure.drawing import figure_svg
+from raftviz.picture.cells.seats import seating, seating_in_bands
+from raftviz.picture.cells.wires.routes import Wiring
 from raftviz.script.logs import as_excerpt, logs_walkthrough
 from raftviz.slides.seats import bands_of_pages
 from raftviz.slides.shots import LARGE_CELLS, SMALL_CELLS
 from raftviz.tui.recorder.frames import FrameRecorder
-from raftviz.tui.scene.seats import seating, seating_in_bands
-from raftviz.tui.scene.wires.routes import Wiring
 from tests.raftviz.cli.test_main import raftviz
 from tests.raftviz.export.test_figure import elements, words
 

@@ -13,7 +13,7 @@ from raftviz.model.screen_parts import ScreenPart
 from raftviz.model.view import ClusterView
 from raftviz.slides.colours import figure_colours
 from raftviz.slides.description import description_of
-from raftviz.tui.state.lesson import LessonPresentation
+from raftviz.viewer.lesson import LessonPresentation
 from tests.compatibility.test_stored_pictures import GOLDEN
 from tests.raftviz.export.test_slides import export
 from tests.raftviz.export.test_slides import script as script

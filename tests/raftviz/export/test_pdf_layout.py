@@ -8,9 +8,9 @@ from rich.segment import Segment
 from rich.style import Style
 
 from raftviz.export.figure.symbols import OUTLINES
+from raftviz.presenter.sheet import Block, ChoiceMark, Kind
 from raftviz.slides.clips import SlidesError
 from raftviz.slides.deck import Deck, Picture, Slide
-from raftviz.tui.teaching.sheet import Block, ChoiceMark, Kind
 from tests.support.paths import ROOT
 from tests.support.pdf import bookmarks, descriptions, needs_poppler, page_pieces, page_texts
 

@@ -8,7 +8,7 @@ import pytest
 
 from raftviz.api.trust import Trusted
 from raftviz.export.scenario import scenario
-from raftviz.tui.scene.wires import paint
+from raftviz.picture.cells.wires import paint
 from tests.journeys import demo
 from tests.journeys.audience import audience_of
 from tests.journeys.plans import PAGE, read_plan

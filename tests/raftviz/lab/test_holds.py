@@ -15,7 +15,7 @@ from raftviz.lab.cluster.operations import Operations
 from raftviz.lab.launch.batch import run_batch
 from raftviz.model.events import CommandBegun
 from raftviz.model.trace import change_of
-from raftviz.tui.state.chapter import FetchedChapter
+from raftviz.viewer.chapter import FetchedChapter
 from tests.support.cases import slow, thorough
 
 NEXT = str(NextStop())

@@ -9,7 +9,7 @@ from raftviz.api.options import LabOptions
 from raftviz.cli.main import main
 from raftviz.lab.launch.batch import run_batch
 from raftviz.model.events import Verdict
-from raftviz.tui.state.moment import Moment
+from raftviz.viewer.moment import Moment
 
 LED = "timeout 1; wait settled"
 WRITTEN = f"{LED}; put x 1; wait settled"

@@ -6,11 +6,11 @@ import pytest
 
 from raftviz.lesson import load, names
 from raftviz.lesson.curriculum import core_path
-from raftviz.tui.state.screen import ScreenState
-from raftviz.tui.teaching.guides.reader import NOT_YET, ReaderFlow
-from raftviz.tui.teaching.pages.box import Box, paginate
-from raftviz.tui.teaching.sheet import Kind, LessonSheet
-from raftviz.tui.teaching.stages import Reading, Stage, block, for_reader
+from raftviz.presenter.guides.reader import NOT_YET, ReaderFlow
+from raftviz.presenter.pages.box import Box, paginate
+from raftviz.presenter.sheet import Kind, LessonSheet
+from raftviz.presenter.stages import Reading, Stage, block, for_reader
+from raftviz.viewer.screen import ScreenState
 
 KEYS = {
     "step": ".",

@@ -10,7 +10,7 @@ from raftviz.lesson import LessonRun, load
 from raftviz.lesson.parsing.parser import parse
 from raftviz.lesson.saved_progress import MAX_BYTES, LessonProgress, Position, ProgressStore
 from raftviz.model.view import ClusterView
-from raftviz.tui.teaching.guides.reader import ProgressRecord
+from raftviz.presenter.guides.reader import ProgressRecord
 
 HALF = LessonProgress("Two", frozenset({"One", "Two"}), {"One": 1})
 

@@ -23,10 +23,10 @@ from raftviz.model.link_rules import (
     LinkRules,
     RandomFault,
 )
-from raftviz.tui.scene.seats import seating
-from raftviz.tui.scene.sides import groups_of
-from raftviz.tui.scene.wires.faults import faults_of
-from raftviz.tui.scene.wires.routes import wiring
+from raftviz.picture.cells.seats import seating
+from raftviz.picture.cells.wires.faults import faults_of
+from raftviz.picture.cells.wires.routes import wiring
+from raftviz.picture.content.sides import groups_of
 from tests.raftviz.diagnosis.stall_runs import watch
 
 FAULTS = (*LINK_FAULTS, *SERVER_FAULTS)

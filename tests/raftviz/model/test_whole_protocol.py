@@ -49,7 +49,7 @@ from raftviz.model.events import Event, MessageSent, ServerExited
 from raftviz.model.key_value import command_text
 from raftviz.model.text.events import describe, noteworthy
 from raftviz.model.view import ClusterView
-from raftviz.tui.state.messages import look_of
+from raftviz.viewer.messages import look_of
 from tests.support.fake_lab import Emitted, Stream, cluster, entries, server_state, spawned
 
 S1, S2, S3 = ServerId(1), ServerId(2), ServerId(3)

@@ -9,8 +9,8 @@ from raftviz.api.options import LabOptions
 from raftviz.lab.launch.embedded import EmbeddedLab
 from raftviz.recording import chapters
 from raftviz.tui.actions.undo import _last_change
-from raftviz.tui.state.screen import ScreenState
-from raftviz.tui.state.time_travel import TimeTravel
+from raftviz.viewer.screen import ScreenState
+from raftviz.viewer.time_travel import TimeTravel
 
 
 @pytest.fixture

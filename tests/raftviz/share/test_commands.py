@@ -16,10 +16,10 @@ from raftviz.share.endpoint import ShareError, listen
 from raftviz.share.files import REQUIRED
 from raftviz.share.server import EXPLORER_PATH, ShareServer
 from tests.gallery.student import student_of
+from tests.raftviz.presenter.test_guidance import LESSON
 from tests.raftviz.share.guest import line_to
 from tests.raftviz.share.test_page import RED
 from tests.raftviz.tui.harness import explorer, show, text_of
-from tests.raftviz.tui.teaching.test_guidance import LESSON
 from tests.raftviz.web.browser import CHROMIUM, browser
 from tests.support.fake_lab import FakeLab, cluster
 

@@ -11,9 +11,9 @@ from unittest.mock import AsyncMock
 import pytest
 
 from raftviz.model.poll import Poll
+from raftviz.presenter.sheet import Block, Kind, LessonSheet
+from raftviz.presenter.sheet_json import encode_sheet
 from raftviz.share.server import ShareServer
-from raftviz.tui.teaching.sheet import Block, Kind, LessonSheet
-from raftviz.tui.teaching.sheet_json import encode_sheet
 from tests.raftviz.web.browser import CHROMIUM, browser
 
 POLL = Poll("Who leads then?", ("nobody", "another", "the same"))

@@ -15,9 +15,9 @@ from raftviz.model import events as ev
 from raftviz.share.files import REQUIRED
 from raftviz.share.server import EXPLORER_PATH
 from tests.gallery.student import student_of
+from tests.raftviz.presenter.test_guidance import LESSON
 from tests.raftviz.share.guest import Guest, line_to
 from tests.raftviz.tui.harness import explorer, show, text_of
-from tests.raftviz.tui.teaching.test_guidance import LESSON
 from tests.support.deadline import DEADLINE
 from tests.support.fake_lab import FakeLab, cluster
 

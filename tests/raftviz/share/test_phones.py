@@ -9,10 +9,10 @@ from unittest.mock import AsyncMock
 import pytest
 
 from raftviz.lesson.quiz.questions import compose, eligible
-from raftviz.tui.teaching.guides.proofs import ProofPlayback
+from raftviz.presenter.guides.proofs import ProofPlayback
 from tests.gallery.student import student_of
+from tests.raftviz.presenter.test_guidance import LESSON, QUESTION, STEP
 from tests.raftviz.share.phones import SIDEWAYS, UPRIGHT, classroom
-from tests.raftviz.tui.teaching.test_guidance import LESSON, QUESTION, STEP
 from tests.raftviz.web.browser import CHROMIUM
 from tests.support import sample
 

@@ -9,7 +9,7 @@ from raftviz.lesson.library import names
 from raftviz.model.screen_parts import LogMark
 from tests.gallery.student import student_of
 from tests.raftviz.share.guest import guest
-from tests.raftviz.tui.teaching.test_phone_pictures import BIG_NAME
+from tests.raftviz.tui.test_phone_pictures import BIG_NAME
 from tests.raftviz.tui.test_share import until
 from tests.support.cases import slow
 

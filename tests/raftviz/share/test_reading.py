@@ -7,8 +7,8 @@ from dataclasses import replace
 import pytest
 
 from tests.gallery.student import student_of
+from tests.raftviz.presenter.test_guidance import LESSON, QUESTION, STEP
 from tests.raftviz.share.phones import BUTTONS, SIDEWAYS, UPRIGHT, classroom
-from tests.raftviz.tui.teaching.test_guidance import LESSON, QUESTION, STEP
 from tests.raftviz.web.browser import CHROMIUM, DOUBLE_TAP
 
 pytestmark = [pytest.mark.thorough, pytest.mark.skipif(CHROMIUM is None, reason="needs Chromium")]

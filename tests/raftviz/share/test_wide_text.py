@@ -5,7 +5,7 @@ import json
 
 import pytest
 
-from raftviz.tui.draw.widths import cells_of
+from raftviz.style.widths import cells_of
 from tests.raftviz.web.browser import CHROMIUM, browser
 from tests.support.texts import TEXTS
 

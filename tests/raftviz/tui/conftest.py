@@ -1,8 +1,1 @@
-import pytest
-
-from tests.raftviz.tui.fast_textual import speed_up
-
-
-@pytest.fixture(autouse=True)
-def _fast_textual(monkeypatch):
-    speed_up(monkeypatch)
+from tests.raftviz.tui.fast_textual import fast_textual  # noqa: F401

@@ -117,3 +117,9 @@ def speed_up(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(asyncio.BaseEventLoop, "run_in_executor", _noted)
     monkeypatch.setattr(strip, "FIFOCache", _plain_cache)
     monkeypatch.setattr(Stylesheet, "_parse_rules", _parsed_once)
+
+
+@pytest.fixture(autouse=True)
+def fast_textual(monkeypatch):
+    """Speed up each test of a folder whose conftest imports this."""
+    speed_up(monkeypatch)

@@ -10,12 +10,12 @@ from raftviz.commands.clients import Get, Put
 from raftviz.commands.language import parse, verb
 from raftviz.commands.network import Partition
 from raftviz.lesson.referee.effects import effects
-from raftviz.tui.scene.offers.menus import OfCluster, OfLink, OfServer, menu_of
-from raftviz.tui.scene.offers.proposals import proposals
-from raftviz.tui.scene.sides import groups_of
-from raftviz.tui.state.keys import KEYS, KEYS_BY_NAME
-from raftviz.tui.state.messages import arrival
-from raftviz.tui.state.split import PendingSplit
+from raftviz.menus.proposals import proposals
+from raftviz.menus.table import OfCluster, OfLink, OfServer, menu_of
+from raftviz.picture.content.sides import groups_of
+from raftviz.viewer.keys import KEYS, KEYS_BY_NAME
+from raftviz.viewer.messages import arrival
+from raftviz.viewer.split import PendingSplit
 
 MESSAGE_KEYS = {"deliver": "enter", "drop": "d", "duplicate": "c"}
 

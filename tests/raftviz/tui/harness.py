@@ -13,8 +13,8 @@ from raftviz.lesson import Lesson
 from raftviz.lesson.saved_progress import ProgressStore
 from raftviz.script.walkthrough import Walkthrough
 from raftviz.tui.explorer import Explorer
-from raftviz.tui.state.redraw import watched_fields
-from raftviz.tui.state.screen import ScreenState
+from raftviz.viewer.redraw import watched_fields
+from raftviz.viewer.screen import ScreenState
 from tests.raftviz.tui.scenes import Moment
 from tests.support.fake_lab import FakeLab
 

@@ -8,11 +8,11 @@ import pytest
 from raftviz.api.trust import Trusted
 from raftviz.commands.language import CommandText
 from raftviz.commands.screen import LAYOUT_NAMES, THEME_NAMES
-from raftviz.tui.draw.theme import THEMES
+from raftviz.style.theme import THEMES
 from raftviz.tui.explorer import Explorer
-from raftviz.tui.state.panel_names import LAYOUTS
-from raftviz.tui.state.preferences.document import Preferences
-from raftviz.tui.state.preferences.store import MemoryStore
+from raftviz.viewer.panel_names import LAYOUTS
+from raftviz.viewer.preferences.document import Preferences
+from raftviz.viewer.preferences.store import MemoryStore
 from tests.raftviz.tui.harness import NARROW, lab_of, promise, show, text_of
 from tests.raftviz.tui.scenes import replication
 from tests.support.fake_lab import cluster

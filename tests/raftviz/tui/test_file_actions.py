@@ -9,7 +9,7 @@ from raftviz.api.trust import Trusted
 from raftviz.commands.language import CommandText
 from raftviz.lab.launch.embedded import EmbeddedLab
 from raftviz.tui.actions.files import FileActions
-from raftviz.tui.state.screen import ScreenState
+from raftviz.viewer.screen import ScreenState
 from tests.raftviz.tui.harness import explorer, lab_of, show
 from tests.raftviz.tui.scenes import replication
 

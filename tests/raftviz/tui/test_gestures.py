@@ -4,9 +4,9 @@ from dataclasses import replace
 
 import pytest
 
+from raftviz.menus.table import OfCluster, OfLink, OfServer, OfStall, menu_of, notes_of
 from raftviz.model.events import ServerExited
-from raftviz.tui.scene.offers.menus import OfCluster, OfLink, OfServer, OfStall, menu_of, notes_of
-from raftviz.tui.state.lab import LabEnding, LabStatus
+from raftviz.viewer.lab import LabEnding, LabStatus
 from tests.raftviz.tui.harness import NARROW, explorer, show, text_of
 from tests.raftviz.tui.output.test_ordered_input import burst
 from tests.raftviz.tui.test_mouse import click, click_card, seats_of

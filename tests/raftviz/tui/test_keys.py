@@ -15,9 +15,9 @@ from raft.core.messages import ServerId
 from raftviz.commands import language
 from raftviz.model.events import ClockChanged, MessageSent, ServerExited, ServerPaused
 from raftviz.tui.explorer import Explorer
+from raftviz.tui.keyboard.bindings import CHOICES
 from raftviz.tui.screens.palette import PaletteScreen
-from raftviz.tui.state.bindings import CHOICES
-from raftviz.tui.state.keys import KEYS, KEYS_BY_NAME, PROGRAM_KEYS
+from raftviz.viewer.keys import KEYS, KEYS_BY_NAME, PROGRAM_KEYS
 from tests.raftviz.tui.harness import NARROW, WIDE, explorer, lab_of, show, text_of
 from tests.raftviz.tui.scenes import AT, beat, clock, frozen, replication
 from tests.support.fake_lab import FakeLab

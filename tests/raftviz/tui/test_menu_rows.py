@@ -18,14 +18,8 @@ from raft.core.events import Role
 from raftviz.api.holds import NextStop
 from raftviz.api.options import LabOptions
 from raftviz.lab.launch.embedded import EmbeddedLab
-from raftviz.model.active_faults import active_faults
-from raftviz.model.faults import PowerCut
-from raftviz.model.link_rules import LINK_FAULTS
-from raftviz.model.simulation import SIMULATIONS
-from raftviz.tui.explorer import Explorer
-from raftviz.tui.recorder.frames import frame_recorder
-from raftviz.tui.scene.offers import menus
-from raftviz.tui.scene.offers.menus import (
+from raftviz.menus import table as menus
+from raftviz.menus.table import (
     OfCluster,
     OfLink,
     OfMessage,
@@ -34,6 +28,12 @@ from raftviz.tui.scene.offers.menus import (
     OfVoters,
     menu_of,
 )
+from raftviz.model.active_faults import active_faults
+from raftviz.model.faults import PowerCut
+from raftviz.model.link_rules import LINK_FAULTS
+from raftviz.model.simulation import SIMULATIONS
+from raftviz.tui.explorer import Explorer
+from raftviz.tui.recorder.frames import frame_recorder
 from raftviz.tui.screens.palette import PaletteScreen
 from tests.support.cases import each_once
 

@@ -4,7 +4,7 @@ import math
 
 import pytest
 
-from raftviz.tui.state import shortcuts
+from raftviz.tui.keyboard import shortcuts
 from tests.raftviz.tui.test_gestures import command
 from tests.raftviz.tui.test_new_lab import explorer_with_new_labs, until
 

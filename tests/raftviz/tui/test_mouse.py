@@ -7,8 +7,8 @@ from textual.pilot import Pilot
 
 from raft.core.messages import ServerId
 from raftviz.model.events import LinkChanged, ServerPaused
+from raftviz.picture.cells.wires.routes import wiring
 from raftviz.tui.explorer import Explorer
-from raftviz.tui.scene.wires.routes import wiring
 from tests.raftviz.tui.harness import NARROW, WIDE, explorer, lab_of, show, text_of
 from tests.raftviz.tui.scenes import clock, frozen, replication
 from tests.support.fake_lab import FakeLab

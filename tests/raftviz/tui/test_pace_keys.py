@@ -13,9 +13,9 @@ from raftviz.lesson.parsing.parser import parse
 from raftviz.model.events import ClockChanged, CommandBegun, CommandGiven, ServerExited
 from raftviz.model.pace import HOP, NOMINAL_RATE
 from raftviz.tui import explorer as explorer_module
-from raftviz.tui.state import time_travel
 from raftviz.tui.teaching import walkthrough
 from raftviz.tui.widgets.invitation import WATCH
+from raftviz.viewer import time_travel
 from tests.raftviz.tui.harness import NARROW, explorer, show, text_of
 from tests.raftviz.tui.teaching.test_lesson_panel import settle
 from tests.raftviz.tui.teaching.test_walkthrough import story

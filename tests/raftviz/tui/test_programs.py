@@ -31,19 +31,19 @@ from raftviz.model.events import (
 )
 from raftviz.model.maelstrom import reported_entry
 from raftviz.model.view import PRINTS_KEPT, ClusterView
+from raftviz.picture.cells.canvas import Canvas
+from raftviz.picture.cells.cards.deck import draw_card
+from raftviz.picture.content.faces import faces_of
 from raftviz.recording.chapters import CHAPTER_EVENTS, Recorder
 from raftviz.script.parser import read_script
 from raftviz.script.walkthrough import parse_walkthrough
-from raftviz.tui.draw.canvas import Canvas
-from raftviz.tui.scene.cards.deck import draw_card
-from raftviz.tui.scene.cards.face import faces_of
 from raftviz.tui.screens.palette import PaletteActions, palette_entries
-from raftviz.tui.state.feed import MAX_LINES, FeedFilter, Listing
-from raftviz.tui.state.keys import offered
-from raftviz.tui.state.messages import LookKind, look_of
-from raftviz.tui.state.screen import ScreenState
-from raftviz.tui.state.time_travel import RUN_UP, TimeTravel
 from raftviz.tui.teaching.walkthrough import NO_FAILURE
+from raftviz.viewer.feed import MAX_LINES, FeedFilter, Listing
+from raftviz.viewer.keys import offered
+from raftviz.viewer.messages import LookKind, look_of
+from raftviz.viewer.screen import ScreenState
+from raftviz.viewer.time_travel import RUN_UP, TimeTravel
 from tests.raftviz.tui.harness import NARROW, WIDE, explorer, show, text_of
 from tests.support.fake_lab import FakeLab, cluster
 

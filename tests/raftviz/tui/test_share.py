@@ -12,11 +12,11 @@ from raft.core.messages import Term
 from raftviz.model.events import StepTaught
 from raftviz.model.screen_parts import ScreenPart
 from raftviz.tui.panels import Panels
+from tests.raftviz.presenter.test_class import TAUGHT
 from tests.raftviz.share.guest import Guest, guest
 from tests.raftviz.tui.harness import WIDE, explorer, show, text_of
-from tests.raftviz.tui.presenting import present
-from tests.raftviz.tui.teaching.test_class import TAUGHT
 from tests.raftviz.tui.teaching.test_lesson_panel import QUESTION, press, settle, whole_cluster
+from tests.raftviz.viewer.presenting import present
 from tests.support.deadline import DEADLINE
 from tests.support.fake_lab import FakeLab, cluster
 

@@ -8,7 +8,7 @@ from dataclasses import replace
 import pytest
 
 from raftviz.lesson import load
-from raftviz.tui.state.panel_names import LAYOUTS
+from raftviz.viewer.panel_names import LAYOUTS
 from tests.raftviz.tui.harness import NARROW, WIDE, explorer, lab_of, show, text_of
 from tests.raftviz.tui.scenes import replication, split_vote
 from tests.support.cases import only

@@ -5,10 +5,10 @@ import pytest
 from raftviz.model.screen_parts import ScreenPart
 from raftviz.tui.screens.menu import MenuScreen
 from tests.raftviz.tui.harness import show, text_of
-from tests.raftviz.tui.presenting import present
 from tests.raftviz.tui.test_gestures import command
 from tests.raftviz.tui.test_mouse import click
 from tests.raftviz.tui.test_new_lab import explorer_with_new_labs, until
+from tests.raftviz.viewer.presenting import present
 
 SLOW_DISKS = "advance 500ms\ndisk all slow 400ms\nkill leader\nadvance 4s"
 

@@ -7,9 +7,9 @@ from raftviz.lesson.saved_progress import LessonProgress, ProgressStore
 from raftviz.model.events import Warned
 from raftviz.tui.output.drivers import terminal_driver
 from tests.gallery.student import student_of
+from tests.raftviz.presenter.test_guidance import LESSON
 from tests.raftviz.tui.harness import explorer, lab_of, show, text_of
 from tests.raftviz.tui.scenes import AT, frozen
-from tests.raftviz.tui.teaching.test_guidance import LESSON
 
 PANEL = 90, 13
 

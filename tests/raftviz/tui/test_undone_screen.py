@@ -7,10 +7,10 @@ from random import Random
 import pytest
 
 from raftviz.model.presentation import MarkKind
-from raftviz.tui.state.chapter import RUN_UP
-from raftviz.tui.state.copies import is_immutable
-from raftviz.tui.state.moment import Moment
-from raftviz.tui.state.saved import INTERVAL
+from raftviz.viewer.chapter import RUN_UP
+from raftviz.viewer.copies import is_immutable
+from raftviz.viewer.moment import Moment
+from raftviz.viewer.saved import INTERVAL
 from tests.raftviz.tui.undoing import assert_same, random_reconfiguration, screen_of
 from tests.support import sample
 

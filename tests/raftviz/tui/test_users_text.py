@@ -12,18 +12,18 @@ from raft.core.events import Applied, CommitAdvanced, EntriesAppended
 from raft.core.messages import Entry, EntryKind, Index, Term
 from raft.machine.kv import Put, encode_command
 from raft.printable import printable
-from raftviz.tui.draw.canvas import Canvas
-from raftviz.tui.draw.widths import cells_of, clip, width_of
-from raftviz.tui.draw.wrapping import wrap
-from raftviz.tui.output import svg
+from raftviz.picture.cells import svg
+from raftviz.picture.cells.canvas import Canvas
+from raftviz.picture.cells.logs.labels import shortened
+from raftviz.style.widths import cells_of, clip, width_of
+from raftviz.style.wrapping import wrap
 from raftviz.tui.output.ascii import to_ascii
 from raftviz.tui.output.mirror import Mirror
-from raftviz.tui.scene.logs.labels import shortened
 from raftviz.tui.widgets.caption import _rows
 from tests.raftviz.tui.harness import NARROW, WIDE, explorer, lab_of, show, text_of
+from tests.raftviz.tui.keyboard.test_keyboard import send
 from tests.raftviz.tui.output.test_cells import terminal  # noqa: F401 - a fixture
 from tests.raftviz.tui.scenes import replication
-from tests.raftviz.tui.state.test_keyboard import send
 from tests.raftviz.tui.test_hostile import assert_clean
 from tests.support.texts import FAMILY, TEXTS, each_text
 

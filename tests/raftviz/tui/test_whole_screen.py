@@ -12,11 +12,11 @@ import pytest
 from rich.cells import cell_len
 
 from raft.core.events import Role
-from raftviz.tui.draw.theme import THEMES
+from raftviz.picture.cells.cards.full import block_digits
+from raftviz.picture.content.faces import CardStatus, face_of, status_of
+from raftviz.style.theme import THEMES
 from raftviz.tui.output.screenshot import rows_of
-from raftviz.tui.scene.cards.face import CardStatus, face_of, status_of
-from raftviz.tui.scene.cards.full import block_digits
-from raftviz.tui.state.panel_names import CLUSTER, LAYOUTS, LOGS
+from raftviz.viewer.panel_names import CLUSTER, LAYOUTS, LOGS
 from tests.gallery.scenes import Run
 from tests.gallery.stage import prepare
 from tests.raftviz.tui.colour import contrast

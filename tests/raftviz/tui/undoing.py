@@ -6,12 +6,12 @@ from textual.geometry import Size
 
 from raftviz.api.options import LabOptions
 from raftviz.lab.launch.embedded import EmbeddedLab
+from raftviz.picture.cells.blank import blank_canvas
 from raftviz.tui.explorer import Explorer
 from raftviz.tui.layout.regions import MIN_HEIGHT, MIN_WIDTH
 from raftviz.tui.output.frame_rate import FrameRate
 from raftviz.tui.recorder.frames import frame_recorder
-from raftviz.tui.scene.blank import blank_canvas
-from raftviz.tui.state.messages import LINGER
+from raftviz.viewer.messages import LINGER
 
 TERMINAL = MIN_WIDTH, MIN_HEIGHT
 """The smallest terminal, so that the frames between two comparisons cost little."""

@@ -4,8 +4,8 @@ import json
 
 import pytest
 
-from raftviz.tui.teaching.sheet import Block, Kind, LessonSheet
-from raftviz.tui.teaching.sheet_json import encode_sheet
+from raftviz.presenter.sheet import Block, Kind, LessonSheet
+from raftviz.presenter.sheet_json import encode_sheet
 from raftviz.web.controls import buttons_for, name_buttons
 from raftviz.web.menus import Control
 

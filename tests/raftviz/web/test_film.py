@@ -11,11 +11,11 @@ import pytest
 
 from raftviz import lesson
 from raftviz.lesson.curriculum.core_path import COMPOSED
-from raftviz.tui.draw.palette import Palette
-from raftviz.tui.draw.theme import THEMES
+from raftviz.presenter.guides.tour import HEAD_START
+from raftviz.style.palette import Palette
+from raftviz.style.theme import THEMES
+from raftviz.tui.appearance import THEME_PREFIX
 from raftviz.tui.recorder.film_colours import RECORDED, colours_of, translations
-from raftviz.tui.state.preferences.appearance import THEME_PREFIX
-from raftviz.tui.teaching.guides.tour import HEAD_START
 from raftviz.web.build import PAGE_TERMINAL
 
 # In a process of its own, because recording replaces the clock.

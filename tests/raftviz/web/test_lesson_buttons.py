@@ -13,11 +13,11 @@ from raftviz.commands.language import parse
 from raftviz.exam.homework import Assignment
 from raftviz.lesson.library import TOUR
 from raftviz.lesson.referee.moves import ANY, Task
+from raftviz.presenter.sheet import Block, Kind, LessonSheet
 from raftviz.tui.bars.status import BLANKS
 from raftviz.tui.recorder.frames import frame_recorder
-from raftviz.tui.state.keys import KEYS
-from raftviz.tui.state.screen import ScreenState
-from raftviz.tui.teaching.sheet import Block, Kind, LessonSheet
+from raftviz.viewer.keys import KEYS
+from raftviz.viewer.screen import ScreenState
 from raftviz.web.controls import buttons_for, name_buttons
 from raftviz.web.menus import Control, button_of
 from raftviz.web.start import Page

@@ -4,8 +4,8 @@ import pytest
 
 from raftviz.lesson import Question, Step
 from raftviz.lesson.rehearsal import unsupported_markup
-from raftviz.tui.teaching.sheet import Block, Kind, LessonSheet
-from raftviz.tui.teaching.sheet_json import encode_sheet
+from raftviz.presenter.sheet import Block, Kind, LessonSheet
+from raftviz.presenter.sheet_json import encode_sheet
 
 
 @pytest.mark.parametrize(

@@ -13,7 +13,7 @@ import pytest
 
 from raftviz import lesson
 from raftviz.lesson.ids import former_steps
-from raftviz.tui.draw.theme import DARK, HIGH_CONTRAST, LIGHT
+from raftviz.style.theme import DARK, HIGH_CONTRAST, LIGHT
 from tests.bench.opening import RATE, SCREENS, WATCH
 from tests.raftviz.web.browser import CHROMIUM, HAS_PICTURE, ROWS, browser, drawn
 from tests.raftviz.web.firefox import FIREFOX, firefox

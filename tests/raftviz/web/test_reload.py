@@ -8,10 +8,10 @@ from string import ascii_uppercase
 
 import pytest
 
+from raftviz.presenter.bookmark import Bookmark
+from raftviz.presenter.navigator import LessonNavigator
 from raftviz.tui.recorder.frames import frame_recorder
 from raftviz.tui.screens.lessons import _step_row
-from raftviz.tui.teaching.bookmark import Bookmark
-from raftviz.tui.teaching.navigator import LessonNavigator
 from raftviz.web.menus import Control
 from raftviz.web.start import Page
 from tests.support import sample

@@ -9,12 +9,12 @@ from types import SimpleNamespace
 import pytest
 
 from raftviz.api.frames import encode_event
-from raftviz.tui.state.screen import ScreenState
+from raftviz.viewer.screen import ScreenState
 from raftviz.web import watched
 from raftviz.web.start import WATCH, Page
 from raftviz.web.watched import MAX_DELAY, WatchedLab
 from tests.raftviz.model.test_pace import timed
-from tests.raftviz.tui.state.test_caption import events_of
+from tests.raftviz.viewer.test_caption import events_of
 from tests.support.deadline import DEADLINE
 from tests.support.fake_lab import Stream, cluster
 

@@ -10,10 +10,10 @@ from itertools import zip_longest
 from typing import assert_never
 
 from raft.core.messages import ServerId
-from raftviz.tui.draw.canvas import Canvas
-from raftviz.tui.draw.palette import Palette
-from raftviz.tui.draw.widths import Piece, first_that_fits
-from raftviz.tui.state.roles import Phase, PhaseChange
+from raftviz.picture.cells.canvas import Canvas
+from raftviz.style.palette import Palette
+from raftviz.style.widths import Piece, first_that_fits
+from raftviz.viewer.roles import Phase, PhaseChange
 
 LEFT_COLUMNS = 7
 """The columns before the lanes: border, padding, and the server's name."""

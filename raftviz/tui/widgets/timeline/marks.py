@@ -9,8 +9,8 @@ from rich.style import Style
 
 from raftviz.explain.timeline import Mark
 from raftviz.model.presentation import MarkKind
-from raftviz.tui.draw.canvas import Canvas
-from raftviz.tui.draw.palette import Palette
+from raftviz.picture.cells.canvas import Canvas
+from raftviz.style.palette import Palette
 
 SIGNS = {
     MarkKind.COMMAND: "·",

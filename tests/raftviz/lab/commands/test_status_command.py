@@ -10,7 +10,7 @@ from raftviz.lesson.referee.effects import parse_action
 from raftviz.model.screen_parts import ScreenPart
 from raftviz.recording.changes import is_undoable
 from tests.raftviz.tui.harness import explorer
-from tests.raftviz.tui.presenting import present
+from tests.raftviz.viewer.presenting import present
 from tests.support.fake_lab import FakeLab, cluster
 
 

@@ -9,7 +9,7 @@ from raftviz.model.events import ServerExited
 from raftviz.model.faults import PowerCut
 from raftviz.model.text.events import describe
 from raftviz.model.view import ClusterView
-from raftviz.tui.state.concealment import concealed
+from raftviz.viewer.concealment import concealed
 from tests.support.cases import slow
 
 ELECT = "timeout 1; advance 60ms"

@@ -1,7 +1,7 @@
 """Draws a single panel as text, without an application around it."""
 
-from raftviz.tui.draw.canvas import Canvas
-from raftviz.tui.state.screen import ScreenState
+from raftviz.picture.cells.canvas import Canvas
+from raftviz.viewer.screen import ScreenState
 from tests.raftviz.tui.harness import lab_of
 from tests.raftviz.tui.scenes import AT
 

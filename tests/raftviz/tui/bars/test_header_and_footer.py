@@ -10,10 +10,10 @@ from raftviz.script.example import Example
 from raftviz.tui.bars.footer import KeysLine
 from raftviz.tui.bars.header import Header, pace_text
 from raftviz.tui.bars.status import Status
-from raftviz.tui.state.keys import Button
-from tests.raftviz.tui import presenting
+from raftviz.viewer.keys import Button
 from tests.raftviz.tui.bars.drawing import drawn, state_of, words
 from tests.raftviz.tui.scenes import clock, frozen, partition, replication
+from tests.raftviz.viewer import presenting
 
 VIOLATION = Verdict("Election Safety", "§5.2", "two leaders")
 CRASH = ServerExited(5, 85, "killed", True, status=-9)

@@ -15,7 +15,7 @@ from raftviz.model.events import (
 )
 from raftviz.model.view import ClusterView
 from raftviz.tui.bars.header import Header
-from raftviz.tui.state.screen import ScreenState
+from raftviz.viewer.screen import ScreenState
 from tests.raftviz.tui.bars.drawing import drawn, words
 from tests.support.fake_lab import FakeLab, cluster, entries
 

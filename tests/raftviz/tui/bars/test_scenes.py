@@ -3,7 +3,7 @@
 import pytest
 
 from raftviz.tui.bars.scenes import ScenesBar
-from raftviz.tui.state.screen import ScreenState
+from raftviz.viewer.screen import ScreenState
 from tests.raftviz.tui.bars.drawing import rows_of, words
 
 TITLES = [f"Scene {number}" for number in range(1, 21)]

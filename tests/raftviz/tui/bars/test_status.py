@@ -13,8 +13,8 @@ from raftviz.model.events import (
 )
 from raftviz.model.text.answers import PENDING
 from raftviz.tui.bars.status import Status
-from raftviz.tui.state.screen import ScreenState
-from raftviz.tui.state.user import CommandStatus
+from raftviz.viewer.screen import ScreenState
+from raftviz.viewer.user import CommandStatus
 from tests.raftviz.nested import set_nested
 from tests.raftviz.tui.bars.drawing import drawn, state_of, words
 from tests.raftviz.tui.harness import lab_of

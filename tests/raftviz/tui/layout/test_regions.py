@@ -12,7 +12,7 @@ from textual.geometry import Region
 from raftviz.tui.layout.arrangement import Situation
 from raftviz.tui.layout.cutter import CLUSTER_ROWS
 from raftviz.tui.layout.regions import MIN_HEIGHT, MIN_WIDTH, arrange, resolve
-from raftviz.tui.state.panel_names import LAYOUTS
+from raftviz.viewer.panel_names import LAYOUTS
 from tests.support import sample
 
 USUAL = [(80, 24), (100, 28), (120, 30), (160, 48)]

@@ -7,7 +7,7 @@ from hypothesis import example, given
 from hypothesis import strategies as st
 from rich.cells import cell_len
 
-from raftviz.tui.draw.widths import cells_of
+from raftviz.style.widths import cells_of
 from raftviz.tui.output.ascii import to_ascii
 
 SYMBOLS = "★✓×●○◇■▲▼◄►…–·─│╭┼━┃╌▀▄█▏═║╔╗╚╝◁▷△▽"

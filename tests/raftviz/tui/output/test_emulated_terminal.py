@@ -17,9 +17,9 @@ from textual.strip import Strip
 from raft.core.events import Role, RoleChanged, RoleReason
 from raft.core.messages import ServerId, Term
 from raftviz.model.events import OperationInvoked, OperationKind
-from raftviz.tui.draw.graphemes import graphemes
+from raftviz.style.graphemes import graphemes
 from raftviz.tui.explorer import Explorer
-from raftviz.tui.state.preferences.document import Preferences
+from raftviz.viewer.preferences.document import Preferences
 from tests.raftviz.tui import scenes
 from tests.raftviz.tui.harness import MIDDLE, lab_of, promise, show, text_of
 from tests.support.texts import FAMILY

@@ -16,7 +16,7 @@ from pathlib import Path
 import psutil
 import pytest
 
-from raftviz.tui.draw.widths import width_of
+from raftviz.style.widths import width_of
 from raftviz.tui.output.alignment import aligned
 from tests.raftviz.tui.harness import NARROW, WIDE
 from tests.support.deadline import DEADLINE

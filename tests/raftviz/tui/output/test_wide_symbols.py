@@ -6,8 +6,8 @@ import pytest
 from textual.events import CursorPosition
 
 from raftviz.tui.explorer import Explorer
-from raftviz.tui.state.preferences.document import Preferences
-from raftviz.tui.state.preferences.store import MemoryStore
+from raftviz.viewer.preferences.document import Preferences
+from raftviz.viewer.preferences.store import MemoryStore
 from tests.raftviz.tui.harness import NARROW, lab_of, promise, show, text_of
 from tests.raftviz.tui.output.pseudo_terminal import explorer_on_pty
 from tests.raftviz.tui.scenes import replication

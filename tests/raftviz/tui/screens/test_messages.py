@@ -8,7 +8,7 @@ from raft.core.messages import AppendEntries, Granted
 from raftviz.model.events import ClockChanged, MessageDelivered, MessageHeld, MessageSent
 from raftviz.tui.explorer import Explorer
 from raftviz.tui.screens.messages import MessagesScreen
-from raftviz.tui.state.messages import arrival
+from raftviz.viewer.messages import arrival
 from tests.raftviz.tui import scenes
 from tests.raftviz.tui.harness import NARROW, WIDE, explorer, lab_of, show, text_of
 from tests.raftviz.tui.teaching.test_lesson_panel import LESSON

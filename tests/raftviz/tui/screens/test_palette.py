@@ -7,9 +7,9 @@ from textual.command import CommandInput, CommandList
 from raftviz.commands import language
 from raftviz.commands.groups import COMMAND_GROUPS
 from raftviz.tui.screens.palette import PaletteActions, palette_entries
-from raftviz.tui.state.keys import KEYS_BY_NAME, by_topic, offered
-from raftviz.tui.state.lab import LabStatus
-from raftviz.tui.state.screen import ScreenState
+from raftviz.viewer.keys import KEYS_BY_NAME, by_topic, offered
+from raftviz.viewer.lab import LabStatus
+from raftviz.viewer.screen import ScreenState
 from tests.raftviz.tui.harness import NARROW, explorer, lab_of, show, text_of
 from tests.raftviz.tui.scenes import replication
 

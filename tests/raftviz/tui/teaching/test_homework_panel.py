@@ -9,7 +9,7 @@ import pytest
 from raftviz.exam.homework import Assignment, HandIn
 from raftviz.lesson import LessonRun
 from raftviz.lesson.homework import SavedAnswers, read_hand_in
-from raftviz.tui.teaching.guides.proofs import ProofPlayback
+from raftviz.presenter.guides.proofs import ProofPlayback
 from tests.gallery.student import student_of
 from tests.raftviz.tui.harness import WIDE, text_of
 from tests.raftviz.tui.output.slow_input import keys_of

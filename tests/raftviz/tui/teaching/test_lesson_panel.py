@@ -15,8 +15,8 @@ from raftviz.lesson import Advice, Lesson, Question, Step, outlines
 from raftviz.lesson.saved_progress import ProgressStore
 from raftviz.model.events import ClockChanged, CommandGiven, ServerExited
 from raftviz.tui.explorer import Explorer
-from raftviz.tui.state.bindings import CHOICES
-from raftviz.tui.state.keys import KEYS, LESSON_KEYS
+from raftviz.tui.keyboard.bindings import CHOICES
+from raftviz.viewer.keys import KEYS, LESSON_KEYS
 from tests.raftviz.tui.harness import MIDDLE, NARROW, TINY, WIDE, explorer, show, text_of
 from tests.support.cases import slow
 from tests.support.fake_lab import FakeLab, cluster, server_state, started

@@ -11,22 +11,20 @@ from textual.geometry import Region
 from raft.core.events import Role
 from raftviz.model import events as ev
 from raftviz.model.faults import DiskChanged
+from raftviz.picture.cells.cards.full import block_digits
+from raftviz.picture.cells.cards.glide import GLIDE_SECONDS
+from raftviz.picture.cells.grids import grid_height
+from raftviz.picture.cells.legend import symbols
+from raftviz.picture.cells.seats import in_seating_order, seating
+from raftviz.picture.cells.sizes import TINY_CARD
 from raftviz.script.subject import Subject
-from raftviz.tui.draw.palette import Palette
-from raftviz.tui.draw.theme import DARK, THEMES
-from raftviz.tui.draw.widths import width_of
-from raftviz.tui.scene.cards.full import block_digits
-from raftviz.tui.scene.cards.glide import GLIDE_SECONDS
-from raftviz.tui.scene.grids import grid_height
-from raftviz.tui.scene.legend import symbols
-from raftviz.tui.scene.seats import in_seating_order, seating
-from raftviz.tui.scene.sizes import TINY_CARD
-from raftviz.tui.state.animation import AnimationState
-from raftviz.tui.state.user import ServerSelection
+from raftviz.style.palette import Palette
+from raftviz.style.theme import DARK, THEMES
+from raftviz.style.widths import width_of
+from raftviz.viewer.animation import AnimationState
+from raftviz.viewer.user import ServerSelection
 from tests.raftviz.nested import set_nested
-from tests.raftviz.tui.colour import contrast
-from tests.raftviz.tui.presenting import present
-from tests.raftviz.tui.scene.clusters import (
+from tests.raftviz.picture.clusters import (
     CUT,
     campaign,
     cluster,
@@ -39,6 +37,8 @@ from tests.raftviz.tui.scene.clusters import (
     split,
     text_in,
 )
+from tests.raftviz.tui.colour import contrast
+from tests.raftviz.viewer.presenting import present
 from tests.support import sample
 
 PALETTES = [Palette.of(theme) for theme in THEMES] + [Palette.of(DARK, ascii=True)]

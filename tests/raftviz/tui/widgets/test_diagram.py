@@ -33,8 +33,8 @@ from raftviz.model.events import (
 )
 from raftviz.model.maelstrom import rpc_of
 from raftviz.model.rpc import REPLIES
-from raftviz.tui.state.screen import ScreenState
 from raftviz.tui.widgets.diagram import Diagram
+from raftviz.viewer.screen import ScreenState
 from tests.raftviz.tui.bars.drawing import drawn, rows_of
 from tests.raftviz.tui.harness import MIDDLE, NARROW, WIDE, explorer, show, text_of
 from tests.raftviz.tui.scenes import append, ask, put, stored, vote

@@ -11,13 +11,13 @@ from textual.geometry import Offset, Size
 
 from raft.core.events import Role, RoleChanged
 from raftviz.model.events import ServerExited
-from raftviz.tui.draw.canvas import Canvas
-from raftviz.tui.state.moment import Moment
-from raftviz.tui.state.roles import Phase, PhaseChange
-from raftviz.tui.state.screen import ScreenState
-from raftviz.tui.state.time_travel import TimeTravel
+from raftviz.picture.cells.canvas import Canvas
 from raftviz.tui.widgets.graphs import GraphsPanel
 from raftviz.tui.widgets.timeline.panel import Timeline
+from raftviz.viewer.moment import Moment
+from raftviz.viewer.roles import Phase, PhaseChange
+from raftviz.viewer.screen import ScreenState
+from raftviz.viewer.time_travel import TimeTravel
 from tests.gallery.scenes import Run
 from tests.gallery.stage import record
 

@@ -14,7 +14,7 @@ from raft.core.events import (
     VoteCast,
 )
 from raft.core.messages import Granted, LogBehind, Term
-from raftviz.tui.state.user import JUST_SELECTED_SECONDS, SelectionTime
+from raftviz.viewer.user import JUST_SELECTED_SECONDS, SelectionTime
 from tests.raftviz.tui.harness import MIDDLE, NARROW, WIDE, explorer, lab_of, show, text_of
 from tests.raftviz.tui.scenes import clock
 from tests.support.fake_lab import FakeLab, cluster

@@ -1,0 +1,4 @@
+"""What does the picture of a cluster show, and how is that drawn?
+
+``content`` works out each fact and its wording once. ``cells`` draws them in a terminal's cells.
+"""

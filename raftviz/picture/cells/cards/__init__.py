@@ -1,0 +1,1 @@
+"""How does each size of card draw a server's ``Face``?"""

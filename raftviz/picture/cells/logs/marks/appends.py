@@ -1,0 +1,238 @@
+"""Shows AppendEntries at work, on the row of its receiver (§5.3).
+
+A request in flight is marked by the term that the consistency check expects at prevLogIndex, and by
+the entries on offer. A reply is marked by its outcome. A request's arrow travels between the rows,
+in the left margin. Heartbeats and their replies are shown only if they report something new, or if
+the subject names them.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from typing import NamedTuple, assert_never
+
+from raft.core.events import Role
+from raft.core.messages import (
+    Appended,
+    AppendEntries,
+    AppendEntriesReply,
+    Entry,
+    Mismatch,
+    ServerId,
+    StaleTerm,
+)
+from raftviz.model.journal import Flight
+from raftviz.model.screen_parts import LogMark
+from raftviz.model.server_view import ServerView
+from raftviz.picture.cells.canvas import Canvas
+from raftviz.picture.cells.logs.columns import Column
+from raftviz.picture.cells.logs.labels import labels_of
+from raftviz.picture.cells.logs.marks.mark import Legend, RowMark
+from raftviz.picture.cells.logs.marks.votes import vote_marks
+from raftviz.picture.cells.logs.rows import LogRow
+from raftviz.picture.cells.logs.table import LogTable
+from raftviz.style.palette import Palette
+from raftviz.viewer.messages import SLOW, arrival
+from raftviz.viewer.screen import ScreenState
+
+
+class Traveller(NamedTuple):
+    """An AppendEntries request or reply on its way between two rows."""
+
+    message: AppendEntries | AppendEntriesReply
+    follower: LogRow
+    """The row of the request's receiver, or of the reply's sender."""
+    y: int
+    """The line that the message has reached."""
+    is_descending: bool
+
+    @property
+    def follower_id(self) -> ServerId:
+        """The one server of the follower's row that the message concerns."""
+        return self.message.dst if isinstance(self.message, AppendEntries) else self.message.src
+
+
+# --- The messages that are shown -----------------------------------------------------------------
+
+
+def travellers(state: ScreenState, table: LogTable) -> list[Traveller]:
+    """Return the replies and then the requests that are worth showing, by their arrival."""
+    view = state.view
+    if view.load or state.rate > SLOW:  # the user could not follow single messages
+        return []
+    rows = {server.id: row for row in table.rows.shown for server in row.servers}
+    notable = [flight for flight in view.flights.values() if _is_notable(flight, state)]
+    if vote_marks(state):  # the winner's first heartbeats would hide the votes
+        notable = [flight for flight in notable if state.lesson.subject.has_message(flight.message)]
+    replying = {flight.src for flight in notable if isinstance(flight.message, AppendEntriesReply)}
+    replies = []
+    requests = []
+    for flight in sorted(notable, key=arrival):
+        sender = rows.get(flight.src)
+        receiver = rows.get(flight.dst)
+        if sender is None or receiver is None:
+            continue
+        if flight.dst in replying and _is_repeat(flight, view.servers[flight.dst]):
+            continue  # its marks would distract from those of the reply
+        share = state.pull.drawn_share(flight, state.virtual, animated=state.animation.enabled)
+        y = round(sender.y + (receiver.y - sender.y) * share) + table.form.middle
+        is_descending = receiver.y > sender.y
+        if isinstance(flight.message, AppendEntries):
+            requests.append(Traveller(flight.message, receiver, y, is_descending))
+        elif isinstance(flight.message, AppendEntriesReply):
+            replies.append(Traveller(flight.message, sender, y, is_descending))
+    if not state.shows_mark(LogMark.IN_FLIGHT):  # the sign in the margin goes with the marks
+        requests = [request for request in requests if marks_of(request, state, table)]
+    return replies + requests if state.shows_mark(LogMark.REPLIES) else requests
+
+
+def _is_notable(flight: Flight, state: ScreenState) -> bool:
+    """Return whether a message is an AppendEntries request or reply that is worth drawing.
+
+    It must be about to reach its receiver. Unless the subject names the message, the receiver must
+    also act on it, and a routine heartbeat is notable only if it will fail the consistency check.
+    """
+    view = state.view
+    message = flight.message
+    if not isinstance(message, AppendEntries | AppendEntriesReply):
+        return False
+    link = view.links.get((flight.src, flight.dst))
+    if link is not None and link.blocked:
+        return False
+    receiver = view.servers.get(flight.dst)
+    if receiver is None or not receiver.process.alive:
+        return False
+    if state.lesson.subject.has_message(message):
+        return True
+    awaits_reply = receiver.role is Role.LEADER and receiver.term <= message.term
+    if isinstance(message, AppendEntriesReply) and not awaits_reply:
+        return False
+    if not state.shown.traffic.look(flight, view).is_routine:
+        return True
+    return isinstance(message, AppendEntries) and _fails_consistency_check(message, receiver)
+
+
+def _is_repeat(flight: Flight, follower: ServerView) -> bool:
+    """Return whether a message carries entries, all of which the follower already has."""
+    request = flight.message
+    if not isinstance(request, AppendEntries) or not request.entries:
+        return False
+    return follower.log.entry(request.prev_log_index + len(request.entries)) == request.entries[-1]
+
+
+def _fails_consistency_check(request: AppendEntries, follower: ServerView) -> bool:
+    """Return whether the follower's log lacks an entry with prevLogIndex and prevLogTerm (§5.3)."""
+    if request.prev_log_index < follower.log.first_index:
+        return False  # the start of the log and compacted entries always match
+    previous = follower.log.entry(request.prev_log_index)
+    return previous is None or previous.term != request.prev_log_term
+
+
+# --- Their marks ---------------------------------------------------------------------------------
+
+
+def draw_traveller(canvas: Canvas, state: ScreenState, traveller: Traveller, x: int) -> None:
+    """Draw a request as an arrow in the left margin. A reply has only the mark on its row."""
+    message = traveller.message
+    arrow = "▼" if traveller.is_descending else "▲"
+    if isinstance(message, AppendEntries) and canvas.is_free(x, traveller.y, len(arrow)):
+        canvas.text(x, traveller.y, arrow, state.palette.fill_term(message.term))
+
+
+def marks_of(traveller: Traveller, state: ScreenState, table: LogTable) -> list[RowMark]:
+    """Return the marks of a message on its follower's row, the most important first."""
+    message = traveller.message
+    if isinstance(message, AppendEntries):
+        return _request_marks(message, traveller.follower.server, state, table)
+    outcome = _outcome_mark(message, state.palette)
+    if message.term == state.view.servers[message.dst].term:
+        return [outcome]
+    with_term = f"{outcome.wordings[0]} in term {message.term}"
+    return [outcome._replace(wordings=(with_term, *outcome.wordings))]
+
+
+def _request_marks(
+    request: AppendEntries, follower: ServerView, state: ScreenState, table: LogTable
+) -> list[RowMark]:
+    """Mark a request's consistency check and its entries. Name a heartbeat that is the subject."""
+    palette = state.palette
+    marks = []
+    if request.prev_log_index > 0 and state.shows_mark(LogMark.CHECKS):
+        question = f"t{request.prev_log_term}?"
+        meanings = "the term that the leader checks for", "check"
+        check = RowMark(
+            (f"prev {question}", question),
+            palette.fill_ask,
+            request.prev_log_index,
+            fills_column=table.column(request.prev_log_index) is not None,
+            legend=Legend(question, palette.fill_ask, meanings),
+        )
+        marks.append(check)
+    for column in table.columns:
+        offset = column.log_index - (request.prev_log_index + 1)
+        if not 0 <= offset < len(request.entries):
+            continue
+        is_subject = state.lesson.subject.has_entry(follower.id, column.log_index)
+        if is_subject or state.shows_mark(LogMark.IN_FLIGHT):
+            marks.append(_offer_mark(request.entries[offset], column, follower, palette, table))
+    if not request.entries and state.lesson.subject.has_message(request):
+        marks.append(RowMark(_heartbeat_labels(request, follower), palette.fill_ask))
+    return marks
+
+
+def _offer_mark(
+    entry: Entry, column: Column, follower: ServerView, palette: Palette, table: LogTable
+) -> RowMark:
+    """Mark an entry in flight. Among boxes, it gets one of its own if its slot is empty."""
+    index = column.log_index
+    has_box = table.form.is_boxed and table.has_slots(follower) and index > follower.log.last_index
+    wordings: Sequence[str]
+    if has_box:
+        style = palette.style(palette.colours(entry.term).full, on=table.background(column))
+        wordings = "+ in flight", "+in flight", "+ sent", "+"
+    else:
+        style = palette.fill_term(entry.term)
+        wordings = _offer_wordings(entry, column.width, table)
+    explains_itself = has_box and column.width >= len("+ sent")
+    legend = None if explains_itself else Legend("+", style, ("entry in flight", "sent"))
+    in_flight = entry if has_box else None
+    return RowMark(wordings, style, index, fills_column=True, legend=legend, in_flight=in_flight)
+
+
+def _offer_wordings(entry: Entry, width: int, table: LogTable) -> Sequence[str]:
+    """Return an entry on offer as ``+t2 x=1``, if its command fits ``width``, and as ``+t2``."""
+    term = f"+t{entry.term}"
+    limit = width - len(f"{term} ")
+    if not table.shows_commands or limit < len("x=1"):
+        return (term,)
+    command = labels_of([entry], limit)[entry]
+    return f"{term} {command}".rstrip(), term
+
+
+def _heartbeat_labels(heartbeat: AppendEntries, follower: ServerView) -> Sequence[str]:
+    """Return ways to name a heartbeat, with what could surprise its receiver, longest first."""
+    if heartbeat.term < follower.term:
+        return f"heartbeat from term {heartbeat.term}", "heartbeat"
+    if heartbeat.leader_commit > heartbeat.prev_log_index:
+        return f"heartbeat, leaderCommit {heartbeat.leader_commit}", "heartbeat"
+    return ("heartbeat",)
+
+
+def _outcome_mark(reply: AppendEntriesReply, palette: Palette) -> RowMark:
+    """Return a reply's outcome, at the index that it concerns."""
+    match reply.outcome:
+        case Appended(match_index):
+            style = palette.style("rv-ink", on="success", bold=True)
+            return RowMark(
+                wordings=("✓ ok", "✓"),
+                style=style,
+                log_index=match_index or None,
+                legend=Legend("✓", style, ("reply, not yet delivered", "reply")),
+                preposition="up to",
+            )
+        case Mismatch(prev_log_index):
+            return RowMark(("× rejected", "×"), palette.fill_bad, prev_log_index)
+        case StaleTerm():
+            return RowMark(("× rejected", "×"), palette.fill_bad)
+        case _:
+            assert_never(reply.outcome)

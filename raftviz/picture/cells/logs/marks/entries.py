@@ -1,0 +1,135 @@
+"""Marks the entries that a follower has deleted (§5.3), or that a state machine has skipped."""
+
+from __future__ import annotations
+
+from collections.abc import Collection, Sequence
+
+from raft.core.messages import Entry, EntryKind
+from raftviz.model.key_value import is_placeholder
+from raftviz.model.screen_parts import ScreenPart
+from raftviz.model.server_view import ServerView
+from raftviz.model.text.lists import series
+from raftviz.picture.cells.logs.form import is_figure
+from raftviz.picture.cells.logs.labels import SKIPPED, entry_text, labels_of
+from raftviz.picture.cells.logs.machines import is_fresh, shows_machines
+from raftviz.picture.cells.logs.marks.mark import RowMark
+from raftviz.picture.cells.logs.table import LogTable
+from raftviz.viewer.screen import ScreenState
+
+_UNNAMED = "overwritten", "replaced", "gone"
+"""The forms of the mark that name no value, longest first."""
+_MAX_NAMED = 3
+"""The most values that a mark lists. More are counted."""
+_VALUE_LIMIT = 12
+"""The width to which a lost value is shortened."""
+
+
+def overwrite_marks(state: ScreenState, server: ServerView, *, is_busy: bool) -> list[RowMark]:
+    """Mark any entries that were just deleted, and lost values until the user's next action.
+
+    The row ``is_busy`` if it shows a message or a vote, which an old mark must not displace.
+    """
+    truncated = server.log.truncated
+    is_news = is_fresh(truncated, server, state)
+    # A figure has no values, and an old mark could answer a lesson's question.
+    names_values = not is_figure(state) and ScreenPart.REMARKS not in state.lesson.hidden
+    names = _lost_values(state, server) if names_values else []
+    if names_values and is_news and not names:
+        names = _lost_no_op(state, server)
+    if names and (is_news or not is_busy):
+        deleted = state.shown.overwrites.deleted[server.id]
+        values = _with_values(deleted)
+        lost: Collection[int] = values if len(values) == 1 else deleted
+        first = min(lost)
+    elif truncated is not None and is_news:
+        lost = truncated.indexes
+        first = truncated.indexes.start
+    else:
+        return []
+    named = [f"{name} {verb}" for name in names for verb in ("overwritten", "lost")]
+    mark = RowMark(
+        wordings=(*named, *_unnamed(state, server)),
+        style=state.palette.fill_bad,
+        log_index=first,
+        is_loss=True,
+        preposition="from" if len(lost) > 1 else "at",
+    )
+    return [mark]
+
+
+def _unnamed(state: ScreenState, server: ServerView) -> Sequence[str]:
+    """Return the forms that name no value. Of a configuration, most would be about the servers."""
+    deleted = state.shown.overwrites.deleted.get(server.id, {}).values()
+    has_configuration = any(entry.kind is EntryKind.CONFIGURATION for entry in deleted)
+    return _UNNAMED[:1] if has_configuration else _UNNAMED
+
+
+def _with_values(entries: dict[int, Entry]) -> dict[int, Entry]:
+    """Return the entries that hold a value, by their indexes."""
+    return {
+        index: entry
+        for index, entry in entries.items()
+        if entry.kind is not EntryKind.NOOP and not is_placeholder(entry)
+    }
+
+
+def _lost_values(state: ScreenState, server: ServerView) -> list[str]:
+    """Return ways to name the values that a server deleted, longest first; none without a value."""
+    deleted = state.shown.overwrites.deleted.get(server.id, {})
+    values = list(_with_values(deleted).values())
+    names = []
+    if 0 < len(values) <= _MAX_NAMED and not _is_written_again(server, deleted):
+        labels = labels_of(values, _VALUE_LIMIT)
+        names.append(", ".join(labels[entry] for entry in values))
+    if len(values) > 1:
+        names.append(f"{len(deleted)} entries")
+    elif values and not names:
+        names.append(f"t{values[0].term} entry")
+    return names
+
+
+def _is_written_again(server: ServerView, deleted: dict[int, Entry]) -> bool:
+    """Return whether a deleted value is back at a deleted index, as after a client's retry.
+
+    A mark that named the value would seem to be about the new entry.
+    """
+    lost = {entry_text(entry) for entry in _with_values(deleted).values()}
+    successors = map(server.log.entry, deleted)
+    return any(entry_text(entry) in lost for entry in successors if entry is not None)
+
+
+def _lost_no_op(state: ScreenState, server: ServerView) -> list[str]:
+    """Return ways to name the deleted no-ops, longest first.
+
+    Without a name, the mark would seem to be about the entry that has taken their place.
+    """
+    deleted = list(state.shown.overwrites.deleted.get(server.id, {}).values())
+    if not deleted or any(entry.kind is not EntryKind.NOOP for entry in deleted):
+        return []
+    if len(deleted) > 1:
+        return [f"{len(deleted)} no-ops"]
+    return [f"t{deleted[0].term} no-op", "no-op"]
+
+
+def skip_marks(state: ScreenState, table: LogTable, server: ServerView) -> list[RowMark]:
+    """Mark the entries that the state machine skipped, such as duplicates of a client's command."""
+    if not shows_machines(state):
+        return []
+    skipped = [
+        column.log_index
+        for column in table.columns
+        if column.log_index in server.machine.state.skipped and server.log.has(column.log_index)
+    ]
+    has_neighbours = len(skipped) > 1  # then no mark may stray into another's column
+    return [
+        RowMark((SKIPPED, "skip"), state.palette.fill_ask, index, fills_column=has_neighbours)
+        for index in skipped
+    ]
+
+
+def skips_in_one_mark(marks: Sequence[RowMark]) -> list[RowMark]:
+    """Return some marks of skipped entries as one that names their indexes; none for none."""
+    if len(marks) <= 1:
+        return list(marks)
+    indexes = series(str(mark.log_index) for mark in marks)
+    return [RowMark((f"{SKIPPED} at {indexes}", f"{len(marks)} {SKIPPED}"), marks[0].style)]

@@ -1,0 +1,127 @@
+"""Presents a tour: one sentence and one animation per step, and keys that continue or repeat it."""
+
+from __future__ import annotations
+
+import asyncio
+from dataclasses import replace
+from functools import cache, partial
+
+from raftviz.lesson import Lesson, Outline, SceneError
+from raftviz.lesson.saved_progress import ProgressStore
+from raftviz.lesson.tour import TourCluster
+from raftviz.lesson.watched_run import WatchedRun
+from raftviz.presenter.buttons import BACK, REPLAY
+from raftviz.presenter.guides.guide import LessonGuide
+from raftviz.presenter.guides.protocols import GuideHost
+from raftviz.presenter.guides.reader import ProgressRecord
+from raftviz.presenter.pages.box import MAX_LINE
+from raftviz.presenter.pages.page import MARGIN
+from raftviz.presenter.pages.typeset import typeset
+from raftviz.presenter.sheet import SETTING_THE_SCENE, Kind, LessonSheet
+from raftviz.presenter.stages import Parts, block, closing, onward
+from raftviz.viewer.keys import Button
+
+HEAD_START = 1.5
+"""The real seconds for which a step's sentence is shown before its animation begins."""
+INVITATION = "Press `k` to kill the leader, `%` to split the network, `w` to store a value."
+ROWS_AROUND_TEXT = 3
+"""The rows of the box besides a step's text: its title, and a blank row on each side of it."""
+CONTINUE = "continue"
+WORKERS = "play"
+"""The group of the workers that play a step."""
+
+
+def tour_guide(host: GuideHost, progress: ProgressStore | None) -> LessonGuide:
+    """Return the guide of a tour."""
+    cluster = TourCluster()
+    playback = TourPlayback(host, cluster)
+    return LessonGuide(
+        "tour",
+        record=ProgressRecord(progress),
+        playback=playback,
+        after_scene=playback.start_if_ready,
+        after_last_step=playback.start,
+        reach_scene=cluster.reach_scene,
+        ending=_invitation,
+        next_label=CONTINUE,
+        last_label=CONTINUE,
+        fixed_rows=cache(partial(_rows_of_longest_step, host.lesson)),
+        is_tour=True,
+    )
+
+
+class TourPlayback:
+    """Plays each step by itself, and in the end leaves the running cluster to the reader."""
+
+    is_hurried = False
+    repeats_scene = False
+
+    def __init__(self, host: GuideHost, cluster: TourCluster) -> None:
+        self._host = host
+        self._cluster = cluster
+        self.is_playing = True
+        """Whether the current step has yet to be played and drawn to its end."""
+
+    def start_if_ready(self, run: WatchedRun) -> None:
+        """Start playing the step, if its scene could be set."""
+        if run.ready:
+            self.start(run)
+
+    def start(self, run: WatchedRun) -> None:
+        """Start playing what remains of the step."""
+        self._host.start_work(WORKERS, partial(self._play, run))
+
+    async def _play(self, run: WatchedRun) -> None:
+        """Play the step, once the reader has had time to read. After the last, let time run."""
+        if self._host.state.animation.animates_steps and not self._host.is_finished:
+            await asyncio.sleep(HEAD_START)
+        try:
+            await self._cluster.play_step(run.step, run.play)
+        except SceneError as error:
+            self._host.show_error(error)
+        self.is_playing = False
+        if self._host.is_finished:
+            await run.send("thaw")
+            self._host.after_change()
+
+    def interrupt(self) -> None:
+        """Stop the animation. Keep the cluster, unless the reader may have changed it."""
+        if self._host.state.prompt.last_command or self._host.is_finished:
+            self._cluster.abandon()
+        self._host.cancel_work(WORKERS)
+        self.is_playing = True
+
+    def follow(self, run: WatchedRun) -> None:
+        """Do nothing: a step ends with its script."""
+
+    def show_result(self, run: WatchedRun) -> None:
+        """Do nothing: a step plays by itself."""
+
+    def hand_over(self) -> None:
+        """Do nothing: the next step starts a new cluster."""
+
+    def close(self) -> None:
+        self._cluster.close()
+
+    def adapt(self, sheet: LessonSheet, run: WatchedRun) -> LessonSheet:
+        """Use the tour's buttons. The one that continues stands out once the step has ended."""
+        is_playing = self.is_playing or self._host.state.animation.gliding
+        forward = Button("next", "n", CONTINUE, is_primary=not is_playing)
+        sheet = replace(sheet, buttons=(forward, REPLAY, BACK))
+        if self._cluster.is_starting_over:
+            return replace(sheet, title=SETTING_THE_SCENE)
+        return replace(sheet, is_playing=is_playing)
+
+
+def _rows_of_longest_step(tour: Lesson, width: int) -> int:
+    """Return the rows that all steps get, so that the picture stays in place."""
+    line_width = min(width - 2 * MARGIN, MAX_LINE)
+    texts = (block(Kind.TEXT, step.narrative) for step in tour.steps)
+    return max(len(typeset(text, line_width)) for text in texts) + ROWS_AROUND_TEXT
+
+
+def _invitation(run: WatchedRun, next_lesson: Outline | None) -> tuple[str, Parts]:
+    """Return the usual ending, with an invitation to experiment in place of its remarks."""
+    parts = closing(run.lesson, run.done, next_lesson)
+    prompt = (*block(Kind.TASK, INVITATION), *onward(run.lesson, next_lesson))
+    return "The cluster is yours", parts._replace(prompt=prompt)

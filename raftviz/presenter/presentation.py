@@ -1,0 +1,97 @@
+"""Derives what a lesson asks of the rest of the screen: its subject, and what to hide."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from dataclasses import replace
+
+from raft.core.messages import ServerId
+from raftviz.lesson.lesson import Step
+from raftviz.lesson.referee.moves import ANY
+from raftviz.lesson.secrecy import IN_THE_EVENTS, Secret
+from raftviz.model.screen_parts import ScreenPart
+from raftviz.presenter.hiding import HIDDEN_IN_TOUR, NOTHING, hidden_in, secrets_in
+from raftviz.presenter.situation import ReaderSituation
+from raftviz.presenter.stages import Stage
+from raftviz.script.subject import resolve_subject
+from raftviz.viewer.lesson import LessonPresentation
+
+
+def presentation_of(situation: ReaderSituation) -> LessonPresentation:
+    """Return how the rest of the screen presents the step."""
+    run = situation.run
+    subject = run.step.subject if run.ready and not situation.is_finished else ""
+    playback = situation.guide.playback
+    secrets = _secrets(situation)
+    return replace(
+        step_presentation(run.step, run.index),
+        hidden=_hidden(situation, secrets),
+        has_secret_events=not secrets.isdisjoint(IN_THE_EVENTS),
+        subject=resolve_subject(subject, situation.state.live.view.leader),
+        verbs=_verbs(situation),
+        targets=frozenset() if run.step.conceal else _ids_in(run.pending_moves[:1]),
+        leaves_targets_open=run.lesson.is_graded and bool(run.step.par),
+        is_quiz=situation.guide.quiz_answers is not None,
+        is_touring=situation.guide.is_tour and not situation.is_finished,
+        is_setting_up=situation.is_unwatched,
+        repeats_scene=playback is not None and playback.repeats_scene,
+        is_hurried=situation.is_hurried,
+        is_voting=situation.state.display.in_class and situation.awaits_answer,
+        shows_task=situation.stage is Stage.TASK,
+        holds_goal=run.holds_goal,
+    )
+
+
+def step_presentation(step: Step, index: int) -> LessonPresentation:
+    """Return what a step does to the picture in all its stages, on the screen or in a deck."""
+    return LessonPresentation(
+        main_picture=step.layout,
+        step=index,
+        commands=step.solution,
+        marks=step.marks,
+        example=step.example,
+        is_guided=True,
+        is_challenge=bool(step.par),
+        has_goal_caption=step.goal_caption,
+    )
+
+
+def _secrets(situation: ReaderSituation) -> frozenset[Secret]:
+    return frozenset() if situation.is_finished else secrets_in(situation.stage, situation.run)
+
+
+def _hidden(situation: ReaderSituation, secrets: frozenset[Secret]) -> frozenset[ScreenPart]:
+    """Return what the screen hides now. A quiz withholds answers until it has all of them."""
+    run = situation.run
+    if not situation.is_finished:
+        hidden = hidden_in(run.step, secrets)
+    elif situation.guide.is_tour and situation.is_playing:
+        hidden = HIDDEN_IN_TOUR  # the last step plays to its end
+    else:
+        hidden = NOTHING
+    is_answered = situation.is_finished and len(run.answers) == len(run.lesson.steps)
+    if situation.guide.quiz_answers is not None and not is_answered:
+        return hidden | {ScreenPart.ANSWERS}
+    return hidden
+
+
+def _verbs(situation: ReaderSituation) -> frozenset[str] | None:
+    """Return the verb of the task's next move, or those that a challenge allows.
+
+    Return None after the tour, and if finding the right command is the task.
+    """
+    run = situation.run
+    if situation.is_finished and situation.guide.is_tour:
+        return None
+    if not situation.is_readers_turn:
+        return frozenset()
+    patterns = run.step.allow if run.step.par else run.pending_moves[:1]
+    if run.step.conceal or ANY in patterns:
+        return None
+    return frozenset(pattern.split()[0] for pattern in patterns)
+
+
+def _ids_in(moves: Sequence[str]) -> frozenset[ServerId]:
+    """Return the ids in the patterns of moves, such as ``kill 1 2``."""
+    words = (word for move in moves for word in move.split())
+    return frozenset(ServerId(int(word)) for word in words if word.isdecimal())

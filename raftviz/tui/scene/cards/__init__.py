@@ -1,1 +1,0 @@
-"""Server cards: what a card says (``face``), and how each size of card draws it."""

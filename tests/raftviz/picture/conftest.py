@@ -1,0 +1,1 @@
+from tests.raftviz.tui.fast_textual import fast_textual  # noqa: F401
