@@ -10,8 +10,8 @@ from collections.abc import Iterator, Sequence
 
 from raft.core.messages import ServerId
 from raftviz.model.view import ClusterView
-from raftviz.picture.cells.seats import Groups, can_seat_in_bands
-from raftviz.picture.content.sides import groups_of
+from raftviz.picture.cells.seats import can_seat_in_bands
+from raftviz.picture.content.sides import Groups, groups_of
 from raftviz.slides.clips import Clip
 
 

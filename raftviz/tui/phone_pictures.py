@@ -11,11 +11,11 @@ from collections.abc import Iterator
 from raftviz.picture.cells.blank import blank_canvas
 from raftviz.picture.cells.canvas import Canvas
 from raftviz.picture.cells.logs.drawing import draw_table
-from raftviz.picture.cells.logs.machines import cites_machines
 from raftviz.picture.cells.logs.majority_lines import lines_for_majorities
 from raftviz.picture.cells.logs.plan import StepMemory
 from raftviz.picture.cells.logs.rows import DENSE, SPACED
 from raftviz.picture.cells.logs.table import LogTable, arrange
+from raftviz.picture.content.machines import cites_machines
 from raftviz.picture.content.sides import groups_of
 from raftviz.tui.layout.cutter import CLUSTER_ROWS
 from raftviz.tui.output.mirror import Mirror, Part

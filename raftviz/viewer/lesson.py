@@ -6,7 +6,7 @@ from dataclasses import dataclass
 from typing import Protocol
 
 from raft.core.messages import ServerId
-from raftviz.model.screen_parts import LogMark, ScreenPart
+from raftviz.model.screen_parts import ALL_MARKS, LogMark, ScreenPart
 from raftviz.script.example import NO_EXAMPLE, Example
 from raftviz.script.subject import NO_SUBJECT, Subject
 from raftviz.style.widths import Piece, Pieces
@@ -88,6 +88,16 @@ class LessonPresentation:
     @property
     def hides_captions(self) -> bool:
         return not self.hidden.isdisjoint(_CAPTION_PARTS)
+
+    @property
+    def has_chosen_marks(self) -> bool:
+        """Whether the step has chosen its marks, which its text may then refer to."""
+        return self.marks not in (None, ALL_MARKS)
+
+    @property
+    def is_figure(self) -> bool:
+        """Whether the logs reproduce a figure, which is about all their terms."""
+        return bool(self.subject.labels or self.example)
 
     def relabelled(self, pieces: Pieces) -> list[Piece]:
         """Return pieces of text with the example's labels, to be measured and drawn verbatim."""

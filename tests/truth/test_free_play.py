@@ -8,7 +8,7 @@ import pytest
 from raftviz.api.options import LabOptions
 from raftviz.lab.launch.batch import run_batch
 from raftviz.model.view import ClusterView
-from raftviz.picture.cells.wires.faults import faults_of
+from raftviz.picture.content.link_faults import faults_of
 from raftviz.viewer.screen import ScreenState
 
 SETTLED = "timeout 1; advance 100ms"
@@ -31,17 +31,10 @@ def screen_after(script, servers=3):
     return state
 
 
-class Unpartitioned:
-    """The wiring of a picture without a boundary."""
-
-    def is_across(self, server, peer):
-        return False
-
-
 @pytest.mark.parametrize("script", ["delay 3 400ms", "delay 100ms; delay 3 400ms"])
 @pytest.mark.parametrize("servers", [3, 4, 5])
 def test_only_the_links_of_a_slow_server_are_labelled(script, servers):
-    faults = faults_of(screen_after(script, servers).view, Unpartitioned())
+    faults = faults_of(screen_after(script, servers).view)
     assert [fault.labels[0] for fault in faults.links] == ["slow 400 ms"] * (servers - 1)
     assert all(3 in (fault.src, fault.dst) for fault in faults.links)
 

@@ -11,7 +11,7 @@ With more servers or still less room, the cards form a grid (``grids``).
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Iterator, Mapping, Sequence
+from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from functools import lru_cache
 from itertools import chain, product
@@ -51,11 +51,7 @@ from raftviz.picture.cells.sizes import (
     WIDE_CARD,
     WIRED_CARDS,
 )
-
-Group = tuple[ServerId, ...]
-"""The servers on one side of the network."""
-Groups = tuple[Group, ...]
-"""The sides of the network. There is only one unless the network is partitioned."""
+from raftviz.picture.content.sides import Group, Groups
 
 FLAT_RING_OF_FIVE = CardRing(NARROW_CARD, (2, 3))
 """Never used: where it fits, so does a pentagon of short cards, which a partition can divide."""
@@ -116,18 +112,6 @@ def seating(groups: Groups, width: int, height: int) -> Seating:
     (group,) = groups
     wired_ring = next(_wired_rings(group, size), None)
     return wired_ring or _ring_without_wires(group, size) or _one_grid(groups, size)
-
-
-def in_seating_order(groups: Iterable[Group]) -> Groups:
-    """Return the sides of the network from the top of the picture down.
-
-    A ring has one card above rows of two. So of two sides, the one with an odd number of servers
-    is on top: three above two, and one above four. Otherwise the lowest id decides.
-    """
-    ordered = sorted(groups)
-    if len(ordered) == 2:
-        ordered.sort(key=lambda group: len(group) % 2 == 0)
-    return tuple(ordered)
 
 
 def _whole_row(size: Size, y: int) -> Region:

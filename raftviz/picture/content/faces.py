@@ -20,7 +20,6 @@ from raftviz.model.view import ClusterView
 from raftviz.model.voter_change import VoterChange
 from raftviz.picture.content.membership import has_stepped_down, is_deposed, is_member, voter_change
 from raftviz.script.example import Example
-from raftviz.style.widths import fit_or_clip
 
 
 class Body(enum.Enum):
@@ -123,12 +122,6 @@ class Face:
     @property
     def name(self) -> str:
         return self.alias or f"S{self.id}"
-
-    def name_within(self, width: int) -> str:
-        """Return the name. A label that is too wide keeps its last word, as in ``follower a``."""
-        if not self.alias:
-            return self.name
-        return fit_or_clip((self.alias, self.alias.split()[-1]), width)
 
     @property
     def label(self) -> str:

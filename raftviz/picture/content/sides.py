@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections import defaultdict
-from collections.abc import Callable, Collection, Mapping
+from collections.abc import Callable, Collection, Iterable, Mapping
 from itertools import combinations
 from typing import Generic, NamedTuple, TypeVar
 
@@ -16,12 +16,15 @@ from raftviz.model.reach import is_open
 from raftviz.model.server_view import ServerView
 from raftviz.model.tally import C_NEW, C_OLD, Tally, count
 from raftviz.model.view import ClusterView, LinkView
-from raftviz.picture.cells.seats import Group, Groups, in_seating_order
 from raftviz.picture.content.membership import voter_change
 
 K = TypeVar("K")
 T = TypeVar("T")
 
+Group = tuple[ServerId, ...]
+"""The servers on one side of the network."""
+Groups = tuple[Group, ...]
+"""The sides of the network. There is only one unless the network is partitioned."""
 _Unreached = Mapping[ServerId, set[ServerId]]
 """For each server, those on its side with which it cannot exchange a request and its reply."""
 
@@ -245,3 +248,15 @@ def groups_of(view: ClusterView) -> Groups:
     A link that works in either direction connects.
     """
     return _components(view, tuple(view.servers))
+
+
+def in_seating_order(groups: Iterable[Group]) -> Groups:
+    """Return the sides of the network from the top of the picture down.
+
+    A ring has one card above rows of two. So of two sides, the one with an odd number of servers
+    is on top: three above two, and one above four. Otherwise the lowest id decides.
+    """
+    ordered = sorted(groups)
+    if len(ordered) == 2:
+        ordered.sort(key=lambda group: len(group) % 2 == 0)
+    return tuple(ordered)

@@ -4,7 +4,6 @@ from __future__ import annotations
 
 from typing import NamedTuple
 
-from raftviz.picture.cells.logs.form import is_figure
 from raftviz.picture.cells.logs.rows import SPACED
 from raftviz.picture.cells.logs.table import LogTable
 from raftviz.picture.cells.seats import Seating
@@ -34,7 +33,7 @@ def shortage_of(panels: Panels) -> Shortage:
         of_rows += _lacking_in_rows(table, panels.logs.content_size.height)
         if not panels.state.view.load:  # no page has room for the entries of a load
             of_columns += sum(table.column(index) is None for index in _needed_indexes(table))
-            of_columns += not (table.shows_commands or is_figure(panels.state))
+            of_columns += not (table.shows_commands or panels.state.lesson.is_figure)
     return Shortage(of_columns, of_rows)
 
 

@@ -24,7 +24,7 @@ from raftviz.model.link_rules import (
     RandomFault,
 )
 from raftviz.picture.cells.seats import seating
-from raftviz.picture.cells.wires.faults import faults_of
+from raftviz.picture.cells.wires.faults import faults_on_wires
 from raftviz.picture.cells.wires.routes import wiring
 from raftviz.picture.content.sides import groups_of
 from tests.raftviz.diagnosis.stall_runs import watch
@@ -59,7 +59,7 @@ def check_link_fault(viewer, fault, ends):
         assert view.held
     else:
         assert arrivals(fault.alone(rules)) != arrivals(NO_FAULTS)
-    drawn = faults_of(view, wiring(seating(groups_of(view), 77, 25))).links
+    drawn = faults_on_wires(view, wiring(seating(groups_of(view), 77, 25))).links
     [wire] = [wire for wire in drawn if (wire.src, wire.dst) == ends]
     [label] = fault.wire_labels(rules, view.usual_link)
     assert label.description in wire.labels[0]

@@ -14,7 +14,7 @@ from raft.machine.kv import Put, encode_command
 from raft.printable import printable
 from raftviz.picture.cells import svg
 from raftviz.picture.cells.canvas import Canvas
-from raftviz.picture.cells.logs.labels import shortened
+from raftviz.picture.content.labels import shortened
 from raftviz.style.widths import cells_of, clip, width_of
 from raftviz.style.wrapping import wrap
 from raftviz.tui.output.ascii import to_ascii

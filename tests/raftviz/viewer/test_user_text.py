@@ -16,7 +16,7 @@ from raft.wire.frames import JsonMessage
 from raftviz.explain.timeline import mark_of
 from raftviz.model import events as ev
 from raftviz.picture.cells.lanes import labels_for
-from raftviz.picture.cells.logs.labels import entry_text
+from raftviz.picture.content.entries import entry_text
 from raftviz.picture.content.faces import CardStatus, status_of
 from raftviz.recording.legacy_exits import with_exit_statuses
 from raftviz.viewer.feed import FeedFilter

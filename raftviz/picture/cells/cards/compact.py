@@ -6,7 +6,7 @@ from textual.geometry import Region
 
 from raftviz.picture.cells.canvas import Canvas
 from raftviz.picture.cells.cards import parts
-from raftviz.picture.cells.cards.parts import PAUSE_MARK, CardStyles, Timer
+from raftviz.picture.cells.cards.parts import PAUSE_MARK, CardStyles, Timer, name_within
 from raftviz.picture.content.faces import Face
 from raftviz.style.palette import Palette
 from raftviz.style.widths import Pieces, fit_or_clip, fit_or_overflow
@@ -24,7 +24,7 @@ def draw_two_rows(card: Canvas, face: Face, palette: Palette) -> Timer:
     styles = parts.flat_styles(face, palette)
     _clear(card, styles)
     right = card.width - _PADDING
-    name_end = card.text(_PADDING, 0, face.name_within(right - _PADDING), styles.name)
+    name_end = card.text(_PADDING, 0, name_within(face, right - _PADDING), styles.name)
     value_x = name_end + len(" ")
     shows_note = _shows_note(face, right - value_x)
     if face.value:
@@ -101,7 +101,7 @@ def _one_row_forms(face: Face, styles: CardStyles, palette: Palette) -> list[Pie
         sign = fault[0]
         fault = []
     name = face.name, styles.name
-    short_name = face.name_within(_SHORT_LABEL) if face.alias else str(face.id)
+    short_name = name_within(face, _SHORT_LABEL) if face.alias else str(face.id)
     number = short_name, styles.name
     forms: list[Pieces] = []
     for details in _one_row_details(face, styles):

@@ -19,7 +19,7 @@ from textual.geometry import Region
 
 from raftviz.picture.cells.canvas import Canvas
 from raftviz.picture.cells.cards import parts
-from raftviz.picture.cells.cards.parts import INSET, PAUSE_MARK, CardStyles, Timer
+from raftviz.picture.cells.cards.parts import INSET, PAUSE_MARK, CardStyles, Timer, name_within
 from raftviz.picture.cells.sizes import SHORT_CARD, WIDE_CARD
 from raftviz.picture.content.faces import Body, Face
 from raftviz.style.palette import Palette
@@ -144,7 +144,7 @@ def _draw_plain(card: Canvas, face: Face, styles: CardStyles, palette: Palette) 
 
     Return the term if it is left to a candidate's tab, so that the tally keeps its words.
     """
-    name = face.name_within(card.width - INSET - _EDGE - len(f" {face.terms.short}"))
+    name = name_within(face, card.width - INSET - _EDGE - len(f" {face.terms.short}"))
     name_end = card.text(INSET, _UPPER_ROW, name, _name_style(face, styles.name, palette))
     right = card.width - INSET
     room = right - name_end

@@ -361,3 +361,10 @@ def draw_brackets(canvas: Canvas, region: Region, palette: Palette) -> None:
 def fading_colour(colours: TermColours, steps: int) -> str:
     """Return the colour of a timer's cell that has that many of ``FADE_STEPS`` left."""
     return mix(colours.track, colours.bar, steps / FADE_STEPS)
+
+
+def name_within(face: Face, width: int) -> str:
+    """Return a server's name. A label that is too wide keeps its last word, as ``follower a``."""
+    if not face.alias:
+        return face.name
+    return fit_or_clip((face.alias, face.alias.split()[-1]), width)

@@ -14,10 +14,9 @@ from raftviz.picture.cells.logs.form import (
     USUAL_COMMAND,
     EntryForm,
     column_widths,
-    is_figure,
+    command_width,
     newest_term,
 )
-from raftviz.picture.cells.logs.labels import command_width
 from raftviz.picture.cells.logs.numbers import usual_numbers_width
 from raftviz.picture.cells.logs.plan import (
     INDEX_LINES,
@@ -96,7 +95,7 @@ def plan_block(state: ScreenState, logs: Logs, room: int, height: int) -> EntryP
     # The narrowest boxes give up the spare slot, and then the numbers. After that, they scroll.
     narrowest = forms[-1]
     span = column_widths(state, logs, narrowest).total(expected_indexes(state, logs), room)
-    if span is None and is_figure(state):
+    if span is None and state.lesson.is_figure:
         return None  # the table's cells can be narrower still
     return EntryPlan(
         narrowest, expected_last_index(state), pitch, top, max(span or 0, beside_numbers)
@@ -147,7 +146,7 @@ def _forms(state: ScreenState, logs: Logs, pitch: int) -> Iterator[EntryForm]:
 
 def _shows_commands(state: ScreenState, logs: Logs) -> bool:
     """Return whether the boxes hold commands. A figure's do only if it is short and has any."""
-    if not is_figure(state):
+    if not state.lesson.is_figure:
         return True
     if len(expected_indexes(state, logs)) > _SHORT_LOG:
         return False

@@ -15,13 +15,13 @@ from raftviz.model.text.snapshots import (
     state_wordings,
 )
 from raftviz.picture.cells.logs.bars import bar_of
-from raftviz.picture.cells.logs.labels import ranges
-from raftviz.picture.cells.logs.machines import owners_of
 from raftviz.picture.cells.logs.snapshots import (
     GREY_TERM,
     servers_in_focus,
 )
 from raftviz.picture.cells.logs.table import LogTable
+from raftviz.picture.content.entries import ranges
+from raftviz.picture.content.machines import owners_of
 from raftviz.style.widths import Piece, Pieces, clip, first_that_fits, width_of
 from raftviz.viewer.screen import ScreenState
 

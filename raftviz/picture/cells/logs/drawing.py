@@ -20,7 +20,6 @@ from raftviz.picture.cells.logs.cells import NO_ENTRY, Cell, CellSlot, draw_cell
 from raftviz.picture.cells.logs.columns import Column
 from raftviz.picture.cells.logs.footer import draw_footer, draw_hidden_count
 from raftviz.picture.cells.logs.heads import draw_head
-from raftviz.picture.cells.logs.labels import entry_text, labels_of, text_fits
 from raftviz.picture.cells.logs.marks.drawing import draw_marks
 from raftviz.picture.cells.logs.numbers import NUMBER_GAP
 from raftviz.picture.cells.logs.rows import LogRow
@@ -32,6 +31,8 @@ from raftviz.picture.cells.logs.table import (
     has_commit_below_name,
     shows_numbers,
 )
+from raftviz.picture.content.entries import entry_text
+from raftviz.picture.content.labels import labels_of, text_fits
 from raftviz.style.widths import Piece, first_that_fits, width_of
 from raftviz.viewer.screen import ScreenState
 

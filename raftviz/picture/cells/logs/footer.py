@@ -21,14 +21,7 @@ from raftviz.picture.cells.legend import fault_items
 from raftviz.picture.cells.logs.block import BLOCK_FOOTER_LINES
 from raftviz.picture.cells.logs.cells import UNSYNCED_MARK
 from raftviz.picture.cells.logs.contents import contents_blocks
-from raftviz.picture.cells.logs.labels import configuration_in
-from raftviz.picture.cells.logs.machines import (
-    cites_machines,
-    equal_states,
-    owners_of,
-    shows_machines,
-    state_pieces,
-)
+from raftviz.picture.cells.logs.machines import state_pieces
 from raftviz.picture.cells.logs.majority_lines import (
     deposition_forms,
     majority_blocks,
@@ -40,7 +33,6 @@ from raftviz.picture.cells.logs.marks.mark import Legend, RowMark
 from raftviz.picture.cells.logs.numbers import (
     NumberColumn,
     abbreviated,
-    are_marks_chosen,
     wanted_numbers,
 )
 from raftviz.picture.cells.logs.remark_drawing import USUAL_FOOTER_LINES, draw_remarks
@@ -54,7 +46,9 @@ from raftviz.picture.cells.logs.table import (
     LogTable,
     has_commit_below_name,
 )
+from raftviz.picture.content.entries import configuration_in
 from raftviz.picture.content.faces import face_of, without
+from raftviz.picture.content.machines import cites_machines, equal_states, owners_of, shows_machines
 from raftviz.picture.content.majorities import shown_majorities
 from raftviz.picture.content.membership import is_deposed
 from raftviz.picture.content.sides import Side, sides_of
@@ -381,7 +375,7 @@ def _progress_forms(state: ScreenState) -> list[Pieces]:
     highlighted = {*subject.servers, *(server for server, _ in subject.entries)}
     records = view.servers[view.leader].progress.values()
     shown = [record for record in records if record.follower in highlighted or None in highlighted]
-    if not shown and are_marks_chosen(state):
+    if not shown and state.lesson.has_chosen_marks:
         shown = list(records)
     wordings = _progress_wordings(view.leader, shown, numbers) if shown else ()
     return [[(state.lesson.example.relabel(text), state.palette.text)] for text in wordings]

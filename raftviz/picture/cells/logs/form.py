@@ -2,15 +2,24 @@
 
 from __future__ import annotations
 
-from functools import cache
+from functools import cache, lru_cache
 from typing import NamedTuple
 
+from raft.core.messages import Entry, EntryKind
+from raftviz.model.key_value import (
+    session_commands_of,
+)
 from raftviz.model.screen_parts import ScreenPart
 from raftviz.model.server_view import ServerView
 from raftviz.picture.cells.cards.full import block_digits
 from raftviz.picture.cells.logs.columns import GAP, ColumnWidths, Logs
-from raftviz.picture.cells.logs.labels import command_width
 from raftviz.picture.cells.logs.snapshots import SHORTEST_NAME, wanted_width
+from raftviz.picture.content.entries import (
+    SKIPPED,
+    entry_text,
+)
+from raftviz.picture.content.labels import text_width
+from raftviz.style.widths import width_of
 from raftviz.viewer.screen import ScreenState
 
 # The lines of an entry. Each pair has the command first beside the term, and then below it.
@@ -84,11 +93,6 @@ class EntryForm(NamedTuple):
         return max(of_term, self.width_around_command(state, term) + max(command, SHORTEST_COMMAND))
 
 
-def is_figure(state: ScreenState) -> bool:
-    """Return whether the logs reproduce a figure, which is about all their terms."""
-    return bool(state.lesson.subject.labels or state.lesson.example)
-
-
 def newest_term(logs: Logs) -> int:
     return max((server.log.last_term for server in logs.servers), default=0)
 
@@ -143,7 +147,20 @@ def terms_only(state: ScreenState, logs: Logs, *, lines: int, count: int, room: 
     index_width = len(f" {logs.newest}")
     narrowest = max(len(f"[t{newest_term(logs)}]"), index_width)
     step = min((room + GAP) // count, _WIDEST_TERM_STEP)
-    if step - GAP >= narrowest or (state.view.load and not is_figure(state)):
+    if step - GAP >= narrowest or (state.view.load and not state.lesson.is_figure):
         return EntryForm(lines, shows_commands=False, least_width=max(step - GAP, narrowest))
-    touching = max(room // count, index_width if is_figure(state) else narrowest)
+    touching = max(room // count, index_width if state.lesson.is_figure else narrowest)
     return EntryForm(lines, shows_commands=False, least_width=touching, gap=0)
+
+
+@lru_cache(maxsize=2048)
+def command_width(entry: Entry, limit: int) -> int:
+    """Return the width of an entry's label: at most ``limit``, but a configuration is never cut."""
+    text = entry_text(entry)
+    if entry.kind is EntryKind.CONFIGURATION:
+        return width_of(text)
+    if entry.kind is EntryKind.BATCH:
+        return limit  # its summary may have to give way to its commands
+    if session_commands_of(entry):
+        return max(text_width(text, limit), len(SKIPPED))  # the mark may come to stand below it
+    return text_width(text, limit)

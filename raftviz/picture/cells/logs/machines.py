@@ -1,108 +1,31 @@
-"""Words the servers' state machines. Equal states are said once, so a difference stands out."""
+"""Fits the key-value pairs of a state machine into a line, those that differ first."""
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Sequence
+from collections.abc import Sequence
 from itertools import islice
 
-from raft.machine.kv import Get
 from raft.printable import printable
-from raftviz.model.key_value import commands_of
-from raftviz.model.screen_parts import LogMark, ScreenPart
-from raftviz.model.server.log import LogChange
 from raftviz.model.server_view import ServerView
 from raftviz.model.text.prefixes import common_prefix
-from raftviz.picture.cells.logs.labels import ranges
-from raftviz.picture.cells.logs.numbers import are_marks_chosen
 from raftviz.picture.cells.logs.rows import Group
+from raftviz.picture.content.machines import (
+    RECENT_ENTRIES,
+    just_written,
+    owners_of,
+    word_for_state,
+    written_keys,
+)
 from raftviz.style.graphemes import grapheme_starts
 from raftviz.style.widths import Piece, clip, width_of
 from raftviz.viewer.screen import ScreenState
 
-_MAX_OWNERS_WIDTH = len("S1,3,5,7,9")
-_RECENT = 8
-"""The most applied entries that are searched for the keys that were written last."""
 _SHORT_PAIR = 20
 """The widest reported pair that comes before the longer ones."""
 _MIN_DIFFERENCE = 4
 """The cells that a shortened value needs after the part that the other servers' values share."""
 _SHARED_LEAD = 2
 """How many shared characters precede the difference in such a value."""
-
-
-def is_fresh(change: LogChange | None, server: ServerView, state: ScreenState) -> bool:
-    """Return whether a change to a server's log or state machine is still highlighted.
-
-    It is for a heartbeat interval or for the network's delay, whichever is longer. A script may
-    play many terms without advancing time, so a new term also ends the highlight.
-    """
-    if change is None or not server.process.alive or change.term != server.term:
-        return False
-    settings = state.view.settings
-    return state.virtual - change.at < max(settings.heartbeat_interval, settings.delay)
-
-
-def cites_machines(state: ScreenState) -> bool:
-    """Return whether a step lists the state machines among its marks, so its text needs them."""
-    return are_marks_chosen(state) and state.shows_mark(LogMark.STATE)
-
-
-def shows_machines(state: ScreenState) -> bool:
-    """Return whether the table shows the state machines, once any holds a value or a session.
-
-    In a tour, the cards hold their values. Under load, they change too fast to be read. A step
-    that cites them also shows that they lack what is committed, as after a restart.
-    """
-    if ScreenPart.STATE in state.lesson.hidden or state.lesson.is_touring or state.view.load:
-        return False
-    if cites_machines(state) and state.shown.committed.last:
-        return True
-    machines = (server.machine for server in state.view.servers.values())
-    return any(
-        machine.kv or machine.unknown_through or machine.not_compared or machine.state.sessions
-        for machine in machines
-    )
-
-
-def equal_states(state: ScreenState) -> list[Group]:
-    """Group the running servers by their state machines. The furthest applied state comes first."""
-    groups: list[list[ServerView]] = []
-    for server in state.view.servers.values():
-        if not server.process.alive:
-            continue
-        equal = next((group for group in groups if _has_same_state(group[0], server)), None)
-        if equal is None:
-            groups.append([server])
-        else:
-            equal.append(server)
-    groups.sort(key=lambda group: -group[0].machine.last_applied)
-    return [tuple(group) for group in groups]
-
-
-def _is_unknown(server: ServerView) -> bool:
-    """Return whether a server's program reports no state, or the viewer missed applied entries."""
-    return server.is_guessed or bool(server.machine.unknown_through)
-
-
-def _has_same_state(server: ServerView, other: ServerView) -> bool:
-    if _is_unknown(server) or _is_unknown(other):
-        return _is_unknown(server) and _is_unknown(other)
-    if server.machine.not_compared or other.machine.not_compared:
-        return bool(server.machine.not_compared and other.machine.not_compared)
-    return server.machine.kv == other.machine.kv
-
-
-def owners_of(state: ScreenState, servers: Sequence[ServerView]) -> str:
-    """Name some servers as ``all``, as ``S1–3,5`` or, if that is long, by their number."""
-    example = state.lesson.example
-    if len(servers) == len(state.view.servers):
-        return "all"
-    if example.labels:
-        names = ",".join(example.name(server.id) for server in servers)
-    else:
-        names = "S" + ranges((server.id for server in servers), shortest=2).replace(" ", ",")
-    is_short = width_of(names) <= _MAX_OWNERS_WIDTH or len(servers) == 1
-    return names if is_short else f"{len(servers)} servers"
 
 
 def state_pieces(
@@ -116,21 +39,12 @@ def state_pieces(
     owners = f" on {owners_of(state, group)}"
     room -= width_of(owners)
     server = group[0]
-    if word := _word_for(server):
+    if word := word_for_state(server):
         return [(word + owners, palette.dim)] if len(word) <= room else []
     if room < len("x=1…"):
         return []
     keys = _keys_in_order(server, [other[0] for other in groups], room)
     return [*_pair_pieces(state, group, groups, keys, room), (owners, palette.dim)]
-
-
-def _word_for(server: ServerView) -> str:
-    """Return what stands in place of a state that has no pairs to show; else an empty text."""
-    if _is_unknown(server):
-        return "unknown"
-    if server.machine.not_compared:
-        return "not compared"
-    return "" if server.machine.kv else "empty"
 
 
 def _pair_pieces(
@@ -142,7 +56,7 @@ def _pair_pieces(
     """
     palette = state.palette
     server = group[0]
-    highlighted = {key for member in group for key in _just_written(member, state)}
+    highlighted = {key for member in group for key in just_written(member, state)}
     pieces: list[Piece] = []
     for number, key in enumerate(keys, start=1):
         text = _pair_text(server, key, room)
@@ -204,29 +118,7 @@ def _latest_keys(server: ServerView, room: int) -> list[bytes]:
     """
     if server.machine.report is None:
         newest_first = range(server.machine.last_applied, 0, -1)
-        return _written_keys(server, newest_first[:_RECENT])
+        return written_keys(server, newest_first[:RECENT_ENTRIES])
     keys = reversed(list(server.machine.kv))
     widest = min(room - len("…"), _SHORT_PAIR)
     return [key for key in keys if width_of(_pair_text(server, key, room)) <= widest]
-
-
-def _just_written(server: ServerView, state: ScreenState) -> list[bytes]:
-    """Return the keys that a server's latest applied entries wrote, while they are highlighted."""
-    if server.machine.applied is None or not is_fresh(server.machine.applied, server, state):
-        return []
-    return _written_keys(server, server.machine.applied.indexes[-_RECENT:])
-
-
-def _written_keys(server: ServerView, indexes: Iterable[int]) -> list[bytes]:
-    """Return the keys that the entries at ``indexes`` changed or tried to change, in that order.
-
-    Within a batch, the last command comes first.
-    """
-    keys = []
-    for index in indexes:
-        entry = server.log.known_entry(index)
-        if entry is None or index in server.machine.state.skipped:
-            continue
-        commands = reversed(commands_of(entry))
-        keys += [command.key for command in commands if not isinstance(command, Get)]
-    return keys

@@ -14,8 +14,8 @@ from raft.core.messages import ServerId
 from raftviz.model.server_view import ServerView
 from raftviz.model.tally import Half, Tally
 from raftviz.picture.cells.canvas import Canvas
-from raftviz.picture.cells.logs.labels import ranges
 from raftviz.picture.cells.logs.rows import Rows, Section
+from raftviz.picture.content.entries import ranges
 from raftviz.picture.content.majorities import (
     Majorities,
     majorities_in,

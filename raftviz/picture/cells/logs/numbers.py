@@ -5,9 +5,9 @@ from __future__ import annotations
 from collections.abc import Sequence
 from typing import NamedTuple
 
-from raftviz.model.screen_parts import ALL_MARKS, LogMark
+from raftviz.model.screen_parts import LogMark
 from raftviz.picture.cells.logs.columns import ColumnWidths, Logs
-from raftviz.picture.cells.logs.form import is_figure, newest_term
+from raftviz.picture.cells.logs.form import newest_term
 from raftviz.viewer.screen import ScreenState
 
 NUMBER_GAP = 2
@@ -44,11 +44,6 @@ def wanted_numbers(state: ScreenState) -> list[NumberColumn]:
     return columns if state.view.settings.supports.full_state else _without_progress(columns)
 
 
-def are_marks_chosen(state: ScreenState) -> bool:
-    """Return whether a step has chosen its marks, which its text may then refer to."""
-    return state.lesson.marks not in (None, ALL_MARKS)
-
-
 def _without_progress(columns: Sequence[NumberColumn]) -> list[NumberColumn]:
     return [column for column in columns if column.mark is LogMark.COMMIT_INDEX]
 
@@ -66,7 +61,7 @@ def _room_before_numbers(
     A figure needs all its columns, and so do other logs that fit. Longer logs get their share of
     the table's ``width``, or the columns from their first conflict on, if those fit.
     """
-    if is_figure(state):
+    if state.lesson.is_figure:
         return len(logs.everything) * (len(f"[t{newest_term(logs)}]") + widths.gap)
     whole = widths.total(logs.everything, room)
     if whole is not None:
@@ -88,7 +83,7 @@ def number_columns(
     needed = max(span, _room_before_numbers(state, logs, widths, width, room))
     wanted = wanted_numbers(state)
     fewest = _without_progress(wanted)
-    is_chosen = are_marks_chosen(state)
+    is_chosen = state.lesson.has_chosen_marks
     has_room_for_progress = room >= _ROOM_FOR_PROGRESS or (
         is_chosen and widths.fit(logs.everything, room - usual_numbers_width(state))
     )
@@ -99,7 +94,7 @@ def number_columns(
         short = abbreviated(columns)
         if room - numbers_width(short) >= needed:
             return short
-    if is_chosen and is_figure(state) and not span:
+    if is_chosen and state.lesson.is_figure and not span:
         return _beside_narrowest_figure(logs, abbreviated(fewest), room)
     return ()
 

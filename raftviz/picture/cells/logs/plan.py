@@ -8,9 +8,9 @@ from typing import NamedTuple
 
 from raft.core.events import Role
 from raftviz.picture.cells.logs.columns import Column, ColumnWidths, Logs
-from raftviz.picture.cells.logs.form import USUAL_COMMAND, EntryForm, column_widths, is_figure
-from raftviz.picture.cells.logs.labels import text_width
+from raftviz.picture.cells.logs.form import USUAL_COMMAND, EntryForm, column_widths
 from raftviz.picture.cells.logs.majority_lines import lines_for_majorities
+from raftviz.picture.content.labels import text_width
 from raftviz.picture.content.sides import groups_of
 from raftviz.viewer.forecast import Forecast, forecast_of
 from raftviz.viewer.screen import ScreenState
@@ -100,7 +100,7 @@ def is_outgrown(state: ScreenState, plan: EntryPlan, width: int, height: int) ->
     """
     if spare_lines(state, plan, height) < lines_for_majorities(state, width):
         return True
-    if not (is_figure(state) or state.lesson.in_walkthrough):
+    if not (state.lesson.is_figure or state.lesson.in_walkthrough):
         return False
     return any(server.log.last_index > plan.last_index for server in state.view.servers.values())
 

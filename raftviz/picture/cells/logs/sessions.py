@@ -8,9 +8,9 @@ from raftviz.model.key_value import session_commands_of
 from raftviz.model.screen_parts import ScreenPart
 from raftviz.model.sessions import newest_session, servers_by_progress
 from raftviz.model.text.snapshots import executed_text, progress_text, serial_text, session_name
-from raftviz.picture.cells.logs.labels import SKIPPED
-from raftviz.picture.cells.logs.machines import owners_of, shows_machines
 from raftviz.picture.cells.logs.table import LogTable
+from raftviz.picture.content.entries import SKIPPED
+from raftviz.picture.content.machines import owners_of, shows_machines
 from raftviz.style.widths import Piece, Pieces
 from raftviz.viewer.screen import ScreenState
 

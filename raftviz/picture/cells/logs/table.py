@@ -22,11 +22,8 @@ from raftviz.picture.cells.logs.form import (
     bar_width,
     column_widths,
     entry_widths,
-    is_figure,
     terms_only,
 )
-from raftviz.picture.cells.logs.labels import ranges
-from raftviz.picture.cells.logs.machines import cites_machines
 from raftviz.picture.cells.logs.majority_lines import has_room_for_majorities, lines_for_majorities
 from raftviz.picture.cells.logs.numbers import NumberColumn, number_columns, numbers_width
 from raftviz.picture.cells.logs.plan import (
@@ -50,6 +47,8 @@ from raftviz.picture.cells.logs.rows import (
     arrange_rows,
 )
 from raftviz.picture.cells.logs.snapshots import least_width
+from raftviz.picture.content.entries import ranges
+from raftviz.picture.content.machines import cites_machines
 from raftviz.picture.content.sides import groups_of
 from raftviz.script.example import NO_EXAMPLE, Example
 from raftviz.style.widths import width_of
@@ -300,7 +299,7 @@ def _new_plan(state: ScreenState, panel: _Panel) -> EntryPlan:
 
 def _stacks_entries(state: ScreenState, panel: _Panel) -> bool:
     """Return whether a panel is narrow, and has the lines for terms over commands."""
-    if is_figure(state) or ScreenPart.TERMS in state.lesson.hidden:
+    if state.lesson.is_figure or ScreenPart.TERMS in state.lesson.hidden:
         return False
     servers = expected_servers(state)
     row_count = servers if servers <= MAX_UNGROUPED else _SHARED_ROWS
@@ -325,7 +324,7 @@ def _essential_indexes(
     """
     if ScreenPart.TERMS in state.lesson.hidden:
         return ()
-    if is_figure(state) or state.view.load:
+    if state.lesson.is_figure or state.view.load:
         return logs.everything
     if is_in_step(state) and form.lines == FLAT and not is_planned:
         return logs.anchors()

@@ -7,9 +7,9 @@ from itertools import permutations
 
 from raft.core.messages import ServerId
 from raftviz.picture.cells.frame import ClientWires, Frame
-from raftviz.picture.cells.wires.faults import client_faults_of
 from raftviz.picture.cells.wires.paths import Pair
 from raftviz.picture.cells.wires.routes import ClientRoutes, wiring
+from raftviz.picture.content.link_faults import client_faults_of
 
 
 def routes_of_client(client: ClientWires, frame: Frame) -> ClientRoutes:

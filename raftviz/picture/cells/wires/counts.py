@@ -17,8 +17,8 @@ from raftviz.model.screen_parts import ScreenPart
 from raftviz.model.text.nouns import plural
 from raftviz.picture.cells.canvas import Canvas
 from raftviz.picture.cells.frame import Frame
-from raftviz.picture.cells.wires.faults import LinkFault
 from raftviz.picture.cells.wires.traffic import Traffic
+from raftviz.picture.content.link_faults import LinkFault
 from raftviz.style.palette import Palette
 from raftviz.style.widths import Piece, width_of
 from raftviz.viewer.messages import LOST

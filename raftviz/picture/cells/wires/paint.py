@@ -21,11 +21,11 @@ from raftviz.picture.cells.clients import Wire
 from raftviz.picture.cells.frame import Frame
 from raftviz.picture.cells.wires.chips import Place
 from raftviz.picture.cells.wires.counts import draw_counts
-from raftviz.picture.cells.wires.faults import LinkFault
 from raftviz.picture.cells.wires.geometry import Cell
 from raftviz.picture.cells.wires.paths import Pair
 from raftviz.picture.cells.wires.routes import Route, wiring
 from raftviz.picture.cells.wires.traffic import LOSS_MARK, Chip, Traffic, traffic_of
+from raftviz.picture.content.link_faults import LinkFault
 from raftviz.style.palette import Palette
 from raftviz.viewer.messages import Look, LookKind
 

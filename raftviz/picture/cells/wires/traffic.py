@@ -39,10 +39,11 @@ from raftviz.picture.cells.clients import Wire
 from raftviz.picture.cells.frame import Frame
 from raftviz.picture.cells.wires.chips import Place, Placer, has_room
 from raftviz.picture.cells.wires.clients import routes_of_client
-from raftviz.picture.cells.wires.faults import CUT_LABELS, LinkFault, client_faults_of, faults_of
+from raftviz.picture.cells.wires.faults import faults_on_wires
 from raftviz.picture.cells.wires.geometry import Cell
 from raftviz.picture.cells.wires.paths import Pair
 from raftviz.picture.cells.wires.routes import Route, wiring
+from raftviz.picture.content.link_faults import CUT_LABELS, LinkFault, client_faults_of
 from raftviz.script.example import Example
 from raftviz.viewer.messages import LINGER, Ended, Look, LookKind
 from raftviz.viewer.motion import HALF_WAY
@@ -158,7 +159,7 @@ class _Planner:
         self._wiring = wiring(frame.seating)
         self._placer = Placer(self._wiring)
         self._traffic = Traffic()
-        self._faults = faults_of(frame.view, self._wiring)
+        self._faults = faults_on_wires(frame.view, self._wiring)
         self._client_faults = tuple(client_faults_of(frame.view))
         self._faulty_links = (*self._faults.links, *self._client_faults)
         self._clients = [routes_of_client(client, frame) for client in frame.clients]

@@ -26,11 +26,11 @@ from raftviz.model.screen_parts import LogMark
 from raftviz.model.server_view import ServerView
 from raftviz.picture.cells.canvas import Canvas
 from raftviz.picture.cells.logs.columns import Column
-from raftviz.picture.cells.logs.labels import labels_of
 from raftviz.picture.cells.logs.marks.mark import Legend, RowMark
 from raftviz.picture.cells.logs.marks.votes import vote_marks
 from raftviz.picture.cells.logs.rows import LogRow
 from raftviz.picture.cells.logs.table import LogTable
+from raftviz.picture.content.labels import labels_of
 from raftviz.style.palette import Palette
 from raftviz.viewer.messages import SLOW, arrival
 from raftviz.viewer.screen import ScreenState

@@ -15,7 +15,6 @@ from raftviz.picture.cells.canvas import Canvas
 from raftviz.picture.cells.logs.boxes import LOWER_EDGES, draw_box_in_flight
 from raftviz.picture.cells.logs.cells import NO_ENTRY, Cell, CellSlot
 from raftviz.picture.cells.logs.columns import Column
-from raftviz.picture.cells.logs.labels import labels_of
 from raftviz.picture.cells.logs.marks.appends import Traveller, draw_traveller, marks_of, travellers
 from raftviz.picture.cells.logs.marks.entries import overwrite_marks, skip_marks, skips_in_one_mark
 from raftviz.picture.cells.logs.marks.mark import Legend, RowMark
@@ -24,6 +23,7 @@ from raftviz.picture.cells.logs.marks.snapshots import snapshot_marks
 from raftviz.picture.cells.logs.marks.votes import vote_marks
 from raftviz.picture.cells.logs.rows import Group, LogRow
 from raftviz.picture.cells.logs.table import LogTable
+from raftviz.picture.content.labels import labels_of
 from raftviz.style.widths import first_that_fits, width_of
 from raftviz.viewer.screen import ScreenState
 

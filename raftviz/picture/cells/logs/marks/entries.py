@@ -9,11 +9,11 @@ from raftviz.model.key_value import is_placeholder
 from raftviz.model.screen_parts import ScreenPart
 from raftviz.model.server_view import ServerView
 from raftviz.model.text.lists import series
-from raftviz.picture.cells.logs.form import is_figure
-from raftviz.picture.cells.logs.labels import SKIPPED, entry_text, labels_of
-from raftviz.picture.cells.logs.machines import is_fresh, shows_machines
 from raftviz.picture.cells.logs.marks.mark import RowMark
 from raftviz.picture.cells.logs.table import LogTable
+from raftviz.picture.content.entries import SKIPPED, entry_text
+from raftviz.picture.content.labels import labels_of
+from raftviz.picture.content.machines import is_fresh, shows_machines
 from raftviz.viewer.screen import ScreenState
 
 _UNNAMED = "overwritten", "replaced", "gone"
@@ -32,7 +32,7 @@ def overwrite_marks(state: ScreenState, server: ServerView, *, is_busy: bool) ->
     truncated = server.log.truncated
     is_news = is_fresh(truncated, server, state)
     # A figure has no values, and an old mark could answer a lesson's question.
-    names_values = not is_figure(state) and ScreenPart.REMARKS not in state.lesson.hidden
+    names_values = not state.lesson.is_figure and ScreenPart.REMARKS not in state.lesson.hidden
     names = _lost_values(state, server) if names_values else []
     if names_values and is_news and not names:
         names = _lost_no_op(state, server)

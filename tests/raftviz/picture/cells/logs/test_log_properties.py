@@ -26,8 +26,9 @@ from raftviz.model.journal import Flight
 from raftviz.model.server.log import LogChange
 from raftviz.picture.cells.canvas import Canvas
 from raftviz.picture.cells.logs.drawing import draw_grid
-from raftviz.picture.cells.logs.labels import entry_text, shortened
 from raftviz.picture.cells.logs.table import has_commit_below_name, name_of
+from raftviz.picture.content.entries import entry_text
+from raftviz.picture.content.labels import shortened
 from raftviz.script.subject import Subject
 from raftviz.style.palette import Palette
 from raftviz.style.theme import THEMES

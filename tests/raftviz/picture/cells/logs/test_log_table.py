@@ -7,7 +7,8 @@ import pytest
 from raft.core.events import ConfigurationChanged
 from raft.wire.frames import FollowerProgress
 from raftviz.model.screen_parts import ScreenPart
-from raftviz.picture.cells.logs.labels import entry_text, shortened
+from raftviz.picture.content.entries import entry_text
+from raftviz.picture.content.labels import shortened
 from raftviz.script.subject import Subject, parse_subject
 from tests.raftviz.picture.cells.logs.pictures import (
     command_of,

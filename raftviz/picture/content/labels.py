@@ -1,132 +1,24 @@
-"""The text of log entries, shortened so that different values never look alike."""
+"""The labels of log entries: their texts, shortened so that different values never look alike."""
 
 from __future__ import annotations
 
 from collections import Counter
-from collections.abc import Collection, Iterable, Sequence
-from functools import lru_cache
+from collections.abc import Collection, Sequence
 from itertools import count
 
-from raft.core.membership import Configuration, ConfigurationError
 from raft.core.messages import Entry, EntryKind
-from raft.machine.batch import decode_batch, describe_batch
-from raft.wire.codec import DecodeError
-from raftviz.model.harness import TEXT_PREFIX
-from raftviz.model.key_value import (
-    command_in,
-    command_text,
-    describe_command,
-    is_placeholder,
-    session_command_in,
-    session_commands_of,
-)
-from raftviz.model.maelstrom import OP_PREFIX
 from raftviz.model.text.prefixes import common_prefix
-from raftviz.model.text.snapshots import serial_text
+from raftviz.picture.content.entries import (
+    entry_text,
+    whole_batch_text,
+)
 from raftviz.style.graphemes import grapheme_starts
 from raftviz.style.widths import clip, width_of
 
-SKIPPED = "skipped"
-"""The mark of an entry that the state machine did not execute."""
 _MAX_CODE_POINTS = 6
 """The most code points that are drawn as one character: a letter and its combining marks."""
 _DIFFERENCE_WIDTH = 3
 """The width that shows where a text differs: a double-width character and an ellipsis after it."""
-
-
-def ranges(numbers: Iterable[int], shortest: int) -> str:
-    """Return sorted numbers as ``1 3–7``; a run of at least ``shortest`` becomes a range."""
-    runs: list[list[int]] = []
-    previous = None
-    for number in numbers:
-        if previous != number - 1:
-            runs.append([])
-        runs[-1].append(number)
-        previous = number
-    parts = []
-    for run in runs:
-        if len(run) >= shortest:
-            parts.append(f"{run[0]}–{run[-1]}")
-        else:
-            parts += map(str, run)
-    return " ".join(parts)
-
-
-# --- The full text of an entry -------------------------------------------------------------------
-
-
-@lru_cache(maxsize=2048)
-def entry_text(entry: Entry) -> str:
-    """Return an entry's value."""
-    if is_placeholder(entry):
-        return ""
-    if entry.kind is EntryKind.NOOP:
-        return "no-op"
-    if entry.kind is EntryKind.CONFIGURATION:
-        configuration = configuration_in(entry)
-        if configuration is None:
-            return _malformed(entry.data)
-        return _configuration_text(configuration)
-    if entry.kind is EntryKind.COMMAND and not entry.data.startswith(OP_PREFIX):
-        return _single_command(entry.data)
-    if entry.kind is EntryKind.BATCH and session_commands_of(entry):
-        return describe_batch(entry.data, _single_command)
-    return _with_visible_end(command_text(entry))  # a batch, or an operation of a Maelstrom program
-
-
-def configuration_in(entry: Entry) -> Configuration | None:
-    """Return the configuration that an entry holds, if it holds a well-formed one."""
-    if entry.kind is not EntryKind.CONFIGURATION:
-        return None
-    try:
-        return Configuration.decode(entry.data)
-    except ConfigurationError:
-        return None
-
-
-def _configuration_text(configuration: Configuration) -> str:
-    """Return ``{1 2} ○4`` with the sign of a learner, or ``{1–3}►{3–5}`` if it is joint."""
-
-    def listed(servers: Iterable[int]) -> str:
-        return ranges(servers, shortest=3)  # a range of two would be no shorter
-
-    text = "{" + listed(configuration.voters) + "}"
-    if configuration.outgoing:
-        text = "{" + listed(configuration.outgoing) + "}►" + text
-    if configuration.learners:
-        text += f" ○{listed(configuration.learners)}"
-    return text
-
-
-def _single_command(data: bytes) -> str:
-    """Return the text of an encoded command, such as ``x=1``, or ``#2 x=1`` in a session."""
-    if data and not data.startswith(TEXT_PREFIX) and command_in(data) is None:
-        return _malformed(data)
-    text = _with_visible_end(describe_command(data))
-    in_session = session_command_in(data)
-    return text if in_session is None else f"{serial_text(in_session.sequence)} {text}"
-
-
-@lru_cache(maxsize=64)
-def _whole_batch(data: bytes) -> str:
-    """Return the text of every command in an encoded batch."""
-    try:
-        return ", ".join(map(_single_command, decode_batch(data)))
-    except DecodeError:
-        return _malformed(data)
-
-
-def _malformed(data: bytes) -> str:
-    """Return the text for data that cannot be decoded."""
-    return f"? {data.hex()}"
-
-
-def _with_visible_end(text: str) -> str:
-    """Quote a text that ends in white space, which would look like a cell's padding."""
-    return f'"{text}"' if text[-1:].isspace() else text
-
-
-# --- Shortening ----------------------------------------------------------------------------------
 
 
 def text_width(text: str, limit: int) -> int:
@@ -144,19 +36,6 @@ def _clipped(text: str, width: int) -> str:
     return clip(text[: (max(width, 0) + 1) * _MAX_CODE_POINTS], width)
 
 
-@lru_cache(maxsize=2048)
-def command_width(entry: Entry, limit: int) -> int:
-    """Return the width of an entry's label: at most ``limit``, but a configuration is never cut."""
-    text = entry_text(entry)
-    if entry.kind is EntryKind.CONFIGURATION:
-        return width_of(text)
-    if entry.kind is EntryKind.BATCH:
-        return limit  # its summary may have to give way to its commands
-    if session_commands_of(entry):
-        return max(text_width(text, limit), len(SKIPPED))  # the mark may come to stand below it
-    return text_width(text, limit)
-
-
 def labels_of(entries: Collection[Entry], limit: int) -> dict[Entry, str]:
     """Return a label at most ``limit`` wide for each entry. Different values differ in it."""
     texts = {entry: entry_text(entry) for entry in entries}
@@ -164,7 +43,7 @@ def labels_of(entries: Collection[Entry], limit: int) -> dict[Entry, str]:
     uses = Counter(texts[batch] for batch in batches)
     for batch in batches:
         if uses[texts[batch]] > 1:  # a batch's summary leaves out its later commands
-            texts[batch] = _whole_batch(batch.data)
+            texts[batch] = whole_batch_text(batch.data)
     labels = shortened(set(texts.values()), limit)
     return {entry: labels[text] for entry, text in texts.items()}
 
