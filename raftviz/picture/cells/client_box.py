@@ -6,40 +6,33 @@ The box says only what the client knows. What the network has dropped is on the 
 from __future__ import annotations
 
 from collections.abc import Sequence
-from typing import NamedTuple, assert_never
 
 from rich.style import Style
 from textual.geometry import Region, Spacing
 
-from raft.printable import printable
-from raftviz.model.events import AttemptStage, OperationKind, Outcome
+from raftviz.model.events import OperationKind, Outcome
 from raftviz.model.operation_view import OperationView
 from raftviz.model.text.attempts import failure_labels
-from raftviz.model.text.values import operation_text, value_text
 from raftviz.picture.cells.box import ROUNDED, draw_box
 from raftviz.picture.cells.canvas import Canvas
-from raftviz.picture.cells.clients import Client, followed_redirect, server_of
+from raftviz.picture.cells.clients import Client
 from raftviz.picture.cells.sizes import CLIENT_SIZE
+from raftviz.picture.content.emphasis import Emphasis
+from raftviz.picture.content.requests import (
+    WAITING,
+    RequestResult,
+    request_forms,
+    result_of,
+    serial_of,
+    server_of,
+)
 from raftviz.style.palette import Palette
 from raftviz.style.widths import fit_or_clip, width_of
 
-WAITING = "waiting…"
 RESULT_COLUMNS = len(WAITING)
 """The most columns that a request gives up so that its result fits beside it."""
 BOX_PADDING = Spacing(top=1, right=1, bottom=1, left=2)
 """From the edges of a box to its text: the border, and a blank column on the left."""
-LONGEST_TEXT = 80
-"""The most characters of a request to the user's own state machine, or of its answer."""
-LONGEST_VALUE = 40
-"""The most characters of a key or a value that are shown. No box is wider."""
-
-
-class _Result(NamedTuple):
-    """The text of a request's result."""
-
-    forms: tuple[str, ...]
-    """Longest first."""
-    style: Style
 
 
 def draw_client(canvas: Canvas, client: Client, palette: Palette) -> None:
@@ -73,7 +66,7 @@ def _draw_border(canvas: Canvas, client: Client, inside: Region, palette: Palett
         if len(client.operations) > 1:  # the sign tells which of the results is meant
             reasons = tuple(f"{'×' if has_failed else '?'} {reason}" for reason in reasons)
         _draw_note(canvas, client.region, reasons, palette.bad if has_failed else palette.warn)
-    elif len(client.operations) == 1 and (serial := _serial(client.operations[0])):
+    elif len(client.operations) == 1 and (serial := serial_of(client.operations[0])):
         _draw_note(canvas, client.region, (f"serial {serial}", f"#{serial}"), palette.text)
 
 
@@ -108,11 +101,6 @@ def _explained_on_border(client: Client) -> OperationView | None:
     return next(filter(failure_labels, reversed(client.operations)), None)
 
 
-def _serial(operation: OperationView) -> int:
-    """Return the serial number with which a session has sent a write; 0 if none has."""
-    return max((attempt.serial for attempt in operation.attempts), default=0)
-
-
 def _draw_idle(canvas: Canvas, inside: Region, client: Client, palette: Palette) -> None:
     """Write "idle" in a box, and below it the key that writes. In one row, the key covers it."""
     canvas.text(inside.x, inside.y, "idle", palette.dim)
@@ -124,10 +112,12 @@ def _draw_idle(canvas: Canvas, inside: Region, client: Client, palette: Palette)
 def _draw_stacked(canvas: Canvas, inside: Region, client: Client, palette: Palette) -> None:
     """Draw a client's only request, with its result below it."""
     (operation,) = client.operations
-    result = _result(operation, client, palette)
-    request = fit_or_clip((*_addressed_request(operation), *_request(operation)), inside.width)
+    result = _result(operation, client)
+    request = fit_or_clip((*_addressed_request(operation), *request_forms(operation)), inside.width)
     canvas.text(inside.x, inside.y, request, palette.strong, inside.width)
-    canvas.text(inside.x, inside.y + 1, fit_or_clip(result.forms, inside.width), result.style)
+    canvas.text(
+        inside.x, inside.y + 1, fit_or_clip(result.forms, inside.width), _style(result, palette)
+    )
 
 
 def _draw_row(canvas: Canvas, client: Client, palette: Palette) -> None:
@@ -142,7 +132,7 @@ def _draw_row(canvas: Canvas, client: Client, palette: Palette) -> None:
         canvas.text(x, y, fit_or_clip(forms, width), palette.dim)
         return
     more = f" +{client.more}" if client.more else ""
-    request = _request(client.operations[-1])[0]
+    request = request_forms(client.operations[-1])[0]
     opening, closing = "(", f"{more})"
     if width_of(f"{opening}{request} {WAITING}{closing}") > width:
         opening, closing = "", more
@@ -156,26 +146,26 @@ def _draw_list(canvas: Canvas, region: Region, client: Client, palette: Palette)
 
     Return the column at which the last row ends.
     """
-    results = [_result(operation, client, palette) for operation in client.operations]
+    results = [_result(operation, client) for operation in client.operations]
     requests = _shortened_requests(client, results, region.width)
     result_x = region.x + max(width_of(request) for request in requests) + 1
     end = result_x
     for y, (request, result) in enumerate(zip(requests, results, strict=True), start=region.y):
         canvas.text(region.x, y, request, palette.strong)
         end = canvas.text(
-            result_x, y, fit_or_clip(result.forms, region.right - result_x), result.style
+            result_x, y, fit_or_clip(result.forms, region.right - result_x), _style(result, palette)
         )
     return end
 
 
-def _shortened_requests(client: Client, results: Sequence[_Result], width: int) -> list[str]:
+def _shortened_requests(client: Client, results: Sequence[RequestResult], width: int) -> list[str]:
     """Return the text of each request, leaving room in ``width`` for the shortest results.
 
     A request gives up its verb if that makes room for a result in words: a bare sign says little.
     """
     operations = client.operations
     result_width = max(width_of(result.forms[-1]) for result in results)
-    request_width = max(width_of(_request(operation)[-1]) for operation in operations)
+    request_width = max(width_of(request_forms(operation)[-1]) for operation in operations)
     if any(operation.outcome is not Outcome.OK for operation in operations):
         result_width = max(result_width, width - request_width - 1)
     room = width - min(result_width, RESULT_COLUMNS) - 1
@@ -183,7 +173,7 @@ def _shortened_requests(client: Client, results: Sequence[_Result], width: int) 
     requests = []
     for operation in operations:
         addressed = _addressed_request(operation)
-        forms = (*addressed, *_request(operation))
+        forms = (*addressed, *request_forms(operation))
         if not has_serial_on_border:
             forms = _numbered(forms, operation)
         requests.append(fit_or_clip(forms, room))
@@ -192,14 +182,14 @@ def _shortened_requests(client: Client, results: Sequence[_Result], width: int) 
 
 def _numbered(forms: tuple[str, ...], operation: OperationView) -> tuple[str, ...]:
     """Return the forms of a request, first those with its serial number if it has one."""
-    if serial := _serial(operation):
+    if serial := serial_of(operation):
         return (*(f"{form} #{serial}" for form in forms), *forms)
     return forms
 
 
 def _addressed_request(operation: OperationView) -> tuple[str, ...]:
     """Return the forms of a request that name its server. Only a put gives up a word for that."""
-    forms = _request(operation)
+    forms = request_forms(operation)
     return _addressed(forms if operation.kind is OperationKind.PUT else forms[:1], operation)
 
 
@@ -211,74 +201,14 @@ def _addressed(forms: Sequence[str], operation: OperationView) -> tuple[str, ...
     return tuple(f"{form}{arrow}S{server}" for form in forms for arrow in (" → ", "→"))
 
 
-def _request(operation: OperationView) -> tuple[str, ...]:
-    """Return the forms of a request, longest first."""
-    text = operation_text(operation)
-    if operation.kind is OperationKind.PUT:
-        return text, text.removeprefix("put ")
-    if operation.kind.is_text:
-        return operation_text(operation, LONGEST_TEXT), printable(operation.key, LONGEST_TEXT)
-    verb = operation.kind.name[:3].lower()  # such as "get" or "del"
-    return text, f"{verb} {printable(operation.key, LONGEST_VALUE)}"
+def _result(operation: OperationView, client: Client) -> RequestResult:
+    return result_of(
+        operation,
+        lacks_write=operation.id in client.lacking_writes,
+        gives_reason=operation is not _explained_on_border(client),
+    )
 
 
-def _result(operation: OperationView, client: Client, palette: Palette) -> _Result:
-    """Return the text and the style of a request's result, or of the wait for it."""
-    reasons = () if operation is _explained_on_border(client) else failure_labels(operation)
-    match operation.outcome:
-        case None:
-            return _waiting(operation, palette)
-        case Outcome.FAILED:
-            signed = (f"× {reason}" for reason in reasons)
-            return _Result((*signed, *reasons, "× failed", "failed", "×"), palette.bad_bold)
-        case Outcome.UNKNOWN:
-            explained = (f"unknown: {reason}" for reason in reasons)
-            forms = (*explained, "? outcome unknown", "? unknown", "unknown", "?")
-            return _Result(forms, palette.warn_bold)
-        case Outcome.OK if operation.id in client.lacking_writes:
-            return _Result(_lacking_write(operation), palette.warn_bold)
-        case Outcome.OK:
-            return _Result(_success(operation), palette.style("success", bold=True))
-        case _:
-            assert_never(operation.outcome)
-
-
-def _waiting(operation: OperationView, palette: Palette) -> _Result:
-    """Return what the client has heard of a pending request."""
-    plain = (WAITING, "waiting", "…")
-    attempt = operation.attempt
-    if attempt is None:
-        return _Result(plain, palette.text)
-    if attempt.stage is AttemptStage.REDIRECTED:
-        return _Result(("not leader", "refused", "…"), palette.text)
-    if operation.retries:
-        return _Result(("retrying…", "retry…", "…"), palette.text)
-    if redirect := followed_redirect(operation):
-        by_server = f"redirected by S{redirect.server}"
-        return _Result((by_server, f"via S{redirect.server}", "…"), palette.text)
-    return _Result(plain, palette.text)
-
-
-def _success(operation: OperationView) -> tuple[str, ...]:
-    """Return the forms of a successful operation's result, longest first."""
-    if operation.kind.is_text:
-        return (f"✓ {value_text(operation.answer, LONGEST_TEXT)}",)
-    if operation.kind is not OperationKind.GET:
-        return ("✓ OK",)
-    if not operation.found:
-        return "✓ not found", "✓ none"
-    key = printable(operation.key, LONGEST_VALUE)
-    answer = printable(operation.answer, LONGEST_VALUE)
-    return f"✓ {key}={answer}", f"✓ {answer}"
-
-
-def _lacking_write(read: OperationView) -> tuple[str, ...]:
-    """Return the forms of an answer that lacks an acknowledged write, longest first.
-
-    They name no cause: the server may lag behind, or the write may be lost.
-    """
-    if not read.found:
-        return "not found!", "none!"
-    key = printable(read.key, LONGEST_VALUE)
-    answer = printable(read.answer, LONGEST_VALUE)
-    return f"{key}={answer}, not latest", f"{key}={answer}!", f"{answer}!"
+def _style(result: RequestResult, palette: Palette) -> Style:
+    has_ended = result.emphasis is not Emphasis.PLAIN
+    return palette.style(result.emphasis.colour, bold=has_ended)

@@ -19,6 +19,7 @@ from raftviz.model.server_view import ServerView
 from raftviz.model.text.attempts import refusal_labels
 from raftviz.model.view import ClusterView
 from raftviz.picture.cells.seats import Seating
+from raftviz.picture.content.requests import followed_redirect, server_of
 
 LISTED = 3
 """The most requests that a box lists."""
@@ -175,13 +176,6 @@ def _pending(operations: Sequence[OperationView]) -> int:
     return sum(1 for operation in operations if operation.outcome is None)
 
 
-def server_of(operation: OperationView) -> ServerId | None:
-    """Return the server that has or had a request, or None if that is unknown."""
-    if operation.attempt is not None:
-        return operation.attempt.server
-    return operation.replied_by or operation.asked
-
-
 # --- Wires -------------------------------------------------------------------------------------
 
 
@@ -221,15 +215,6 @@ def wires_of(
 def _was_answered_by(event: int, operation: OperationView) -> bool:
     """Return whether a server's reply has ended a request no later than an event."""
     return operation.replied_by is not None and operation.returned_in <= event
-
-
-def followed_redirect(operation: OperationView) -> AttemptView | None:
-    """Return the redirect that has led a pending request to the server that has it, if any."""
-    match operation.attempts:
-        case (*_, previous, current) if previous.leader == current.server:
-            is_waiting = operation.outcome is None and current.ended is None
-            return previous if is_waiting else None
-    return None
 
 
 def _wire(operation: OperationView, view: ClusterView, since: float) -> Wire | None:

@@ -135,7 +135,11 @@ def _draw_unplaced_marks(footer: _Footer, state: ScreenState, marks: ForFooter) 
         servers_by_mark.setdefault(mark, []).extend(group)
     for mark, servers in servers_by_mark.items():
         names = owners_of(state, sorted(servers, key=lambda server: server.id))
-        texts = (f"{names}: {form}" for text in mark.wordings for form in (mark.placed(text), text))
+        texts = (
+            f"{names}: {form}"
+            for text in mark.text.wordings
+            for form in (mark.text.placed(text), text)
+        )
         footer.add([(text, mark.style)] for text in texts)
 
 

@@ -9,28 +9,31 @@ the subject names them.
 from __future__ import annotations
 
 from collections.abc import Sequence
-from typing import NamedTuple, assert_never
+from typing import NamedTuple
 
-from raft.core.events import Role
 from raft.core.messages import (
     Appended,
     AppendEntries,
     AppendEntriesReply,
     Entry,
-    Mismatch,
     ServerId,
-    StaleTerm,
 )
-from raftviz.model.journal import Flight
 from raftviz.model.screen_parts import LogMark
 from raftviz.model.server_view import ServerView
 from raftviz.picture.cells.canvas import Canvas
 from raftviz.picture.cells.logs.columns import Column
-from raftviz.picture.cells.logs.marks.mark import Legend, RowMark
-from raftviz.picture.cells.logs.marks.votes import vote_marks
+from raftviz.picture.cells.logs.marks.mark import Legend, RowMark, badge
 from raftviz.picture.cells.logs.rows import LogRow
 from raftviz.picture.cells.logs.table import LogTable
 from raftviz.picture.content.labels import labels_of
+from raftviz.picture.content.marks.appends import (
+    heartbeat_labels,
+    is_notable,
+    is_repeat,
+    reply_mark,
+)
+from raftviz.picture.content.marks.text import MarkText
+from raftviz.picture.content.marks.votes import vote_marks
 from raftviz.style.palette import Palette
 from raftviz.viewer.messages import SLOW, arrival
 from raftviz.viewer.screen import ScreenState
@@ -61,7 +64,7 @@ def travellers(state: ScreenState, table: LogTable) -> list[Traveller]:
     if view.load or state.rate > SLOW:  # the user could not follow single messages
         return []
     rows = {server.id: row for row in table.rows.shown for server in row.servers}
-    notable = [flight for flight in view.flights.values() if _is_notable(flight, state)]
+    notable = [flight for flight in view.flights.values() if is_notable(flight, state)]
     if vote_marks(state):  # the winner's first heartbeats would hide the votes
         notable = [flight for flight in notable if state.lesson.subject.has_message(flight.message)]
     replying = {flight.src for flight in notable if isinstance(flight.message, AppendEntriesReply)}
@@ -72,7 +75,7 @@ def travellers(state: ScreenState, table: LogTable) -> list[Traveller]:
         receiver = rows.get(flight.dst)
         if sender is None or receiver is None:
             continue
-        if flight.dst in replying and _is_repeat(flight, view.servers[flight.dst]):
+        if flight.dst in replying and is_repeat(flight, view.servers[flight.dst]):
             continue  # its marks would distract from those of the reply
         share = state.pull.drawn_share(flight, state.virtual, animated=state.animation.enabled)
         y = round(sender.y + (receiver.y - sender.y) * share) + table.form.middle
@@ -84,48 +87,6 @@ def travellers(state: ScreenState, table: LogTable) -> list[Traveller]:
     if not state.shows_mark(LogMark.IN_FLIGHT):  # the sign in the margin goes with the marks
         requests = [request for request in requests if marks_of(request, state, table)]
     return replies + requests if state.shows_mark(LogMark.REPLIES) else requests
-
-
-def _is_notable(flight: Flight, state: ScreenState) -> bool:
-    """Return whether a message is an AppendEntries request or reply that is worth drawing.
-
-    It must be about to reach its receiver. Unless the subject names the message, the receiver must
-    also act on it, and a routine heartbeat is notable only if it will fail the consistency check.
-    """
-    view = state.view
-    message = flight.message
-    if not isinstance(message, AppendEntries | AppendEntriesReply):
-        return False
-    link = view.links.get((flight.src, flight.dst))
-    if link is not None and link.blocked:
-        return False
-    receiver = view.servers.get(flight.dst)
-    if receiver is None or not receiver.process.alive:
-        return False
-    if state.lesson.subject.has_message(message):
-        return True
-    awaits_reply = receiver.role is Role.LEADER and receiver.term <= message.term
-    if isinstance(message, AppendEntriesReply) and not awaits_reply:
-        return False
-    if not state.shown.traffic.look(flight, view).is_routine:
-        return True
-    return isinstance(message, AppendEntries) and _fails_consistency_check(message, receiver)
-
-
-def _is_repeat(flight: Flight, follower: ServerView) -> bool:
-    """Return whether a message carries entries, all of which the follower already has."""
-    request = flight.message
-    if not isinstance(request, AppendEntries) or not request.entries:
-        return False
-    return follower.log.entry(request.prev_log_index + len(request.entries)) == request.entries[-1]
-
-
-def _fails_consistency_check(request: AppendEntries, follower: ServerView) -> bool:
-    """Return whether the follower's log lacks an entry with prevLogIndex and prevLogTerm (§5.3)."""
-    if request.prev_log_index < follower.log.first_index:
-        return False  # the start of the log and compacted entries always match
-    previous = follower.log.entry(request.prev_log_index)
-    return previous is None or previous.term != request.prev_log_term
 
 
 # --- Their marks ---------------------------------------------------------------------------------
@@ -144,11 +105,11 @@ def marks_of(traveller: Traveller, state: ScreenState, table: LogTable) -> list[
     message = traveller.message
     if isinstance(message, AppendEntries):
         return _request_marks(message, traveller.follower.server, state, table)
-    outcome = _outcome_mark(message, state.palette)
-    if message.term == state.view.servers[message.dst].term:
-        return [outcome]
-    with_term = f"{outcome.wordings[0]} in term {message.term}"
-    return [outcome._replace(wordings=(with_term, *outcome.wordings))]
+    mark = badge(reply_mark(message, state.view.servers[message.dst]), state.palette)
+    if isinstance(message.outcome, Appended):
+        legend = Legend("✓", mark.style, ("reply, not yet delivered", "reply"))
+        mark = mark._replace(legend=legend)
+    return [mark]
 
 
 def _request_marks(
@@ -161,9 +122,8 @@ def _request_marks(
         question = f"t{request.prev_log_term}?"
         meanings = "the term that the leader checks for", "check"
         check = RowMark(
-            (f"prev {question}", question),
+            MarkText((f"prev {question}", question), log_index=request.prev_log_index),
             palette.fill_ask,
-            request.prev_log_index,
             fills_column=table.column(request.prev_log_index) is not None,
             legend=Legend(question, palette.fill_ask, meanings),
         )
@@ -176,7 +136,7 @@ def _request_marks(
         if is_subject or state.shows_mark(LogMark.IN_FLIGHT):
             marks.append(_offer_mark(request.entries[offset], column, follower, palette, table))
     if not request.entries and state.lesson.subject.has_message(request):
-        marks.append(RowMark(_heartbeat_labels(request, follower), palette.fill_ask))
+        marks.append(badge(MarkText(heartbeat_labels(request, follower)), palette))
     return marks
 
 
@@ -196,7 +156,8 @@ def _offer_mark(
     explains_itself = has_box and column.width >= len("+ sent")
     legend = None if explains_itself else Legend("+", style, ("entry in flight", "sent"))
     in_flight = entry if has_box else None
-    return RowMark(wordings, style, index, fills_column=True, legend=legend, in_flight=in_flight)
+    text = MarkText(wordings, log_index=index)
+    return RowMark(text, style, fills_column=True, legend=legend, in_flight=in_flight)
 
 
 def _offer_wordings(entry: Entry, width: int, table: LogTable) -> Sequence[str]:
@@ -207,32 +168,3 @@ def _offer_wordings(entry: Entry, width: int, table: LogTable) -> Sequence[str]:
         return (term,)
     command = labels_of([entry], limit)[entry]
     return f"{term} {command}".rstrip(), term
-
-
-def _heartbeat_labels(heartbeat: AppendEntries, follower: ServerView) -> Sequence[str]:
-    """Return ways to name a heartbeat, with what could surprise its receiver, longest first."""
-    if heartbeat.term < follower.term:
-        return f"heartbeat from term {heartbeat.term}", "heartbeat"
-    if heartbeat.leader_commit > heartbeat.prev_log_index:
-        return f"heartbeat, leaderCommit {heartbeat.leader_commit}", "heartbeat"
-    return ("heartbeat",)
-
-
-def _outcome_mark(reply: AppendEntriesReply, palette: Palette) -> RowMark:
-    """Return a reply's outcome, at the index that it concerns."""
-    match reply.outcome:
-        case Appended(match_index):
-            style = palette.style("rv-ink", on="success", bold=True)
-            return RowMark(
-                wordings=("✓ ok", "✓"),
-                style=style,
-                log_index=match_index or None,
-                legend=Legend("✓", style, ("reply, not yet delivered", "reply")),
-                preposition="up to",
-            )
-        case Mismatch(prev_log_index):
-            return RowMark(("× rejected", "×"), palette.fill_bad, prev_log_index)
-        case StaleTerm():
-            return RowMark(("× rejected", "×"), palette.fill_bad)
-        case _:
-            assert_never(reply.outcome)

@@ -16,14 +16,17 @@ from raftviz.picture.cells.logs.boxes import LOWER_EDGES, draw_box_in_flight
 from raftviz.picture.cells.logs.cells import NO_ENTRY, Cell, CellSlot
 from raftviz.picture.cells.logs.columns import Column
 from raftviz.picture.cells.logs.marks.appends import Traveller, draw_traveller, marks_of, travellers
-from raftviz.picture.cells.logs.marks.entries import overwrite_marks, skip_marks, skips_in_one_mark
-from raftviz.picture.cells.logs.marks.mark import Legend, RowMark
+from raftviz.picture.cells.logs.marks.mark import Legend, RowMark, badge
 from raftviz.picture.cells.logs.marks.progress import progress_marks
-from raftviz.picture.cells.logs.marks.snapshots import snapshot_marks
-from raftviz.picture.cells.logs.marks.votes import vote_marks
+from raftviz.picture.cells.logs.marks.skips import skip_marks, skips_in_one_mark
 from raftviz.picture.cells.logs.rows import Group, LogRow
+from raftviz.picture.cells.logs.snapshots import GREY_TERM
 from raftviz.picture.cells.logs.table import LogTable
 from raftviz.picture.content.labels import labels_of
+from raftviz.picture.content.marks.overwrites import overwrite_marks
+from raftviz.picture.content.marks.snapshots import snapshot_marks
+from raftviz.picture.content.marks.text import MarkText
+from raftviz.picture.content.marks.votes import vote_marks
 from raftviz.style.widths import first_that_fits, width_of
 from raftviz.viewer.screen import ScreenState
 
@@ -49,7 +52,7 @@ def draw_marks(canvas: Canvas, state: ScreenState, table: LogTable) -> ForFooter
     shows_messages = table.is_main and ScreenPart.RPCS not in state.lesson.hidden
     moving = travellers(state, table) if shows_messages else []
     votes = vote_marks(state) if shows_messages else {}
-    snapshots = snapshot_marks(state)
+    snapshots = _snapshots_in_flight(state)
     for traveller in moving:
         draw_traveller(canvas, state, traveller, table.left)
 
@@ -76,11 +79,18 @@ def draw_marks(canvas: Canvas, state: ScreenState, table: LogTable) -> ForFooter
     return ForFooter(list(legends.values()), unplaced)
 
 
+def _snapshots_in_flight(state: ScreenState) -> dict[ServerId, RowMark]:
+    """Return the marks of the snapshots' receivers, in the colour of the senders' bars."""
+    style = state.palette.style("foreground", on=state.palette.colours(GREY_TERM).committed)
+    return {server: RowMark(text, style) for server, text in snapshot_marks(state).items()}
+
+
 def _servers_by_loss(state: ScreenState, row: LogRow, *, is_busy: bool) -> dict[RowMark, Group]:
     """Return each mark of deleted entries with its servers. Equal logs may differ in their past."""
     losers: dict[RowMark, Group] = {}
     for server in row.servers:
-        for mark in overwrite_marks(state, server, is_busy=is_busy):
+        for text in overwrite_marks(state, server, is_busy=is_busy):
+            mark = badge(text, state.palette)
             losers[mark] = (*losers.get(mark, ()), server)
     return losers
 
@@ -90,7 +100,7 @@ def _message_marks(
     table: LogTable,
     row: LogRow,
     moving: Sequence[Traveller],
-    votes: Mapping[ServerId, RowMark],
+    votes: Mapping[ServerId, MarkText],
 ) -> list[RowMark]:
     """Return the marks that all servers of a row share: of AppendEntries, or else of a vote.
 
@@ -105,7 +115,7 @@ def _message_marks(
     vote = votes.get(row.server.id)
     is_unanimous = all(votes.get(server.id) == vote for server in row.servers)
     if vote is not None and is_unanimous and not marks:
-        return [vote]
+        return [badge(vote, state.palette)]
     return marks
 
 
@@ -125,7 +135,7 @@ def _draw_entry_in_flight(
 
 
 def _column_of(table: LogTable, mark: RowMark) -> Column | None:
-    return None if mark.log_index is None else table.slot(mark.log_index)
+    return None if mark.text.log_index is None else table.slot(mark.text.log_index)
 
 
 def _draw_on_row(
@@ -178,7 +188,9 @@ def _places_on_row(
     """Yield each x, y and text with which a mark can be drawn, the best first."""
     if not table.form.is_boxed:
         # Beside the cluster, a text for a whole row follows the line that says where its log ends.
-        follows_end = mark.log_index is None and not (table.is_main or table.has_slots(row.server))
+        follows_end = mark.text.log_index is None and not (
+            table.is_main or table.has_slots(row.server)
+        )
         y = row.y + (1 if follows_end else table.entry_lines)
         for x, text in _places(canvas, table, mark):
             yield x, y, text
@@ -186,9 +198,9 @@ def _places_on_row(
     middle = row.y + table.form.middle
     lower_edge = row.y + table.entry_lines - 1
     after_boxes = table.columns[-1].right + len(" ") if table.columns else table.head.right
-    if mark.log_index is None and canvas.width - after_boxes >= _ROOM_FOR_VOTES:
-        yield after_boxes, middle, mark.wordings[0]
-        yield after_boxes, middle + 1, mark.wordings[0]
+    if mark.text.log_index is None and canvas.width - after_boxes >= _ROOM_FOR_VOTES:
+        yield after_boxes, middle, mark.text.wordings[0]
+        yield after_boxes, middle + 1, mark.text.wordings[0]
     for x, text in _places(canvas, table, mark):
         if table.has_slots(row.server):
             yield x, middle, text
@@ -205,22 +217,22 @@ def _places(canvas: Canvas, table: LogTable, mark: RowMark) -> Iterator[tuple[in
     """
     column = _column_of(table, mark)
     if column is not None and mark.fills_column:
-        text = first_that_fits(mark.wordings, column.width)
+        text = first_that_fits(mark.text.wordings, column.width)
         if text:
             spare = column.width - width_of(text)
             yield column.x + spare // 2, text
         return
-    is_ambiguous = table.form.is_boxed or (mark.is_loss and not table.shows_commands)
+    is_ambiguous = table.form.is_boxed or (mark.text.is_loss and not table.shows_commands)
     preferred_x = table.head.right if column is None else column.x
-    for text in mark.wordings:
-        named = mark.placed(text)
+    for text in mark.text.wordings:
+        named = mark.text.placed(text)
         if column is not None:
             covers_neighbours = width_of(text) > 2 * column.width
-            is_pushed_left = mark.is_loss and column.x + width_of(text) > canvas.width
+            is_pushed_left = mark.text.is_loss and column.x + width_of(text) > canvas.width
             label = named if covers_neighbours and (is_ambiguous or is_pushed_left) else text
             spare = column.width - width_of(label)
             centred = column.x + spare // 2
-            best = max(centred, column.x) if mark.is_loss else centred
+            best = max(centred, column.x) if mark.text.is_loss else centred
             for x in (best, centred, column.x + spare, column.x):
                 yield max(min(x, canvas.width - width_of(label)), table.head.right), label
         if not mark.fills_column:
@@ -230,7 +242,7 @@ def _places(canvas: Canvas, table: LogTable, mark: RowMark) -> Iterator[tuple[in
 
 
 def _with_index(mark: RowMark, text: str) -> str:
-    return text if mark.log_index is None else f"{mark.log_index}:{text}"
+    return text if mark.text.log_index is None else f"{mark.text.log_index}:{text}"
 
 
 def _draw_beside(
@@ -243,7 +255,9 @@ def _draw_beside(
     for mark in marks:
         x += len(" ")
         # The marks of one request share the room.
-        wordings = mark.wordings[-1:] if mark.fills_column and len(marks) > 1 else mark.wordings
+        wordings = (
+            mark.text.wordings[-1:] if mark.fills_column and len(marks) > 1 else mark.text.wordings
+        )
         text = first_that_fits((_with_index(mark, text) for text in wordings), right - x)
         if not text or not canvas.is_free(x, row.y, width_of(text)):
             break

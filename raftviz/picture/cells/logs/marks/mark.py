@@ -1,13 +1,14 @@
-"""A mark: a short text about one row of the table, and usually about one of its indexes."""
+"""A mark as the table shows it: its text, its style, and its claim to a column."""
 
 from __future__ import annotations
 
-from collections.abc import Sequence
 from typing import NamedTuple
 
 from rich.style import Style
 
 from raft.core.messages import Entry
+from raftviz.picture.content.marks.text import MarkText
+from raftviz.style.palette import Palette
 
 
 class Legend(NamedTuple):
@@ -20,25 +21,17 @@ class Legend(NamedTuple):
 
 
 class RowMark(NamedTuple):
-    """A short text about a row."""
+    """A short text on a row."""
 
-    wordings: Sequence[str]
-    """The forms of the text, longest first."""
+    text: MarkText
     style: Style
-    log_index: int | None = None
-    """The index that the text is about, if any."""
     fills_column: bool = False
     """Whether the text stands for an entry, and so is drawn exactly in its column or not at all."""
     legend: Legend | None = None
     in_flight: Entry | None = None
     """An entry on its way to the empty slot at the index. The text labels its dashed box."""
-    is_loss: bool = False
-    """Whether the text is about deleted entries, from the index on."""
-    preposition: str = "at"
-    """What joins the text to its index."""
 
-    def placed(self, text: str) -> str:
-        """Return one of the wordings with the index, if any, as in ``x=1 overwritten at 2``."""
-        if self.log_index is None:
-            return text
-        return f"{text} {self.preposition} {self.log_index}"
+
+def badge(text: MarkText, palette: Palette) -> RowMark:
+    """Return a mark on the colour of its emphasis."""
+    return RowMark(text, palette.style("rv-ink", on=text.emphasis.colour, bold=True))

@@ -7,6 +7,8 @@ from raftviz.model.server_view import ServerView
 from raftviz.picture.cells.logs.form import ENDS
 from raftviz.picture.cells.logs.marks.mark import Legend, RowMark
 from raftviz.picture.cells.logs.table import LogTable, shows_numbers
+from raftviz.picture.content.emphasis import Emphasis
+from raftviz.picture.content.marks.text import MarkText
 from raftviz.viewer.screen import ScreenState
 
 
@@ -31,9 +33,11 @@ def progress_marks(state: ScreenState, table: LogTable, server: ServerView) -> l
         if column is None:
             continue
         style = state.palette.style("rv-dim", on=table.background(column))
-        mark = RowMark((sign + name,), style, index, fills_column=True)
-        if len(sign + name) > column.width - ENDS:
+        wording = sign + name
+        legend = None
+        if len(wording) > column.width - ENDS:
+            wording = sign
             legend = Legend(sign, state.palette.strong, (f"{name}Index", name))
-            mark = mark._replace(wordings=(sign,), legend=legend)
-        marks.append(mark)
+        text = MarkText((wording,), Emphasis.QUIET, index)
+        marks.append(RowMark(text, style, fills_column=True, legend=legend))
     return marks

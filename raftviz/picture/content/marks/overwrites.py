@@ -1,4 +1,4 @@
-"""Marks the entries that a follower has deleted (§5.3), or that a state machine has skipped."""
+"""Marks the entries that a follower has deleted (§5.3)."""
 
 from __future__ import annotations
 
@@ -8,12 +8,11 @@ from raft.core.messages import Entry, EntryKind
 from raftviz.model.key_value import is_placeholder
 from raftviz.model.screen_parts import ScreenPart
 from raftviz.model.server_view import ServerView
-from raftviz.model.text.lists import series
-from raftviz.picture.cells.logs.marks.mark import RowMark
-from raftviz.picture.cells.logs.table import LogTable
-from raftviz.picture.content.entries import SKIPPED, entry_text
+from raftviz.picture.content.emphasis import Emphasis
+from raftviz.picture.content.entries import entry_text
 from raftviz.picture.content.labels import labels_of
-from raftviz.picture.content.machines import is_fresh, shows_machines
+from raftviz.picture.content.machines import is_fresh
+from raftviz.picture.content.marks.text import MarkText
 from raftviz.viewer.screen import ScreenState
 
 _UNNAMED = "overwritten", "replaced", "gone"
@@ -24,7 +23,7 @@ _VALUE_LIMIT = 12
 """The width to which a lost value is shortened."""
 
 
-def overwrite_marks(state: ScreenState, server: ServerView, *, is_busy: bool) -> list[RowMark]:
+def overwrite_marks(state: ScreenState, server: ServerView, *, is_busy: bool) -> list[MarkText]:
     """Mark any entries that were just deleted, and lost values until the user's next action.
 
     The row ``is_busy`` if it shows a message or a vote, which an old mark must not displace.
@@ -47,9 +46,9 @@ def overwrite_marks(state: ScreenState, server: ServerView, *, is_busy: bool) ->
     else:
         return []
     named = [f"{name} {verb}" for name in names for verb in ("overwritten", "lost")]
-    mark = RowMark(
+    mark = MarkText(
         wordings=(*named, *_unnamed(state, server)),
-        style=state.palette.fill_bad,
+        emphasis=Emphasis.BAD,
         log_index=first,
         is_loss=True,
         preposition="from" if len(lost) > 1 else "at",
@@ -109,27 +108,3 @@ def _lost_no_op(state: ScreenState, server: ServerView) -> list[str]:
     if len(deleted) > 1:
         return [f"{len(deleted)} no-ops"]
     return [f"t{deleted[0].term} no-op", "no-op"]
-
-
-def skip_marks(state: ScreenState, table: LogTable, server: ServerView) -> list[RowMark]:
-    """Mark the entries that the state machine skipped, such as duplicates of a client's command."""
-    if not shows_machines(state):
-        return []
-    skipped = [
-        column.log_index
-        for column in table.columns
-        if column.log_index in server.machine.state.skipped and server.log.has(column.log_index)
-    ]
-    has_neighbours = len(skipped) > 1  # then no mark may stray into another's column
-    return [
-        RowMark((SKIPPED, "skip"), state.palette.fill_ask, index, fills_column=has_neighbours)
-        for index in skipped
-    ]
-
-
-def skips_in_one_mark(marks: Sequence[RowMark]) -> list[RowMark]:
-    """Return some marks of skipped entries as one that names their indexes; none for none."""
-    if len(marks) <= 1:
-        return list(marks)
-    indexes = series(str(mark.log_index) for mark in marks)
-    return [RowMark((f"{SKIPPED} at {indexes}", f"{len(marks)} {SKIPPED}"), marks[0].style)]

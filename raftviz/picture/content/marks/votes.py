@@ -1,4 +1,4 @@
-"""Shows each voter's part in an election on its row, if the subject names those messages (§5.2)."""
+"""Words each voter's part in an election, if the subject names those messages (§5.2)."""
 
 from __future__ import annotations
 
@@ -8,12 +8,13 @@ from raft.core.words import short_vote_refusal
 from raftviz.explain.ballots import BallotStage, BallotState, ballots_of, candidates_of
 from raftviz.model.server_view import ServerView
 from raftviz.model.view import ClusterView
-from raftviz.picture.cells.logs.marks.mark import RowMark
+from raftviz.picture.content.emphasis import Emphasis
+from raftviz.picture.content.marks.text import MarkText
 from raftviz.script.subject import Subject
 from raftviz.viewer.screen import ScreenState
 
 
-def vote_marks(state: ScreenState) -> dict[ServerId, RowMark]:
+def vote_marks(state: ScreenState) -> dict[ServerId, MarkText]:
     """Return the marks of the newest election whose messages are the subject, by voter."""
     if not state.lesson.subject.messages:
         return {}
@@ -56,22 +57,20 @@ def _is_subject(ballot: BallotState, candidate: ServerId, subject: Subject) -> b
     return names_reply and ballot.stage in (BallotStage.REPLY_IN_FLIGHT, BallotStage.ANSWERED)
 
 
-def _mark(ballot: BallotState, candidate: ServerView, state: ScreenState) -> RowMark:
+def _mark(ballot: BallotState, candidate: ServerView, state: ScreenState) -> MarkText:
     """Describe a request in flight, a reply in flight, or a reply that has arrived."""
-    palette = state.palette
     vote = "pre-vote" if candidate.role is Role.PRE_CANDIDATE else "vote"
     if ballot.outcome is None:
         name = state.lesson.example.name(candidate.id)
-        return RowMark((f"{vote} for {name}?", f"{vote}?", "?"), palette.fill_ask)
+        return MarkText((f"{vote} for {name}?", f"{vote}?", "?"))
     if not isinstance(ballot.outcome, Granted):
         reason = short_vote_refusal(ballot.outcome)
         if ballot.stage is BallotStage.REPLY_IN_FLIGHT:
             wordings = f"× denial in flight: {reason}", "× denial in flight", "× sent", "×…"
-            return RowMark(wordings, palette.fill_bad)
-        return RowMark((f"× {vote} denied: {reason}", "× denied", "×"), palette.fill_bad)
-    granted = palette.style("rv-ink", on="success", bold=True)
+            return MarkText(wordings, Emphasis.BAD)
+        return MarkText((f"× {vote} denied: {reason}", "× denied", "×"), Emphasis.BAD)
     if ballot.stage is BallotStage.REPLY_IN_FLIGHT:
-        return RowMark((f"✓ {vote} in flight", "✓ sent", "✓…"), granted)
+        return MarkText((f"✓ {vote} in flight", "✓ sent", "✓…"), Emphasis.GOOD)
     if ballot.voter in candidate.election.late_votes:
-        return RowMark(("✓ vote, after the win", "✓ late vote", "✓"), granted)
-    return RowMark((f"✓ {vote}", "✓"), granted)
+        return MarkText(("✓ vote, after the win", "✓ late vote", "✓"), Emphasis.GOOD)
+    return MarkText((f"✓ {vote}", "✓"), Emphasis.GOOD)

@@ -1,0 +1,126 @@
+"""What the picture says of a client's request, and of its result: only what the client knows."""
+
+from __future__ import annotations
+
+from typing import NamedTuple, assert_never
+
+from raft.core.messages import ServerId
+from raft.printable import printable
+from raftviz.model.attempt_view import AttemptView
+from raftviz.model.events import AttemptStage, OperationKind, Outcome
+from raftviz.model.operation_view import OperationView
+from raftviz.model.text.attempts import failure_labels
+from raftviz.model.text.values import operation_text, value_text
+from raftviz.picture.content.emphasis import Emphasis
+
+WAITING = "waiting…"
+LONGEST_TEXT = 80
+"""The most characters of a request to the user's own state machine, or of its answer."""
+LONGEST_VALUE = 40
+"""The most characters of a key or a value that are shown. No box is wider."""
+
+
+class RequestResult(NamedTuple):
+    """The text of a request's result."""
+
+    forms: tuple[str, ...]
+    """Longest first."""
+    emphasis: Emphasis
+
+
+def server_of(operation: OperationView) -> ServerId | None:
+    """Return the server that has or had a request, or None if that is unknown."""
+    if operation.attempt is not None:
+        return operation.attempt.server
+    return operation.replied_by or operation.asked
+
+
+def followed_redirect(operation: OperationView) -> AttemptView | None:
+    """Return the redirect that has led a pending request to the server that has it, if any."""
+    match operation.attempts:
+        case (*_, previous, current) if previous.leader == current.server:
+            is_waiting = operation.outcome is None and current.ended is None
+            return previous if is_waiting else None
+    return None
+
+
+def serial_of(operation: OperationView) -> int:
+    """Return the serial number with which a session has sent a write; 0 if none has."""
+    return max((attempt.serial for attempt in operation.attempts), default=0)
+
+
+def request_forms(operation: OperationView) -> tuple[str, ...]:
+    """Return the forms of a request, longest first."""
+    text = operation_text(operation)
+    if operation.kind is OperationKind.PUT:
+        return text, text.removeprefix("put ")
+    if operation.kind.is_text:
+        return operation_text(operation, LONGEST_TEXT), printable(operation.key, LONGEST_TEXT)
+    verb = operation.kind.name[:3].lower()  # such as "get" or "del"
+    return text, f"{verb} {printable(operation.key, LONGEST_VALUE)}"
+
+
+def result_of(operation: OperationView, *, lacks_write: bool, gives_reason: bool) -> RequestResult:
+    """Return a request's result, or the wait for it.
+
+    A read ``lacks_write`` if its answer misses an acknowledged write. A failure ``gives_reason``
+    unless that stands elsewhere.
+    """
+    reasons = failure_labels(operation) if gives_reason else ()
+    match operation.outcome:
+        case None:
+            return _waiting(operation)
+        case Outcome.FAILED:
+            signed = (f"× {reason}" for reason in reasons)
+            return RequestResult((*signed, *reasons, "× failed", "failed", "×"), Emphasis.BAD)
+        case Outcome.UNKNOWN:
+            explained = (f"unknown: {reason}" for reason in reasons)
+            forms = (*explained, "? outcome unknown", "? unknown", "unknown", "?")
+            return RequestResult(forms, Emphasis.WARNING)
+        case Outcome.OK if lacks_write:
+            return RequestResult(_lacking_write(operation), Emphasis.WARNING)
+        case Outcome.OK:
+            return RequestResult(_success(operation), Emphasis.GOOD)
+        case _:
+            assert_never(operation.outcome)
+
+
+def _waiting(operation: OperationView) -> RequestResult:
+    """Return what the client has heard of a pending request."""
+    plain = (WAITING, "waiting", "…")
+    attempt = operation.attempt
+    if attempt is None:
+        return RequestResult(plain, Emphasis.PLAIN)
+    if attempt.stage is AttemptStage.REDIRECTED:
+        return RequestResult(("not leader", "refused", "…"), Emphasis.PLAIN)
+    if operation.retries:
+        return RequestResult(("retrying…", "retry…", "…"), Emphasis.PLAIN)
+    if redirect := followed_redirect(operation):
+        by_server = f"redirected by S{redirect.server}"
+        return RequestResult((by_server, f"via S{redirect.server}", "…"), Emphasis.PLAIN)
+    return RequestResult(plain, Emphasis.PLAIN)
+
+
+def _success(operation: OperationView) -> tuple[str, ...]:
+    """Return the forms of a successful operation's result, longest first."""
+    if operation.kind.is_text:
+        return (f"✓ {value_text(operation.answer, LONGEST_TEXT)}",)
+    if operation.kind is not OperationKind.GET:
+        return ("✓ OK",)
+    if not operation.found:
+        return "✓ not found", "✓ none"
+    key = printable(operation.key, LONGEST_VALUE)
+    answer = printable(operation.answer, LONGEST_VALUE)
+    return f"✓ {key}={answer}", f"✓ {answer}"
+
+
+def _lacking_write(read: OperationView) -> tuple[str, ...]:
+    """Return the forms of an answer that lacks an acknowledged write, longest first.
+
+    They name no cause: the server may lag behind, or the write may be lost.
+    """
+    if not read.found:
+        return "not found!", "none!"
+    key = printable(read.key, LONGEST_VALUE)
+    answer = printable(read.answer, LONGEST_VALUE)
+    return f"{key}={answer}, not latest", f"{key}={answer}!", f"{answer}!"
