@@ -6,9 +6,10 @@ import pytest
 
 from raftviz.model.events import LinkChanged, ServerExited, Verdict
 from raftviz.model.faults import RuleBroken
+from raftviz.picture.content.header import pace_text
 from raftviz.script.example import Example
 from raftviz.tui.bars.footer import KeysLine
-from raftviz.tui.bars.header import Header, pace_text
+from raftviz.tui.bars.header import Header
 from raftviz.tui.bars.status import Status
 from raftviz.viewer.keys import Button
 from tests.raftviz.tui.bars.drawing import drawn, state_of, words
