@@ -3,6 +3,12 @@
 A ``ClusterView`` keeps the journal, so it reaches as far as its view. A viewer that attaches late,
 or rewinds, has a journal from that moment on. The safety checkers do not read it: their verdicts
 rest on records of their own.
+
+These also keep their own records, because they need what the journal lacks:
+
+- ``Pacer`` and the screen's fading messages: for how many real seconds a message has been shown.
+- The stall detector: clients' requests, and when a leader lost its majority, which no event says.
+- The timeline: the phases of the whole run.
 """
 
 from __future__ import annotations

@@ -1,4 +1,8 @@
-"""The places that next must not pass by accident, because back cannot repair that."""
+"""The places that next must not pass by accident, because back cannot repair that.
+
+Such a *barrier* is an open question, a class's votes, an unsolved challenge or a class's summary.
+The key for next passes one only after the screen has shown it.
+"""
 
 from __future__ import annotations
 

@@ -3,6 +3,9 @@
 The web page keeps a bookmark in each entry of the browser's history, for a reload and for Back.
 Saved progress cannot serve there. All tabs share it, and it says where a later visit begins: after
 a solved step, or at the start of a finished lesson.
+
+A lesson's bookmark holds no cluster: the step's solution, played at full speed, restores the
+picture of a result. Saved progress and the hand-in take precedence over a bookmark's answers.
 """
 
 from __future__ import annotations

@@ -2,6 +2,9 @@
 
 A revisit only displays a place's text over the recorded picture. It gives neither the run nor the
 lab anything, so it changes no guess, vote or progress.
+
+The exception is a class's vote. Until the experiment begins or the answer is revealed,
+``SlideFlow`` can return to the voting slide, and accepts votes again.
 """
 
 from __future__ import annotations

@@ -1,4 +1,8 @@
-"""Keeps the entries' form and size for a lesson's step, so that nothing jumps while it plays."""
+"""Keeps the entries' form and size for a lesson's step, so that nothing jumps while it plays.
+
+The plan has room for what ``raftviz.viewer.forecast`` reads from the step's solution. A size
+changes only if the reader makes a move that the solution does not foresee, or if a load runs.
+"""
 
 from __future__ import annotations
 
