@@ -13,7 +13,7 @@ from pathlib import Path
 import pytest
 from textual.widget import Widget
 
-from tests.repository.test_borders import MODULES, imports, name, nodes
+from tests.repository.test_borders import MODULES, SCREEN, imports, name, nodes, within
 
 OUTPUT = "raftviz.tui.output"
 NAMED_TUPLE = {"_asdict", "_fields", "_make", "_replace"}
@@ -64,9 +64,9 @@ def test_only_the_output_package_uses_private_names_of_textual():
     found = [
         f"{name(path)}: {use}"
         for path in MODULES
-        if name(path).startswith(("raftviz.tui", "raftviz.web"))
+        if within(name(path), {*SCREEN, "raftviz.web"})
         and not name(path).startswith(OUTPUT)
-        and any(module.startswith(("textual", "raftviz.tui")) for module in imports(path))
+        and any(within(module, {"textual", *SCREEN}) for module in imports(path))
         for use in violations(nodes(path)[0], vars(import_module(name(path))))
     ]
     assert found == []
