@@ -166,7 +166,7 @@ def waits_for_time(text: str) -> bool:
 
 
 def may_be_pending(text: str) -> bool:
-    """Return that trait of the verb that begins a text. The rest of the text is not parsed."""
+    """Return the trait ``may_be_pending`` of a text's verb, without parsing its arguments."""
     spec, _ = _spec_and_reader(text)
     return spec is not None and _example_of(spec.name).traits.may_be_pending
 

@@ -196,7 +196,9 @@ def _possible_servers(step: Step, named: list[str]) -> set[ServerId] | None:
     for command in map(language.try_parse, (*step.scene, *step.solution, *named)):
         if isinstance(command, BeginCommand | OpenLogs):
             return None
-        if not isinstance(command, CommandError) and (server := command.traits.adds.server):
+        if isinstance(command, CommandError):
+            continue
+        if (server := command.traits.adds.server) is not None:
             servers.add(server)
     return servers
 

@@ -115,9 +115,8 @@ def _draw_stacked(canvas: Canvas, inside: Region, client: Client, palette: Palet
     result = _result(operation, client)
     request = fit_or_clip((*_addressed_request(operation), *request_forms(operation)), inside.width)
     canvas.text(inside.x, inside.y, request, palette.strong, inside.width)
-    canvas.text(
-        inside.x, inside.y + 1, fit_or_clip(result.forms, inside.width), _style(result, palette)
-    )
+    text = fit_or_clip(result.forms, inside.width)
+    canvas.text(inside.x, inside.y + 1, text, _style(result, palette))
 
 
 def _draw_row(canvas: Canvas, client: Client, palette: Palette) -> None:
@@ -152,9 +151,8 @@ def _draw_list(canvas: Canvas, region: Region, client: Client, palette: Palette)
     end = result_x
     for y, (request, result) in enumerate(zip(requests, results, strict=True), start=region.y):
         canvas.text(region.x, y, request, palette.strong)
-        end = canvas.text(
-            result_x, y, fit_or_clip(result.forms, region.right - result_x), _style(result, palette)
-        )
+        text = fit_or_clip(result.forms, region.right - result_x)
+        end = canvas.text(result_x, y, text, _style(result, palette))
     return end
 
 

@@ -62,7 +62,7 @@ Fact = list[Form]
 
 
 class HeaderFacts:
-    """The facts of a state. It ``has_guide`` while a lesson or a walkthrough is open."""
+    """The header's facts about a state. ``has_guide`` says that a lesson or walkthrough is open."""
 
     def __init__(self, state: ScreenState, *, has_guide: bool) -> None:
         self._state = state
@@ -204,20 +204,17 @@ class HeaderFacts:
             case Missing.TERMS:
                 return _texts("? no terms", "? no terms to check")
             case Missing.CERTAIN_LOGS:
-                return _texts(
-                    "✓ election, logs?", "✓ election, logs unchecked", emphasis=Emphasis.GOOD
-                )
+                texts = "✓ election, logs?", "✓ election, logs unchecked"
+                return _texts(*texts, emphasis=Emphasis.GOOD)
             case Missing.LOGS:
                 texts = "✓ election, logs?", "✓ election, no logs to check"
                 return _texts(*texts, emphasis=Emphasis.GOOD)
             case Missing.COMMITS:
-                return _texts(
-                    "✓ logs, commit?", "✓ logs, no commit to check", emphasis=Emphasis.GOOD
-                )
+                texts = "✓ logs, commit?", "✓ logs, no commit to check"
+                return _texts(*texts, emphasis=Emphasis.GOOD)
             case Missing.EVENTS:
-                return _texts(
-                    "? events lost", "? lost events are unchecked", emphasis=Emphasis.WARNING
-                )
+                texts = "? events lost", "? lost events are unchecked"
+                return _texts(*texts, emphasis=Emphasis.WARNING)
 
     def _stall(self) -> Fact:
         """Return the warning that the cluster makes no progress."""
@@ -326,17 +323,15 @@ class HeaderFacts:
         """
         state = self._state
         if state.past is not None:
-            return _badges(
-                "◄ replay" if state.past.is_replayed else "◄ past", emphasis=Emphasis.WARNING
-            )
+            text = "◄ replay" if state.past.is_replayed else "◄ past"
+            return _badges(text, emphasis=Emphasis.WARNING)
         if state.ending.reason is not None:
             return _badges("■ ended", emphasis=Emphasis.BAD)
         if state.starting:
             return _texts("starting the servers…", emphasis=Emphasis.PLAIN)
         if state.lab.recorded or state.frozen:
-            return _badges(
-                "recording" if state.lab.recorded else "frozen", emphasis=Emphasis.STRONG
-            )
+            text = "recording" if state.lab.recorded else "frozen"
+            return _badges(text, emphasis=Emphasis.STRONG)
         if state.view.clock.auto_rate:
             # Equal widths, so that the rest of the header does not move when the phase changes.
             texts = {phase: f"► auto: {phase.value}" for phase in PacePhase}

@@ -63,8 +63,8 @@ def request_forms(operation: OperationView) -> tuple[str, ...]:
 def result_of(operation: OperationView, *, lacks_write: bool, gives_reason: bool) -> RequestResult:
     """Return a request's result, or the wait for it.
 
-    A read ``lacks_write`` if its answer misses an acknowledged write. A failure ``gives_reason``
-    unless that stands elsewhere.
+    A read ``lacks_write`` if its answer misses an acknowledged write. With ``gives_reason``, the
+    result of a failed request says why it failed.
     """
     reasons = failure_labels(operation) if gives_reason else ()
     match operation.outcome:

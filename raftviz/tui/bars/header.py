@@ -8,11 +8,7 @@ from textual.geometry import Offset
 from raftviz.model.text.titles import short_title
 from raftviz.picture.cells.canvas import Canvas
 from raftviz.picture.content.emphasis import Emphasis
-from raftviz.picture.content.header import (
-    Form,
-    HeaderFacts,
-    HeaderLabel,
-)
+from raftviz.picture.content.header import Form, HeaderFacts, HeaderLabel
 from raftviz.style.widths import Piece, Pieces, clip, width_of, width_of_pieces
 from raftviz.tui.widgets.panel import Panel
 

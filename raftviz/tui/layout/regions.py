@@ -3,7 +3,7 @@
 Every layout has a header at the top, and a caption, a status line and a footer at the bottom. Text
 gets the rows that it asks for, and the picture gets the rest. Panels that come and go during a run
 (votes, the invitation) only replace other text or blank rows, so that the picture stays in place.
-``lesson_layout`` arranges a lesson.
+The module ``lesson`` arranges a lesson.
 """
 
 from __future__ import annotations

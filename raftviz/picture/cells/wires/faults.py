@@ -6,12 +6,7 @@ from collections.abc import Hashable
 
 from raftviz.model.view import ClusterView
 from raftviz.picture.cells.wires.routes import Wiring
-from raftviz.picture.content.link_faults import (
-    CUT_LABELS,
-    LinkFault,
-    LinkFaults,
-    faults_of,
-)
+from raftviz.picture.content.link_faults import CUT_LABELS, LinkFault, LinkFaults, faults_of
 from raftviz.picture.content.sides import cached_by_links
 
 

@@ -1,4 +1,5 @@
 """What happens to a log, marked on its row: AppendEntries, votes, and deleted or skipped entries.
 
-Each module words its marks as values, and ``drawing`` finds them a place.
+``raftviz.picture.content.marks`` words most marks. Those that depend on the table's columns are
+worded here. ``mark`` gives a text its style, and ``drawing`` finds it a place.
 """

@@ -188,9 +188,8 @@ def _places_on_row(
     """Yield each x, y and text with which a mark can be drawn, the best first."""
     if not table.form.is_boxed:
         # Beside the cluster, a text for a whole row follows the line that says where its log ends.
-        follows_end = mark.text.log_index is None and not (
-            table.is_main or table.has_slots(row.server)
-        )
+        states_end = not (table.is_main or table.has_slots(row.server))
+        follows_end = states_end and mark.text.log_index is None
         y = row.y + (1 if follows_end else table.entry_lines)
         for x, text in _places(canvas, table, mark):
             yield x, y, text
@@ -254,10 +253,9 @@ def _draw_beside(
     right = table.right if table.numbers else canvas.width
     for mark in marks:
         x += len(" ")
-        # The marks of one request share the room.
-        wordings = (
-            mark.text.wordings[-1:] if mark.fills_column and len(marks) > 1 else mark.text.wordings
-        )
+        wordings = mark.text.wordings
+        if mark.fills_column and len(marks) > 1:  # the marks of one request share the room
+            wordings = wordings[-1:]
         text = first_that_fits((_with_index(mark, text) for text in wordings), right - x)
         if not text or not canvas.is_free(x, row.y, width_of(text)):
             break
