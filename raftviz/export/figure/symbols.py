@@ -57,6 +57,7 @@ def _turned(polygons: list[Polygon], factor: complex) -> list[Polygon]:
 
 
 _TRIANGLE: list[Polygon] = [[280, -280 + 280j, -280 - 280j]]
+_HOLLOW_TRIANGLE = [*_TRIANGLE, [120, -210 - 165j, -210 + 165j]]
 _ARROW = _line(-240, 220) + _line(100 + 140j, 240, 100 - 140j)
 _SLASH = _line(-200 - 270j, 200 + 270j)
 _LOW_BAR = _line(-200 - 280j, 200 - 280j)
@@ -72,6 +73,10 @@ OUTLINES: dict[str, list[Polygon]] = {
     "▼": _turned(_TRIANGLE, _DOWN),
     **dict.fromkeys("►▶", _TRIANGLE),
     **dict.fromkeys("◄◀", _turned(_TRIANGLE, _LEFT)),
+    "△": _turned(_HOLLOW_TRIANGLE, _UP),
+    "▽": _turned(_HOLLOW_TRIANGLE, _DOWN),
+    "▷": _HOLLOW_TRIANGLE,
+    "◁": _turned(_HOLLOW_TRIANGLE, _LEFT),
     **dict.fromkeys("✓✔", _line(-220 - 40j, -80 - 240j, 220 + 260j)),
     **dict.fromkeys("✗✘✕", _SLASH + _line(-200 + 270j, 200 - 270j)),
     "→": _ARROW,

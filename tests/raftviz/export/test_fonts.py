@@ -43,9 +43,8 @@ def test_every_outline_is_visible(no_fonts):
 
 def test_every_symbol_of_pictures_and_captions_has_an_outline(no_fonts):
     root = Path(raftviz.__file__).parent
-    folders = "picture/content", "style", "explain", "export/figure", "slides", "scenarios"
+    folders = "picture", "style", "explain", "export/figure", "slides", "scenarios"
     paths = [path for folder in folders for path in (root / folder).rglob("*.*")]
-    paths += [root / "picture/cells/box.py", root / "picture/cells/canvas.py"]
     sources = [path for path in paths if "__pycache__" not in path.parts and path.suffix != ".ttf"]
     texts = [path.read_text("utf-8") for path in sources]
     characters = set("".join(texts))
