@@ -9,11 +9,12 @@ from __future__ import annotations
 
 import hashlib
 import re
-from collections.abc import Container
+from collections.abc import Container, Iterable
 
 from raftviz.environment.toml_text import toml_lines
 from raftviz.lesson import library
 from raftviz.lesson.lesson import Advice, Step
+from raftviz.lesson.parsing.commands import SCENE_REFERENCE
 from raftviz.lesson.parsing.front_matter import FORMAT_WITH_COPIES, read_format
 from raftviz.lesson.parsing.parser import parse
 from raftviz.lesson.parsing.sections import (
@@ -49,14 +50,18 @@ def students_copy(text: str, file: str, *, is_graded: bool = False, origin: str 
     lesson = parse(file, text, file)
     source = Source(file, tuple(text.split("\n")))
     front, front_end = split_front(source)
-    lines = [_ORIGIN + origin] if origin else []
-    lines += [*toml_lines(_front_matter(front, is_graded=is_graded)), FRONT]
+    step_lines: list[str] = []
+    scene_commands: list[str] = []
     for section, step in zip(split_sections(source, front_end), lesson.steps, strict=True):
         if is_graded and not step.par:
             continue
         table, prose = split_block(source, section)
         secrets = secrets_of(step, AT_THE_START, is_graded=is_graded)
-        lines += ["", f"## {section.title}", "", *_step_lines(table, prose, step, secrets)]
+        step_lines += ["", f"## {section.title}", "", *_step_lines(table, prose, step, secrets)]
+        scene_commands += table.texts("scene")
+    values = _homework_front_matter(front, scene_commands) if is_graded else _front_matter(front)
+    lines = [_ORIGIN + origin] if origin else []
+    lines += [*toml_lines(values), FRONT, *step_lines]
     copy = _stamped("\n".join(lines) + "\n")
     # The copy can exceed a limit, and a step may have no text but a comment.
     library.read(file, copy.encode(), f"the students' copy of {file}")
@@ -80,10 +85,31 @@ def _stamped(body: str) -> str:
     return f"{_STAMP}{checksum}\n{body}"
 
 
-def _front_matter(front: Table, *, is_graded: bool) -> dict[str, object]:
+def _front_matter(front: Table) -> dict[str, object]:
     formats = {"format": FORMAT_WITH_COPIES, "original_format": read_format(front)}
-    values = formats | front.values_without(formats)
-    return _without(values, _KEYS_OF_ENDING) if is_graded else values
+    return formats | front.values_without(formats)
+
+
+def _homework_front_matter(front: Table, scene_commands: list[str]) -> dict[str, object]:
+    """Return the front matter without the ending, and with only the scenes that are referred to.
+
+    The scene of a step that homework lacks may continue from a challenge's solution.
+    """
+    values = _without(_front_matter(front), (*_KEYS_OF_ENDING, "scenes"))
+    shared = front.table("scenes")
+    if shared is None:
+        return values
+    used = _scenes_named_in(scene_commands)
+    for name in reversed(shared.names()):  # a scene can include only earlier ones
+        if name in used:
+            used |= _scenes_named_in(shared.texts(name))
+    scenes = {name: list(shared.texts(name)) for name in shared.names() if name in used}
+    return values | {"scenes": scenes} if scenes else values
+
+
+def _scenes_named_in(commands: Iterable[str]) -> set[str]:
+    references = map(SCENE_REFERENCE.match, commands)
+    return {reference[1].rstrip() for reference in references if reference}
 
 
 def _step_lines(table: Table, prose: str, step: Step, secrets: frozenset[Secret]) -> list[str]:

@@ -61,6 +61,19 @@ def test_a_copy_for_homework_lacks_the_summary_and_the_steps_that_are_no_challen
     assert students_copy(text, "", is_graded=True) == bare
 
 
+def test_a_copy_for_homework_has_only_the_shared_scenes_that_its_challenges_use():
+    scenes = """[scenes]
+one-down = ["kill 5"]
+solved = ["scene one-down", "put secret 1"]
+two-down = ["Scene one-down", "kill 4"]
+"""
+    text = lesson(f'{CHALLENGE}\nscene = ["scene two-down"]').replace("+++\n#", f"{scenes}+++\n#")
+    text += '## How it is solved\n```toml\nid = "how"\nscene = ["scene solved"]\n```\nSo.\n'
+    copy = students_copy(text, "", is_graded=True)
+    assert "secret" not in copy
+    assert parse("", copy, "").steps[0].scene == ("kill 5", "kill 4")
+
+
 def test_homework_does_not_ask_a_prediction_whose_verdict_would_precede_the_goal(tmp_path):
     file = tmp_path / "mine.md"
     text = lesson(CHALLENGE + PREDICTION).replace("format = 4", "format = 6")
