@@ -18,11 +18,11 @@ _NAME = r"""[^\s/\\"'`<>|:,;()]"""
 _START = r"(?<![\w/\\.~…-])"
 _FILE = rf"{_NAME}*\.[A-Za-z]\w{{0,7}}"
 _WORD = rf"(?:{_NAME}|{_SEPARATOR})*"
-_KNOWN_PATH = re.compile(
-    rf"""(?=(?:file:)?{_WORD}[{_KNOWN}{HIDDEN}])(?P<path>(?:file:)?{_WORD})"""
-    rf"""(?P<rest>[:"'][^/\\{_KNOWN}]*)?"""
-)
+_IN_KNOWN_FOLDER = rf"(?=(?:file:)?{_WORD}[{_KNOWN}{HIDDEN}])(?P<path>(?:file:)?{_WORD})"
+_KNOWN_PATH = re.compile(rf"""{_IN_KNOWN_FOLDER}(?P<rest>[:"'][^/\\{_KNOWN}]*)?""")
 """A path in a known folder that has no space, and the rest of its line, which has no separator."""
+_KNOWN_SOURCE_LINE = re.compile(rf"{_IN_KNOWN_FOLDER}:\d+:(?= )")
+"""Such a path with a line's number, as before a warning or a line of a program's log."""
 _WEB_ADDRESS = r"(?P<address>\bhttps?://\S+)"
 _TEMPORARY_FOLDER_VARIABLES = "TMPDIR", "TEMP", "TMP"
 _MAX_PROGRAM_PATHS = 32
@@ -80,7 +80,8 @@ def _hidden(from_path: str) -> str:
     """Return what may be shown of a line, from the start of a path."""
     known = _KNOWN_PATH.fullmatch(from_path)
     if known is None:
-        return HIDDEN
+        source_line = _KNOWN_SOURCE_LINE.match(from_path)
+        return f"{_hidden(source_line[0])} {HIDDEN}" if source_line else HIDDEN
     name = re.split(_SEPARATOR, known["path"])[-1]
     rest = known["rest"] or ""
     if re.fullmatch(_FILE, name) and _KNOWN not in name:

@@ -45,6 +45,7 @@ def test_the_rest_of_the_line_is_hidden_from_the_start_of_an_unknown_path(paths,
         ("--data=~/exam/bin", "--data=…"),
         ("my course/raft: not found", "…: not found"),
         ("…da/exam/raft.go:212", "…/raft.go:212"),
+        ("my course/raft.go:212: got 3/5 votes", "…/raft.go:212: …"),
     ],
 )
 def test_a_path_in_a_known_folder_keeps_its_files_name_and_its_line(paths, text, hidden):
