@@ -15,6 +15,7 @@ const LESSON_GRID = [82, 32]; // the columns and rows of a lesson's picture on a
 const PYTHON_FILES = ["pyodide-lock.json", "python.zip.gz", "pyodide.asm.wasm.gz"];
 const HOST_TIMEOUT = 2000; // the milliseconds after which a silent host counts as unreachable
 const STAGES = ["Loading Python …", "Loading the explorer …", "Starting the servers …"];
+const FREE_PLAY = "./#cluster"; // the address of a live cluster
 const REPLAYING = "Returning to your cluster …";
 const PAUSED = "This view is paused, because it could give away the answer to this step. It continues by itself.";
 
@@ -80,9 +81,11 @@ function notePlace(place) {
   else history.replaceState(withToursEnding(place), "", place?.link);
 }
 
+// Free play after a lesson gets an entry of its own, or the lesson's link would open that run.
 function noteRun(place) {
   try {
-    history.replaceState(place, "");
+    if (history.state?.link) history.pushState(place, "", FREE_PLAY);
+    else history.replaceState(place, "");
     warning.isRunUnsaved = false;
   } catch {
     warning.isRunUnsaved = true;
@@ -92,7 +95,7 @@ function noteRun(place) {
 
 // The new cluster gets an entry of its own, so that Back returns to the former one.
 function startNewCluster() {
-  history.pushState(null, "", "./#cluster");
+  history.pushState(null, "", FREE_PLAY);
   if (isRunning) terminal.focus();
   onpopstate();
 }

@@ -71,6 +71,19 @@ def test_a_reload_back_and_forward_keep_free_play_and_its_address(student):
     await_cluster(page, "4 of 5 up")
 
 
+def test_free_play_after_a_lesson_leaves_the_lessons_link_and_place_alone(student):
+    page = student.page
+    student.open_from_list(load("elections").title)
+    page.until(f"{IS_LIVE} && history.state?.link")
+    student.go_to(2)
+    page.click("#lessons")
+    page.click("#close-lesson")
+    page.until("history.state?.run")
+    assert page.evaluate("location.search") == ""
+    page.evaluate("history.back()")
+    student.await_step(2)
+
+
 def test_a_replay_survives_a_reload_and_ends_at_one_press(student):
     page = student.page
     reload_with(page, {"run": ENDLESS_RUN})
