@@ -220,3 +220,20 @@ class Diagram:
     """Whether the rows keep the order of the servers' ids, even if that scatters a side."""
     has_bare_terms: bool = False
     """Whether a box says ``3``, as in the paper, instead of ``t3``."""
+    is_unabridged: bool = False
+    """Whether every row and index is drawn, however small that makes the text."""
+
+    @property
+    def logs(self) -> list[DiagramLog]:
+        return [server.log for server in self.servers.values() if server.log is not None]
+
+    @property
+    def shown_entries(self) -> list[tuple[int, DiagramEntry]]:
+        """The entries of all logs within ``indexes``, each after its index."""
+        entries = (item for log in self.logs for item in log.entries.items())
+        return [(index, entry) for index, entry in entries if index in self.indexes]
+
+    @property
+    def subject_indexes(self) -> set[int]:
+        """The indexes of the entries that the page is about."""
+        return {index for index, entry in self.shown_entries if entry.is_subject}

@@ -1,17 +1,43 @@
-"""Draws diagrams as SVG."""
+"""Draws diagrams as SVG, in the first layout that lets a slide show their text at full size.
+
+It shortens words before it shrinks them, and leaves out indexes only to keep the text legible.
+"""
 
 from __future__ import annotations
 
-from collections.abc import Sequence
-from dataclasses import dataclass
+import math
+from collections.abc import Iterator, Sequence
+from contextlib import suppress
+from dataclasses import dataclass, replace
+from itertools import product
 
+from raftviz.picture.figure import abridging
 from raftviz.picture.figure.colours import DiagramColours
 from raftviz.picture.figure.diagram import Diagram
+from raftviz.picture.figure.logs import Density
+from raftviz.picture.figure.metrics import FONT_SIZE, FONTS
+from raftviz.picture.figure.order import ServerOrder, server_order
+from raftviz.picture.figure.pen import FigurePoint, Pen
+from raftviz.picture.figure.ring import NoRoomError, RingLayout, suits_ring
+from raftviz.picture.figure.rows import RowsLayout
 
-FONT_SIZE = 18
-"""The size of all text, in the units of a figure. On a slide, a unit should be a point or more."""
+__all__ = ["FONT_SIZE", "SLIDE_HEIGHT", "DrawnFigure", "draw_for_print", "draw_pages"]
+
+SLIDE_WIDTH, MAX_SLIDE_HEIGHT = 936, 396
+"""The most room that a slide has for a figure, in points."""
 SLIDE_HEIGHT = 312
 """The height that leaves a slide room for a question and its choices."""
+MIN_SCALE = 14 / FONT_SIZE
+"""How far a figure may shrink before it gives up indexes."""
+SLIDE_MARGIN, PRINT_MARGIN = 2, 10
+MAX_SHARED_INDEXES = 24
+"""Pages whose indexes lie further apart have their own columns."""
+_FEWER_INDEXES = 12, 9, 6, 4, 2
+_RING_WIDTHS = 420, 520, 620, 720
+_RING_HEIGHTS = 170, 210, 250
+"""The sizes of the ellipses that are tried, between the middles of the outermost cards."""
+
+_Layout = RowsLayout | RingLayout
 
 
 @dataclass(frozen=True, slots=True)
@@ -19,8 +45,8 @@ class DrawnFigure:
     """A figure at its natural size. Whoever places it scales it to fit."""
 
     svg: str
-    width: float
-    height: float
+    width: int
+    height: int
 
 
 def draw_pages(
@@ -28,6 +54,102 @@ def draw_pages(
 ) -> list[DrawnFigure]:
     """Draw the pages of a step, a tour or a scenario, all of one size and with one layout.
 
-    The figures fit a slide's width and ``height`` if they can.
+    The figures fit a slide's width and ``height`` if they can. They have no background.
     """
-    raise NotImplementedError
+    if not diagrams:
+        return []
+    layout = _best_layout(Pen(colours), diagrams, height - 2 * SLIDE_MARGIN)
+    return [_document(page, layout, SLIDE_MARGIN) for page in layout.pages()]
+
+
+def draw_for_print(diagram: Diagram, colours: DiagramColours) -> DrawnFigure:
+    """Draw every row and index of a diagram on its paper, however large that makes the figure."""
+    order, density = server_order([diagram]), Density(is_stacked=True)
+    layout = RowsLayout(Pen(colours), [diagram], order, density, math.inf, shares_columns=True)
+    (page,) = layout.pages()
+    return _document(page, layout, PRINT_MARGIN, colours.paper)
+
+
+def _document(elements: str, layout: _Layout, margin: int, paper: str = "") -> DrawnFigure:
+    width, height = (math.ceil(length) + 2 * margin for length in (layout.width, layout.height))
+    ground = f'<rect width="{width}" height="{height}" fill="{paper}"/>' if paper else ""
+    svg = (
+        f'<svg xmlns="http://www.w3.org/2000/svg" width="{width}" height="{height}" '
+        f'viewBox="0 0 {width} {height}" font-family="{FONTS}" font-size="{FONT_SIZE}" '
+        f'xml:space="preserve">{ground}<g transform="translate({margin} {margin})">{elements}</g>'
+        "</svg>\n"
+    )
+    return DrawnFigure(svg, width, height)
+
+
+def _best_layout(pen: Pen, diagrams: Sequence[Diagram], height: float) -> _Layout:
+    is_unabridged = any(diagram.is_unabridged for diagram in diagrams)
+    order = server_order(diagrams)
+    if suits_ring(diagrams, order):
+        for ring in _rings(pen, diagrams, order):
+            if _scale(ring, height) == 1:
+                return ring
+    if not any(diagram.is_about_logs for diagram in diagrams):
+        diagrams = list(map(_without_logs, diagrams))
+    if not is_unabridged:
+        diagrams = abridging.with_merged_rows(diagrams)
+    layout = _best_rows(pen, diagrams, height)
+    for count in () if is_unabridged else _FEWER_INDEXES:
+        if layout.width * MIN_SCALE <= SLIDE_WIDTH - 2 * SLIDE_MARGIN:
+            break
+        shorter = [abridging.with_fewer_indexes(diagram, count) for diagram in diagrams]
+        layout = _best_rows(pen, shorter, height)
+    return layout
+
+
+def _without_logs(diagram: Diagram) -> Diagram:
+    servers = {server: replace(shown, log=None) for server, shown in diagram.servers.items()}
+    return replace(diagram, servers=servers)
+
+
+def _rings(pen: Pen, diagrams: Sequence[Diagram], order: ServerOrder) -> Iterator[RingLayout]:
+    """Yield the rings in which nothing overlaps, from the smallest up."""
+    for height, width in product(_RING_HEIGHTS, _RING_WIDTHS):
+        with suppress(NoRoomError):
+            yield RingLayout(pen, diagrams, order, FigurePoint(width, height))
+
+
+def _best_rows(pen: Pen, diagrams: Sequence[Diagram], height: float) -> RowsLayout:
+    """Return the first rows that fit, or else those whose text is largest."""
+    tried = []
+    for layout in _rows(pen, diagrams, height):
+        if _scale(layout, height) == 1:
+            return layout
+        tried.append(layout)
+    return max(tried, key=lambda layout: (_scale(layout, MAX_SLIDE_HEIGHT), _scale(layout, height)))
+
+
+def _rows(pen: Pen, diagrams: Sequence[Diagram], height: float) -> Iterator[RowsLayout]:
+    """Yield the ways to lay out rows, from the most to the least spacious."""
+    order = server_order(diagrams)
+    short = list(map(abridging.in_short_words, diagrams))
+    wordings = [
+        (diagrams, Density()),
+        (short, Density()),
+        (short, Density(is_stacked=True)),
+        (short, Density(is_tight=True)),
+        (short, Density(is_stacked=True, is_tight=True)),
+    ]
+    for shares_columns in _ways_to_share(diagrams):
+        for worded, density in wordings:
+            yield RowsLayout(pen, worded, order, density, height, shares_columns=shares_columns)
+    below = list(map(abridging.with_notes_below, short))
+    for is_stacked in (False, True):
+        density = Density(is_stacked, is_tight=True)
+        yield RowsLayout(pen, below, order, density, height, shares_columns=False)
+
+
+def _ways_to_share(diagrams: Sequence[Diagram]) -> list[bool]:
+    """Return whether the pages share their columns, in the order of preference."""
+    indexes = {index for diagram in diagrams for index in diagram.indexes}
+    return [True, False] if len(diagrams) > 1 and len(indexes) <= MAX_SHARED_INDEXES else [False]
+
+
+def _scale(layout: _Layout, height: float) -> float:
+    """Return how far a layout must shrink to fit a slide."""
+    return min(1, (SLIDE_WIDTH - 2 * SLIDE_MARGIN) / layout.width, height / layout.height)

@@ -1,0 +1,149 @@
+"""Makes diagrams smaller, for figures that lack room. Each function returns plain diagrams."""
+
+from __future__ import annotations
+
+from collections import Counter
+from collections.abc import Sequence
+from dataclasses import replace
+
+from raft.core.messages import ServerId
+from raftviz.picture.content.entries import ranges
+from raftviz.picture.figure.cards import request_text
+from raftviz.picture.figure.diagram import (
+    ArrowHeads,
+    Diagram,
+    DiagramArrow,
+    DiagramNote,
+    DiagramServer,
+)
+from raftviz.picture.figure.order import partition_in, side_number
+
+MAX_ROWS = 9
+"""The most servers that all get a row of their own."""
+MAX_MERGED_NAME = 14
+MAX_HUBS = 2
+"""The most servers whose arrows have a trunk beside the rows."""
+
+
+def with_merged_rows(diagrams: Sequence[Diagram]) -> Sequence[Diagram]:
+    """Give servers one row, such as ``S2–10``, if their rows are equal on every page."""
+    servers = sorted({server for diagram in diagrams for server in diagram.servers})
+    if len(servers) <= MAX_ROWS:
+        return diagrams
+    groups: dict[str, list[ServerId]] = {}
+    for server in servers:
+        rows = [_row_of(server, diagram) for diagram in diagrams]
+        groups.setdefault(repr(rows), []).append(server)
+    by_first = {group[0]: group for group in groups.values()}
+    return [_merged(diagram, by_first) for diagram in diagrams]
+
+
+def _row_of(server: ServerId, diagram: Diagram) -> object:
+    """Return all that a server's row shows but its timer, and its id if it must stand alone."""
+    shown = diagram.servers.get(server)
+    if shown is None:
+        return None
+    is_hub = any(arrow.hub == server for arrow in diagram.arrows)
+    has_request = any(request.server == server for request in diagram.requests)
+    if is_hub or has_request or shown.name != f"S{server}":
+        return server
+    arrows = [replace(arrow, peer=0) for arrow in diagram.arrows if arrow.peer == server]
+    return replace(shown, name="", timer=None), side_number(server, partition_in(diagram)), arrows
+
+
+def _merged(diagram: Diagram, groups: dict[ServerId, list[ServerId]]) -> Diagram:
+    servers = {
+        first: _merged_server(server, groups[first])
+        for first, server in diagram.servers.items()
+        if first in groups
+    }
+    sides = (
+        replace(side, servers=tuple(server for server in side.servers if server in servers))
+        for side in diagram.sides
+    )
+    arrows = tuple(arrow for arrow in diagram.arrows if arrow.peer in servers)
+    return replace(diagram, servers=servers, sides=tuple(sides), arrows=arrows)
+
+
+def _merged_server(server: DiagramServer, group: Sequence[ServerId]) -> DiagramServer:
+    if len(group) == 1:
+        return server
+    name = "S" + ranges(group, shortest=2).replace(" ", ", ")
+    if len(name) > MAX_MERGED_NAME:
+        name = f"{server.name} and {len(group) - 1} more"
+    return replace(server, name=name, timer=None)
+
+
+def untangled(diagram: Diagram, per_row: int) -> Diagram:
+    """Turn into footnotes the arrows that have no room beside rows. Messages come first."""
+    kept: list[DiagramArrow] = []
+    links: dict[DiagramNote, list[str]] = {}
+    for arrow in sorted(diagram.arrows, key=lambda arrow: arrow.colour is None):
+        if _have_room([*kept, arrow], per_row):
+            kept.append(arrow)
+        else:
+            links.setdefault(arrow.label, []).append(_link_name(arrow, diagram))
+    notes = (
+        DiagramNote(f"{label.text or 'message'}: {', '.join(names)}", label.tone)
+        for label, names in links.items()
+    )
+    return replace(diagram, arrows=tuple(kept), footnotes=(*notes, *diagram.footnotes))
+
+
+def _have_room(arrows: Sequence[DiagramArrow], per_row: int) -> bool:
+    hubs = {arrow.hub for arrow in arrows}
+    ends = Counter([*hubs, *(arrow.peer for arrow in arrows)])
+    return len(hubs) <= MAX_HUBS and max(ends.values()) <= per_row
+
+
+def _link_name(arrow: DiagramArrow, diagram: Diagram) -> str:
+    hub, peer = diagram.servers[arrow.hub].name, diagram.servers[arrow.peer].name
+    match arrow.heads:
+        case ArrowHeads.TO_PEER:
+            return f"{hub} → {peer}"
+        case ArrowHeads.TO_HUB:
+            return f"{peer} → {hub}"
+        case ArrowHeads.BOTH:
+            return f"{hub}–{peer}"
+
+
+def in_short_words(diagram: Diagram) -> Diagram:
+    """Use the short wording of every note, and drop the word that the cards' colour implies."""
+    return replace(
+        diagram,
+        servers={server: _short_server(shown) for server, shown in diagram.servers.items()},
+        arrows=tuple(replace(arrow, label=_short(arrow.label)) for arrow in diagram.arrows),
+        requests=tuple(replace(each, result=_short(each.result)) for each in diagram.requests),
+        footnotes=tuple(map(_short, diagram.footnotes)),
+    )
+
+
+def _short_server(server: DiagramServer) -> DiagramServer:
+    role = "" if server.role == "follower" else server.role
+    return replace(server, role=role, notes=tuple(map(_short, server.notes)))
+
+
+def _short(note: DiagramNote) -> DiagramNote:
+    return DiagramNote(note.short or note.text, note.tone)
+
+
+def with_notes_below(diagram: Diagram) -> Diagram:
+    """Turn the servers' notes and the clients' requests into footnotes."""
+    names: dict[DiagramNote, list[str]] = {}
+    for server in diagram.servers.values():
+        for note in server.notes:
+            names.setdefault(note, []).append(server.name)
+    notes = [DiagramNote(f"{', '.join(names[note])}: {note.text}", note.tone) for note in names]
+    for request in diagram.requests:
+        asked = f"{request_text(request)} → {diagram.servers[request.server].name}"
+        notes.append(DiagramNote(f"{asked}: {request.result.text}", request.result.tone))
+    servers = {server: replace(shown, notes=()) for server, shown in diagram.servers.items()}
+    return replace(diagram, servers=servers, requests=(), footnotes=(*notes, *diagram.footnotes))
+
+
+def with_fewer_indexes(diagram: Diagram, count: int) -> Diagram:
+    """Keep the latest indexes that include the first one that the page is about."""
+    indexes = diagram.indexes
+    subjects = [index for index in diagram.subject_indexes if index in indexes]
+    start = max(indexes.start, min([indexes.stop - count, *subjects]))
+    return replace(diagram, indexes=range(start, indexes.stop)[:count])

@@ -1,0 +1,124 @@
+"""What stands below the servers: a tally, footnotes and legends."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Iterator
+
+from raftviz.picture.figure.diagram import (
+    Diagram,
+    DiagramMajority,
+    DiagramNote,
+    DiagramTally,
+    DiagramVoter,
+    EntryLook,
+    NoteTone,
+)
+from raftviz.picture.figure.graphic import (
+    CENTRE,
+    GAP,
+    NOTHING,
+    Graphic,
+    beside,
+    layered,
+    stacked,
+    widened,
+    widest,
+)
+from raftviz.picture.figure.metrics import LINE_HEIGHT, wrapped
+from raftviz.picture.figure.pen import FigurePoint, Pen
+
+MAX_WIDTH = 900
+MAX_VOTERS = 9
+"""The most voters that a tally names. Of more, it gives only the count."""
+LINE_GAP = 4
+_NOTE_GAP = 2 * GAP
+_VOTER_HEIGHT, _VOTER_GAP = 22, 4
+_SAMPLE_WIDTH, _SAMPLE_HEIGHT = 22, 16
+_SAMPLE_TERM = 1
+
+
+def footer_of(pen: Pen, diagram: Diagram, *, lists_sides: bool = False) -> Graphic:
+    """Return the footer. With ``lists_sides``, it explains the lines of a partition."""
+    lines = [
+        _tally(pen, diagram.tally) if diagram.tally else NOTHING,
+        *_flowed(_notes(pen, diagram.footnotes)),
+        *_flowed(_sides(pen, diagram) if lists_sides else ()),
+        _legend(pen) if diagram.has_legend and _has_commits(diagram) else NOTHING,
+    ]
+    return stacked(lines, CENTRE, LINE_GAP)
+
+
+def _notes(pen: Pen, notes: Iterable[DiagramNote]) -> Iterator[Graphic]:
+    for note in notes:
+        first, *others = wrapped(note.text, MAX_WIDTH)
+        lines = [pen.note(DiagramNote(first, note.tone))]
+        lines += (pen.text(line, pen.colour_of(note.tone)) for line in others)
+        yield stacked(lines, CENTRE)
+
+
+def _flowed(parts: Iterable[Graphic]) -> list[Graphic]:
+    """Fill lines with as many parts as fit."""
+    lines: list[Graphic] = []
+    for part in parts:
+        if lines and lines[-1].width + _NOTE_GAP + part.width <= MAX_WIDTH:
+            lines[-1] = beside([lines[-1], part], _NOTE_GAP)
+        else:
+            lines.append(part)
+    return lines
+
+
+def _sides(pen: Pen, diagram: Diagram) -> Iterator[Graphic]:
+    dashes = pen.partition(FigurePoint(0, 0), FigurePoint(_SAMPLE_WIDTH, 0))
+    sample = Graphic(_SAMPLE_WIDTH, LINE_HEIGHT, dashes)
+    yield beside([sample, pen.text("partition:", pen.colours.bad)])
+    for side in diagram.sides:
+        names = ", ".join(diagram.servers[server].name for server in side.servers)
+        if side.label is None:
+            yield from _notes(pen, [DiagramNote(f"{{{names}}}", NoteTone.BAD)])
+        else:
+            yield from _notes(pen, [DiagramNote(f"{{{names}}} {side.label.text}", side.label.tone)])
+
+
+def _has_commits(diagram: Diagram) -> bool:
+    return any(entry.look is EntryLook.COMMITTED for _, entry in diagram.shown_entries)
+
+
+def _legend(pen: Pen) -> Graphic:
+    term = pen.colours.of_term(_SAMPLE_TERM)
+    filled = pen.box(_SAMPLE_WIDTH, _SAMPLE_HEIGHT, term.committed)
+    outlined = pen.box(_SAMPLE_WIDTH, _SAMPLE_HEIGHT, pen.colours.paper, term.full)
+    explanations = (
+        beside([filled, pen.dim("known to be committed")]),
+        beside([outlined, pen.dim("not known to be committed")]),
+    )
+    return beside(explanations, _NOTE_GAP)
+
+
+def _tally(pen: Pen, tally: DiagramTally) -> Graphic:
+    names = [pen.text(majority.name, is_bold=True) for majority in tally.majorities]
+    voters = [voter for majority in tally.majorities for voter in majority.voters if voter]
+    voter_width = widest(pen.text(voter.name, is_bold=True) for voter in voters) + GAP
+    lines = []
+    for name, majority in zip(names, tally.majorities, strict=True):
+        parts = widened(name, widest(names)), _voters(pen, majority, voter_width)
+        lines.append(beside([*parts, pen.note(majority.verdict)], GAP))
+    parts = pen.text(tally.title), stacked(lines, gap=LINE_GAP)
+    on_one_line = beside(parts, GAP)
+    return on_one_line if on_one_line.width <= MAX_WIDTH else stacked(parts, CENTRE, LINE_GAP)
+
+
+def _voters(pen: Pen, majority: DiagramMajority, width: float) -> Graphic:
+    if len(majority.voters) > MAX_VOTERS:
+        return NOTHING
+    return beside((_voter(pen, voter, width) for voter in majority.voters), _VOTER_GAP)
+
+
+def _voter(pen: Pen, voter: DiagramVoter | None, width: float) -> Graphic:
+    if voter is None:
+        return Graphic(width)
+    colours, radius = pen.colours, _VOTER_HEIGHT / 2
+    if voter.is_counted:
+        filled = pen.box(width, _VOTER_HEIGHT, colours.ink, radius=radius)
+        return layered(filled, pen.text(voter.name, colours.paper, is_bold=True))
+    outlined = pen.box(width, _VOTER_HEIGHT, colours.paper, colours.dim, radius=radius)
+    return layered(outlined, pen.dim(voter.name))

@@ -1,0 +1,230 @@
+"""Lays servers out in rows. From left to right: arrows, card, log, values, notes and client."""
+
+from __future__ import annotations
+
+from collections import Counter
+from collections.abc import Sequence
+
+from raft.core.messages import ServerId
+from raftviz.picture.figure import cards
+from raftviz.picture.figure.abridging import untangled
+from raftviz.picture.figure.columns import RowColumns
+from raftviz.picture.figure.diagram import Diagram, DiagramNote, DiagramServer, NoteTone
+from raftviz.picture.figure.footer import LINE_GAP, footer_of
+from raftviz.picture.figure.graphic import (
+    CENTRE,
+    GAP,
+    RIGHT,
+    WORD_GAP,
+    Graphic,
+    beside,
+    tallest,
+    widened,
+    widest,
+)
+from raftviz.picture.figure.logs import Density
+from raftviz.picture.figure.metrics import LINE_HEIGHT
+from raftviz.picture.figure.order import (
+    ServerOrder,
+    borders_of,
+    is_scattered,
+    partition_in,
+    side_number,
+)
+from raftviz.picture.figure.pen import FigurePoint, Pen
+
+HEADING_HEIGHT = 24
+MIN_CARD_HEIGHT, MAX_CARD_HEIGHT = 25, 36
+ROW_GAP = 5
+MAX_ROWS_OF_TWO_ARROWS = 6
+"""With more rows, each has room for the end of only one arrow."""
+MAX_LABELLED_BORDERS = 2
+"""If partitions divide the rows in more places, the footer takes the labels of the sides."""
+_LABELLED_BORDER, _PLAIN_BORDER = 24, 4
+"""The height that the line of a partition takes."""
+_BOX_PADDING = 2
+_TRUNK_GAP = 9
+_ARROW_TIP = 20
+"""The length of an arrow between its label and a card."""
+_INDEX_HEADING = "log index"
+
+
+class RowsLayout:
+    """The rows of some pages. A server's card has the same place on all of them.
+
+    With ``shares_columns``, so have the indexes and all else that follows the cards.
+    """
+
+    def __init__(
+        self,
+        pen: Pen,
+        diagrams: Sequence[Diagram],
+        order: ServerOrder,
+        density: Density,
+        height: float,
+        *,
+        shares_columns: bool,
+    ) -> None:
+        self._pen = pen
+        self._order = order
+        self._density = density
+        per_row = 2 if len(order) <= MAX_ROWS_OF_TWO_ARROWS else 1
+        self._diagrams = diagrams = [untangled(diagram, per_row) for diagram in diagrams]
+        if shares_columns:
+            self._columns = [RowColumns(pen, diagrams, density)] * len(diagrams)
+        else:
+            self._columns = [RowColumns(pen, [diagram], density) for diagram in diagrams]
+        self._borders = {
+            lower for each in diagrams for _, lower in borders_of(partition_in(each), order)
+        }
+        self._footers = [
+            footer_of(pen, each, lists_sides=bool(each.sides) and not self._labels_borders(each))
+            for each in diagrams
+        ]
+        self._place_cards()
+        self._place_rows(height)
+        self._rows_width = self._columns_left + max(each.width for each in self._columns)
+        border_labels = (label for each in diagrams for label in self._border_labels(each).values())
+        self.width = max(self._rows_width, widest(border_labels) + 2 * GAP, widest(self._footers))
+
+    def _place_cards(self) -> None:
+        """Find the left edge and the width of the cards."""
+        pen = self._pen
+        labels = [pen.arrow_label(arrow) for each in self._diagrams for arrow in each.arrows]
+        hubs = max(len(_hubs(diagram)) for diagram in self._diagrams)
+        self._cards_left = hubs * _TRUNK_GAP + WORD_GAP + widest(labels) + _ARROW_TIP if hubs else 0
+        servers = [server for diagram in self._diagrams for server in diagram.servers.values()]
+        self._name_width = widest(cards.name_of(pen, server) for server in servers)
+        self._content_width = widest(beside(self._card_parts(each), GAP) for each in servers)
+        self._card_width = self._content_width + 2 * cards.CARD_PADDING
+        if any(diagram.logs for diagram in self._diagrams):
+            self._card_width = max(self._card_width, pen.dim(_INDEX_HEADING).width)
+        self._columns_left = self._cards_left + self._card_width
+
+    def _card_parts(self, server: DiagramServer) -> tuple[Graphic, Graphic]:
+        """Return what stands at the left and at the right end of a card."""
+        pen = self._pen
+        name = widened(cards.name_of(pen, server), self._name_width)
+        title = beside([name, cards.role_of(pen, server)], cards.CARD_PADDING)
+        return title, cards.facts_of(pen, server, "t" if self._density.is_tight else "term ")
+
+    def _place_rows(self, height: float) -> None:
+        """Find the middle of each row. The cards grow to fill ``height``."""
+        has_headings = any(map(RowColumns.has_headings, self._columns, self._diagrams))
+        top = HEADING_HEIGHT if has_headings else 0
+        has_room_for_labels = len(self._borders) <= MAX_LABELLED_BORDERS
+        self._border_height = _LABELLED_BORDER if has_room_for_labels else _PLAIN_BORDER
+        footer = tallest(self._footers) + LINE_GAP if any(self._footers) else 0
+        room = height - top - len(self._borders) * self._border_height - footer
+        needs = self._needed_heights()
+        self._card_height = self._largest_card(needs, room)
+        self._middles: dict[ServerId, float] = {}
+        self._tops: dict[ServerId, float] = {}
+        y: float = top
+        for server in self._order:
+            y += self._border_height if server in self._borders else 0
+            pitch = max(self._card_height, needs[server]) + ROW_GAP
+            self._tops[server], self._middles[server] = y, y + pitch / 2
+            y += pitch
+        self._bottom = y
+        self.height = y + footer
+
+    def _needed_heights(self) -> dict[ServerId, float]:
+        """Return the height of the tallest notes, client or arrows in each row."""
+        needs = dict.fromkeys(self._order, 0.0)
+        for diagram, columns in zip(self._diagrams, self._columns, strict=True):
+            ends = Counter([*_hubs(diagram), *(arrow.peer for arrow in diagram.arrows)])
+            for server in diagram.servers:
+                arrows = ends[server] * LINE_HEIGHT - ROW_GAP
+                needs[server] = max(needs[server], arrows, columns.height(server, diagram))
+        return needs
+
+    def _largest_card(self, needs: dict[ServerId, float], room: float) -> float:
+        servers = (server for each in self._diagrams for server in each.servers.values())
+        has_timers = any(server.timer is not None for server in servers)
+        in_boxes = max(columns.logs.content_height for columns in self._columns) + _BOX_PADDING
+        least = max(MIN_CARD_HEIGHT + (cards.TIMER_ROOM if has_timers else 0), in_boxes)
+        for height in range(MAX_CARD_HEIGHT, int(least), -1):
+            if sum(max(height, need) + ROW_GAP for need in needs.values()) <= room:
+                return height
+        return least
+
+    def pages(self) -> list[str]:
+        """Return the elements of each page."""
+        return list(map(self._page, self._diagrams, self._columns, self._footers))
+
+    def _page(self, diagram: Diagram, columns: RowColumns, footer: Graphic) -> str:
+        heading = LINE_HEIGHT / 2
+        back = columns.headings(diagram, self._bottom - heading).at(self._columns_left, heading)
+        if columns.logs.numbered(diagram):
+            back += self._pen.dim(_INDEX_HEADING).at(self._columns_left, heading, RIGHT)
+        front = self._arrows(diagram)
+        for server, shown in diagram.servers.items():
+            y = self._middles[server]
+            front += self._card(shown).at(self._cards_left, y)
+            front += columns.row(server, diagram, self._card_height).at(self._columns_left, y)
+        left = (self.width - self._rows_width) / 2
+        return (
+            Graphic(svg=back).at(left, 0)
+            + self._partition(diagram)
+            + Graphic(svg=front).at(left, 0)
+            + footer.at(self.width / 2, self._bottom + LINE_GAP + footer.height / 2, CENTRE)
+        )
+
+    def _card(self, server: DiagramServer) -> Graphic:
+        title, facts = self._card_parts(server)
+        right = self._card_width - 2 * cards.CARD_PADDING
+        content = Graphic(svg=title.svg + facts.at(right, 0, RIGHT))
+        return cards.card(self._pen, server, content, self._card_width, self._card_height)
+
+    def _labels_borders(self, diagram: Diagram) -> bool:
+        """Return whether the lines of a partition can say what is above and below them."""
+        has_room = len(self._borders) <= MAX_LABELLED_BORDERS
+        return has_room and not is_scattered(partition_in(diagram), self._order)
+
+    def _border_labels(self, diagram: Diagram) -> dict[ServerId, Graphic]:
+        """Return the label of each line of a partition, by the server below it."""
+        partition, labels = partition_in(diagram), {}
+        for number, (upper, lower) in enumerate(borders_of(partition, self._order)):
+            notes = [DiagramNote("partition", NoteTone.BAD)]
+            for sign, server in [("▲", upper), ("▼", lower)][min(number, 1) :]:
+                if label := diagram.sides[side_number(server, partition)].label:
+                    notes.append(DiagramNote(f"{sign} {label.text}", label.tone))
+            shown = notes if self._labels_borders(diagram) else []
+            labels[lower] = beside(
+                (self._pen.on_paper(self._pen.note(note)) for note in shown), GAP
+            )
+        return labels
+
+    def _partition(self, diagram: Diagram) -> str:
+        svg = ""
+        for lower, label in self._border_labels(diagram).items():
+            y = self._tops[lower] - self._border_height / 2
+            svg += self._pen.partition(FigurePoint(0, y), FigurePoint(self.width, y))
+            clear_of_trunks = (self.width + len(_hubs(diagram)) * _TRUNK_GAP) / 2
+            svg += label.at(clear_of_trunks, y, CENTRE)
+        return svg
+
+    def _arrows(self, diagram: Diagram) -> str:
+        """Each hub has a trunk, from which a labelled branch leads to each of its peers."""
+        hubs = _hubs(diagram)
+        lines = labels = ""
+        tip = self._cards_left - ROW_GAP
+        for arrow in diagram.arrows:
+            trunk = _TRUNK_GAP * hubs.index(arrow.hub) + _BOX_PADDING
+            start = self._port(arrow.hub, arrow.hub, diagram)
+            end = self._port(arrow.peer, arrow.hub, diagram)
+            corners = (tip, start), (trunk, start), (trunk, end), (tip, end)
+            lines += self._pen.arrow(arrow, [FigurePoint(*corner) for corner in corners])
+            labels += self._pen.arrow_label(arrow).at(self._cards_left - _ARROW_TIP, end, RIGHT)
+        return lines + labels
+
+    def _port(self, server: ServerId, hub: ServerId, diagram: Diagram) -> float:
+        """Return the height at which a hub's arrows meet a server's card."""
+        hubs = {arrow.hub for arrow in diagram.arrows if server in (arrow.hub, arrow.peer)}
+        from_top = sorted(hubs, key=self._order.index)
+        return self._middles[server] + (from_top.index(hub) - (len(hubs) - 1) / 2) * LINE_HEIGHT
+
+
+def _hubs(diagram: Diagram) -> list[ServerId]:
+    return sorted({arrow.hub for arrow in diagram.arrows})
