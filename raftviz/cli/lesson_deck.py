@@ -24,7 +24,7 @@ def export_lesson(name: str, request: SlidesRequest, edition: Edition) -> None:
         lesson = load(name)
     if lesson.is_students_copy:
         fail(f"{name}: this is a students' copy, which lacks solutions; export the original")
-    from raftviz.slides.lesson.pages import lesson_deck  # it imports Textual
+    from raftviz.slides.lesson.pages import lesson_deck  # it is slow to import
 
     try:
         indexes = chosen_steps(request.scene, lesson)

@@ -43,6 +43,8 @@ class Attempt:
         """Why the goal is no longer reachable, or None if it may still be."""
         self.violation: str | None = None
         """How the attempt has violated ``rules``, or None if it has not."""
+        self.goal_event: int | None = None
+        """The sequence number of the last event in the goal's picture, once that is reached."""
         self.referee: Referee | None = None
         """Compares the reader's actions with the task, if the lab's events are known."""
         self.hold = GoalHold(link, self._request_to_rest, self._judge_in_background)
@@ -158,6 +160,7 @@ class Attempt:
         if self.referee is not None:
             self.referee.goal_reached()
         self.lost = None
+        self.goal_event = (self.link.replica or self.link.view).sequence
         self._fire(Trigger.GOAL)
         if self.hold.is_watching:
             self.hold.confirm()

@@ -327,6 +327,15 @@ class LessonRun:
             raise self._attempt.error(flaw)
         return unneeded
 
+    async def solve_as_in_class(self) -> int | None:
+        """Play the solution, and hold time at the goal. Raises SceneError.
+
+        Returns the number of the last event that class mode shows, or None if there is no goal.
+        """
+        self._attempt.hold_at_goal()
+        await self.solve()
+        return self._attempt.goal_event
+
     async def settle(self) -> None:
         """Wait until the run has finished freezing time at the goal, if it has begun to."""
         with suppress(SceneError):  # ``view_changed`` reports an invalid condition

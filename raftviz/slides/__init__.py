@@ -2,5 +2,5 @@
 
 A script first runs at full speed. ``playback`` then paces its events, or a recording's, twice: for
 ``speed`` to fit the length, and to record the frames. ``milestones`` divides a run without scenes
-into pages, and ``seats`` keeps the cards in place on them.
+into pages. A page has a figure, and the frames of an animation have the explorer's cells.
 """

@@ -3,16 +3,27 @@
 from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
+from contextlib import contextmanager
 from dataclasses import replace
 from itertools import compress, groupby
 from typing import NamedTuple
 
 from raftviz.explain.narrator import WORDS_PER_SECOND
+from raftviz.model.events import LabStarted
 from raftviz.slides.clips import Clip, ShowProgress
 from raftviz.slides.playback import FRAME, ClipPlayback
-from raftviz.slides.shots import BOTH, Shot, narration, slide_recorder
+from raftviz.slides.shots import Shot, narration
 from raftviz.slides.speed import SpeedPlan, headline
+from raftviz.tui.explorer import Explorer
+from raftviz.tui.recorder.frames import FrameRecorder, frame_recorder
+from raftviz.viewer.panel_names import CLUSTER, LOGS
+from raftviz.viewer.preferences.document import Preferences
 
+BOTH = CLUSTER, LOGS
+LARGE_CELLS = 78, 16
+"""The columns and rows for one picture of at most ``FEW_SERVERS``."""
+SMALL_CELLS = 104, 22
+FEW_SERVERS = 5
 MIN_REST = 2.0
 """The fewest seconds for which an animation rests at the end of a scene."""
 
@@ -33,7 +44,7 @@ def animation_shots(
     choices = plan.choices()
     total = plan.frames + len(clips)
     shots: list[Shot] = []
-    with slide_recorder(clips, theme, pictures or BOTH) as recorder:
+    with _explorer_recorder(clips, theme, pictures or BOTH) as recorder:
         state = recorder.explorer.state
         playback = ClipPlayback(state)
         for clip in clips:
@@ -52,6 +63,23 @@ def animation_shots(
             shots.append(Shot(clip.scene.title, recorder.screen(), caption, rest))
             show(len(shots) / total)
     return _without_repeats(shots)
+
+
+@contextmanager
+def _explorer_recorder(
+    clips: Sequence[Clip], theme: str, pictures: tuple[str, ...]
+) -> Iterator[FrameRecorder]:
+    """Open an explorer that has no lab, and shows only these pictures."""
+    payloads = (event.what for clip in clips for event in (*clip.before, *clip.events))
+    servers = max(len(what.servers) for what in payloads if isinstance(what, LabStarted))
+    is_roomy = pictures != BOTH and servers <= FEW_SERVERS
+    with frame_recorder(FRAME) as recorder:
+        explorer = Explorer(recorder.loop.create_future(), overrides=Preferences(theme=theme))
+        explorer.panels.slide = pictures
+        explorer.state.animation.enabled = True
+        recorder.open(explorer, LARGE_CELLS if is_roomy else SMALL_CELLS)
+        recorder.advance()
+        yield recorder
 
 
 def _reading_time(caption: str) -> float:

@@ -32,7 +32,7 @@ class Clip:
     end: float
     scene: Scene = field(default_factory=Scene)
     is_rehearsed: bool = False
-    """Whether it is a page of ``--stops``, which has no earlier event's caption or reply."""
+    """Whether it is a page of ``--stops``, which has no earlier event's caption."""
 
 
 def check_event_count(events: int) -> None:

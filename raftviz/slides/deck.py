@@ -5,8 +5,7 @@ from __future__ import annotations
 from collections.abc import Hashable
 from dataclasses import dataclass
 
-from raftviz.export.figure.content import LogsFigure
-from raftviz.picture.cells.svg import Rows
+from raftviz.picture.figure.drawer import DrawnFigure
 from raftviz.presenter.sheet import Block
 
 Text = str | Block
@@ -15,9 +14,9 @@ Text = str | Block
 
 @dataclass(frozen=True, slots=True)
 class Picture:
-    """A drawing of the cluster, and what a screen reader says in its place."""
+    """A figure, and what a screen reader says in its place."""
 
-    drawing: Rows | LogsFigure
+    drawing: DrawnFigure
     description: str
 
 

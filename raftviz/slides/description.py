@@ -1,44 +1,104 @@
-"""Describes a slide's picture for screen readers, in the sentences of the page and the narrator."""
+"""Describes a figure for screen readers, in the sentences of the page and the narrator."""
 
 from __future__ import annotations
 
-from raftviz.explain.narrator import spoken_logs, spoken_servers
-from raftviz.export.figure.content import FigureRow, LogsFigure
-from raftviz.model.text.logs import log_table
-from raftviz.viewer.screen import ScreenState
+from collections.abc import Iterator
 
-NEWEST = 12
-"""The number of log indexes that are described."""
+from raftviz.explain.narrator import spoken_logs
+from raftviz.picture.figure.diagram import (
+    ArrowHeads,
+    Diagram,
+    DiagramArrow,
+    DiagramLog,
+    DiagramServer,
+    DiagramTally,
+    EntryLook,
+)
 
-
-def description_of(state: ScreenState) -> str:
-    """Return the servers, the caption and the logs in words, without what a lesson hides."""
-    lesson = state.lesson
-    example = lesson.example
-    servers = example.relabel(spoken_servers(state.view, lesson.hidden))
-    caption = "" if state.statement is None else state.statement.text
-    table = log_table(state.view, NEWEST, lesson.hidden, example.first_index)
-    logs = spoken_logs([[example.relabel(server), *cells] for server, *cells in table])
-    return "\n".join(filter(None, (f"{servers}.", caption, logs)))
+_LOOKS = {EntryLook.COMMITTED: "committed", EntryLook.STORED: "", EntryLook.IN_FLIGHT: "in flight"}
 
 
-def description_of_figure(figure: LogsFigure) -> str:
-    """Return the logs of a figure in words. Unlike a cluster's, they need not be possible."""
-    headings = ["server", *(f"index {index}" for index in figure.indexes)]
-    rows = [[_name(row), *(_entry(row, index) for index in figure.indexes)] for row in figure.rows]
-    return "\n".join((spoken_logs([headings, *rows]), *figure.notes))
+def description_of(diagram: Diagram) -> str:
+    """Return all that a figure shows, in lines. It has no more than the figure, so no secret."""
+    lines = [*map(_server, diagram.servers.values()), _logs(diagram), *_surroundings(diagram)]
+    return "\n".join(filter(None, lines))
 
 
-def _name(row: FigureRow) -> str:
-    reply = "" if row.reply is None else row.reply.text
-    remarks = ", ".join(filter(None, (row.remark, reply)))
-    return f"{row.label} ({remarks})" if remarks else row.label
-
-
-def _entry(row: FigureRow, index: int) -> str:
-    entry = row.entries.get(index)
-    if entry is None:
-        is_compacted = row.snapshot is not None and index in row.snapshot.indexes
-        return "in the snapshot" if is_compacted else "none"
-    facts = f"term {entry.term}", entry.command, "committed" if entry.is_committed else ""
+def _listed(*facts: str) -> str:
     return ", ".join(filter(None, facts))
+
+
+def _server(server: DiagramServer) -> str:
+    facts = [
+        server.role,
+        "" if server.term is None else f"term {server.term}",
+        server.configuration,
+    ]
+    if server.timer is not None:
+        facts.append(f"{server.timer:.0%} of its timer left")
+    facts += (f"{title} {value}" for title, value in server.values.items() if value)
+    facts += (note.text for note in server.notes)
+    if server.log is not None and (check := server.log.check) is not None:
+        facts.append(f"checked for term {check.term} at index {check.index}")
+    if server.log is not None and server.log.next_index is not None:
+        facts.append(f"nextIndex {server.log.next_index}")
+    return f"{server.name}: {_listed(*facts)}." if any(facts) else f"{server.name}."
+
+
+def _logs(diagram: Diagram) -> str:
+    if not (diagram.is_about_logs and diagram.indexes):
+        return ""
+    headings = ["server", *(f"index {index}" for index in diagram.indexes)]
+    rows = [
+        [server.name, *(_entry(server.log, index) for index in diagram.indexes)]
+        for server in diagram.servers.values()
+        if server.log is not None
+    ]
+    return spoken_logs([headings, *rows])
+
+
+def _entry(log: DiagramLog, index: int) -> str:
+    if (entry := log.entries.get(index)) is not None:
+        term = "" if entry.term is None else f"term {entry.term}"
+        skipped = "skipped" if entry.is_skipped else ""
+        return _listed(term, entry.command, _LOOKS[entry.look], skipped) or "an entry"
+    snapshot = log.snapshot
+    if snapshot is None or index > snapshot.last_index:
+        return "none"
+    if index < snapshot.last_index:
+        return "in the snapshot"
+    return _listed(snapshot.name, *snapshot.states[:1])
+
+
+def _surroundings(diagram: Diagram) -> Iterator[str]:
+    """Yield the lines on the network, the clients and the counts."""
+    names = {number: server.name for number, server in diagram.servers.items()}
+    for side in diagram.sides:
+        members = (names[server] for server in side.servers)
+        label = "" if side.label is None else side.label.text
+        yield f"One side of the partition: {_listed(*members, label)}."
+    for arrow in diagram.arrows:
+        yield _arrow(arrow, names[arrow.hub], names[arrow.peer])
+    for request in diagram.requests:
+        client = f"Client {request.client}" if request.client else "A client"
+        yield f"{client} asks {names[request.server]}: {request.text}, {request.result.text}."
+    if diagram.tally is not None:
+        yield from _tally(diagram.tally)
+    yield from (note.text for note in diagram.footnotes)
+
+
+def _arrow(arrow: DiagramArrow, hub: str, peer: str) -> str:
+    ends = {
+        ArrowHeads.TO_PEER: f"from {hub} to {peer}",
+        ArrowHeads.TO_HUB: f"from {peer} to {hub}",
+        ArrowHeads.BOTH: f"between {hub} and {peer}",
+    }
+    subject = f"{'The link' if arrow.colour is None else 'A message'} {ends[arrow.heads]}"
+    return f"{subject}: {arrow.label.text}." if arrow.label.text else f"{subject}."
+
+
+def _tally(tally: DiagramTally) -> Iterator[str]:
+    yield f"{tally.title}."
+    for majority in tally.majorities:
+        counted = (voter.name for voter in majority.voters if voter and voter.is_counted)
+        yield f"In {majority.name}: {_listed(*counted, majority.verdict.text)}."

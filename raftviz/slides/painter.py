@@ -6,8 +6,10 @@ from collections.abc import Sequence
 from functools import lru_cache
 from html import escape
 from io import BytesIO
+from pathlib import Path
 
 from PIL import Image
+from resvg_py import svg_to_bytes
 from rich.cells import cell_len
 from rich.console import Console
 from rich.segment import Segment
@@ -15,19 +17,25 @@ from rich.text import Text
 
 from raft.printable import printable
 from raftviz.export.figure.content import FigureRow, LogsFigure
-from raftviz.export.figure.drawing import FONTS, figure_svg
+from raftviz.export.figure.drawing import FONTS
 from raftviz.export.figure.fonts import font_warning, undrawable_character
 from raftviz.picture.cells import svg
+from raftviz.picture.figure.drawer import DrawnFigure
 from raftviz.slides.clips import SlidesError
 from raftviz.slides.colours import figure_colours
+from raftviz.slides.deck import Picture
 from raftviz.slides.shots import Shot
 from raftviz.style.graphemes import phrases
 from raftviz.tui.output.screenshot import png_of
 
+FONT_FOLDER = Path(__file__).parent / "pdf" / "fonts"
+"""It holds the font with whose widths figures are laid out."""
 WIDTH, HEIGHT = 1280, 720
 MARGIN = 40
 TITLE_HEIGHT = 60
 PICTURE_WIDTH, PICTURE_HEIGHT = 1248, 528
+MAX_FIGURE_SCALE = 1.8
+"""A small figure grows until its text is nearly as large as the title."""
 CAPTION_TOP = TITLE_HEIGHT + PICTURE_HEIGHT
 BOTTOM_MARGIN = 16
 """The space that even the longest caption leaves free, because projectors crop the edges."""
@@ -62,13 +70,20 @@ class SlidePainter:
         image.paste(title, (0, self._pixels(TITLE_PADDING)))
         caption = self._text(shot.caption, CAPTION_HEIGHT, CAPTION_SIZE, "normal")
         image.paste(caption, (0, self._pixels(CAPTION_TOP)))
-        if isinstance(shot.picture, LogsFigure):
-            figure = figure_svg(shot.picture, self._colours, (PICTURE_WIDTH, PICTURE_HEIGHT))
-            picture = _render(figure, self._zoom)
+        top = self._pixels(TITLE_HEIGHT)
+        if isinstance(shot.picture, Picture):
+            figure = self._figure(shot.picture.drawing)
+            top += (self._pixels(PICTURE_HEIGHT) - figure.height) // 2
+            image.paste(figure, ((image.width - figure.width) // 2, top), mask=figure)
         else:
-            picture = self._screen(shot.picture)
-        image.paste(picture, ((image.width - picture.width) // 2, self._pixels(TITLE_HEIGHT)))
+            screen = self._screen(shot.picture)
+            image.paste(screen, ((image.width - screen.width) // 2, top))
         return image
+
+    def _figure(self, figure: DrawnFigure) -> Image.Image:
+        """Return a figure without a background, as large as the picture's place allows."""
+        scale = min(PICTURE_WIDTH / figure.width, PICTURE_HEIGHT / figure.height, MAX_FIGURE_SCALE)
+        return Image.open(BytesIO(_figure_png(figure.svg, scale * self._zoom))).convert("RGBA")
 
     def _pixels(self, length: int) -> int:
         return round(length * self._zoom)
@@ -136,8 +151,8 @@ def check_fonts(shots: list[Shot]) -> None:
     has_cells = False
     for shot in shots:
         texts |= {shot.title, shot.caption}
-        if isinstance(shot.picture, LogsFigure):
-            texts |= {row.label for row in shot.picture.rows}
+        if isinstance(shot.picture, Picture):
+            texts.add(shot.picture.description)
         else:
             has_cells = True
             texts |= {segment.text for row in shot.picture for segment in row}
@@ -155,8 +170,8 @@ def missing_font_warning(shots: Sequence[Shot]) -> str | None:
     cells = set[str]()
     for shot in shots:
         texts |= {shot.title, shot.caption}
-        if isinstance(shot.picture, LogsFigure):
-            texts.add(figure_svg(shot.picture))
+        if isinstance(shot.picture, Picture):
+            texts.add(shot.picture.drawing.svg)
         else:
             cells.update(*(segment.text for row in shot.picture for segment in row))
     texts.update(filter(svg.needs_font, cells))
@@ -181,3 +196,7 @@ def _cells(segment: Segment) -> tuple[Segment, ...]:
 
 def _render(document: str, zoom: float) -> Image.Image:
     return Image.open(BytesIO(png_of(document, zoom))).convert("RGB")
+
+
+def _figure_png(document: str, zoom: float) -> bytes:
+    return bytes(svg_to_bytes(svg_string=document, zoom=zoom, font_dirs=[str(FONT_FOLDER)]))

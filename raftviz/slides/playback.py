@@ -11,11 +11,9 @@ from raftviz.model import events as ev
 from raftviz.model.pace import INSTANT, NOMINAL_RATE
 from raftviz.script.subject import Subject
 from raftviz.slides.clips import Clip
-from raftviz.tui.teaching.walkthrough import COMMAND_INTERVAL
 from raftviz.viewer.lesson import LessonPresentation
-from raftviz.viewer.motion import STILL, next_move
+from raftviz.viewer.motion import COMMAND_INTERVAL, STILL, next_move
 from raftviz.viewer.screen import ScreenState
-from raftviz.viewer.split import Sides
 
 FRAME = 0.1
 """The seconds between two frames. A GIF counts in hundredths."""
@@ -39,9 +37,9 @@ class ClipPlayback:
         """The simulated time that has been reached."""
         return self._virtual
 
-    def skip(self, clip: Clip, bands: Sides = ()) -> None:
-        """Go to the picture that a clip's caption describes, with the cards in these bands."""
-        self._begin(clip, bands)
+    def skip(self, clip: Clip) -> None:
+        """Go to the picture that a clip's caption describes."""
+        self._begin(clip)
         self._jump(clip.events, clip.end)
         self.finish(clip)
 
@@ -75,14 +73,13 @@ class ClipPlayback:
             self._fold([events.popleft() for _ in range(count)])
         yield from self._run_until(clip.end)
 
-    def _begin(self, clip: Clip, bands: Sides = ()) -> None:
+    def _begin(self, clip: Clip) -> None:
         state = self._state
         self.presentation = LessonPresentation(
             subject=Subject(labels=clip.scene.subject.labels),
             example=clip.scene.example,
-            bands=bands,
+            main_picture=clip.scene.layout,
             in_walkthrough=True,
-            is_rehearsed=clip.is_rehearsed,
         )
         state.update_lesson()
         self._jump(clip.before, clip.start)

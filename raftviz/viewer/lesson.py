@@ -34,8 +34,6 @@ class LessonPresentation:
     """The marks on the logs that the current step lists; None if it has no list."""
     example: Example = NO_EXAMPLE
     """The labels and indexes of the typed logs that the step shows."""
-    bands: tuple[tuple[ServerId, ...], ...] = ()
-    """The servers that a deck seats together, whether or not a partition divides them now."""
     liveness_bug_origins: tuple[int, ...] = ()
     """The events at which the failure of progress began that the open walkthrough leads to."""
     is_guided: bool = False
@@ -53,10 +51,6 @@ class LessonPresentation:
     is_quiz: bool = False
     is_touring: bool = False
     """Whether a tour is being shown. Its cards then hold their servers' values."""
-    is_rehearsed: bool = False
-    """Whether the picture is a page of ``export --stops``, on which an old reply would seem new."""
-    frames_subject: bool = True
-    """Whether the subject's card gets a thick border. Otherwise its name is highlighted."""
     is_setting_up: bool = False
     """Whether a scene is being set, which is not meant to be watched."""
     repeats_scene: bool = False

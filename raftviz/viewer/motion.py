@@ -21,6 +21,8 @@ from raftviz.model.view import ClusterView
 from raftviz.viewer.messages import progress
 from raftviz.viewer.moment import Moment
 
+COMMAND_INTERVAL = 0.7
+"""The real seconds for which the effect of a scene's command is shown before the next one."""
 HALF_WAY = 0.5
 """The middle of a message's path, as a fraction of its length."""
 FRAME = 1 / 60

@@ -4,7 +4,6 @@ from __future__ import annotations
 
 from collections import defaultdict
 from collections.abc import Mapping, Sequence
-from string import ascii_uppercase
 
 from textual.geometry import Region
 
@@ -19,7 +18,13 @@ from raftviz.model.server_view import ServerView
 from raftviz.model.text.attempts import refusal_labels
 from raftviz.model.view import ClusterView
 from raftviz.picture.cells.seats import Seating
-from raftviz.picture.content.requests import followed_redirect, server_of
+from raftviz.picture.content.requests import (
+    client_letter,
+    current_operations,
+    followed_redirect,
+    rivals_of,
+    server_of,
+)
 
 LISTED = 3
 """The most requests that a box lists."""
@@ -66,7 +71,7 @@ def clients_of(view: ClusterView, seating: Seating, *, can_write: bool = False) 
         return []
     side_of = _client_sides(seating)
     requests: dict[int, list[OperationView]] = {}
-    for operation in _current_operations(view, seating):
+    for operation in current_operations(view, is_partitioned=len(seating.groups) > 1):
         side = side_of[server_of(operation)]
         requests.setdefault(side, []).append(operation)
     if not requests:
@@ -76,8 +81,7 @@ def clients_of(view: ClusterView, seating: Seating, *, can_write: bool = False) 
     clients = []
     by_lowest_id = sorted(requests, key=lambda side: seating.groups[side])  # lessons name client A
     for number, side in enumerate(by_lowest_id):
-        letter = ascii_uppercase[number % len(ascii_uppercase)]
-        name = f"client {letter}" if len(requests) > 1 else "client"
+        name = f"client {client_letter(number)}" if len(requests) > 1 else "client"
         clients.append(_client(view, seating.clients[side], name, requests[side]))
     return clients
 
@@ -97,20 +101,6 @@ def _client_sides(seating: Seating) -> Mapping[ServerId | None, int]:
     return side_of
 
 
-def _current_operations(view: ClusterView, seating: Seating) -> Sequence[OperationView]:
-    """Return the operations that a client may show, oldest first.
-
-    During a partition, answers from before it are left out: an old "OK" on the minority's side
-    would suggest that the minority can commit.
-    """
-    since = view.rewired_in if len(seating.groups) > 1 else 0
-    return [
-        operation
-        for operation in view.operations
-        if operation.outcome is None or operation.returned_in >= since
-    ]
-
-
 def _client(view: ClusterView, region: Region, name: str, requests: list[OperationView]) -> Client:
     """Return the client in ``region`` for a side's requests, which are oldest first.
 
@@ -122,7 +112,7 @@ def _client(view: ClusterView, region: Region, name: str, requests: list[Operati
         capacity = _rows_of(region) if region.width >= MIN_LISTING_WIDTH else 1
         shown = requests[-capacity:]
     else:
-        rivals = _rivals(latest, earlier)
+        rivals = rivals_of(latest, earlier)
         rivals.sort(key=lambda rival: rival.outcome is not Outcome.OK)  # successes give way first
         by_priority = sorted([*rivals, latest], key=lambda each: _has_gone_on(each, latest))
         shown = by_priority[-_rows_of(region) :]
@@ -135,25 +125,6 @@ def _client(view: ClusterView, region: Region, name: str, requests: list[Operati
         more=_pending(requests) - _pending(shown),
         lacking_writes=frozenset(read.id for read in shown if missed_write(read, view)),
     )
-
-
-def _rivals(latest: OperationView, earlier: Sequence[OperationView]) -> list[OperationView]:
-    """Return the earlier requests whose outcomes the user compares with that of the latest.
-
-    These were still pending when it was invoked, or they asked another server for the same kind of
-    operation just before it, as a write to each side of a partition does.
-    """
-    last_by_server = {latest.server: latest.id}
-    for operation in reversed(earlier):
-        if not (latest.server and operation.server) or operation.kind is not latest.kind:
-            break
-        last_by_server.setdefault(operation.server, operation.id)
-    rivals = []
-    for operation in earlier:
-        overlaps = operation.returned is None or operation.returned > latest.invoked
-        if overlaps or operation.id in last_by_server.values():
-            rivals.append(operation)
-    return rivals
 
 
 def _has_gone_on(earlier: OperationView, latest: OperationView) -> bool:

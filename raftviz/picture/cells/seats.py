@@ -451,46 +451,6 @@ def _seat_bands(groups: Groups, bands: Sequence[Band], size: Size) -> Seating:
     )
 
 
-def can_seat_in_bands(groups: Groups, bands: Groups) -> bool:
-    """Return whether each side, from the top down, consists of some adjacent bands."""
-    side_of = {server: side for side, group in enumerate(groups) for server in group}
-    servers = list(chain.from_iterable(bands))
-    if side_of.keys() != set(servers):
-        return False
-    sides = [side_of[server] for server in servers]
-    divides_a_band = any(side_of[band[0]] != side_of[server] for band in bands for server in band)
-    return sides == sorted(sides) and not divides_a_band
-
-
-@lru_cache(maxsize=32)
-def seating_in_bands(groups: Groups, bands: Groups, width: int, height: int) -> Seating:
-    """Seat the cards as if each band were a side, with boundaries only between the ``groups``.
-
-    So the cards of a deck stay in place when the network splits or heals. If the bands do not suit
-    the groups, the seating is the usual one.
-    """
-    if groups == bands or not can_seat_in_bands(groups, bands):
-        return seating(groups, width, height)
-    apart = seating(bands, width, height)
-    clients = []
-    labels = []
-    boundaries = []
-    for side, group in enumerate(groups):
-        own = [number for number, band in enumerate(bands) if band[0] in group]
-        clients.append(max((apart.clients[band] for band in own), key=attrgetter("area")))
-        beside_boundary = own[0] if side else own[-1]
-        labels.append(apart.labels[beside_boundary] if len(groups) > 1 else NULL_REGION)
-        if side and apart.boundaries:
-            boundaries.append(apart.boundaries[own[0] - 1])
-    return replace(
-        apart,
-        groups=groups,
-        clients=tuple(clients),
-        labels=tuple(labels),
-        boundaries=tuple(boundaries),
-    )
-
-
 def _nearest_order(seats: list[Region], origins: Sequence[Region]) -> list[Region]:
     """Turn or mirror a ring's seats, so that the cards from ``origins`` move as little as possible.
 

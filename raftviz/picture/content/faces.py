@@ -14,7 +14,7 @@ from raftviz.model.quorum import votes_of
 from raftviz.model.screen_parts import ScreenPart
 from raftviz.model.server_view import ServerView
 from raftviz.model.storage.text import unsynced_text
-from raftviz.model.tally import C_NEW, C_OLD_NEW, Half
+from raftviz.model.tally import C_NEW, C_OLD_NEW, Half, Tally
 from raftviz.model.text.faults import disk_mark
 from raftviz.model.view import ClusterView
 from raftviz.model.voter_change import VoterChange
@@ -102,8 +102,6 @@ class Face:
     """What the server is in the middle of, the most important first."""
     is_subject: bool
     """Whether a lesson highlights the server."""
-    has_halo: bool
-    """Whether a full card shows that with a thick border, instead of a highlighted name."""
     configuration: Note = ()
     """During a change of voters, the name of the configuration that the server uses."""
     standing: str = ""
@@ -183,7 +181,7 @@ def in_example(face: Face, example: Example) -> Face:
         return face
     notes = face.activities
     if face.voted_for is not None and example.invents_votes(face.term):
-        notes = tuple(note for note in notes if note != _vote_note(face.voted_for))
+        notes = tuple(note for note in notes if note != vote_note(face.voted_for))
     notes = tuple(tuple(map(example.relabel, note)) for note in notes)
     return replace(face, activities=notes, alias=example.name(face.id) if example.labels else "")
 
@@ -202,7 +200,6 @@ def _face(
         faults=tuple(_faults(server, view)),
         activities=tuple(_activities(server, view)) if server.process.alive else (),
         is_subject=is_subject,
-        has_halo=is_subject,
         configuration=() if change is None else _configuration_note(server, change),
         standing=_standing(server, view, change),
         doubt=doubt_of(server),
@@ -301,6 +298,24 @@ def tally_of(server: ServerView, view: ClusterView) -> tuple[Half, ...]:
     return votes_of(server, view).halves
 
 
+def winning_votes(server: ServerView, view: ClusterView) -> Tally | None:
+    """Return the votes that have elected a leader, until a follower acknowledges its log."""
+    if status_of(server) is not CardStatus.LEADER or not server.election.granted:
+        return None
+    is_acknowledged = any(follower.match_index for follower in server.progress.values())
+    return None if is_acknowledged else votes_of(server, view)
+
+
+def lease_left(server: ServerView, virtual: float, hidden: Collection[ScreenPart]) -> float:
+    """Return the seconds that a server's lease lasts by its own clock; 0 if none is shown.
+
+    A lease foretells how its leader serves a read, so an open question hides it.
+    """
+    if ScreenPart.TIMERS in hidden or ScreenPart.REMARKS in hidden:
+        return 0.0
+    return server.lease_left_by_own_clock(virtual)
+
+
 def time_left(server: ServerView, virtual: float) -> float:
     """Return the share of a timer left at the simulated time ``virtual``: 1 if reset, 0 if due."""
     if not server.process.alive or not server.timer.is_armed:
@@ -359,9 +374,9 @@ def _activities(server: ServerView, view: ClusterView) -> Iterator[Note]:
         yield f"snapshot {share:.0%}", f"snap {share:.0%}", "snap"
     vote = None if _all_vote_twice(view) else server.voted_for
     if server.role is Role.CANDIDATE:
-        yield from _refusals(server)
+        yield from refusal_notes(server)
     elif server.role is Role.FOLLOWER and server.leader is None and vote and vote != server.id:
-        yield _vote_note(vote)
+        yield vote_note(vote)
 
 
 def _all_vote_twice(view: ClusterView) -> bool:
@@ -369,11 +384,12 @@ def _all_vote_twice(view: ClusterView) -> bool:
     return all("vote-twice" in server.host.broken for server in view.servers.values())
 
 
-def _vote_note(vote: ServerId) -> Note:
+def vote_note(vote: ServerId) -> Note:
+    """Return the note of a follower that has voted, and knows no leader yet."""
     return f"voted for S{vote}", f"voted S{vote}", f"for S{vote}"
 
 
-def _refusals(candidate: ServerView) -> Iterator[Note]:
+def refusal_notes(candidate: ServerView) -> Iterator[Note]:
     """Yield a note on how many votes a candidate was denied, if any."""
     outcomes = candidate.election.votes.values()
     if denied := sum(not isinstance(outcome, Granted) for outcome in outcomes):

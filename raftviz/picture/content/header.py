@@ -344,6 +344,12 @@ class HeaderFacts:
         return _texts(text, f"{text} (reached: ×{state.lab.reached:g})", emphasis=Emphasis.PLAIN)
 
 
+def wording_of(fact: Fact, limit: int) -> str:
+    """Return the longest wording of a fact that has at most ``limit`` characters, if any has."""
+    wordings = (" ".join(label.text for label in form) for form in reversed(fact))
+    return next((wording for wording in wordings if len(wording) <= limit), "")
+
+
 def _texts(*texts: str, emphasis: Emphasis = Emphasis.QUIET) -> Fact:
     """Return a fact with these texts as its wordings, except the empty ones."""
     return [[HeaderLabel(text, emphasis)] for text in texts if text]

@@ -4,8 +4,9 @@ from __future__ import annotations
 
 from collections.abc import Iterable, Sequence
 
+from raft.core.messages import EntryKind
 from raft.machine.kv import Get
-from raftviz.model.key_value import commands_of
+from raftviz.model.key_value import command_text, commands_of
 from raftviz.model.screen_parts import LogMark, ScreenPart
 from raftviz.model.server.log import LogChange
 from raftviz.model.server_view import ServerView
@@ -100,6 +101,15 @@ def word_for_state(server: ServerView) -> str:
     if server.machine.not_compared:
         return "not compared"
     return "" if server.machine.kv else "empty"
+
+
+def latest_write(server: ServerView, state: ScreenState) -> str:
+    """Return the last command in a server's log that is drawn as committed, or nothing."""
+    for index, entry in reversed(list(enumerate(server.log.entries, server.log.first_index))):
+        is_write = entry.kind in (EntryKind.COMMAND, EntryKind.BATCH)
+        if is_write and state.shows_as_committed(server, index, entry.term):
+            return command_text(entry)
+    return ""
 
 
 def just_written(server: ServerView, state: ScreenState) -> list[bytes]:

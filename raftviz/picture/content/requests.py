@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+from collections.abc import Sequence
+from string import ascii_uppercase
 from typing import NamedTuple, assert_never
 
 from raft.core.messages import ServerId
@@ -11,6 +13,7 @@ from raftviz.model.events import AttemptStage, OperationKind, Outcome
 from raftviz.model.operation_view import OperationView
 from raftviz.model.text.attempts import failure_labels
 from raftviz.model.text.values import operation_text, value_text
+from raftviz.model.view import ClusterView
 from raftviz.picture.content.emphasis import Emphasis
 
 WAITING = "waiting…"
@@ -26,6 +29,44 @@ class RequestResult(NamedTuple):
     forms: tuple[str, ...]
     """Longest first."""
     emphasis: Emphasis
+
+
+def current_operations(view: ClusterView, *, is_partitioned: bool) -> Sequence[OperationView]:
+    """Return the operations that a client may show, oldest first.
+
+    During a partition, answers from before it are left out: an old "OK" on the minority's side
+    would suggest that the minority can commit.
+    """
+    since = view.rewired_in if is_partitioned else 0
+    return [
+        operation
+        for operation in view.operations
+        if operation.outcome is None or operation.returned_in >= since
+    ]
+
+
+def rivals_of(latest: OperationView, earlier: Sequence[OperationView]) -> list[OperationView]:
+    """Return the earlier requests whose outcomes the user compares with that of the latest.
+
+    These were still pending when it was invoked, or they asked another server for the same kind of
+    operation just before it, as a write to each side of a partition does.
+    """
+    last_by_server = {latest.server: latest.id}
+    for operation in reversed(earlier):
+        if not (latest.server and operation.server) or operation.kind is not latest.kind:
+            break
+        last_by_server.setdefault(operation.server, operation.id)
+    rivals = []
+    for operation in earlier:
+        overlaps = operation.returned is None or operation.returned > latest.invoked
+        if overlaps or operation.id in last_by_server.values():
+            rivals.append(operation)
+    return rivals
+
+
+def client_letter(number: int) -> str:
+    """Return the name of a side's client. The sides that have one count from 0, by lowest id."""
+    return ascii_uppercase[number % len(ascii_uppercase)]
 
 
 def server_of(operation: OperationView) -> ServerId | None:

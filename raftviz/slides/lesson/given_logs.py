@@ -13,6 +13,6 @@ def given_logs(step: Step) -> str:
 
 
 def without_given_logs(narrative: str) -> str:
-    """Return the text that goes below the picture of those logs."""
+    """Return the text that goes below those logs."""
     situation, notation, _ = narrative.partition(LOG_NOTATION)
     return situation + notation

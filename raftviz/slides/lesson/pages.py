@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import re
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, replace
 from textwrap import wrap
@@ -32,22 +31,17 @@ from raftviz.slides.deck import Deck, Picture, Slide, Text
 from raftviz.slides.lesson.edition import Edition
 from raftviz.slides.lesson.experiment import experiment_of
 from raftviz.slides.lesson.given_logs import given_logs, without_given_logs
-from raftviz.slides.lesson.pictures import Exposure, Still, Studio, open_studio
+from raftviz.slides.lesson.listings import code_block
+from raftviz.slides.lesson.pictures import Exposure, Still, Stills, layout_of, stills_of
 from raftviz.slides.lesson.prose import for_audience
 from raftviz.slides.lesson.takes import Take, takes_of
 
-USUAL_FACTS = "load", "time"
-"""The items of the explorer's header that every page has, unless the step hides them."""
-ALL_FACTS = "up", "safety", *USUAL_FACTS
-"""Those for a step whose texts refer to the header. A violation of safety is always shown."""
-LINES_OF_PAGE = 21
-"""The rows of a legible picture and the lines of text below it, together."""
+HEIGHT_OF_BODY, LINE_HEIGHT = 460, 24
+"""The points that a page has for its figure and its text, and those of a line of that text."""
 LINE_LENGTH = 100
 """About this many characters fit on a line."""
 MAX_TITLE_CELLS = 2 * LINE_LENGTH
 """A longer question stands in the body of its pages."""
-_CITES_HEADER = re.compile(r'\bheader\b|\bsafety verdict\b|"safe"|\d+ of \d+ up\b')
-_CITES_CAPTION = re.compile(r"\bcaption\b")
 _CLASS = Reading(is_class=True)
 
 
@@ -65,9 +59,9 @@ def lesson_deck(
     is_built_in = lesson.name in listed_names()
     title = printable(lesson.title)
     pages = [Slide(title, is_cover=True)] if is_whole else []
-    with open_studio(theme, title) as studio:
-        for take in takes:
-            pages += _StepPages.of(take, studio, edition, is_built_in=is_built_in).pages()
+    exposures = [list(_exposures_of(take.step, edition).values()) for take in takes]
+    for take, stills in zip(takes, stills_of(takes, exposures, theme), strict=True):
+        pages += _StepPages.of(take, stills, edition, is_built_in=is_built_in).pages()
     ending = *summary_of(lesson), *further_reading(lesson)
     has_secrets = is_handout or all(step.par for step in lesson.steps)
     if ending and is_whole and not has_secrets:
@@ -95,6 +89,10 @@ def _stages_of(step: Step, edition: Edition) -> list[Stage]:
         return [Stage.CHOICES]
     shared = {Stage.QUESTION, Stage.TASK} if step.has_prediction else {Stage.QUESTION}
     return [stage for stage in slides_of(step) if stage not in shared]
+
+
+def _exposures_of(step: Step, edition: Edition) -> dict[Stage, Exposure]:
+    return {stage: _exposure_of(step, stage) for stage in _stages_of(step, edition)}
 
 
 def _exposure_of(step: Step, stage: Stage) -> Exposure:
@@ -132,22 +130,15 @@ class _StepPages:
     edition: Edition
     stills: dict[Stage, Still]
     """The picture of each stage that has a page, in their order."""
-    listing: Picture | None
-    """The bytes that the explanation describes."""
 
     @classmethod
-    def of(cls, take: Take, studio: Studio, edition: Edition, *, is_built_in: bool) -> _StepPages:
-        stages = _stages_of(take.step, edition)
-        exposures = {stage: _exposure_of(take.step, stage) for stage in stages}
-        drawn = studio.stills(take, list(dict.fromkeys(exposures.values())))
+    def of(cls, take: Take, drawn: Stills, edition: Edition, *, is_built_in: bool) -> _StepPages:
+        exposures = _exposures_of(take.step, edition)
         stills = {stage: drawn[exposure] for stage, exposure in exposures.items()}
-        listing = None
-        if take.listing:
-            listing = studio.listing(take.listing, stills[Stage.TEXT].size)
         step = _public(take.step)
         if is_built_in:
-            step = _without_instructions(step, has_listing=listing is not None)
-        return cls(replace(take, step=step), edition, stills, listing)
+            step = _without_instructions(step, has_listing=bool(take.listing))
+        return cls(replace(take, step=step), edition, stills)
 
     @property
     def _step(self) -> Step:
@@ -168,7 +159,7 @@ class _StepPages:
 
     def _page(self, stage: Stage) -> Slide:
         still = self.stills[stage]
-        has_listing = stage is Stage.EXPLANATION and self.listing is not None
+        listing = self.take.listing if stage is Stage.EXPLANATION else ""
         title = self._title(stage)
         body = self._body(stage)
         if isinstance(title, Block) and cell_len(title.text) > MAX_TITLE_CELLS:
@@ -176,10 +167,10 @@ class _StepPages:
             title = self._opening_title()
         return Slide(
             title=title,
-            picture=self.listing if has_listing else still.picture,
-            body=body,
-            strip=() if self._step.plays else self._strip(still),
-            group="tour" if self._step.plays else self.take.index,
+            picture=None if listing else still.picture,
+            body=(*code_block(listing or still.given_logs), *body) if body else (),
+            strip=still.strip,
+            group=layout_of(self.take),
         )
 
     def _opening_title(self) -> str:
@@ -205,16 +196,16 @@ class _StepPages:
         match stage:
             case Stage.CHOICES:
                 choices = tuple(choice for choice in parts.prompt if choice.kind is Kind.CHOICE)
-                room = LINES_OF_PAGE - self.stills[stage].size.height - len(choices)
+                room = _lines_below(self.stills[stage].picture) - len(choices)
                 return (*parts.folded, *choices) if _is_repeated(step.narrative, room) else choices
             case Stage.TASK:
                 return *self._experiment(), *self._caption(stage)
             case Stage.VERDICT:
                 experiment = self._experiment() if step.has_prediction else ()
                 answer = (choice for choice in parts.premise if choice.mark is ChoiceMark.RIGHT)
-                return self._with_cited_caption(stage, (*experiment, *answer, *parts.prompt))
+                return *experiment, *answer, *parts.prompt
             case _:
-                return self._with_cited_caption(stage, parts.premise)
+                return parts.premise
 
     def _experiment(self) -> Blocks:
         """Return what was done or, if the step has no solution, what its task asks for."""
@@ -225,21 +216,10 @@ class _StepPages:
     def _caption(self, stage: Stage) -> Blocks:
         return block(Kind.REMARK, self.stills[stage].caption)
 
-    def _with_cited_caption(self, stage: Stage, texts: Blocks) -> Blocks:
-        caption = self.stills[stage].caption
-        is_cited = caption and any(_CITES_CAPTION.search(text.text) for text in texts)
-        return (*block(Kind.REMARK, f"Caption: {caption}"), *texts) if is_cited else texts
 
-    def _strip(self, still: Still) -> tuple[Text, ...]:
-        """Return the facts of the header, which the picture lacks."""
-        step = self._step
-        texts = step.narrative, step.task or "", step.explanation, step.notes
-        why = "" if step.question is None else step.question.why
-        is_cited = any(map(_CITES_HEADER.search, (*texts, why)))
-        facts = dict(still.facts)
-        alarm = block(Kind.BAD, facts.pop("safety", "")) if still.is_unsafe else ()
-        names = ALL_FACTS if is_cited else USUAL_FACTS
-        return *alarm, *(facts[name] for name in names if name in facts)
+def _lines_below(picture: Picture | None) -> int:
+    """Return about how many lines of text a page has room for."""
+    return int(HEIGHT_OF_BODY - (picture.drawing.height if picture else 0)) // LINE_HEIGHT
 
 
 def _with_question(body: Blocks, question: Block) -> Blocks:

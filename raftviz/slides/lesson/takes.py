@@ -50,12 +50,13 @@ def takes_of(
         events.clear()
         if step.par or not with_experiments:
             return Take(index, step, scene)
+        goal_event = None
         if step.plays:
             await tour.play_step(step, run.play)
         else:
             run.answer(0)
-            await run.solve()
-        experiment = tuple(events)
+            goal_event = await run.solve_as_in_class()
+        experiment = _up_to(goal_event, events)
         events.clear()
         return Take(index, step, scene, experiment, await _listing(run))
 
@@ -84,6 +85,12 @@ def _from_last_start(events: Sequence[Event]) -> Sequence[Event]:
     """Return the events of the latest cluster; all of them if none starts one."""
     starts = (at for at, event in enumerate(events) if isinstance(event.what, LabStarted))
     return tuple(events[max(starts, default=0) :])
+
+
+def _up_to(sequence: int | None, events: Sequence[Event]) -> Sequence[Event]:
+    """Return the events up to the last with a sequence number; all of them if none has it."""
+    ends = (count for count, event in enumerate(events, 1) if event.sequence == sequence)
+    return tuple(events[: max(ends, default=len(events))])
 
 
 async def _listing(run: LessonRun) -> str:

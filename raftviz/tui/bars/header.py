@@ -93,15 +93,6 @@ class Header(Panel):
         elif at.x in self._stall_columns:
             self.post_message(self.Pressed("why"))
 
-    def facts(self, width: int) -> dict[str, str]:
-        """Return the items by name, each in its longest form that has at most this width."""
-        return {
-            name: "".join(text for text, _ in form).strip()
-            for name, item in self._items().items()
-            for form in item
-            if width_of_pieces(form) <= width
-        }
-
     def _items(self) -> dict[str, Item]:
         """Return the items by name. Each is one fact, as its wordings from the shortest on."""
         title = short_title(self.guide_title or "")
@@ -116,10 +107,6 @@ class Header(Panel):
     @property
     def _facts(self) -> HeaderFacts:
         return HeaderFacts(self.state, has_guide=self.guide_title is not None)
-
-    def violated_properties(self) -> list[str]:
-        """Return the names of the violated properties that the header may show."""
-        return self._facts.violated_properties()
 
     def _pieces(self, form: Form) -> Pieces:
         """Return the labels of a form with their styles, and blanks between them."""

@@ -33,6 +33,7 @@ from raftviz.tui.widgets.caption import form_that_fits
 from raftviz.tui.widgets.panel import Panel
 from raftviz.viewer.keys import Button
 from raftviz.viewer.lesson import LessonPresentation
+from raftviz.viewer.motion import COMMAND_INTERVAL
 from raftviz.viewer.screen import ScreenState
 
 INDENT = 3
@@ -43,8 +44,6 @@ BEFORE_END = "This is an earlier moment of the failing run."
 MIN_ROWS = 2
 MAX_ROWS = 8
 """The most rows that the panel asks for. A longer caption scrolls."""
-COMMAND_INTERVAL = 0.7
-"""The real seconds for which the effect of a scene's command is shown before the next one."""
 _END_OF_LEAD = re.compile(r"(?<=[:.?!])(?= )|$")
 _MARKDOWN_SYNTAX = re.compile(r"[\\*_`<\[]")
 

@@ -14,7 +14,6 @@ from __future__ import annotations
 from collections.abc import Sequence
 from functools import lru_cache
 
-from rich.style import Style
 from textual.geometry import Region
 
 from raftviz.picture.cells.canvas import Canvas
@@ -84,11 +83,6 @@ def draw_full(card: Canvas, face: Face, palette: Palette) -> Timer:
 # --- The inside ----------------------------------------------------------------------------------
 
 
-def _name_style(face: Face, usual: Style, palette: Palette) -> Style:
-    """Return the style of a server's name. A subject without a halo has that of its log's name."""
-    return palette.fill_ask if face.is_subject and not face.has_halo else usual
-
-
 def _has_block_digits(card: Canvas, face: Face, palette: Palette) -> bool:
     """Return whether a card has room for its id in block digits, and the terminal can draw them."""
     has_room = card.width >= _DIGITS_CARD_WIDTH and card.height >= _ROOMY_HEIGHT
@@ -108,7 +102,7 @@ def _draw_id_in_digits(card: Canvas, face: Face, styles: CardStyles, palette: Pa
     A single digit leaves room for a small ``S`` before it, and for a wider gap after it.
     """
     if face.id < 10:
-        x = card.text(INSET, _TIMER_ROW, "S", _name_style(face, styles.accent, palette)) + len(" ")
+        x = card.text(INSET, _TIMER_ROW, "S", styles.accent) + len(" ")
         gap = 2
     else:
         x = INSET
@@ -145,7 +139,7 @@ def _draw_plain(card: Canvas, face: Face, styles: CardStyles, palette: Palette) 
     Return the term if it is left to a candidate's tab, so that the tally keeps its words.
     """
     name = name_within(face, card.width - INSET - _EDGE - len(f" {face.terms.short}"))
-    name_end = card.text(INSET, _UPPER_ROW, name, _name_style(face, styles.name, palette))
+    name_end = card.text(INSET, _UPPER_ROW, name, styles.name)
     right = card.width - INSET
     room = right - name_end
     if face.value:
@@ -201,7 +195,7 @@ def _draw_top_note(card: Canvas, face: Face, styles: CardStyles, palette: Palett
     if not note:
         _draw_pid(card, face, palette)
         return
-    is_filled = face.status.body in (Body.SOLID, Body.TINTED) and not face.has_halo
+    is_filled = face.status.body in (Body.SOLID, Body.TINTED) and not face.is_subject
     keeps_edge = palette.ascii and bool(face.configuration)  # or all cards would lose their tops
     if is_filled and not keeps_edge:
         # This edge is half a row high, but text fills a whole row. So the edge rises to meet it.
@@ -212,7 +206,7 @@ def _draw_top_note(card: Canvas, face: Face, styles: CardStyles, palette: Palett
 
 def _draw_pid(card: Canvas, face: Face, palette: Palette) -> None:
     """Draw the pid on the right of the top edge, unless it would be clipped or break a halo."""
-    if not face.pid or face.has_halo:
+    if not face.pid or face.is_subject:
         return
     for text in (f" pid {face.pid} ", f"pid {face.pid}"):
         x = card.width - _EDGE - len(text)
@@ -240,7 +234,7 @@ def _replace_edge_with_timer(card: Canvas, face: Face, palette: Palette, right: 
 
     A follower's edge is erased, because its corners would stick out beside the timer.
     """
-    if face.has_timer and face.status.body is Body.TINTED and not face.has_halo:
+    if face.has_timer and face.status.body is Body.TINTED and not face.is_subject:
         card.text(0, _TIMER_ROW, " " * card.width, palette.text)
     region = Region(_EDGE, _TIMER_ROW, right - _EDGE, height=1)
     return Timer(region, parts.HIGH_BAR, on="background")

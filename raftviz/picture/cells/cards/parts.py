@@ -139,7 +139,7 @@ def draw_body(
     canvas: Canvas, region: Region, face: Face, styles: CardStyles, palette: Palette
 ) -> None:
     """Draw an empty card. The subject of a lesson step gets a thick border."""
-    if face.has_halo:
+    if face.is_subject:
         draw_box(canvas, region, _HALO, palette.style("foreground", on=styles.fill), styles.name)
     else:
         draw_box(canvas, region, _EDGES[face.status.body], styles.edge, styles.name)

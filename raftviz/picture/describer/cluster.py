@@ -1,0 +1,122 @@
+"""Puts the parts of a cluster's figure together."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from dataclasses import replace
+
+from raft.core.messages import EntryKind, RequestVoteReply
+from raftviz.model.screen_parts import FigureMark, LogMark, ScreenPart
+from raftviz.picture.content.faces import Face, faces_of, in_example, without
+from raftviz.picture.content.majorities import shown_majorities
+from raftviz.picture.describer import footnotes
+from raftviz.picture.describer.configurations import tally_of_majorities
+from raftviz.picture.describer.focus import Focus
+from raftviz.picture.describer.links import faulty_links, partition_in
+from raftviz.picture.describer.logs import DescribedLogs
+from raftviz.picture.describer.messages import arrow_of, telling_flights
+from raftviz.picture.describer.repairs import repairs_in
+from raftviz.picture.describer.requests import requests_in
+from raftviz.picture.describer.servers import activity_notes, card_of, fault_notes, overwrite_notes
+from raftviz.picture.describer.votes import count_of_votes, votes_in
+from raftviz.picture.describer.window import is_settled
+from raftviz.picture.figure.diagram import Diagram, DiagramNote, DiagramServer
+from raftviz.viewer.panel_names import LOGS
+
+_MARKS_OF_LOGS = (FigureMark.LOGS, FigureMark.COPIES, *set(LogMark) - {LogMark.VOTED_FOR})
+"""The marks that need a row for each server."""
+
+
+def diagram_of(focus: Focus) -> Diagram:
+    """Return what the figure of a page shows."""
+    return _Describer(focus).diagram()
+
+
+class _Describer:
+    """Finds the facts that several parts of a figure depend on, so that each is shown once."""
+
+    def __init__(self, focus: Focus) -> None:
+        self._focus = focus
+        self._majorities = shown_majorities(focus.state)
+        self._votes = votes_in(focus)
+        self._repairs = {} if self._votes else repairs_in(focus)
+        flights = telling_flights(focus, shows_votes=bool(self._votes))
+        self._flights = [
+            each for each in flights if self._repairs.keys().isdisjoint((each.src, each.dst))
+        ]
+        self._logs = DescribedLogs(focus, self._flights, self._repairs)
+
+    def diagram(self) -> Diagram:
+        focus = self._focus
+        lesson = focus.state.lesson
+        faces = faces_of(focus.view, focus.subject.servers)
+        faces = [in_example(without(face, lesson.hidden), lesson.example) for face in faces]
+        messages = [arrow_of(flight, focus) for flight in self._flights]
+        links = faulty_links(focus, messages)
+        return Diagram(
+            servers={face.id: self._server(face) for face in sorted(faces, key=lambda f: f.id)},
+            indexes=self._logs.indexes if focus.may_show(ScreenPart.LOGS) else range(0),
+            is_about_logs=self._is_about_logs(),
+            sides=partition_in(focus),
+            arrows=(*messages, *links.arrows),
+            requests=requests_in(focus),
+            tally=self._majorities and tally_of_majorities(self._majorities, focus),
+            footnotes=(*links.footnotes, *self._footnotes(), *footnotes.notes_on_cluster(focus)),
+            has_legend=lesson.in_walkthrough and bool(lesson.example),
+            has_fixed_order=lesson.is_figure,
+            has_bare_terms=lesson.in_walkthrough and lesson.is_figure,
+        )
+
+    def _is_about_logs(self) -> bool:
+        """Return whether the page names the logs, or they differ in more than no-ops."""
+        focus = self._focus
+        if not focus.may_show(ScreenPart.LOGS):
+            return False
+        is_named = focus.state.lesson.main_picture == LOGS or focus.has_mark(*_MARKS_OF_LOGS)
+        if is_named or focus.subject.entries or self._majorities:
+            return True
+        return any(
+            entry.kind is not EntryKind.NOOP and not is_settled(index, focus)
+            for index in self._logs.indexes
+            for server in focus.view.servers.values()
+            if (entry := server.log.entry(index)) is not None
+        )
+
+    def _server(self, face: Face) -> DiagramServer:
+        focus = self._focus
+        server = focus.view.servers[face.id]
+        return replace(
+            card_of(face, focus),
+            log=self._logs.log_of(server) if focus.may_show(ScreenPart.LOGS) else None,
+            notes=(*fault_notes(face), *self._notes(face), *overwrite_notes(server, focus)),
+        )
+
+    def _notes(self, face: Face) -> Iterator[DiagramNote]:
+        """Yield a server's part in an election or a repair, unless an arrow or a tally shows it."""
+        focus = self._focus
+        has_tally = self._majorities is not None and self._majorities.server.id == face.id
+        if not has_tally and (count := count_of_votes(face, focus, self._votes)):
+            yield count
+        replies = (each for each in self._flights if isinstance(each.message, RequestVoteReply))
+        is_replying = any(reply.src == face.id for reply in replies)
+        vote = None if is_replying else self._votes.get(face.id)
+        if vote is not None:
+            yield vote
+        wants_votes = focus.has_mark(FigureMark.VOTES, LogMark.VOTED_FOR)
+        is_said = vote is not None or bool(face.tally and self._votes)
+        yield from activity_notes(face, focus, with_votes=wants_votes and not is_said)
+        if repair := self._repairs.get(face.id):
+            yield repair.note
+
+    def _footnotes(self) -> Iterator[DiagramNote]:
+        focus = self._focus
+        if self._majorities is not None:
+            yield from map(DiagramNote, self._majorities.exclusions[:1])
+        else:
+            yield from footnotes.notes_on_voters(focus)
+        if not self._is_about_logs():
+            return
+        if self._majorities is None:
+            yield from footnotes.notes_on_copies(focus)
+        yield from footnotes.notes_on_snapshot(focus)
+        yield from footnotes.notes_on_sessions(focus, self._logs.indexes)

@@ -1,0 +1,77 @@
+"""What a page is about, and what it must not show."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from dataclasses import dataclass
+
+from raft.core.messages import EntryKind, ServerId
+from raftviz.model.events import Event
+from raftviz.model.screen_parts import FigureMark, LogMark, Marks, ScreenPart
+from raftviz.model.view import ClusterView
+from raftviz.script.subject import Subject
+from raftviz.viewer.panel_names import LOGS
+from raftviz.viewer.screen import ScreenState
+
+_ALWAYS_USUAL = frozenset(
+    {
+        FigureMark.CLIENTS,
+        FigureMark.CONFIGURATIONS,
+        FigureMark.COPIES,
+        FigureMark.LEASES,
+        FigureMark.MESSAGES,
+        FigureMark.SESSIONS,
+        FigureMark.VOTES,
+    }
+)
+
+
+@dataclass(frozen=True, slots=True)
+class Focus:
+    """A moment of a cluster, as one page presents it."""
+
+    state: ScreenState
+    marks: Marks
+    news: Sequence[Event] = ()
+    """The events since the page's scene was set."""
+
+    @property
+    def view(self) -> ClusterView:
+        return self.state.view
+
+    @property
+    def subject(self) -> Subject:
+        return self.state.lesson.subject
+
+    def may_show(self, *parts: ScreenPart) -> bool:
+        """Return whether the lesson hides none of the parts."""
+        return self.state.lesson.hidden.isdisjoint(parts)
+
+    def has_mark(self, *marks: LogMark | FigureMark) -> bool:
+        """Return whether the page has any of the marks."""
+        return not self.marks.isdisjoint(marks)
+
+    def is_news(self, sequence: int) -> bool:
+        """Return whether the event with this number came after the scene was set."""
+        return bool(self.news) and sequence >= self.news[0].sequence
+
+    def name(self, server: ServerId) -> str:
+        return self.state.lesson.example.name(server)
+
+
+def usual_marks(state: ScreenState) -> Marks:
+    """Return the marks of a page whose author has listed none.
+
+    It is about the logs once they hold more than no-ops, and until then about the timers.
+    """
+    lesson = state.lesson
+    if lesson.is_figure:
+        return frozenset({FigureMark.LOGS, FigureMark.VOTES, LogMark.CHECKS})
+    logs = [server.log for server in state.view.servers.values()]
+    has_commands = any(entry.kind is not EntryKind.NOOP for log in logs for entry in log.entries)
+    is_about_logs = has_commands or lesson.main_picture == LOGS or any(log.snapshot for log in logs)
+    if not is_about_logs or ScreenPart.LOGS in lesson.hidden:
+        return _ALWAYS_USUAL | {FigureMark.TIMERS}
+    # The commands of the user's own state machine do not say what it holds.
+    states = set() if state.view.settings.supports.key_value else {LogMark.STATE}
+    return _ALWAYS_USUAL | {FigureMark.LOGS} | states

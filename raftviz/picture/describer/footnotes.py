@@ -1,0 +1,110 @@
+"""The notes below a figure, on what belongs to no single server."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+
+from raftviz.model.screen_parts import FigureMark, ScreenPart
+from raftviz.model.sessions import newest_session, servers_by_progress
+from raftviz.model.snapshots import snapshot_of
+from raftviz.model.text.snapshots import metadata_texts, progress_text, session_name
+from raftviz.picture.content.entries import SKIPPED
+from raftviz.picture.content.header import HeaderFacts, wording_of
+from raftviz.picture.content.machines import owners_of, shows_machines
+from raftviz.picture.content.membership import voter_change
+from raftviz.picture.content.remarks import CommitStatus, remark_on
+from raftviz.picture.content.sides import groups_of
+from raftviz.picture.describer.focus import Focus
+from raftviz.picture.describer.notes import note_of
+from raftviz.picture.figure.diagram import DiagramNote, NoteTone
+
+MAX_FACT = 60
+"""The most characters of one of the header's facts."""
+MAX_NAMED_VOTERS = 9
+
+
+def notes_on_cluster(focus: Focus) -> Iterator[DiagramNote]:
+    """Yield the load, a rule that all servers break and, unless a lesson says it, a violation."""
+    view = focus.view
+    header = HeaderFacts(focus.state, has_guide=True)
+    facts = header.by_name()
+    if view.load:
+        yield DiagramNote(wording_of(facts["load"], MAX_FACT), NoteTone.DIM)
+    is_broken_alike = len({server.host.broken for server in view.servers.values()}) == 1
+    if facts.get("broken") and is_broken_alike:
+        yield DiagramNote("a rule is broken on purpose", NoteTone.BAD)
+    if focus.state.lesson.in_walkthrough and header.violated_properties():
+        yield note_of(wording_of(facts["safety"], MAX_FACT))
+
+
+def notes_on_voters(focus: Focus) -> Iterator[DiagramNote]:
+    """Yield who is in each configuration of a change."""
+    change = voter_change(focus.view)
+    if change is None or not focus.has_mark(FigureMark.CONFIGURATIONS):
+        return
+    lists = []
+    for name, voters in change.voters_by_name.items():
+        is_short = len(voters) <= MAX_NAMED_VOTERS
+        members = " ".join(map(focus.name, voters)) if is_short else f"{len(voters)} servers"
+        lists.append(f"{name}: {members}")
+    yield DiagramNote(" · ".join(lists))
+
+
+def notes_on_copies(focus: Focus) -> Iterator[DiagramNote]:
+    """Yield how many servers store the subject's entry, or else one that is not committed."""
+    view = focus.view
+    may_show = focus.may_show(ScreenPart.REMARKS, ScreenPart.COMMIT)
+    if not (may_show and focus.has_mark(FigureMark.COPIES)) or view.load:
+        return
+    sides = ([view.servers[server] for server in group] for group in sorted(groups_of(view)))
+    remarks = (remark_on(focus.state.shown, side, focus.subject) for side in sides)
+    for remark in dict.fromkeys(filter(None, remarks)):
+        is_committed = remark.status is CommitStatus.COMMITTED
+        if focus.subject.entries or not is_committed:
+            term = f" (t{remark.term})" if focus.may_show(ScreenPart.TERMS) else ""
+            text = f"index {remark.log_index}{term} {remark.wordings[0]}"
+            yield DiagramNote(text, NoteTone.GOOD if is_committed else NoteTone.BAD)
+
+
+def notes_on_snapshot(focus: Focus) -> Iterator[DiagramNote]:
+    """Yield the metadata of the newest snapshot whose last included index is the subject."""
+    if not focus.may_show(ScreenPart.REMARKS, ScreenPart.STATE, ScreenPart.TERMS):
+        return
+    named = [
+        server
+        for server in focus.view.servers.values()
+        if server.log.snapshot
+        and focus.subject.has_entry(server.id, server.log.last_included_index)
+    ]
+    if not named:
+        return
+    newest = max(named, key=lambda server: server.log.last_included_index)
+    snapshot = snapshot_of(newest, focus.view)
+    assert snapshot is not None
+    if not focus.has_mark(FigureMark.SESSIONS):
+        snapshot = snapshot._replace(sessions=None)
+    holders = [server for server in named if server.log.snapshot == newest.log.snapshot]
+    metadata = " · ".join(metadata_texts(snapshot))
+    yield DiagramNote(f"snapshot on {owners_of(focus.state, holders)}: {metadata}")
+
+
+def notes_on_sessions(focus: Focus, indexes: range) -> Iterator[DiagramNote]:
+    """Yield the entries that were skipped, and how far the newest shown session has got (§8)."""
+    if not shows_machines(focus.state):
+        return
+    servers = focus.view.servers.values()
+    skipped = [
+        str(index)
+        for index in indexes
+        if any(index in each.machine.state.skipped and each.log.has(index) for each in servers)
+    ]
+    if skipped:
+        yield DiagramNote(f"{SKIPPED}: index {', '.join(skipped)}", NoteTone.BAD)
+    entries = (server.log.entry(index) for index in indexes for server in servers)
+    session = newest_session(filter(None, entries))
+    executed = [
+        f"{progress_text(progress)} on {owners_of(focus.state, holders)}"
+        for progress, holders in servers_by_progress(session, focus.view).items()
+    ]
+    if executed and focus.has_mark(FigureMark.SESSIONS):
+        yield DiagramNote(f"{session_name(session)}: executed {' · '.join(executed)}")

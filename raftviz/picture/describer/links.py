@@ -1,0 +1,92 @@
+"""The partitions and the faulty links of a figure."""
+
+from __future__ import annotations
+
+from collections import Counter, defaultdict
+from collections.abc import Sequence
+from typing import NamedTuple
+
+from raftviz.model.screen_parts import ScreenPart
+from raftviz.picture.content.link_faults import LinkFault, client_faults_of, faults_of
+from raftviz.picture.content.sides import Side, groups_of, sides_of
+from raftviz.picture.describer.focus import Focus
+from raftviz.picture.describer.notes import note_of
+from raftviz.picture.figure.diagram import (
+    ArrowHeads,
+    DiagramArrow,
+    DiagramNote,
+    DiagramSide,
+    NoteTone,
+)
+
+MAX_ARROWS = 6
+"""More faulty links are listed below the figure, where their arrows would hide each other."""
+MAX_LISTED = 6
+"""More links with one fault are only counted."""
+
+
+class FaultyLinks(NamedTuple):
+    """The faults that a partition does not explain."""
+
+    arrows: list[DiagramArrow]
+    footnotes: list[DiagramNote]
+
+
+def partition_in(focus: Focus) -> tuple[DiagramSide, ...]:
+    """Return the sides of the network in the order of their lowest ids; none if it is whole."""
+    sides = sorted(sides_of(focus.view), key=lambda side: side.servers)
+    if len(sides) == 1:
+        return ()
+    has_labels = focus.may_show(ScreenPart.SIDES)
+    return tuple(DiagramSide(side.servers, _label(side) if has_labels else None) for side in sides)
+
+
+def _label(side: Side) -> DiagramNote:
+    short = side.labels[-2]
+    text = short if side.tally.is_joint else side.labels[0]  # two counts need the room of a tally
+    return DiagramNote(text, NoteTone.GOOD if side.is_majority else NoteTone.BAD, short)
+
+
+def faulty_links(focus: Focus, messages: Sequence[DiagramArrow]) -> FaultyLinks:
+    """Return an arrow for each faulty link that has no message's, and list the others."""
+    if not focus.may_show(ScreenPart.FAULTS):
+        return FaultyLinks([], [])
+    faults = faults_of(focus.view)
+    side_of = {server: group for group in groups_of(focus.view) for server in group}
+    within_sides = [fault for fault in faults.links if side_of[fault.src] == side_of[fault.dst]]
+    degree = Counter(end for fault in within_sides for end in (fault.src, fault.dst))
+    taken = {frozenset((arrow.hub, arrow.peer)) for arrow in messages}
+    arrows = []
+    listed = list(client_faults_of(focus.view))
+    for fault in within_sides:
+        pair = frozenset((fault.src, fault.dst))
+        if pair in taken or len(within_sides) > MAX_ARROWS:
+            listed.append(fault)
+        else:
+            taken.add(pair)
+            arrows.append(_arrow(fault, is_from_hub=degree[fault.src] >= degree[fault.dst]))
+    general = [DiagramNote(f"all links: {text}", NoteTone.WARNING) for text in faults.general]
+    return FaultyLinks(arrows, _footnotes(listed, focus) + general)
+
+
+def _note(fault: LinkFault) -> DiagramNote:
+    return note_of(fault.labels[0], NoteTone.WARNING)
+
+
+def _arrow(fault: LinkFault, *, is_from_hub: bool) -> DiagramArrow:
+    hub, peer = (fault.src, fault.dst) if is_from_hub else (fault.dst, fault.src)
+    heads = ArrowHeads.TO_PEER if is_from_hub else ArrowHeads.TO_HUB
+    return DiagramArrow(hub, peer, ArrowHeads.BOTH if fault.is_mutual else heads, _note(fault))
+
+
+def _footnotes(faults: Sequence[LinkFault], focus: Focus) -> list[DiagramNote]:
+    """Return a note for each kind of fault, such as ``cut: S1 → S2, S3–S4``."""
+    links_by_note = defaultdict(list)
+    for fault in faults:
+        name = focus.state.lesson.example.relabel(fault.link_name)
+        links_by_note[_note(fault)].append(name.replace("►", " → "))
+    footnotes = []
+    for note, links in links_by_note.items():
+        named = ", ".join(links) if len(links) <= MAX_LISTED else f"{len(links)} links"
+        footnotes.append(DiagramNote(f"{note.text}: {named}", note.tone))
+    return footnotes

@@ -1,0 +1,127 @@
+"""Chooses the messages in flight that a figure draws, and makes an arrow of each."""
+
+from __future__ import annotations
+
+import enum
+
+from raft.core import messages as msg
+from raft.core.events import Role
+from raftviz.model.journal import Flight
+from raftviz.model.screen_parts import FigureMark, LogMark, ScreenPart
+from raftviz.model.snapshots import snapshot_in
+from raftviz.model.text.snapshots import state_wordings
+from raftviz.picture.content.marks.appends import heartbeat_labels, is_repeat
+from raftviz.picture.describer.focus import Focus
+from raftviz.picture.describer.notes import note_of
+from raftviz.picture.figure.diagram import ArrowHeads, DiagramArrow, DiagramNote
+from raftviz.viewer.messages import Look, in_plain_words
+
+
+class _Claim(enum.IntEnum):
+    """How strongly a message claims the only arrow between two servers."""
+
+    NONE = 0
+    ROUTINE = 1
+    """It is drawn only if no message of the figure is news."""
+    NEWS = 2
+    SUBJECT = 3
+
+
+def telling_flights(focus: Focus, *, shows_votes: bool) -> list[Flight]:
+    """Return the most telling message between each pair of servers.
+
+    A figure that ``shows_votes`` is about the election, and not about what its winner sends.
+    """
+    flights = focus.view.flights.values()
+    claims = {flight.message_id: _claim(flight, focus, shows_votes) for flight in flights}
+    has_news = any(claim > _Claim.ROUTINE for claim in claims.values())
+    least = _Claim.NEWS if has_news else _Claim.ROUTINE
+
+    def rank(flight: Flight) -> tuple[_Claim, int, float, int]:
+        return claims[flight.message_id], _look(flight, focus).kind, -flight.due, -flight.message_id
+
+    drawable = (flight for flight in flights if claims[flight.message_id] >= least)
+    by_pair = {frozenset((each.src, each.dst)): each for each in sorted(drawable, key=rank)}
+    return sorted(by_pair.values(), key=lambda flight: (flight.src, flight.dst))
+
+
+def _look(flight: Flight, focus: Focus) -> Look:
+    return focus.state.shown.traffic.look(flight, focus.view)
+
+
+def _claim(flight: Flight, focus: Focus, shows_votes: bool) -> _Claim:
+    if not _will_arrive(flight, focus):
+        return _Claim.NONE
+    message = flight.message
+    look = _look(flight, focus)
+    if focus.subject.has_message(message) and not (shows_votes and look.is_routine):
+        return _Claim.SUBJECT
+    if flight.held:
+        return _Claim.NEWS
+    if focus.view.load or not focus.view.servers[flight.src].process.alive:
+        return _Claim.NONE  # an arrow from a crashed server would show it at work
+    receiver = focus.view.servers[flight.dst]
+    if isinstance(message, msg.RequestVoteReply) and receiver.role is not Role.CANDIDATE:
+        return _Claim.NONE  # it comes too late to count
+    if look.is_routine:
+        return _Claim.ROUTINE if focus.has_mark(FigureMark.HEARTBEATS) else _Claim.NONE
+    if not isinstance(message, msg.AppendEntries | msg.AppendEntriesReply):
+        return _Claim.NEWS
+    marks = (LogMark.IN_FLIGHT, LogMark.CHECKS) if look.is_request else (LogMark.REPLIES,)
+    is_wanted = focus.has_mark(FigureMark.MESSAGES, *marks) and not shows_votes
+    return _Claim.NEWS if is_wanted and not is_repeat(flight, receiver) else _Claim.NONE
+
+
+def _will_arrive(flight: Flight, focus: Focus) -> bool:
+    """Return whether a message is on its way between two servers, to one that has a process."""
+    view = focus.view
+    if flight.src not in view.servers or flight.dst not in view.servers:
+        return False
+    link = view.links.get((flight.src, flight.dst))
+    is_doomed = link is not None and link.blocked and not flight.held
+    return view.servers[flight.dst].process.alive and not is_doomed
+
+
+def arrow_of(flight: Flight, focus: Focus) -> DiagramArrow:
+    """Return a message's arrow. An unnamed reply to a heartbeat stands for the whole exchange."""
+    look = _look(flight, focus)
+    colour = flight.message.term
+    if look.is_request:
+        return DiagramArrow(
+            flight.src, flight.dst, ArrowHeads.TO_PEER, _label(flight, focus), colour
+        )
+    is_exchange = look.is_routine and not focus.subject.has_message(flight.message)
+    if is_exchange and not (flight.held or focus.has_mark(LogMark.REPLIES)):
+        label = DiagramNote("heartbeat" if focus.may_show(ScreenPart.ROLES) else "")
+        return DiagramArrow(flight.dst, flight.src, ArrowHeads.BOTH, label, colour)
+    return DiagramArrow(flight.dst, flight.src, ArrowHeads.TO_HUB, _label(flight, focus), colour)
+
+
+def _label(flight: Flight, focus: Focus) -> DiagramNote:
+    look = _look(flight, focus)
+    if focus.may_show(ScreenPart.RPCS):
+        text = _technical_label(flight, look, focus)
+    else:
+        look = in_plain_words(flight.message, look, is_labelled=focus.may_show(ScreenPart.ROLES))
+        text = look.name
+    held = ", held" if flight.held else ""
+    text, short = (words.strip("●") + held for words in (text, look.name))  # a dot needs no label
+    return note_of(focus.state.lesson.example.relabel(text), short=short)
+
+
+def _technical_label(flight: Flight, look: Look, focus: Focus) -> str:
+    """Return an RPC's name with its details, and with its term if that is not the usual one."""
+    view = focus.view
+    message = flight.message
+    sender, receiver = view.servers[flight.src], view.servers[flight.dst]
+    text = look.labels[0]
+    is_outdated = message.term < max(sender.term, receiver.term)
+    if isinstance(message, msg.InstallSnapshot):
+        snapshot = snapshot_in(message, view).unless_hidden(focus.state.lesson.hidden)
+        text = ": ".join([text, *state_wordings(snapshot.state)[:1]])
+    elif isinstance(message, msg.AppendEntries) and not (message.entries or is_outdated):
+        text = heartbeat_labels(message, receiver)[0]
+    deposes = not look.is_request and message.term > receiver.term and receiver.role is Role.LEADER
+    if (is_outdated or deposes) and focus.may_show(ScreenPart.TERMS):
+        return f"{text} (term {message.term})"
+    return text

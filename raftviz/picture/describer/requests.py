@@ -1,0 +1,97 @@
+"""The clients' requests that a figure shows, beside the servers that they went to."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+
+from raftviz.explain.requests import missed_write
+from raftviz.model.events import Outcome
+from raftviz.model.operation_view import OperationView
+from raftviz.model.pace import INSTANT
+from raftviz.model.screen_parts import FigureMark, ScreenPart
+from raftviz.model.text.attempts import refusal_labels
+from raftviz.model.text.durations import duration_text
+from raftviz.model.text.snapshots import serial_text
+from raftviz.picture.content.requests import (
+    client_letter,
+    current_operations,
+    request_forms,
+    result_of,
+    rivals_of,
+    serial_of,
+    server_of,
+)
+from raftviz.picture.content.sides import groups_of
+from raftviz.picture.describer.focus import Focus
+from raftviz.picture.describer.notes import note_of
+from raftviz.picture.figure.diagram import DiagramNote, DiagramRequest, NoteTone
+
+MAX_REQUESTS = 3
+"""The most requests of one side's client."""
+
+
+def requests_in(focus: Focus) -> tuple[DiagramRequest, ...]:
+    """Return the requests of each side's client. Those of a load are too many, and too brief."""
+    view = focus.view
+    if view.load:
+        return ()
+    groups = sorted(groups_of(view))
+    current = current_operations(view, is_partitioned=len(groups) > 1)
+    by_side = ([each for each in current if server_of(each) in group] for group in groups)
+    clients = [operations for operations in by_side if operations]
+    return tuple(
+        _request(operation, focus, client_letter(number) if len(clients) > 1 else "")
+        for number, operations in enumerate(clients)
+        for operation in _shown(operations, focus)[-MAX_REQUESTS:]
+    )
+
+
+def _shown(operations: Sequence[OperationView], focus: Focus) -> list[OperationView]:
+    """Return a client's requests that are pending or news or, if marked, else its latest ones."""
+    shown = [each for each in operations if each.outcome is None or focus.is_news(each.returned_in)]
+    if shown or not focus.has_mark(FigureMark.CLIENTS):
+        return shown
+    *earlier, latest = operations
+    return [*rivals_of(latest, earlier), latest]
+
+
+def _request(operation: OperationView, focus: Focus, client: str) -> DiagramRequest:
+    server = server_of(operation)
+    assert server is not None
+    text = request_forms(operation)[0]
+    if serial := serial_of(operation):
+        text += f" {serial_text(serial)}"
+    is_answered = bool(operation.replied_by)
+    return DiagramRequest(server, text, _result(operation, focus), is_answered, client)
+
+
+def _result(operation: OperationView, focus: Focus) -> DiagramNote:
+    is_stale = missed_write(operation, focus.view) is not None
+    text = result_of(operation, lacks_write=is_stale, gives_reason=True).forms[0]
+    if operation.outcome is None:
+        return _progress(operation, focus) or DiagramNote(text, NoteTone.DIM)
+    if operation.outcome is Outcome.UNKNOWN:
+        return DiagramNote("outcome unknown", NoteTone.WARNING)
+    if is_stale:
+        return DiagramNote(text + _age(operation, focus), NoteTone.WARNING)
+    return note_of(text)
+
+
+def _progress(operation: OperationView, focus: Focus) -> DiagramNote | None:
+    """Return what has stopped the latest attempt of a pending request, if anything has."""
+    attempt = operation.attempt
+    if attempt is None:
+        return None
+    if attempt.loss is not None:
+        return DiagramNote("reply lost" if attempt.is_reply_lost else "request lost", NoteTone.NO)
+    if refusals := refusal_labels(operation, attempt):
+        return DiagramNote(focus.state.lesson.example.relabel(refusals[0]), NoteTone.WARNING)
+    return None
+
+
+def _age(read: OperationView, focus: Focus) -> str:
+    """Date a stale answer, because its server may have caught up since."""
+    assert read.returned is not None
+    age = focus.view.time - read.returned
+    is_dated = age > INSTANT and focus.may_show(ScreenPart.TIMERS)
+    return f" ({duration_text(age)} ago)" if is_dated else ""

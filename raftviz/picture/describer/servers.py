@@ -1,0 +1,122 @@
+"""A server's card in a figure, and the numbers and notes in its row."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+
+from raft.core.events import Role
+from raft.core.messages import EntryKind
+from raftviz.model.screen_parts import FigureMark, LogMark, ScreenPart
+from raftviz.model.server_view import ServerView
+from raftviz.model.text.durations import duration_text
+from raftviz.model.text.snapshots import state_wordings
+from raftviz.picture.content.faces import (
+    Body,
+    CardStatus,
+    Face,
+    lease_left,
+    refusal_notes,
+    time_left,
+    vote_note,
+)
+from raftviz.picture.content.machines import latest_write, shows_machines, word_for_state
+from raftviz.picture.content.marks.overwrites import overwrite_marks
+from raftviz.picture.describer.focus import Focus
+from raftviz.picture.figure.diagram import DiagramNote, DiagramServer, NoteTone, ServerLook
+from raftviz.style.widths import fit_or_clip
+
+MAX_SUBJECTS = 2
+"""If a subject names more servers, highlighting them would single out none."""
+MAX_STATE = 28
+"""The most characters of a state machine's contents."""
+_LOOKS = {
+    Body.SOLID: ServerLook.LEADER,
+    Body.TINTED: ServerLook.FOLLOWER,
+    Body.FRAMED: ServerLook.CANDIDATE,
+    Body.OUTLINED: ServerLook.OUTSIDER,
+    Body.DASHED: ServerLook.DOWN,
+}
+_ROLES = {CardStatus.SERVER: "", CardStatus.PRE_CANDIDATE: "pre-candidate"}
+"""The statuses for which a figure has another word than the terminal's card."""
+
+
+def card_of(face: Face, focus: Focus) -> DiagramServer:
+    """Return a server with its card and its numbers, but without its log and its notes."""
+    server = focus.view.servers[face.id]
+    label = dict(focus.subject.labels).get(face.id)
+    role = _ROLES.get(face.status, face.word.lower())
+    is_invented = focus.state.lesson.example.invents_votes(face.term)
+    has_term = face.shows_term and not (is_invented and server.role is Role.FOLLOWER)
+    has_timer = face.has_timer and focus.has_mark(FigureMark.TIMERS)
+    names_configuration = face.configuration and focus.has_mark(FigureMark.CONFIGURATIONS)
+    return DiagramServer(
+        name=f"{label} {face.name}" if label else face.name,
+        look=_LOOKS[face.status.body],
+        colour=face.term,
+        role=f"paused {role}".rstrip() if face.is_paused else role,
+        term=face.term if has_term else None,
+        configuration=face.configuration[0].split()[0] if names_configuration else "",
+        timer=time_left(server, focus.state.virtual) if has_timer else None,
+        is_subject=face.is_subject and len(focus.subject.servers) <= MAX_SUBJECTS,
+        values=_numbers(server, focus) | _contents(server, focus),
+    )
+
+
+def _numbers(server: ServerView, focus: Focus) -> dict[str, str]:
+    """Return the marked indexes of Figure 2. The leader keeps two of them for each follower."""
+    view = focus.view
+    if not focus.may_show(ScreenPart.COMMIT, ScreenPart.LOGS):
+        return {}
+    numbers = {}
+    if focus.has_mark(LogMark.COMMIT_INDEX):
+        numbers["commitIndex"] = str(server.commit_index) if server.process.alive else ""
+    progress = view.servers[view.leader].progress.get(server.id) if view.leader else None
+    if focus.has_mark(LogMark.MATCH_INDEX):
+        numbers["matchIndex"] = "" if progress is None else str(progress.match_index)
+    if focus.has_mark(LogMark.NEXT_INDEX):
+        numbers["nextIndex"] = "" if progress is None else str(progress.next_index)
+    return numbers
+
+
+def _contents(server: ServerView, focus: Focus) -> dict[str, str]:
+    """Return what a server's state machine holds. A tour shows its latest write instead."""
+    state = focus.state
+    if not (focus.has_mark(LogMark.STATE) and focus.may_show(ScreenPart.STATE)):
+        return {}
+    if state.lesson.is_touring:
+        return {"data": latest_write(server, state)}
+    if not shows_machines(state):
+        return {}
+    if not server.process.alive:
+        return {"state": ""}
+    word = word_for_state(server)
+    return {"state": word or fit_or_clip(state_wordings(server.machine.kv), MAX_STATE)}
+
+
+def fault_notes(face: Face) -> Iterator[DiagramNote]:
+    """Yield what is wrong with a server."""
+    for text, *shorter in face.faults:
+        yield DiagramNote(text, NoteTone.BAD, short=next(iter(shorter), ""))
+
+
+def activity_notes(face: Face, focus: Focus, *, with_votes: bool) -> Iterator[DiagramNote]:
+    """Yield what a server is in the middle of, and how long a leader's lease lasts."""
+    server = focus.view.servers[face.id]
+    state = focus.state
+    on_votes = [*refusal_notes(server), *([vote_note(face.voted_for)] if face.voted_for else [])]
+    omitted = [] if with_votes else [state.lesson.example.relabel(text) for text, *_ in on_votes]
+    yield from (DiagramNote(text) for text, *_ in face.activities if text not in omitted)
+    lease = lease_left(server, state.virtual, state.lesson.hidden)
+    if lease and face.status is CardStatus.LEADER and focus.has_mark(FigureMark.LEASES):
+        yield DiagramNote(f"lease {duration_text(lease)}")
+
+
+def overwrite_notes(server: ServerView, focus: Focus) -> Iterator[DiagramNote]:
+    """Yield which entries a server has lost."""
+    if not focus.may_show(ScreenPart.LOGS, ScreenPart.TERMS):
+        return
+    deleted = focus.state.shown.overwrites.deleted.get(server.id, {}).values()
+    has_configuration = any(entry.kind is EntryKind.CONFIGURATION for entry in deleted)
+    for mark in overwrite_marks(focus.state, server, is_busy=False):
+        text = "configuration overwritten" if has_configuration else mark.wordings[0]
+        yield DiagramNote(mark.placed(text), NoteTone.BAD, short=mark.placed("overwritten"))

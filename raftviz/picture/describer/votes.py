@@ -1,0 +1,93 @@
+"""The votes that a figure notes beside the voters and the candidates (§5.2).
+
+The explorer marks a vote while it is in flight. A page mostly shows a moment after that, so the
+votes come from its events.
+"""
+
+from __future__ import annotations
+
+from raft.core.events import Role, VoteCast
+from raft.core.messages import Granted, ServerId
+from raft.core.words import short_vote_refusal
+from raftviz.model.screen_parts import FigureMark, LogMark, ScreenPart
+from raftviz.model.tally import Half
+from raftviz.model.view import ClusterView
+from raftviz.picture.content.emphasis import Emphasis
+from raftviz.picture.content.faces import Face, winning_votes
+from raftviz.picture.content.majorities import name_of_half
+from raftviz.picture.content.marks.votes import vote_marks
+from raftviz.picture.describer.focus import Focus
+from raftviz.picture.describer.notes import note_of, verdict_note
+from raftviz.picture.figure.diagram import DiagramNote
+
+Votes = dict[ServerId, DiagramNote]
+
+
+def votes_in(focus: Focus) -> Votes:
+    """Return how each voter has answered in the latest election, if the page is about that."""
+    if not focus.may_show(ScreenPart.ROLES):
+        return {}
+    if focus.state.lesson.example.invents_votes(focus.view.term):
+        return {}
+    named = vote_marks(focus.state)
+    answered = {
+        voter: note_of(mark.wordings[0], short=mark.wordings[1])
+        for voter, mark in named.items()
+        if mark.emphasis in (Emphasis.GOOD, Emphasis.BAD)
+    }
+    if not (named or focus.has_mark(FigureMark.VOTES, LogMark.VOTED_FOR)):
+        return {}
+    return answered | _votes_cast(focus)
+
+
+def count_of_votes(face: Face, focus: Focus, votes: Votes) -> DiagramNote | None:
+    """Return a candidate's count or, while the page shows the votes that elected it, a leader's."""
+    halves = face.tally
+    server = focus.view.servers[face.id]
+    if votes and server.term == focus.view.term and (won := winning_votes(server, focus.view)):
+        halves = won.halves
+    if not halves:
+        return None
+    counts = (_count_in(half, is_joint=len(halves) > 1) for half in halves)
+    return DiagramNote(f"{face.vote_noun}s: {', '.join(counts)}")
+
+
+def _count_in(half: Half, *, is_joint: bool) -> str:
+    return f"{half.share} in {name_of_half(half)}" if is_joint else half.share
+
+
+def _votes_cast(focus: Focus) -> Votes:
+    """Return the votes of the latest term that are news. A grant outranks a denial."""
+    view = focus.view
+    if _is_settled(view):
+        return {}
+    votes: dict[ServerId, VoteCast] = {}
+    for event in focus.news:
+        if isinstance(event.what, VoteCast) and event.what.term == view.term:
+            earlier = votes.get(event.source)
+            if earlier is None or not isinstance(earlier.outcome, Granted):
+                votes[event.source] = event.what
+    return {
+        voter: _vote_note(vote, focus)
+        for voter, vote in votes.items()
+        if voter in view.servers and view.servers[voter].role is Role.FOLLOWER
+    }
+
+
+def _is_settled(view: ClusterView) -> bool:
+    """Return whether a leader won every vote and has committed since, so the votes are no news."""
+    if view.leader is None:
+        return False
+    leader = view.servers[view.leader]
+    committed = leader.log.entry(leader.commit_index)
+    has_committed = committed is not None and committed.term == view.term
+    return has_committed and all(server.voted_for == leader.id for server in view.servers.values())
+
+
+def _vote_note(vote: VoteCast, focus: Focus) -> DiagramNote:
+    candidate = focus.name(vote.candidate)
+    if isinstance(vote.outcome, Granted):
+        return verdict_note(f"voted for {candidate}", is_success=True)
+    reason = focus.state.lesson.example.relabel(short_vote_refusal(vote.outcome))
+    denial = f"denied {candidate}"
+    return verdict_note(f"{denial}: {reason}", is_success=False, short=denial)
