@@ -16,6 +16,7 @@ from raftviz.picture.figure.diagram import (
     DiagramNote,
     DiagramServer,
 )
+from raftviz.picture.figure.logs import Density
 from raftviz.picture.figure.order import partition_in, side_number
 
 MAX_ROWS = 9
@@ -108,7 +109,7 @@ def _link_name(arrow: DiagramArrow, diagram: Diagram) -> str:
 
 
 def in_short_words(diagram: Diagram) -> Diagram:
-    """Use the short wording of every note, and drop the word that the cards' colour implies."""
+    """Use the short wording of every note."""
     return replace(
         diagram,
         servers={server: _short_server(shown) for server, shown in diagram.servers.items()},
@@ -119,15 +120,22 @@ def in_short_words(diagram: Diagram) -> Diagram:
 
 
 def _short_server(server: DiagramServer) -> DiagramServer:
-    role = "" if server.role == "follower" else server.role
-    return replace(server, role=role, notes=tuple(map(_short, server.notes)))
+    return replace(server, notes=tuple(map(_short, server.notes)))
 
 
 def _short(note: DiagramNote) -> DiagramNote:
     return DiagramNote(note.short or note.text, note.tone)
 
 
-def with_notes_below(diagram: Diagram) -> Diagram:
+def abridged(diagram: Diagram, density: Density) -> Diagram:
+    if density.has_notes_below:
+        diagram = _with_notes_below(diagram)
+    if density.max_indexes is not None:
+        diagram = _with_fewer_indexes(diagram, density.max_indexes)
+    return diagram
+
+
+def _with_notes_below(diagram: Diagram) -> Diagram:
     """Turn the servers' notes and the clients' requests into footnotes."""
     names: dict[DiagramNote, list[str]] = {}
     for server in diagram.servers.values():
@@ -141,7 +149,7 @@ def with_notes_below(diagram: Diagram) -> Diagram:
     return replace(diagram, servers=servers, requests=(), footnotes=(*notes, *diagram.footnotes))
 
 
-def with_fewer_indexes(diagram: Diagram, count: int) -> Diagram:
+def _with_fewer_indexes(diagram: Diagram, count: int) -> Diagram:
     """Keep the latest indexes that include the first one that the page is about."""
     indexes = diagram.indexes
     subjects = [index for index in diagram.subject_indexes if index in indexes]

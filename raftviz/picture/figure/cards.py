@@ -59,9 +59,9 @@ def role_of(pen: Pen, server: DiagramServer) -> Graphic:
     return pen.text(server.role, colour, is_bold=server.look is ServerLook.LEADER)
 
 
-def facts_of(pen: Pen, server: DiagramServer, term_prefix: str = "term ") -> Graphic:
+def facts_of(pen: Pen, server: DiagramServer) -> Graphic:
     """Return a server's term and configuration."""
-    term = "" if server.term is None else f"{term_prefix}{server.term}"
+    term = "" if server.term is None else f"term {server.term}"
     return pen.text(", ".join(filter(None, (term, server.configuration))), ink_of(pen, server))
 
 

@@ -116,7 +116,7 @@ class DiagramServer:
     look: ServerLook = ServerLook.PLAIN
     colour: int = 0
     role: str = ""
-    """Such as ``leader`` or ``crashed``. A figure that lacks room drops a bare ``follower``."""
+    """Such as ``leader`` or ``crashed``."""
     term: int | None = None
     configuration: str = ""
     """The name of the configuration that it uses."""

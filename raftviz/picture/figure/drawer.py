@@ -6,7 +6,7 @@ It shortens words before it shrinks them, and leaves out indexes only to keep th
 from __future__ import annotations
 
 import math
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterable, Iterator, Sequence
 from contextlib import suppress
 from dataclasses import dataclass, replace
 from itertools import product
@@ -15,7 +15,7 @@ from raftviz.picture.figure import abridging
 from raftviz.picture.figure.colours import DiagramColours
 from raftviz.picture.figure.diagram import Diagram
 from raftviz.picture.figure.logs import Density
-from raftviz.picture.figure.metrics import FONT_SIZE, FONTS
+from raftviz.picture.figure.metrics import FONT_SIZE, FONTS, MAX_WIDTH
 from raftviz.picture.figure.order import ServerOrder, server_order
 from raftviz.picture.figure.pen import FigurePoint, Pen
 from raftviz.picture.figure.ring import NoRoomError, RingLayout, suits_ring
@@ -23,8 +23,8 @@ from raftviz.picture.figure.rows import RowsLayout
 
 __all__ = ["FONT_SIZE", "SLIDE_HEIGHT", "DrawnFigure", "draw_for_print", "draw_pages"]
 
-SLIDE_WIDTH, MAX_SLIDE_HEIGHT = 936, 396
-"""The most room that a slide has for a figure, in points."""
+MAX_HEIGHT = 392
+"""The tallest figure whose text a slide shows at full size, above three lines of prose."""
 SLIDE_HEIGHT = 312
 """The height that leaves a slide room for a question and its choices."""
 MIN_SCALE = 14 / FONT_SIZE
@@ -33,8 +33,17 @@ SLIDE_MARGIN, PRINT_MARGIN = 2, 10
 MAX_SHARED_INDEXES = 24
 """Pages whose indexes lie further apart have their own columns."""
 _FEWER_INDEXES = 12, 9, 6, 4, 2
-_RING_WIDTHS = 420, 520, 620, 720
-_RING_HEIGHTS = 170, 210, 250
+_PLAIN, _STACKED, _TIGHT = Density(), Density(is_stacked=True), Density(is_tight=True)
+_DENSEST = Density(is_stacked=True, is_tight=True)
+_DENSITIES = (
+    (_PLAIN, _STACKED, _DENSEST),
+    (_PLAIN, _TIGHT),
+    (_PLAIN, _STACKED, _DENSEST, replace(_DENSEST, has_notes_below=True)),
+    (_PLAIN, _TIGHT, replace(_TIGHT, has_notes_below=True)),
+)
+"""What pages with their own columns may choose from. Two lines in a row may make them too tall."""
+_RING_WIDTHS = 500, 620, 740
+_RING_HEIGHTS = 180, 215, 250
 """The sizes of the ellipses that are tried, between the middles of the outermost cards."""
 
 _Layout = RowsLayout | RingLayout
@@ -64,8 +73,8 @@ def draw_pages(
 
 def draw_for_print(diagram: Diagram, colours: DiagramColours) -> DrawnFigure:
     """Draw every row and index of a diagram on its paper, however large that makes the figure."""
-    order, density = server_order([diagram]), Density(is_stacked=True)
-    layout = RowsLayout(Pen(colours), [diagram], order, density, math.inf, shares_columns=True)
+    order = server_order([diagram])
+    layout = RowsLayout(Pen(colours), [diagram], order, [_STACKED], math.inf, shares_columns=True)
     (page,) = layout.pages()
     return _document(page, layout, PRINT_MARGIN, colours.paper)
 
@@ -83,7 +92,6 @@ def _document(elements: str, layout: _Layout, margin: int, paper: str = "") -> D
 
 
 def _best_layout(pen: Pen, diagrams: Sequence[Diagram], height: float) -> _Layout:
-    is_unabridged = any(diagram.is_unabridged for diagram in diagrams)
     order = server_order(diagrams)
     if suits_ring(diagrams, order):
         for ring in _rings(pen, diagrams, order):
@@ -91,14 +99,13 @@ def _best_layout(pen: Pen, diagrams: Sequence[Diagram], height: float) -> _Layou
                 return ring
     if not any(diagram.is_about_logs for diagram in diagrams):
         diagrams = list(map(_without_logs, diagrams))
-    if not is_unabridged:
-        diagrams = abridging.with_merged_rows(diagrams)
-    layout = _best_rows(pen, diagrams, height)
-    for count in () if is_unabridged else _FEWER_INDEXES:
-        if layout.width * MIN_SCALE <= SLIDE_WIDTH - 2 * SLIDE_MARGIN:
-            break
-        shorter = [abridging.with_fewer_indexes(diagram, count) for diagram in diagrams]
-        layout = _best_rows(pen, shorter, height)
+    if any(diagram.is_unabridged for diagram in diagrams):
+        return _first_that_fits(_rows(pen, diagrams, height), height)
+    diagrams = abridging.with_merged_rows(diagrams)
+    layout = _first_that_fits(_rows(pen, diagrams, height), height)
+    for count in _FEWER_INDEXES:
+        if layout.width * MIN_SCALE > MAX_WIDTH:
+            layout = _first_that_fits(_rows(pen, diagrams, height, count), height)
     return layout
 
 
@@ -114,42 +121,32 @@ def _rings(pen: Pen, diagrams: Sequence[Diagram], order: ServerOrder) -> Iterato
             yield RingLayout(pen, diagrams, order, FigurePoint(width, height))
 
 
-def _best_rows(pen: Pen, diagrams: Sequence[Diagram], height: float) -> RowsLayout:
+def _first_that_fits(layouts: Iterable[RowsLayout], height: float) -> RowsLayout:
     """Return the first rows that fit, or else those whose text is largest."""
     tried = []
-    for layout in _rows(pen, diagrams, height):
+    for layout in layouts:
         if _scale(layout, height) == 1:
             return layout
         tried.append(layout)
-    return max(tried, key=lambda layout: (_scale(layout, MAX_SLIDE_HEIGHT), _scale(layout, height)))
+    return max(tried, key=lambda layout: (_scale(layout, MAX_HEIGHT), _scale(layout, height)))
 
 
-def _rows(pen: Pen, diagrams: Sequence[Diagram], height: float) -> Iterator[RowsLayout]:
+def _rows(
+    pen: Pen, diagrams: Sequence[Diagram], height: float, max_indexes: int | None = None
+) -> Iterator[RowsLayout]:
     """Yield the ways to lay out rows, from the most to the least spacious."""
     order = server_order(diagrams)
     short = list(map(abridging.in_short_words, diagrams))
-    wordings = [
-        (diagrams, Density()),
-        (short, Density()),
-        (short, Density(is_stacked=True)),
-        (short, Density(is_tight=True)),
-        (short, Density(is_stacked=True, is_tight=True)),
-    ]
-    for shares_columns in _ways_to_share(diagrams):
-        for worded, density in wordings:
-            yield RowsLayout(pen, worded, order, density, height, shares_columns=shares_columns)
-    below = list(map(abridging.with_notes_below, short))
-    for is_stacked in (False, True):
-        density = Density(is_stacked, is_tight=True)
-        yield RowsLayout(pen, below, order, density, height, shares_columns=False)
-
-
-def _ways_to_share(diagrams: Sequence[Diagram]) -> list[bool]:
-    """Return whether the pages share their columns, in the order of preference."""
     indexes = {index for diagram in diagrams for index in diagram.indexes}
-    return [True, False] if len(diagrams) > 1 and len(indexes) <= MAX_SHARED_INDEXES else [False]
+    if len(indexes) <= MAX_SHARED_INDEXES:
+        for worded, density in ((diagrams, _PLAIN), (short, _PLAIN), (short, _STACKED)):
+            yield RowsLayout(pen, worded, order, [density], height, shares_columns=True)
+    for densities in _DENSITIES:
+        last_resort = [replace(densities[-1], max_indexes=max_indexes)] if max_indexes else []
+        choices = [*densities, *last_resort]
+        yield RowsLayout(pen, short, order, choices, height, shares_columns=False)
 
 
 def _scale(layout: _Layout, height: float) -> float:
     """Return how far a layout must shrink to fit a slide."""
-    return min(1, (SLIDE_WIDTH - 2 * SLIDE_MARGIN) / layout.width, height / layout.height)
+    return min(1, MAX_WIDTH / layout.width, height / layout.height)

@@ -24,10 +24,9 @@ from raftviz.picture.figure.graphic import (
     widened,
     widest,
 )
-from raftviz.picture.figure.metrics import LINE_HEIGHT, wrapped
+from raftviz.picture.figure.metrics import LINE_HEIGHT, MAX_WIDTH
 from raftviz.picture.figure.pen import FigurePoint, Pen
 
-MAX_WIDTH = 900
 MAX_VOTERS = 9
 """The most voters that a tally names. Of more, it gives only the count."""
 LINE_GAP = 4
@@ -49,11 +48,7 @@ def footer_of(pen: Pen, diagram: Diagram, *, lists_sides: bool = False) -> Graph
 
 
 def _notes(pen: Pen, notes: Iterable[DiagramNote]) -> Iterator[Graphic]:
-    for note in notes:
-        first, *others = wrapped(note.text, MAX_WIDTH)
-        lines = [pen.note(DiagramNote(first, note.tone))]
-        lines += (pen.text(line, pen.colour_of(note.tone)) for line in others)
-        yield stacked(lines, CENTRE)
+    return (pen.note(note, width=MAX_WIDTH) for note in notes)
 
 
 def _flowed(parts: Iterable[Graphic]) -> list[Graphic]:

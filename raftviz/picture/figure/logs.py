@@ -41,7 +41,10 @@ class Density:
     is_stacked: bool = False
     """Whether a box, a client and a server's notes may take two lines."""
     is_tight: bool = False
-    """Whether the padding is narrow, and terms and headings are abbreviated."""
+    """Whether the padding is narrow, and headings are abbreviated."""
+    has_notes_below: bool = False
+    """Whether notes and clients' requests become footnotes."""
+    max_indexes: int | None = None
 
 
 class LogColumns:

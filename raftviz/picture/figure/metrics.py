@@ -13,6 +13,8 @@ FONTS = "'Liberation Sans', Helvetica, Arial, 'DejaVu Sans', 'Noto Sans', sans-s
 FONT_SIZE = 18
 """The size of all text, in the units of a figure. On a slide, a unit should be a point or more."""
 LINE_HEIGHT = 20
+MAX_WIDTH = 932
+"""The widest figure whose text a slide shows at full size."""
 
 _REGULAR = {
     0.23: "'ijl\N{RIGHT SINGLE QUOTATION MARK}",
@@ -72,6 +74,8 @@ def _character_width(character: str, is_bold: bool) -> float:
 
 def wrapped(text: str, width: float) -> list[str]:
     """Break a text into lines of at most ``width``: between words, or else within one."""
+    if text_width(printable(text)) <= width:
+        return [text]
     lines = [""]
     used = 0.0
     for character in printable(text):

@@ -12,8 +12,16 @@ from typing import NamedTuple
 from raft.printable import printable
 from raftviz.picture.figure.colours import DiagramColours
 from raftviz.picture.figure.diagram import ArrowHeads, DiagramArrow, DiagramNote, NoteTone
-from raftviz.picture.figure.graphic import NOTHING, WORD_GAP, Graphic, beside, layered
-from raftviz.picture.figure.metrics import FONT_SIZE, LINE_HEIGHT, text_width
+from raftviz.picture.figure.graphic import (
+    CENTRE,
+    NOTHING,
+    WORD_GAP,
+    Graphic,
+    beside,
+    layered,
+    stacked,
+)
+from raftviz.picture.figure.metrics import FONT_SIZE, LINE_HEIGHT, MAX_WIDTH, text_width, wrapped
 
 THIN, NORMAL, THICK = 1.5, 2.0, 3.0
 """The widths of lines."""
@@ -24,6 +32,8 @@ _BASELINE = 0.35 * FONT_SIZE
 """How far the baseline lies below the middle of a line."""
 _SUBSCRIPT = re.compile(r"(?<=\bC)_(old,new|old|new)")
 _SUBSCRIPT_SCALE, _SUBSCRIPT_DROP = 0.8, 3
+_MAX_LABEL_WIDTH = 190
+"""The width beyond which the label of an arrow takes another line."""
 _ARROWHEAD = "M2 0 l-12 -6 v12 z"
 
 
@@ -69,11 +79,12 @@ class Pen:
     def dim(self, text: str) -> Graphic:
         return self.text(text, self.colours.dim)
 
-    def note(self, note: DiagramNote, colour: str = "") -> Graphic:
+    def note(self, note: DiagramNote, colour: str = "", width: float = MAX_WIDTH) -> Graphic:
         """Return a note after its sign, by default in the colour of its tone."""
         colour = colour or self.colour_of(note.tone)
         sign = self.sign(_SIGNS[note.tone], colour) if note.tone in _SIGNS else NOTHING
-        return beside([sign, self.text(note.text, colour)])
+        lines = wrapped(note.text, width - sign.width - WORD_GAP)
+        return beside([sign, stacked((self.text(line, colour) for line in lines), CENTRE)])
 
     def colour_of(self, tone: NoteTone) -> str:
         match tone:
@@ -147,7 +158,7 @@ class Pen:
     def arrow_label(self, arrow: DiagramArrow) -> Graphic:
         is_plain = arrow.label.tone is NoteTone.PLAIN
         colour = self._colour_of_arrow(arrow) if is_plain else ""
-        return self.on_paper(self.note(arrow.label, colour))
+        return self.on_paper(self.note(arrow.label, colour, _MAX_LABEL_WIDTH))
 
     def _colour_of_arrow(self, arrow: DiagramArrow) -> str:
         if arrow.colour is None:

@@ -29,7 +29,7 @@ from raftviz.picture.figure.graphic import (
 )
 from raftviz.picture.figure.metrics import LINE_HEIGHT
 from raftviz.picture.figure.order import ServerOrder, borders_of, partition_in, side_number
-from raftviz.picture.figure.pen import FigurePoint, Pen
+from raftviz.picture.figure.pen import NORMAL, FigurePoint, Pen
 
 MAX_SERVERS = 7
 MIN_CARD_WIDTH, MIN_CARD_HEIGHT = 130, 46
@@ -219,12 +219,12 @@ def _label_spots(
     """Yield the spots on an arrow and then beside it, where a label hides no other arrow or tip."""
     on_arrow = [_between(start, end, share) for share in _LABEL_SHARES]
     length = math.dist(start, end)
-    sideways = (end.y - start.y) / length * (label.width / 2 + WORD_GAP)
-    upwards = (start.x - end.x) / length * (label.height / 2 + WORD_GAP)
+    across, down = (end.y - start.y) / length, (start.x - end.x) / length
+    distance = (abs(across) * label.width + abs(down) * label.height) / 2 + NORMAL
     off_arrow = [
-        FigurePoint(x + side * sideways, y + side * upwards)
+        FigurePoint(x + side * across, y + side * down)
         for x, y in on_arrow
-        for side in (1, -1)
+        for side in (distance, -distance)
     ]
     for spot in on_arrow + off_arrow:
         placed = _Placed(label, spot)
@@ -266,4 +266,4 @@ def _card_content(pen: Pen, server: DiagramServer) -> Graphic:
     notes = [
         pen.note(note, ink if server.look is ServerLook.LEADER else "") for note in server.notes
     ]
-    return stacked([title, cards.facts_of(pen, server), *values, *notes])
+    return stacked([title, beside([cards.facts_of(pen, server), *values], GAP), *notes])

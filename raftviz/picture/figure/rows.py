@@ -2,12 +2,12 @@
 
 from __future__ import annotations
 
-from collections import Counter
 from collections.abc import Sequence
+from itertools import takewhile
 
 from raft.core.messages import ServerId
 from raftviz.picture.figure import cards
-from raftviz.picture.figure.abridging import untangled
+from raftviz.picture.figure.abridging import abridged, untangled
 from raftviz.picture.figure.columns import RowColumns
 from raftviz.picture.figure.diagram import Diagram, DiagramNote, DiagramServer, NoteTone
 from raftviz.picture.figure.footer import LINE_GAP, footer_of
@@ -23,7 +23,7 @@ from raftviz.picture.figure.graphic import (
     widest,
 )
 from raftviz.picture.figure.logs import Density
-from raftviz.picture.figure.metrics import LINE_HEIGHT
+from raftviz.picture.figure.metrics import LINE_HEIGHT, MAX_WIDTH
 from raftviz.picture.figure.order import (
     ServerOrder,
     borders_of,
@@ -42,7 +42,9 @@ MAX_LABELLED_BORDERS = 2
 """If partitions divide the rows in more places, the footer takes the labels of the sides."""
 _LABELLED_BORDER, _PLAIN_BORDER = 24, 4
 """The height that the line of a partition takes."""
-_BOX_PADDING = 2
+_BARE_BORDER = 30
+"""How much of each end of that line its labels leave visible."""
+_BOX_PADDING = 4
 _TRUNK_GAP = 9
 _ARROW_TIP = 20
 """The length of an arrow between its label and a card."""
@@ -52,7 +54,8 @@ _INDEX_HEADING = "log index"
 class RowsLayout:
     """The rows of some pages. A server's card has the same place on all of them.
 
-    With ``shares_columns``, so have the indexes and all else that follows the cards.
+    With ``shares_columns``, so have the indexes and all else that follows the cards. Each page, or
+    else all of them, takes the first of the ``densities`` with which it fits a slide's width.
     """
 
     def __init__(
@@ -60,20 +63,21 @@ class RowsLayout:
         pen: Pen,
         diagrams: Sequence[Diagram],
         order: ServerOrder,
-        density: Density,
+        densities: Sequence[Density],
         height: float,
         *,
         shares_columns: bool,
     ) -> None:
         self._pen = pen
         self._order = order
-        self._density = density
         per_row = 2 if len(order) <= MAX_ROWS_OF_TWO_ARROWS else 1
-        self._diagrams = diagrams = [untangled(diagram, per_row) for diagram in diagrams]
-        if shares_columns:
-            self._columns = [RowColumns(pen, diagrams, density)] * len(diagrams)
-        else:
-            self._columns = [RowColumns(pen, [diagram], density) for diagram in diagrams]
+        diagrams = [untangled(diagram, per_row) for diagram in diagrams]
+        self._place_cards(diagrams)
+        self._diagrams: list[Diagram] = []
+        self._columns: list[RowColumns] = []
+        for group in [diagrams] if shares_columns else [[diagram] for diagram in diagrams]:
+            self._add_pages(group, densities)
+        diagrams = self._diagrams
         self._borders = {
             lower for each in diagrams for _, lower in borders_of(partition_in(each), order)
         }
@@ -81,32 +85,47 @@ class RowsLayout:
             footer_of(pen, each, lists_sides=bool(each.sides) and not self._labels_borders(each))
             for each in diagrams
         ]
-        self._place_cards()
         self._place_rows(height)
-        self._rows_width = self._columns_left + max(each.width for each in self._columns)
-        border_labels = (label for each in diagrams for label in self._border_labels(each).values())
-        self.width = max(self._rows_width, widest(border_labels) + 2 * GAP, widest(self._footers))
+        self.width = max(*map(self._width_of, diagrams, self._columns), widest(self._footers))
+        rows_width = self._columns_left + max(columns.width for columns in self._columns)
+        self._left = (self.width - rows_width) / 2
 
-    def _place_cards(self) -> None:
+    def _place_cards(self, diagrams: Sequence[Diagram]) -> None:
         """Find the left edge and the width of the cards."""
         pen = self._pen
-        labels = [pen.arrow_label(arrow) for each in self._diagrams for arrow in each.arrows]
-        hubs = max(len(_hubs(diagram)) for diagram in self._diagrams)
-        self._cards_left = hubs * _TRUNK_GAP + WORD_GAP + widest(labels) + _ARROW_TIP if hubs else 0
-        servers = [server for diagram in self._diagrams for server in diagram.servers.values()]
+        self._cards_left = max(map(self._room_for_arrows, diagrams))
+        servers = [server for diagram in diagrams for server in diagram.servers.values()]
         self._name_width = widest(cards.name_of(pen, server) for server in servers)
-        self._content_width = widest(beside(self._card_parts(each), GAP) for each in servers)
-        self._card_width = self._content_width + 2 * cards.CARD_PADDING
-        if any(diagram.logs for diagram in self._diagrams):
-            self._card_width = max(self._card_width, pen.dim(_INDEX_HEADING).width)
+        content = widest(beside(self._card_parts(server), GAP) for server in servers)
+        self._card_width = max(content + 2 * cards.CARD_PADDING, pen.dim(_INDEX_HEADING).width)
         self._columns_left = self._cards_left + self._card_width
+
+    def _room_for_arrows(self, diagram: Diagram) -> float:
+        if not diagram.arrows:
+            return 0
+        labels = widest(map(self._pen.arrow_label, diagram.arrows))
+        return len(_hubs(diagram)) * _TRUNK_GAP + WORD_GAP + labels + _ARROW_TIP
+
+    def _add_pages(self, group: Sequence[Diagram], densities: Sequence[Density]) -> None:
+        for density in densities:
+            diagrams = [abridged(diagram, density) for diagram in group]
+            columns = RowColumns(self._pen, diagrams, density)
+            if self._columns_left + columns.width <= MAX_WIDTH:
+                break
+        self._diagrams += diagrams
+        self._columns += [columns] * len(diagrams)
+
+    def _width_of(self, diagram: Diagram, columns: RowColumns) -> float:
+        """Return the width of a page without its footer."""
+        labels = self._border_labels(diagram).values()
+        return max(self._columns_left + columns.width, widest(labels) + 2 * _BARE_BORDER)
 
     def _card_parts(self, server: DiagramServer) -> tuple[Graphic, Graphic]:
         """Return what stands at the left and at the right end of a card."""
         pen = self._pen
         name = widened(cards.name_of(pen, server), self._name_width)
         title = beside([name, cards.role_of(pen, server)], cards.CARD_PADDING)
-        return title, cards.facts_of(pen, server, "t" if self._density.is_tight else "term ")
+        return title, cards.facts_of(pen, server)
 
     def _place_rows(self, height: float) -> None:
         """Find the middle of each row. The cards grow to fill ``height``."""
@@ -133,9 +152,8 @@ class RowsLayout:
         """Return the height of the tallest notes, client or arrows in each row."""
         needs = dict.fromkeys(self._order, 0.0)
         for diagram, columns in zip(self._diagrams, self._columns, strict=True):
-            ends = Counter([*_hubs(diagram), *(arrow.peer for arrow in diagram.arrows)])
             for server in diagram.servers:
-                arrows = ends[server] * LINE_HEIGHT - ROW_GAP
+                arrows = sum(self._ports(server, diagram).values()) - ROW_GAP
                 needs[server] = max(needs[server], arrows, columns.height(server, diagram))
         return needs
 
@@ -155,21 +173,24 @@ class RowsLayout:
 
     def _page(self, diagram: Diagram, columns: RowColumns, footer: Graphic) -> str:
         heading = LINE_HEIGHT / 2
-        back = columns.headings(diagram, self._bottom - heading).at(self._columns_left, heading)
+        bottom = max(2 * self._middles[each] - self._tops[each] for each in diagram.servers)
+        svg = columns.headings(diagram, bottom - heading).at(self._columns_left, heading)
         if columns.logs.numbered(diagram):
-            back += self._pen.dim(_INDEX_HEADING).at(self._columns_left, heading, RIGHT)
-        front = self._arrows(diagram)
+            svg += self._pen.dim(_INDEX_HEADING).at(self._columns_left, heading, RIGHT)
+        left = self._cards_left - self._room_for_arrows(diagram)
+        right = self._columns_left + columns.width
+        svg += self._partition(diagram, left, right) + self._arrows(diagram)
         for server, shown in diagram.servers.items():
             y = self._middles[server]
-            front += self._card(shown).at(self._cards_left, y)
-            front += columns.row(server, diagram, self._card_height).at(self._columns_left, y)
-        left = (self.width - self._rows_width) / 2
-        return (
-            Graphic(svg=back).at(left, 0)
-            + self._partition(diagram)
-            + Graphic(svg=front).at(left, 0)
-            + footer.at(self.width / 2, self._bottom + LINE_GAP + footer.height / 2, CENTRE)
-        )
+            svg += self._card(shown).at(self._cards_left, y)
+            svg += columns.row(server, diagram, self._card_height).at(self._columns_left, y)
+        x = self._nearest_to((left + right) / 2, footer.width)
+        svg += footer.at(x, self._bottom + LINE_GAP + footer.height / 2, CENTRE)
+        return Graphic(svg=svg).at(self._left, 0)
+
+    def _nearest_to(self, middle: float, width: float) -> float:
+        """Return the nearest middle with which a part stays within the figure."""
+        return min(max(middle, width / 2 - self._left), self.width - self._left - width / 2)
 
     def _card(self, server: DiagramServer) -> Graphic:
         title, facts = self._card_parts(server)
@@ -196,13 +217,15 @@ class RowsLayout:
             )
         return labels
 
-    def _partition(self, diagram: Diagram) -> str:
-        svg = ""
-        for lower, label in self._border_labels(diagram).items():
+    def _partition(self, diagram: Diagram, left: float, right: float) -> str:
+        """Return the lines across rows that reach from ``left`` to ``right``."""
+        labels, svg = self._border_labels(diagram), ""
+        width = max(right - left, widest(labels.values()) + 2 * _BARE_BORDER)
+        x = self._nearest_to((left + right) / 2, width)
+        for lower, label in labels.items():
             y = self._tops[lower] - self._border_height / 2
-            svg += self._pen.partition(FigurePoint(0, y), FigurePoint(self.width, y))
-            clear_of_trunks = (self.width + len(_hubs(diagram)) * _TRUNK_GAP) / 2
-            svg += label.at(clear_of_trunks, y, CENTRE)
+            svg += self._pen.partition(FigurePoint(x - width / 2, y), FigurePoint(x + width / 2, y))
+            svg += label.at(x, y, CENTRE)
         return svg
 
     def _arrows(self, diagram: Diagram) -> str:
@@ -210,8 +233,9 @@ class RowsLayout:
         hubs = _hubs(diagram)
         lines = labels = ""
         tip = self._cards_left - ROW_GAP
+        first_trunk = self._cards_left - self._room_for_arrows(diagram)
         for arrow in diagram.arrows:
-            trunk = _TRUNK_GAP * hubs.index(arrow.hub) + _BOX_PADDING
+            trunk = first_trunk + _TRUNK_GAP * hubs.index(arrow.hub)
             start = self._port(arrow.hub, arrow.hub, diagram)
             end = self._port(arrow.peer, arrow.hub, diagram)
             corners = (tip, start), (trunk, start), (trunk, end), (tip, end)
@@ -219,11 +243,19 @@ class RowsLayout:
             labels += self._pen.arrow_label(arrow).at(self._cards_left - _ARROW_TIP, end, RIGHT)
         return lines + labels
 
+    def _ports(self, server: ServerId, diagram: Diagram) -> dict[ServerId, float]:
+        """Return the height that each hub's arrows take beside a server's card, from the top."""
+        heights: dict[ServerId, float] = {server: LINE_HEIGHT} if server in _hubs(diagram) else {}
+        for arrow in diagram.arrows:
+            if arrow.peer == server:
+                heights[arrow.hub] = max(LINE_HEIGHT, self._pen.arrow_label(arrow).height)
+        return {hub: heights[hub] for hub in sorted(heights, key=self._order.index)}
+
     def _port(self, server: ServerId, hub: ServerId, diagram: Diagram) -> float:
         """Return the height at which a hub's arrows meet a server's card."""
-        hubs = {arrow.hub for arrow in diagram.arrows if server in (arrow.hub, arrow.peer)}
-        from_top = sorted(hubs, key=self._order.index)
-        return self._middles[server] + (from_top.index(hub) - (len(hubs) - 1) / 2) * LINE_HEIGHT
+        heights = self._ports(server, diagram)
+        above = sum(heights[other] for other in takewhile(lambda other: other != hub, heights))
+        return self._middles[server] - sum(heights.values()) / 2 + above + heights[hub] / 2
 
 
 def _hubs(diagram: Diagram) -> list[ServerId]:
