@@ -86,7 +86,8 @@ def _stamped(body: str) -> str:
 
 
 def _front_matter(front: Table) -> dict[str, object]:
-    formats = {"format": FORMAT_WITH_COPIES, "original_format": read_format(front)}
+    original = read_format(front)
+    formats = {"format": max(original, FORMAT_WITH_COPIES), "original_format": original}
     return formats | front.values_without(formats)
 
 

@@ -46,7 +46,7 @@ def test_no_moves_differ_from_the_default_moves(keys, moves):
 @pytest.mark.parametrize(
     ("front", "keys", "error"),
     [
-        ("format = 9\nnovel = 1", "", "line 3: format: 9 is a newer lesson format; this release"),
+        ("format = 99\nnovel = 1", "", "line 3: format: 99 is a newer lesson format; this release"),
         ('summary = ["A"]', "", "line 3: summary: needs lesson format 2; write format = 2"),
         ("", 'id = "a"', "line 7: id: needs lesson format 2"),
         ("", f"{QUESTION}\nquiz = false", "line 12: quiz: needs lesson format 2"),

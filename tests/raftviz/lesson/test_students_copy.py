@@ -10,7 +10,6 @@ import pytest
 from raftviz.exam.homework import HandIn
 from raftviz.lesson import LessonError, library
 from raftviz.lesson.homework import SavedAnswers
-from raftviz.lesson.lesson import FORMAT
 from raftviz.lesson.parsing.parser import outline, parse
 from raftviz.lesson.quiz.questions import eligible
 from raftviz.lesson.students_copy import students_copy
@@ -104,7 +103,7 @@ def test_a_quiz_does_not_ask_what_it_cannot_prove():
 @pytest.mark.parametrize(
     ("old", "new", "problem"),
     [
-        (f"\nformat = {FORMAT}", "\nformat = 7", "original_format: needs lesson format 8"),
+        ("\nformat = 8", "\nformat = 7", "original_format: needs lesson format 8"),
         ("original_format = 4", "", "withheld: there is no such key"),
         ("par = 1", "", "stands only for a challenge's solution"),
         ('"none"', '"never"', "time: 'never' is unknown"),
