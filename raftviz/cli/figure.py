@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Iterable
+from functools import partial
 from pathlib import Path
 
 import click
@@ -13,21 +14,23 @@ from raftviz.cli.console import fail, print_error, printable_lines
 from raftviz.environment.exit_status import UNUSABLE
 from raftviz.environment.export_mark import ExportKind
 from raftviz.environment.extras import missing_extra
-from raftviz.export.figure.content import LogsFigure
-from raftviz.export.figure.drawing import figure_svg
 from raftviz.export.figure.fonts import font_warning, undrawable_character
+from raftviz.picture.figure.colours import BLACK_AND_WHITE
+from raftviz.picture.figure.diagram import Diagram
+from raftviz.picture.figure.drawer import draw_for_print
 
 PRINT_ZOOM = 3.0
-"""Pixels per SVG unit, which makes a box 1 cm wide at 300 dpi."""
+"""Pixels per SVG unit, which makes a box about 1 cm wide at 300 dpi."""
 
 
-def write_figure(figure: LogsFigure, file: Path, inputs: Iterable[str]) -> None:
+def write_figure(diagram: Diagram, file: Path, inputs: Iterable[str]) -> None:
     """Write a figure in the format that the file's name asks for, or print an error and exit."""
     suffix = file.suffix.lower()
     if suffix not in (".svg", ".png"):
         fail(f"--figure {file}: expected a name that ends in .svg or .png")
     output = checked_output(file, ExportKind("logs", suffix.removeprefix(".")), inputs=inputs)
-    content = _png(figure) if suffix == ".png" else figure_svg(figure).encode()
+    svg = draw_for_print(diagram, BLACK_AND_WHITE).svg
+    content = _png(svg, diagram) if suffix == ".png" else svg.encode()
     try:
         output.write(content)
     except OSError as error:
@@ -35,17 +38,19 @@ def write_figure(figure: LogsFigure, file: Path, inputs: Iterable[str]) -> None:
     click.echo(printable(f"Wrote {file}."), err=True)
 
 
-def _png(figure: LogsFigure) -> bytes:
+def _png(svg: str, diagram: Diagram) -> bytes:
+    from raftviz.slides.figures import FONT_FOLDER
     from raftviz.tui.output.screenshot import ScreenshotError, png_of  # slow to import
 
+    render = partial(png_of, font_folder=FONT_FOLDER)
+    labels = "".join(server.name for server in diagram.servers.values())
     try:
-        if character := undrawable_character(figure, png_of):
+        if character := undrawable_character(labels, render):
             fail(f"found no font for '{character}'; install one, or write the figure as .svg")
-        svg = figure_svg(figure)
-        png = png_of(svg, PRINT_ZOOM)
+        png = render(svg, PRINT_ZOOM)
     except ScreenshotError:
         click.echo(printable_lines(missing_extra("png", "A figure as PNG")), err=True)
         raise click.exceptions.Exit(UNUSABLE) from None
-    if warning := font_warning(svg, png_of):
+    if warning := font_warning(svg, render):
         print_error(f"warning: {warning}")
     return png

@@ -3,20 +3,22 @@
 from __future__ import annotations
 
 from collections.abc import Sequence
+from pathlib import Path
 
-from raftviz.picture.figure.colours import DiagramColours
 from raftviz.picture.figure.diagram import Diagram
 from raftviz.picture.figure.drawer import draw_pages
-from raftviz.slides.colours import palette_of
+from raftviz.slides.colours import figure_colours
 from raftviz.slides.deck import Picture
 from raftviz.slides.description import description_of
 
+FONT_FOLDER = Path(__file__).parent / "pdf" / "fonts"
+"""It holds the font with whose widths figures are laid out."""
 HEIGHT_ABOVE_CAPTION = 380
 """The height of a figure whose page has two or three lines of text."""
 
 
 def pictures_of(diagrams: Sequence[Diagram], theme: str, height: float) -> list[Picture]:
     """Draw some pages with one layout, so that their servers keep their places."""
-    figures = draw_pages(diagrams, DiagramColours.of(palette_of(theme)), height)
+    figures = draw_pages(diagrams, figure_colours(theme), height)
     descriptions = map(description_of, diagrams)
     return list(map(Picture, figures, descriptions))

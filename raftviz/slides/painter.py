@@ -6,30 +6,25 @@ from collections.abc import Sequence
 from functools import lru_cache
 from html import escape
 from io import BytesIO
-from pathlib import Path
 
 from PIL import Image
-from resvg_py import svg_to_bytes
 from rich.cells import cell_len
 from rich.console import Console
 from rich.segment import Segment
 from rich.text import Text
 
 from raft.printable import printable
-from raftviz.export.figure.content import FigureRow, LogsFigure
-from raftviz.export.figure.drawing import FONTS
-from raftviz.export.figure.fonts import font_warning, undrawable_character
+from raftviz.export.figure.fonts import FONTS, font_warning, undrawable_character
 from raftviz.picture.cells import svg
 from raftviz.picture.figure.drawer import DrawnFigure
 from raftviz.slides.clips import SlidesError
 from raftviz.slides.colours import figure_colours
 from raftviz.slides.deck import Picture
+from raftviz.slides.figures import FONT_FOLDER
 from raftviz.slides.shots import Shot
 from raftviz.style.graphemes import phrases
 from raftviz.tui.output.screenshot import png_of
 
-FONT_FOLDER = Path(__file__).parent / "pdf" / "fonts"
-"""It holds the font with whose widths figures are laid out."""
 WIDTH, HEIGHT = 1280, 720
 MARGIN = 40
 TITLE_HEIGHT = 60
@@ -65,7 +60,7 @@ class SlidePainter:
     def paint(self, shot: Shot) -> Image.Image:
         """Return a shot's image. Raises SlidesError if a text does not fit."""
         size = self._pixels(WIDTH), self._pixels(HEIGHT)
-        image = Image.new("RGB", size, self._colours.background)
+        image = Image.new("RGB", size, self._colours.paper)
         title = self._text(shot.title, TITLE_HEIGHT - TITLE_PADDING, TITLE_SIZE, "bold")
         image.paste(title, (0, self._pixels(TITLE_PADDING)))
         caption = self._text(shot.caption, CAPTION_HEIGHT, CAPTION_SIZE, "normal")
@@ -83,7 +78,8 @@ class SlidePainter:
     def _figure(self, figure: DrawnFigure) -> Image.Image:
         """Return a figure without a background, as large as the picture's place allows."""
         scale = min(PICTURE_WIDTH / figure.width, PICTURE_HEIGHT / figure.height, MAX_FIGURE_SCALE)
-        return Image.open(BytesIO(_figure_png(figure.svg, scale * self._zoom))).convert("RGBA")
+        png = png_of(figure.svg, scale * self._zoom, font_folder=FONT_FOLDER)
+        return Image.open(BytesIO(png)).convert("RGBA")
 
     def _pixels(self, length: int) -> int:
         return round(length * self._zoom)
@@ -101,7 +97,7 @@ class SlidePainter:
         return _render(
             f'<svg xmlns="http://www.w3.org/2000/svg" width="{used_width}" height="{used_height}" '
             f'font-family="{FONTS}" font-size="{size}" font-weight="{weight}">'
-            f'<rect width="{WIDTH}" height="{height}" fill="{self._colours.background}"/>'
+            f'<rect width="{WIDTH}" height="{height}" fill="{self._colours.paper}"/>'
             f'<g fill="{self._colours.ink}">{elements}</g></svg>',
             self._zoom,
         )
@@ -115,14 +111,14 @@ class SlidePainter:
         cells = dict.fromkeys(cell for segment in segments for cell in _cells(segment))
         if new := [cell for cell in cells if cell not in self._tiles]:
             self._add_tiles(new, width, height)
-        image = Image.new("RGB", (columns * width, len(rows) * height), self._colours.background)
+        image = Image.new("RGB", (columns * width, len(rows) * height), self._colours.paper)
         for number, row in enumerate(rows):
             image.paste(self._row(tuple(row), width, height), (0, number * height))
         return image
 
     def _render_row(self, row: tuple[Segment, ...], width: int, height: int) -> Image.Image:
         columns = sum(segment.cell_length for segment in row)
-        image = Image.new("RGB", (columns * width, height), self._colours.background)
+        image = Image.new("RGB", (columns * width, height), self._colours.paper)
         left = 0
         for segment in row:
             for cell in _cells(segment):
@@ -137,7 +133,7 @@ class SlidePainter:
         blank = [Segment(" " * max(widest, 2))]  # the first row sets the width of the sheet
         rows = [row for cell in cells for row in (blank, [cell])]
         zoom = width / svg.WIDTH
-        sheet = _render(svg.encode(rows, self._colours.background), zoom)
+        sheet = _render(svg.encode(rows, self._colours.paper), zoom)
         margin = round(svg.MARGIN * zoom)
         for number, cell in enumerate(cells):
             top = margin + (2 * number + 1) * height
@@ -157,7 +153,7 @@ def check_fonts(shots: list[Shot]) -> None:
             has_cells = True
             texts |= {segment.text for row in shot.picture for segment in row}
     letters = "".join(sorted(filter(str.isalnum, set("".join(texts)))))
-    if character := undrawable_character(LogsFigure(range(0), (FigureRow(letters, {}),)), png_of):
+    if character := undrawable_character(letters, png_of):
         raise SlidesError(f"found no font for '{character}'; install one, such as DejaVu or Noto")
     digit, blank = (svg.encode([[Segment(text)]], "#ffffff") for text in "1 ")
     if has_cells and png_of(digit) == png_of(blank):
@@ -196,7 +192,3 @@ def _cells(segment: Segment) -> tuple[Segment, ...]:
 
 def _render(document: str, zoom: float) -> Image.Image:
     return Image.open(BytesIO(png_of(document, zoom))).convert("RGB")
-
-
-def _figure_png(document: str, zoom: float) -> bytes:
-    return bytes(svg_to_bytes(svg_string=document, zoom=zoom, font_dirs=[str(FONT_FOLDER)]))

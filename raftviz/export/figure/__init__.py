@@ -1,1 +1,1 @@
-"""Figures of logs in the style of the Raft paper, for exam papers and slides."""
+"""The fonts of exported images: raftviz's own symbols, and what the installed fonts lack."""

@@ -8,10 +8,10 @@ from html import escape
 from io import BytesIO
 
 from raft.printable import printable
-from raftviz.export.figure.content import LogsFigure
-from raftviz.export.figure.drawing import FONTS
 from raftviz.export.figure.symbols import OUTLINES
 
+FONTS = "'Liberation Sans', Helvetica, Arial, 'DejaVu Sans', 'Noto Sans', sans-serif"
+"""The families of an image's text. The first three have the same widths."""
 IN_NO_FONT = "\U000dfffd"
 """An unassigned character, which a renderer draws as it draws every character that it lacks."""
 _SPECIMEN_SIZE = 32
@@ -19,19 +19,18 @@ MAX_NAMED = 5
 """The most characters that a warning names."""
 
 
-def undrawable_character(figure: LogsFigure, render: Callable[[str], bytes]) -> str | None:
-    """Return a digit or a character of a label that ``render`` has no font for, if there is one.
+def undrawable_character(text: str, render: Callable[[str], bytes]) -> str | None:
+    """Return a digit or a character of a text that ``render`` has no font for, if there is one.
 
     Only one character of each script is tried, because each rendering loads the fonts again.
     """
-    labels = "".join(printable(row.label) for row in figure.rows)
     samples = {"DIGIT": "1"}
-    for character in labels:
+    for character in printable(text):
         if not character.isascii() and not character.isspace() and has_glyph(character):
             script, _, _ = unicodedata.name(character, "").partition(" ")
             samples.setdefault(script, character)
     missing = render(_specimen(IN_NO_FONT))
-    return next((text for text in samples.values() if render(_specimen(text)) == missing), None)
+    return next((each for each in samples.values() if render(_specimen(each)) == missing), None)
 
 
 def font_warning(text: str, render: Callable[[str], bytes]) -> str | None:

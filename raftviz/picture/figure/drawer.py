@@ -11,11 +11,12 @@ from contextlib import suppress
 from dataclasses import dataclass, replace
 from itertools import product
 
+from raftviz.export.figure.fonts import FONTS
 from raftviz.picture.figure import abridging
 from raftviz.picture.figure.colours import DiagramColours
 from raftviz.picture.figure.diagram import Diagram
 from raftviz.picture.figure.logs import Density
-from raftviz.picture.figure.metrics import FONT_SIZE, FONTS, MAX_WIDTH
+from raftviz.picture.figure.metrics import FONT_SIZE, MAX_WIDTH
 from raftviz.picture.figure.order import ServerOrder, server_order
 from raftviz.picture.figure.pen import FigurePoint, Pen
 from raftviz.picture.figure.ring import NoRoomError, RingLayout, suits_ring

@@ -25,7 +25,7 @@ from raftviz.picture.figure.graphic import (
     widest,
 )
 from raftviz.picture.figure.metrics import LINE_HEIGHT, MAX_WIDTH
-from raftviz.picture.figure.pen import FigurePoint, Pen
+from raftviz.picture.figure.pen import DrawnSign, FigurePoint, Pen
 
 MAX_VOTERS = 9
 """The most voters that a tally names. Of more, it gives only the count."""
@@ -42,7 +42,7 @@ def footer_of(pen: Pen, diagram: Diagram, *, lists_sides: bool = False) -> Graph
         _tally(pen, diagram.tally) if diagram.tally else NOTHING,
         *_flowed(_notes(pen, diagram.footnotes)),
         *_flowed(_sides(pen, diagram) if lists_sides else ()),
-        _legend(pen) if diagram.has_legend and _has_commits(diagram) else NOTHING,
+        beside(_legend(pen, diagram), _NOTE_GAP),
     ]
     return stacked(lines, CENTRE, LINE_GAP)
 
@@ -74,19 +74,16 @@ def _sides(pen: Pen, diagram: Diagram) -> Iterator[Graphic]:
             yield from _notes(pen, [DiagramNote(f"{{{names}}} {side.label.text}", side.label.tone)])
 
 
-def _has_commits(diagram: Diagram) -> bool:
-    return any(entry.look is EntryLook.COMMITTED for _, entry in diagram.shown_entries)
-
-
-def _legend(pen: Pen) -> Graphic:
-    term = pen.colours.of_term(_SAMPLE_TERM)
-    filled = pen.box(_SAMPLE_WIDTH, _SAMPLE_HEIGHT, term.committed)
-    outlined = pen.box(_SAMPLE_WIDTH, _SAMPLE_HEIGHT, pen.colours.paper, term.full)
-    explanations = (
-        beside([filled, pen.dim("known to be committed")]),
-        beside([outlined, pen.dim("not known to be committed")]),
-    )
-    return beside(explanations, _NOTE_GAP)
+def _legend(pen: Pen, diagram: Diagram) -> Iterator[Graphic]:
+    has_commits = any(entry.look is EntryLook.COMMITTED for _, entry in diagram.shown_entries)
+    if diagram.has_legend and has_commits:
+        term = pen.colours.of_term(_SAMPLE_TERM)
+        filled = pen.box(_SAMPLE_WIDTH, _SAMPLE_HEIGHT, term.committed)
+        outlined = pen.box(_SAMPLE_WIDTH, _SAMPLE_HEIGHT, pen.colours.paper, term.full)
+        yield beside([filled, pen.dim("known to be committed")])
+        yield beside([outlined, pen.dim("not known to be committed")])
+    if any(log.next_index is not None for log in diagram.logs):
+        yield beside([pen.sign(DrawnSign.POINTER, pen.colours.ink), pen.dim("nextIndex")])
 
 
 def _tally(pen: Pen, tally: DiagramTally) -> Graphic:

@@ -129,7 +129,7 @@ class LogColumns:
                 self._box(log, index, diagram, height), self._content(log, index, diagram)
             )
             svg += box.at(self._lefts[index] + self._widths[index] / 2, 0, CENTRE)
-        if log.next_index in indexes and log.next_index in self._lefts:
+        if log.next_index is not None and log.next_index in _slots(log, indexes):
             middle = self._lefts[log.next_index] + self._widths[log.next_index] / 2
             svg += pen.sign(DrawnSign.POINTER, pen.colours.ink).at(middle, height / 2, CENTRE)
         return svg

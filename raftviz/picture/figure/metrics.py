@@ -9,7 +9,6 @@ from rich.cells import cell_len
 
 from raft.printable import printable
 
-FONTS = "'Liberation Sans', Helvetica, Arial, 'DejaVu Sans', 'Noto Sans', sans-serif"
 FONT_SIZE = 18
 """The size of all text, in the units of a figure. On a slide, a unit should be a point or more."""
 LINE_HEIGHT = 20

@@ -22,7 +22,7 @@ def content_of(deck: Deck, theme: str) -> dict[str, Any]:
     return {
         "title": printable(deck.title),
         "colours": {
-            "paper": colours.background,
+            "paper": colours.paper,
             "ink": colours.ink,
             "dim": colours.dim,
             "line": variables["rv-line"],

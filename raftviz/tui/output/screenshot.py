@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from functools import partial
 from pathlib import Path
 from tempfile import TemporaryDirectory
 from typing import Any
@@ -62,18 +63,23 @@ class ScreenshotError(Exception):
     """A screenshot cannot be taken now, or lacks the extra ``png`` to be rendered as PNG."""
 
 
-def png_of(svg: str, zoom: float = ZOOM) -> bytes:
-    """Render an SVG as PNG, which takes about a second. Raises ScreenshotError."""
+def png_of(svg: str, zoom: float = ZOOM, font_folder: Path | None = None) -> bytes:
+    """Render an SVG as PNG, which takes about a second. Raises ScreenshotError.
+
+    ``font_folder`` holds fonts besides the installed ones.
+    """
     from raftviz.export.figure.symbols import symbol_font, with_symbol_font
 
     try:
         from resvg_py import svg_to_bytes
     except ImportError:
         raise ScreenshotError("the extra `png` is not installed") from None
+    folders = [str(font_folder)] if font_folder else []
+    render = partial(svg_to_bytes, zoom=zoom, font_dirs=folders)
     document = with_symbol_font(svg)
     if document == svg:
-        return bytes(svg_to_bytes(svg_string=svg, zoom=zoom))
+        return bytes(render(svg_string=svg))
     with TemporaryDirectory(prefix="raftviz-") as folder:  # resvg reads fonts only from files
         font = Path(folder, "symbols.ttf")
         font.write_bytes(symbol_font())
-        return bytes(svg_to_bytes(svg_string=document, zoom=zoom, font_files=[str(font)]))
+        return bytes(render(svg_string=document, font_files=[str(font)]))
