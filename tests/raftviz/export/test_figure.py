@@ -1,4 +1,4 @@
-"""Figures of logs: `raftviz logs --figure`, and a cluster's logs for a slide."""
+"""`raftviz logs --figure` draws all that was typed, in black and white, and no answer."""
 
 import errno
 import json
@@ -6,58 +6,16 @@ import os
 import stat
 import struct
 import sys
-from dataclasses import replace
 from xml.etree import ElementTree
 
 import pytest
 
-from raft.core.events import Role
-from raft.core.messages import Entry, EntryKind
 from raftviz import scenarios
-from raftviz.export.figure.content import FigureRow, LogsFigure, figure_of_cluster
-from raftviz.export.figure.drawing import BLACK_ON_WHITE, FigureColours, figure_svg
 from raftviz.export.figure.fonts import undrawable_character
-from raftviz.export.figure.layout import layout_of
-from raftviz.model.server.log import LogView
-from raftviz.model.server.process import ProcessView
-from raftviz.model.server_view import ServerView
-from raftviz.model.view import ClusterView
-from raftviz.script.example import parse_example
 from raftviz.script.parser import read_script
-from raftviz.script.subject import parse_subject
 from raftviz.script.walkthrough import parse_walkthrough
 from tests.raftviz.cli.test_main import raftviz
-
-
-def elements(svg, tag):
-    return ElementTree.fromstring(svg).findall(f".//{{*}}{tag}")
-
-
-def words(svg):
-    return " ".join(text.text for text in elements(svg, "text"))
-
-
-def covers(box, text):
-    left, top, width, height = (float(box.get(name)) for name in ("x", "y", "width", "height"))
-    return left < float(text.get("x")) < left + width and top < float(text.get("y")) < top + height
-
-
-def top_down(svg):
-    """Return the labels and the legend of empty logs, with a hyphen for each dashed line."""
-    texts = [(float(text.get("y")), text.text) for text in elements(svg, "text")]
-    dashes = [(float(line.get("y1")), "-") for line in elements(svg, "line")]
-    return " ".join(text for _, text in sorted(texts + dashes) if text != "empty")
-
-
-def entries(*terms):
-    return [Entry(term, data=b"invented") for term in terms]
-
-
-def cluster(*states):
-    view = ClusterView()
-    for number, state in enumerate(states, 1):
-        view.servers[number] = ServerView(number, **{"process": ProcessView(alive=True)} | state)
-    return view
+from tests.raftviz.picture.figure.reading import flaws, parts, words
 
 
 @pytest.mark.parametrize(
@@ -71,6 +29,7 @@ def cluster(*states):
             "1 | 1 | -; leader S1; term 2; down S3",
             "log index 1 S1 leader, term 2 1 S2 1 S3 down empty",
         ),
+        ("1 1 | 1; leader S1", "log index 1 2 S1 leader 1 1 S2 1"),
         ("Leader: 1 | F: 1", "log index 1 Leader 1 F 1"),
     ],
 )
@@ -80,8 +39,18 @@ def test_an_exam_figure_shows_only_what_was_stated_in_black_and_white(tmp_path, 
     assert "possible" in json.loads(result.stdout)
     svg = file.read_bytes()
     assert words(svg) == expected
-    assert {box.get("fill") for box in elements(svg, "rect")} == {"#ffffff"}
-    assert {text.get("fill") for text in elements(svg, "text")} == {"#000000"}
+    assert {box["fill"] for box in parts(svg, "rect")} == {"#ffffff"}
+    assert {text["fill"] for text in parts(svg, "text")} == {"#000000"}
+    assert flaws(svg) == []
+
+
+def test_an_exam_figure_has_every_entry_of_many_long_and_equal_logs(tmp_path):
+    file, servers, entries = tmp_path / "logs.svg", 9, 40
+    result = raftviz("logs", " | ".join(["77 " * entries] * servers), "--figure", str(file))
+    assert result.exit_code == 0, result.stderr
+    texts = words(file.read_bytes()).split()
+    assert texts.count("77") == servers * entries
+    assert {f"S{server}" for server in range(1, servers + 1)} <= set(texts)
 
 
 def test_a_png_has_three_pixels_for_each_unit_of_the_svg(tmp_path):
@@ -112,112 +81,13 @@ def test_a_failure_is_explained_and_leaves_the_existing_file(tmp_path, monkeypat
     assert [file.read_text() for file in tmp_path.glob("old*")] == ["old"]
 
 
-def test_markup_and_control_characters_in_a_label_stay_text():
-    figure = LogsFigure(range(0), (FigureRow("<b>&\x1b", {}),))
-    assert words(figure_svg(figure)) == r"<b>&\x1b empty"
-
-
 @pytest.mark.parametrize(("font", "missing"), [("1é甲", None), ("1é", "甲"), ("", "1")])
 def test_a_script_without_a_font_is_found(font, missing):
     def render(svg):
-        return words(svg).encode() if words(svg) in font else b"blank"
+        character = "".join(ElementTree.fromstring(svg).itertext())
+        return character.encode() if character in font else b"blank"
 
-    figure = LogsFigure(range(0), (FigureRow("é 甲", {}),))
-    assert undrawable_character(figure, render) == missing
-
-
-def test_a_slide_has_the_labels_and_indexes_of_its_example_and_no_commands():
-    view = cluster(
-        {"log": LogView(entries(1, 2, 3)), "role": Role.LEADER, "term": 3, "commit_index": 2},
-        {"log": LogView(entries(3), first_index=3), "process": ProcessView(alive=False)},
-    )
-    example = parse_example("S2 as (a), from index 2")
-    figure = figure_of_cluster(view, parse_subject("S2 index 3"), example)
-    svg = figure_svg(figure, FigureColours(term_fill=lambda term: f"#00000{term}"))
-    logs = "log index 2 3 S1 leader, term 3 2 3 (a) down snapshot 1–2 3"
-    assert words(svg) == f"{logs} known to be committed not known to be committed"
-    assert [entry.is_committed for entry in figure.rows[0].entries.values()] == [True, False]
-    assert [row.entries[3].is_highlighted for row in figure.rows] == [False, True]
-
-
-def test_a_committed_entry_is_filled_and_any_other_is_outlined():
-    figure = figure_of_cluster(cluster({"log": LogView(entries(2, 3)), "commit_index": 1}))
-    colours = FigureColours(
-        term_fill=lambda term: f"#00000{term}", term_outline=lambda term: f"#f0000{term}"
-    )
-    (row,) = elements(figure_svg(figure, colours), "g")[1:]
-    boxes = [(box.get("fill"), box.get("stroke")) for box in row.findall("{*}rect")]
-    assert boxes == [("#000002", "#000002"), (colours.background, "#f00003")]
-
-
-def test_the_subject_is_a_shaded_column_with_a_highlighted_index():
-    view = cluster({"log": LogView(entries(1, 7))}, {"log": LogView(entries(1, 7))})
-    svg = figure_svg(figure_of_cluster(view, parse_subject("S1 index 2")))
-    rectangles = elements(svg, "rect")
-    (column,) = (box for box in rectangles if box.get("fill") == BLACK_ON_WHITE.shade)
-    (named,) = (box for box in rectangles if box.get("fill") == BLACK_ON_WHITE.deep_shade)
-    upper, lower = (text for text in elements(svg, "text") if text.text == "7")
-    assert [covers(column, text) for text in (upper, lower)] == [True, True]
-    assert [covers(named, text) for text in (upper, lower)] == [True, False]
-    inverted = [text for text in elements(svg, "text") if text.get("fill") == "#ffffff"]
-    assert [text.text for text in inverted] == ["2"]
-
-
-@pytest.mark.parametrize(
-    ("partitions", "has_fixed_order", "pages"),
-    [
-        (["", "12 34"], False, ["S1 S2 S3 S4", "S1 S2 - S3 S4 - partition"]),
-        (["", "13 24"], False, ["S1 S3 S2 S4", "S1 S3 - S2 S4 - partition"]),
-        (["134 2"], True, ["S1 - S2 - S3 S4 - partition: S1, S3, S4 | S2"]),
-        (
-            ["12 34", "14 23"],
-            False,
-            ["S1 S2 - S3 S4 - partition", "S1 - S2 S3 - S4 - partition: S1, S4 | S2, S3"],
-        ),
-    ],
-)
-def test_a_partition_is_a_dashed_line_between_rows_that_never_move(
-    partitions, has_fixed_order, pages
-):
-    rows = tuple(FigureRow(f"S{server}", {}, server=server) for server in range(1, 5))
-    figures = []
-    for partition in partitions:
-        sides = tuple(tuple(map(int, side)) for side in partition.split())
-        figures.append(LogsFigure(range(0), rows, sides=sides, has_fixed_order=has_fixed_order))
-    layout = layout_of(figures)
-    assert [top_down(figure_svg(replace(figure, layout=layout))) for figure in figures] == pages
-
-
-@pytest.mark.parametrize(
-    ("role", "term", "is_marked"),
-    [
-        (Role.LEADER, 6, False),
-        (Role.FOLLOWER, 7, False),
-        (Role.LEADER, 7, True),
-        (Role.FOLLOWER, 8, True),
-    ],
-)
-def test_the_commits_of_an_examples_set_up_are_not_marked(role, term, is_marked):
-    view = cluster({"log": LogView(entries(1)), "commit_index": 1, "role": role, "term": term})
-    (row,) = figure_of_cluster(view, example=parse_example("after term 7")).rows
-    assert row.entries[1].is_committed == is_marked
-
-
-def test_commands_appear_where_equal_terms_would_hide_a_difference():
-    no_op = Entry(1, EntryKind.NOOP)
-    view = cluster({"log": LogView([no_op, no_op])}, {"log": LogView([no_op, *entries(1)])})
-    for commands, expected in ((False, ["", "no-op"]), (True, ["no-op", "no-op"])):
-        row, _ = figure_of_cluster(view, commands=commands).rows
-        assert [entry.command for entry in row.entries.values()] == expected
-
-
-@pytest.mark.parametrize(
-    ("subject", "first", "ellipses"), [("S1", 81, 1), ("index 1", 1, 1), ("index 50", 49, 2)]
-)
-def test_a_long_log_is_cut_to_its_highlighted_or_latest_entries(subject, first, ellipses):
-    figure = figure_of_cluster(cluster({"log": LogView(entries(1) * 100)}), parse_subject(subject))
-    assert figure.indexes == range(first, first + 20)
-    assert words(figure_svg(figure)).count("…") == ellipses
+    assert undrawable_character("é 甲", render) == missing
 
 
 @pytest.mark.parametrize(

@@ -13,8 +13,6 @@ from raft.machine.batch import encode_batch
 from raft.machine.kv import Put, encode_command
 from raft.machine.sessions import OpenSession, Perform, encode_request
 from raft.wire.frames import CommandSkipped, SkipReason
-from raftviz.export.figure.content import figure_of_cluster
-from raftviz.export.figure.drawing import figure_svg
 from raftviz.model.events import Event, Verdict
 from raftviz.model.key_value import KnownMachine
 from raftviz.model.screen_parts import LogMark, ScreenPart
@@ -29,8 +27,9 @@ from raftviz.tui.widgets.server import ServerPanel
 from raftviz.viewer.screen import ScreenState
 from tests.gallery.scenes import Run
 from tests.gallery.stage import record
-from tests.raftviz.export.test_figure import words
 from tests.raftviz.picture.cells.logs.pictures import compact, drawn, lines_of, state_of, text_at
+from tests.raftviz.picture.figure.reading import words
+from tests.raftviz.picture.figure.test_cluster_logs import svg_of
 from tests.raftviz.tui.bars.drawing import drawn as drawn_panel
 from tests.raftviz.tui.scenes import noop, put
 from tests.raftviz.viewer.presenting import present
@@ -134,8 +133,8 @@ def test_install_snapshot_carries_what_the_leaders_bar_shows(panel):
 def test_the_details_the_text_and_a_slide_list_the_whole_snapshot():
     state = after(MOVED_ON)
     headings, leader, follower, _ = log_table(state.view, 5)
-    figure = figure_of_cluster(state.view, parse_subject("S1 index 5"), commands=True)
-    for text in details(state, 1), leader[headings.index("snapshot")], words(figure_svg(figure)):
+    figure = svg_of(state.view, "S1 index 5")
+    for text in details(state, 1), leader[headings.index("snapshot")], words(figure):
         assert all(part in text for part in ("1–5", "x=3 y=2", *CONTENTS)), text
     assert follower[headings.index("index 4")] == "term 1, y=2, serial #1"
 
@@ -226,9 +225,9 @@ def test_duplicates_have_the_serial_number_that_was_executed_and_a_mark_each():
     without_marks = picture(state, 36, 14, is_main=False)
     assert "all: skipped at 3 and 4" in without_marks
     assert "session id 1: executed #1 on all" in without_marks
-    slide = words(figure_svg(figure_of_cluster(state.view, commands=True)))
-    assert "1 #1 x=a 1, skipped #1 x=a" in slide
-    assert "session id 1: executed #1 on S1, S2" in slide
+    slide = words(svg_of(state.view))
+    assert "skipped: index 3, 4" in slide
+    assert "session id 1: executed #1 on all" in slide
 
 
 @pytest.mark.parametrize("reason", SkipReason)
@@ -253,7 +252,7 @@ def test_a_serial_number_that_was_overtaken_is_named_until_it_is_executed():
     behind.machine.rebuild(behind.log, 3)
     note = "session id 1: executed #3 on S1 · #3 (not #2) on S2"
     assert note in picture(state)
-    assert note in words(figure_svg(figure_of_cluster(state.view, commands=True)))
+    assert note in words(svg_of(state.view))
     assert "session id 1: executed #3 (not #2)" in details(state, 2)
 
 
