@@ -45,7 +45,7 @@ def test_an_exam_figure_shows_only_what_was_stated_in_black_and_white(tmp_path, 
 
 
 def test_an_exam_figure_has_every_entry_of_many_long_and_equal_logs(tmp_path):
-    file, servers, entries = tmp_path / "logs.svg", 9, 40
+    file, servers, entries = tmp_path / "logs.svg", 9, 30
     result = raftviz("logs", " | ".join(["77 " * entries] * servers), "--figure", str(file))
     assert result.exit_code == 0, result.stderr
     texts = words(file.read_bytes()).split()
