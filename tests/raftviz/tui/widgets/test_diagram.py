@@ -33,7 +33,7 @@ from raftviz.model.events import (
 )
 from raftviz.model.maelstrom import rpc_of
 from raftviz.model.rpc import REPLIES
-from raftviz.tui.widgets.diagram import Diagram
+from raftviz.tui.widgets.diagram import DiagramPanel
 from raftviz.viewer.screen import ScreenState
 from tests.raftviz.tui.bars.drawing import drawn, rows_of
 from tests.raftviz.tui.harness import MIDDLE, NARROW, WIDE, explorer, show, text_of
@@ -124,7 +124,7 @@ async def test_a_line_of_what_happened_leads_to_its_cause_and_words_filter_the_m
 def test_a_click_selects_a_message_and_a_click_on_nothing_clears_the_selection():
     state = ScreenState()
     state.fold(story().emitted, 0.0)
-    diagram = Diagram(state, id="diagram")
+    diagram = DiagramPanel(state, id="diagram")
     rows = rows_of(diagram, 120, TALL)
     [y] = (y for y, row in enumerate(rows) if "✓ vote" in row)
     diagram.clicked(Offset(rows[y].index("✓ vote"), y))
@@ -161,7 +161,7 @@ def rival_election(candidates, hop):
         lab.feed(*map(MessageDelivered, numbered), at=left + hop)
     state = ScreenState()
     state.fold(lab.emitted, 0.0)
-    return drawn(Diagram, state, 120, TALL)
+    return drawn(DiagramPanel, state, 120, TALL)
 
 
 def servers_at(signs, row, names):
@@ -205,7 +205,7 @@ def test_a_reply_that_has_not_arrived_names_its_receiver():
     lab.feed(MessageDropped(1, DropReason.SERVER_DOWN), at=1 + HOP)
     state = ScreenState()
     state.fold(lab.emitted, 0.0)
-    assert "✓ vote→S1×" in "".join(drawn(Diagram, state, 80, TALL))
+    assert "✓ vote→S1×" in "".join(drawn(DiagramPanel, state, 80, TALL))
 
 
 @pytest.mark.parametrize("size", [(120, TALL), (80, 19)], ids=["whole", "sent above the window"])
@@ -213,7 +213,7 @@ async def test_a_rejected_heartbeat_is_drawn_above_its_rejection(size):
     state = ScreenState()
     async with played(7, ["advance 676ms", "timeout 2", "advance 45ms"]) as (_, events):
         state.fold(events, 0.0)
-    text = "\n".join(drawn(Diagram, state, *size))
+    text = "\n".join(drawn(DiagramPanel, state, *size))
     assert text.count("beat") == text.count("×") == len(SERVERS) - 1
     assert text.rindex("beat") < text.index("rejected")
 
@@ -226,7 +226,7 @@ EVENTS_PER_FRAME = 50
 async def test_each_reply_has_its_request_whatever_the_filters(seed):
     random = Random(seed)
     state = ScreenState()
-    diagram = Diagram(state, id="diagram")
+    diagram = DiagramPanel(state, id="diagram")
     checked = set()
     async with played(seed, ["duplicate all 20%", *random_commands(seed)]) as (_, events):
         pass
