@@ -12,11 +12,13 @@ from dataclasses import replace
 from raftviz.lesson.lesson import Lesson, Outline, Step
 from raftviz.lesson.parsing.commands import MAX_COMMANDS
 from raftviz.lesson.parsing.front_matter import (
+    FORMAT_WITH_PASSAGES,
     MAX_MINUTES,
     MAX_PLACE,
     read_format,
     read_front_matter,
 )
+from raftviz.lesson.parsing.passages import with_passages
 from raftviz.lesson.parsing.sections import (
     refuse_control_characters,
     split_at_rule,
@@ -51,18 +53,20 @@ def step_texts(text: str, file: str) -> Iterator[Step]:
     """Yield the steps without their scenes, tasks and conditions. This is faster than ``parse``."""
     source = Source(file, tuple(text.split("\n")))
     front, end = split_front(source)
+    version = read_format(front)
     for section in split_sections(source, end):
         table, prose = split_block(source, section)
         narrative, explanation = split_at_rule(prose)
-        yield Step(
+        step = Step(
             title=section.title,
             narrative=narrative,
             explanation=explanation,
-            question=read_question(table.table("question"), read_format(front)),
+            question=read_question(table.table("question"), version),
             id=table.text("id") or "",
             conceal=table.flag("conceal", default=False),
             par=table.number("par", 0, 1, MAX_COMMANDS),
         )
+        yield with_passages(step, source, section) if version >= FORMAT_WITH_PASSAGES else step
 
 
 def parse(name: str, text: str, file: str) -> Lesson:

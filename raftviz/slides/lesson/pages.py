@@ -9,7 +9,6 @@ from textwrap import wrap
 from rich.cells import cell_len
 
 from raft.printable import printable
-from raftviz.lesson.curriculum.listing import listed_names
 from raftviz.lesson.lesson import Lesson, Step
 from raftviz.lesson.public_markdown import public_markdown
 from raftviz.lesson.quiz.questions import Quiz
@@ -33,7 +32,6 @@ from raftviz.slides.lesson.experiment import experiment_of
 from raftviz.slides.lesson.given_logs import given_logs, without_given_logs
 from raftviz.slides.lesson.listings import code_block
 from raftviz.slides.lesson.pictures import Exposure, Still, Stills, layout_of, stills_of
-from raftviz.slides.lesson.prose import for_audience
 from raftviz.slides.lesson.takes import Take, takes_of
 
 HEIGHT_OF_BODY, LINE_HEIGHT = 460, 24
@@ -56,12 +54,11 @@ def lesson_deck(
     chosen = range(len(lesson.steps)) if indexes is None else indexes
     shown = [index for index in chosen if edition.includes(lesson.steps[index])]
     takes = takes_of(lesson, shown, show, with_experiments=not is_handout)
-    is_built_in = lesson.name in listed_names()
     title = printable(lesson.title)
     pages = [Slide(title, is_cover=True)] if is_whole else []
     exposures = [list(_exposures_of(take.step, edition).values()) for take in takes]
     for take, stills in zip(takes, stills_of(takes, exposures, theme), strict=True):
-        pages += _StepPages.of(take, stills, edition, is_built_in=is_built_in).pages()
+        pages += _StepPages.of(take, stills, edition).pages()
     ending = *summary_of(lesson), *further_reading(lesson)
     has_secrets = is_handout or all(step.par for step in lesson.steps)
     if ending and is_whole and not has_secrets:
@@ -110,15 +107,17 @@ def _public(step: Step) -> Step:
     return replace(step, explanation=public_markdown(step.explanation))
 
 
-def _without_instructions(step: Step, *, has_listing: bool) -> Step:
-    """Return a built-in step without its sentences about keys. A challenge keeps its whole task."""
-    question = step.question
+def _without_explorer(step: Step) -> Step:
+    """Return a step without the passages that are only for the explorer."""
+    texts = step.on_slides
+    if texts is None:
+        return step
     return replace(
         step,
-        narrative=for_audience(step.narrative),
-        task=step.task if step.par else for_audience(step.task or ""),
-        question=question and replace(question, why=for_audience(question.why)),
-        explanation=for_audience(step.explanation, has_listing=has_listing),
+        narrative=texts.narrative,
+        explanation=texts.explanation,
+        task=texts.task,
+        question=step.question and replace(step.question, why=texts.why),
     )
 
 
@@ -132,12 +131,10 @@ class _StepPages:
     """The picture of each stage that has a page, in their order."""
 
     @classmethod
-    def of(cls, take: Take, drawn: Stills, edition: Edition, *, is_built_in: bool) -> _StepPages:
+    def of(cls, take: Take, drawn: Stills, edition: Edition) -> _StepPages:
         exposures = _exposures_of(take.step, edition)
         stills = {stage: drawn[exposure] for stage, exposure in exposures.items()}
-        step = _public(take.step)
-        if is_built_in:
-            step = _without_instructions(step, has_listing=bool(take.listing))
+        step = _public(_without_explorer(take.step))
         return cls(replace(take, step=step), edition, stills)
 
     @property
