@@ -7,13 +7,14 @@ from dataclasses import replace
 
 from raft.core.messages import EntryKind, RequestVoteReply
 from raftviz.model.screen_parts import FigureMark, LogMark, ScreenPart
+from raftviz.model.text.snapshots import snapshot_names
 from raftviz.picture.content.faces import Face, faces_of, in_example, without
 from raftviz.picture.content.majorities import shown_majorities
 from raftviz.picture.describer import footnotes
 from raftviz.picture.describer.configurations import tally_of_majorities
 from raftviz.picture.describer.focus import Focus
 from raftviz.picture.describer.links import faulty_links, partition_in
-from raftviz.picture.describer.logs import DescribedLogs
+from raftviz.picture.describer.logs import DescribedLogs, shows_covered_entries
 from raftviz.picture.describer.messages import arrow_of, telling_flights
 from raftviz.picture.describer.repairs import repairs_in
 from raftviz.picture.describer.requests import requests_in
@@ -62,9 +63,9 @@ class _Describer:
             requests=requests_in(focus),
             tally=self._majorities and tally_of_majorities(self._majorities, focus),
             footnotes=(*links.footnotes, *self._footnotes(), *footnotes.notes_on_cluster(focus)),
-            has_legend=lesson.in_walkthrough and bool(lesson.example),
+            has_legend=focus.reproduces_figure,
             has_fixed_order=lesson.is_figure,
-            has_bare_terms=lesson.in_walkthrough and lesson.is_figure,
+            has_bare_terms=focus.reproduces_figure,
         )
 
     def _is_about_logs(self) -> bool:
@@ -102,9 +103,11 @@ class _Describer:
         vote = None if is_replying else self._votes.get(face.id)
         if vote is not None:
             yield vote
-        wants_votes = focus.has_mark(FigureMark.VOTES, LogMark.VOTED_FOR)
         is_said = vote is not None or bool(face.tally and self._votes)
-        yield from activity_notes(face, focus, with_votes=wants_votes and not is_said)
+        yield from activity_notes(face, focus, with_votes=not is_said)
+        server = focus.view.servers[face.id]
+        if shows_covered_entries(server, focus):
+            yield DiagramNote(f"and {snapshot_names(server.log.last_included_index)[0]}")
         if repair := self._repairs.get(face.id):
             yield repair.note
 
@@ -118,5 +121,7 @@ class _Describer:
             return
         if self._majorities is None:
             yield from footnotes.notes_on_copies(focus)
-        yield from footnotes.notes_on_snapshot(focus)
-        yield from footnotes.notes_on_sessions(focus, self._logs.indexes)
+        indexes = self._logs.indexes
+        yield from footnotes.notes_on_skips(focus, indexes)
+        on_snapshot = list(footnotes.notes_on_snapshot(focus))  # it lists its sessions
+        yield from on_snapshot or footnotes.notes_on_session(focus, indexes)

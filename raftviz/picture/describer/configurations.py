@@ -2,10 +2,11 @@
 
 from __future__ import annotations
 
-from raft.core.events import ConfigurationChanged
 from raft.core.membership import Configuration
 from raft.core.messages import Entry
+from raftviz.model.screen_parts import FigureMark
 from raftviz.model.server_view import ServerView
+from raftviz.model.snapshots import Members
 from raftviz.model.tally import C_NEW, C_OLD_NEW, Half
 from raftviz.model.view import ClusterView
 from raftviz.picture.content.entries import configuration_in, ranges
@@ -18,18 +19,23 @@ from raftviz.picture.figure.diagram import DiagramMajority, DiagramTally, Diagra
 UNNAMED = "config"
 
 
-def configuration_label(holder: ServerView, index: int, entry: Entry, view: ClusterView) -> str:
-    """Name an entry as the paper does if it belongs to a change of voters, else by its effect."""
+def configuration_label(holder: ServerView, index: int, entry: Entry, focus: Focus) -> str:
+    """Name an entry by its effect or, in joint consensus and if that is marked, as §6 does."""
     new = configuration_in(entry)
     if new is not None and new.outgoing:
         return C_OLD_NEW
-    old = _configuration_before(index, holder, view)
+    old = _configuration_before(index, holder, focus.view)
     if new is None or old is None:
         return UNNAMED
-    change = voter_change(view)
-    is_under_way = change is not None and change.new == new.voters and old.voters != new.voters
-    if old.outgoing or is_under_way:
+    change = voter_change(focus.view)
+    is_under_way = change is not None and change.new == new.voters != old.voters
+    if old.outgoing or (is_under_way and focus.has_mark(FigureMark.CONFIGURATIONS)):
         return C_NEW
+    return _effect(old, new)
+
+
+def _effect(old: Members, new: Configuration) -> str:
+    """Return what a configuration changes, such as ``add S4``, if that is one thing."""
     before, after = {*old.voters, *old.learners}, {*new.voters, *new.learners}
     changes = {
         "add": after - before,
@@ -45,9 +51,7 @@ def configuration_label(holder: ServerView, index: int, entry: Entry, view: Clus
     return effects[0] if len(effects) == 1 else UNNAMED
 
 
-def _configuration_before(
-    index: int, holder: ServerView, view: ClusterView
-) -> Configuration | ConfigurationChanged | None:
+def _configuration_before(index: int, holder: ServerView, view: ClusterView) -> Members | None:
     """Return the configuration that precedes an entry of a log, if the view knows it."""
     log = holder.log
     for earlier in map(log.known_entry, reversed(range(log.known_from, index))):

@@ -43,6 +43,11 @@ class Focus:
     def subject(self) -> Subject:
         return self.state.lesson.subject
 
+    @property
+    def reproduces_figure(self) -> bool:
+        """Whether a script builds given logs. Its faults and messages are only a means."""
+        return self.state.lesson.in_walkthrough and self.state.lesson.is_figure
+
     def may_show(self, *parts: ScreenPart) -> bool:
         """Return whether the lesson hides none of the parts."""
         return self.state.lesson.hidden.isdisjoint(parts)

@@ -88,23 +88,27 @@ def notes_on_snapshot(focus: Focus) -> Iterator[DiagramNote]:
     yield DiagramNote(f"snapshot on {owners_of(focus.state, holders)}: {metadata}")
 
 
-def notes_on_sessions(focus: Focus, indexes: range) -> Iterator[DiagramNote]:
-    """Yield the entries that were skipped, and how far the newest shown session has got (§8)."""
-    if not shows_machines(focus.state):
-        return
+def notes_on_skips(focus: Focus, indexes: range) -> Iterator[DiagramNote]:
+    """Yield the entries that the state machines did not execute, which are struck out."""
     servers = focus.view.servers.values()
     skipped = [
         str(index)
         for index in indexes
         if any(index in each.machine.state.skipped and each.log.has(index) for each in servers)
     ]
-    if skipped:
+    if skipped and shows_machines(focus.state):
         yield DiagramNote(f"{SKIPPED}: index {', '.join(skipped)}", NoteTone.BAD)
-    entries = (server.log.entry(index) for index in indexes for server in servers)
-    session = newest_session(filter(None, entries))
+
+
+def notes_on_session(focus: Focus, indexes: range) -> Iterator[DiagramNote]:
+    """Yield how far the state machines are in the session of the newest shown command (§8)."""
+    if not (focus.has_mark(FigureMark.SESSIONS) and shows_machines(focus.state)):
+        return
+    logs = [server.log for server in focus.view.servers.values()]
+    session = newest_session(filter(None, (log.entry(index) for index in indexes for log in logs)))
     executed = [
         f"{progress_text(progress)} on {owners_of(focus.state, holders)}"
         for progress, holders in servers_by_progress(session, focus.view).items()
     ]
-    if executed and focus.has_mark(FigureMark.SESSIONS):
+    if executed:
         yield DiagramNote(f"{session_name(session)}: executed {' · '.join(executed)}")

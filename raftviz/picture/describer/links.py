@@ -37,7 +37,7 @@ def partition_in(focus: Focus) -> tuple[DiagramSide, ...]:
     sides = sorted(sides_of(focus.view), key=lambda side: side.servers)
     if len(sides) == 1:
         return ()
-    has_labels = focus.may_show(ScreenPart.SIDES)
+    has_labels = focus.may_show(ScreenPart.SIDES) and not focus.reproduces_figure
     return tuple(DiagramSide(side.servers, _label(side) if has_labels else None) for side in sides)
 
 
@@ -49,7 +49,7 @@ def _label(side: Side) -> DiagramNote:
 
 def faulty_links(focus: Focus, messages: Sequence[DiagramArrow]) -> FaultyLinks:
     """Return an arrow for each faulty link that has no message's, and list the others."""
-    if not focus.may_show(ScreenPart.FAULTS):
+    if not focus.may_show(ScreenPart.FAULTS) or focus.reproduces_figure:
         return FaultyLinks([], [])
     faults = faults_of(focus.view)
     side_of = {server: group for group in groups_of(focus.view) for server in group}

@@ -9,7 +9,7 @@ from raft.core.events import Role
 from raft.core.messages import AppendEntries, Entry, EntryKind
 from raft.printable import printable
 from raftviz.model.journal import Flight
-from raftviz.model.screen_parts import LogMark, ScreenPart
+from raftviz.model.screen_parts import FigureMark, LogMark, ScreenPart
 from raftviz.model.server_view import ServerView
 from raftviz.model.snapshots import snapshot_of
 from raftviz.model.text.snapshots import snapshot_names, state_wordings
@@ -48,10 +48,12 @@ class DescribedLogs:
         """Return a log, with the earlier entries that a neighbouring page may need."""
         first = max(self._focus.state.lesson.example.first_index, self.indexes.start - MAX_COLUMNS)
         entries = self._entries_in_flight(server)
+        is_uncovered = shows_covered_entries(server, self._focus)
+        entry_at = server.log.known_entry if is_uncovered else server.log.entry
         for index in range(first, self.indexes.stop + 1):
-            if (entry := server.log.entry(index)) is not None:
+            if (entry := entry_at(index)) is not None:
                 entries[index] = self._stored(server, index, entry)
-        log = DiagramLog(entries, self._snapshot(server))
+        log = DiagramLog(entries, None if is_uncovered else self._snapshot(server))
         if repair := self._repairs.get(server.id):
             return replace(log, check=repair.check, next_index=repair.next_index)
         return replace(log, check=self._check_in_flight(server))
@@ -69,8 +71,8 @@ class DescribedLogs:
         columns = [set(filter(None, (log.entry(index) for log in logs))) for index in self.indexes]
         has_room = sum(map(bool, columns)) <= MAX_COLUMNS_WITH_COMMANDS
         if has_room and not self._focus.state.lesson.is_figure:
-            earlier = range(self.indexes.start - MAX_COLUMNS_WITH_COMMANDS, self.indexes.start)
-            columns.append(set(filter(None, (log.entry(at) for at in earlier for log in logs))))
+            known = range(self.indexes.start - MAX_COLUMNS, self.indexes.stop)
+            columns = [set(filter(None, (log.known_entry(at) for at in known for log in logs)))]
         else:
             columns = list(filter(_violates_log_matching, columns))
         return labels_of(set[Entry]().union(*columns), MAX_COMMAND)
@@ -78,7 +80,7 @@ class DescribedLogs:
     def _entry(self, holder: ServerView, index: int, entry: Entry, look: EntryLook) -> DiagramEntry:
         focus = self._focus
         if entry.kind is EntryKind.CONFIGURATION:
-            command = configuration_label(holder, index, entry, focus.view)
+            command = configuration_label(holder, index, entry, focus)
         else:
             typed = focus.state.lesson.example.command(holder.id, index, entry.term)
             command = printable(typed, MAX_COMMAND) or self._commands.get(entry, "")
@@ -122,6 +124,12 @@ class DescribedLogs:
         name, _ = snapshot_names(snapshot.last_index)
         state = snapshot.unless_hidden(self._focus.state.lesson.hidden).state
         return DiagramSnapshot(snapshot.last_index, name, tuple(state_wordings(state)))
+
+
+def shows_covered_entries(server: ServerView, focus: Focus) -> bool:
+    """Return whether a row has the entries that its snapshot covers, in place of its bar."""
+    is_wanted = focus.has_mark(FigureMark.COVERED) and focus.may_show(ScreenPart.LOGS)
+    return is_wanted and server.log.snapshot is not None and not server.process.alive
 
 
 def _violates_log_matching(entries: set[Entry]) -> bool:

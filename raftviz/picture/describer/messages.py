@@ -9,8 +9,9 @@ from raft.core.events import Role
 from raftviz.model.journal import Flight
 from raftviz.model.screen_parts import FigureMark, LogMark, ScreenPart
 from raftviz.model.snapshots import snapshot_in
+from raftviz.model.text.messages import MessageKind, kind_of
 from raftviz.model.text.snapshots import state_wordings
-from raftviz.picture.content.marks.appends import heartbeat_labels, is_repeat
+from raftviz.picture.content.marks.appends import heartbeat_labels, is_repeat, reply_mark
 from raftviz.picture.describer.focus import Focus
 from raftviz.picture.describer.notes import note_of
 from raftviz.picture.figure.diagram import ArrowHeads, DiagramArrow, DiagramNote
@@ -54,8 +55,13 @@ def _claim(flight: Flight, focus: Focus, shows_votes: bool) -> _Claim:
         return _Claim.NONE
     message = flight.message
     look = _look(flight, focus)
-    if focus.subject.has_message(message) and not (shows_votes and look.is_routine):
+    is_beside_the_point = shows_votes and (
+        look.is_routine or kind_of(message) is MessageKind.APPEND_OK
+    )
+    if focus.subject.has_message(message) and not is_beside_the_point:
         return _Claim.SUBJECT
+    if focus.reproduces_figure:
+        return _Claim.NONE
     if flight.held:
         return _Claim.NEWS
     if focus.view.load or not focus.view.servers[flight.src].process.alive:
@@ -69,7 +75,8 @@ def _claim(flight: Flight, focus: Focus, shows_votes: bool) -> _Claim:
         return _Claim.NEWS
     marks = (LogMark.IN_FLIGHT, LogMark.CHECKS) if look.is_request else (LogMark.REPLIES,)
     is_wanted = focus.has_mark(FigureMark.MESSAGES, *marks) and not shows_votes
-    return _Claim.NEWS if is_wanted and not is_repeat(flight, receiver) else _Claim.NONE
+    is_new = not is_repeat(flight, receiver) or receiver.id in focus.subject.servers
+    return _Claim.NEWS if is_wanted and is_new else _Claim.NONE
 
 
 def _will_arrive(flight: Flight, focus: Focus) -> bool:
@@ -100,13 +107,19 @@ def arrow_of(flight: Flight, focus: Focus) -> DiagramArrow:
 def _label(flight: Flight, focus: Focus) -> DiagramNote:
     look = _look(flight, focus)
     if focus.may_show(ScreenPart.RPCS):
-        text = _technical_label(flight, look, focus)
+        text, short = _technical_label(flight, look, focus), _short_label(flight, look, focus)
     else:
         look = in_plain_words(flight.message, look, is_labelled=focus.may_show(ScreenPart.ROLES))
-        text = look.name
+        text = short = look.name.strip("●")  # an arrow stands for the terminal's dot
     held = ", held" if flight.held else ""
-    text, short = (words.strip("●") + held for words in (text, look.name))  # a dot needs no label
-    return note_of(focus.state.lesson.example.relabel(text), short=short)
+    return note_of(focus.state.lesson.example.relabel(text) + held, short=short + held)
+
+
+def _short_label(flight: Flight, look: Look, focus: Focus) -> str:
+    """Return an RPC's name. The outcome of a consistency check keeps its index."""
+    if not isinstance(flight.message, msg.AppendEntriesReply) or look.is_routine:
+        return look.name
+    return reply_mark(flight.message, focus.view.servers[flight.dst]).placed(look.name)
 
 
 def _technical_label(flight: Flight, look: Look, focus: Focus) -> str:

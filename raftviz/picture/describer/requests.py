@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 
+from raft.core.messages import ServerId
 from raftviz.explain.requests import missed_write
 from raftviz.model.events import Outcome
 from raftviz.model.operation_view import OperationView
@@ -39,30 +40,45 @@ def requests_in(focus: Focus) -> tuple[DiagramRequest, ...]:
     current = current_operations(view, is_partitioned=len(groups) > 1)
     by_side = ([each for each in current if server_of(each) in group] for group in groups)
     clients = [operations for operations in by_side if operations]
+    shown = [_shown(operations, focus)[-MAX_REQUESTS:] for operations in clients]
+    has_several = sum(map(bool, shown)) > 1
     return tuple(
-        _request(operation, focus, client_letter(number) if len(clients) > 1 else "")
-        for number, operations in enumerate(clients)
-        for operation in _shown(operations, focus)[-MAX_REQUESTS:]
+        _request(operation, focus, client_letter(number) if has_several else "")
+        for number, operations in enumerate(shown)
+        for operation in operations
     )
 
 
 def _shown(operations: Sequence[OperationView], focus: Focus) -> list[OperationView]:
-    """Return a client's requests that are pending or news or, if marked, else its latest ones."""
-    shown = [each for each in operations if each.outcome is None or focus.is_news(each.returned_in)]
-    if shown or not focus.has_mark(FigureMark.CLIENTS):
-        return shown
+    """Return a client's requests that are news and, if marked, those pending or else the latest."""
     *earlier, latest = operations
-    return [*rivals_of(latest, earlier), latest]
+    news = [each for each in operations if focus.is_news(max(each.invoked_in, each.returned_in))]
+    if not focus.has_mark(FigureMark.CLIENTS):
+        return [each for each in news if not _is_routine(each, latest, focus)]
+    shown = [each for each in operations if each.outcome is None or each in news]
+    return shown or [*rivals_of(latest, earlier), latest]
+
+
+def _is_routine(operation: OperationView, latest: OperationView, focus: Focus) -> bool:
+    """Return whether a request has only filled the logs, as those of a script or a set-up do."""
+    if operation.outcome is not Outcome.OK:
+        return False
+    is_of_set_up = operation is not latest and not focus.is_news(operation.invoked_in)
+    return is_of_set_up or focus.state.lesson.in_walkthrough
 
 
 def _request(operation: OperationView, focus: Focus, client: str) -> DiagramRequest:
-    server = server_of(operation)
-    assert server is not None
     text = request_forms(operation)[0]
     if serial := serial_of(operation):
         text += f" {serial_text(serial)}"
     is_answered = bool(operation.replied_by)
-    return DiagramRequest(server, text, _result(operation, focus), is_answered, client)
+    return DiagramRequest(_server(operation), text, _result(operation, focus), is_answered, client)
+
+
+def _server(operation: OperationView) -> ServerId:
+    server = server_of(operation)
+    assert server is not None
+    return server
 
 
 def _result(operation: OperationView, focus: Focus) -> DiagramNote:
@@ -90,8 +106,10 @@ def _progress(operation: OperationView, focus: Focus) -> DiagramNote | None:
 
 
 def _age(read: OperationView, focus: Focus) -> str:
-    """Date a stale answer, because its server may have caught up since."""
+    """Date a stale answer, if its server has caught up since."""
     assert read.returned is not None
     age = focus.view.time - read.returned
-    is_dated = age > INSTANT and focus.may_show(ScreenPart.TIMERS)
+    server = focus.view.servers[_server(read)]
+    has_moved_on = server.machine.kv.get(read.key, b"") != read.answer
+    is_dated = has_moved_on and age > INSTANT and focus.may_show(ScreenPart.TIMERS)
     return f" ({duration_text(age)} ago)" if is_dated else ""

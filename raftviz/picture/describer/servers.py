@@ -4,8 +4,9 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
-from raft.core.events import Role
+from raft.core.events import EntriesTruncated, Role
 from raft.core.messages import EntryKind
+from raftviz.exam.reading.labels import leadership
 from raftviz.model.screen_parts import FigureMark, LogMark, ScreenPart
 from raftviz.model.server_view import ServerView
 from raftviz.model.text.durations import duration_text
@@ -22,6 +23,7 @@ from raftviz.picture.content.faces import (
 from raftviz.picture.content.machines import latest_write, shows_machines, word_for_state
 from raftviz.picture.content.marks.overwrites import overwrite_marks
 from raftviz.picture.describer.focus import Focus
+from raftviz.picture.describer.votes import shows_own_vote
 from raftviz.picture.figure.diagram import DiagramNote, DiagramServer, NoteTone, ServerLook
 from raftviz.style.widths import fit_or_clip
 
@@ -44,7 +46,7 @@ def card_of(face: Face, focus: Focus) -> DiagramServer:
     """Return a server with its card and its numbers, but without its log and its notes."""
     server = focus.view.servers[face.id]
     label = dict(focus.subject.labels).get(face.id)
-    role = _ROLES.get(face.status, face.word.lower())
+    role = _role(face, focus)
     is_invented = focus.state.lesson.example.invents_votes(face.term)
     has_term = face.shows_term and not (is_invented and server.role is Role.FOLLOWER)
     has_timer = face.has_timer and focus.has_mark(FigureMark.TIMERS)
@@ -60,6 +62,15 @@ def card_of(face: Face, focus: Focus) -> DiagramServer:
         is_subject=face.is_subject and len(focus.subject.servers) <= MAX_SUBJECTS,
         values=_numbers(server, focus) | _contents(server, focus),
     )
+
+
+def _role(face: Face, focus: Focus) -> str:
+    """Return the word on a card. Given logs name no follower, and a label may name the leader."""
+    if face.status is CardStatus.FOLLOWER and focus.reproduces_figure:
+        return ""
+    if face.status is CardStatus.LEADER and leadership(face.name) is not None:
+        return ""
+    return _ROLES.get(face.status, face.word.lower())
 
 
 def _numbers(server: ServerView, focus: Focus) -> dict[str, str]:
@@ -94,18 +105,19 @@ def _contents(server: ServerView, focus: Focus) -> dict[str, str]:
 
 
 def fault_notes(face: Face) -> Iterator[DiagramNote]:
-    """Yield what is wrong with a server."""
-    for text, *shorter in face.faults:
-        yield DiagramNote(text, NoteTone.BAD, short=next(iter(shorter), ""))
+    """Return what is wrong with a server."""
+    return (DiagramNote(text, NoteTone.BAD) for text, *_ in face.faults)
 
 
 def activity_notes(face: Face, focus: Focus, *, with_votes: bool) -> Iterator[DiagramNote]:
     """Yield what a server is in the middle of, and how long a leader's lease lasts."""
     server = focus.view.servers[face.id]
     state = focus.state
-    on_votes = [*refusal_notes(server), *([vote_note(face.voted_for)] if face.voted_for else [])]
-    omitted = [] if with_votes else [state.lesson.example.relabel(text) for text, *_ in on_votes]
-    yield from (DiagramNote(text) for text, *_ in face.activities if text not in omitted)
+    omitted = [] if with_votes and focus.has_mark(FigureMark.VOTES) else [*refusal_notes(server)]
+    if face.voted_for is not None and not (with_votes and shows_own_vote(server, focus)):
+        omitted.append(vote_note(face.voted_for))
+    texts = [state.lesson.example.relabel(text) for text, *_ in omitted]
+    yield from (DiagramNote(text) for text, *_ in face.activities if text not in texts)
     lease = lease_left(server, state.virtual, state.lesson.hidden)
     if lease and face.status is CardStatus.LEADER and focus.has_mark(FigureMark.LEASES):
         yield DiagramNote(f"lease {duration_text(lease)}")
@@ -115,6 +127,9 @@ def overwrite_notes(server: ServerView, focus: Focus) -> Iterator[DiagramNote]:
     """Yield which entries a server has lost."""
     if not focus.may_show(ScreenPart.LOGS, ScreenPart.TERMS):
         return
+    truncations = (each for each in focus.news if isinstance(each.what, EntriesTruncated))
+    if focus.state.lesson.in_walkthrough and all(each.source != server.id for each in truncations):
+        return  # an earlier page has shown them
     deleted = focus.state.shown.overwrites.deleted.get(server.id, {}).values()
     has_configuration = any(entry.kind is EntryKind.CONFIGURATION for entry in deleted)
     for mark in overwrite_marks(focus.state, server, is_busy=False):

@@ -10,6 +10,7 @@ from raft.core.events import Role, VoteCast
 from raft.core.messages import Granted, ServerId
 from raft.core.words import short_vote_refusal
 from raftviz.model.screen_parts import FigureMark, LogMark, ScreenPart
+from raftviz.model.server_view import ServerView
 from raftviz.model.tally import Half
 from raftviz.model.view import ClusterView
 from raftviz.picture.content.emphasis import Emphasis
@@ -31,13 +32,24 @@ def votes_in(focus: Focus) -> Votes:
         return {}
     named = vote_marks(focus.state)
     answered = {
-        voter: note_of(mark.wordings[0], short=mark.wordings[1])
+        voter: note_of(
+            mark.wordings[0], short=mark.wordings[1] if mark.emphasis is Emphasis.BAD else ""
+        )
         for voter, mark in named.items()
         if mark.emphasis in (Emphasis.GOOD, Emphasis.BAD)
     }
     if not (named or focus.has_mark(FigureMark.VOTES, LogMark.VOTED_FOR)):
         return {}
     return answered | _votes_cast(focus)
+
+
+def shows_own_vote(server: ServerView, focus: Focus) -> bool:
+    """Return whether to show votedFor: if it is marked, or else while the vote can count."""
+    if focus.has_mark(LogMark.VOTED_FOR):
+        return True
+    chosen = focus.view.servers.get(server.voted_for) if server.voted_for else None
+    is_open = chosen is not None and (chosen.role, chosen.term) == (Role.CANDIDATE, server.term)
+    return is_open and focus.has_mark(FigureMark.VOTES)
 
 
 def count_of_votes(face: Face, focus: Focus, votes: Votes) -> DiagramNote | None:
@@ -68,7 +80,7 @@ def _votes_cast(focus: Focus) -> Votes:
             if earlier is None or not isinstance(earlier.outcome, Granted):
                 votes[event.source] = event.what
     return {
-        voter: _vote_note(vote, focus)
+        voter: _vote_note(voter, vote, focus)
         for voter, vote in votes.items()
         if voter in view.servers and view.servers[voter].role is Role.FOLLOWER
     }
@@ -84,10 +96,14 @@ def _is_settled(view: ClusterView) -> bool:
     return has_committed and all(server.voted_for == leader.id for server in view.servers.values())
 
 
-def _vote_note(vote: VoteCast, focus: Focus) -> DiagramNote:
+def _vote_note(voter: ServerId, vote: VoteCast, focus: Focus) -> DiagramNote:
+    """Return a vote. One that the winner's count lacks says so, or the figure would not add up."""
     candidate = focus.name(vote.candidate)
     if isinstance(vote.outcome, Granted):
-        return verdict_note(f"voted for {candidate}", is_success=True)
+        winner = focus.view.servers.get(vote.candidate)
+        won = winner and winning_votes(winner, focus.view)
+        late = " (late)" if won and voter in won.voters and voter not in won.counted else ""
+        return verdict_note(f"voted for {candidate}{late}", is_success=True)
     reason = focus.state.lesson.example.relabel(short_vote_refusal(vote.outcome))
     denial = f"denied {candidate}"
     return verdict_note(f"{denial}: {reason}", is_success=False, short=denial)
