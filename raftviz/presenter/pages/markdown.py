@@ -7,7 +7,8 @@ import sys
 from copy import copy
 from typing import ClassVar
 
-from markdown_it import MarkdownIt
+from markdown_it import MarkdownIt, rules_block
+from markdown_it.rules_block import StateBlock
 from markdown_it.token import Token
 from rich.console import Console, ConsoleOptions, RenderResult
 from rich.markdown import CodeBlock, Heading, Markdown, MarkdownElement, TableElement
@@ -15,7 +16,15 @@ from rich.padding import Padding
 from rich.table import Table
 from rich.text import Text
 
-_PARSER = MarkdownIt("commonmark", {"html": False}).enable(["strikethrough", "table"])
+from raft.printable import printable
+from raftviz.model.text.typography import INVISIBLE, visible
+
+_LEVELS_OF_LIST = 2
+"""The parser counts a list and its item."""
+_LAYOUT_HINT = re.compile(f"([{INVISIBLE}])")
+"""A soft hyphen, a mark of direction or the like. A browser and a typesetter obey it."""
+_NOT_SHOWN = {ord("\t"): " ", ord("\n"): " ", **dict.fromkeys(range(0x2061, 0x2065))}
+"""What else HTML has entities for: white space, and the invisible operators of mathematics."""
 _LETTER = "[A-Za-z\u0391-\u03c9]"
 """Latin and Greek. Other scripts name no variables, and may have no space around an emphasis."""
 _LEFT_OPERAND = rf"(?:{_LETTER}|[0-9²³)\]])"
@@ -24,6 +33,16 @@ _POWER = re.compile(rf"{_LEFT_OPERAND}\*\*[0-9]")
 _WITHIN_WORD = re.compile(rf"{_LETTER}{{2}}\*{_LETTER}{{2}}")
 _CONTEXT = 2
 """The characters on each side of an asterisk that decide what it is."""
+
+
+def _deepest_paragraph(state: StateBlock, start: int, end: int, is_silent: bool) -> bool:
+    """Read a list or a quotation as a paragraph, where the parser would drop it as too deep."""
+    is_too_deep = state.level + _LEVELS_OF_LIST >= state.md.options.maxNesting
+    return is_too_deep and rules_block.paragraph(state, start, end, is_silent)
+
+
+_PARSER = MarkdownIt("commonmark", {"html": False}).enable(["strikethrough", "table"])
+_PARSER.block.ruler.before("blockquote", "deepest_paragraph", _deepest_paragraph)
 
 
 class _Code(CodeBlock):
@@ -68,6 +87,8 @@ _BLANK = LessonMarkdown("", hyperlinks=False)
 def markdown_of(text: str) -> LessonMarkdown:
     markdown = copy(_BLANK)
     markdown.parsed = parse(text)
+    for token in _inline_tokens(markdown.parsed):
+        token.content = visible(token.content)  # a terminal obeys no hint
     return markdown
 
 
@@ -76,12 +97,29 @@ def parse(text: str) -> list[Token]:
     blocks = _PARSER.parse(text)
     for block in blocks:
         _keep_multiplication_signs(block.children or [])
-    for token in (child for block in blocks for child in block.children or ()):
+    for token in _inline_tokens(blocks):
         if token.type == "image":
             token.type = "text"
             token.tag = ""
             token.children = None
+        if token.type == "text":
+            token.content = _printable_with_hints(token.content)
     return blocks
+
+
+def _inline_tokens(blocks: list[Token]) -> list[Token]:
+    return [child for block in blocks for child in block.children or ()]
+
+
+def _printable_with_hints(text: str) -> str:
+    """Return a text without the control characters for which its entities may stand."""
+    parts = _LAYOUT_HINT.split(text.translate(_NOT_SHOWN))
+    return "".join(part if part in INVISIBLE else _printable_within_line(part) for part in parts)
+
+
+def _printable_within_line(text: str) -> str:
+    """Like ``printable``, but a leading mark stays as it is: its letter may be in another style."""
+    return printable(f" {visible(text)}")[1:]
 
 
 def _keep_multiplication_signs(tokens: list[Token]) -> None:
