@@ -43,3 +43,5 @@ class Deck:
 
     title: str
     pages: tuple[Slide, ...]
+    language: str = ""
+    """The BCP 47 tag of its texts, or empty if their author states none."""

@@ -5,6 +5,7 @@ from __future__ import annotations
 import re
 import shutil
 import subprocess
+import sys
 from dataclasses import dataclass
 from importlib.util import find_spec
 from pathlib import Path
@@ -16,6 +17,7 @@ from tests.support.deadline import DEADLINE
 
 needs_typst = pytest.mark.skipif(find_spec("typst") is None, reason="Typst has no wheel here")
 needs_poppler = pytest.mark.skipif(shutil.which("pdftotext") is None, reason="needs Poppler")
+on_linux = pytest.mark.skipif(sys.platform != "linux", reason="hides the host's fonts")
 
 _DESCRIPTION = re.compile(rb"/Alt ?(?:<(?P<hex>[0-9A-F]*)>|\((?P<ascii>(?:\\.|[^\\])*?)\)/)")
 
@@ -80,6 +82,12 @@ def descriptions(pdf: Path) -> list[str]:
         else re.sub(r"\\(.)", r"\1", found["ascii"].decode())
         for found in _DESCRIPTION.finditer(pdf.read_bytes())
     ]
+
+
+def declared_language(pdf: bytes) -> str:
+    """Return the language of the whole document."""
+    (catalogue,) = (part for part in pdf.split(b"endobj") if re.search(rb"/Type ?/Catalog", part))
+    return re.search(rb"/Lang ?\((.*?)\)", catalogue)[1].decode()
 
 
 def use_only_fonts_in(folder: Path, monkeypatch: pytest.MonkeyPatch) -> None:

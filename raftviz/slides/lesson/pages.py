@@ -63,7 +63,7 @@ def lesson_deck(
     has_secrets = is_handout or all(step.par for step in lesson.steps)
     if ending and is_whole and not has_secrets:
         pages.append(Slide("Summary", body=ending, bookmark="Summary"))
-    return Deck(title, tuple(pages))
+    return Deck(title, tuple(pages), lesson.language)
 
 
 def _as_prediction(step: Step) -> Step:

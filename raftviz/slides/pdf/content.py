@@ -9,7 +9,8 @@ from raft.printable import printable
 from raftviz.picture.figure.drawer import FONT_SIZE
 from raftviz.slides.colours import figure_colours, palette_of
 from raftviz.slides.deck import Deck, Picture, Slide
-from raftviz.slides.pdf.prose import line_of, nodes_of
+from raftviz.slides.pdf.language import language_of
+from raftviz.slides.pdf.prose import Prose
 
 QUOTED_LENGTH = 40
 """The most characters of a title in an error."""
@@ -19,8 +20,11 @@ def content_of(deck: Deck, theme: str) -> dict[str, Any]:
     colours = figure_colours(theme)
     variables = palette_of(theme).variables
     groups = groupby(deck.pages, key=lambda slide: slide.group)
+    language = language_of(deck.language)
+    prose = Prose(language.is_right_to_left)
     return {
         "title": printable(deck.title),
+        "language": {"lang": language.code, "region": language.region},
         "colours": {
             "paper": colours.paper,
             "ink": colours.ink,
@@ -30,19 +34,19 @@ def content_of(deck: Deck, theme: str) -> dict[str, Any]:
             "good": variables["success"],
             "bad": variables["error"],
         },
-        "groups": [[_slide(slide) for slide in slides] for _, slides in groups],
+        "groups": [[_slide(slide, prose) for slide in slides] for _, slides in groups],
     }
 
 
-def _slide(slide: Slide) -> dict[str, Any]:
+def _slide(slide: Slide, prose: Prose) -> dict[str, Any]:
     title = slide.title
     return {
-        "title": line_of(title),
+        "title": prose.line_of(title),
         "short-title": printable(title if isinstance(title, str) else title.text, QUOTED_LENGTH),
         "bookmark": printable(slide.bookmark),
-        "strip": [line_of(text) for text in slide.strip],
+        "strip": [prose.line_of(text) for text in slide.strip],
         "picture": slide.picture and _picture(slide.picture),
-        "body": [node for text in slide.body for node in nodes_of(text)],
+        "body": [node for text in slide.body for node in prose.nodes_of(text)],
         "is-cover": slide.is_cover,
     }
 

@@ -45,13 +45,16 @@
   ),
 )
 // The edges make each line's box hold all of its glyphs, so that boxes which touch do not overlap.
-#set text(font: sans, fill: colours.ink, lang: "en", top-edge: 0.92em, bottom-edge: -0.24em)
+#set text(fill: colours.ink, top-edge: 0.92em, bottom-edge: -0.24em)
+// Typst's own fallback would set prose in its font for mathematics. Each text states its direction.
+#let families = families-of(deck.families)
+#set text(font: families, fallback: false, dir: ltr, ..deck.language)
 #set text(ligatures: false, overhang: false)
 #set par(leading: 0.04em, spacing: paragraph-gap)
 #set block(spacing: paragraph-gap)
 #set list(spacing: paragraph-gap)
 #set enum(spacing: paragraph-gap)
-#show raw: set text(font: mono, size: code-scale * 1.25em) // Typst's own rule has 0.8em
+#show raw: set text(font: (mono, ..families), size: code-scale * 1.25em) // Typst's has 0.8em
 #show heading: set block(spacing: 0pt)
 #show heading.where(bookmarked: true): none
 
@@ -62,6 +65,15 @@
 
 #let too-long(slide) = "the title '" + slide.short-title + "' is too long for a slide; shorten it"
 
+#let check-width(slide) = for node in slide.body {
+  let what = if node.kind == "table" {
+    "a table has too many columns for a slide; divide it"
+  } else {
+    "a list or a quotation is nested too deeply for a slide; flatten it"
+  }
+  assert(least-width(node) <= width, message: "under '" + slide.short-title + "', " + what)
+}
+
 #let title-of(slide, size, width) = {
   show heading: set text(size: size)
   set text(dir: direction-of(slide.title))
@@ -71,13 +83,14 @@
 // The title, on one line if some size allows that, and the strip.
 #let header-of(slide) = {
   let parts = slide.strip.map(part => toned(part.tone, colours, line-of(part.runs)))
-  let strip = text(size: strip-size, fill: colours.dim, parts.join(" · "))
+  let strip = text(size: strip-size, dir: ltr, fill: colours.dim, parts.join(" · "))
   let strip-width = calc.min(measure(strip).width, width / 2)
   let title-width = if parts == () { width } else { width - strip-width - column-gap }
   let is-one-line(size) = measure(title-of(slide, size, width)).width <= title-width
   let size = first-that(title-sizes, is-one-line, title-sizes.last())
   let title = title-of(slide, size, title-width)
   assert(height-of(title, title-width) <= max-title-height, message: too-long(slide))
+  set text(dir: direction-of(slide.title))
   grid(
     columns: (title-width, 1fr, strip-width),
     align: (start + horizon, auto, end + horizon),
@@ -157,7 +170,7 @@
   let below = text-below(slides, extent, room)
   let beside = text-beside(extent, room)
   let nodes = slides.map(slide => slide.body).flatten()
-  let needs-width = nodes.any(node => node.kind in ("code", "table"))
+  let needs-width = nodes.any(node => is-rigid(node) or least-width(node) > min-text-width)
   if beside.scale > below.scale and not needs-width { beside } else { below }
 }
 
@@ -194,6 +207,7 @@
   let size = cover-sizes.find(fits)
   assert(size != none, message: too-long(slide))
   let head = {
+    set text(dir: direction-of(slide.title))
     v(height / 4)
     title-of(slide, size, width)
     block(above: 12pt, line(length: 120pt, stroke: 3pt + colours.accent))
@@ -203,15 +217,15 @@
 }
 
 // The index from which a body needs a page without the picture, or none. Neither a question with
-// its choices nor a block of code is divided to fit the `room` that the picture leaves.
+// its choices, nor code, nor a table is divided to fit the `room` that the picture leaves.
 #let start-of-overflow(slide, width, room) = {
   let fits(body, size) = tallest-body((slide + (body: body),), size, width) <= room + 0.01pt
   let (largest, .., smallest) = sizes-with-picture
   if fits(slide.body, smallest) { return none }
   if not fits(up-to-last-choice(slide).body, smallest) {
-    return slide.body.position(node => node.kind == "code" or is-asked(node))
+    return slide.body.position(node => is-rigid(node) or is-asked(node))
   }
-  slide.body.position(node => node.kind == "code" and not fits((node,), largest))
+  slide.body.position(node => is-rigid(node) and not fits((node,), largest))
 }
 
 #let plain-page-of(slide) = {
@@ -236,6 +250,7 @@
 }
 
 #let group-of(slides) = context {
+  for slide in slides { check-width(slide) }
   let illustrated = slides.filter(slide => slide.picture != none)
   let header = header-height(illustrated)
   let frame = if illustrated != () { frame-of(illustrated, height - header) }

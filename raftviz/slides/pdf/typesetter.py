@@ -6,6 +6,7 @@ import json
 from collections.abc import Sequence
 from dataclasses import dataclass
 from pathlib import Path
+from typing import Any
 
 import typst
 
@@ -13,6 +14,15 @@ from raftviz.export.figure.fonts import IN_NO_FONT, has_glyph
 from raftviz.slides.clips import SlidesError
 from raftviz.slides.deck import Deck
 from raftviz.slides.pdf.content import content_of
+from raftviz.slides.pdf.families import (
+    Family,
+    HostFamilies,
+    all_families,
+    candidates,
+    preferred_families,
+    with_families,
+)
+from raftviz.slides.pdf.language import Language, language_of
 
 _FOLDER = Path(__file__).parent
 _NOT_DRAWN = "description", "bookmark", "address", "short-title"
@@ -37,10 +47,14 @@ def pdf_of(deck: Deck, theme: str) -> Pdf:
     """
     content = content_of(deck, theme)
     fonts = _fonts(with_system_fonts=False)
-    missing = _missing(sorted(_drawn_characters(content)), fonts)
+    missing = _missing(sorted(_drawn_characters(content)), preferred_families([]), fonts)
+    of_host: HostFamilies = {}
     if missing:
         fonts = _fonts(with_system_fonts=True)
-        missing = _missing(missing, fonts)
+        of_host = _families_with(missing, language_of(deck.language), fonts)
+        missing = _missing(missing, all_families(of_host), fonts)
+        _name_families_in_pictures(content, of_host)
+    content["families"] = all_families(of_host)
     try:
         data = _compiler("deck.typ", content, fonts).compile(format="pdf")
     except typst.TypstError as error:
@@ -54,8 +68,9 @@ def _fonts(*, with_system_fonts: bool) -> typst.Fonts:
 
 
 def _compiler(template: str, content: object, fonts: typst.Fonts) -> typst.Compiler:
+    source = (_FOLDER / template).read_bytes()  # Typst refuses a path that links out of its root
     inputs = {"content": json.dumps(content)}
-    return typst.Compiler(_FOLDER / template, root=_FOLDER, font_paths=fonts, sys_inputs=inputs)
+    return typst.Compiler(source, root=_FOLDER, font_paths=fonts, sys_inputs=inputs)
 
 
 def _drawn_characters(content: object) -> set[str]:
@@ -72,11 +87,55 @@ def _drawn_characters(content: object) -> set[str]:
             return set()
 
 
-def _missing(characters: Sequence[str], fonts: typst.Fonts) -> list[str]:
-    """Return the characters that look like an unassigned one."""
+def _families_with(
+    characters: Sequence[str], language: Language, fonts: typst.Fonts
+) -> HostFamilies:
+    """Choose families of the host until they have all the characters that any font has."""
+    in_no_font = _missing(characters, preferred_families([]), fonts, or_any_other=True)
+    wanted = set(characters).difference(in_no_font)
+    names = {font.family for font in fonts.fonts() if font.path is not None}
+    chosen: HostFamilies = {}
+    # Letters come first, because the font of a script also has its punctuation.
+    for character in sorted(characters, key=str.isalpha, reverse=True):
+        if character in wanted and (name := _best_family(names, character, language, fonts)):
+            lacking = set(_missing(sorted(wanted), preferred_families([name]), fonts))
+            chosen[name] = wanted - lacking
+            wanted = lacking
+    return chosen
+
+
+def _best_family(
+    names: set[str], character: str, language: Language, fonts: typst.Fonts
+) -> str | None:
+    for name in candidates(names, character, language):
+        if not _missing([character], preferred_families([name]), fonts):
+            return name
+    return None
+
+
+def _name_families_in_pictures(content: dict[str, Any], of_host: HostFamilies) -> None:
+    """Within an SVG, Typst ignores the deck's families, and falls back on any font."""
+    pictures = (slide["picture"] for group in content["groups"] for slide in group)
+    for picture in filter(None, pictures):
+        picture["svg"] = with_families(picture["svg"], of_host)
+
+
+def _missing(
+    characters: Sequence[str],
+    families: Sequence[Family],
+    fonts: typst.Fonts,
+    *,
+    or_any_other: bool = False,
+) -> list[str]:
+    """Return the characters that look like an unassigned one in these families."""
     if not characters:
         return []
-    specimens = _compiler("specimens.typ", [IN_NO_FONT, *characters], fonts).compile(format="svg")
+    content = {
+        "characters": [IN_NO_FONT, *characters],
+        "families": families,
+        "fallback": or_any_other,
+    }
+    specimens = _compiler("specimens.typ", content, fonts).compile(format="svg")
     assert isinstance(specimens, list)
     unassigned, *pages = specimens
     return [each for each, page in zip(characters, pages, strict=True) if page == unassigned]

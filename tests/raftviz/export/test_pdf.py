@@ -23,6 +23,7 @@ from tests.support.pdf import (
     descriptions,
     needs_poppler,
     needs_typst,
+    on_linux,
     page_pieces,
     page_texts,
     use_only_fonts_in,
@@ -31,7 +32,6 @@ from tests.support.pdf import (
 PDF = Path("a.pdf")
 IMPOSSIBLE_LOGS = "1 3 | 2 3 | 1"
 """The quickest export, because it needs no run."""
-on_linux = pytest.mark.skipif(sys.platform != "linux", reason="hides the host's fonts")
 
 
 @needs_typst
