@@ -6,6 +6,7 @@ from raftviz.api.lab import LabError
 from raftviz.cli.console import fail, failing_on, progress_bar
 from raftviz.cli.scene_choice import chosen_steps
 from raftviz.cli.slides import SlidesRequest, check_output, has_typst, typeset, write_files
+from raftviz.environment.extras import missing_extra
 from raftviz.lesson.curriculum.core_path import load
 from raftviz.lesson.lesson import LessonError
 from raftviz.slides.clips import SlidesError
@@ -16,10 +17,7 @@ def export_lesson(name: str, request: SlidesRequest, edition: Edition) -> None:
     """Write the PDF of a built-in lesson or of a ``.md`` file, or print an error and exit."""
     check_output(request)
     if not has_typst():
-        fail(
-            "a lesson's slides need the Python package typst, which is not installed; "
-            "some platforms have no wheel of it"
-        )
+        fail(missing_extra("pdf", "exporting a lesson"))
     with failing_on(LessonError):
         lesson = load(name)
     if lesson.is_students_copy:
