@@ -5,9 +5,17 @@ from pathlib import Path
 import pytest
 
 from raftviz.cli.scene_choice import MAX_SCENES
+from raftviz.lesson.library import load
 from raftviz.lesson.students_copy import students_copy
 from tests.raftviz.cli.test_main import raftviz
-from tests.support.pdf import bookmarks, needs_poppler, needs_typst, page_pieces, page_texts
+from tests.support.pdf import (
+    bookmarks,
+    declared_language,
+    needs_poppler,
+    needs_typst,
+    page_pieces,
+    page_texts,
+)
 
 pytestmark = needs_typst
 
@@ -269,10 +277,46 @@ def test_a_students_copy_is_refused():
 
 def test_a_lesson_is_refused_without_typst(monkeypatch):
     monkeypatch.setattr("raftviz.cli.lesson_deck.has_typst", lambda: False)
-    assert "need the Python package typst" in refusal("members")
+    assert "needs the extra `pdf`" in refusal("members")
 
 
 @needs_poppler
 @pytest.mark.thorough
 def test_a_handout_of_adapted_questions_keeps_their_credit():
     assert "CC BY 4.0" in " ".join(exported("lesson:quiz", "--questions-only"))
+
+
+@needs_poppler
+@pytest.mark.thorough_variants
+@pytest.mark.parametrize("options", [("--scene", "2"), ("--scene", "6", "--questions-only")])
+def test_an_excerpt_of_adapted_questions_keeps_their_credit(options):
+    assert "CC BY 4.0" in " ".join(exported("lesson:quiz", *options))
+
+
+def test_each_adapted_question_has_its_credit():
+    assert all("CC BY 4.0" in step.narrative for step in load("quiz").steps)
+
+
+@pytest.mark.parametrize(
+    ("text", "cause"),
+    [("\n", "the file is empty"), ("---\ntitle: Mine\n---\n\n## A\n", "front matter is YAML")],
+)
+def test_markdown_that_is_meant_as_a_lesson_gets_no_advice_on_logs(text, cause):
+    Path("mine.md").write_text(text)
+    message = refusal("mine.md")
+    assert f"{cause}; a lesson begins with front matter in TOML" in message
+    assert "log" not in message
+
+
+def test_other_markdown_may_be_a_lesson_or_logs():
+    Path("mine.md").write_text("S1 leads.\n")
+    assert "neither a lesson (a lesson begins with" in refusal("mine.md")
+    Path("mine.md").write_text("---\na: 1 3\nb: 2 3\nc: 1\n")
+    assert raftviz("export", "mine.md", "--output", str(PDF)).exit_code == 0
+
+
+def test_a_lesson_gives_its_language_to_the_pdf():
+    front = FRONT.replace("format = 7", 'format = 9\nlanguage = "de-CH"')
+    Path("mine.md").write_text(front + text_step(1), encoding="utf-8")
+    assert raftviz("export", "mine.md", "--output", str(PDF)).exit_code == 0
+    assert declared_language(PDF.read_bytes()) == "de-CH"
