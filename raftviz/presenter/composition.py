@@ -53,6 +53,7 @@ def sheet_of(situation: ReaderSituation, *, can_go_back: bool) -> LessonSheet:
         pinned=parts.pinned,
         is_narrative_past=run.ready and run.has_begun_task,
         lesson=printable(run.lesson.title),
+        language=run.lesson.language,
         needs=_needs(situation),
         is_ending=situation.is_finished,
         variables=keys_of_store(run.step),

@@ -38,7 +38,7 @@ from raftviz.presenter.guides.protocols import GuideHost
 from raftviz.presenter.guides.reader import SETTING_SCENE
 from raftviz.presenter.pages.page import Pages
 from raftviz.presenter.pages.pager import CurrentPage, Pager
-from raftviz.presenter.presentation import presentation_of
+from raftviz.presenter.presentation import presentation_of, step_presentation
 from raftviz.presenter.revisits import Revisits
 from raftviz.presenter.sheet import SETTING_THE_SCENE, Kind, LessonSheet, next_button
 from raftviz.presenter.situation import ReaderSituation
@@ -53,6 +53,7 @@ from raftviz.viewer.time_travel import TimeTravel
 
 FINAL_ANSWER = "in a quiz, the first answer is final"
 CLOSED_QUESTION = "this question is closed, until you reset its step"
+NO_CLUSTER = "this step is only text, and has no cluster"
 
 
 class Runtime(Protocol):
@@ -157,8 +158,10 @@ class LessonNavigator:
         """The step's subject, and the parts of the screen that would give its answer away."""
         run = self.run
         if run is None:
+            first = step_presentation(self.lesson.steps[0], 0)
             return LessonPresentation(
-                main_picture=self.lesson.steps[0].layout,
+                main_picture=first.main_picture,
+                is_text_only=first.is_text_only,
                 is_guided=True,
                 is_touring=self.guide.is_tour,
             )
@@ -188,7 +191,9 @@ class LessonNavigator:
     @property
     def _is_covered(self) -> bool:
         """Whether another panel fills the screen. The HTML of a touch screen stays visible."""
-        return self.state.has_keyboard and self.state.display.enlarged not in (None, LESSON)
+        state = self.state
+        can_be_covered = state.has_keyboard and not state.lesson.is_text_only
+        return can_be_covered and state.display.enlarged not in (None, LESSON)
 
     # --- Bookmarks ---------------------------------------------------------------------------
 
@@ -376,6 +381,8 @@ class LessonNavigator:
 
     def refusal(self, command: Command) -> str:
         """Return why the reader must not give the lab a command now; empty if they may."""
+        if self.run is not None and self.run.step.is_text_only:
+            return NO_CLUSTER
         run = None if self.is_finished else self.run
         if run is not None and (refusal := self.guide.flow.view(run).refusal):
             return refusal

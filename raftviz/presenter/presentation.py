@@ -15,6 +15,7 @@ from raftviz.presenter.situation import ReaderSituation
 from raftviz.presenter.stages import Stage
 from raftviz.script.subject import resolve_subject
 from raftviz.viewer.lesson import LessonPresentation
+from raftviz.viewer.panel_names import CLUSTER
 
 
 def presentation_of(situation: ReaderSituation) -> LessonPresentation:
@@ -45,7 +46,8 @@ def presentation_of(situation: ReaderSituation) -> LessonPresentation:
 def step_presentation(step: Step, index: int) -> LessonPresentation:
     """Return what a step does to the picture in all its stages, on the screen or in a deck."""
     return LessonPresentation(
-        main_picture=step.layout,
+        main_picture=CLUSTER if step.is_text_only else step.layout,
+        is_text_only=step.is_text_only,
         step=index,
         commands=step.solution,
         marks=step.marks,

@@ -82,6 +82,8 @@ class LessonSheet:
     """The blocks that the reader has finished. They precede ``premise``, if there is room."""
     lesson: str = ""
     """The title of the lesson or walkthrough."""
+    language: str = ""
+    """The BCP 47 tag of the author's texts; empty if the lesson states none."""
     needs: tuple[str, ...] = ()
     """What the open task needs now, in order: its next move, and a key that advances time."""
     variables: frozenset[str] = frozenset()

@@ -24,6 +24,7 @@ def encode_sheet(sheet: LessonSheet) -> dict[str, Any]:
     """Return the sheet as a JSON object. The caller must not change it."""
     return {
         "title": sheet.title,
+        "language": sheet.language,
         "step": sheet.step,
         "steps": sheet.steps,
         "folded": [_block(block) for block in sheet.folded],

@@ -24,6 +24,8 @@ class LessonPresentation:
     """Whether an explorer that hides nothing would give an answer away."""
     main_picture: str = CLUSTER
     """The panel that the current step is about: the cluster or the logs."""
+    is_text_only: bool = False
+    """Whether the step shows nothing of the cluster, and its text takes the picture's place."""
     step: int | None = None
     """The index of the current step or scene. Log entries keep their size while it lasts."""
     commands: tuple[str, ...] = ()

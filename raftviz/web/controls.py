@@ -232,6 +232,7 @@ class Controls:
         lesson = self._explorer.panels.lesson
         is_presented = self._state.display.in_class or self._state.lesson.in_walkthrough
         now["isReading"] = lesson is not None and not is_presented
+        now["isTextOnly"] = self._is_text_only
         if self._state.live.view.servers and not self._state.lesson.is_setting_up:
             self._lesson_name = name = lesson.position[0] if lesson else ""
             now["isTouring"] = name == TOUR and bool(self._state.lesson.hidden)
@@ -240,6 +241,8 @@ class Controls:
                 self._state.view, NEWEST, self._state.lesson.hidden, example.first_index
             )
             now["logs"] = [[example.relabel(server), *cells] for server, *cells in table]
+        if self._state.lesson.is_text_only:
+            now["logs"] = []
         if self._explorer.panels.picture_only:
             now |= self._touch_controls()
         else:
@@ -254,6 +257,13 @@ class Controls:
         if changes:
             self._shown |= changes
             self._show(json.dumps(changes))
+
+    @property
+    def _is_text_only(self) -> bool:
+        """Whether the terminal has nothing to show: no picture, no text and no dialog."""
+        explorer = self._explorer
+        has_dialog = len(explorer.screen_stack) > 1 or explorer.panels.line.display
+        return self._state.lesson.is_text_only and explorer.panels.picture_only and not has_dialog
 
     def _menu(self) -> dict[str, object] | None:
         if self.menus.topic != STEPS:
@@ -315,6 +325,8 @@ class Controls:
             keys += self._tour_buttons() if lesson.position[0] == TOUR else self._lesson_buttons()
         elif MORE in named:
             keys.append(MORE)
+        if self._state.lesson.is_text_only:
+            keys = []
         first = {(key.action, key.argument): key for key in reversed((*steps, *keys))}
         return {
             "sheet": encode_sheet(sheet),

@@ -79,7 +79,8 @@ def cluster() -> dict[str, list[Scene]]:
 
 def _texts(name: str) -> list[Scene]:
     """Return a lesson's scenes without frames. Each has its step's text, and question or task."""
-    steps = lesson.load(name).steps
+    loaded = lesson.load(name)
+    steps = loaded.steps
     numbered = list(former_steps(name)) or [step.id for step in steps]
     scenes = []
     for position, step in enumerate(steps, 1):
@@ -90,7 +91,14 @@ def _texts(name: str) -> list[Scene]:
         else:
             title = "Question"  # the step's title could answer it
             parts = for_reader(step, Stage.CHOICES, Reading())
-        sheet = LessonSheet(title, position, len(steps), premise=parts.premise, prompt=parts.prompt)
+        sheet = LessonSheet(
+            title,
+            position,
+            len(steps),
+            premise=parts.premise,
+            prompt=parts.prompt,
+            language=loaded.language,
+        )
         scene: Scene = {"id": step.id, "sheet": encode_sheet(sheet)}
         if step.id in numbered:
             scene["number"] = numbered.index(step.id) + 1

@@ -75,12 +75,14 @@ def compose(items: Sequence[QuizItem], title: str = "Quiz") -> Quiz:
     """Return a quiz of these questions, of which there must be at least one."""
     first, steps = items[0].lesson, tuple(map(_standalone, items))
     rate = rate_fields(first.stated_rate)
+    languages = {item.lesson.language for item in items}
     return Quiz(
         "",
         title,
         first.servers,
         steps=steps,
         simulation=first.simulation,
+        language=first.language if len(languages) == 1 else "",
         is_strict=True,
         items=tuple(items),
         **rate,

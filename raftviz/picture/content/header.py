@@ -73,6 +73,8 @@ class HeaderFacts:
         state = self._state
         if state.awaits_scene:
             return {}
+        if state.lesson.is_text_only:
+            return {"guests": self._guests()}
         if state.starting:
             return {"rate": self._rate()}
         leaders = self._leaders()

@@ -5,6 +5,7 @@
 class SheetView {
   static #TAGS = new Set("p em strong s code pre ul ol li blockquote h3 br hr table thead tbody tr th td".split(" "));
   static #VERDICTS = { right: "✓", wrong: "×" };
+  static #RIGHT_TO_LEFT = new Set("Adlm Arab Hebr Mand Nkoo Rohg Syrc Thaa".split(" ")); // scripts
   static #MARGIN = 4; // CSS pixels above a block that has been scrolled to
 
   #root;
@@ -17,6 +18,26 @@ class SheetView {
   constructor(root, choose) {
     [this.#root, this.#choose] = [root, choose];
     root.classList.add("sheet");
+  }
+
+  // Give a lesson's language to elements with its text. In a language that runs from right to left,
+  // an element without a letter of its script has one of raftviz's own sentences, which are English.
+  static setLanguage(elements, language) {
+    const letters = SheetView.#rightToLeftLetters(language);
+    for (const element of elements) {
+      const isRightToLeft = Boolean(letters?.test(element.textContent));
+      element.lang = language && (isRightToLeft || !letters) ? language : "en";
+      element.dir = isRightToLeft ? "rtl" : "ltr";
+    }
+  }
+
+  static #rightToLeftLetters(language) {
+    try {
+      const { script } = new Intl.Locale(language).maximize();
+      return SheetView.#RIGHT_TO_LEFT.has(script) ? new RegExp(`\\p{Script=${script}}`, "u") : null;
+    } catch {
+      return null; // The lesson states no language, or one that the browser rejects.
+    }
   }
 
   // Show a sheet, and scroll to what the reader should read next.
@@ -36,13 +57,14 @@ class SheetView {
     const startsWithNarrative = keepsPinned && sheet.pinned[0]?.kind === "text";
     if (startsWithNarrative && sheet.isNarrativePast) elements[0].classList.add("past");
     const heading = SheetView.#element("h2", [title]);
-    if (step) heading.append(SheetView.#element("small", [`${step} of ${steps}`]));
+    if (step) heading.append(Object.assign(SheetView.#element("small", [`${step} of ${steps}`]), { lang: "en", dir: "ltr" }));
     const earlier = SheetView.#element("details", []);
     earlier.append(SheetView.#element("summary", ["Earlier in this step"]), ...folded.map((block) => this.#block(block, false)));
     earlier.hidden = !folded.length;
     earlier.open = this.#step === `${step} ${title}` && this.#root.querySelector("details").open;
     this.#root.classList.toggle("closed", Boolean(isClosed));
     this.#root.replaceChildren(heading, earlier, ...elements);
+    SheetView.setLanguage(this.#root.querySelectorAll("h2, .text, .question, .choice, .task, .hint"), sheet.language);
     const keys = blocks.map((block) => JSON.stringify(block));
     const added = elements.filter((_, index) => !this.#blocks.has(keys[index]));
     this.#scroll(added, this.#step !== `${step} ${title}`);

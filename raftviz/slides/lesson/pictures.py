@@ -47,7 +47,7 @@ class Still:
     """What a page shows of an exposure."""
 
     diagram: Diagram | None
-    """None while the question is about given logs, which the cluster would judge."""
+    """None if the step is only text, and while the question is about given logs."""
     caption: str
     strip: tuple[Text, ...]
     """The facts of the explorer's header that the page needs."""
@@ -101,6 +101,8 @@ class Studio:
     def stills(self, take: Take, exposures: Sequence[Exposure]) -> Stills:
         """Return a still for each exposure, not yet drawn. They must be in the order of time."""
         step = take.step
+        if step.is_text_only:
+            return dict.fromkeys(exposures, Still(diagram=None, caption="", strip=()))
         self._set_scene(take)
         stills = {}
         news: Sequence[Event] = ()

@@ -53,6 +53,8 @@ class Situation:
     """Whether the reader chooses the faults, and so wants the links and the client in view."""
     is_tour: bool = False
     """Whether the lesson is a tour. Its one sentence always stands below the picture."""
+    is_text_only: bool = False
+    """Whether the lesson's step has no picture."""
     hidden: frozenset[ScreenPart] = frozenset()
     """The parts of the screen that the lesson has not yet introduced."""
     main_picture: str = CLUSTER

@@ -28,6 +28,8 @@ COLUMN_BODY_ROWS = 24
 COLUMN_SHARE = 1 / 3
 MAX_COLUMN_WIDTH = 60
 """The share of the width that the text then gets, and its limit."""
+MAX_TEXT_WIDTH = 84
+"""The limit on a text without a picture. Longer lines are hard to read."""
 MAX_CLUSTER_WIDTH = 104
 """Unlike entries, cards do not grow. More columns beside the text would only scatter them."""
 MIN_TEXT_ROWS = 2
@@ -58,6 +60,9 @@ class LessonLayout:
 
     def fill(self, body: Region) -> None:
         """Fill the area between the bars."""
+        if self._situation.is_text_only:
+            self._text_alone(body)
+            return
         if self._situation.picture_only:
             area = self._without_text(body)
         elif self._fits_text_column(body):
@@ -82,6 +87,14 @@ class LessonLayout:
         if self._cutter.layout == "projector" and self._needs_both_pictures:
             return body.width >= WIDE_SCREEN  # in less, the cards would lose their big digits
         return body.width >= COLUMN_SCREEN_WIDTH
+
+    def _text_alone(self, body: Region) -> None:
+        """Place the text of a step without a picture, unless a page shows it as HTML."""
+        if self._situation.picture_only:
+            self._cutter.result.margins.append(body)
+            return
+        self._cutter.put(LESSON, self._centred(body, MAX_TEXT_WIDTH))
+        self._cutter.result.has_text_column = True
 
     def _text_beside(self, body: Region) -> Region:
         """Place the text on the left, and the strips on the right. Return the rest."""

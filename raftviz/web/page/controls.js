@@ -187,6 +187,7 @@ export function controls(act, focusPicture, visit, leaveFilm) {
       at("sheet").classList.toggle("is-ending", Boolean(value?.isEnding));
       at("sheet").classList.toggle("asks-on-paper", Boolean(value) && at("sheet").matches(":has(pre):has(button.choice)"));
     },
+    isTextOnly: (is) => document.body.classList.toggle("text-only", is),
     invitation(offer) {
       at("invitation").hidden = !offer;
       if (!offer) return;
