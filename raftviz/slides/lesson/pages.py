@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, replace
-from textwrap import wrap
+from math import ceil
 
 from rich.cells import cell_len
 
@@ -14,7 +14,7 @@ from raftviz.lesson.public_markdown import public_markdown
 from raftviz.lesson.quiz.questions import Quiz
 from raftviz.presenter.hiding import secrets_on_page
 from raftviz.presenter.pages.markdown import parse
-from raftviz.presenter.sheet import Block, Blocks, ChoiceMark, Kind
+from raftviz.presenter.sheet import Blocks, ChoiceMark, Kind
 from raftviz.presenter.stages import (
     Reading,
     Stage,
@@ -76,7 +76,7 @@ def _as_prediction(step: Step) -> Step:
 
 
 def _stages_of(step: Step, edition: Edition) -> list[Stage]:
-    """Return those of class mode's stages that get a page.
+    """Return those of class mode's stages that may get a page.
 
     A question shares the page of its choices, and a prediction's experiment that of its verdict.
     """
@@ -141,66 +141,83 @@ class _StepPages:
     def _step(self) -> Step:
         return self.take.step
 
-    @property
-    def _number(self) -> int:
-        return self.take.index + 1
-
     def pages(self) -> Iterator[Slide]:
         """Yield the pages. A bookmark is seen from the start, so it has the opening title."""
-        first, *others = map(self._page, self.stills)
-        yield replace(first, bookmark=self._opening_title())
+        stages = list(self.stills)
+        if Stage.CHOICES in stages and self._shows_text_with_choices():
+            stages = [stage for stage in stages if stage is not Stage.TEXT]
+        first, *others = map(self._page, stages)
+        if first.body or first.picture:
+            yield replace(first, bookmark=_plain(first.title))
         yield from (page for page in others if page.body)
         if self.edition is Edition.TEACHER and self._step.notes:
             notes = block(Kind.TEXT, self._step.notes)
-            yield Slide(f"Notes on step {self._number}", body=notes)
+            yield Slide(f"Notes on step {self.take.index + 1}", body=notes)
 
     def _page(self, stage: Stage) -> Slide:
         still = self.stills[stage]
         listing = self.take.listing if stage is Stage.EXPLANATION else ""
-        title = self._title(stage)
         body = self._body(stage)
-        if isinstance(title, Block) and cell_len(title.text) > MAX_TITLE_CELLS:
-            body = _with_question(body, title) if stage is Stage.CHOICES else (title, *body)
-            title = self._opening_title()
         return Slide(
-            title=title,
+            title=self._title(stage),
             picture=None if listing else still.picture,
             body=(*code_block(listing or still.given_logs), *body) if body else (),
             strip=still.strip,
             group=layout_of(self.take),
         )
 
-    def _opening_title(self) -> str:
-        heading = printable(heading_of(self._step, Stage.TEXT, guess=None))
-        return heading if self._step.question is None else f"{heading} {self._number}"
+    @property
+    def _question(self) -> Blocks:
+        question = self._step.question
+        return block(Kind.QUESTION, question and question.text)
+
+    @property
+    def _is_question_a_title(self) -> bool:
+        return any(cell_len(asked.text) <= MAX_TITLE_CELLS for asked in self._question)
+
+    @property
+    def _question_in_body(self) -> Blocks:
+        return () if self._is_question_a_title else self._question
 
     def _title(self, stage: Stage) -> Text:
-        """Return a page's title. The question stays there until it has its verdict."""
-        question = self._step.question
-        if stage is Stage.TEXT or self.edition is Edition.HANDOUT:
-            return self._opening_title()
-        if question is not None and stage in (Stage.CHOICES, Stage.VERDICT):
-            return block(Kind.QUESTION, question.text)[0]
+        """Return a page's title. The step's own could answer its question, which stands instead."""
+        if stage in (Stage.TEXT, Stage.CHOICES, Stage.VERDICT) and self._is_question_a_title:
+            return self._question[0]
         return printable(heading_of(self._step, stage, guess=None))
+
+    def _asking(self) -> Blocks:
+        """Return the choices, after the question unless that is the title."""
+        prompt = for_class(self._step, Stage.CHOICES, _CLASS).prompt
+        return *self._question_in_body, *(text for text in prompt if text.kind is Kind.CHOICE)
+
+    def _shows_text_with_choices(self) -> bool:
+        """Return whether the step's text shares the page of its choices, and so needs no other.
+
+        Code always does: the question is about it.
+        """
+        tokens = parse(self._step.narrative)
+        has_code = any(token.type in ("fence", "code_block") for token in tokens)
+        if has_code or self.edition is Edition.HANDOUT:
+            return True
+        paragraphs = [token.content for token in tokens if token.type == "inline"]
+        lines = sum(map(_lines_of, (*paragraphs, *(text.text for text in self._asking()))))
+        return not paragraphs or lines <= _lines_below(self.stills[Stage.CHOICES].picture)
 
     def _body(self, stage: Stage) -> Blocks:
         step = self._step
         parts = for_class(step, stage, _CLASS)
         if step.par:
             return *parts.premise, *_challenge(step)
-        if self.edition is Edition.HANDOUT:
-            return *parts.folded, *parts.prompt
         match stage:
             case Stage.CHOICES:
-                choices = tuple(choice for choice in parts.prompt if choice.kind is Kind.CHOICE)
-                room = _lines_below(self.stills[stage].picture) - len(choices)
-                return (*parts.folded, *choices) if _is_repeated(step.narrative, room) else choices
+                narrative = parts.folded if self._shows_text_with_choices() else ()
+                return *narrative, *self._asking()
             case Stage.TASK:
                 return *self._experiment(), *self._caption(stage)
             case Stage.VERDICT:
                 experiment = self._experiment() if step.has_prediction else ()
                 answer = (choice for choice in parts.premise if choice.mark is ChoiceMark.RIGHT)
-                return *experiment, *answer, *parts.prompt
+                return *self._question_in_body, *experiment, *answer, *parts.prompt
             case _:
                 return parts.premise
 
@@ -219,20 +236,13 @@ def _lines_below(picture: Picture | None) -> int:
     return int(HEIGHT_OF_BODY - (picture.drawing.height if picture else 0)) // LINE_HEIGHT
 
 
-def _with_question(body: Blocks, question: Block) -> Blocks:
-    """Return a page's body with its question above the choices."""
-    first_choice = [text.kind for text in body].index(Kind.CHOICE)
-    return *body[:first_choice], question, *body[first_choice:]
+def _lines_of(paragraph: str) -> int:
+    return ceil(cell_len(" ".join(paragraph.split())) / LINE_LENGTH)
 
 
-def _is_repeated(narrative: str, room: int) -> bool:
-    """Return whether a step's text is repeated above its choices, as class mode does given room.
-
-    ``room`` is in lines. Code is always repeated: the question is about it.
-    """
-    if any(token.type in ("fence", "code_block") for token in parse(narrative)):
-        return True
-    return sum(len(wrap(paragraph, LINE_LENGTH)) for paragraph in narrative.split("\n\n")) <= room
+def _plain(title: Text) -> str:
+    """Return a title on one line, and without the marks of code."""
+    return title if isinstance(title, str) else " ".join(title.text.replace("`", "").split())
 
 
 def _challenge(step: Step) -> Blocks:
