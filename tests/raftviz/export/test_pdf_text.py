@@ -123,17 +123,17 @@ def test_what_cannot_fit_is_named(text, problem):
 
 
 @pytest.mark.thorough
-@pytest.mark.skipif(sys.platform != "linux", reason="reads the peak memory in KiB")
+@pytest.mark.skipif(sys.platform != "linux", reason="reads /proc")
 def test_the_longest_words_need_little_memory():
     code = f"""
-from resource import RUSAGE_SELF, getrusage
 from {__name__} import Deck, slide, typesetter
 slides = tuple(slide(letter * 19_000) for letter in "xyz")
 typesetter.pdf_of(Deck("A deck", slides), "light")
-print(getrusage(RUSAGE_SELF).ru_maxrss // 1024)
+print(open("/proc/self/status").read())
 """
-    peak_mib = subprocess.check_output([sys.executable, "-c", code], cwd=ROOT, timeout=DEADLINE)
-    assert int(peak_mib) < 700
+    status = subprocess.check_output([sys.executable, "-c", code], cwd=ROOT, timeout=DEADLINE)
+    peak_kib = int(re.search(rb"VmHWM:\s*(\d+)", status)[1])  # ru_maxrss may be the parent's
+    assert peak_kib < 500 * 1024
 
 
 def test_invisible_entities_stay_invisible_and_a_soft_hyphen_may_end_a_line(typeset):
