@@ -33,6 +33,13 @@ class Clip:
     scene: Scene = field(default_factory=Scene)
     is_rehearsed: bool = False
     """Whether it is a page of ``--stops``, which has no earlier event's caption."""
+    previous_page: int = 0
+    """The last event of the milestone before this one, if it ends at a milestone."""
+
+    @property
+    def news(self) -> list[Event]:
+        """The events that no earlier page is about, whichever pages are exported."""
+        return [event for event in self.events if event.sequence > self.previous_page]
 
 
 def check_event_count(events: int) -> None:

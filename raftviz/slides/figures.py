@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Sequence
+from dataclasses import replace
 from pathlib import Path
 
 from raftviz.picture.figure.diagram import Diagram
@@ -18,7 +19,12 @@ HEIGHT_ABOVE_CAPTION = 380
 
 
 def pictures_of(diagrams: Sequence[Diagram], theme: str, height: float) -> list[Picture]:
-    """Draw some pages with one layout, so that their servers keep their places."""
+    """Draw some pages with one layout, so that their servers keep their places.
+
+    If one page needs the logs, all have them, and all descriptions list them.
+    """
+    if any(diagram.is_about_logs for diagram in diagrams):
+        diagrams = [replace(diagram, is_about_logs=True) for diagram in diagrams]
     figures = draw_pages(diagrams, figure_colours(theme), height)
     descriptions = map(description_of, diagrams)
     return list(map(Picture, figures, descriptions))

@@ -5,9 +5,9 @@ from __future__ import annotations
 from collections.abc import Sequence
 from dataclasses import replace
 
+from raftviz.model.screen_parts import FigureMark, Marks, ScreenPart
 from raftviz.picture.describer.cluster import diagram_of
 from raftviz.picture.describer.focus import Focus, usual_marks
-from raftviz.picture.figure.diagram import Diagram
 from raftviz.slides.clips import Clip
 from raftviz.slides.deck import Deck, Slide
 from raftviz.slides.figures import HEIGHT_ABOVE_CAPTION, pictures_of
@@ -15,6 +15,9 @@ from raftviz.slides.playback import ClipPlayback
 from raftviz.slides.shots import Shot, narration
 from raftviz.viewer.panel_names import CLUSTER, LOGS
 from raftviz.viewer.screen import ScreenState
+
+_MARKS_OF_STOPS = frozenset({FigureMark.HEARTBEATS, FigureMark.LOGS})
+"""The key for next also stops at a round of heartbeats, and at a no-op."""
 
 
 def page_shots(clips: Sequence[Clip], theme: str, parts: tuple[str, ...]) -> list[Shot]:
@@ -24,9 +27,11 @@ def page_shots(clips: Sequence[Clip], theme: str, parts: tuple[str, ...]) -> lis
     diagrams, captions = [], []
     for clip in clips:
         playback.skip(clip)
+        if parts == (CLUSTER,):
+            playback.hide(ScreenPart.LOGS)
         scene = clip.scene
-        marks = usual_marks(state) if scene.marks is None else scene.marks
-        diagrams.append(_with_parts(diagram_of(Focus(state, marks, clip.events)), parts))
+        diagram = diagram_of(Focus(state, _marks_of(clip, state, parts), clip.news))
+        diagrams.append(replace(diagram, arrows=(), requests=()) if parts == (LOGS,) else diagram)
         captions.append(scene.caption if clip.is_rehearsed else scene.caption or narration(state))
     pictures = pictures_of(diagrams, theme, HEIGHT_ABOVE_CAPTION)
     return [
@@ -44,13 +49,8 @@ def deck_of(title: str, shots: Sequence[Shot]) -> Deck:
     return Deck(title, tuple(pages))
 
 
-def _with_parts(diagram: Diagram, parts: tuple[str, ...]) -> Diagram:
-    """Return a figure with the cluster's messages and clients, with the logs, or with both."""
-    if not parts:
-        return diagram
-    if CLUSTER not in parts:
-        diagram = replace(diagram, arrows=(), requests=())
-    if LOGS in parts:
-        return replace(diagram, is_about_logs=True)
-    servers = {number: replace(server, log=None) for number, server in diagram.servers.items()}
-    return replace(diagram, servers=servers, indexes=range(0), is_about_logs=False)
+def _marks_of(clip: Clip, state: ScreenState, parts: tuple[str, ...]) -> Marks:
+    marks = usual_marks(state) if clip.scene.marks is None else clip.scene.marks
+    if clip.is_rehearsed:
+        marks |= _MARKS_OF_STOPS
+    return marks | {FigureMark.LOGS} if LOGS in parts else marks

@@ -9,6 +9,7 @@ from itertools import takewhile
 
 from raftviz.model import events as ev
 from raftviz.model.pace import INSTANT, NOMINAL_RATE
+from raftviz.model.screen_parts import ScreenPart
 from raftviz.script.subject import Subject
 from raftviz.slides.clips import Clip
 from raftviz.viewer.lesson import LessonPresentation
@@ -50,6 +51,11 @@ class ClipPlayback:
         self._state.real_now = None
         self._state.live.traffic.ended.clear()
         self._state.live.caption.settle(self._state.view)
+
+    def hide(self, part: ScreenPart) -> None:
+        """Hide a part of the picture, until the next clip."""
+        self.presentation = replace(self.presentation, hidden=frozenset({part}))
+        self._state.update_lesson()
 
     def play(self, clip: Clip) -> Iterator[None]:
         """Yield whenever the state is that of the next frame."""

@@ -12,7 +12,7 @@ from raftviz.exam.script import settings_of
 from raftviz.lesson.lesson import Lesson, Question, Step
 from raftviz.lesson.quiz.questions import Quiz, QuizItem, compose, draw, pool_of
 from raftviz.model.pace import AUTO, rate_fields
-from raftviz.model.screen_parts import LogMark
+from raftviz.model.screen_parts import FigureMark, LogMark
 from raftviz.model.simulation import SIMULATION_VERSION
 
 PRESENTATION = {
@@ -33,6 +33,13 @@ MARKS: dict[str, set[LogMark]] = {
     "commit": {LogMark.COMMIT_INDEX, LogMark.MATCH_INDEX},
 }
 """For each kind: the marks on the logs that bear on its answer."""
+FIGURE_MARKS: dict[str, set[FigureMark]] = {
+    "winners": {FigureMark.VOTES},
+    "safe": {FigureMark.VOTES},
+    "vote": {FigureMark.VOTES},
+    "commit": {FigureMark.COPIES},
+}
+"""What the slides of some kinds need besides."""
 LOG_NOTATION = "Each number is an entry's term."
 """Explains logs that are printed as text."""
 
@@ -93,6 +100,7 @@ def _item(question: ExamQuestion, number: int) -> QuizItem:
         solution=question.solution,
         layout="logs",
         marks=frozenset(MARKS[question.kind]),
+        figure_marks=frozenset(FIGURE_MARKS.get(question.kind, ())),
         id=f"generated-{number}",
         moves=(),
         allow=("*",),

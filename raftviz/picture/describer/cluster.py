@@ -24,7 +24,12 @@ from raftviz.picture.describer.window import is_settled
 from raftviz.picture.figure.diagram import Diagram, DiagramNote, DiagramServer
 from raftviz.viewer.panel_names import LOGS
 
-_MARKS_OF_LOGS = (FigureMark.LOGS, FigureMark.COPIES, *set(LogMark) - {LogMark.VOTED_FOR})
+_MARKS_OF_LOGS = (
+    FigureMark.LOGS,
+    FigureMark.COPIES,
+    FigureMark.COVERED,
+    *set(LogMark) - {LogMark.VOTED_FOR},
+)
 """The marks that need a row for each server."""
 
 
@@ -69,12 +74,13 @@ class _Describer:
         )
 
     def _is_about_logs(self) -> bool:
-        """Return whether the page names the logs, or they differ in more than no-ops."""
+        """Return whether the page names the logs, or they are compacted or differ in commands."""
         focus = self._focus
         if not focus.may_show(ScreenPart.LOGS):
             return False
         is_named = focus.state.lesson.main_picture == LOGS or focus.has_mark(*_MARKS_OF_LOGS)
-        if is_named or focus.subject.entries or self._majorities:
+        has_snapshot = any(server.log.snapshot for server in focus.view.servers.values())
+        if is_named or has_snapshot or focus.subject.entries or self._majorities:
             return True
         return any(
             entry.kind is not EntryKind.NOOP and not is_settled(index, focus)

@@ -74,7 +74,7 @@ def _claim(flight: Flight, focus: Focus, shows_votes: bool) -> _Claim:
     if not isinstance(message, msg.AppendEntries | msg.AppendEntriesReply):
         return _Claim.NEWS
     marks = (LogMark.IN_FLIGHT, LogMark.CHECKS) if look.is_request else (LogMark.REPLIES,)
-    is_wanted = focus.has_mark(FigureMark.MESSAGES, *marks) and not shows_votes
+    is_wanted = focus.has_mark(*marks) or (focus.has_mark(FigureMark.MESSAGES) and not shows_votes)
     is_new = not is_repeat(flight, receiver) or receiver.id in focus.subject.servers
     return _Claim.NEWS if is_wanted and is_new else _Claim.NONE
 

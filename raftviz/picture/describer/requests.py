@@ -56,7 +56,9 @@ def _shown(operations: Sequence[OperationView], focus: Focus) -> list[OperationV
     if not focus.has_mark(FigureMark.CLIENTS):
         return [each for each in news if not _is_routine(each, latest, focus)]
     shown = [each for each in operations if each.outcome is None or each in news]
-    return shown or [*rivals_of(latest, earlier), latest]
+    if shown or focus.state.lesson.in_walkthrough:  # there, an earlier page has had the latest
+        return shown
+    return [*rivals_of(latest, earlier), latest]
 
 
 def _is_routine(operation: OperationView, latest: OperationView, focus: Focus) -> bool:

@@ -21,7 +21,8 @@ from raftviz.picture.content.faces import (
     vote_note,
 )
 from raftviz.picture.content.machines import latest_write, shows_machines, word_for_state
-from raftviz.picture.content.marks.overwrites import overwrite_marks
+from raftviz.picture.content.marks.overwrites import OVERWRITTEN, overwrite_marks
+from raftviz.picture.content.sides import is_stale
 from raftviz.picture.describer.focus import Focus
 from raftviz.picture.describer.votes import shows_own_vote
 from raftviz.picture.figure.diagram import DiagramNote, DiagramServer, NoteTone, ServerLook
@@ -53,7 +54,7 @@ def card_of(face: Face, focus: Focus) -> DiagramServer:
     names_configuration = face.configuration and focus.has_mark(FigureMark.CONFIGURATIONS)
     return DiagramServer(
         name=f"{label} {face.name}" if label else face.name,
-        look=_LOOKS[face.status.body],
+        look=ServerLook.FOLLOWER if _is_left_over(face, focus) else _LOOKS[face.status.body],
         colour=face.term,
         role=f"paused {role}".rstrip() if face.is_paused else role,
         term=face.term if has_term else None,
@@ -68,9 +69,17 @@ def _role(face: Face, focus: Focus) -> str:
     """Return the word on a card. Given logs name no follower, and a label may name the leader."""
     if face.status is CardStatus.FOLLOWER and focus.reproduces_figure:
         return ""
+    if _is_left_over(face, focus):
+        return "stale leader"
     if face.status is CardStatus.LEADER and leadership(face.name) is not None:
         return ""
     return _ROLES.get(face.status, face.word.lower())
+
+
+def _is_left_over(face: Face, focus: Focus) -> bool:
+    """Return whether a server leads only because an earlier scene has built its given log."""
+    is_leader = face.status is CardStatus.LEADER
+    return is_leader and focus.reproduces_figure and is_stale(focus.view, face.term)
 
 
 def _numbers(server: ServerView, focus: Focus) -> dict[str, str]:
@@ -134,4 +143,6 @@ def overwrite_notes(server: ServerView, focus: Focus) -> Iterator[DiagramNote]:
     has_configuration = any(entry.kind is EntryKind.CONFIGURATION for entry in deleted)
     for mark in overwrite_marks(focus.state, server, is_busy=False):
         text = "configuration overwritten" if has_configuration else mark.wordings[0]
-        yield DiagramNote(mark.placed(text), NoteTone.BAD, short=mark.placed("overwritten"))
+        is_named = text != OVERWRITTEN and not has_configuration
+        short = text if is_named else mark.placed(OVERWRITTEN)
+        yield DiagramNote(mark.placed(text), NoteTone.BAD, short)

@@ -164,7 +164,7 @@ def test_code_is_repeated_with_its_question_and_keeps_its_picture():
     write(QUESTION.replace("crashed.", f"crashed.{code}\n").replace("servers.\n", f"S1.{code}\n"))
     pages = exported("mine.md")
     assert next(page for page in pages if "B It is" in page).count("step()") == 5
-    assert "LEADER" in next(page for page in pages if "The header counts" in page)
+    assert "leader" in next(page for page in pages if "The header counts" in page)
 
 
 @needs_poppler

@@ -10,9 +10,11 @@ import pytest
 from raftviz.cli.slides import typeset
 from raftviz.lesson.curriculum.core_path import load
 from raftviz.lesson.curriculum.listing import listed_names
+from raftviz.model.screen_parts import FigureMark
 from raftviz.presenter.sheet import Block, ChoiceMark, Kind
 from raftviz.slides.lesson.edition import Edition
 from raftviz.slides.lesson.pages import lesson_deck
+from tests.raftviz.picture.figure.reading import words
 from tests.support.cases import slow, thorough
 from tests.support.pdf import bookmarks, needs_poppler, needs_typst, page_texts
 
@@ -43,13 +45,16 @@ def steps_with_pages(name):
 
 
 def text_of(*texts):
-    words = (text.text if isinstance(text, Block) else text for text in texts)
-    return " ".join(" ".join(words).split())
+    parts = (text.text if isinstance(text, Block) else text for text in texts)
+    return " ".join(" ".join(parts).split())
 
 
 def drawing_of(page):
-    rows = page.picture.drawing if page.picture else ()
-    return "\n".join("".join(segment.text for segment in row) for row in rows)
+    return words(page.picture.drawing.svg) if page.picture else ""
+
+
+def description_of(page):
+    return page.picture.description if page.picture else ""
 
 
 def is_verdict(page):
@@ -72,7 +77,7 @@ def test_nothing_gives_an_answer_away_before_its_verdict(name):
         assert [text for text in question.body if text not in choices] in ([], list(scene.body))
         assert set(text_of(*scene.body).split()) <= set(step.narrative.split())
         assert scene.picture in (None, question.picture)
-        shown = text_of(drawing_of(question), question.picture.description, *question.strip)
+        shown = text_of(drawing_of(question), description_of(question), *question.strip)
         assert not COMMENTARY.search(shown)
         assert "§" not in shown, "only a caption cites the paper"
         assert not (FAULT if step.conceal else JUDGEMENT).search(shown)
@@ -90,7 +95,7 @@ def test_the_goal_has_what_the_question_conceals():
 def test_a_picture_keeps_its_size_and_no_text_names_a_key(name):
     for step, pages in steps_with_pages(name):
         drawings = [page.picture.drawing for page in pages if page.picture]
-        sizes = {(len(rows), sum(cell.cell_length for cell in rows[0])) for rows in drawings}
+        sizes = {(figure.width, figure.height) for figure in drawings}
         assert len(sizes) == 1, step.title
         assert all(page.picture.description for page in pages if page.picture)
         assert not INSTRUCTION.search(text_of(*(text for page in pages for text in page.body)))
@@ -142,7 +147,7 @@ def test_another_question_has_its_verdict_on_the_scene():
 def test_a_quiz_has_its_verdict_beside_the_proof():
     _, _, verdict = deck_of("core-quiz", 2).pages
     assert is_verdict(verdict)
-    assert "LEADER" in drawing_of(verdict)
+    assert "leader" in drawing_of(verdict)
 
 
 @pytest.mark.thorough
@@ -172,55 +177,43 @@ def test_a_part_of_a_tour_has_the_pictures_of_the_whole():
     assert alone == continued
 
 
-def test_a_page_has_the_caption_and_the_bytes_that_its_text_cites():
-    explanation = deck_of("elections", 1).pages[-1]
-    assert text_of(*explanation.body).startswith("Caption: S1 sends heartbeats")
+def test_a_page_has_the_bytes_that_its_text_cites():
     explanation = deck_of("wire", 2).pages[-1]
     assert "The listing lets you compare the sizes." in text_of(*explanation.body)
-    assert re.search(
-        r"224 bytes.*more lines.*as JSON 183 bytes", drawing_of(explanation), re.DOTALL
-    )
+    assert explanation.picture is None
+    assert re.search(r"224 bytes.*more lines.*as JSON 183 bytes", text_of(explanation.body[0]))
 
 
 @pytest.mark.thorough
 def test_a_page_has_the_latency_that_its_text_cites():
     verdict = next(filter(is_verdict, deck_of("handing-over", 4).pages))
-    assert "p99 20 ms" in text_of(*verdict.strip)
+    assert "p99 20 ms" in drawing_of(verdict)
 
 
 @pytest.mark.thorough
-def test_a_picture_grows_until_it_has_all_of_figure_7():
-    rows = drawing_of(deck_of("log-repair", 1).pages[0]).splitlines()
-    assert rows[0].split()[1:13] == [str(index) for index in range(1, 13)]
-    assert "(f) S7" in rows[-4]
-    assert "known committed" in rows[-1]
+def test_a_picture_has_all_of_figure_7():
+    shown = drawing_of(deck_of("log-repair", 1).pages[0])
+    assert " ".join(map(str, range(1, 13))) in shown
+    assert "(f) S7" in shown
 
 
 def test_a_question_on_given_logs_shows_them_until_its_verdict():
     *asking, verdict, proof = deck_of("core-quiz", 6).pages
     assert is_verdict(verdict)
     for page in (*asking, verdict):
-        assert "S2: 1 2 2 3 5" in drawing_of(page)
-        assert "empty" not in drawing_of(page)
+        assert "S2: 1 2 2 3 5" in text_of(*page.body)
+        assert page.picture is None
     assert "rejected" in drawing_of(proof)
 
 
 def test_no_page_calls_an_unchecked_read_safe():
     lesson = load("reads")
-    step = replace(lesson.steps[-1], explanation="Look at the header.")
+    step = replace(lesson.steps[-1], figure_marks=frozenset({FigureMark.STATUS}))
     deck = lesson_deck(replace(lesson, steps=(step,)), [0], Edition.CLASS, "light", lambda _: None)
     result = deck.pages[-1]
     assert "x=old" in drawing_of(result)
     assert "5 of 5 up" in text_of(*result.strip)
     assert "safe" not in text_of(*result.strip)
-
-
-def test_the_subject_has_a_highlighted_name_instead_of_a_thick_border():
-    scene = deck_of("members", 8).pages[0]
-    assert "▛" not in drawing_of(scene)
-    segments = [segment for row in scene.picture.drawing for segment in row]
-    on_card, on_log = (segment.style for segment in segments if segment.text.strip() == "S4")
-    assert on_card.bgcolor == on_log.bgcolor
 
 
 def test_a_timeout_and_its_votes_are_one_election():

@@ -2,23 +2,17 @@
 
 import re
 from itertools import pairwise
+from typing import NamedTuple
 
 import pytest
-from hypothesis import given
-from hypothesis import strategies as st
 
 from raftviz.exam.answers.walkthrough import REWIND_NOTICE
-from raftviz.export.figure.drawing import figure_svg
-from raftviz.picture.cells.seats import seating, seating_in_bands
-from raftviz.picture.cells.wires.routes import Wiring
+from raftviz.picture.figure.diagram import Diagram, EntryLook, NoteTone, ServerLook
 from raftviz.script.logs import as_excerpt, logs_walkthrough
-from raftviz.slides.seats import bands_of_pages
-from raftviz.slides.shots import LARGE_CELLS, SMALL_CELLS
-from raftviz.tui.recorder.frames import FrameRecorder
+from raftviz.slides import figures
 from tests.raftviz.cli.test_main import raftviz
-from tests.raftviz.export.test_figure import elements, words
+from tests.raftviz.picture.figure.reading import parts, words
 
-SIZE = 1200, 500
 FIGURE_7 = """\
 Leader (term 8): 1 1 1 4 4 5 5 6 6 6
 (a): 1 1 1 4 4 5 5 6 6
@@ -55,10 +49,26 @@ promote 4 5
 """
 
 
+class Page(NamedTuple):
+    title: str
+    caption: str
+    diagram: Diagram
+    svg: str
+
+    @property
+    def servers(self):
+        return list(self.diagram.servers.values())
+
+
 @pytest.fixture
 def deck(tmp_path, monkeypatch):
     """Returns the unpainted pages of a scenario's name, or of the text of a script or of logs."""
-    shots = []
+    shots, diagrams = [], []
+    draw_pages = figures.draw_pages
+
+    def draw(pages, *settings):
+        diagrams[:] = pages
+        return draw_pages(pages, *settings)
 
     def collect(pages, *settings):
         shots.extend(pages)
@@ -72,14 +82,29 @@ def deck(tmp_path, monkeypatch):
         shots.clear()
         result = raftviz("export", source, "--to", "pdf", *options)
         assert result.exit_code == 0, (result.stderr, result.exception)
-        return list(shots)
+        return [
+            Page(shot.title, shot.caption, diagram, shot.picture.drawing.svg)
+            for shot, diagram in zip(shots, diagrams, strict=True)
+        ]
 
     monkeypatch.setattr("raftviz.cli.slides._typeset_shots", collect)
+    monkeypatch.setattr(figures, "draw_pages", draw)
     return export
 
 
+def places_of_names(page):
+    """Return where the name of each server's card stands."""
+    names = [server.name for server in page.servers]
+    places = {}
+    for part in parts(page.svg, "text"):
+        if part.text in names:
+            places.setdefault(part.text, (round(part.left), round(part.top)))
+    assert len(places) == len(names)
+    return places
+
+
 def svg_of(shot):
-    return figure_svg(shot.picture, size=SIZE)
+    return shot.svg
 
 
 @pytest.mark.thorough_variants
@@ -97,35 +122,35 @@ def test_each_page_of_a_repair_draws_its_caption(deck, logs):
     assert repairs
     assert all(before != after for before, after in pairwise(map(svg_of, repairs)))
     for shot in repairs:
-        stated = re.search(r"(accept|reject)s (prevLogIndex \d+).* (is now \d+)", shot.caption)
-        verb, check, next_index = stated.groups()
-        assert f"{verb}ed {check} nextIndex {next_index}" in words(svg_of(shot))
+        pattern = r"(accept|reject)s prevLogIndex (\d+).* is now (\d+)"
+        verb, checked, next_index = re.search(pattern, shot.caption).groups()
+        (log,) = (log for log in shot.diagram.logs if log.check)
+        assert (log.check.index, log.next_index) == (int(checked), int(next_index))
+        assert re.search(rf"{verb}ed (prevLogIndex|at) {checked}\b.* nextIndex", words(shot.svg))
 
 
 @pytest.mark.thorough
 def test_figure_7_shows_who_voted_and_where_each_log_matched(deck):
     shots = deck("figure-7")
     assert all(before != after for before, after in pairwise(map(svg_of, shots)))
-    rows = {shot.title: shot.picture.rows for shot in shots}
-    assert not any(row.reply for row in rows["Term 7"])  # the paper does not state these votes
-    assert [row.label for row in rows["Elected"] if not row.reply.is_success] == ["(c)", "(d)"]
-    matches = [row.reply.check.prev_log_index for row in rows["Repaired"][1:]]
-    assert matches == [9, 4, 10, 10, 5, 3]
+    rows = {shot.title: shot.servers for shot in shots}
+    assert not any(row.notes for row in rows["Term 7"])  # the paper does not state these votes
+    denials = [row.name for row in rows["Elected"] if row.notes[0].tone is NoteTone.NO]
+    assert denials == ["(c)", "(d)"]
+    assert [row.log.check.index for row in rows["Repaired"][1:]] == [9, 4, 10, 10, 5, 3]
 
 
 @pytest.mark.thorough
 def test_a_deck_has_one_scale_and_one_position(deck):
-    positions = set()
-    for svg in map(svg_of, deck("figure-8")):
-        first_entry = elements(svg, "g")[1].find("{*}rect")
-        positions.add((elements(svg, "g")[0].get("transform"), first_entry.get("y")))
-    assert len(positions) == 1
+    pages = deck("figure-8")
+    assert len({page.svg.partition(">")[0] for page in pages}) == 1
+    assert all(places_of_names(page) == places_of_names(pages[0]) for page in pages)
 
 
 @pytest.mark.thorough
 def test_a_joint_and_a_final_configuration_read_differently(deck):
-    text = words(svg_of(deck(JOINT_CONSENSUS)[-1]))
-    assert re.search(r"C old,new \d+ C new", text)
+    *_, joint, final = deck(JOINT_CONSENSUS)[-1].diagram.logs[0].entries.values()
+    assert (joint.command, final.command) == ("C_old,new", "C_new")
 
 
 @pytest.mark.thorough_variants
@@ -138,7 +163,7 @@ def test_typed_commands_are_drawn(deck, other):
 @pytest.mark.thorough
 def test_a_next_index_that_lags_behind_a_lost_reply_is_not_drawn(deck):
     *_, overwrite = deck("A (leader, term 4): 1 2\nB: 1 2\nC: 1 2\nD: 1\nE: 1 3")
-    assert overwrite.picture.rows[0].entries[2].term == 3
+    assert overwrite.diagram.logs[0].entries[2].term == 3
     assert "nextIndex" not in words(svg_of(overwrite))
 
 
@@ -187,8 +212,8 @@ def test_a_list_selects_scenes_in_the_order_of_the_deck(deck, source, choice, ti
 def test_a_selected_page_shows_what_it_shows_in_the_whole_deck(deck, source, numbers):
     whole = deck(source)
     selected = deck(source, "--scene", ",".join(map(str, numbers)))
-    expected = [whole[number - 1].picture.rows for number in numbers]
-    assert [shot.picture.rows for shot in selected] == expected
+    expected = [whole[number - 1].servers for number in numbers]
+    assert [shot.servers for shot in selected] == expected
 
 
 @pytest.mark.thorough_variants
@@ -209,53 +234,25 @@ def test_an_excerpt_of_all_scenes_keeps_every_caption(logs):
 
 def test_a_page_of_logs_draws_the_partition(deck):
     shots = deck(PARTITIONS, "--show", "logs")
-    assert [shot.picture.sides for shot in shots[:3]] == [(), ((1, 3), (2, 4, 5)), ()]
-    assert [bool(elements(svg_of(shot), "line")) for shot in shots] == [False, True, False, True]
+    sides = [[side.servers for side in shot.diagram.sides] for shot in shots[:3]]
+    assert sides == [[], [(1, 3), (2, 4, 5)], []]
+    assert ["partition" in words(shot.svg) for shot in shots] == [False, True, False, True]
 
 
 @pytest.mark.thorough_variants
 @pytest.mark.parametrize("show", ["cluster", "both"])
-def test_cards_keep_their_places_from_page_to_page(deck, monkeypatch, show):
-    places = []
-    screen = FrameRecorder.screen
-
-    def noting_places(recorder):
-        rows = screen(recorder)
-        places.append(dict(recorder.explorer.panels.cluster._glide.places))
-        return rows
-
-    monkeypatch.setattr(FrameRecorder, "screen", noting_places)
+def test_cards_keep_their_places_from_page_to_page(deck, show):
     shots = deck(PARTITIONS, "--show", show)
-    assert len(places[0]) == 5
-    assert places == [places[0]] * 4
-    texts = ["".join(segment.text for row in shot.picture for segment in row) for shot in shots]
-    assert ["partition" in text for text in texts] == [False, True, False, True]
-
-
-@pytest.mark.parametrize(
-    ("pages", "bands"),
-    [
-        (["123", "123"], ["123"] * 2),
-        (["123", "13 2", "123"], ["13 2"] * 3),
-        (["1 234", "1234", "124 3"], ["1 24 3"] * 3),
-        (["134 2", "1234", "124 3", "1234"], ["134 2", "134 2", "124 3", "124 3"]),
-        (["12 3", "1234"], ["12 3", "1234"]),
-    ],
-    ids=["whole", "one partition", "two partitions", "conflicting partitions", "new server"],
-)
-def test_seats_change_only_if_none_suit_all_pages(pages, bands):
-    def groups(text):
-        return tuple(tuple(map(int, side)) for side in text.split())
-
-    assert bands_of_pages([*map(groups, pages)]) == [*map(groups, bands)]
+    assert [places_of_names(shot) for shot in shots] == [places_of_names(shots[0])] * 4
+    assert ["minority" in words(shot.svg) for shot in shots] == [False, True, False, True]
 
 
 @pytest.mark.thorough
 def test_a_crashed_servers_entries_are_filled_as_on_the_screen(deck):
     (last,) = deck("figure-8", "--scene", "9")
-    crashed = last.picture.rows[0]
-    assert crashed.is_down
-    assert all(entry.is_committed for entry in crashed.entries.values())
+    crashed = last.servers[0]
+    assert crashed.look is ServerLook.DOWN
+    assert {entry.look for entry in crashed.log.entries.values()} == {EntryLook.COMMITTED}
 
 
 @pytest.mark.parametrize(
@@ -271,28 +268,3 @@ def test_a_crashed_servers_entries_are_filled_as_on_the_screen(deck):
 def test_a_conclusion_states_the_cluster_size_that_it_assumes(logs, titles):
     scenes = logs_walkthrough(logs).scenes
     assert [scene.title for scene in scenes if "the whole cluster" in scene.caption] == titles
-
-
-@pytest.mark.thorough
-@given(
-    pages=st.integers(2, 9).flatmap(
-        lambda servers: st.lists(
-            st.lists(st.integers(0, 2), min_size=servers, max_size=servers), min_size=1, max_size=3
-        )
-    ),
-    size=st.sampled_from([LARGE_CELLS, SMALL_CELLS, (62, 22)]),
-)
-def test_each_boundary_of_a_page_lies_between_the_cards_of_two_sides(pages, size):
-    def groups(sides):
-        numbered = list(enumerate(sides, 1))
-        return tuple(sorted({tuple(n for n, own in numbered if own == side) for side in sides}))
-
-    partitions = [groups([0] * len(pages[0])), *map(groups, pages)]
-    for sides, bands in zip(partitions, bands_of_pages(partitions), strict=True):
-        seats = seating_in_bands(sides, bands, *size)
-        assert seats.cards == seating(bands, *size).cards
-        assert bool(seats.boundaries) == bool(seating(sides, *size).boundaries)
-        for (upper, lower), row in zip(pairwise(sides), seats.boundaries, strict=False):
-            assert all(seats.cards[server].bottom <= row for server in upper)
-            assert all(seats.cards[server].y > row for server in lower)
-        Wiring(seats)

@@ -3,21 +3,15 @@
 import shutil
 import sys
 from pathlib import Path
-from types import SimpleNamespace
 
 import pytest
 from PIL import PdfParser
 
 from raftviz.export.figure.truetype import truetype_font
-from raftviz.model.screen_parts import ScreenPart
-from raftviz.model.view import ClusterView
 from raftviz.slides.colours import figure_colours
-from raftviz.slides.description import description_of
-from raftviz.viewer.lesson import LessonPresentation
 from tests.compatibility.test_stored_pictures import GOLDEN
 from tests.raftviz.export.test_slides import export
 from tests.raftviz.export.test_slides import script as script
-from tests.raftviz.lab.test_holds import run_of
 from tests.support.pdf import (
     bookmarks,
     descriptions,
@@ -40,12 +34,11 @@ def test_a_script_gets_text_bookmarks_and_described_vector_pictures():
     export("a.txt --output a.pdf")
     _, failover = page_texts(PDF)
     assert "The survivors have a new leader." in failover
-    assert "LEADER" in failover
+    assert "leader" in failover.partition("The survivors")[0]
     assert bookmarks(PDF) == [("A leader", 1), ("Failover", 2)]
     before, after = descriptions(PDF)
-    assert before.startswith("5 of 5 servers are alive, and S3 leads; the term is 1.")
-    assert after.startswith("4 of 5 servers are alive")
-    assert "S3. index 1: term 1, no-op; index 2: none; commitIndex: down" in after
+    assert "S3: leader, term 1" in before
+    assert "S3: crashed, term 1." in after.splitlines()
     assert b"/Subtype/Image" not in PDF.read_bytes().replace(b" ", b"")
 
 
@@ -56,26 +49,9 @@ def test_logs_get_a_description_and_the_theme(script, theme):
     script.write_text(IMPOSSIBLE_LOGS)
     export(f"a.txt --output a.pdf --theme {theme}")
     (description,) = descriptions(PDF)
-    assert description.split("\n")[2] == "S3. index 1: term 1; index 2: none"
+    assert description.split("\n")[-1] == "S3. index 1: term 1; index 2: none"
     ((title, *_),) = page_pieces(PDF)
     assert (title.text, title.colour) == ("Impossible logs", figure_colours(theme).ink.lower())
-
-
-@pytest.mark.parametrize(
-    ("part", "word"),
-    [(ScreenPart.ROLES, "leads"), (ScreenPart.TERMS, "term"), (ScreenPart.LOGS, "index")],
-)
-def test_a_description_omits_what_a_lesson_hides(part, word):
-    view = ClusterView()
-    for event in run_of(7, ["wait settled"]):
-        view.apply(event)
-
-    def described(*hidden):
-        lesson = LessonPresentation(hidden=frozenset(hidden))
-        return description_of(SimpleNamespace(view=view, lesson=lesson, statement=None))
-
-    assert word in described()
-    assert word not in described(part)
 
 
 @needs_typst

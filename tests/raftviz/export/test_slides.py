@@ -21,6 +21,7 @@ from tests.journeys.test_journeys import AT_ONCE, LECTURING, SMALL, TWO_LEADERS
 from tests.raftviz.cli.test_main import raftviz
 from tests.raftviz.export.test_export import STORY, record
 from tests.raftviz.export.test_pages import FIGURE_8_C
+from tests.raftviz.picture.figure.reading import words
 from tests.raftviz.web.browser import CHROMIUM, browser
 from tests.support.cases import slow
 
@@ -63,7 +64,14 @@ def export(arguments, status=0):
 
 
 def text_of(shot):
+    """Return the words of a page's figure, or the cells of a frame."""
+    if shot.figure is not None:
+        return words(shot.figure.drawing.svg)
     return "\n".join("".join(segment.text for segment in row) for row in shot.picture)
+
+
+def roles_of(shot):
+    return re.findall(r"(?:stale )?(?:leader|candidate), term \d+", shot.figure.description)
 
 
 @pytest.mark.thorough
@@ -100,9 +108,7 @@ def test_a_page_shows_the_chosen_pictures_without_keys(shots, show, has_logs):
 def test_typed_logs_open_with_their_labels_and_indexes(script, shots, command):
     script.write_text(f"{command}index 10 11 12\n(a) 3\n(b) 3 3 4\n(c) 3 3 5\n")
     export("a.txt --to pdf")
-    figure = shots[0].picture
-    assert [row.label for row in figure.rows] == ["(a)", "(b)", "(c)"]
-    assert figure.indexes == range(10, 13)
+    assert text_of(shots[0]) == "log index 10 11 12 (a) 3 (b) 3 3 4 (c) 3 3 5"
 
 
 @pytest.mark.thorough
@@ -194,9 +200,9 @@ def test_pages_of_an_earlier_export_are_kept_with_a_warning(monkeypatch, pages, 
 @pytest.mark.thorough
 def test_figure_7_marks_no_follower_of_the_paper_as_a_leader(shots):
     export("figure-7 --to pdf")
-    remarks = {shot.title: [row.remark for row in shot.picture.rows] for shot in shots}
-    assert remarks["Terms 2, 3"][-1] == "leader, term 3"
-    assert remarks["Figure 7"] == [""] * 7
+    roles = {shot.title: roles_of(shot) for shot in shots}
+    assert roles["Terms 2, 3"] == ["leader, term 3"]
+    assert roles["Figure 7"] == ["stale leader, term 3"]  # as its caption says
 
 
 @pytest.mark.parametrize("module", ["PIL", "resvg_py"])
@@ -240,7 +246,7 @@ def test_impossible_logs_get_a_page_with_the_reason(script, shots, logs, reason)
     script.write_text(logs)
     export("a.txt --to pdf")
     (shot,) = shots
-    assert len(shot.picture.rows) == 3
+    assert re.findall(r"S\d", text_of(shot)) == ["S1", "S2", "S3"]
     assert reason in shot.caption
 
 
@@ -249,7 +255,7 @@ def test_impossible_logs_get_a_page_with_the_reason(script, shots, logs, reason)
 def test_each_election_is_for_the_term_after_the_given_logs(script, shots, logs):
     script.write_text(logs)
     export("a.txt --to pdf")
-    remarks = [row.remark for shot in shots for row in shot.picture.rows if row.remark]
+    remarks = [role for shot in shots for role in roles_of(shot)]
     assert remarks == ["candidate, term 3", "leader, term 3"]
 
 

@@ -8,12 +8,11 @@ import pytest
 
 from raftviz.api.trust import Trusted
 from raftviz.export.scenario import scenario
-from raftviz.picture.cells.wires import paint
 from tests.journeys import demo
 from tests.journeys.audience import audience_of
 from tests.journeys.plans import PAGE, read_plan
 from tests.raftviz.cli.test_main import raftviz
-from tests.raftviz.export.test_slides import FAILOVER, export, text_of
+from tests.raftviz.export.test_slides import FAILOVER, export
 from tests.raftviz.export.test_slides import shots as shots
 from tests.raftviz.lab.test_holds import NEXT, run_of
 
@@ -47,8 +46,9 @@ def test_a_page_shows_the_messages_of_its_stop(shots):
     export("a.txt --stops --to pdf")
     assert titles_of(shots) == ELECTION_TITLES
     assert all(shot.caption.startswith(f"{shot.title}:") for shot in shots)
-    requests, votes, *_ = map(text_of, shots)
-    assert requests.count("RequestVote") == votes.count("✓ vote") == 4
+    requests, votes, _, stored, _ = (shot.figure.description for shot in shots)
+    assert requests.count("RequestVote") == votes.count("to S4: vote.") == 4
+    assert "index 1: term 1, no-op" in stored
 
 
 @pytest.mark.thorough_variants
@@ -130,17 +130,13 @@ def test_one_page_has_the_outcome_of_a_membership_change(shots, commands, title,
     [
         ("--stops --scene 'S2 crashed'", False),
         ("--stops --scene 'S4 commits index 2'", True),
-        ("--scene 'S2 crashed'", True),
+        ("--scene 'S2 crashed'", False),
     ],
 )
-def test_with_stops_an_old_reply_is_not_drawn(shots, monkeypatch, options, is_drawn):
-    wires = []
-    monkeypatch.setattr(
-        paint, "_draw_client_wire", lambda canvas, wire, route, palette: wires.append(wire)
-    )
+def test_an_old_reply_is_not_drawn(shots, options, is_drawn):
     save_session(*ELECTION, "put x 1", "advance 200ms", "kill 2")
     assert raftviz("export", "a.txt", "--to", "pdf", *shlex.split(options)).exit_code == 0
-    assert any(wire.is_reply for wire in wires) == is_drawn
+    assert ("put x=1, OK" in shots[0].figure.description) == is_drawn
 
 
 @pytest.mark.thorough

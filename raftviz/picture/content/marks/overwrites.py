@@ -15,7 +15,8 @@ from raftviz.picture.content.machines import is_fresh
 from raftviz.picture.content.marks.text import MarkText
 from raftviz.viewer.screen import ScreenState
 
-_UNNAMED = "overwritten", "replaced", "gone"
+OVERWRITTEN = "overwritten"
+_UNNAMED = OVERWRITTEN, "replaced", "gone"
 """The forms of the mark that name no value, longest first."""
 _MAX_NAMED = 3
 """The most values that a mark lists. More are counted."""
