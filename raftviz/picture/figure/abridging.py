@@ -9,14 +9,15 @@ from dataclasses import replace
 from raft.core.messages import ServerId
 from raftviz.picture.content.entries import ranges
 from raftviz.picture.figure.cards import request_text
+from raftviz.picture.figure.density import Density
 from raftviz.picture.figure.diagram import (
     ArrowHeads,
     Diagram,
     DiagramArrow,
+    DiagramLog,
     DiagramNote,
     DiagramServer,
 )
-from raftviz.picture.figure.logs import Density
 from raftviz.picture.figure.order import partition_in, side_number
 
 MAX_ROWS = 9
@@ -108,31 +109,58 @@ def _link_name(arrow: DiagramArrow, diagram: Diagram) -> str:
             return f"{hub}–{peer}"
 
 
-def in_short_words(diagram: Diagram) -> Diagram:
-    """Use the short wording of every note."""
-    return replace(
-        diagram,
-        servers={server: _short_server(shown) for server, shown in diagram.servers.items()},
-        arrows=tuple(replace(arrow, label=_short(arrow.label)) for arrow in diagram.arrows),
-        requests=tuple(replace(each, result=_short(each.result)) for each in diagram.requests),
-        footnotes=tuple(map(_short, diagram.footnotes)),
-    )
+def with_short_arrows(diagram: Diagram) -> Diagram:
+    arrows = tuple(replace(arrow, label=_short(arrow.label)) for arrow in diagram.arrows)
+    return replace(diagram, arrows=arrows)
 
 
-def _short_server(server: DiagramServer) -> DiagramServer:
-    return replace(server, notes=tuple(map(_short, server.notes)))
+def abridged(diagram: Diagram, density: Density) -> Diagram:
+    """Return what a page shows at a density."""
+    if density.has_short_words:
+        diagram = _in_short_words(diagram)
+    if density.max_commands is not None and not diagram.is_unabridged:
+        diagram = _with_fewer_commands(diagram, density.max_commands)
+    if density.has_notes_below:
+        diagram = _with_notes_below(diagram)
+    if density.max_indexes is not None and not diagram.is_unabridged:
+        diagram = _with_fewer_indexes(diagram, density.max_indexes)
+    return diagram
+
+
+def _in_short_words(diagram: Diagram) -> Diagram:
+    servers = {
+        server: replace(shown, notes=tuple(map(_short, shown.notes)))
+        for server, shown in diagram.servers.items()
+    }
+    requests = tuple(replace(each, result=_short(each.result)) for each in diagram.requests)
+    return replace(diagram, servers=servers, requests=requests)
 
 
 def _short(note: DiagramNote) -> DiagramNote:
     return DiagramNote(note.short or note.text, note.tone)
 
 
-def abridged(diagram: Diagram, density: Density) -> Diagram:
-    if density.has_notes_below:
-        diagram = _with_notes_below(diagram)
-    if density.max_indexes is not None:
-        diagram = _with_fewer_indexes(diagram, density.max_indexes)
-    return diagram
+def _with_fewer_commands(diagram: Diagram, count: int) -> Diagram:
+    """Keep the latest commands, and those that are the subject, skipped or tell entries apart."""
+    kept = {*diagram.indexes[-count:], *diagram.subject_indexes}
+    commands: dict[tuple[int, int], str] = {}
+    for index, entry in diagram.shown_entries:
+        first_command = commands.setdefault((index, entry.colour), entry.command)
+        if entry.is_skipped or entry.command != first_command:
+            kept.add(index)
+    servers = {
+        server: replace(shown, log=shown.log and _with_commands_at(kept, shown.log))
+        for server, shown in diagram.servers.items()
+    }
+    return replace(diagram, servers=servers)
+
+
+def _with_commands_at(indexes: set[int], log: DiagramLog) -> DiagramLog:
+    entries = {
+        index: entry if index in indexes else replace(entry, command="")
+        for index, entry in log.entries.items()
+    }
+    return replace(log, entries=entries)
 
 
 def _with_notes_below(diagram: Diagram) -> Diagram:

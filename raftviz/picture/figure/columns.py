@@ -2,10 +2,9 @@
 
 from __future__ import annotations
 
-from collections.abc import Sequence
-
 from raft.core.messages import ServerId
 from raftviz.picture.figure.cards import client_box, requests_by_server
+from raftviz.picture.figure.density import Density
 from raftviz.picture.figure.diagram import Diagram, DiagramServer
 from raftviz.picture.figure.graphic import (
     CENTRE,
@@ -17,101 +16,106 @@ from raftviz.picture.figure.graphic import (
     stacked,
     widest,
 )
-from raftviz.picture.figure.logs import Density, LogColumns
-from raftviz.picture.figure.pen import FigurePoint, Pen
+from raftviz.picture.figure.logs import LogColumns, numbered_indexes
+from raftviz.picture.figure.metrics import MAX_WIDTH
+from raftviz.picture.figure.pen import MAX_LABEL_WIDTH, FigurePoint, Pen
 
 _CLIENT_ARROW = 34
 """The least room for the arrow between a client and its server's row."""
 
 
 class RowColumns:
-    """The columns that some diagrams share. They begin at the right edge of the cards."""
+    """The columns of one page. They begin at the right edge of the cards."""
 
-    def __init__(self, pen: Pen, diagrams: Sequence[Diagram], density: Density) -> None:
+    def __init__(self, pen: Pen, diagram: Diagram, logs: LogColumns, density: Density) -> None:
         self._pen = pen
         self._density = density
-        self.logs = LogColumns(pen, diagrams, density)
-        x = GAP + self.logs.width if self.logs.width else 0
-        servers = [server for diagram in diagrams for server in diagram.servers.values()]
-        self._value_middles: dict[str, float] = {}
-        for title in _titles(servers):
-            values = (self._value(server, title) for server in servers)
-            width = widest([self._title(title), *values])
-            self._value_middles[title] = x + GAP + width / 2
+        self.diagram = diagram
+        self.logs = logs
+        x = max(map(self._end_of_log, diagram.servers.values()))
+        self._values: dict[str, tuple[Graphic, float]] = {}
+        """The heading and the middle of each column of values, by its title."""
+        for title in _titles(diagram):
+            heading = pen.dim(title.removesuffix("Index") if density.is_tight else title)
+            values = (self._value(server, title) for server in diagram.servers.values())
+            width = widest([heading, *values])
+            self._values[title] = heading, x + GAP + width / 2
             x += GAP + width
         self._notes_left = x
-        notes = widest(map(self._notes, servers))
-        asked = [(each, request.server) for each in diagrams for request in each.requests]
-        in_the_way = widest(self._notes(diagram.servers[server]) for diagram, server in asked)
-        self._clients_left = x + (in_the_way if density.is_tight else notes) + _CLIENT_ARROW
-        self._client_width = widest(self._client(server, diagram) for diagram, server in asked)
-        self.width = max(x + notes, self._clients_left + self._client_width if asked else 0)
+        self._notes = {server: self._notes_of(shown) for server, shown in diagram.servers.items()}
+        self._requests = requests_by_server(diagram.requests)
+        self._clients = {
+            server: client_box(pen, requests, is_stacked=density.is_stacked)
+            for server, requests in self._requests.items()
+        }
+        in_the_way = self._clients if density.is_tight else diagram.servers
+        self._clients_left = x + widest(self._notes[each] for each in in_the_way) + _CLIENT_ARROW
+        self.width = x + widest(self._notes.values())
+        if self._clients:
+            self.width = max(self.width, self._clients_left + widest(self._clients.values()))
 
-    def _title(self, title: str) -> Graphic:
-        return self._pen.dim(title.removesuffix("Index") if self._density.is_tight else title)
+    def _end_of_log(self, server: DiagramServer) -> float:
+        width = self.logs.width_of(server.log, self.diagram.indexes) if server.log else 0
+        return GAP + width if width else 0
 
     def _value(self, server: DiagramServer, title: str) -> Graphic:
         return self._pen.text(server.values.get(title, ""), is_bold=True)
 
-    def _notes(self, server: DiagramServer) -> Graphic:
+    def _notes_of(self, server: DiagramServer) -> Graphic:
         """Return a server's notes, after the gap that precedes them."""
-        notes = [self._pen.note(note) for note in server.notes]
+        may_wrap = self._density.is_stacked and self._density.is_tight and len(server.notes) == 1
+        width = MAX_LABEL_WIDTH if may_wrap else MAX_WIDTH
+        notes = [self._pen.note(note, width=width) for note in server.notes]
         if not notes:
             return NOTHING
-        if self._density.is_stacked:
-            half = (len(notes) + 1) // 2
-            block = stacked([beside(notes[:half], GAP), beside(notes[half:], GAP)])
-        else:
-            block = beside(notes, GAP)
-        return beside([Graphic(GAP), block], gap=0)
+        on_first_line = (len(notes) + 1) // 2 if self._density.is_stacked else len(notes)
+        lines = beside(notes[:on_first_line], GAP), beside(notes[on_first_line:], GAP)
+        return beside([Graphic(GAP), stacked(lines)], gap=0)
 
-    def _client(self, server: ServerId, diagram: Diagram) -> Graphic:
-        requests = requests_by_server(diagram.requests).get(server)
-        if requests is None:
-            return NOTHING
-        return client_box(self._pen, requests, is_stacked=self._density.is_stacked)
-
-    def height(self, server: ServerId, diagram: Diagram) -> float:
+    def height_of(self, server: ServerId) -> float:
         """Return the height that a server's notes and client need."""
-        return max(
-            self._notes(diagram.servers[server]).height, self._client(server, diagram).height
+        return max(self._notes[server].height, self._clients.get(server, NOTHING).height)
+
+    @property
+    def has_headings(self) -> bool:
+        return bool(numbered_indexes(self.diagram) or self._values or self._clients)
+
+    def headings(self, depth: float) -> Graphic:
+        """Return the headings. The rows reach ``depth`` below them."""
+        svg = Graphic(svg=self.logs.headings(self.diagram, depth)).at(GAP, 0)
+        for heading, x in self._values.values():
+            svg += heading.at(x, 0, CENTRE)
+        if self._clients:
+            names = {request.client for request in self.diagram.requests}
+            heading = self._pen.dim("clients" if len(names) > 1 else "client")
+            svg += heading.at(self._clients_left + widest(self._clients.values()) / 2, 0, CENTRE)
+        return Graphic(svg=svg)
+
+    def row(self, server: ServerId, box_height: float) -> Graphic:
+        """Return all that follows a server's card."""
+        shown, svg = self.diagram.servers[server], ""
+        if shown.log is not None:
+            svg += Graphic(svg=self.logs.row(shown.log, self.diagram, box_height)).at(GAP, 0)
+        for title, (_, x) in self._values.items():
+            svg += self._value(shown, title).at(x, 0, CENTRE)
+        svg += self._notes[server].at(self._notes_left, 0)
+        return Graphic(svg=svg + self._client(server) if server in self._clients else svg)
+
+    def _client(self, server: ServerId) -> str:
+        """Return a client, and the arrow between it and the end of its server's row."""
+        shown = self.diagram.servers[server]
+        ends_with_log = not (shown.notes or any(shown.values.values()))
+        after_notes = self._notes_left + self._notes[server].width
+        end = self._end_of_log(shown) if ends_with_log else after_notes
+        return self._clients[server].at(self._clients_left, 0) + self._pen.client_arrow(
+            client=FigurePoint(self._clients_left - WORD_GAP / 2, 0),
+            server=FigurePoint(end + WORD_GAP, 0),
+            is_answered=self._requests[server][-1].is_answered,
         )
 
-    def has_headings(self, diagram: Diagram) -> bool:
-        return bool(self.logs.numbered(diagram) or self._value_middles or diagram.requests)
 
-    def headings(self, diagram: Diagram, depth: float) -> Graphic:
-        """Return the headings of a diagram's columns. Its rows reach ``depth`` below them."""
-        svg = Graphic(svg=self.logs.headings(diagram, depth)).at(GAP, 0)
-        for title in _titles(list(diagram.servers.values())):
-            svg += self._title(title).at(self._value_middles[title], 0, CENTRE)
-        if diagram.requests:
-            clients = {request.client for request in diagram.requests}
-            heading = self._pen.dim("clients" if len(clients) > 1 else "client")
-            width = widest(self._client(request.server, diagram) for request in diagram.requests)
-            svg += heading.at(self._clients_left + width / 2, 0, CENTRE)
-        return Graphic(svg=svg)
-
-    def row(self, server: ServerId, diagram: Diagram, box_height: float) -> Graphic:
-        """Return all that follows a server's card."""
-        shown, svg = diagram.servers[server], ""
-        if shown.log is not None:
-            svg += Graphic(svg=self.logs.row(shown.log, diagram, box_height)).at(GAP, 0)
-        for title, x in self._value_middles.items():
-            svg += self._value(shown, title).at(x, 0, CENTRE)
-        notes = self._notes(shown)
-        svg += notes.at(self._notes_left, 0)
-        if requests := requests_by_server(diagram.requests).get(server):
-            svg += self._client(server, diagram).at(self._clients_left, 0)
-            svg += self._pen.client_arrow(
-                client=FigurePoint(self._clients_left - WORD_GAP / 2, 0),
-                server=FigurePoint(self._notes_left + notes.width + WORD_GAP, 0),
-                is_answered=requests[-1].is_answered,
-            )
-        return Graphic(svg=svg)
-
-
-def _titles(servers: Sequence[DiagramServer]) -> list[str]:
+def _titles(diagram: Diagram) -> list[str]:
     """Return the title of each column in which some server has a value."""
+    servers = diagram.servers.values()
     titles = dict.fromkeys(title for server in servers for title in server.values)
     return [title for title in titles if any(server.values.get(title) for server in servers)]

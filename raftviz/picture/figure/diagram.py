@@ -88,7 +88,7 @@ class DiagramLog:
     """One server's log, and the marks on it."""
 
     entries: Mapping[int, DiagramEntry] = field(default_factory=dict)
-    """By index. An ellipsis stands for those outside the figure's indexes, so one will do."""
+    """By index, without gaps. An ellipsis stands for those outside the figure's indexes."""
     snapshot: DiagramSnapshot | None = None
     check: DiagramCheck | None = None
     next_index: int | None = None

@@ -14,8 +14,9 @@ from itertools import product
 from raftviz.export.figure.fonts import FONTS
 from raftviz.picture.figure import abridging
 from raftviz.picture.figure.colours import DiagramColours
+from raftviz.picture.figure.density import LOSSLESS, PLAIN, STACKED, ever_denser
 from raftviz.picture.figure.diagram import Diagram
-from raftviz.picture.figure.logs import Density
+from raftviz.picture.figure.logs import from_one_index
 from raftviz.picture.figure.metrics import FONT_SIZE, MAX_WIDTH
 from raftviz.picture.figure.order import ServerOrder, server_order
 from raftviz.picture.figure.pen import FigurePoint, Pen
@@ -34,15 +35,6 @@ SLIDE_MARGIN, PRINT_MARGIN = 2, 10
 MAX_SHARED_INDEXES = 24
 """Pages whose indexes lie further apart have their own columns."""
 _FEWER_INDEXES = 12, 9, 6, 4, 2
-_PLAIN, _STACKED, _TIGHT = Density(), Density(is_stacked=True), Density(is_tight=True)
-_DENSEST = Density(is_stacked=True, is_tight=True)
-_DENSITIES = (
-    (_PLAIN, _STACKED, _DENSEST),
-    (_PLAIN, _TIGHT),
-    (_PLAIN, _STACKED, _DENSEST, replace(_DENSEST, has_notes_below=True)),
-    (_PLAIN, _TIGHT, replace(_TIGHT, has_notes_below=True)),
-)
-"""What pages with their own columns may choose from. Two lines in a row may make them too tall."""
 _RING_WIDTHS = 500, 620, 740
 _RING_HEIGHTS = 180, 215, 250
 """The sizes of the ellipses that are tried, between the middles of the outermost cards."""
@@ -75,7 +67,7 @@ def draw_pages(
 def draw_for_print(diagram: Diagram, colours: DiagramColours) -> DrawnFigure:
     """Draw every row and index of a diagram on its paper, however large that makes the figure."""
     order = server_order([diagram])
-    layout = RowsLayout(Pen(colours), [diagram], order, [_STACKED], math.inf, shares_columns=True)
+    layout = RowsLayout(Pen(colours), [diagram], order, [STACKED], math.inf, shares_columns=True)
     (page,) = layout.pages()
     return _document(page, layout, PRINT_MARGIN, colours.paper)
 
@@ -100,9 +92,8 @@ def _best_layout(pen: Pen, diagrams: Sequence[Diagram], height: float) -> _Layou
                 return ring
     if not any(diagram.is_about_logs for diagram in diagrams):
         diagrams = list(map(_without_logs, diagrams))
-    if any(diagram.is_unabridged for diagram in diagrams):
-        return _first_that_fits(_rows(pen, diagrams, height), height)
-    diagrams = abridging.with_merged_rows(diagrams)
+    if not any(diagram.is_unabridged for diagram in diagrams):
+        diagrams = abridging.with_merged_rows(diagrams)
     layout = _first_that_fits(_rows(pen, diagrams, height), height)
     for count in _FEWER_INDEXES:
         if layout.width * MIN_SCALE > MAX_WIDTH:
@@ -137,15 +128,19 @@ def _rows(
 ) -> Iterator[RowsLayout]:
     """Yield the ways to lay out rows, from the most to the least spacious."""
     order = server_order(diagrams)
-    short = list(map(abridging.in_short_words, diagrams))
-    indexes = {index for diagram in diagrams for index in diagram.indexes}
-    if len(indexes) <= MAX_SHARED_INDEXES:
-        for worded, density in ((diagrams, _PLAIN), (short, _PLAIN), (short, _STACKED)):
-            yield RowsLayout(pen, worded, order, [density], height, shares_columns=True)
-    for densities in _DENSITIES:
-        last_resort = [replace(densities[-1], max_indexes=max_indexes)] if max_indexes else []
-        choices = [*densities, *last_resort]
-        yield RowsLayout(pen, short, order, choices, height, shares_columns=False)
+    if _span_of_indexes(diagrams) <= MAX_SHARED_INDEXES:
+        aligned = from_one_index(diagrams)
+        for density in LOSSLESS:
+            yield RowsLayout(pen, aligned, order, [density], height, shares_columns=True)
+    short = list(map(abridging.with_short_arrows, diagrams))
+    for worded, first in product([diagrams, short], [STACKED, PLAIN]):
+        densities = ever_denser(first, max_indexes)
+        yield RowsLayout(pen, worded, order, densities, height, shares_columns=False)
+
+
+def _span_of_indexes(diagrams: Sequence[Diagram]) -> int:
+    ranges = [diagram.indexes for diagram in diagrams if diagram.indexes] or [range(0)]
+    return max(each.stop for each in ranges) - min(each.start for each in ranges)
 
 
 def _scale(layout: _Layout, height: float) -> float:

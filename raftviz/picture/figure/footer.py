@@ -40,15 +40,11 @@ def footer_of(pen: Pen, diagram: Diagram, *, lists_sides: bool = False) -> Graph
     """Return the footer. With ``lists_sides``, it explains the lines of a partition."""
     lines = [
         _tally(pen, diagram.tally) if diagram.tally else NOTHING,
-        *_flowed(_notes(pen, diagram.footnotes)),
+        *_flowed(map(pen.note, diagram.footnotes)),
         *_flowed(_sides(pen, diagram) if lists_sides else ()),
         beside(_legend(pen, diagram), _NOTE_GAP),
     ]
     return stacked(lines, CENTRE, LINE_GAP)
-
-
-def _notes(pen: Pen, notes: Iterable[DiagramNote]) -> Iterator[Graphic]:
-    return (pen.note(note, width=MAX_WIDTH) for note in notes)
 
 
 def _flowed(parts: Iterable[Graphic]) -> list[Graphic]:
@@ -65,13 +61,13 @@ def _flowed(parts: Iterable[Graphic]) -> list[Graphic]:
 def _sides(pen: Pen, diagram: Diagram) -> Iterator[Graphic]:
     dashes = pen.partition(FigurePoint(0, 0), FigurePoint(_SAMPLE_WIDTH, 0))
     sample = Graphic(_SAMPLE_WIDTH, LINE_HEIGHT, dashes)
-    yield beside([sample, pen.text("partition:", pen.colours.bad)])
+    yield beside([sample, pen.text("partition", pen.colours.bad)])
     for side in diagram.sides:
         names = ", ".join(diagram.servers[server].name for server in side.servers)
         if side.label is None:
-            yield from _notes(pen, [DiagramNote(f"{{{names}}}", NoteTone.BAD)])
+            yield pen.note(DiagramNote(f"side: {names}", NoteTone.BAD))
         else:
-            yield from _notes(pen, [DiagramNote(f"{{{names}}} {side.label.text}", side.label.tone)])
+            yield pen.note(DiagramNote(f"{names}: {side.label.text}", side.label.tone))
 
 
 def _legend(pen: Pen, diagram: Diagram) -> Iterator[Graphic]:

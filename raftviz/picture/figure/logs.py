@@ -3,8 +3,9 @@
 from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
-from dataclasses import dataclass
+from dataclasses import replace
 
+from raftviz.picture.figure.density import Density
 from raftviz.picture.figure.diagram import (
     Diagram,
     DiagramCheck,
@@ -28,23 +29,10 @@ from raftviz.picture.figure.pen import NO_COLOUR, THICK, DrawnSign, Pen
 
 MIN_BOX_WIDTH, MIN_TIGHT_BOX_WIDTH = 38, 28
 BOX_GAP = 4
-ELLIPSIS = "…"
-_ELLIPSIS_WIDTH = text_width(ELLIPSIS) + BOX_GAP
+_EMPTY, _ELLIPSIS = "empty", "…"
+_ELLIPSIS_WIDTH = text_width(_ELLIPSIS) + BOX_GAP
 _MAX_STATE_WIDTH = 220
 """A snapshot's state takes the first wording that is no wider, or else the shortest."""
-
-
-@dataclass(frozen=True, slots=True)
-class Density:
-    """How rows save width."""
-
-    is_stacked: bool = False
-    """Whether a box, a client and a server's notes may take two lines."""
-    is_tight: bool = False
-    """Whether the padding is narrow, and headings are abbreviated."""
-    has_notes_below: bool = False
-    """Whether notes and clients' requests become footnotes."""
-    max_indexes: int | None = None
 
 
 class LogColumns:
@@ -58,15 +46,12 @@ class LogColumns:
         """The height of the tallest text in a box."""
         self._widths = self._widths_of_boxes(diagrams)
         self._make_room_for_snapshots(diagrams)
-        logs = [(log, diagram.indexes) for diagram in diagrams for log in diagram.logs]
-        x = _ELLIPSIS_WIDTH if any(_has_earlier(*each) for each in logs) else 0
+        is_cut = any(_has_earlier(log, each.indexes) for each in diagrams for log in each.logs)
+        x = _ELLIPSIS_WIDTH if is_cut else 0
         self._lefts: dict[int, float] = {}
         for index in sorted(self._widths):
             self._lefts[index] = x
             x += self._widths[index] + BOX_GAP
-        x += _ELLIPSIS_WIDTH if any(_has_later(*each) for each in logs) else 0
-        has_empty_log = any(_is_empty(*each) for each in logs)
-        self.width = max(x - BOX_GAP, text_width("empty") if has_empty_log else 0)
 
     def _widths_of_boxes(self, diagrams: Sequence[Diagram]) -> dict[int, float]:
         """Return the width of each column in which some log has a box."""
@@ -92,7 +77,7 @@ class LogColumns:
         ]
         for covered, content in sorted(bars, key=lambda bar: bar[0].stop):
             self._widths.setdefault(covered[-1], MIN_TIGHT_BOX_WIDTH)
-            columns = [index for index in self._widths if index in covered]
+            columns = [index for index in self._widths if index < covered.stop]
             room = sum(self._widths[index] + BOX_GAP for index in columns) - BOX_GAP
             lack = max(0, content.width + self._padding - room)
             for index in columns:
@@ -103,26 +88,31 @@ class LogColumns:
         """Return the indexes, and the shade that reaches ``depth`` below those of the subject."""
         pen, svg = self._pen, ""
         subjects = diagram.subject_indexes
-        for index in self.numbered(diagram):
+        for index in numbered_indexes(diagram):
             middle = self._lefts[index] + self._widths[index] / 2
             if index in subjects:
                 top = -LINE_HEIGHT / 2
-                shade = pen.box(self._widths[index] + BOX_GAP, depth - top, pen.colours.shade)
+                shade = pen.box(self._widths[index] + WORD_GAP, depth - top, pen.colours.shade)
                 svg += shade.at(middle, (top + depth) / 2, CENTRE)
                 svg += pen.text(str(index), is_bold=True).at(middle, 0, CENTRE)
             else:
                 svg += pen.dim(str(index)).at(middle, 0, CENTRE)
         return svg
 
-    def numbered(self, diagram: Diagram) -> list[int]:
-        """Return the indexes at which a diagram has a box."""
-        return sorted({index for log in diagram.logs for index in _slots(log, diagram.indexes)})
+    def width_of(self, log: DiagramLog, indexes: range) -> float:
+        """Return where a log's row ends."""
+        if _is_empty(log, indexes):
+            return text_width(_EMPTY)
+        drawn = [*self._under_snapshot(log, indexes), *_slots(log, indexes)]
+        if not drawn:
+            return self._left_of(indexes) if _has_earlier(log, indexes) else 0
+        return self._right(drawn[-1]) + (_ELLIPSIS_WIDTH if _has_later(log, indexes) else 0)
 
     def row(self, log: DiagramLog, diagram: Diagram, height: float) -> str:
         """Return a log's boxes and marks."""
         pen, indexes = self._pen, diagram.indexes
         if _is_empty(log, indexes):
-            return pen.dim("empty").svg
+            return pen.dim(_EMPTY).svg
         svg = "".join(self._ellipses(log, indexes)) + self._snapshot(log, indexes, height)
         for index in _slots(log, indexes):
             box = layered(
@@ -135,20 +125,24 @@ class LogColumns:
         return svg
 
     def _ellipses(self, log: DiagramLog, indexes: range) -> Iterator[str]:
-        columns = [index for index in self._lefts if index in indexes]
-        ellipsis = self._pen.dim(ELLIPSIS)
+        ellipsis = self._pen.dim(_ELLIPSIS)
         if _has_earlier(log, indexes):
-            left = self._lefts[columns[0]] if columns else _ELLIPSIS_WIDTH
-            yield ellipsis.at(left - BOX_GAP, 0, RIGHT)
-        if _has_later(log, indexes) and columns:
-            yield ellipsis.at(self._right(columns[-1]) + BOX_GAP, 0)
+            yield ellipsis.at(self._left_of(indexes) - BOX_GAP, 0, RIGHT)
+        if _has_later(log, indexes):
+            yield ellipsis.at(self.width_of(log, indexes), 0, RIGHT)
+
+    def _left_of(self, indexes: range) -> float:
+        return next((x for index, x in self._lefts.items() if index in indexes), _ELLIPSIS_WIDTH)
+
+    def _under_snapshot(self, log: DiagramLog, indexes: range) -> list[int]:
+        covered = _covered(log, indexes)
+        return [index for index in self._lefts if covered and index < covered.stop]
 
     def _right(self, index: int) -> float:
         return self._lefts[index] + self._widths[index]
 
     def _snapshot(self, log: DiagramLog, indexes: range, height: float) -> str:
-        covered = _covered(log, indexes)
-        columns = [index for index in self._lefts if index in covered]
+        columns = self._under_snapshot(log, indexes)
         if log.snapshot is None or not columns:
             return ""
         left = self._lefts[columns[0]]
@@ -174,7 +168,7 @@ class LogColumns:
         if log.check and log.check.index == index and log.check.has_passed is not None:
             colour = self._pen.colours.good if log.check.has_passed else self._pen.colours.bad
         elif entry and entry.is_subject and _is_singled_out(index, diagram):
-            colour = self._pen.colours.ink
+            colour = self._pen.colours.of_term(entry.colour).full
         if not colour:
             return box
         frame = self._pen.box(
@@ -199,8 +193,9 @@ class LogColumns:
             return words
         if check.has_passed is None:
             return beside([words, self._tag(f"{prefix}{check.term}?")])
-        wanted = self._pen.text(f"{prefix}{check.term}?", self._pen.colours.bad, is_bold=True)
-        return beside([words or wanted, self._verdict(check)], BOX_GAP)
+        return words or self._pen.text(
+            f"{prefix}{check.term}?", self._pen.colours.bad, is_bold=True
+        )
 
     def _entry_words(self, entry: DiagramEntry, prefix: str) -> Graphic:
         pen = self._pen
@@ -223,6 +218,27 @@ class LogColumns:
         if check.has_passed:
             return self._pen.sign(DrawnSign.TICK, self._pen.colours.good)
         return self._pen.sign(DrawnSign.CROSS, self._pen.colours.bad)
+
+
+def numbered_indexes(diagram: Diagram) -> list[int]:
+    """Return the indexes at which a diagram has a box."""
+    return sorted({index for log in diagram.logs for index in _slots(log, diagram.indexes)})
+
+
+def from_one_index(diagrams: Sequence[Diagram]) -> list[Diagram]:
+    """Let pages begin at the first index that any of them shows, if they have those entries."""
+    first = min((diagram.indexes.start for diagram in diagrams if diagram.indexes), default=0)
+    return [
+        replace(diagram, indexes=range(first, diagram.indexes.stop))
+        if diagram.indexes and all(_is_known_from(first, log) for log in diagram.logs)
+        else diagram
+        for diagram in diagrams
+    ]
+
+
+def _is_known_from(index: int, log: DiagramLog) -> bool:
+    after_snapshot = log.snapshot.last_index + 1 if log.snapshot else 1
+    return min(log.entries, default=index) <= max(index, after_snapshot)
 
 
 def _slots(log: DiagramLog, indexes: range) -> list[int]:
@@ -258,4 +274,5 @@ def _is_empty(log: DiagramLog, indexes: range) -> bool:
 
 def _is_singled_out(index: int, diagram: Diagram) -> bool:
     """Return whether the page is about only some of the entries at an index."""
-    return not all(log.entries[index].is_subject for log in diagram.logs if index in log.entries)
+    entries = (log.entries[index] for log in diagram.logs if index in log.entries)
+    return not all(entry.is_subject or entry.look is EntryLook.IN_FLIGHT for entry in entries)

@@ -51,6 +51,8 @@ _WIDTHS = {
 """The width of each character as a share of the font's size, rounded up."""
 _LETTER, _CAPITAL, _IDEOGRAPH, _SYMBOL = 0.75, 1.0, 1.05, 1.3
 """Generous widths for the other characters, whose font the viewer may choose."""
+_BALANCING_SLACK = 1.25
+"""How much longer than the mean a balanced line may be."""
 
 
 @lru_cache(maxsize=4096)
@@ -74,9 +76,17 @@ def _character_width(character: str, is_bold: bool) -> float:
 
 
 def wrapped(text: str, width: float) -> list[str]:
-    """Break a text into lines of at most ``width``: between words, or else within one."""
-    if text_width(printable(text)) <= width:
+    """Break a text into the fewest lines of at most ``width``, of similar lengths if it can."""
+    whole = text_width(printable(text))
+    if whole <= width:
         return [text]
+    lines = _filled(text, width)
+    balanced = _filled(text, min(width, _BALANCING_SLACK * whole / len(lines)))
+    return balanced if len(balanced) == len(lines) and " ".join(balanced) == text else lines
+
+
+def _filled(text: str, width: float) -> list[str]:
+    """Fill each line, and break it between words or else within one."""
     lines = [""]
     used = 0.0
     for character in printable(text):

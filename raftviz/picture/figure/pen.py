@@ -13,7 +13,6 @@ from raft.printable import printable
 from raftviz.picture.figure.colours import DiagramColours
 from raftviz.picture.figure.diagram import ArrowHeads, DiagramArrow, DiagramNote, NoteTone
 from raftviz.picture.figure.graphic import (
-    CENTRE,
     NOTHING,
     WORD_GAP,
     Graphic,
@@ -32,8 +31,8 @@ _BASELINE = 0.35 * FONT_SIZE
 """How far the baseline lies below the middle of a line."""
 _SUBSCRIPT = re.compile(r"(?<=\bC)_(old,new|old|new)")
 _SUBSCRIPT_SCALE, _SUBSCRIPT_DROP = 0.8, 3
-_MAX_LABEL_WIDTH = 190
-"""The width beyond which the label of an arrow takes another line."""
+MAX_LABEL_WIDTH = 190
+"""The width beyond which a label takes another line."""
 _ARROWHEAD = "M2 0 l-12 -6 v12 z"
 
 
@@ -84,7 +83,7 @@ class Pen:
         colour = colour or self.colour_of(note.tone)
         sign = self.sign(_SIGNS[note.tone], colour) if note.tone in _SIGNS else NOTHING
         lines = wrapped(note.text, width - sign.width - WORD_GAP)
-        return beside([sign, stacked((self.text(line, colour) for line in lines), CENTRE)])
+        return beside([sign, stacked(self.text(line, colour) for line in lines)])
 
     def colour_of(self, tone: NoteTone) -> str:
         match tone:
@@ -158,7 +157,7 @@ class Pen:
     def arrow_label(self, arrow: DiagramArrow) -> Graphic:
         is_plain = arrow.label.tone is NoteTone.PLAIN
         colour = self._colour_of_arrow(arrow) if is_plain else ""
-        return self.on_paper(self.note(arrow.label, colour, _MAX_LABEL_WIDTH))
+        return self.on_paper(self.note(arrow.label, colour, MAX_LABEL_WIDTH))
 
     def _colour_of_arrow(self, arrow: DiagramArrow) -> str:
         if arrow.colour is None:

@@ -81,15 +81,13 @@ class RingLayout:
     def __init__(
         self, pen: Pen, diagrams: Sequence[Diagram], order: ServerOrder, span: FigurePoint
     ) -> None:
-        self._pen = pen
-        servers = [server for diagram in diagrams for server in diagram.servers.values()]
-        contents = [_card_content(pen, server) for server in servers]
-        has_timers = any(server.timer is not None for server in servers)
-        padding = cards.CARD_PADDING + (cards.TIMER_ROOM if has_timers else 0)
-        self._card_width = max(MIN_CARD_WIDTH, widest(contents) + 2 * cards.CARD_PADDING)
-        self._card_height = max(MIN_CARD_HEIGHT, tallest(contents) + padding)
+        page_cards = [_cards_of(pen, diagram) for diagram in diagrams]
+        self._card_width = widest(card for each in page_cards for card in each.values())
         self._seat(diagrams, order, span)
-        self._pages = [_RingPage(pen, each, self._cards(each), self._border) for each in diagrams]
+        self._pages = [
+            _RingPage(pen, diagram, self._seated(each), self._border)
+            for diagram, each in zip(diagrams, page_cards, strict=True)
+        ]
         self._footers = [footer_of(pen, diagram) for diagram in diagrams]
         self._measure([part for page in self._pages for part in page.parts])
 
@@ -108,13 +106,8 @@ class RingLayout:
                 self._middles[server] = FigurePoint(x + lack, y)
             self._border = (left + right + lack) / 2
 
-    def _cards(self, diagram: Diagram) -> dict[ServerId, _Placed]:
-        placed = {}
-        for server, shown in diagram.servers.items():
-            content = _card_content(self._pen, shown)
-            card = cards.card(self._pen, shown, content, self._card_width, self._card_height)
-            placed[server] = _Placed(card, self._middles[server])
-        return placed
+    def _seated(self, graphics: dict[ServerId, Graphic]) -> dict[ServerId, _Placed]:
+        return {server: _Placed(card, self._middles[server]) for server, card in graphics.items()}
 
     def _measure(self, parts: Sequence[_Placed]) -> None:
         left = min(part.middle.x - part.graphic.width / 2 for part in parts)
@@ -256,6 +249,19 @@ def _stretched(values: Sequence[float], span: float) -> list[float]:
     if math.isclose(low, high, abs_tol=1e-6):
         return [0.0] * len(values)
     return [span * ((value - low) / (high - low) - 0.5) for value in values]
+
+
+def _cards_of(pen: Pen, diagram: Diagram) -> dict[ServerId, Graphic]:
+    """Return a page's cards, all of one size."""
+    contents = {server: _card_content(pen, shown) for server, shown in diagram.servers.items()}
+    has_timers = any(server.timer is not None for server in diagram.servers.values())
+    padding = cards.CARD_PADDING + (cards.TIMER_ROOM if has_timers else 0)
+    width = max(MIN_CARD_WIDTH, widest(contents.values()) + 2 * cards.CARD_PADDING)
+    height = max(MIN_CARD_HEIGHT, tallest(contents.values()) + padding)
+    return {
+        server: cards.card(pen, shown, contents[server], width, height)
+        for server, shown in diagram.servers.items()
+    }
 
 
 def _card_content(pen: Pen, server: DiagramServer) -> Graphic:

@@ -9,6 +9,7 @@ from raft.core.messages import ServerId
 from raftviz.picture.figure import cards
 from raftviz.picture.figure.abridging import abridged, untangled
 from raftviz.picture.figure.columns import RowColumns
+from raftviz.picture.figure.density import Density
 from raftviz.picture.figure.diagram import Diagram, DiagramNote, DiagramServer, NoteTone
 from raftviz.picture.figure.footer import LINE_GAP, footer_of
 from raftviz.picture.figure.graphic import (
@@ -22,7 +23,7 @@ from raftviz.picture.figure.graphic import (
     widened,
     widest,
 )
-from raftviz.picture.figure.logs import Density
+from raftviz.picture.figure.logs import LogColumns, numbered_indexes
 from raftviz.picture.figure.metrics import LINE_HEIGHT, MAX_WIDTH
 from raftviz.picture.figure.order import (
     ServerOrder,
@@ -40,7 +41,7 @@ MAX_ROWS_OF_TWO_ARROWS = 6
 """With more rows, each has room for the end of only one arrow."""
 MAX_LABELLED_BORDERS = 2
 """If partitions divide the rows in more places, the footer takes the labels of the sides."""
-_LABELLED_BORDER, _PLAIN_BORDER = 24, 4
+_LABELLED_BORDER, _PLAIN_BORDER = 18, 4
 """The height that the line of a partition takes."""
 _BARE_BORDER = 30
 """How much of each end of that line its labels leave visible."""
@@ -54,8 +55,8 @@ _INDEX_HEADING = "log index"
 class RowsLayout:
     """The rows of some pages. A server's card has the same place on all of them.
 
-    With ``shares_columns``, so have the indexes and all else that follows the cards. Each page, or
-    else all of them, takes the first of the ``densities`` with which it fits a slide's width.
+    With ``shares_columns``, so has each index. Each page, or else all of them together,
+    takes the first of the ``densities`` with which it fits a slide's width.
     """
 
     def __init__(
@@ -73,11 +74,9 @@ class RowsLayout:
         per_row = 2 if len(order) <= MAX_ROWS_OF_TWO_ARROWS else 1
         diagrams = [untangled(diagram, per_row) for diagram in diagrams]
         self._place_cards(diagrams)
-        self._diagrams: list[Diagram] = []
-        self._columns: list[RowColumns] = []
-        for group in [diagrams] if shares_columns else [[diagram] for diagram in diagrams]:
-            self._add_pages(group, densities)
-        diagrams = self._diagrams
+        groups = [diagrams] if shares_columns else [[diagram] for diagram in diagrams]
+        self._columns = [each for group in groups for each in self._fitted(group, densities)]
+        self._diagrams = diagrams = [columns.diagram for columns in self._columns]
         self._borders = {
             lower for each in diagrams for _, lower in borders_of(partition_in(each), order)
         }
@@ -86,8 +85,9 @@ class RowsLayout:
             for each in diagrams
         ]
         self._place_rows(height)
-        self.width = max(*map(self._width_of, diagrams, self._columns), widest(self._footers))
         rows_width = self._columns_left + max(columns.width for columns in self._columns)
+        borders = max(map(self._width_of_borders, diagrams))
+        self.width = max(rows_width, borders, widest(self._footers))
         self._left = (self.width - rows_width) / 2
 
     def _place_cards(self, diagrams: Sequence[Diagram]) -> None:
@@ -106,19 +106,15 @@ class RowsLayout:
         labels = widest(map(self._pen.arrow_label, diagram.arrows))
         return len(_hubs(diagram)) * _TRUNK_GAP + WORD_GAP + labels + _ARROW_TIP
 
-    def _add_pages(self, group: Sequence[Diagram], densities: Sequence[Density]) -> None:
+    def _fitted(self, group: Sequence[Diagram], densities: Sequence[Density]) -> list[RowColumns]:
+        """Return the columns of pages whose logs line up."""
         for density in densities:
             diagrams = [abridged(diagram, density) for diagram in group]
-            columns = RowColumns(self._pen, diagrams, density)
-            if self._columns_left + columns.width <= MAX_WIDTH:
+            logs = LogColumns(self._pen, diagrams, density)
+            pages = [RowColumns(self._pen, diagram, logs, density) for diagram in diagrams]
+            if all(self._columns_left + page.width <= MAX_WIDTH for page in pages):
                 break
-        self._diagrams += diagrams
-        self._columns += [columns] * len(diagrams)
-
-    def _width_of(self, diagram: Diagram, columns: RowColumns) -> float:
-        """Return the width of a page without its footer."""
-        labels = self._border_labels(diagram).values()
-        return max(self._columns_left + columns.width, widest(labels) + 2 * _BARE_BORDER)
+        return pages
 
     def _card_parts(self, server: DiagramServer) -> tuple[Graphic, Graphic]:
         """Return what stands at the left and at the right end of a card."""
@@ -129,7 +125,7 @@ class RowsLayout:
 
     def _place_rows(self, height: float) -> None:
         """Find the middle of each row. The cards grow to fill ``height``."""
-        has_headings = any(map(RowColumns.has_headings, self._columns, self._diagrams))
+        has_headings = any(columns.has_headings for columns in self._columns)
         top = HEADING_HEIGHT if has_headings else 0
         has_room_for_labels = len(self._borders) <= MAX_LABELLED_BORDERS
         self._border_height = _LABELLED_BORDER if has_room_for_labels else _PLAIN_BORDER
@@ -145,7 +141,6 @@ class RowsLayout:
             pitch = max(self._card_height, needs[server]) + ROW_GAP
             self._tops[server], self._middles[server] = y, y + pitch / 2
             y += pitch
-        self._bottom = y
         self.height = y + footer
 
     def _needed_heights(self) -> dict[ServerId, float]:
@@ -154,7 +149,7 @@ class RowsLayout:
         for diagram, columns in zip(self._diagrams, self._columns, strict=True):
             for server in diagram.servers:
                 arrows = sum(self._ports(server, diagram).values()) - ROW_GAP
-                needs[server] = max(needs[server], arrows, columns.height(server, diagram))
+                needs[server] = max(needs[server], arrows, columns.height_of(server))
         return needs
 
     def _largest_card(self, needs: dict[ServerId, float], room: float) -> float:
@@ -174,8 +169,8 @@ class RowsLayout:
     def _page(self, diagram: Diagram, columns: RowColumns, footer: Graphic) -> str:
         heading = LINE_HEIGHT / 2
         bottom = max(2 * self._middles[each] - self._tops[each] for each in diagram.servers)
-        svg = columns.headings(diagram, bottom - heading).at(self._columns_left, heading)
-        if columns.logs.numbered(diagram):
+        svg = columns.headings(bottom - heading).at(self._columns_left, heading)
+        if numbered_indexes(diagram):
             svg += self._pen.dim(_INDEX_HEADING).at(self._columns_left, heading, RIGHT)
         left = self._cards_left - self._room_for_arrows(diagram)
         right = self._columns_left + columns.width
@@ -183,9 +178,9 @@ class RowsLayout:
         for server, shown in diagram.servers.items():
             y = self._middles[server]
             svg += self._card(shown).at(self._cards_left, y)
-            svg += columns.row(server, diagram, self._card_height).at(self._columns_left, y)
+            svg += columns.row(server, self._card_height).at(self._columns_left, y)
         x = self._nearest_to((left + right) / 2, footer.width)
-        svg += footer.at(x, self._bottom + LINE_GAP + footer.height / 2, CENTRE)
+        svg += footer.at(x, bottom + LINE_GAP + footer.height / 2, CENTRE)
         return Graphic(svg=svg).at(self._left, 0)
 
     def _nearest_to(self, middle: float, width: float) -> float:
@@ -217,10 +212,13 @@ class RowsLayout:
             )
         return labels
 
+    def _width_of_borders(self, diagram: Diagram) -> float:
+        return widest(self._border_labels(diagram).values()) + 2 * _BARE_BORDER
+
     def _partition(self, diagram: Diagram, left: float, right: float) -> str:
         """Return the lines across rows that reach from ``left`` to ``right``."""
         labels, svg = self._border_labels(diagram), ""
-        width = max(right - left, widest(labels.values()) + 2 * _BARE_BORDER)
+        width = max(right - left, self._width_of_borders(diagram))
         x = self._nearest_to((left + right) / 2, width)
         for lower, label in labels.items():
             y = self._tops[lower] - self._border_height / 2

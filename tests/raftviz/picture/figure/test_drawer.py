@@ -27,6 +27,7 @@ from raftviz.picture.figure.diagram import (
 )
 from raftviz.picture.figure.drawer import MIN_SCALE, draw_pages
 from raftviz.picture.figure.metrics import FONT_SIZE, MAX_WIDTH, text_width
+from raftviz.picture.figure.pen import THICK
 from raftviz.style.palette import Palette
 from raftviz.style.theme import LIGHT, THEMES
 from tests.raftviz.picture.figure.reading import ems, flaws, parts, text, words
@@ -142,7 +143,7 @@ def test_the_subject_is_a_shaded_column_in_which_a_named_entry_is_framed():
     named = DiagramLog({1: DiagramEntry(1), 2: DiagramEntry(7, is_subject=True)})
     (svg,) = drawn(diagram_of(named, log_of(1, 8)))
     (column,) = (box for box in parts(svg, "rect") if box["fill"] == COLOURS.shade)
-    (frame,) = (box for box in parts(svg, "rect") if box["stroke"] == COLOURS.ink)
+    (frame,) = (box for box in parts(svg, "rect") if box["stroke-width"] == str(THICK))
     assert [part.text for part in parts(svg, "text") if column.contains(part)] == ["2", "t7", "t8"]
     assert [part.text for part in parts(svg, "text") if frame.contains(part)] == ["t7"]
     assert [text(svg, index)["font-weight"] for index in "12"] == [None, "bold"]
@@ -177,13 +178,13 @@ def top_down(svg):
     [
         (["", "12 34"], False, ["S1 S2 S3 S4", "S1 S2 - partition S3 S4"]),
         (["", "13 24"], False, ["S1 S3 S2 S4", "S1 S3 - partition S2 S4"]),
-        (["134 2"], True, ["S1 - S2 - S3 S4 - partition: {S1, S3, S4} {S2}"]),
+        (["134 2"], True, ["S1 - S2 - S3 S4 - partition side: S1, S3, S4 side: S2"]),
         (
             ["12 34", "14 23"],
             False,
             [
-                "S1 S2 - S3 S4 - partition: {S1, S2} {S3, S4}",
-                "S1 - S2 S3 - S4 - partition: {S1, S4} {S2, S3}",
+                "S1 S2 - S3 S4 - partition side: S1, S2 side: S3, S4",
+                "S1 - S2 S3 - S4 - partition side: S1, S4 side: S2, S3",
             ],
         ),
     ],
@@ -229,22 +230,30 @@ def test_equal_rows_merge_only_above_nine_servers_and_only_if_they_stay_equal():
 
 def test_words_are_shortened_before_the_figure_outgrows_a_slide():
     note = DiagramNote("accepted prevLogIndex 10 from the leader", short="accepted")
-    for entries, expected in ((3, note.text), (15, note.short)):
+    for entries, expected in ((3, note.text), (22, note.short)):
         diagram = changed(diagram_of(log_of(*[1] * entries)), 1, notes=(note,))
         (figure,) = draw_pages([diagram], COLOURS)
         assert figure.width <= SLIDE_WIDTH
         assert words(figure.svg).endswith(expected)
 
 
+def test_a_page_that_is_too_wide_drops_the_older_commands_unless_they_matter():
+    entries = {index: DiagramEntry(1, command=f"command {index}") for index in range(1, 10)}
+    entries[1] = replace(entries[1], is_subject=True)
+    differing = {**entries, 2: DiagramEntry(1, command="other")}
+    (svg,) = drawn(diagram_of(DiagramLog(entries), DiagramLog(differing)))
+    assert set(re.findall(r"command (\d)", words(svg))) == set("12789")
+
+
 def test_only_the_least_size_of_text_costs_indexes_and_never_the_subjects():
-    entries = {index: DiagramEntry(1, command="x" * 14) for index in range(1, 21)}
+    entries = {index: DiagramEntry(1, command="x" * 14) for index in range(1, 51)}
     entries[5] = DiagramEntry(9, is_subject=True)
     diagram = diagram_of(DiagramLog(entries))
     (figure,) = draw_pages([diagram], COLOURS)
     assert figure.width * MIN_SCALE <= SLIDE_WIDTH
     assert (words(figure.svg).count("…"), "t9" in words(figure.svg)) == (2, True)
     (whole,) = drawn(replace(diagram, is_unabridged=True))
-    assert words(whole).count("x" * 14) == 19
+    assert words(whole).count("x" * 14) == 49
 
 
 @pytest.mark.parametrize("word", ["word ", "x", "語"])

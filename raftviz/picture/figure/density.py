@@ -1,0 +1,38 @@
+"""The ways in which a figure of rows saves width, and the order in which it tries them."""
+
+from __future__ import annotations
+
+from dataclasses import dataclass, replace
+
+SOME_COMMANDS, FEW_COMMANDS = 5, 3
+
+
+@dataclass(frozen=True, slots=True)
+class Density:
+    """How a page saves width."""
+
+    is_stacked: bool = False
+    """Whether a box, a client and a server's notes may take two lines."""
+    is_tight: bool = False
+    """Whether the padding is narrow, and headings are abbreviated."""
+    has_short_words: bool = False
+    max_commands: int | None = None
+    """How many of the latest indexes keep their commands."""
+    has_notes_below: bool = False
+    """Whether notes and clients' requests become footnotes."""
+    max_indexes: int | None = None
+
+
+PLAIN, STACKED = Density(), Density(is_stacked=True)
+LOSSLESS = PLAIN, STACKED, replace(PLAIN, is_tight=True), replace(STACKED, is_tight=True)
+"""The densities that leave nothing out."""
+
+
+def ever_denser(first: Density, max_indexes: int | None) -> list[Density]:
+    """Return the densities that a page tries, each of which saves more than the one before."""
+    tight = replace(first, is_tight=True)
+    short = replace(tight, has_short_words=True)
+    some_commands = replace(short, max_commands=SOME_COMMANDS)
+    notes_below = replace(some_commands, has_notes_below=True)
+    last = replace(notes_below, max_commands=FEW_COMMANDS, max_indexes=max_indexes)
+    return [first, tight, short, some_commands, notes_below, last]
