@@ -9,7 +9,7 @@ from tests.programs import FOLDER, python_program
 
 @dataclass(frozen=True)
 class Run:
-    """The moment after a script. ``commands`` are separated by semicolons."""
+    """The moment after a script. Semicolons separate ``commands``; a final "?" allows a refusal."""
 
     commands: str
     options: dict = field(default_factory=dict)

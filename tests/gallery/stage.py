@@ -35,20 +35,21 @@ async def record(scene, frames):
                 events.extend(event for event in batch if not _is_wait(event.what))
 
         tasks.append(asyncio.create_task(collect()))
-        for command in map(str.strip, scene.commands.split(";")):
+        for line in map(str.strip, scene.commands.split(";")):
+            command, may_be_refused = line.removesuffix("?"), line.endswith("?")
             if command.endswith("&"):
                 tasks.append(asyncio.create_task(lab.command(command[:-1])))
                 await asyncio.sleep(0)
             else:
                 answer = await lab.command(command)
-                assert answer.ok, f"{command}: {answer.text}"
+                assert answer.ok or may_be_refused, f"{command}: {answer.text}"
         moment = lab.now()
         await asyncio.sleep(frames * FRAME * scene.rate)
         for task in tasks:
             task.cancel()
         return list(events), moment
 
-    options = LabOptions(seed=7, rate=scene.rate, **{"in_process": True, **scene.options})
+    options = LabOptions(rate=scene.rate, **{"seed": 7, "in_process": True, **scene.options})
     return await run_batch(options, play)
 
 

@@ -92,7 +92,7 @@ class LogColumns:
             middle = self._lefts[index] + self._widths[index] / 2
             if index in subjects:
                 top = -LINE_HEIGHT / 2
-                shade = pen.box(self._widths[index] + WORD_GAP, depth - top, pen.colours.shade)
+                shade = pen.box(self._widths[index] + BOX_GAP, depth - top, pen.colours.shade)
                 svg += shade.at(middle, (top + depth) / 2, CENTRE)
                 svg += pen.text(str(index), is_bold=True).at(middle, 0, CENTRE)
             else:

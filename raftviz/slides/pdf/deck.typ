@@ -26,7 +26,7 @@
 
 // Prose continues on another page rather than push a picture below `legible-scale`. Choices must
 // be seen together, and push it down to `min-scale`. If that is not enough, they get their own page.
-#let (max-scale, legible-scale, min-scale) = (22pt, 18pt, 13pt)
+#let (max-scale, legible-scale, min-scale) = (22pt, 18pt, 14pt)
 // The room that a picture leaves for text: three lines below it, or a column beside it.
 #let min-text-height = 72pt
 #let min-text-width = 320pt

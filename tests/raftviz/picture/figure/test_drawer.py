@@ -242,7 +242,7 @@ def test_a_page_that_is_too_wide_drops_the_older_commands_unless_they_matter():
     entries[1] = replace(entries[1], is_subject=True)
     differing = {**entries, 2: DiagramEntry(1, command="other")}
     (svg,) = drawn(diagram_of(DiagramLog(entries), DiagramLog(differing)))
-    assert set(re.findall(r"command (\d)", words(svg))) == set("12789")
+    assert set(re.findall(r"command (\d)", words(svg))) == set("1256789")
 
 
 def test_only_the_least_size_of_text_costs_indexes_and_never_the_subjects():
