@@ -17,7 +17,6 @@ _ALWAYS_USUAL = frozenset(
     {
         FigureMark.CLIENTS,
         FigureMark.CONFIGURATIONS,
-        FigureMark.COPIES,
         FigureMark.LEASES,
         FigureMark.MESSAGES,
         FigureMark.SESSIONS,
@@ -79,4 +78,4 @@ def usual_marks(state: ScreenState) -> Marks:
         return _ALWAYS_USUAL | {FigureMark.TIMERS}
     # The commands of the user's own state machine do not say what it holds.
     states = set() if state.view.settings.supports.key_value else {LogMark.STATE}
-    return _ALWAYS_USUAL | {FigureMark.LOGS} | states
+    return _ALWAYS_USUAL | {FigureMark.LOGS, FigureMark.COPIES} | states

@@ -29,7 +29,9 @@ def notes_on_cluster(focus: Focus) -> Iterator[DiagramNote]:
     header = HeaderFacts(focus.state, has_guide=True)
     facts = header.by_name()
     if view.load:
-        yield DiagramNote(wording_of(facts["load"], MAX_FACT), NoteTone.DIM)
+        is_measured = view.measured is not None and view.measured.seconds
+        forms = facts["load"] if is_measured else facts["load"][:1]  # the other is its command
+        yield DiagramNote(wording_of(forms, MAX_FACT), NoteTone.DIM)
     is_broken_alike = len({server.host.broken for server in view.servers.values()}) == 1
     if facts.get("broken") and is_broken_alike:
         yield DiagramNote("a rule is broken on purpose", NoteTone.BAD)

@@ -15,7 +15,10 @@ from raftviz.picture.content.marks.appends import heartbeat_labels, is_repeat, r
 from raftviz.picture.describer.focus import Focus
 from raftviz.picture.describer.notes import note_of
 from raftviz.picture.figure.diagram import ArrowHeads, DiagramArrow, DiagramNote
-from raftviz.viewer.messages import Look, in_plain_words
+from raftviz.viewer.messages import Look, LookKind, in_plain_words
+
+MAX_HUBS = 2
+"""The most servers whose unnamed RPCs are drawn. Those of more would be a tangle."""
 
 
 class _Claim(enum.IntEnum):
@@ -37,9 +40,12 @@ def telling_flights(focus: Focus, *, shows_votes: bool) -> list[Flight]:
     claims = {flight.message_id: _claim(flight, focus, shows_votes) for flight in flights}
     has_news = any(claim > _Claim.ROUTINE for claim in claims.values())
     least = _Claim.NEWS if has_news else _Claim.ROUTINE
+    if len({_hub(each, focus) for each in flights if claims[each.message_id] >= least}) > MAX_HUBS:
+        least = _Claim.SUBJECT
 
-    def rank(flight: Flight) -> tuple[_Claim, int, float, int]:
-        return claims[flight.message_id], _look(flight, focus).kind, -flight.due, -flight.message_id
+    def rank(flight: Flight) -> tuple[_Claim, bool, int, float]:
+        kind = _look(flight, focus).kind
+        return claims[flight.message_id], kind is LookKind.REFUSAL, kind, -flight.due
 
     drawable = (flight for flight in flights if claims[flight.message_id] >= least)
     by_pair = {frozenset((each.src, each.dst)): each for each in sorted(drawable, key=rank)}
@@ -48,6 +54,11 @@ def telling_flights(focus: Focus, *, shows_votes: bool) -> list[Flight]:
 
 def _look(flight: Flight, focus: Focus) -> Look:
     return focus.state.shown.traffic.look(flight, focus.view)
+
+
+def _hub(flight: Flight, focus: Focus) -> msg.ServerId:
+    """Return the server whose request a message is, or answers."""
+    return flight.src if _look(flight, focus).is_request else flight.dst
 
 
 def _claim(flight: Flight, focus: Focus, shows_votes: bool) -> _Claim:
@@ -67,8 +78,8 @@ def _claim(flight: Flight, focus: Focus, shows_votes: bool) -> _Claim:
     if focus.view.load or not focus.view.servers[flight.src].process.alive:
         return _Claim.NONE  # an arrow from a crashed server would show it at work
     receiver = focus.view.servers[flight.dst]
-    if isinstance(message, msg.RequestVoteReply) and receiver.role is not Role.CANDIDATE:
-        return _Claim.NONE  # it comes too late to count
+    if _is_too_late(flight, focus):
+        return _Claim.NONE
     if look.is_routine:
         return _Claim.ROUTINE if focus.has_mark(FigureMark.HEARTBEATS) else _Claim.NONE
     if not isinstance(message, msg.AppendEntries | msg.AppendEntriesReply):
@@ -77,6 +88,17 @@ def _claim(flight: Flight, focus: Focus, shows_votes: bool) -> _Claim:
     is_wanted = focus.has_mark(*marks) or (focus.has_mark(FigureMark.MESSAGES) and not shows_votes)
     is_new = not is_repeat(flight, receiver) or receiver.id in focus.subject.servers
     return _Claim.NEWS if is_wanted and is_new else _Claim.NONE
+
+
+def _is_too_late(flight: Flight, focus: Focus) -> bool:
+    """Return whether a message belongs to an election that is over. Marked votes keep a request."""
+    message = flight.message
+    if isinstance(message, msg.RequestVoteReply):
+        return focus.view.servers[flight.dst].role is not Role.CANDIDATE
+    if not isinstance(message, msg.RequestVote) or focus.has_mark(FigureMark.VOTES):
+        return False
+    sender = focus.view.servers[flight.src]
+    return (sender.role, sender.term) != (Role.CANDIDATE, message.term)
 
 
 def _will_arrive(flight: Flight, focus: Focus) -> bool:

@@ -28,7 +28,7 @@ from raftviz.picture.describer.notes import note_of
 from raftviz.picture.figure.diagram import DiagramNote, DiagramRequest, NoteTone
 
 MAX_REQUESTS = 3
-"""The most requests of one side's client."""
+"""The most requests of one side's client. Unless they are marked, more only build the logs."""
 
 
 def requests_in(focus: Focus) -> tuple[DiagramRequest, ...]:
@@ -54,7 +54,8 @@ def _shown(operations: Sequence[OperationView], focus: Focus) -> list[OperationV
     *earlier, latest = operations
     news = [each for each in operations if focus.is_news(max(each.invoked_in, each.returned_in))]
     if not focus.has_mark(FigureMark.CLIENTS):
-        return [each for each in news if not _is_routine(each, latest, focus)]
+        notable = [each for each in news if not _is_routine(each, latest, focus)]
+        return notable if len(news) <= MAX_REQUESTS or len(notable) == 1 else []
     shown = [each for each in operations if each.outcome is None or each in news]
     if shown or focus.state.lesson.in_walkthrough:  # there, an earlier page has had the latest
         return shown
