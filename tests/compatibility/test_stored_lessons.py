@@ -18,6 +18,8 @@ Release bfd5c950 writes the same files as cc7e194c. From ``hand-ins/bfd5c950/hin
 wrote a copy for a site, ``hinted.md``, and one for homework, which keeps some of the hints::
 
     raftviz quiz --assign week7 --lesson hinted.md
+
+``golden/lessons/format-9`` uses all that format 9 adds.
 """
 
 from dataclasses import replace
@@ -57,6 +59,7 @@ TOO_EARLY = (
         ("9274d72e/mine.md", []),
         ("960b5793/mine.md", []),
         ("9fb9148c/mine.md", []),
+        ("format-9/mine.md", []),
     ],
 )
 def test_a_released_lesson_has_no_new_problems(file, problems):
@@ -69,6 +72,14 @@ def test_a_released_lesson_has_format_1_and_ids_derived_from_its_titles():
     lesson = load(str(GOLDEN / "5d39f32/replication.md"))
     assert (lesson.format, len(lesson.steps)) == (1, 9)
     assert [step.id for step in lesson.steps[:2]] == ["one-write", "who-knows-that-it-is-committed"]
+
+
+def test_a_lesson_of_format_9_keeps_its_language_its_text_step_and_its_passages():
+    lesson = load(str(GOLDEN / "format-9/mine.md"))
+    rule, write = lesson.steps
+    assert (lesson.language, rule.is_text_only, write.is_text_only) == ("de", True, False)
+    assert rule.narrative == "Eine **Mehrheit** entscheidet. Weiter mit `n`."
+    assert rule.on_slides.narrative == "Eine **Mehrheit** entscheidet."
 
 
 def test_a_students_copy_has_all_of_its_original_but_the_solutions():

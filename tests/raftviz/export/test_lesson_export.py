@@ -105,17 +105,17 @@ def refusal(*arguments):
 
 
 @needs_poppler
-def test_a_teachers_step_becomes_four_pages():
-    cover, scene, question, verdict, explanation, summary = exported("mine.md")
+def test_a_teachers_step_becomes_three_pages():
+    cover, question, verdict, explanation, summary = exported("mine.md")
     assert cover.startswith("Mine")
-    assert "S3 has crashed." in scene
+    assert "S3 has crashed." in question
     assert "Is 2*3*4 #1 for $5?" in question
     assert 'A It is 2*3*4 B It is #read("mine.md")' in question
     assert "Experiment: a client writes x=1; 20 ms pass." in verdict
     assert "Two servers are a majority." in verdict
     assert "It succeeds 2 of 3 up · ✓ safe" in explanation
     assert "Two of three suffice." in summary
-    assert bookmarks(PDF) == [("Question 1", 2), ("Summary", 6)]
+    assert bookmarks(PDF) == [("Is 2*3*4 #1 for $5?", 2), ("Summary", 5)]
     for private in ("show of hands", "Only for me", ":put"):
         assert private not in " ".join(page_texts(PDF))
 
@@ -126,7 +126,7 @@ def test_a_teachers_text_keeps_its_sentences_about_keys():
     question = question.replace("Two servers", "Press `n` to see. Two servers")
     question = question.replace("The header counts", "Operators who press `Ctrl-C` stop")
     write(question, CHALLENGE.replace("the leader.", "the leader; press `:` to type."))
-    _, scene, _, verdict, explanation, challenge, *_ = exported("mine.md")
+    _, scene, verdict, explanation, challenge, *_ = exported("mine.md")
     assert "Time is frozen." in scene
     assert "Press n to see. Two servers" in verdict
     assert "Operators who press Ctrl-C stop the servers." in explanation
@@ -152,8 +152,9 @@ def test_notes_are_markdown():
 def test_a_long_question_stands_above_its_choices():
     asked = "Suppose that one more server crashes. " * 13 + "What then?"
     write(QUESTION.replace("Is 2*3*4 #1 for $5?", asked))
-    _, question, verdict, *_ = exported("mine.md", "--scene", "1")
-    assert question.startswith("Question 1")
+    *_, question, verdict, _ = exported("mine.md", "--scene", "1")
+    assert bookmarks(PDF) == [("Question", 1)]
+    assert question.startswith("Question")
     assert f"{asked} A It is" in question
     assert asked in verdict
 
@@ -184,7 +185,8 @@ def test_a_lesson_with_another_suffix_is_told_which_it_needs():
 def test_a_handout_has_a_page_for_each_problem_and_no_answer():
     write(QUESTION, text_step(2), CHALLENGE)
     _, question, challenge = pages = exported("mine.md", "--questions-only")
-    assert "S3 has crashed. Is 2*3*4 #1 for $5? A It is 2*3*4 B" in question
+    assert question.startswith("Is 2*3*4 #1 for $5?")
+    assert "S3 has crashed. A It is 2*3*4 B" in question
     assert "S1 leads. Make S2 the leader. Par: 1 command." in challenge
     for answer in (
         "It succeeds",
@@ -214,7 +216,7 @@ def test_the_limit_counts_steps_and_not_pages():
             for number in range(MAX_SCENES)
         )
     )
-    assert len(exported("mine.md")) > 4 * MAX_SCENES
+    assert len(exported("mine.md")) > 3 * MAX_SCENES
 
 
 @needs_poppler
@@ -222,15 +224,16 @@ def test_the_limit_counts_steps_and_not_pages():
 def test_a_scenario_keeps_its_name_and_mentions_its_lesson():
     result = raftviz("export", "figure-8", "--scene", "1", "--output", str(PDF))
     assert "For the lesson's slides, export lesson:figure-8." in result.stderr
-    assert "Question" not in page_texts(PDF)[0]
-    assert "Question 1" in exported("lesson:figure-8", "--scene", "1")[0]
+    asked = "Can S5 become the next leader?"
+    assert asked not in page_texts(PDF)[0]
+    assert asked in exported("lesson:figure-8", "--scene", "1")[0]
 
 
 @needs_poppler
 @pytest.mark.thorough
 def test_a_built_in_lesson_is_exported_by_name_in_a_theme():
     Path("wire").mkdir()
-    assert "Question 5" in exported("wire", "--scene", "5")[0]
+    assert "What does Raft itself do" in exported("wire", "--scene", "5")[0]
     light = {piece.colour for piece in page_pieces(PDF)[0]}
     exported("wire", "--scene", "5", "--theme", "dark")
     assert {piece.colour for piece in page_pieces(PDF)[0]} != light

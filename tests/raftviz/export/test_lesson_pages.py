@@ -67,15 +67,16 @@ def test_nothing_gives_an_answer_away_before_its_verdict(name):
         if step.question is None:
             continue
         verdict = next(at for at, page in enumerate(pages) if is_verdict(page))
-        scene, question = pages[:verdict]
-        assert scene.title == scene.bookmark == f"Question {scene.group + 1}"
+        scene, question = pages[0], pages[verdict - 1]
+        assert scene.title == question.title
+        assert scene.bookmark == text_of(step.question.text).replace("`", "")
         assert not any(page.bookmark for page in pages[1:])
         assert text_of(question.title) == text_of(step.question.text)
         choices = [text for text in question.body if text.kind is Kind.CHOICE]
         assert [choice.text for choice in choices] == list(step.question.choices)
         assert {choice.mark for choice in choices} == {ChoiceMark.OPEN}
-        assert [text for text in question.body if text not in choices] in ([], list(scene.body))
-        assert set(text_of(*scene.body).split()) <= set(step.narrative.split())
+        told = (text for page in pages[:verdict] for text in page.body if text not in choices)
+        assert text_of(*told) == text_of((step.on_slides or step).narrative)
         assert scene.picture in (None, question.picture)
         shown = text_of(drawing_of(question), description_of(question), *question.strip)
         assert not COMMENTARY.search(shown)
@@ -124,7 +125,7 @@ def test_the_pdf_has_every_question_as_text(name, tmp_path):
 
 
 def test_a_prediction_has_its_verdict_at_the_goal():
-    scene, _, verdict, explanation = deck_of("figure-8", 4).pages
+    scene, verdict, explanation = deck_of("figure-8", 4).pages
     assert text_of(verdict.body[0]) == (
         "Experiment: S5 times out; after 20 ms, a client reads `x`; 80 ms pass."
     )
@@ -136,7 +137,7 @@ def test_a_prediction_has_its_verdict_at_the_goal():
 
 
 def test_another_question_has_its_verdict_on_the_scene():
-    _, (_, question, verdict, result, _) = next(steps_with_pages("debugging"))
+    _, (question, verdict, result, _) = next(steps_with_pages("debugging"))
     assert is_verdict(verdict)
     assert verdict.strip == question.strip
     assert "crashed" not in drawing_of(verdict)
@@ -145,7 +146,7 @@ def test_another_question_has_its_verdict_on_the_scene():
 
 
 def test_a_quiz_has_its_verdict_beside_the_proof():
-    _, _, verdict = deck_of("core-quiz", 2).pages
+    _, verdict = deck_of("core-quiz", 2).pages
     assert is_verdict(verdict)
     assert "leader" in drawing_of(verdict)
 
@@ -155,19 +156,9 @@ def test_a_challenge_shows_only_its_problem():
     challenges = list(steps_with_pages("core-challenges"))
     assert len(deck_of("core-challenges").pages) == 1 + len(challenges)
     for step, (page,) in challenges:
-        assert text_of(*page.body) == text_of(step.narrative, step.task, "Par: 2 commands.")
-
-
-def test_a_built_in_verdict_loses_its_keys_and_a_challenge_keeps_them():
-    def last_text(name, **changes):
-        lesson = load(name)
-        lesson = replace(lesson, steps=(replace(lesson.steps[0], **changes),))
-        deck = lesson_deck(lesson, [0], Edition.CLASS, "light", lambda share: None)
-        return text_of(*deck.pages[-1].body)
-
-    question = replace(load("elections").steps[0].question, why="It is so. Press `n` to see.")
-    assert last_text("elections", question=question, explanation="").endswith("It is so.")
-    assert "Win; press `t`." in last_text("core-challenges", task="Win; press `t`.")
+        assert text_of(*page.body) == text_of(
+            (step.on_slides or step).narrative, step.task, "Par: 2 commands."
+        )
 
 
 def test_a_part_of_a_tour_has_the_pictures_of_the_whole():
@@ -179,7 +170,7 @@ def test_a_part_of_a_tour_has_the_pictures_of_the_whole():
 
 def test_a_page_has_the_bytes_that_its_text_cites():
     explanation = deck_of("wire", 2).pages[-1]
-    assert "The listing lets you compare the sizes." in text_of(*explanation.body)
+    assert "The listing's last line shows the message as JSON" in text_of(*explanation.body)
     assert explanation.picture is None
     assert re.search(r"224 bytes.*more lines.*as JSON 183 bytes", text_of(explanation.body[0]))
 
@@ -228,7 +219,7 @@ def test_an_experiment_words_the_faults_of_links_and_disks():
     solution = "loss all 20%", "cut AppendEntries 1 -> 2", "disk 3 full"
     step = replace(lesson.steps[0], solution=solution, goal=None)
     deck = lesson_deck(replace(lesson, steps=(step,)), [0], Edition.CLASS, "light", lambda _: None)
-    assert text_of(deck.pages[3].body[0]).startswith(
+    assert text_of(deck.pages[2].body[0]).startswith(
         "Experiment: the network starts to drop 20% of the messages; the network starts to drop "
         "the AppendEntries messages from S1 to S2; the disk of S3 fills up"
     )

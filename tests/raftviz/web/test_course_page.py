@@ -13,6 +13,7 @@ from raftviz.lesson.curriculum.listing import following
 from raftviz.lesson.students_copy import students_copy
 from raftviz.web.address import parse_link
 from raftviz.web.start import Page
+from tests.raftviz.presenter.test_text_steps import SOURCE as TEXT_STEPS
 from tests.support.deadline import DEADLINE
 
 TITLE = "<img src=x onerror=alert(1)> [red]Ours"
@@ -115,6 +116,18 @@ class Visit:
     @property
     def navigator(self):
         return self.page.explorer.panels.lesson
+
+
+@pytest.mark.thorough
+def test_a_step_that_is_only_text_takes_the_pictures_room_unless_a_dialog_needs_it(course):
+    (library.folder() / "ours.md").write_text(TEXT_STEPS, encoding="utf-8")
+    with Visit("?lesson=ours") as visit:
+        visit.page.resized(55, 22, is_picture_only=True)
+        visit.until(lambda: visit.shown.get("isTextOnly") and visit.navigator.has_scene)
+        visit.until(lambda: visit.shown["sheet"] and visit.shown["sheet"]["language"] == "he")
+        assert visit.shown["keys"] == visit.shown["logs"] == []
+        visit.page.explorer.actions.press("help")
+        visit.until(lambda: not visit.shown["isTextOnly"])
 
 
 @pytest.mark.thorough

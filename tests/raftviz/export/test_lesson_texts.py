@@ -1,0 +1,97 @@
+"""Which texts a lesson's deck has, and on which pages."""
+
+import re
+
+import pytest
+
+from raftviz.lesson.curriculum.core_path import load
+from raftviz.lesson.curriculum.listing import listed_names
+from raftviz.lesson.parsing.parser import parse
+from raftviz.presenter.sheet import Kind
+from raftviz.slides.lesson.edition import Edition
+from raftviz.slides.lesson.pages import lesson_deck
+
+FRONT = '+++\nformat = 9\nsimulation = 2\ntitle = "Mine"\nservers = 3\n+++\n'
+ASKED = "Is `x` stored?"
+QUESTION = f"""[question]
+text = "{ASKED}"
+choices = ["Yes", "No"]
+answer = 1
+shuffle = false
+why = "It is. <explorer>Press `n`.</explorer>"
+"""
+TEXT_ONLY = 'layout = "text"\n'
+OF_THE_EXPLORER = re.compile(
+    r"""
+    \b(?:press|type)\ ` | `:\w | resume\ time | time\ (?:is\ frozen|runs) | free\ play | glossary
+    | caption | header | \bevents\ lists | watch\ the | \bwire\b | bracket | client's\ box
+    | `[★○►?]` | `\{ | \byour\ (?:entry|write)
+    """,
+    re.IGNORECASE | re.VERBOSE,
+)
+"""An instruction, or something that only the terminal draws."""
+
+
+def pages_of(text, keys="", edition=Edition.CLASS):
+    """Return the pages of a lesson's second step."""
+    first = f'## First\n```toml\nid = "first"\n{TEXT_ONLY}```\nHello.\n'
+    source = f'{FRONT}{first}## The answer\n```toml\nid = "second"\n{keys}\n```\n{text}\n'
+    lesson = parse("mine.md", source, "mine.md")
+    return lesson_deck(lesson, [1], edition, "light", lambda share: None).pages
+
+
+def texts_of(page):
+    return [text.text for text in page.body]
+
+
+@pytest.mark.parametrize("name", listed_names())
+def test_no_built_in_slide_speaks_of_the_explorer(name):
+    for step in load(name).steps:
+        shown = step.on_slides or step
+        texts = [shown.narrative, step.task if step.par else shown.explanation]
+        if step.question is not None:
+            texts += [step.question.text, (step.on_slides or step.question).why]
+        assert not OF_THE_EXPLORER.findall(" ".join(" ".join(texts).split())), step.id
+
+
+def test_a_teachers_slides_omit_the_passages_for_the_explorer():
+    text = "S1 leads. <explorer>Look.</explorer>\n\n---\n\n<explorer>Press `j`.</explorer>"
+    question, verdict = pages_of(text, QUESTION)
+    assert texts_of(question) == ["S1 leads.", "Yes", "No"]
+    assert texts_of(verdict) == ["Yes", "It is."]
+
+
+def test_a_challenge_omits_the_passages_of_its_task():
+    keys = """par = 1
+        task = "Stop S1<explorer> with `k`</explorer>."
+        goal = "!s1.alive"
+        solution = ["kill 1"]"""
+    (page,) = pages_of("S1 runs.", keys)
+    assert texts_of(page) == ["S1 runs.", "Stop S1.", "Par: 1 command."]
+
+
+@pytest.mark.parametrize("edition", [Edition.CLASS, Edition.HANDOUT])
+def test_a_scene_shares_a_page_with_its_question_which_is_the_title(edition):
+    page, *_ = pages_of("S1 leads.", QUESTION, edition)
+    assert (page.title.text, page.bookmark) == (ASKED, "Is x stored?")
+    assert texts_of(page) == ["S1 leads.", "Yes", "No"]
+    assert page.picture
+
+
+@pytest.mark.parametrize("text", ["S1 leads. " * 150, "- S1\n" * 15, "安全です。" * 130])
+def test_a_long_text_has_a_page_of_its_own_and_is_not_repeated(text):
+    scene, question, _ = pages_of(text, QUESTION)
+    assert scene.title.text == question.title.text == ASKED
+    assert texts_of(scene) == [text.strip()]
+    assert {text.kind for text in question.body} == {Kind.CHOICE}
+
+
+def test_a_step_that_is_only_text_has_no_picture_and_no_clock():
+    (rule,) = pages_of("A majority decides.", TEXT_ONLY)
+    assert (rule.title, texts_of(rule)) == ("The answer", ["A majority decides."])
+    for page in (rule, *pages_of("A majority decides.", TEXT_ONLY + QUESTION)):
+        assert (page.picture, page.strip) == (None, ())
+
+
+def test_a_text_that_is_all_for_the_explorer_has_no_page():
+    assert pages_of("<explorer>Press `n`.</explorer>", TEXT_ONLY) == ()
