@@ -126,7 +126,7 @@ def test_a_step_that_is_only_text_takes_the_pictures_room_unless_a_dialog_needs_
         visit.until(lambda: visit.shown.get("isTextOnly") and visit.navigator.has_scene)
         visit.until(lambda: visit.shown["sheet"] and visit.shown["sheet"]["language"] == "he")
         assert visit.shown["keys"] == visit.shown["logs"] == []
-        visit.page.explorer.actions.press("help")
+        visit.page.act("press", "help")
         visit.until(lambda: not visit.shown["isTextOnly"])
 
 
