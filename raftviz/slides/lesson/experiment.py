@@ -30,12 +30,15 @@ from raftviz.model.view import ClusterView
 from raftviz.slides.lesson.given_logs import given_logs
 from raftviz.slides.lesson.takes import Take
 
-MAX_CLAUSES = 7
+MAX_CLAUSES = 5
 """The most actions that a sentence names. Of more, it names only the last ones."""
 LAST_CLAUSES = 2
+LONG_WAIT = 1.0
+"""The seconds from which a wait is part of the story. The page's clock shows shorter ones."""
 MAX_NAMED_MESSAGES = 2
 """More messages than this are described together."""
 MILLISECOND = 0.001
+_GROUPED = servers.Kill | servers.Restart | servers.Timeout | rules.Mend
 _DELIVERING = time.StepCommand | time.StepUntil | messages.Deliver
 _ROLES = {
     Selector.ALL: "all servers",
@@ -62,6 +65,8 @@ class _Action:
     duplicated: list[PeerMessage] = field(default_factory=list)
     is_election: bool = False
     """Whether it is a timeout together with the votes that follow."""
+    is_in_turn: bool = False
+    """Whether it stands for several commands, each to other servers and at another time."""
 
     @property
     def delivers(self) -> bool:
@@ -73,9 +78,9 @@ class _Action:
 
 
 def experiment_of(take: Take) -> str:
-    """Return a sentence such as ``Experiment: S1 crashes; 190 ms pass.``; empty if nothing is done.
+    """Return a sentence such as ``Experiment: S1 crashes, and then S2 times out``.
 
-    It is plain text with `code` in backticks.
+    It is plain text with `code` in backticks, and empty if nothing is done.
     """
     if not take.experiment:
         return ""
@@ -85,29 +90,60 @@ def experiment_of(take: Take) -> str:
         clauses = [f"at the end of a longer run, {first}", *others]
     if given_logs(take.step):
         clauses.insert(0, "correct servers try to produce those logs")
-    return take.step.example.relabel(f"Experiment: {'; '.join(clauses)}.") if clauses else ""
+    sentence = series(clauses, before_last=", and then ")
+    return take.step.example.relabel(f"Experiment: {sentence}.") if clauses else ""
 
 
 def _timed_clauses(take: Take) -> Iterator[str]:
-    """Yield a clause for each action, with the time before it, and one for the time that remains.
+    """Yield a clause for each action, and for each long wait.
 
     Deliveries account for the time that they take.
     """
     now = take.scene[-1].virtual_time
     has_actions = False
-    for action in _with_elections(_merged(_actions(take))):
+    for action in _grouped(_with_elections(_merged(_actions(take)))):
         if clause := _clause(action):
             has_actions = True
             pause = action.start - now
-            yield f"after {_duration(pause)}, {clause}" if pause >= MILLISECOND else clause
-            now = action.end if action.delivers or action.is_election else action.start
+            clause += " one after another" if action.is_in_turn else ""
+            yield f"{clause} {_seconds(pause)} later" if pause >= LONG_WAIT else clause
+            lasts = action.delivers or action.is_election or action.is_in_turn
+            now = action.end if lasts else action.start
     rest = take.experiment[-1].virtual_time - now
-    if rest >= MILLISECOND:
-        yield (
-            f"{_duration(rest)} pass"
-            if has_actions
-            else f"the cluster runs on for {_duration(rest)}"
-        )
+    if rest >= LONG_WAIT:
+        yield f"the cluster runs for {_seconds(rest)}"
+    elif rest >= MILLISECOND and not has_actions:
+        yield "the cluster keeps running"
+
+
+def _seconds(wait: float) -> str:
+    return "a second" if round(wait) == 1 else f"{round(wait)} seconds"
+
+
+def _grouped(actions: Iterable[_Action]) -> list[_Action]:
+    """Return the actions, with one for each run that does the same to different servers."""
+    groups: list[_Action] = []
+    for action in actions:
+        last = groups[-1] if groups else None
+        if last and last.is_election == action.is_election and (both := _joined(last, action)):
+            is_in_turn = action.start - last.start >= MILLISECOND or action.is_election
+            groups[-1] = replace(last, command=both, end=action.end, is_in_turn=is_in_turn)
+        else:
+            groups.append(action)
+    return groups
+
+
+def _joined(first: _Action, second: _Action) -> Command | None:
+    """Return one command for the servers of two actions; None if they differ in anything else."""
+    earlier, later = first.command, second.command
+    if not (isinstance(earlier, _GROUPED) and isinstance(later, _GROUPED)):
+        return None
+    if isinstance(earlier.servers, Selector) or isinstance(later.servers, Selector):
+        return None
+    is_alike = replace(earlier, servers=later.servers) == later
+    if not is_alike or set(earlier.servers) & set(later.servers):
+        return None
+    return replace(earlier, servers=(*earlier.servers, *later.servers))
 
 
 def _actions(take: Take) -> list[_Action]:

@@ -111,7 +111,7 @@ def test_a_teachers_step_becomes_three_pages():
     assert "S3 has crashed." in question
     assert "Is 2*3*4 #1 for $5?" in question
     assert 'A It is 2*3*4 B It is #read("mine.md")' in question
-    assert "Experiment: a client writes x=1; 20 ms pass." in verdict
+    assert "Experiment: a client writes x=1." in verdict
     assert "Two servers are a majority." in verdict
     assert "It succeeds 2 of 3 up · ✓ safe" in explanation
     assert "Two of three suffice." in summary

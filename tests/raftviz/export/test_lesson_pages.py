@@ -126,9 +126,7 @@ def test_the_pdf_has_every_question_as_text(name, tmp_path):
 
 def test_a_prediction_has_its_verdict_at_the_goal():
     scene, verdict, explanation = deck_of("figure-8", 4).pages
-    assert text_of(verdict.body[0]) == (
-        "Experiment: S5 times out; after 20 ms, a client reads `x`; 80 ms pass."
-    )
+    assert text_of(verdict.body[0]) == ("Experiment: S5 times out, and then a client reads `x`.")
     assert "not found" in drawing_of(verdict)
     assert "not found" not in drawing_of(scene)
     assert text_of(*verdict.strip) == "× Leader Completeness violated 0.180 s"
@@ -210,7 +208,7 @@ def test_no_page_calls_an_unchecked_read_safe():
 def test_a_timeout_and_its_votes_are_one_election():
     verdict = deck_of("core-quiz", 5).pages[-1]
     assert text_of(verdict.body[0]) == (
-        "Experiment: S2 holds an election; S4 holds an election; S1 holds an election."
+        "Experiment: S2, S4 and S1 hold elections one after another."
     )
 
 
@@ -220,6 +218,6 @@ def test_an_experiment_words_the_faults_of_links_and_disks():
     step = replace(lesson.steps[0], solution=solution, goal=None)
     deck = lesson_deck(replace(lesson, steps=(step,)), [0], Edition.CLASS, "light", lambda _: None)
     assert text_of(deck.pages[2].body[0]).startswith(
-        "Experiment: the network starts to drop 20% of the messages; the network starts to drop "
-        "the AppendEntries messages from S1 to S2; the disk of S3 fills up"
+        "Experiment: the network starts to drop 20% of the messages, the network starts to drop "
+        "the AppendEntries messages from S1 to S2, and then the disk of S3 fills up"
     )

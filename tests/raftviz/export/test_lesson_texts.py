@@ -1,5 +1,6 @@
 """Which texts a lesson's deck has, and on which pages."""
 
+import json
 import re
 
 import pytest
@@ -48,7 +49,7 @@ def texts_of(page):
 def test_no_built_in_slide_speaks_of_the_explorer(name):
     for step in load(name).steps:
         shown = step.on_slides or step
-        texts = [shown.narrative, step.task if step.par else shown.explanation]
+        texts = [shown.narrative, shown.task if step.par else shown.explanation]
         if step.question is not None:
             texts += [step.question.text, (step.on_slides or step.question).why]
         assert not OF_THE_EXPLORER.findall(" ".join(" ".join(texts).split())), step.id
@@ -95,3 +96,20 @@ def test_a_step_that_is_only_text_has_no_picture_and_no_clock():
 
 def test_a_text_that_is_all_for_the_explorer_has_no_page():
     assert pages_of("<explorer>Press `n`.</explorer>", TEXT_ONLY) == ()
+
+
+@pytest.mark.parametrize(
+    ("solution", "sentence"),
+    [
+        (["advance 20ms", "put x 1", "advance 289ms"], "a client writes `x=1`"),
+        (["kill 2", "kill 3", "restart 2"], "S2 and S3 crash, and then S2 restarts"),
+        (["kill 3", "advance 20ms", "kill 2"], "S3 and S2 crash one after another"),
+        (["kill 3", "advance 1s", "restart 3"], "S3 crashes, and then S3 restarts a second later"),
+        (["kill 3", "advance 2s"], "S3 crashes, and then the cluster runs for 2 seconds"),
+        (["advance 30ms"], "the cluster keeps running"),
+    ],
+)
+def test_an_experiment_is_one_plain_sentence(solution, sentence):
+    keys = f'leader = 1\nscene = ["freeze"]\ntask = "Try."\nsolution = {json.dumps(solution)}'
+    _, result = pages_of("S1 leads.", keys)
+    assert texts_of(result)[0] == f"Experiment: {sentence}."
