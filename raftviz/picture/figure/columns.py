@@ -45,7 +45,7 @@ class RowColumns:
         self._notes = {server: self._notes_of(shown) for server, shown in diagram.servers.items()}
         self._requests = requests_by_server(diagram.requests)
         self._clients = {
-            server: client_box(pen, requests, is_stacked=density.is_stacked)
+            server: client_box(pen, requests, is_stacked=density.stacks_notes)
             for server, requests in self._requests.items()
         }
         in_the_way = self._clients if density.is_tight else diagram.servers
@@ -63,12 +63,12 @@ class RowColumns:
 
     def _notes_of(self, server: DiagramServer) -> Graphic:
         """Return a server's notes, after the gap that precedes them."""
-        may_wrap = self._density.is_stacked and self._density.is_tight and len(server.notes) == 1
+        may_wrap = self._density.stacks_notes and self._density.is_tight and len(server.notes) == 1
         width = MAX_LABEL_WIDTH if may_wrap else MAX_WIDTH
         notes = [self._pen.note(note, width=width) for note in server.notes]
         if not notes:
             return NOTHING
-        on_first_line = (len(notes) + 1) // 2 if self._density.is_stacked else len(notes)
+        on_first_line = (len(notes) + 1) // 2 if self._density.stacks_notes else len(notes)
         lines = beside(notes[:on_first_line], GAP), beside(notes[on_first_line:], GAP)
         return beside([Graphic(GAP), stacked(lines)], gap=0)
 

@@ -11,8 +11,10 @@ SOME_COMMANDS, FEW_COMMANDS = 5, 3
 class Density:
     """How a page saves width."""
 
-    is_stacked: bool = False
-    """Whether a box, a client and a server's notes may take two lines."""
+    stacks_boxes: bool = False
+    """Whether an entry's term stands above its command, which makes all rows taller."""
+    stacks_notes: bool = False
+    """Whether a client and a server's notes may take two lines."""
     is_tight: bool = False
     """Whether the padding is narrow, and headings are abbreviated."""
     has_short_words: bool = False
@@ -23,8 +25,10 @@ class Density:
     max_indexes: int | None = None
 
 
-PLAIN, STACKED = Density(), Density(is_stacked=True)
-LOSSLESS = PLAIN, STACKED, replace(PLAIN, is_tight=True), replace(STACKED, is_tight=True)
+PLAIN, STACKED = Density(), Density(stacks_boxes=True, stacks_notes=True)
+STACKINGS = STACKED, Density(stacks_notes=True), PLAIN
+"""From the narrowest to the lowest."""
+LOSSLESS = PLAIN, STACKED, *(replace(each, is_tight=True) for each in reversed(STACKINGS))
 """The densities that leave nothing out."""
 
 

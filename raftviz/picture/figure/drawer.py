@@ -14,7 +14,7 @@ from itertools import product
 from raftviz.export.figure.fonts import FONTS
 from raftviz.picture.figure import abridging
 from raftviz.picture.figure.colours import DiagramColours
-from raftviz.picture.figure.density import LOSSLESS, PLAIN, STACKED, ever_denser
+from raftviz.picture.figure.density import LOSSLESS, STACKED, STACKINGS, ever_denser
 from raftviz.picture.figure.diagram import Diagram
 from raftviz.picture.figure.logs import from_one_index
 from raftviz.picture.figure.metrics import FONT_SIZE, MAX_WIDTH
@@ -133,7 +133,7 @@ def _rows(
         for density in LOSSLESS:
             yield RowsLayout(pen, aligned, order, [density], height, shares_columns=True)
     short = list(map(abridging.with_short_arrows, diagrams))
-    for worded, first in product([diagrams, short], [STACKED, PLAIN]):
+    for worded, first in product([diagrams, short], STACKINGS):
         densities = ever_denser(first, max_indexes)
         yield RowsLayout(pen, worded, order, densities, height, shares_columns=False)
 

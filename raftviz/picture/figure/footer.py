@@ -25,6 +25,7 @@ from raftviz.picture.figure.graphic import (
     widest,
 )
 from raftviz.picture.figure.metrics import LINE_HEIGHT, MAX_WIDTH
+from raftviz.picture.figure.order import ServerOrder, is_scattered, partition_in
 from raftviz.picture.figure.pen import DrawnSign, FigurePoint, Pen
 
 MAX_VOTERS = 9
@@ -36,12 +37,12 @@ _SAMPLE_WIDTH, _SAMPLE_HEIGHT = 22, 16
 _SAMPLE_TERM = 1
 
 
-def footer_of(pen: Pen, diagram: Diagram, *, lists_sides: bool = False) -> Graphic:
-    """Return the footer. With ``lists_sides``, it explains the lines of a partition."""
+def footer_of(pen: Pen, diagram: Diagram, legend_of_sides: Iterable[Graphic] = ()) -> Graphic:
+    """Return what stands below the servers."""
     lines = [
         _tally(pen, diagram.tally) if diagram.tally else NOTHING,
         *_flowed(map(pen.note, diagram.footnotes)),
-        *_flowed(_sides(pen, diagram) if lists_sides else ()),
+        *_flowed(legend_of_sides),
         beside(_legend(pen, diagram), _NOTE_GAP),
     ]
     return stacked(lines, CENTRE, LINE_GAP)
@@ -58,16 +59,17 @@ def _flowed(parts: Iterable[Graphic]) -> list[Graphic]:
     return lines
 
 
-def _sides(pen: Pen, diagram: Diagram) -> Iterator[Graphic]:
+def partition_legend(pen: Pen, diagram: Diagram, order: ServerOrder) -> Iterator[Graphic]:
+    """Yield what the lines of a partition mean, if they cannot say it themselves."""
     dashes = pen.partition(FigurePoint(0, 0), FigurePoint(_SAMPLE_WIDTH, 0))
     sample = Graphic(_SAMPLE_WIDTH, LINE_HEIGHT, dashes)
     yield beside([sample, pen.text("partition", pen.colours.bad)])
     for side in diagram.sides:
         names = ", ".join(diagram.servers[server].name for server in side.servers)
-        if side.label is None:
-            yield pen.note(DiagramNote(f"side: {names}", NoteTone.BAD))
-        else:
+        if side.label is not None:
             yield pen.note(DiagramNote(f"{names}: {side.label.text}", side.label.tone))
+        elif is_scattered(partition_in(diagram), order):
+            yield pen.note(DiagramNote(f"side: {names}", NoteTone.BAD))
 
 
 def _legend(pen: Pen, diagram: Diagram) -> Iterator[Graphic]:

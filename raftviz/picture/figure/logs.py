@@ -102,7 +102,7 @@ class LogColumns:
     def width_of(self, log: DiagramLog, indexes: range) -> float:
         """Return where a log's row ends."""
         if _is_empty(log, indexes):
-            return text_width(_EMPTY)
+            return WORD_GAP + text_width(_EMPTY)
         drawn = [*self._under_snapshot(log, indexes), *_slots(log, indexes)]
         if not drawn:
             return self._left_of(indexes) if _has_earlier(log, indexes) else 0
@@ -112,7 +112,7 @@ class LogColumns:
         """Return a log's boxes and marks."""
         pen, indexes = self._pen, diagram.indexes
         if _is_empty(log, indexes):
-            return pen.dim(_EMPTY).svg
+            return pen.dim(_EMPTY).at(WORD_GAP, 0)
         svg = "".join(self._ellipses(log, indexes)) + self._snapshot(log, indexes, height)
         for index in _slots(log, indexes):
             box = layered(
@@ -153,7 +153,7 @@ class LogColumns:
         pen = self._pen
         fitting = (state for state in snapshot.states if text_width(state) <= _MAX_STATE_WIDTH)
         state = next(fitting, snapshot.states[-1] if snapshot.states else "")
-        if state and not self._density.is_stacked:
+        if state and not self._density.stacks_boxes:
             words = pen.text(f"{snapshot.name}: {state}")
         else:
             words = stacked([pen.text(snapshot.name), pen.text(state)], CENTRE)
@@ -205,7 +205,7 @@ class LogColumns:
         if entry.is_skipped:
             command = pen.ruled(command, 0, pen.colours.bad)
         parts = term, command
-        return stacked(parts, CENTRE) if self._density.is_stacked else beside(parts)
+        return stacked(parts, CENTRE) if self._density.stacks_boxes else beside(parts)
 
     def _tag(self, text: str) -> Graphic:
         pen = self._pen

@@ -134,11 +134,18 @@ class Pen:
         ground = self.box(graphic.width + 2 * WORD_GAP, graphic.height, self.colours.paper)
         return layered(ground, graphic)
 
-    def line(self, points: Sequence[FigurePoint], colour: str, *, is_dashed: bool = False) -> str:
+    def line(
+        self,
+        points: Sequence[FigurePoint],
+        colour: str,
+        thickness: float = NORMAL,
+        *,
+        is_dashed: bool = False,
+    ) -> str:
         corners = " ".join(f"{x:.1f},{y:.1f}" for x, y in points)
         return (
-            f'<polyline points="{corners}" fill="none" stroke="{colour}" stroke-width="{NORMAL}" '
-            f'stroke-linejoin="round"{_DASHES if is_dashed else ""}/>'
+            f'<polyline points="{corners}" fill="none" stroke="{colour}" '
+            f'stroke-width="{thickness}" stroke-linejoin="round"{_DASHES if is_dashed else ""}/>'
         )
 
     def partition(self, start: FigurePoint, end: FigurePoint) -> str:
@@ -170,7 +177,7 @@ class Pen:
 
     def ruled(self, graphic: Graphic, drop: float, colour: str) -> Graphic:
         """Return a text with a line that lies ``drop`` below its middle."""
-        line = self.line([FigurePoint(0, drop), FigurePoint(graphic.width, drop)], colour)
+        line = self.line([FigurePoint(0, drop), FigurePoint(graphic.width, drop)], colour, THIN)
         return Graphic(graphic.width, graphic.height, graphic.svg + line)
 
 

@@ -38,7 +38,7 @@ _PARTITION_GAP = 60
 """The least space between the cards on the two sides."""
 _LABEL_SHARES = 0.5, 0.6, 0.4, 0.7, 0.3
 """How far along its arrow a label may stand, the best first."""
-_BARE_ARROW = 16
+_BARE_ARROW = 18
 """How much of each end of an arrow a label leaves visible."""
 _SAMPLES = 24
 """The number of points of an arrow that are tested for what lies in its way."""
@@ -165,7 +165,7 @@ class _RingPage:
             distance = (card.graphic.width + box.width) / 2 + _CLIENT_ARROW
             outwards = 1 if card.middle.x > self._border + 1 else -1
             spot = FigurePoint(card.middle.x + outwards * distance, card.middle.y)
-            client = self._put(box, [spot], margin=WORD_GAP)
+            client = self._put(box, [spot], margin=2 * GAP)
             self._lines += self._pen.client_arrow(
                 client=client.edge_towards(card.middle),
                 server=card.edge_towards(spot),
@@ -221,7 +221,7 @@ def _label_spots(
     ]
     for spot in on_arrow + off_arrow:
         placed = _Placed(label, spot)
-        margin = _BARE_ARROW if spot in on_arrow else 0
+        margin = 2 * _BARE_ARROW if spot in on_arrow else 0
         hides_tip = any(placed.covers(tip, margin, margin) for tip in (start, end))
         if not hides_tip and not any(map(placed.covers, other_arrows)):
             yield spot

@@ -11,7 +11,7 @@ from raftviz.picture.figure.abridging import abridged, untangled
 from raftviz.picture.figure.columns import RowColumns
 from raftviz.picture.figure.density import Density
 from raftviz.picture.figure.diagram import Diagram, DiagramNote, DiagramServer, NoteTone
-from raftviz.picture.figure.footer import LINE_GAP, footer_of
+from raftviz.picture.figure.footer import LINE_GAP, footer_of, partition_legend
 from raftviz.picture.figure.graphic import (
     CENTRE,
     GAP,
@@ -41,7 +41,7 @@ MAX_ROWS_OF_TWO_ARROWS = 6
 """With more rows, each has room for the end of only one arrow."""
 MAX_LABELLED_BORDERS = 2
 """If partitions divide the rows in more places, the footer takes the labels of the sides."""
-_LABELLED_BORDER, _PLAIN_BORDER = 18, 4
+_LABELLED_BORDER, _PLAIN_BORDER = 22, 4
 """The height that the line of a partition takes."""
 _BARE_BORDER = 30
 """How much of each end of that line its labels leave visible."""
@@ -80,10 +80,7 @@ class RowsLayout:
         self._borders = {
             lower for each in diagrams for _, lower in borders_of(partition_in(each), order)
         }
-        self._footers = [
-            footer_of(pen, each, lists_sides=bool(each.sides) and not self._labels_borders(each))
-            for each in diagrams
-        ]
+        self._footers = list(map(self._footer, diagrams))
         self._place_rows(height)
         rows_width = self._columns_left + max(columns.width for columns in self._columns)
         borders = max(map(self._width_of_borders, diagrams))
@@ -192,6 +189,11 @@ class RowsLayout:
         right = self._card_width - 2 * cards.CARD_PADDING
         content = Graphic(svg=title.svg + facts.at(right, 0, RIGHT))
         return cards.card(self._pen, server, content, self._card_width, self._card_height)
+
+    def _footer(self, diagram: Diagram) -> Graphic:
+        if not diagram.sides or self._labels_borders(diagram):
+            return footer_of(self._pen, diagram)
+        return footer_of(self._pen, diagram, partition_legend(self._pen, diagram, self._order))
 
     def _labels_borders(self, diagram: Diagram) -> bool:
         """Return whether the lines of a partition can say what is above and below them."""

@@ -8,7 +8,7 @@
 #let colours = deck.colours.pairs().map(((name, hex)) => (name, rgb(hex))).to-dict()
 
 #let (page-width, page-height) = (960pt, 540pt)
-// Projectors crop the edges. Pictures have blank cells at theirs, and may go further than text.
+// Projectors crop the edges. A picture goes further than text only to stay legible.
 #let margin = (x: 30pt, top: 12pt, bottom: 14pt)
 #let picture-margin = 12pt
 #let width = page-width - 2 * margin.x
@@ -135,7 +135,8 @@
 #let text-below(slides, extent, room) = {
   let scale-above(text-height) = (room - gap - text-height) / extent.height
   let (largest, .., smallest) = sizes-with-picture
-  let widest = calc.min(max-scale, (page-width - 2 * picture-margin) / extent.width)
+  let beyond-margins = calc.min(legible-scale, (page-width - 2 * picture-margin) / extent.width)
+  let widest = calc.min(max-scale, calc.max(width / extent.width, beyond-margins))
   let tallest = tallest-body(slides, largest, width)
   let legible = calc.min(legible-scale, scale-above(min-text-height))
   let for-prose = calc.max(scale-above(tallest), legible)

@@ -183,7 +183,7 @@ def top_down(svg):
             ["12 34", "14 23"],
             False,
             [
-                "S1 S2 - S3 S4 - partition side: S1, S2 side: S3, S4",
+                "S1 S2 - S3 S4 - partition",
                 "S1 - S2 S3 - S4 - partition side: S1, S4 side: S2, S3",
             ],
         ),
