@@ -42,10 +42,13 @@ def page_shots(clips: Sequence[Clip], theme: str, parts: tuple[str, ...]) -> lis
 
 def deck_of(title: str, shots: Sequence[Shot]) -> Deck:
     """Return a deck with a page and a bookmark for each shot of a figure."""
-    pages = (
-        Slide(title=shot.title, picture=shot.figure, body=(shot.caption,), bookmark=shot.title)
-        for shot in shots
-    )
+    pages = []
+    for shot in shots:
+        drawing = shot.figure.drawing
+        size = drawing.width, drawing.height  # figures that share a layout share their size
+        pages.append(
+            Slide(shot.title, shot.figure, body=(shot.caption,), bookmark=shot.title, group=size)
+        )
     return Deck(title, tuple(pages))
 
 

@@ -23,6 +23,7 @@ from raftviz.picture.figure.order import partition_in, side_number
 MAX_ROWS = 9
 """The most servers that all get a row of their own."""
 MAX_MERGED_NAME = 14
+MAX_LISTED_LINKS = 4
 MAX_HUBS = 2
 """The most servers whose arrows have a trunk beside the rows."""
 
@@ -86,10 +87,14 @@ def untangled(diagram: Diagram, per_row: int) -> Diagram:
         else:
             links.setdefault(arrow.label, []).append(_link_name(arrow, diagram))
     notes = (
-        DiagramNote(f"{label.text or 'message'}: {', '.join(names)}", label.tone)
+        DiagramNote(f"{label.text or 'message'}: {_listed(names)}", label.tone)
         for label, names in links.items()
     )
     return replace(diagram, arrows=tuple(kept), footnotes=(*notes, *diagram.footnotes))
+
+
+def _listed(links: Sequence[str]) -> str:
+    return ", ".join(links) if len(links) <= MAX_LISTED_LINKS else f"on {len(links)} links"
 
 
 def _have_room(arrows: Sequence[DiagramArrow], per_row: int) -> bool:

@@ -4,7 +4,10 @@ from __future__ import annotations
 
 from dataclasses import dataclass, replace
 
+from raftviz.picture.figure.metrics import MAX_WIDTH, MIN_SCALE
+
 SOME_COMMANDS, FEW_COMMANDS = 5, 3
+FEWER_INDEXES = 12, 9, 6, 4, 2
 
 
 @dataclass(frozen=True, slots=True)
@@ -23,6 +26,8 @@ class Density:
     has_notes_below: bool = False
     """Whether notes and clients' requests become footnotes."""
     max_indexes: int | None = None
+    max_width: float = MAX_WIDTH
+    """A page that is wider tries the next density."""
 
 
 PLAIN, STACKED = Density(), Density(stacks_boxes=True, stacks_notes=True)
@@ -32,11 +37,12 @@ LOSSLESS = PLAIN, STACKED, *(replace(each, is_tight=True) for each in reversed(S
 """The densities that leave nothing out."""
 
 
-def ever_denser(first: Density, max_indexes: int | None) -> list[Density]:
+def ever_denser(first: Density, *, may_cut_logs: bool) -> list[Density]:
     """Return the densities that a page tries, each of which saves more than the one before."""
     tight = replace(first, is_tight=True)
     short = replace(tight, has_short_words=True)
     some_commands = replace(short, max_commands=SOME_COMMANDS)
     notes_below = replace(some_commands, has_notes_below=True)
-    last = replace(notes_below, max_commands=FEW_COMMANDS, max_indexes=max_indexes)
-    return [first, tight, short, some_commands, notes_below, last]
+    last = replace(notes_below, max_commands=FEW_COMMANDS, max_width=MAX_WIDTH / MIN_SCALE)
+    cut = [replace(last, max_indexes=count) for count in FEWER_INDEXES if may_cut_logs]
+    return [first, tight, short, some_commands, notes_below, last, *cut]

@@ -17,7 +17,7 @@ from raftviz.picture.figure.colours import DiagramColours
 from raftviz.picture.figure.density import LOSSLESS, STACKED, STACKINGS, ever_denser
 from raftviz.picture.figure.diagram import Diagram
 from raftviz.picture.figure.logs import from_one_index
-from raftviz.picture.figure.metrics import FONT_SIZE, MAX_WIDTH
+from raftviz.picture.figure.metrics import FONT_SIZE, MAX_WIDTH, MIN_SCALE
 from raftviz.picture.figure.order import ServerOrder, server_order
 from raftviz.picture.figure.pen import FigurePoint, Pen
 from raftviz.picture.figure.ring import NoRoomError, RingLayout, suits_ring
@@ -29,12 +29,11 @@ MAX_HEIGHT = 392
 """The tallest figure whose text a slide shows at full size, above three lines of prose."""
 SLIDE_HEIGHT = 312
 """The height that leaves a slide room for a question and its choices."""
-MIN_SCALE = 14 / FONT_SIZE
-"""How far a figure may shrink before it gives up indexes."""
+HEIGHT_TOLERANCE = 1.04
+"""A figure may be this much taller than it should, rather than leave something out."""
 SLIDE_MARGIN, PRINT_MARGIN = 2, 10
 MAX_SHARED_INDEXES = 24
 """Pages whose indexes lie further apart have their own columns."""
-_FEWER_INDEXES = 12, 9, 6, 4, 2
 _RING_WIDTHS = 500, 620, 740
 _RING_HEIGHTS = 180, 215, 250
 """The sizes of the ellipses that are tried, between the middles of the outermost cards."""
@@ -56,11 +55,14 @@ def draw_pages(
 ) -> list[DrawnFigure]:
     """Draw the pages of a step, a tour or a scenario, all of one size and with one layout.
 
-    The figures fit a slide's width and ``height`` if they can. They have no background.
+    The figures fit a slide's width and ``height`` if they can. They have no background. If one
+    layout would make them all illegible, as it may with many servers, each has its own.
     """
     if not diagrams:
         return []
     layout = _best_layout(Pen(colours), diagrams, height - 2 * SLIDE_MARGIN)
+    if len(diagrams) > 1 and _scale(layout, MAX_HEIGHT) < MIN_SCALE:
+        return [figure for each in diagrams for figure in draw_pages([each], colours, height)]
     return [_document(page, layout, SLIDE_MARGIN) for page in layout.pages()]
 
 
@@ -95,9 +97,8 @@ def _best_layout(pen: Pen, diagrams: Sequence[Diagram], height: float) -> _Layou
     if not any(diagram.is_unabridged for diagram in diagrams):
         diagrams = abridging.with_merged_rows(diagrams)
     layout = _first_that_fits(_rows(pen, diagrams, height), height)
-    for count in _FEWER_INDEXES:
-        if layout.width * MIN_SCALE > MAX_WIDTH:
-            layout = _first_that_fits(_rows(pen, diagrams, height, count), height)
+    if layout.width * MIN_SCALE > MAX_WIDTH:
+        return _first_that_fits(_rows(pen, diagrams, height, may_cut_logs=True), height)
     return layout
 
 
@@ -117,14 +118,14 @@ def _first_that_fits(layouts: Iterable[RowsLayout], height: float) -> RowsLayout
     """Return the first rows that fit, or else those whose text is largest."""
     tried = []
     for layout in layouts:
-        if _scale(layout, height) == 1:
+        if _scale(layout, HEIGHT_TOLERANCE * height) == 1:
             return layout
         tried.append(layout)
     return max(tried, key=lambda layout: (_scale(layout, MAX_HEIGHT), _scale(layout, height)))
 
 
 def _rows(
-    pen: Pen, diagrams: Sequence[Diagram], height: float, max_indexes: int | None = None
+    pen: Pen, diagrams: Sequence[Diagram], height: float, *, may_cut_logs: bool = False
 ) -> Iterator[RowsLayout]:
     """Yield the ways to lay out rows, from the most to the least spacious."""
     order = server_order(diagrams)
@@ -133,8 +134,8 @@ def _rows(
         for density in LOSSLESS:
             yield RowsLayout(pen, aligned, order, [density], height, shares_columns=True)
     short = list(map(abridging.with_short_arrows, diagrams))
-    for worded, first in product([diagrams, short], STACKINGS):
-        densities = ever_denser(first, max_indexes)
+    for worded, first in product([diagrams] if short == diagrams else [diagrams, short], STACKINGS):
+        densities = ever_denser(first, may_cut_logs=may_cut_logs)
         yield RowsLayout(pen, worded, order, densities, height, shares_columns=False)
 
 

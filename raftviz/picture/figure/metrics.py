@@ -14,6 +14,8 @@ FONT_SIZE = 18
 LINE_HEIGHT = 20
 MAX_WIDTH = 932
 """The widest figure whose text a slide shows at full size."""
+MIN_SCALE = 14 / FONT_SIZE
+"""How far a slide may shrink a figure before its text is too small."""
 
 _REGULAR = {
     0.23: "'ijl\N{RIGHT SINGLE QUOTATION MARK}",

@@ -24,7 +24,7 @@ from raftviz.picture.figure.graphic import (
     widest,
 )
 from raftviz.picture.figure.logs import LogColumns, numbered_indexes
-from raftviz.picture.figure.metrics import LINE_HEIGHT, MAX_WIDTH
+from raftviz.picture.figure.metrics import LINE_HEIGHT
 from raftviz.picture.figure.order import (
     ServerOrder,
     borders_of,
@@ -109,7 +109,7 @@ class RowsLayout:
             diagrams = [abridged(diagram, density) for diagram in group]
             logs = LogColumns(self._pen, diagrams, density)
             pages = [RowColumns(self._pen, diagram, logs, density) for diagram in diagrams]
-            if all(self._columns_left + page.width <= MAX_WIDTH for page in pages):
+            if all(self._columns_left + page.width <= density.max_width for page in pages):
                 break
         return pages
 

@@ -25,8 +25,8 @@ from raftviz.picture.figure.diagram import (
     NoteTone,
     ServerLook,
 )
-from raftviz.picture.figure.drawer import MIN_SCALE, draw_pages
-from raftviz.picture.figure.metrics import FONT_SIZE, MAX_WIDTH, text_width
+from raftviz.picture.figure.drawer import draw_pages
+from raftviz.picture.figure.metrics import FONT_SIZE, MAX_WIDTH, MIN_SCALE, text_width
 from raftviz.picture.figure.pen import THICK
 from raftviz.style.palette import Palette
 from raftviz.style.theme import LIGHT, THEMES
@@ -226,6 +226,12 @@ def test_equal_rows_merge_only_above_nine_servers_and_only_if_they_stay_equal():
     before = diagram_of(*[log_of(1)] * 25)
     pages = drawn(before, changed(before, 25, log=log_of(2)))
     assert list(map(words, pages)) == [f"log index 1 S1–24 t1 S25 t{term}" for term in (1, 2)]
+
+
+def test_pages_of_many_servers_merge_their_own_rows_if_shared_ones_would_be_illegible():
+    alike = diagram_of(*[log_of(1)] * 25)
+    pages = drawn(*(changed(alike, server, log=log_of(2)) for server in alike.servers))
+    assert words(pages[4]) == "log index 1 S1–4, 6–25 t1 S5 t2"
 
 
 def test_words_are_shortened_before_the_figure_outgrows_a_slide():
