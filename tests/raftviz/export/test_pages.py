@@ -126,7 +126,8 @@ def test_each_page_of_a_repair_draws_its_caption(deck, logs):
         verb, checked, next_index = re.search(pattern, shot.caption).groups()
         (log,) = (log for log in shot.diagram.logs if log.check)
         assert (log.check.index, log.next_index) == (int(checked), int(next_index))
-        assert re.search(rf"{verb}ed (prevLogIndex|at) {checked}\b.* nextIndex", words(shot.svg))
+        drawn = " ".join(part.text for part in parts(shot.svg, "text"))  # a note may take two lines
+        assert re.search(rf"{verb}ed (prevLogIndex|at) {checked}\b.* nextIndex", drawn)
 
 
 @pytest.mark.thorough
