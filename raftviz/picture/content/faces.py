@@ -343,9 +343,14 @@ def _broken_note(server: ServerView, view: ClusterView) -> Note:
     broken = server.host.broken
     if not broken or all(other.host.broken == broken for other in view.servers.values()):
         return ()
-    if _OMITTED_EXTENSIONS.issuperset(broken):
+    if follows_figure_2(server):
         return _FOLLOWS_FIGURE_2
     return _BREAKS_ONE_RULE if len(broken) == 1 else _BREAKS_RULES
+
+
+def follows_figure_2(server: ServerView) -> bool:
+    """Return whether a server breaks no rule, although it may omit an extension."""
+    return _OMITTED_EXTENSIONS.issuperset(server.host.broken)
 
 
 def _unsynced_note(server: ServerView) -> Note:

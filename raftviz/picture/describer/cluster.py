@@ -24,10 +24,11 @@ from raftviz.picture.describer.window import is_settled
 from raftviz.picture.figure.diagram import Diagram, DiagramNote, DiagramServer
 from raftviz.viewer.panel_names import LOGS
 
-_MARKS_OF_LOGS = (
+_MARKS_OF_LOGS: tuple[LogMark | FigureMark, ...] = (
     FigureMark.LOGS,
     FigureMark.COPIES,
     FigureMark.COVERED,
+    FigureMark.SESSIONS,
     *set(LogMark) - {LogMark.VOTED_FOR},
 )
 """The marks that need a row for each server."""
@@ -114,6 +115,9 @@ class _Describer:
         server = focus.view.servers[face.id]
         if shows_covered_entries(server, focus):
             yield DiagramNote(f"and {snapshot_names(server.log.last_included_index)[0]}")
+        is_behind = 0 < server.log.last_index < self._logs.indexes.start
+        if is_behind and focus.may_show(ScreenPart.LOGS) and not focus.reproduces_figure:
+            yield DiagramNote(f"log ends at {server.log.last_index}")
         if repair := self._repairs.get(face.id):
             yield repair.note
 

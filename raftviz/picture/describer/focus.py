@@ -19,8 +19,6 @@ _ALWAYS_USUAL = frozenset(
         FigureMark.CONFIGURATIONS,
         FigureMark.LEASES,
         FigureMark.MESSAGES,
-        FigureMark.SESSIONS,
-        FigureMark.VOTES,
     }
 )
 
@@ -71,11 +69,21 @@ def usual_marks(state: ScreenState) -> Marks:
     lesson = state.lesson
     if lesson.is_figure:
         return frozenset({FigureMark.LOGS, FigureMark.VOTES, LogMark.CHECKS})
+    usual = _ALWAYS_USUAL if has_working_leader(state.view) else _ALWAYS_USUAL | {FigureMark.VOTES}
     logs = [server.log for server in state.view.servers.values()]
     has_commands = any(entry.kind is not EntryKind.NOOP for log in logs for entry in log.entries)
     is_about_logs = has_commands or lesson.main_picture == LOGS or any(log.snapshot for log in logs)
     if not is_about_logs or ScreenPart.LOGS in lesson.hidden:
-        return _ALWAYS_USUAL | {FigureMark.TIMERS}
+        return usual | {FigureMark.TIMERS}
     # The commands of the user's own state machine do not say what it holds.
     states = set() if state.view.settings.supports.key_value else {LogMark.STATE}
-    return _ALWAYS_USUAL | {FigureMark.LOGS, FigureMark.COPIES} | states
+    return usual | {FigureMark.LOGS, FigureMark.COPIES, FigureMark.SESSIONS} | states
+
+
+def has_working_leader(view: ClusterView) -> bool:
+    """Return whether a leader has committed an entry of the latest term, long after its win."""
+    if view.leader is None:
+        return False
+    leader = view.servers[view.leader]
+    committed = leader.log.known_entry(leader.commit_index)
+    return committed is not None and committed.term == view.term

@@ -9,6 +9,7 @@ from raftviz.model.sessions import newest_session, servers_by_progress
 from raftviz.model.snapshots import snapshot_of
 from raftviz.model.text.snapshots import metadata_texts, progress_text, session_name
 from raftviz.picture.content.entries import SKIPPED
+from raftviz.picture.content.faces import follows_figure_2
 from raftviz.picture.content.header import HeaderFacts, wording_of
 from raftviz.picture.content.machines import owners_of, shows_machines
 from raftviz.picture.content.membership import voter_change
@@ -33,7 +34,8 @@ def notes_on_cluster(focus: Focus) -> Iterator[DiagramNote]:
         forms = facts["load"] if is_measured else facts["load"][:1]  # the other is its command
         yield DiagramNote(wording_of(forms, MAX_FACT), NoteTone.DIM)
     is_broken_alike = len({server.host.broken for server in view.servers.values()}) == 1
-    if facts.get("broken") and is_broken_alike:
+    breaks_rule = not all(map(follows_figure_2, view.servers.values()))
+    if facts.get("broken") and is_broken_alike and breaks_rule:
         yield DiagramNote("a rule is broken on purpose", NoteTone.BAD)
     if focus.state.lesson.in_walkthrough and header.violated_properties():
         yield note_of(wording_of(facts["safety"], MAX_FACT))

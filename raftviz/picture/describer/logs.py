@@ -45,13 +45,14 @@ class DescribedLogs:
         self._shows_commits = not _invents_commits(focus)
 
     def log_of(self, server: ServerView) -> DiagramLog:
-        """Return a log, with the earlier entries that a neighbouring page may need."""
-        first = max(self._focus.state.lesson.example.first_index, self.indexes.start - MAX_COLUMNS)
+        """Return a log, with its last entry, and the earlier ones that another page may need."""
+        near = range(self.indexes.start - MAX_COLUMNS, self.indexes.stop + 1)
+        first = self._focus.state.lesson.example.first_index
         entries = self._entries_in_flight(server)
         is_uncovered = shows_covered_entries(server, self._focus)
         entry_at = server.log.known_entry if is_uncovered else server.log.entry
-        for index in range(first, self.indexes.stop + 1):
-            if (entry := entry_at(index)) is not None:
+        for index in sorted({*near, server.log.last_index}):
+            if index >= first and (entry := entry_at(index)) is not None:
                 entries[index] = self._stored(server, index, entry)
         log = DiagramLog(entries, None if is_uncovered else self._snapshot(server))
         if repair := self._repairs.get(server.id):

@@ -19,6 +19,7 @@ from raftviz.viewer.messages import Look, LookKind, in_plain_words
 
 MAX_HUBS = 2
 """The most servers whose unnamed RPCs are drawn. Those of more would be a tangle."""
+_KINDS_OF_REPLICATION = MessageKind.APPEND, MessageKind.APPEND_OK, MessageKind.APPEND_REFUSED
 
 
 class _Claim(enum.IntEnum):
@@ -64,28 +65,33 @@ def _hub(flight: Flight, focus: Focus) -> msg.ServerId:
 def _claim(flight: Flight, focus: Focus, shows_votes: bool) -> _Claim:
     if not _will_arrive(flight, focus):
         return _Claim.NONE
-    message = flight.message
-    look = _look(flight, focus)
-    is_beside_the_point = shows_votes and (
-        look.is_routine or kind_of(message) is MessageKind.APPEND_OK
-    )
-    if focus.subject.has_message(message) and not is_beside_the_point:
+    kind = kind_of(flight.message)
+    is_routine = _look(flight, focus).is_routine
+    is_beside_the_point = shows_votes and (is_routine or kind is MessageKind.APPEND_OK)
+    if focus.subject.has_message(flight.message) and not is_beside_the_point:
         return _Claim.SUBJECT
     if focus.reproduces_figure:
         return _Claim.NONE
     if flight.held:
         return _Claim.NEWS
-    if focus.view.load or not focus.view.servers[flight.src].process.alive:
-        return _Claim.NONE  # an arrow from a crashed server would show it at work
-    receiver = focus.view.servers[flight.dst]
-    if _is_too_late(flight, focus):
+    # An arrow from a crashed server would show it at work.
+    if not focus.view.servers[flight.src].process.alive or _is_too_late(flight, focus):
         return _Claim.NONE
+    if is_routine or kind in _KINDS_OF_REPLICATION:
+        return _claim_of_replication(flight, focus, shows_votes)
+    return _Claim.NEWS
+
+
+def _claim_of_replication(flight: Flight, focus: Focus, shows_votes: bool) -> _Claim:
+    """Return the claim of a heartbeat, of entries, or of a reply to either: it needs its mark."""
+    if focus.view.load:
+        return _Claim.NONE
+    look = _look(flight, focus)
     if look.is_routine:
         return _Claim.ROUTINE if focus.has_mark(FigureMark.HEARTBEATS) else _Claim.NONE
-    if not isinstance(message, msg.AppendEntries | msg.AppendEntriesReply):
-        return _Claim.NEWS
     marks = (LogMark.IN_FLIGHT, LogMark.CHECKS) if look.is_request else (LogMark.REPLIES,)
     is_wanted = focus.has_mark(*marks) or (focus.has_mark(FigureMark.MESSAGES) and not shows_votes)
+    receiver = focus.view.servers[flight.dst]
     is_new = not is_repeat(flight, receiver) or receiver.id in focus.subject.servers
     return _Claim.NEWS if is_wanted and is_new else _Claim.NONE
 

@@ -17,7 +17,7 @@ from raftviz.picture.content.emphasis import Emphasis
 from raftviz.picture.content.faces import Face, winning_votes
 from raftviz.picture.content.majorities import name_of_half
 from raftviz.picture.content.marks.votes import vote_marks
-from raftviz.picture.describer.focus import Focus
+from raftviz.picture.describer.focus import Focus, has_working_leader
 from raftviz.picture.describer.notes import note_of, verdict_note
 from raftviz.picture.figure.diagram import DiagramNote
 
@@ -88,12 +88,8 @@ def _votes_cast(focus: Focus) -> Votes:
 
 def _is_settled(view: ClusterView) -> bool:
     """Return whether a leader won every vote and has committed since, so the votes are no news."""
-    if view.leader is None:
-        return False
-    leader = view.servers[view.leader]
-    committed = leader.log.entry(leader.commit_index)
-    has_committed = committed is not None and committed.term == view.term
-    return has_committed and all(server.voted_for == leader.id for server in view.servers.values())
+    is_unanimous = all(server.voted_for == view.leader for server in view.servers.values())
+    return is_unanimous and has_working_leader(view)
 
 
 def _vote_note(voter: ServerId, vote: VoteCast, focus: Focus) -> DiagramNote:

@@ -11,7 +11,7 @@ from raft.wire.frames import Consistency
 from raftviz.lesson.lesson import Step
 from raftviz.lesson.secrecy import Secret
 from raftviz.model.events import ClockChanged, Event
-from raftviz.model.screen_parts import FigureMark, LogMark, Marks, ScreenPart
+from raftviz.model.screen_parts import ALL_MARKS, FigureMark, LogMark, Marks, ScreenPart
 from raftviz.model.view import ClusterView
 from raftviz.picture.content.header import HeaderFacts, wording_of
 from raftviz.picture.describer.cluster import diagram_of
@@ -29,6 +29,7 @@ from raftviz.slides.lesson.given_logs import given_logs
 from raftviz.slides.lesson.takes import Take
 from raftviz.slides.shots import narration
 from raftviz.viewer.lesson import LessonPresentation
+from raftviz.viewer.panel_names import LOGS
 from raftviz.viewer.screen import ScreenState
 
 MAX_FACT = 36
@@ -80,14 +81,23 @@ def layout_of(take: Take) -> int | str:
     return "tour" if ScreenPart.LOGS in take.step.hidden else "tour with logs"
 
 
-def _drawn(steps: Sequence[Stills], theme: str, height: float) -> Iterator[Stills]:
-    diagrams = [still.diagram for stills in steps for still in stills.values() if still.diagram]
-    pictures = iter(pictures_of(diagrams, theme, height))
-    for stills in steps:
-        yield {
-            exposure: replace(still, picture=next(pictures)) if still.diagram else still
+def _drawn(steps: Sequence[Stills], theme: str, height: float) -> list[Stills]:
+    """Draw the stills with one layout, but those that conceal faults with their own.
+
+    The order of the rows, and the gaps between them, would show a partition.
+    """
+    drawn = [dict(stills) for stills in steps]
+    for conceals in (False, True):
+        diagrams = {
+            (number, exposure): still.diagram
+            for number, stills in enumerate(steps)
             for exposure, still in stills.items()
+            if still.diagram is not None and (Secret.FAULTS in exposure.secrets) == conceals
         }
+        pictures = pictures_of(list(diagrams.values()), theme, height)
+        for (number, exposure), picture in zip(diagrams, pictures, strict=True):
+            drawn[number][exposure] = replace(steps[number][exposure], picture=picture)
+    return drawn
 
 
 class Studio:
@@ -151,9 +161,11 @@ class Studio:
 def _marks_of(step: Step, state: ScreenState) -> Marks:
     """Return the marks that a step lists, and the usual ones of each kind that it cannot list."""
     usual = usual_marks(state)
-    on_logs = step.marks if state.lesson.has_chosen_marks else usual.intersection(LogMark)
     others = usual.intersection(FigureMark) if step.figure_marks is None else step.figure_marks
-    return frozenset({*(on_logs or ()), *others})
+    # The text of a lesson from before marks may cite any mark, if the logs are its main picture.
+    if step.marks is None or (step.marks == ALL_MARKS and step.layout != LOGS):
+        return usual.intersection(LogMark).union(others)
+    return step.marks | others
 
 
 def _strip(focus: Focus) -> tuple[Text, ...]:

@@ -97,7 +97,7 @@ def test_a_picture_keeps_its_size_and_no_text_names_a_key(name):
     for step, pages in steps_with_pages(name):
         drawings = [page.picture.drawing for page in pages if page.picture]
         sizes = {(figure.width, figure.height) for figure in drawings}
-        assert len(sizes) == 1, step.title
+        assert len(sizes) == 1 or (step.conceal and len(sizes) == 2), step.title
         assert all(page.picture.description for page in pages if page.picture)
         assert not INSTRUCTION.search(text_of(*(text for page in pages for text in page.body)))
 

@@ -1,13 +1,14 @@
 """A deck's pages show every text as it is written, large enough, and beside a steady picture."""
 
 import re
+from html import escape
 from itertools import combinations
 
 import pytest
-from rich.segment import Segment
-from rich.style import Style
 
 from raftviz.export.figure.symbols import OUTLINES
+from raftviz.picture.figure.drawer import DrawnFigure
+from raftviz.picture.figure.metrics import FONT_SIZE
 from raftviz.presenter.sheet import Block, ChoiceMark, Kind
 from raftviz.slides.clips import SlidesError
 from raftviz.slides.deck import Deck, Picture, Slide
@@ -18,15 +19,26 @@ typesetter = pytest.importorskip("raftviz.slides.pdf.typesetter")
 pytestmark = needs_poppler
 
 WIDTH, HEIGHT = 960, 540
-CELLS_COLOUR = "#123456"
+LETTER_WIDTH, LINE_HEIGHT = 0.6 * FONT_SIZE, 1.2 * FONT_SIZE
+CORNER_COLOUR = "#123456"
 MARKUP = r"""2*3*4 #panic() $x$ @a <b> a_b_c "q" it's -- ... // ~ /* ] } fi"""
 
 
+def figure(width, height, *texts):
+    """Return a figure with texts, each after its x and its baseline."""
+    elements = "".join(f'<text x="{x}" y="{y}">{escape(text)}</text>' for x, y, text in texts)
+    svg = (
+        f'<svg xmlns="http://www.w3.org/2000/svg" width="{width}" height="{height}" '
+        f'font-family="Liberation Sans" font-size="{FONT_SIZE}" fill="{CORNER_COLOUR}">{elements}</svg>'
+    )
+    return DrawnFigure(svg, width, height)
+
+
 def picture(columns=86, rows=16):
-    """Return a picture with a letter in each corner."""
-    edge = [Segment("o" + " " * (columns - 2) + "o", Style(color=CELLS_COLOUR))]
-    blank = [Segment(" " * columns)]
-    return Picture([edge, *[blank] * (rows - 2), edge], "Four corners")
+    """Return a picture of so many letters and lines, with a letter in each corner."""
+    width, height = round(columns * LETTER_WIDTH), round(rows * LINE_HEIGHT)
+    letters = ((x, y, "o") for y in (FONT_SIZE, height - 5) for x in (0, width - LETTER_WIDTH))
+    return Picture(figure(width, height, *letters), "Four corners")
 
 
 def markdown(text):
@@ -50,7 +62,7 @@ def choices(count, right=""):
 
 
 def corners(page):
-    return [piece for piece in page if piece.colour == CELLS_COLOUR]
+    return [piece for piece in page if piece.colour == CORNER_COLOUR]
 
 
 @pytest.fixture
@@ -66,7 +78,7 @@ def typeset(tmp_path):
 
 
 def test_markup_of_typst_is_text_everywhere(typeset):
-    drawing = Picture([[Segment(MARKUP)]], MARKUP)
+    drawing = Picture(figure(800, 24, (0, FONT_SIZE, MARKUP)), MARKUP)
     slides = [Slide(MARKUP), Slide("", strip=(MARKUP,)), Slide("", drawing, bookmark=MARKUP)]
     slides += [Slide("", body=(text,)) for text in (MARKUP, markdown(f"```\n{MARKUP}\n```"))]
     slides += [Slide("", body=(Block(kind, MARKUP),)) for kind in Kind]
@@ -109,9 +121,8 @@ def test_the_templates_evaluate_nothing_and_import_no_package():
 
 def test_the_symbols_of_the_screen_need_no_font_of_the_host(typeset):
     symbols = "".join(OUTLINES)
-    rows = [[Segment(symbols, Style(bold=is_bold))] for is_bold in (False, True)]
-    (text,) = page_texts(typeset(Slide("", Picture(rows, ""), (symbols,))))
-    assert {symbol: text.count(symbol) for symbol in symbols} == dict.fromkeys(symbols, 3)
+    (text,) = page_texts(typeset(Slide("", body=(symbols, Block(Kind.QUESTION, symbols)))))
+    assert {symbol: text.count(symbol) for symbol in symbols} == dict.fromkeys(symbols, 2)
 
 
 def test_a_picture_keeps_its_place_and_size_in_its_group(typeset):

@@ -34,7 +34,8 @@ def test_a_goal_has_a_caption_by_default():
     [
         ("marks = []", 6, "marks: needs lesson format 7; write format = 7"),
         ("goal_caption = false", 6, "goal_caption: needs lesson format 7"),
-        ('marks = ["commit"]', 7, "`commit` is not a mark on the logs; choose from commit-index, "),
+        ('marks = ["commit"]', 7, "`commit` is not a mark; choose from commit-index, "),
+        ('marks = ["timers"]', 7, "`timers` is not a mark of format 7; write format = 9"),
         ('marks = [""]', 7, "marks: `` is not a mark"),
         ("marks = false", 7, "is of the wrong kind"),
         ('marks = ["pointers"]', 7, "`pointers` has no index to point at; add match-index or"),

@@ -60,7 +60,17 @@ def test_directives_stage_a_scene():
     assert walkthrough.stops == [0, 1, 3]
 
 
-@pytest.mark.parametrize("directive", ["@layout log", "@scene", "@subject the leader"])
+def test_a_scene_has_only_its_own_marks():
+    walkthrough = walkthrough_of(
+        "# @marks Votes, state\n# @marks timers\nkill 1\n# @marks\nkill 2\n# Text.\nkill 3\n"
+    )
+    marks = [scene.marks for scene in walkthrough.scenes]
+    assert marks == [{"votes", "state", "timers"}, set(), None]
+
+
+@pytest.mark.parametrize(
+    "directive", ["@layout log", "@scene", "@subject the leader", "@marks timer"]
+)
 def test_a_script_with_an_invalid_directive_still_plays(directive):
     walkthrough = walkthrough_of(f"# Title.\n# {directive}\nkill 1\n")
     assert walkthrough.stops == [0, 1]

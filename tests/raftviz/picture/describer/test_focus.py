@@ -1,0 +1,150 @@
+"""A figure shows what is abnormal, what is news and what is marked, and nothing that is hidden."""
+
+import pytest
+
+from raftviz.model.screen_parts import ScreenPart, marks_named
+from raftviz.picture.describer.cluster import diagram_of
+from raftviz.picture.describer.focus import Focus, usual_marks
+from raftviz.script.subject import resolve_subject
+from raftviz.slides.description import description_of
+from raftviz.viewer.screen import ScreenState
+from tests.raftviz.lab.test_holds import run_of
+from tests.raftviz.viewer.presenting import present
+
+SEED = 7
+SETTLE = "step until settled && size(messages) == 0"
+ELECT = "freeze", "timeout 1", SETTLE
+WRITE = "put x 1", "step until servers.all(s, !s.alive || s.applied == 2)", SETTLE
+LEASE = "begin check-quorum", *ELECT
+JOIN = "begin servers 3", *ELECT, "add 4 as learner", "step until s4.applied == 2", "promote 4"
+
+
+def figure(*commands, marks=None, hidden=(), subject="", is_news=False):
+    """Return the diagram after some commands, which set its scene unless they are news."""
+    events = run_of(SEED, commands)
+    state = ScreenState()
+    state.fold(events, events[-1].monotonic_time)
+    present(state, hidden=frozenset(hidden), subject=resolve_subject(subject, None))
+    chosen = usual_marks(state) if marks is None else marks_named(marks.split())
+    return diagram_of(Focus(state, chosen, events if is_news else ()))
+
+
+def said(*commands, **page):
+    return description_of(figure(*commands, **page))
+
+
+def test_a_calm_cluster_without_marks_has_only_its_cards():
+    assert said(*ELECT, *WRITE, marks="").splitlines() == [
+        "S1: leader, term 1.",
+        *(f"S{server}: follower, term 1." for server in range(2, 6)),
+    ]
+
+
+@pytest.mark.parametrize(
+    ("mark", "commands", "words"),
+    [
+        ("logs", (*ELECT, *WRITE), "index 2: term 1, x=1, committed"),
+        ("copies", (*ELECT, "put x 1"), "index 2 (t1) on 1 of 5: not committed"),
+        ("messages", (*ELECT, "put x 1"), "from S1 to S2: AppendEntries 2 x=1"),
+        ("in-flight", (*ELECT, "put x 1"), "index 2: term 1, x=1, in flight"),
+        ("checks", (*ELECT, "put x 1"), "checked for term 1 at index 1"),
+        ("replies", (*ELECT, "put x 1", "advance 15ms"), "from S2 to S1: ok up to 2"),
+        ("heartbeats", (*ELECT, "step until size(messages) == 4"), "from S1 to S2: heartbeat"),
+        ("timers", ELECT, "of its timer left"),
+        ("votes", ("freeze", "timeout 1", "advance 15ms"), "voted for S1"),
+        ("voted-for", ("freeze", "timeout 1", "advance 25ms"), "voted for S1"),
+        ("clients", (*ELECT, *WRITE), "A client asks S1: put x=1, OK."),
+        ("leases", LEASE, "lease "),
+        ("configurations", (*JOIN, "step until s1.last_index == 3"), "C_old: S1 S2 S3 · C_new"),
+        ("commit-index", ELECT, "commitIndex 1"),
+        ("match-index", ELECT, "matchIndex 1"),
+        ("next-index", ELECT, "nextIndex 2"),
+        ("state", (*ELECT, *WRITE), "state x=1"),
+        ("sessions", (*ELECT, "put x 1 once", "advance 45ms"), "executed #1 on S1"),
+        ("covered", (*ELECT, *WRITE, "snapshot 2", "kill 2"), "S2: crashed, term 1, and snapshot"),
+    ],
+    ids=lambda value: value if isinstance(value, str) and " " not in value else "",
+)
+def test_a_routine_fact_appears_only_with_its_mark(mark, commands, words):
+    assert words in said(*commands, marks=mark)
+    assert words not in said(*commands, marks="")
+
+
+@pytest.mark.parametrize(
+    ("commands", "words"),
+    [
+        (["kill 2"], "S2: crashed"),
+        (["pause 2"], "S2: paused follower"),
+        (["clock 2 x2"], "clock ×2"),
+        (["isolate 2"], "One side of the partition: S2, minority 1 of 5."),
+        (["cut 1 -> 2"], "The link from S1 to S2: cut."),
+        (["cut 1 -> client"], "cut: S1 → client"),
+        (["loss all 10%"], "all links: 10% loss"),
+        (["timeout 2"], "from S2 to S3: RequestVote"),
+        (["put x 1"], "index 2: term 1, x=1"),
+        (["load 20/s", "advance 100ms"], "load 20/s"),
+    ],
+)
+def test_what_is_abnormal_needs_no_mark(commands, words):
+    assert words in said(*ELECT, *commands, marks="")
+
+
+def test_a_log_that_ends_before_the_shown_indexes_does_not_look_empty():
+    behind = figure(*ELECT, "kill 2", "load 200/s", "advance 500ms").servers[2]
+    assert list(behind.log.entries) == [1]
+    assert [note.text for note in behind.notes] == ["log ends at 1"]
+
+
+def test_a_request_is_drawn_while_it_is_news():
+    assert "put x=1, OK" in said(*ELECT, *WRITE, marks="", is_news=True)
+
+
+def test_the_clients_of_two_sides_have_names():
+    split = "partition 1 2 | 3 4 5", "timeout 3", "step until leaders == 2"
+    requests = figure(*ELECT, *split, "put x 1 @3", "put x 2 @1", marks="clients").requests
+    assert [(each.client, each.server) for each in requests] == [("A", 1), ("B", 3)]
+
+
+def test_a_stale_answer_is_dated_once_its_server_has_caught_up():
+    read = *ELECT, *WRITE, "put x 2", 'step until last.outcome == "ok"', "get x stale @3"
+    assert "get x stale, x=1, not latest." in said(*read, marks="clients")
+    assert "x=1, not latest (100 ms ago)" in said(*read, "advance 100ms", marks="clients")
+
+
+def test_a_crashed_server_sends_nothing_unless_the_subject_names_its_message():
+    crash = *ELECT, "put x 1", "advance 15ms", "kill 2"
+    assert "from S2" not in said(*crash, marks="replies")
+    assert "from S2" in said(*crash, marks="replies", subject="S2 -> S1")
+
+
+def test_a_vote_that_the_winner_has_not_counted_says_so():
+    won = "freeze", "delay 5 -> 1 50ms", "delay 4 -> 1 50ms", "timeout 1", "advance 21ms"
+    notes = [server.notes[0].text for server in figure(*won, is_news=True).servers.values()]
+    assert notes == ["votes: 3 of 5", *["voted for S1"] * 2, *["voted for S1 (late)"] * 2]
+
+
+def test_an_unmarked_figure_has_timers_until_its_logs_hold_a_command():
+    before, after = figure(*ELECT), figure(*ELECT, *WRITE)
+    assert (before.is_about_logs, after.is_about_logs) == (False, True)
+    assert (before.servers[2].timer is None, after.servers[2].timer is None) == (False, True)
+
+
+@pytest.mark.parametrize(
+    ("part", "commands", "word"),
+    [
+        (ScreenPart.ROLES, ELECT, "leader"),
+        (ScreenPart.TERMS, ELECT, "term"),
+        (ScreenPart.TIMERS, ELECT, "timer"),
+        (ScreenPart.LOGS, ELECT, "index"),
+        (ScreenPart.COMMIT, ELECT, "commitIndex"),
+        (ScreenPart.STATE, (*ELECT, *WRITE), "state"),
+        (ScreenPart.RPCS, (*ELECT, "timeout 2"), "RequestVote"),
+        (ScreenPart.REMARKS, LEASE, "lease"),
+        (ScreenPart.SIDES, (*ELECT, "isolate 2"), "majority"),
+        (ScreenPart.BROKEN, (*ELECT, "break vote-twice"), "broken"),
+    ],
+)
+def test_no_mark_shows_a_hidden_part(part, commands, word):
+    marks = "logs timers commit-index state leases"
+    assert word in said(*commands, marks=marks)
+    assert word not in said(*commands, marks=marks, hidden=[part])
