@@ -169,7 +169,7 @@ class _StepPages:
     @property
     def _question(self) -> Blocks:
         question = self._step.question
-        return block(Kind.QUESTION, question and question.text)
+        return block(Kind.QUESTION, question.text if question else None)
 
     @property
     def _is_question_a_title(self) -> bool:
