@@ -122,6 +122,8 @@ class LogColumns:
         if log.next_index is not None and log.next_index in _slots(log, indexes):
             middle = self._lefts[log.next_index] + self._widths[log.next_index] / 2
             svg += pen.sign(DrawnSign.POINTER, pen.colours.ink).at(middle, height / 2, CENTRE)
+        if log.check and log.check.index in _slots(log, indexes):
+            svg += self._badge(log.check).at(self._right(log.check.index), -height / 2, CENTRE)
         return svg
 
     def _ellipses(self, log: DiagramLog, indexes: range) -> Iterator[str]:
@@ -211,6 +213,12 @@ class LogColumns:
         pen = self._pen
         words = pen.text(text, pen.colours.paper, is_bold=True)
         return layered(pen.box(words.width + WORD_GAP, LINE_HEIGHT, pen.colours.ink), words)
+
+    def _badge(self, check: DiagramCheck) -> Graphic:
+        """Return the sign on the corner of a checked box, which tells its frame from others."""
+        sign = self._verdict(check)
+        disc = self._pen.box(sign.width, sign.width, self._pen.colours.paper, radius=sign.width / 2)
+        return layered(disc, sign) if sign else NOTHING
 
     def _verdict(self, check: DiagramCheck) -> Graphic:
         if check.has_passed is None:

@@ -27,7 +27,7 @@ from raftviz.picture.figure.diagram import (
 )
 from raftviz.picture.figure.drawer import draw_pages
 from raftviz.picture.figure.metrics import FONT_SIZE, MAX_WIDTH, MIN_SCALE, text_width
-from raftviz.picture.figure.pen import THICK
+from raftviz.picture.figure.pen import THICK, DrawnSign
 from raftviz.style.palette import Palette
 from raftviz.style.theme import LIGHT, THEMES
 from tests.raftviz.picture.figure.reading import ems, flaws, parts, text, words
@@ -156,6 +156,7 @@ def test_a_check_frames_its_entry_or_names_the_term_that_is_missing():
     assert words(svg) == "log index 1 2 3 S1 t5 t6 S2 t5 t6? nextIndex"
     frames = [boxes_around(svg, text(svg, term))[-1] for term in ("t6", "t6?")]
     assert [frame["stroke"] for frame in frames] == [COLOURS.good, COLOURS.bad]
+    assert [svg.count(sign.value) for sign in DrawnSign] == [1, 1, 2]  # the legend has a pointer
 
 
 def test_a_snapshot_is_one_bar_across_the_entries_that_it_replaced():
