@@ -42,14 +42,16 @@ def page_shots(clips: Sequence[Clip], theme: str, parts: tuple[str, ...]) -> lis
 
 def deck_of(title: str, shots: Sequence[Shot]) -> Deck:
     """Return a deck with a page and a bookmark for each shot of a figure."""
-    pages = []
-    for shot in shots:
-        drawing = shot.figure.drawing
-        size = drawing.width, drawing.height  # figures that share a layout share their size
-        pages.append(
-            Slide(shot.title, shot.figure, body=(shot.caption,), bookmark=shot.title, group=size)
-        )
+    pages = (
+        Slide(shot.title, shot.figure, (shot.caption,), bookmark=shot.title, group=_size_of(shot))
+        for shot in shots
+    )
     return Deck(title, tuple(pages))
+
+
+def _size_of(shot: Shot) -> tuple[int, int] | None:
+    """Return the size of a figure, which those of one layout share."""
+    return (shot.figure.drawing.width, shot.figure.drawing.height) if shot.figure else None
 
 
 def _marks_of(clip: Clip, state: ScreenState, parts: tuple[str, ...]) -> Marks:

@@ -50,7 +50,11 @@ def _row_of(server: ServerId, diagram: Diagram) -> object:
     has_request = any(request.server == server for request in diagram.requests)
     if is_hub or has_request or shown.name != f"S{server}":
         return server
-    arrows = [replace(arrow, peer=0) for arrow in diagram.arrows if arrow.peer == server]
+    arrows = [
+        (arrow.hub, arrow.heads, arrow.label, arrow.colour)
+        for arrow in diagram.arrows
+        if arrow.peer == server
+    ]
     return replace(shown, name="", timer=None), side_number(server, partition_in(diagram)), arrows
 
 

@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Sequence
 from typing import NamedTuple
 
+from raft.core.messages import ServerId
 from raftviz.picture.figure.diagram import DiagramRequest, DiagramServer, ServerLook
 from raftviz.picture.figure.graphic import Graphic, beside, layered, stacked
 from raftviz.picture.figure.metrics import LINE_HEIGHT
@@ -108,8 +109,8 @@ def client_box(pen: Pen, requests: Sequence[DiagramRequest], *, is_stacked: bool
     return layered(frame, content)
 
 
-def requests_by_server(requests: Sequence[DiagramRequest]) -> dict[int, list[DiagramRequest]]:
-    grouped: dict[int, list[DiagramRequest]] = {}
+def requests_by_server(requests: Sequence[DiagramRequest]) -> dict[ServerId, list[DiagramRequest]]:
+    grouped: dict[ServerId, list[DiagramRequest]] = {}
     for request in requests:
         grouped.setdefault(request.server, []).append(request)
     return grouped

@@ -31,6 +31,8 @@ MIN_BOX_WIDTH, MIN_TIGHT_BOX_WIDTH = 38, 28
 BOX_GAP = 4
 _EMPTY, _ELLIPSIS = "empty", "…"
 _ELLIPSIS_WIDTH = text_width(_ELLIPSIS) + BOX_GAP
+_BADGE = 3 * BOX_GAP
+"""A badge covers the gap between two boxes, and their narrowest padding."""
 _MAX_STATE_WIDTH = 220
 """A snapshot's state takes the first wording that is no wider, or else the shortest."""
 
@@ -106,7 +108,9 @@ class LogColumns:
         drawn = [*self._under_snapshot(log, indexes), *_slots(log, indexes)]
         if not drawn:
             return self._left_of(indexes) if _has_earlier(log, indexes) else 0
-        return self._right(drawn[-1]) + (_ELLIPSIS_WIDTH if _has_later(log, indexes) else 0)
+        if _has_later(log, indexes):
+            return self._right(drawn[-1]) + _ELLIPSIS_WIDTH
+        return self._right(drawn[-1]) + (_BADGE if log.check else 0)
 
     def row(self, log: DiagramLog, diagram: Diagram, height: float) -> str:
         """Return a log's boxes and marks."""
@@ -123,7 +127,8 @@ class LogColumns:
             middle = self._lefts[log.next_index] + self._widths[log.next_index] / 2
             svg += pen.sign(DrawnSign.POINTER, pen.colours.ink).at(middle, height / 2, CENTRE)
         if log.check and log.check.index in _slots(log, indexes):
-            svg += self._badge(log.check).at(self._right(log.check.index), -height / 2, CENTRE)
+            between_boxes = self._right(log.check.index) + BOX_GAP / 2
+            svg += self._badge(log.check).at(between_boxes, -height / 2, CENTRE)
         return svg
 
     def _ellipses(self, log: DiagramLog, indexes: range) -> Iterator[str]:
@@ -217,7 +222,7 @@ class LogColumns:
     def _badge(self, check: DiagramCheck) -> Graphic:
         """Return the sign on the corner of a checked box, which tells its frame from others."""
         sign = self._verdict(check)
-        disc = self._pen.box(sign.width, sign.width, self._pen.colours.paper, radius=sign.width / 2)
+        disc = self._pen.box(_BADGE, _BADGE, self._pen.colours.paper, radius=_BADGE / 2)
         return layered(disc, sign) if sign else NOTHING
 
     def _verdict(self, check: DiagramCheck) -> Graphic:

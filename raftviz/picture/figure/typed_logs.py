@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from raft.core.messages import ServerId
 from raft.printable import printable
 from raftviz.exam.answers.problem import LogsProblem
 from raftviz.exam.reading.labels import leadership
@@ -20,7 +21,7 @@ MAX_COMMAND = 12
 def diagram_of_problem(problem: LogsProblem) -> Diagram:
     """Return the logs with what the problem states about them, and nothing that follows from it."""
     table = problem.table
-    servers = {server: _server(problem, server) for server in problem.shown}
+    servers = {ServerId(server): _server(problem, server) for server in problem.shown}
     indexes = range(table.first_index, table.first_index + max(map(len, table.logs)))
     return Diagram(servers, indexes, has_bare_terms=True, is_unabridged=True)
 
