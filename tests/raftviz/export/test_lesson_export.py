@@ -106,6 +106,8 @@ def refusal(*arguments):
 
 @needs_poppler
 def test_a_teachers_step_becomes_three_pages():
+    marked = QUESTION.replace("leader = 1", 'leader = 1\nmarks = ["status"]')
+    Path("mine.md").write_text(FRONT.replace("format = 7", "format = 9") + marked, encoding="utf-8")
     cover, question, verdict, explanation, summary = exported("mine.md")
     assert cover.startswith("Mine")
     assert "S3 has crashed." in question
