@@ -59,7 +59,7 @@ class _Describer:
         faces = faces_of(focus.view, focus.subject.servers)
         faces = [in_example(without(face, lesson.hidden), lesson.example) for face in faces]
         messages = [arrow_of(flight, focus) for flight in self._flights]
-        links = faulty_links(focus, messages)
+        links = faulty_links(focus, has_messages=bool(messages))
         return Diagram(
             servers={face.id: self._server(face) for face in sorted(faces, key=lambda f: f.id)},
             indexes=self._logs.indexes if focus.may_show(ScreenPart.LOGS) else range(0),

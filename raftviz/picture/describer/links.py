@@ -47,20 +47,20 @@ def _label(side: Side) -> DiagramNote:
     return DiagramNote(text, NoteTone.GOOD if side.is_majority else NoteTone.BAD, short)
 
 
-def faulty_links(focus: Focus, messages: Sequence[DiagramArrow]) -> FaultyLinks:
-    """Return an arrow for each faulty link that has no message's, and list the others."""
+def faulty_links(focus: Focus, *, has_messages: bool) -> FaultyLinks:
+    """Return the faulty links as arrows or, if those would tangle with messages, as notes."""
     if not focus.may_show(ScreenPart.FAULTS) or focus.reproduces_figure:
         return FaultyLinks([], [])
     faults = faults_of(focus.view)
     side_of = {server: group for group in groups_of(focus.view) for server in group}
     within_sides = [fault for fault in faults.links if side_of[fault.src] == side_of[fault.dst]]
     degree = Counter(end for fault in within_sides for end in (fault.src, fault.dst))
-    taken = {frozenset((arrow.hub, arrow.peer)) for arrow in messages}
+    taken = set()
     arrows = []
     listed = list(client_faults_of(focus.view))
     for fault in within_sides:
         pair = frozenset((fault.src, fault.dst))
-        if pair in taken or len(within_sides) > MAX_ARROWS:
+        if has_messages or pair in taken or len(within_sides) > MAX_ARROWS:
             listed.append(fault)
         else:
             taken.add(pair)

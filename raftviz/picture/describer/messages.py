@@ -155,7 +155,8 @@ def _technical_label(flight: Flight, look: Look, focus: Focus) -> str:
     view = focus.view
     message = flight.message
     sender, receiver = view.servers[flight.src], view.servers[flight.dst]
-    text = look.labels[0]
+    is_reply = isinstance(message, msg.AppendEntriesReply)
+    text = _short_label(flight, look, focus) if is_reply else look.labels[0]
     is_outdated = message.term < max(sender.term, receiver.term)
     if isinstance(message, msg.InstallSnapshot):
         snapshot = snapshot_in(message, view).unless_hidden(focus.state.lesson.hidden)

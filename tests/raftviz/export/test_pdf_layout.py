@@ -29,7 +29,8 @@ def figure(width, height, *texts):
     elements = "".join(f'<text x="{x}" y="{y}">{escape(text)}</text>' for x, y, text in texts)
     svg = (
         f'<svg xmlns="http://www.w3.org/2000/svg" width="{width}" height="{height}" '
-        f'font-family="Liberation Sans" font-size="{FONT_SIZE}" fill="{CORNER_COLOUR}">{elements}</svg>'
+        f'font-family="Liberation Sans" font-size="{FONT_SIZE}" fill="{CORNER_COLOUR}">'
+        f"{elements}</svg>"
     )
     return DrawnFigure(svg, width, height)
 

@@ -8,6 +8,7 @@ from textual.geometry import Size
 
 from raftviz.explain.narrator import Narrator
 from raftviz.model.events import Outcome
+from raftviz.model.screen_parts import ScreenPart
 from raftviz.model.text.logs import log_table
 from raftviz.picture.cells.clients import Wire, wires_of
 from raftviz.tui.widgets.cluster import ClusterPanel
@@ -18,6 +19,7 @@ from tests.raftviz.lab.cluster.test_attempts import LEADER, run
 from tests.raftviz.picture.cells.test_client_arrows import Picture
 from tests.raftviz.picture.cells.test_clients import wires
 from tests.raftviz.tui.bars.drawing import drawn
+from tests.raftviz.viewer.presenting import present
 
 SMALL, MIDDLE, FLAT, LARGE = SIZES = (54, 13), (78, 17), (88, 6), (130, 34)
 LOST_REPLY = "put x 1 once; advance 100ms; cut 4 -> client; put x 2 once; advance 50ms"
@@ -228,6 +230,8 @@ async def test_a_lease_is_counted_by_its_leaders_clock():
     left = round(usual.view.servers[LEADER].lease_left(usual.virtual) * 1000)
     slow = await state_after("isolate 4; clock 4 x1/10", check_quorum=True)
     assert re.search(f"lease {left} ?ms", picture(slow, LARGE))
+    present(slow, hidden=frozenset({ScreenPart.REMARKS}))
+    assert "lease" not in picture(slow, LARGE), "it would answer an open question"
     assert f"{left} ms left" in log_table(slow.view, newest=1)[LEADER]
 
 
