@@ -8,7 +8,7 @@ from heapq import nsmallest
 from raft.core.words import role_name
 from raft.printable import printable
 from raftviz.model.key_value import command_text, session_commands_of
-from raftviz.model.screen_parts import ScreenPart
+from raftviz.model.screen_parts import PARTS_WITH_LEASES, ScreenPart
 from raftviz.model.server_view import ServerView
 from raftviz.model.sessions import sessions_of
 from raftviz.model.snapshots import snapshot_of
@@ -87,7 +87,7 @@ def log_table(
             str(server.commit_index) if server.process.alive else "down" for server in servers
         ]
     leases = [server.lease_left_by_own_clock(view.time) for server in servers]
-    if any(leases) and ScreenPart.TIMERS not in hidden:
+    if any(leases) and PARTS_WITH_LEASES.isdisjoint(hidden):
         texts = [f"{duration_text(left)} left" if left else "none" for left in leases]
         columns["lease, by its own clock"] = texts
     if ScreenPart.STATE not in hidden:

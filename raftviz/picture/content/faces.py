@@ -11,7 +11,7 @@ from raft.core.events import ConfigurationChanged, Role, TimerKind
 from raft.core.messages import Granted, ServerId, Term
 from raft.core.value import value
 from raftviz.model.quorum import votes_of
-from raftviz.model.screen_parts import ScreenPart
+from raftviz.model.screen_parts import PARTS_WITH_LEASES, ScreenPart
 from raftviz.model.server_view import ServerView
 from raftviz.model.storage.text import unsynced_text
 from raftviz.model.tally import C_NEW, C_OLD_NEW, Half, Tally
@@ -307,11 +307,8 @@ def winning_votes(server: ServerView, view: ClusterView) -> Tally | None:
 
 
 def lease_left(server: ServerView, virtual: float, hidden: Collection[ScreenPart]) -> float:
-    """Return the seconds that a server's lease lasts by its own clock; 0 if none is shown.
-
-    A lease foretells how its leader serves a read, so an open question hides it.
-    """
-    if ScreenPart.TIMERS in hidden or ScreenPart.REMARKS in hidden:
+    """Return the seconds that a server's lease lasts by its own clock; 0 if none is shown."""
+    if not PARTS_WITH_LEASES.isdisjoint(hidden):
         return 0.0
     return server.lease_left_by_own_clock(virtual)
 

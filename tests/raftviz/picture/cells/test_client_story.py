@@ -12,7 +12,7 @@ from raftviz.model.screen_parts import ScreenPart
 from raftviz.model.text.logs import log_table
 from raftviz.picture.cells.clients import Wire, wires_of
 from raftviz.tui.widgets.cluster import ClusterPanel
-from raftviz.tui.widgets.diagram import Diagram
+from raftviz.tui.widgets.diagram import DiagramPanel
 from raftviz.viewer.moment import Moment
 from raftviz.viewer.screen import ScreenState
 from tests.raftviz.lab.cluster.test_attempts import LEADER, run
@@ -170,7 +170,7 @@ async def test_a_request_that_arrived_before_the_cut_is_not_drawn_as_lost():
 async def test_a_lesson_that_conceals_faults_draws_neither_the_cut_nor_the_loss():
     state = ScreenState(live=Moment.after(await run(LOST_REPLY), conceals=True))
     assert not re.search("×|lost", picture(state, MIDDLE))
-    assert not re.search("×", "\n".join(drawn(Diagram, state, 118, 30)))
+    assert not re.search("×", "\n".join(drawn(DiagramPanel, state, 118, 30)))
 
 
 @pytest.mark.parametrize(
@@ -197,7 +197,7 @@ async def test_an_overwritten_write_has_its_reason_on_the_wire_and_fails_in_the_
     assert not re.search("not leader|refused|redirect|try S", picture(state, LARGE))
     assert re.search("x=1.* failed", picture(state, LARGE))
     assert "overwritten" in picture(state, LARGE)
-    assert "overwritten" in "\n".join(drawn(Diagram, state, 118, 30))
+    assert "overwritten" in "\n".join(drawn(DiagramPanel, state, 118, 30))
 
 
 async def test_a_write_that_reaches_a_deposed_leader_too_late_was_not_overwritten():
@@ -225,13 +225,18 @@ async def test_a_leader_shows_its_lease_until_it_ends():
     assert "lease" not in picture(expired, MIDDLE)
 
 
+async def test_an_open_question_hides_a_lease():
+    state = await state_after("isolate 4", check_quorum=True)
+    present(state, hidden=frozenset({ScreenPart.REMARKS}))
+    assert "lease" not in picture(state, LARGE)
+    assert "lease" not in str(log_table(state.view, 1, state.lesson.hidden))
+
+
 async def test_a_lease_is_counted_by_its_leaders_clock():
     usual = await state_after("isolate 4", check_quorum=True)
     left = round(usual.view.servers[LEADER].lease_left(usual.virtual) * 1000)
     slow = await state_after("isolate 4; clock 4 x1/10", check_quorum=True)
     assert re.search(f"lease {left} ?ms", picture(slow, LARGE))
-    present(slow, hidden=frozenset({ScreenPart.REMARKS}))
-    assert "lease" not in picture(slow, LARGE), "it would answer an open question"
     assert f"{left} ms left" in log_table(slow.view, newest=1)[LEADER]
 
 
@@ -260,11 +265,11 @@ async def test_a_lost_reply_and_its_retry_are_listed_and_drawn_on_the_clients_la
     loss, retry = lines_on_client(state)
     assert loss == "S4's answer to the client is lost: put x=2, serial number 2"
     assert retry.startswith("the client retries at S4: put x=2, serial number 2")
-    diagram = "\n".join(drawn(Diagram, state, 118, 30))
+    diagram = "\n".join(drawn(DiagramPanel, state, 118, 30))
     in_order = "client", "#2 ─►┃", r"\+ x=2", "→client ?×", "#2 ─►┃", r"\+ x=2", "◄─+ answer"
     assert re.search(".*".join(in_order), diagram, re.DOTALL)
 
 
 async def test_the_diagram_shows_a_redirect_of_one_instant_in_order():
-    diagram = "\n".join(drawn(Diagram, await state_after("put x 1 via 2"), 78, 14))
+    diagram = "\n".join(drawn(DiagramPanel, await state_after("put x 1 via 2"), 78, 14))
     assert re.search(r"put x=1─►│.*\n.*◄─+ try S4.*\n.*put x=1─►┃.*\n.*\+ x=1", diagram)
