@@ -57,7 +57,7 @@ def test_logs_get_a_description_and_the_theme(script, theme):
 @needs_typst
 def test_an_export_replaces_a_bitmap_deck_and_itself_until_it_is_changed(script):
     script.write_text(IMPOSSIBLE_LOGS)
-    shutil.copy(GOLDEN / "export.pdf", PDF)
+    shutil.copy(GOLDEN / "cc7e194c" / "export.pdf", PDF)
     export("a.txt --output a.pdf")
     first = PDF.read_bytes()
     export("a.txt --output a.pdf")
