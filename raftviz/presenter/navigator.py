@@ -104,6 +104,8 @@ class LessonNavigator:
         """Why the current step cannot be played, or None if it can."""
         self.is_finished = False
         """Whether the reader has advanced past the last step."""
+        self.has_played_on = False
+        """Whether the reader has given the lab a command since then."""
         self._earlier_layout = state.display.layout
         """The layout to return to when the lesson closes."""
         self._hint: str | None = None
@@ -315,6 +317,7 @@ class LessonNavigator:
 
     def hand_over(self) -> None:
         """Take note that the reader gives the lab a command."""
+        self.has_played_on = self.is_finished
         self.revisits.end()
         self.withdraw_request()
         if self.guide.playback is not None:
@@ -652,7 +655,7 @@ class LessonNavigator:
         self._hint = None
         self._awaits_second_press = self._asks_to_erase = False
         self._destination = None
-        self.is_finished = False
+        self.is_finished = self.has_played_on = False
         self._pager.reset()
         self.state.update_lesson()
         self._runtime.start("scene", partial(self.set_scene, index))

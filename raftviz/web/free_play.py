@@ -1,7 +1,7 @@
 """Keeps free play in the browser's history entry, as the link that "Copy link" would give.
 
 A reload or Back replays that link. The entry's state is a JSON object whose ``run`` is the link,
-or is empty if no link can repeat the run.
+or is empty if no link can repeat the run. With ``mayDiffer``, the link lacks a part of the run.
 """
 
 from __future__ import annotations
@@ -67,6 +67,7 @@ class RunKeeper:
         self._next_time_save = now + TIME_INTERVAL
         self.place = {
             "run": _link_to(lab),
+            "mayDiffer": lab.may_replay_differ,
             "inClass": state.display.in_class,
             "invites": state.invitation.is_shown,
         }

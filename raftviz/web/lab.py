@@ -12,6 +12,7 @@ from raftviz.api.shebang import setting_pairs
 from raftviz.export.scenario import scenario
 from raftviz.lab.launch.embedded import EmbeddedLab
 from raftviz.model.events import CommandBegun, Event, LabStarted
+from raftviz.model.simulation import simulation_of
 from raftviz.recording.chapters import last_cluster, recorded_events
 
 
@@ -38,6 +39,13 @@ class PageLab(EmbeddedLab):
         """Whether the cluster has been given a command."""
         events = self._current.handle.stream.control_events
         return any(isinstance(event.what, CommandBegun) for event in events)
+
+    @property
+    def may_replay_differ(self) -> bool:
+        """Whether something has happened that a link does not repeat."""
+        stream = self._current.handle.stream
+        simulation = simulation_of(stream.view.settings.simulation)
+        return stream.has_client_run_in_freeze and not simulation.has_one_clock
 
     def address(self, until: int | None = None) -> str:
         """Return the query string that reproduces the present. Raises LabError and RecordingError.

@@ -37,11 +37,13 @@ from raftviz.recording.replay_plan import FORK_CANCELLED, ForkRequest, ReplayPla
 READ_ONLY = "this is a recording: to change something, fork from one of its moments (f)"
 
 
-async def _start(request: ForkRequest, on_progress: Callable[[float], object]) -> Lab:
+async def _start(
+    request: ForkRequest, on_progress: Callable[[float], object], embedded: type[EmbeddedLab]
+) -> Lab:
     """Start a live lab at a moment of a recording. Raises LabError."""
     options = request.plan.options
     if options.in_process:
-        return await EmbeddedLab().start(options, request, on_progress)
+        return await embedded().start(options, request, on_progress)
     return await LabClient.spawn(options, fork_request=pickle.dumps(request), progress=on_progress)
 
 
@@ -56,12 +58,14 @@ class RecordedLab:
         programs: Trusted[tuple[Program, ...]] | None = None,
         maelstrom: bool = False,
         machine: Trusted[str] | None = None,
+        embedded: type[EmbeddedLab] = EmbeddedLab,
     ) -> None:
         """Read the last chapter, or raise RecordingError. The keywords say how a fork runs."""
         self._in_process = in_process
         self._programs = programs
         self._maelstrom = maelstrom
         self._machine = machine
+        self._embedded = embedded
         self._chapters = chapters
         self._unread = list(chapters[-1].events())
         self._end = self._unread[-1]
@@ -95,6 +99,11 @@ class RecordedLab:
             )
         except RecordingError as error:
             raise LabError(f"{path}: {error}") from None
+
+    @property
+    def live(self) -> Lab | None:
+        """The lab that a fork has started; None before that."""
+        return self._live
 
     @property
     def name(self) -> str:
@@ -148,7 +157,7 @@ class RecordedLab:
             return Answer(False, str(error))
         self._set_fork_progress(0.0)
         try:
-            self._live = live = await _start(request, self._set_fork_progress)
+            self._live = live = await _start(request, self._set_fork_progress, self._embedded)
         except LabError as error:
             return Answer(False, str(error).removeprefix(NOT_STARTED))
         try:

@@ -15,7 +15,8 @@ const LESSON_GRID = [82, 32]; // the columns and rows of a lesson's picture on a
 const PYTHON_FILES = ["pyodide-lock.json", "python.zip.gz", "pyodide.asm.wasm.gz"];
 const HOST_TIMEOUT = 2000; // the milliseconds after which a silent host counts as unreachable
 const STAGES = ["Loading Python …", "Loading the explorer …", "Starting the servers …"];
-const FREE_PLAY = "./#cluster"; // the address of a live cluster
+const CLUSTER = "#cluster";
+const FREE_PLAY = `./${CLUSTER}`; // the address of a live cluster
 const REPLAYING = "Returning to your cluster …";
 const PAUSED = "This view is paused, because it could give away the answer to this step. It continues by itself.";
 
@@ -53,11 +54,13 @@ async function start(address, { upload, place = null }) {
 const isFreePlay = (place) => place?.run !== undefined; // raftviz.web.free_play describes such a place
 
 const isHomework = (address) => new URLSearchParams(address).has("homework");
+const isRecording = (address) => new URLSearchParams(address).has("replay");
 
 // Return the query string of the history's current entry. Free play has moved on from the address bar's.
 function currentAddress() {
   if (isFreePlay(history.state)) return "";
-  return history.state?.link ?? (location.search || document.documentElement.dataset.opens || "");
+  const siteDefault = location.hash === CLUSTER ? "" : document.documentElement.dataset.opens;
+  return history.state?.link ?? (location.search || siteDefault || "");
 }
 
 // Open the history's current entry, at the place where the reader has left it.
@@ -81,10 +84,10 @@ function notePlace(place) {
   else history.replaceState(withToursEnding(place), "", place?.link);
 }
 
-// Free play after a lesson gets an entry of its own, or the lesson's link would open that run.
+// Free play after a lesson or a recording gets an entry of its own, or their link would open that run.
 function noteRun(place) {
   try {
-    if (history.state?.link) history.pushState(place, "", FREE_PLAY);
+    if (history.state?.link || isRecording(currentAddress())) history.pushState(place, "", FREE_PLAY);
     else history.replaceState(place, "");
     warning.isRunUnsaved = false;
   } catch {
@@ -205,6 +208,7 @@ function followTour() {
 
 // A reload continues the tour, so the address must not lead back to the step that it opened.
 function noteToursPlace() {
+  if (isFreePlay(history.state)) return; // The tour gets a new entry once the explorer has followed.
   const query = new URLSearchParams(location.search);
   query.delete("step");
   history.replaceState(withToursEnding(history.state), "", `?${query}`);

@@ -7,7 +7,9 @@ from random import Random
 import pytest
 
 from raftviz.export import scenario
+from raftviz.lesson import load
 from raftviz.web.free_play import TIME_INTERVAL
+from tests.raftviz.web.test_program import record
 from tests.raftviz.web.test_reload import Tab
 from tests.support import sample
 from tests.support.cases import slow
@@ -27,7 +29,7 @@ class FreePlayTab(Tab):
 
     def _is_at_rest(self):
         explorer = self.page.explorer
-        if self.guide is not None:
+        if self.guide is not None and not getattr(self.guide, "is_finished", False):
             return super()._is_at_rest()
         is_busy = any(worker.group == "commands" for worker in explorer.workers)
         lags = explorer.state.frozen and explorer._unread
@@ -40,6 +42,15 @@ class FreePlayTab(Tab):
     def wait(self, seconds):
         self._recorder.advance(seconds)
         self.settle()
+
+    def finish_tour(self):
+        self.address = "?lesson=tour"
+        ending = len(load("tour").steps) + 1
+        self.open(f"{self.address}&step={load('tour').steps[-1].id}")
+        self.page.follow(ending)
+        self._recorder.wait_until(lambda: self.shown.get("ready") == ending)
+        self.page.follow()
+        self._recorder.wait_until(lambda: not self.page.explorer.state.frozen)
 
     def reload(self):
         self.open(self.address, self.shown["place"])
@@ -121,6 +132,50 @@ def test_free_play_after_a_lesson_does_not_return_to_the_lesson(tab, link):
     assert_reload_keeps_the_frozen_cluster(tab)
     assert tab.guide is None
     assert tab.shown["inClass"] == ("class" in link)
+
+
+def test_a_reload_keeps_the_play_at_the_tours_ending(tab):
+    tab.finish_tour()
+    assert tab.shown["place"] == {"link": "?lesson=tour"}
+    tab.run("kill 2")
+    assert "kill%202" in tab.page.address()
+    assert_reload_keeps_the_frozen_cluster(tab)
+    assert not tab.page.explorer.panels.has_lesson
+    assert tab.page.explorer.state.live.view.lesson_step is None
+    assert [is_alive for is_alive, *_ in tab.picture] == [True, False, True, True, True]
+
+
+@pytest.mark.thorough
+def test_going_back_from_the_play_at_the_tours_ending_returns_to_the_tour(tab):
+    tab.finish_tour()
+    tab.run("kill 2")
+    assert "run" in tab.shown["place"]
+    tab.press("back")
+    assert tab.shown["place"] == {"link": "?lesson=tour"}
+
+
+def test_a_reload_keeps_the_play_on_a_fork_of_a_recording(tab):
+    record(tab.site / "run.raftviz")
+    tab.address = "?replay=run.raftviz"
+    tab.open(tab.address, awaited="logs")
+    assert "place" not in tab.shown
+    tab.press("fork")
+    tab.run("kill 2", "advance 100ms")
+    assert_reload_keeps_the_frozen_cluster(tab)
+    assert [is_alive for is_alive, *_ in tab.picture] == [True, False, True]
+
+
+@pytest.mark.thorough_variants
+@pytest.mark.parametrize(
+    ("simulation", "command", "warns"),
+    [(1, "put x 1", True), (1, "kill 1", False), (2, "put x 1", False)],
+)
+def test_a_reload_says_if_it_lacks_what_clients_did_in_a_freeze(tab, simulation, command, warns):
+    tab.open(f"?seed=7&servers=3&simulation={simulation}")
+    tab.run("freeze", "advance 400ms", "kill leader", command)
+    tab.wait(3 * TIME_INTERVAL)
+    tab.reload()
+    assert ("may differ" in tab.shown.get("lostRun", "")) == warns
 
 
 @pytest.mark.thorough

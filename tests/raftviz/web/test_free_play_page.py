@@ -1,5 +1,6 @@
 """Free play survives a reload, Back and Forward, in Chromium on a phone."""
 
+import shutil
 from importlib.util import find_spec
 
 import pytest
@@ -9,7 +10,9 @@ from tests.raftviz.web.browser import CHROMIUM, drawn
 from tests.raftviz.web.host import served
 from tests.raftviz.web.student import IS_LIVE, student_at
 from tests.raftviz.web.test_offline import type_command
+from tests.raftviz.web.test_opening import LIVE, STEPS, reads, scene
 from tests.raftviz.web.test_page import written
+from tests.raftviz.web.test_program import record
 from tests.raftviz.web.test_sheet import in_sight
 
 pytestmark = [
@@ -82,6 +85,45 @@ def test_free_play_after_a_lesson_leaves_the_lessons_link_and_place_alone(studen
     assert page.evaluate("location.search") == ""
     page.evaluate("history.back()")
     student.await_step(2)
+
+
+def test_a_reload_keeps_the_play_at_the_ending_of_a_first_visit(page_folder, tmp_path):
+    with served(page_folder) as address, student_at(address, tmp_path) as student:
+        page = student.page
+        page.open(address)
+        page.until(scene(1))
+        for _ in STEPS:
+            page.press("n")
+        page.until(f"{LIVE} && {reads('The cluster is yours', 'sheet')}")
+        page.click("#keys [name=kill]")
+        page.until(f"history.state.run && {drawn('4 of 5 up')}")
+        page.click("#back")
+        page.until(f"{scene(len(STEPS))} && location.search === '?lesson=tour'")
+        page.evaluate("history.back()")
+        await_cluster(page, "4 of 5 up")
+        page.reload()
+        await_cluster(page, "4 of 5 up")
+
+
+def test_a_fork_survives_a_reload_and_leaves_the_recordings_entry_alone(page_folder, tmp_path):
+    site = shutil.copytree(page_folder, tmp_path / "site")
+    record(site / "run.raftviz")
+    index = site / "index.html"
+    opens_recording = b'<html data-opens="?replay=run.raftviz"'
+    index.write_bytes(index.read_bytes().replace(b"<html", opens_recording, 1))
+    with served(site) as address, student_at(address, tmp_path) as student:
+        page = student.page
+        page.open(address)
+        await_cluster(page, "3 of 3 up")
+        type_command(page, "fork now")
+        page.until("history.state?.run")
+        kill(page, 1)
+        page.reload()
+        await_cluster(page, "2 of 3 up")
+        page.click("#new")
+        await_cluster(page, "5 of 5 up")
+        page.evaluate("history.go(-2)")
+        await_cluster(page, "3 of 3 up")
 
 
 def test_a_replay_survives_a_reload_and_ends_at_one_press(student):

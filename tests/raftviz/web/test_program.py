@@ -75,7 +75,7 @@ page.typed("f")
 until(lambda view: view.sequence > END and view.clock.rate == 0)
 page.typed("k")
 until(lambda view: any(not server.process.alive for server in view.servers.values()))
-assert page.address() is None
+assert "kill" in page.address()
 
 shown = {}
 show = lambda changes: shown.update(json.loads(changes))

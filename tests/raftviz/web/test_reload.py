@@ -51,6 +51,7 @@ class Tab:
         self._monkeypatch = monkeypatch
         self._running = ExitStack()
         self.files, self.downloads = {}, []
+        self.site = folder
 
     def open(self, link, place=None, size=PHONE, awaited="place"):
         """Load the page, with a file system of its own."""
@@ -71,6 +72,7 @@ class Tab:
             kept=json.dumps(self.files),
             download=lambda name, text: self.downloads.append(name),
             show=lambda changes: self.shown.update(json.loads(changes)),
+            fetch=lambda name: self.page.fetched((self.site / name).read_bytes()),
             progress_file=home / "progress.json",
             loop=self._recorder.loop,
         )
