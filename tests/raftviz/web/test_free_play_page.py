@@ -11,7 +11,7 @@ from tests.raftviz.web.host import served
 from tests.raftviz.web.student import IS_LIVE, student_at
 from tests.raftviz.web.test_offline import type_command
 from tests.raftviz.web.test_opening import LIVE, STEPS, reads, scene
-from tests.raftviz.web.test_page import written
+from tests.raftviz.web.test_page import press_in_menu, written
 from tests.raftviz.web.test_program import record
 from tests.raftviz.web.test_sheet import in_sight
 
@@ -115,7 +115,7 @@ def test_a_fork_survives_a_reload_and_leaves_the_recordings_entry_alone(page_fol
         page = student.page
         page.open(address)
         await_cluster(page, "3 of 3 up")
-        type_command(page, "fork now")
+        press_in_menu(page, "fork here")
         page.until("history.state?.run")
         kill(page, 1)
         page.reload()
