@@ -9,15 +9,19 @@ import re
 from collections.abc import Iterator
 from dataclasses import replace
 
-from raftviz.lesson.lesson import LessonError, SlideTexts, Step
+from raftviz.lesson.lesson import Lesson, LessonError, SlideTexts, Step
 from raftviz.lesson.parsing.sections import RULE, StepSection
-from raftviz.lesson.table import Source
+from raftviz.lesson.table import Source, Table
 
 OPENING, CLOSING = "<explorer>", "</explorer>"
+_MARKER = r"(?:[-+*]|\d++[.)]|\#++)[ ]"
+"""Begins an item of a list, or a heading."""
+_NEXT_BLOCK = rf"\n[ >]*+(?:\n|\||{_MARKER})"
+"""An empty line, a table's row or a marker. Code in backticks cannot continue there."""
 _TAG_OR_LITERAL = re.compile(
-    r"""
+    rf"""
     ^[ ]*+(?P<fence>```++(?=[^`\n]*+$)|~~~++) .*? (?:^[ ]*+(?P=fence)|\Z)
-    | (?P<ticks>`++) (?:(?:(?!\n\n).)*? (?<!`)(?P=ticks)(?!`))?
+    | (?P<ticks>`++) (?:(?:(?!{_NEXT_BLOCK}).)*? (?<!`)(?P=ticks)(?!`))?
     | <!-- .*? (?:-->|\Z)
     | \\[`<\\]
     | (?P<tag></?explorer>)
@@ -27,8 +31,12 @@ _TAG_OR_LITERAL = re.compile(
 """A tag, or a place in which a tag is only text: code, a comment or an escape."""
 _CUT = "\0"
 """Stands where something was removed, until the white space around it is closed up."""
-_EMPTIED_LINE = re.compile(rf"^[ >]*+(?:[-+*] |\d++[.)] )?+ *+{_CUT}[ {_CUT}]*+$\n?", re.MULTILINE)
-_CUT_AND_SPARE_SPACE = re.compile(rf"(?<!\S){_CUT}++ | {_CUT}++$|{_CUT}", re.MULTILINE)
+_EMPTIED_EMPHASIS = re.compile(rf"(?P<delimiter>\*\*?){_CUT}(?P=delimiter)")
+_EMPTIED_START_OF_ITEM = re.compile(rf"(?<=[-+*.)] ){_CUT}\n ++(?!{_MARKER})")
+_EMPTIED_LINE = re.compile(rf"^[ >]*+(?:{_MARKER})?+ *+{_CUT}[ {_CUT}]*+$\n?", re.MULTILINE)
+_END_OF_CLAUSE = r"(?m:$)|[.,)](?!\w)"
+_CUT_AND_SPARE_SPACE = re.compile(rf"(?<!\S){_CUT}++ | {_CUT}++(?={_END_OF_CLAUSE})|{_CUT}")
+_WHERE_TAGS_WORK = "use it only in a step's text, its explanation, `task` and `why`"
 
 
 def with_passages(step: Step, source: Source, section: StepSection) -> Step:
@@ -52,6 +60,13 @@ def with_passages(step: Step, source: Source, section: StepSection) -> Step:
         return step
     texts = SlideTexts(narrative_on_slides, explanation_on_slides, task_on_slides, why_on_slides)
     return replace(unmarked, on_slides=texts)
+
+
+def refuse_tags_in_front_matter(front: Table, lesson: Lesson) -> None:
+    texts = {"title": [lesson.title], "summary": lesson.summary, "reading": [lesson.reading]}
+    for key, lines in texts.items():
+        if any(map(_tags_in, lines)):
+            raise front.error(key, f"{OPENING} has no effect here", _WHERE_TAGS_WORK)
 
 
 def _texts_without_passages(step: Step) -> Iterator[str]:
@@ -78,13 +93,12 @@ class _TagReader:
         starts = [0, *(tag.end() for tag in tags)]
         ends = [*(tag.start() for tag in tags), len(text)]
         pieces = [text[start:end] for start, end in zip(starts, ends, strict=True)]
-        outside_passages = pieces[::2]
-        return _joined(pieces), _joined(outside_passages)
+        outside_passages = _EMPTIED_EMPHASIS.sub(_CUT, _CUT.join(pieces[::2]))
+        return _closed_up(_CUT.join(pieces)), _closed_up(outside_passages)
 
     def refuse_tags(self, text: str) -> None:
         if tags := _tags_in(text):
-            right = "use it only in a step's text, its explanation, `task` and `why`"
-            raise self._error(tags[0], "has no effect here", right)
+            raise self._error(tags[0], "has no effect here", _WHERE_TAGS_WORK)
 
     def _refuse_unpaired(self, tags: list[re.Match[str]]) -> None:
         opening = None
@@ -113,7 +127,8 @@ def _tags_in(text: str) -> list[re.Match[str]]:
     return [found for found in _TAG_OR_LITERAL.finditer(text) if found["tag"]]
 
 
-def _joined(pieces: list[str]) -> str:
-    """Join what remains of a text, without an empty line or list item in place of the rest."""
-    text = _EMPTIED_LINE.sub("", _CUT.join(pieces))
+def _closed_up(text: str) -> str:
+    """Remove a text's cuts, and leave no empty line, list item or spare space in their place."""
+    text = _EMPTIED_START_OF_ITEM.sub(_CUT, text)
+    text = _EMPTIED_LINE.sub("", text)
     return _CUT_AND_SPARE_SPACE.sub("", text).strip()
