@@ -5,7 +5,7 @@ import re
 
 import pytest
 
-from raftviz.lesson.curriculum.core_path import load
+from raftviz.lesson.curriculum.core_path import CHALLENGES_INTRODUCTION, load
 from raftviz.lesson.curriculum.listing import listed_names
 from raftviz.lesson.parsing.parser import parse
 from raftviz.presenter.sheet import Kind
@@ -53,6 +53,11 @@ def test_no_built_in_slide_speaks_of_the_explorer(name):
         if step.question is not None:
             texts += [step.question.text, (step.on_slides or step.question).why]
         assert not OF_THE_EXPLORER.findall(" ".join(" ".join(texts).split())), step.id
+
+
+def test_the_first_slide_of_the_core_challenges_explains_par():
+    deck = lesson_deck(load("core-challenges"), [0], Edition.CLASS, "light", lambda share: None)
+    assert CHALLENGES_INTRODUCTION in texts_of(deck.pages[0])[0]
 
 
 def test_a_teachers_slides_omit_the_passages_for_the_explorer():
