@@ -31,6 +31,8 @@ def export_lesson(name: str, request: SlidesRequest, edition: Edition) -> None:
             raise SlidesError("--questions-only finds no question or challenge in these steps")
         with failing_on(LabError), progress_bar("running  ") as show:
             deck = lesson_deck(lesson, indexes, edition, request.theme, show)
+        if not deck.pages:
+            raise SlidesError("these steps have no slide: their text is only for the explorer")
         pdf = typeset(deck, request.theme)
     except SlidesError as error:
         fail(f"{name}: {error}")

@@ -261,6 +261,12 @@ def test_what_cannot_be_exported_is_refused_with_the_reason(arguments, reason):
     assert reason in refusal(*arguments.split())
 
 
+def test_steps_without_a_slide_make_no_blank_pdf():
+    step = '## Keys\n```toml\nid = "a"\nlayout = "text"\n```\n<explorer>Press `n`.</explorer>\n'
+    Path("mine.md").write_text(FRONT.replace("format = 7", "format = 9") + step, encoding="utf-8")
+    assert "only for the explorer" in refusal("mine.md", "--scene", "1")
+
+
 @pytest.mark.parametrize(
     ("old", "new", "reason"),
     [
