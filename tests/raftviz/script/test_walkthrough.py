@@ -68,6 +68,11 @@ def test_a_scene_has_only_its_own_marks():
     assert marks == [{"votes", "state", "timers"}, set(), None]
 
 
+def test_an_unknown_mark_is_named():
+    (problem,) = walkthrough_of("# @marks votes, timer\nkill 1\n").problems
+    assert problem.endswith('found "timer"')
+
+
 @pytest.mark.parametrize(
     "directive", ["@layout log", "@scene", "@subject the leader", "@marks timer"]
 )
