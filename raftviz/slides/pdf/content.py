@@ -59,5 +59,4 @@ def _picture(picture: Picture) -> dict[str, Any]:
         "description": "\n".join(map(printable, picture.description.split("\n"))),
         "width": figure.width / FONT_SIZE,
         "height": figure.height / FONT_SIZE,
-        "margin": 0,
     }

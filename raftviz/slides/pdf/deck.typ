@@ -1,6 +1,6 @@
 // Lays out the pages that content.py encodes. All text arrives as JSON, and is never evaluated.
 //
-// A picture's `scale` is the font size of its cells. Its own lengths are multiples of that.
+// A picture's `scale` is the size of its text. Its own lengths are multiples of that.
 
 #import "text.typ": *
 
@@ -176,15 +176,12 @@
 }
 
 #let picture-of(picture, frame, header) = {
-  let margin = picture.margin * frame.scale
-  let dx = frame.picture.left - margin
-  let dy = header + frame.picture.top - margin
-  place(top + left, dx: dx, dy: dy, image(
+  place(top + left, dx: frame.picture.left, dy: header + frame.picture.top, image(
     bytes(picture.svg),
     format: "svg",
     alt: picture.description,
-    width: picture.width * frame.scale + 2 * margin,
-    height: picture.height * frame.scale + 2 * margin,
+    width: picture.width * frame.scale,
+    height: picture.height * frame.scale,
   ))
 }
 
