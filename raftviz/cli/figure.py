@@ -14,7 +14,7 @@ from raftviz.cli.console import fail, print_error, printable_lines
 from raftviz.environment.exit_status import UNUSABLE
 from raftviz.environment.export_mark import ExportKind
 from raftviz.environment.extras import missing_extra
-from raftviz.export.figure.fonts import font_warning, undrawable_character
+from raftviz.export.fonts.missing import font_warning, undrawable_character
 from raftviz.picture.figure.colours import BLACK_AND_WHITE
 from raftviz.picture.figure.diagram import Diagram
 from raftviz.picture.figure.drawer import draw_for_print

@@ -14,7 +14,8 @@ from rich.segment import Segment
 from rich.text import Text
 
 from raft.printable import printable
-from raftviz.export.figure.fonts import FONTS, font_warning, undrawable_character
+from raftviz.export.fonts.families import FONTS
+from raftviz.export.fonts.missing import font_warning, undrawable_character
 from raftviz.picture.cells import svg
 from raftviz.picture.figure.drawer import DrawnFigure
 from raftviz.slides.clips import SlidesError

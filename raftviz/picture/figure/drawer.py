@@ -11,7 +11,7 @@ from contextlib import suppress
 from dataclasses import dataclass, replace
 from itertools import product
 
-from raftviz.export.figure.fonts import FONTS
+from raftviz.export.fonts.families import FONTS
 from raftviz.picture.figure import abridging
 from raftviz.picture.figure.colours import DiagramColours
 from raftviz.picture.figure.density import LOSSLESS, STACKED, STACKINGS, ever_denser

@@ -10,7 +10,7 @@ from typing import Any
 
 import typst
 
-from raftviz.export.figure.fonts import IN_NO_FONT, has_glyph
+from raftviz.export.fonts.missing import IN_NO_FONT, has_glyph
 from raftviz.slides.clips import SlidesError
 from raftviz.slides.deck import Deck
 from raftviz.slides.pdf.content import content_of

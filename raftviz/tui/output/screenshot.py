@@ -68,7 +68,7 @@ def png_of(svg: str, zoom: float = ZOOM, font_folder: Path | None = None) -> byt
 
     ``font_folder`` holds fonts besides the installed ones.
     """
-    from raftviz.export.figure.symbols import symbol_font, with_symbol_font
+    from raftviz.export.fonts.symbols import symbol_font, with_symbol_font
 
     try:
         from resvg_py import svg_to_bytes

@@ -11,7 +11,7 @@ from xml.etree import ElementTree
 import pytest
 
 from raftviz import scenarios
-from raftviz.export.figure.fonts import undrawable_character
+from raftviz.export.fonts.missing import undrawable_character
 from raftviz.script.parser import read_script
 from raftviz.script.walkthrough import parse_walkthrough
 from tests.raftviz.cli.test_main import raftviz

@@ -10,8 +10,8 @@ from PIL import Image, ImageChops
 from rich.segment import Segment
 
 import raftviz
-from raftviz.export.figure.fonts import font_warning
-from raftviz.export.figure.symbols import OUTLINES
+from raftviz.export.fonts.missing import font_warning
+from raftviz.export.fonts.symbols import OUTLINES
 from raftviz.picture.cells import svg
 from raftviz.slides.painter import SlidePainter, missing_font_warning
 from raftviz.slides.shots import Shot
@@ -43,7 +43,7 @@ def test_every_outline_is_visible(no_fonts):
 
 def test_every_symbol_of_pictures_and_captions_has_an_outline(no_fonts):
     root = Path(raftviz.__file__).parent
-    folders = "picture", "style", "explain", "export/figure", "slides", "scenarios"
+    folders = "picture", "style", "explain", "export/fonts", "slides", "scenarios"
     paths = [path for folder in folders for path in (root / folder).rglob("*.*")]
     sources = [path for path in paths if "__pycache__" not in path.parts and path.suffix != ".ttf"]
     texts = [path.read_text("utf-8") for path in sources]

@@ -7,7 +7,7 @@ from pathlib import Path
 import pytest
 from PIL import PdfParser
 
-from raftviz.export.figure.truetype import truetype_font
+from raftviz.export.fonts.truetype import truetype_font
 from raftviz.slides.colours import figure_colours
 from tests.compatibility.test_stored_pictures import GOLDEN
 from tests.raftviz.export.test_slides import export

@@ -4,7 +4,7 @@ import re
 
 import pytest
 
-from raftviz.export.figure.truetype import truetype_font
+from raftviz.export.fonts.truetype import truetype_font
 from raftviz.picture.figure.drawer import DrawnFigure
 from raftviz.picture.figure.pen import Pen
 from raftviz.presenter.sheet import Block, Kind

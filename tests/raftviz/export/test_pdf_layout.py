@@ -6,7 +6,7 @@ from itertools import combinations
 
 import pytest
 
-from raftviz.export.figure.symbols import OUTLINES
+from raftviz.export.fonts.symbols import OUTLINES
 from raftviz.picture.figure.drawer import DrawnFigure
 from raftviz.picture.figure.metrics import FONT_SIZE
 from raftviz.presenter.sheet import Block, ChoiceMark, Kind

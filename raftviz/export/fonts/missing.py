@@ -8,10 +8,9 @@ from html import escape
 from io import BytesIO
 
 from raft.printable import printable
-from raftviz.export.figure.symbols import OUTLINES
+from raftviz.export.fonts.families import FONTS
+from raftviz.export.fonts.symbols import OUTLINES
 
-FONTS = "'Liberation Sans', Helvetica, Arial, 'DejaVu Sans', 'Noto Sans', sans-serif"
-"""The families of an image's text. The first three have the same widths."""
 IN_NO_FONT = "\U000dfffd"
 """An unassigned character, which a renderer draws as it draws every character that it lacks."""
 _SPECIMEN_SIZE = 32

@@ -11,7 +11,7 @@ import re
 from functools import cache
 from itertools import pairwise
 
-from raftviz.export.figure.truetype import ADVANCE, Polygon, truetype_font
+from raftviz.export.fonts.truetype import ADVANCE, Polygon, truetype_font
 
 FAMILY = "raftviz-symbols"
 _CENTRE = complex(ADVANCE / 2, 340)
