@@ -93,7 +93,7 @@ def _arrow(arrow: DiagramArrow, hub: str, peer: str) -> str:
         ArrowHeads.TO_HUB: f"from {peer} to {hub}",
         ArrowHeads.BOTH: f"between {hub} and {peer}",
     }
-    subject = f"{'The link' if arrow.colour is None else 'A message'} {ends[arrow.heads]}"
+    subject = f"{'The link' if arrow.is_faulty_link else 'A message'} {ends[arrow.heads]}"
     return f"{subject}: {arrow.label.text}." if arrow.label.text else f"{subject}."
 
 

@@ -8,6 +8,7 @@ from dataclasses import replace
 from raftviz.model.screen_parts import FigureMark, Marks, ScreenPart
 from raftviz.picture.describer.cluster import diagram_of
 from raftviz.picture.describer.focus import Focus, usual_marks
+from raftviz.picture.figure.diagram import Diagram
 from raftviz.slides.clips import Clip
 from raftviz.slides.deck import Deck, Slide
 from raftviz.slides.figures import HEIGHT_ABOVE_CAPTION, pictures_of
@@ -31,13 +32,19 @@ def page_shots(clips: Sequence[Clip], theme: str, parts: tuple[str, ...]) -> lis
             playback.hide(ScreenPart.LOGS)
         scene = clip.scene
         diagram = diagram_of(Focus(state, _marks_of(clip, state, parts), clip.news))
-        diagrams.append(replace(diagram, arrows=(), requests=()) if parts == (LOGS,) else diagram)
+        diagrams.append(_without_traffic(diagram) if parts == (LOGS,) else diagram)
         captions.append(scene.caption if clip.is_rehearsed else scene.caption or narration(state))
     pictures = pictures_of(diagrams, theme, HEIGHT_ABOVE_CAPTION)
     return [
         Shot(clip.scene.title, picture, caption)
         for clip, picture, caption in zip(clips, pictures, captions, strict=True)
     ]
+
+
+def _without_traffic(diagram: Diagram) -> Diagram:
+    """Leave out the messages and the clients."""
+    links = tuple(arrow for arrow in diagram.arrows if arrow.is_faulty_link)
+    return replace(diagram, arrows=links, requests=())
 
 
 def deck_of(title: str, shots: Sequence[Shot]) -> Deck:

@@ -85,7 +85,7 @@ def untangled(diagram: Diagram, per_row: int) -> Diagram:
     """Turn into footnotes the arrows that have no room beside rows. Messages come first."""
     kept: list[DiagramArrow] = []
     links: dict[DiagramNote, list[str]] = {}
-    for arrow in sorted(diagram.arrows, key=lambda arrow: arrow.colour is None):
+    for arrow in sorted(diagram.arrows, key=lambda arrow: arrow.is_faulty_link):
         if _have_room([*kept, arrow], per_row):
             kept.append(arrow)
         else:

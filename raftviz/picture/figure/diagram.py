@@ -158,6 +158,10 @@ class DiagramArrow:
     colour: int | None = None
     """None for a faulty link, which is dashed and has the colour of its label."""
 
+    @property
+    def is_faulty_link(self) -> bool:
+        return self.colour is None
+
 
 @dataclass(frozen=True, slots=True)
 class DiagramRequest:

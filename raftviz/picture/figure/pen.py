@@ -154,7 +154,7 @@ class Pen:
     def arrow(self, arrow: DiagramArrow, points: Sequence[FigurePoint]) -> str:
         """Return an arrow without its label. ``points`` lead from the hub to the peer."""
         colour = self._colour_of_arrow(arrow)
-        svg = self.line(points, colour, is_dashed=arrow.colour is None)
+        svg = self.line(points, colour, is_dashed=arrow.is_faulty_link)
         if arrow.heads is not ArrowHeads.TO_HUB:
             svg += _arrowhead(points[-2], points[-1], colour)
         if arrow.heads is not ArrowHeads.TO_PEER:

@@ -240,6 +240,11 @@ def test_a_page_of_logs_draws_the_partition(deck):
     assert ["partition" in words(shot.svg) for shot in shots] == [False, True, False, True]
 
 
+def test_a_page_of_logs_keeps_a_cut_link(deck):
+    (page,) = deck("# @scene Cut\nfreeze\ncut 4 5", "--show", "logs")
+    assert [arrow.label.text for arrow in page.diagram.arrows] == ["cut"]
+
+
 @pytest.mark.thorough_variants
 @pytest.mark.parametrize("show", ["cluster", "both"])
 def test_cards_keep_their_places_from_page_to_page(deck, show):
