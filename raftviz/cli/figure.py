@@ -14,6 +14,7 @@ from raftviz.cli.console import fail, print_error, printable_lines
 from raftviz.environment.exit_status import UNUSABLE
 from raftviz.environment.export_mark import ExportKind
 from raftviz.environment.extras import missing_extra
+from raftviz.export.fonts.families import with_asian_fonts
 from raftviz.export.fonts.missing import font_warning, undrawable_character
 from raftviz.picture.figure.colours import BLACK_AND_WHITE
 from raftviz.picture.figure.diagram import Diagram
@@ -47,7 +48,7 @@ def _png(svg: str, diagram: Diagram) -> bytes:
     try:
         if character := undrawable_character(labels, render):
             fail(f"found no font for '{character}'; install one, or write the figure as .svg")
-        png = render(svg, PRINT_ZOOM)
+        png = render(with_asian_fonts(svg), PRINT_ZOOM)
     except ScreenshotError:
         click.echo(printable_lines(missing_extra("png", "A figure as PNG")), err=True)
         raise click.exceptions.Exit(UNUSABLE) from None

@@ -14,7 +14,7 @@ from rich.segment import Segment
 from rich.text import Text
 
 from raft.printable import printable
-from raftviz.export.fonts.families import FONTS
+from raftviz.export.fonts.families import FONTS, with_asian_fonts
 from raftviz.export.fonts.missing import font_warning, undrawable_character
 from raftviz.picture.cells import svg
 from raftviz.picture.figure.drawer import DrawnFigure
@@ -79,7 +79,7 @@ class SlidePainter:
     def _figure(self, figure: DrawnFigure) -> Image.Image:
         """Return a figure without a background, as large as the picture's place allows."""
         scale = min(PICTURE_WIDTH / figure.width, PICTURE_HEIGHT / figure.height, MAX_FIGURE_SCALE)
-        png = png_of(figure.svg, scale * self._zoom, font_folder=FONT_FOLDER)
+        png = png_of(with_asian_fonts(figure.svg), scale * self._zoom, font_folder=FONT_FOLDER)
         return Image.open(BytesIO(png)).convert("RGBA")
 
     def _pixels(self, length: int) -> int:
@@ -99,7 +99,7 @@ class SlidePainter:
             f'<svg xmlns="http://www.w3.org/2000/svg" width="{used_width}" height="{used_height}" '
             f'font-family="{FONTS}" font-size="{size}" font-weight="{weight}">'
             f'<rect width="{WIDTH}" height="{height}" fill="{self._colours.paper}"/>'
-            f'<g fill="{self._colours.ink}">{elements}</g></svg>',
+            f'<g fill="{self._colours.ink}">{with_asian_fonts(elements)}</g></svg>',
             self._zoom,
         )
 

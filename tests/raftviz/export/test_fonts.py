@@ -13,7 +13,7 @@ import raftviz
 from raftviz.export.fonts.missing import font_warning
 from raftviz.export.fonts.symbols import OUTLINES
 from raftviz.picture.cells import svg
-from raftviz.slides.painter import SlidePainter, missing_font_warning
+from raftviz.slides.painter import CAPTION_SIZE, SlidePainter, missing_font_warning
 from raftviz.slides.shots import Shot
 from raftviz.tui.output.screenshot import png_of
 from tests.raftviz.export.test_slides import export
@@ -46,6 +46,7 @@ def test_every_symbol_of_pictures_and_captions_has_an_outline(no_fonts):
     folders = "picture", "style", "explain", "export/fonts", "slides", "scenarios"
     paths = [path for folder in folders for path in (root / folder).rglob("*.*")]
     sources = [path for path in paths if "__pycache__" not in path.parts and path.suffix != ".ttf"]
+    sources.remove(root / "picture/figure/metrics.py")  # it only measures users' letters
     texts = [path.read_text("utf-8") for path in sources]
     characters = set("".join(texts))
     assert "★" in characters
@@ -68,6 +69,17 @@ def test_short_and_long_captions_start_at_the_same_place():
     empty, *pages = (painter.paint(Shot("", BLANK, "Term " * words)) for words in (0, 1, 40))
     corners = {ImageChops.difference(empty, page).getbbox()[:2] for page in pages}
     assert len(corners) == 1
+
+
+def test_an_asian_character_leaves_a_caption_without_serifs():
+    if font_warning("日", png_of):
+        pytest.skip("no font has Han characters")
+    painter = SlidePainter("light", zoom=1.0)
+    empty, page = (painter.paint(Shot("", BLANK, caption)) for caption in ("", "I   日"))
+    ink = ImageChops.difference(empty, page).convert("L").point(lambda level: level > 64)
+    left, top, _, bottom = ink.getbbox()
+    letter = ink.crop((left, top, left + CAPTION_SIZE // 2, bottom))
+    assert letter.getbbox()[2] <= CAPTION_SIZE // 6  # serifs would triple its width
 
 
 @pytest.mark.thorough
