@@ -29,11 +29,7 @@ def _listed(*facts: str) -> str:
 
 
 def _server(server: DiagramServer) -> str:
-    facts = [
-        server.role,
-        "" if server.term is None else f"term {server.term}",
-        server.configuration,
-    ]
+    facts = [server.role, server.term, server.configuration]
     if server.timer is not None:
         facts.append(f"{server.timer:.0%} of its timer left")
     facts += (f"{title} {value}" for title, value in server.values.items() if value)
@@ -101,4 +97,5 @@ def _tally(tally: DiagramTally) -> Iterator[str]:
     yield f"{tally.title}."
     for majority in tally.majorities:
         counted = (voter.name for voter in majority.voters if voter and voter.is_counted)
-        yield f"In {majority.name}: {_listed(*counted, majority.verdict.text)}."
+        lead = f"In {majority.name}" if majority.name else "Counted"
+        yield f"{lead}: {_listed(*counted, majority.verdict.text)}."

@@ -4,9 +4,11 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 from dataclasses import replace
+from functools import cached_property
 
 from raft.core.messages import EntryKind, RequestVoteReply
 from raftviz.model.screen_parts import FigureMark, LogMark, ScreenPart
+from raftviz.model.server_view import ServerView
 from raftviz.model.text.snapshots import snapshot_names
 from raftviz.picture.content.faces import Face, faces_of, in_example, without
 from raftviz.picture.content.majorities import shown_majorities
@@ -21,7 +23,7 @@ from raftviz.picture.describer.requests import requests_in
 from raftviz.picture.describer.servers import activity_notes, card_of, fault_notes, overwrite_notes
 from raftviz.picture.describer.votes import count_of_votes, votes_in
 from raftviz.picture.describer.window import is_settled
-from raftviz.picture.figure.diagram import Diagram, DiagramNote, DiagramServer
+from raftviz.picture.figure.diagram import Diagram, DiagramNote, DiagramServer, NoteTone
 from raftviz.viewer.panel_names import LOGS
 
 _MARKS_OF_LOGS: tuple[LogMark | FigureMark, ...] = (
@@ -63,7 +65,7 @@ class _Describer:
         return Diagram(
             servers={face.id: self._server(face) for face in sorted(faces, key=lambda f: f.id)},
             indexes=self._logs.indexes if focus.may_show(ScreenPart.LOGS) else range(0),
-            is_about_logs=self._is_about_logs(),
+            is_about_logs=self._is_about_logs,
             sides=partition_in(focus),
             arrows=(*messages, *links.arrows),
             requests=requests_in(focus),
@@ -74,8 +76,9 @@ class _Describer:
             has_bare_terms=focus.reproduces_figure,
         )
 
+    @cached_property
     def _is_about_logs(self) -> bool:
-        """Return whether the page names the logs, or they are compacted or differ in commands."""
+        """Whether the page names the logs, or they are compacted or differ in commands."""
         focus = self._focus
         if not focus.may_show(ScreenPart.LOGS):
             return False
@@ -93,9 +96,10 @@ class _Describer:
     def _server(self, face: Face) -> DiagramServer:
         focus = self._focus
         server = focus.view.servers[face.id]
+        has_log = focus.may_show(ScreenPart.LOGS) and not server.is_guessed
         return replace(
             card_of(face, focus),
-            log=self._logs.log_of(server) if focus.may_show(ScreenPart.LOGS) else None,
+            log=self._logs.log_of(server) if has_log else None,
             notes=(*fault_notes(face), *self._notes(face), *overwrite_notes(server, focus)),
         )
 
@@ -112,14 +116,24 @@ class _Describer:
             yield vote
         is_said = vote is not None or bool(face.tally and self._votes)
         yield from activity_notes(face, focus, with_votes=not is_said)
-        server = focus.view.servers[face.id]
-        if shows_covered_entries(server, focus):
-            yield DiagramNote(f"and {snapshot_names(server.log.last_included_index)[0]}")
-        is_behind = 0 < server.log.last_index < self._logs.indexes.start
-        if is_behind and focus.may_show(ScreenPart.LOGS) and not focus.reproduces_figure:
-            yield DiagramNote(f"log ends at {server.log.last_index}")
+        if focus.may_show(ScreenPart.LOGS):
+            yield from self._notes_on_log(focus.view.servers[face.id])
         if repair := self._repairs.get(face.id):
             yield repair.note
+
+    def _notes_on_log(self, server: ServerView) -> Iterator[DiagramNote]:
+        """Yield what the boxes of a log cannot show."""
+        focus = self._focus
+        if server.is_guessed and self._is_about_logs:
+            yield DiagramNote("log not reported", NoteTone.DIM)
+        elif server.log.is_guessed and self._is_about_logs:
+            yield DiagramNote("log is a guess", NoteTone.DIM)
+        if shows_covered_entries(server, focus):
+            name, _ = snapshot_names(server.log.last_included_index)
+            yield DiagramNote(f"and {name}")
+        is_behind = 0 < server.log.last_index < self._logs.indexes.start
+        if is_behind and not focus.reproduces_figure:
+            yield DiagramNote(f"log ends at {server.log.last_index}")
 
     def _footnotes(self) -> Iterator[DiagramNote]:
         focus = self._focus
@@ -127,7 +141,7 @@ class _Describer:
             yield from map(DiagramNote, self._majorities.exclusions[:1])
         else:
             yield from footnotes.notes_on_voters(focus)
-        if not self._is_about_logs():
+        if not self._is_about_logs:
             return
         if self._majorities is None:
             yield from footnotes.notes_on_copies(focus)

@@ -66,6 +66,7 @@ def _configuration_before(index: int, holder: ServerView, view: ClusterView) -> 
 def tally_of_majorities(majorities: Majorities, focus: Focus) -> DiagramTally:
     """Return what a server counts, with a line for each configuration."""
     tally = majorities.tally
+    is_named_in_heading = not tally.is_joint and majorities.heading.endswith(C_NEW)
 
     def majority_of(half: Half) -> DiagramMajority:
         voters = tuple(
@@ -74,6 +75,6 @@ def tally_of_majorities(majorities: Majorities, focus: Focus) -> DiagramTally:
         )
         verdict = "majority" if half.is_majority else "no majority"
         note = verdict_note(f"{half.share}: {verdict}", is_success=half.is_majority)
-        return DiagramMajority(name_of_half(half), voters, note)
+        return DiagramMajority("" if is_named_in_heading else name_of_half(half), voters, note)
 
     return DiagramTally(majorities.heading, tuple(map(majority_of, tally.halves)))

@@ -129,7 +129,7 @@ class DescribedLogs:
 
 def shows_covered_entries(server: ServerView, focus: Focus) -> bool:
     """Return whether a row has the entries that its snapshot covers, in place of its bar."""
-    is_wanted = focus.has_mark(FigureMark.COVERED) and focus.may_show(ScreenPart.LOGS)
+    is_wanted = focus.has_mark(FigureMark.COVERED)
     return is_wanted and server.log.snapshot is not None and not server.process.alive
 
 

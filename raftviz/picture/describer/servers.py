@@ -48,8 +48,8 @@ def card_of(face: Face, focus: Focus) -> DiagramServer:
     server = focus.view.servers[face.id]
     label = dict(focus.subject.labels).get(face.id)
     role = _role(face, focus)
-    is_invented = focus.state.lesson.example.invents_votes(face.term)
-    has_term = face.shows_term and not (is_invented and server.role is Role.FOLLOWER)
+    is_follower = server.role is Role.FOLLOWER
+    is_term_invented = is_follower and focus.state.lesson.example.invents_votes(face.term)
     has_timer = face.has_timer and focus.has_mark(FigureMark.TIMERS)
     names_configuration = face.configuration and focus.has_mark(FigureMark.CONFIGURATIONS)
     return DiagramServer(
@@ -57,7 +57,7 @@ def card_of(face: Face, focus: Focus) -> DiagramServer:
         look=ServerLook.FOLLOWER if _is_left_over(face, focus) else _LOOKS[face.status.body],
         colour=face.term,
         role=f"paused {role}".rstrip() if face.is_paused else role,
-        term=face.term if has_term else None,
+        term="" if is_term_invented else face.terms.long,
         configuration=face.configuration[0].split()[0] if names_configuration else "",
         timer=time_left(server, focus.state.virtual) if has_timer else None,
         is_subject=face.is_subject and len(focus.subject.servers) <= MAX_SUBJECTS,
@@ -89,13 +89,19 @@ def _numbers(server: ServerView, focus: Focus) -> dict[str, str]:
         return {}
     numbers = {}
     if focus.has_mark(LogMark.COMMIT_INDEX):
-        numbers["commitIndex"] = str(server.commit_index) if server.process.alive else ""
+        numbers["commitIndex"] = _commit_index(server)
     progress = view.servers[view.leader].progress.get(server.id) if view.leader else None
     if focus.has_mark(LogMark.MATCH_INDEX):
         numbers["matchIndex"] = "" if progress is None else str(progress.match_index)
     if focus.has_mark(LogMark.NEXT_INDEX):
         numbers["nextIndex"] = "" if progress is None else str(progress.next_index)
     return numbers
+
+
+def _commit_index(server: ServerView) -> str:
+    if not server.process.alive or server.is_guessed:
+        return ""
+    return f"{server.commit_index}?" if server.log.is_guessed else str(server.commit_index)
 
 
 def _contents(server: ServerView, focus: Focus) -> dict[str, str]:

@@ -62,8 +62,8 @@ def role_of(pen: Pen, server: DiagramServer) -> Graphic:
 
 def facts_of(pen: Pen, server: DiagramServer) -> Graphic:
     """Return a server's term and configuration."""
-    term = "" if server.term is None else f"term {server.term}"
-    return pen.text(", ".join(filter(None, (term, server.configuration))), ink_of(pen, server))
+    facts = filter(None, (server.term, server.configuration))
+    return pen.text(", ".join(facts), ink_of(pen, server))
 
 
 def card(pen: Pen, server: DiagramServer, content: Graphic, width: float, height: float) -> Graphic:

@@ -117,14 +117,15 @@ class DiagramServer:
     colour: int = 0
     role: str = ""
     """Such as ``leader`` or ``crashed``."""
-    term: int | None = None
+    term: str = ""
+    """Such as ``term 3``."""
     configuration: str = ""
     """The name of the configuration that it uses."""
     timer: float | None = None
     """The share of its election timeout that is left."""
     is_subject: bool = False
     log: DiagramLog | None = None
-    """None if logs are hidden."""
+    """None if logs are hidden, or if the server's program does not report its log."""
     values: Mapping[str, str] = field(default_factory=dict)
     """By the title of their column, such as ``matchIndex`` or ``state``."""
     notes: tuple[DiagramNote, ...] = ()
@@ -189,6 +190,7 @@ class DiagramMajority:
     """The count in one configuration."""
 
     name: str
+    """Empty if the tally's title names its only configuration."""
     voters: tuple[DiagramVoter | None, ...]
     """None leaves a gap for a server that votes only in the other configuration."""
     verdict: DiagramNote

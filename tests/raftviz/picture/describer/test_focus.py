@@ -1,7 +1,11 @@
 """A figure shows what is abnormal, what is news and what is marked, and nothing that is hidden."""
 
+from dataclasses import replace
+
 import pytest
 
+from raft.core.events import Role
+from raftviz.model.events import LogGuessed, RoleGuessed
 from raftviz.model.screen_parts import ScreenPart, marks_named
 from raftviz.picture.describer.cluster import diagram_of
 from raftviz.picture.describer.focus import Focus, usual_marks
@@ -148,3 +152,31 @@ def test_no_mark_shows_a_hidden_part(part, commands, word):
     marks = "logs timers commit-index state leases"
     assert word in said(*commands, marks=marks)
     assert word not in said(*commands, marks=marks, hidden=[part])
+
+
+def with_guess(guess):
+    """Return the diagram of an idle cluster, after a guess about S1."""
+    events = run_of(SEED, ["freeze"])
+    last = events[-1]
+    guessed = replace(last, sequence=last.sequence + 1, source=1, what=guess)
+    state = ScreenState()
+    state.fold([*events, guessed], last.monotonic_time)
+    return diagram_of(Focus(state, marks_named(["logs", "commit-index"])))
+
+
+def test_a_program_that_reports_nothing_has_a_doubtful_term_and_no_log():
+    diagram = with_guess(RoleGuessed(Role.LEADER, 3))
+    assert "S1: leader?, term 3?, log not reported." in description_of(diagram)
+    assert diagram.servers[1].log is None
+
+
+def test_a_guessed_log_says_so():
+    assert "commitIndex 0?, log is a guess." in description_of(with_guess(LogGuessed(1)))
+
+
+def test_a_tally_of_one_configuration_names_it_once():
+    leaving = "begin servers 3", *ELECT, "members 2 3 by force", "step until s1.last_index == 2"
+    tally = figure(*leaving).tally
+    assert tally.title == "S1 counts copies of C_new"
+    assert [majority.name for majority in tally.majorities] == [""]
+    assert "\nCounted: 0 of 2: no majority." in said(*leaving)

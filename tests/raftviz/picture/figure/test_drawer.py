@@ -81,7 +81,7 @@ def with_everything(**fields):
     }
     log = DiagramLog(entries, DiagramSnapshot(2, "snapshot"), DiagramCheck(3, 1, True), 5)
     servers = {
-        number: DiagramServer(f"S{number}", look, 2, term=2, timer=0.5, log=log)
+        number: DiagramServer(f"S{number}", look, 2, term="term 2", timer=0.5, log=log)
         for number, look in enumerate(ServerLook, 1)
     }
     voters = DiagramVoter("S1", is_counted=True), None, DiagramVoter("S3", is_counted=False)
