@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 from collections import defaultdict, deque
-from collections.abc import Collection
 
 from raft.core.value import value
 from raftviz.explain.statement import has_guesses
@@ -17,7 +16,6 @@ from raftviz.model.events import (
     Verdict,
 )
 from raftviz.model.presentation import Weight
-from raftviz.model.screen_parts import ScreenPart
 from raftviz.model.text.events import describe, weight_of
 from raftviz.model.text.logs import log_table
 from raftviz.model.text.searches import AttemptLine, attempt_line
@@ -49,20 +47,15 @@ class _Sentence:
     """The client's search for the leader that the sentence is about, if any."""
 
 
-def spoken_servers(view: ClusterView, hidden: Collection[ScreenPart] = ()) -> str:
-    """Say how many servers are alive, who leads, and in which term, unless a lesson hides that."""
+def _spoken_servers(view: ClusterView) -> str:
+    """Say how many servers are alive, who leads, and in which term."""
     alive = sum(server.process.alive for server in view.servers.values())
     leader = f"S{view.leader} leads" if view.leader else "there is no leader"
     term = f"the term is {view.term}"
     if has_guesses(view):
         leader = f"{f'S{view.leader}' if view.leader else 'no server'} appears to lead"
         term = f"the term appears to be {view.term}"
-    text = f"{alive} of {len(view.servers)} servers are alive"
-    if ScreenPart.ROLES not in hidden:
-        text += f", and {leader}"
-    if ScreenPart.TERMS not in hidden:
-        text += f"; {term}"
-    return text
+    return f"{alive} of {len(view.servers)} servers are alive, and {leader}; {term}"
 
 
 def spoken_logs(table: list[list[str]]) -> str:
@@ -168,4 +161,4 @@ class Narrator:
             if verdict.violated
         )
         frozen = "" if view.clock.rate else "; time is frozen"
-        return f"{spoken_servers(view)}{frozen}{''.join(violated)}"
+        return f"{_spoken_servers(view)}{frozen}{''.join(violated)}"

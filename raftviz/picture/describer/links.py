@@ -42,9 +42,9 @@ def partition_in(focus: Focus) -> tuple[DiagramSide, ...]:
 
 
 def _label(side: Side) -> DiagramNote:
-    short = side.labels[-2]
-    text = short if side.tally.is_joint else side.labels[0]  # two counts need the room of a tally
-    return DiagramNote(text, NoteTone.GOOD if side.is_majority else NoteTone.BAD, short)
+    """Return a side's longest label or, since two counts need a tally's room, a joint verdict."""
+    text = side.labels[-2] if side.tally.is_joint else side.labels[0]
+    return DiagramNote(text, NoteTone.GOOD if side.is_majority else NoteTone.BAD)
 
 
 def faulty_links(focus: Focus, *, has_messages: bool) -> FaultyLinks:

@@ -23,8 +23,6 @@ from raftviz.picture.figure.pen import FigurePoint, Pen
 from raftviz.picture.figure.ring import NoRoomError, RingLayout, suits_ring
 from raftviz.picture.figure.rows import RowsLayout
 
-__all__ = ["FONT_SIZE", "SLIDE_HEIGHT", "DrawnFigure", "draw_for_print", "draw_pages"]
-
 MAX_HEIGHT = 392
 """The tallest figure whose text a slide shows at full size, above three lines of prose."""
 SLIDE_HEIGHT = 312

@@ -6,7 +6,7 @@ from itertools import groupby
 from typing import Any
 
 from raft.printable import printable
-from raftviz.picture.figure.drawer import FONT_SIZE
+from raftviz.picture.figure.metrics import FONT_SIZE
 from raftviz.slides.colours import figure_colours, palette_of
 from raftviz.slides.deck import Deck, Picture, Slide
 from raftviz.slides.pdf.language import language_of

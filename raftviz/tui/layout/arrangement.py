@@ -76,7 +76,7 @@ class Situation:
     picture_only: bool = False
     """Whether the lesson and the keys are shown outside the terminal, as on a phone."""
     slide: tuple[str, ...] = ()
-    """The pictures of an exported slide, which has no other panel: CLUSTER, LOGS or both."""
+    """The pictures of a GIF's frame, which has no other panel: CLUSTER, LOGS or both."""
 
     @property
     def main(self) -> str:
