@@ -30,10 +30,10 @@ def page_shots(clips: Sequence[Clip], theme: str, parts: tuple[str, ...]) -> lis
         playback.skip(clip)
         if parts == (CLUSTER,):
             playback.hide(ScreenPart.LOGS)
-        scene = clip.scene
         diagram = diagram_of(Focus(state, _marks_of(clip, state, parts), clip.news))
         diagrams.append(_without_traffic(diagram) if parts == (LOGS,) else diagram)
-        captions.append(scene.caption if clip.is_rehearsed else scene.caption or narration(state))
+        narrated = "" if clip.is_rehearsed else narration(state)
+        captions.append(clip.scene.caption or narrated)
     pictures = pictures_of(diagrams, theme, HEIGHT_ABOVE_CAPTION)
     return [
         Shot(clip.scene.title, picture, caption)

@@ -128,11 +128,13 @@ def activity_notes(face: Face, focus: Focus, *, with_votes: bool) -> Iterator[Di
     """Yield what a server is in the middle of, and how long a leader's lease lasts."""
     server = focus.view.servers[face.id]
     state = focus.state
-    omitted = [] if with_votes and focus.has_mark(FigureMark.VOTES) else [*refusal_notes(server)]
-    if face.voted_for is not None and not (with_votes and shows_own_vote(server, focus)):
+    shows_denials = with_votes and focus.has_mark(FigureMark.VOTES)
+    shows_vote = with_votes and shows_own_vote(server, focus)
+    omitted = [] if shows_denials else list(refusal_notes(server))
+    if face.voted_for is not None and not shows_vote:
         omitted.append(vote_note(face.voted_for))
-    texts = [state.lesson.example.relabel(text) for text, *_ in omitted]
-    yield from (DiagramNote(text) for text, *_ in face.activities if text not in texts)
+    omitted_texts = [state.lesson.example.relabel(text) for text, *_ in omitted]
+    yield from (DiagramNote(text) for text, *_ in face.activities if text not in omitted_texts)
     lease = lease_left(server, state.virtual, state.lesson.hidden)
     if lease and face.status is CardStatus.LEADER and focus.has_mark(FigureMark.LEASES):
         yield DiagramNote(f"lease {duration_text(lease)}")
@@ -149,6 +151,6 @@ def overwrite_notes(server: ServerView, focus: Focus) -> Iterator[DiagramNote]:
     has_configuration = any(entry.kind is EntryKind.CONFIGURATION for entry in deleted)
     for mark in overwrite_marks(focus.state, server, is_busy=False):
         text = "configuration overwritten" if has_configuration else mark.wordings[0]
-        is_named = text != OVERWRITTEN and not has_configuration
-        short = text if is_named else mark.placed(OVERWRITTEN)
+        names_values = text != OVERWRITTEN and not has_configuration
+        short = text if names_values else mark.placed(OVERWRITTEN)
         yield DiagramNote(mark.placed(text), NoteTone.BAD, short)

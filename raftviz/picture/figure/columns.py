@@ -99,7 +99,9 @@ class RowColumns:
         for title, (_, x) in self._values.items():
             svg += self._value(shown, title).at(x, 0, CENTRE)
         svg += self._notes[server].at(self._notes_left, 0)
-        return Graphic(svg=svg + self._client(server) if server in self._clients else svg)
+        if server in self._clients:
+            svg += self._client(server)
+        return Graphic(svg=svg)
 
     def _client(self, server: ServerId) -> str:
         """Return a client, and the arrow between it and the end of its server's row."""

@@ -205,7 +205,9 @@ class RowsLayout:
         partition, labels = partition_in(diagram), {}
         for number, (upper, lower) in enumerate(borders_of(partition, self._order)):
             notes = [DiagramNote("partition", NoteTone.BAD)]
-            for sign, server in [("▲", upper), ("▼", lower)][min(number, 1) :]:
+            # The line before this one has labelled the side above.
+            neighbours = {"▼": lower} if number else {"▲": upper, "▼": lower}
+            for sign, server in neighbours.items():
                 if label := diagram.sides[side_number(server, partition)].label:
                     notes.append(DiagramNote(f"{sign} {label.text}", label.tone))
             shown = notes if self._labels_borders(diagram) else []
