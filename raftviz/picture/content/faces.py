@@ -71,7 +71,8 @@ Note = tuple[str, ...]
 _BREAKS_ONE_RULE = "breaks a rule", "broken"
 _BREAKS_RULES = "breaks rules", "broken"
 _FOLLOWS_FIGURE_2 = "Figure 2 only", "Figure 2"
-_NOTES_ON_RULES = _BREAKS_ONE_RULE, _BREAKS_RULES, _FOLLOWS_FIGURE_2
+NOTES_ON_BROKEN_RULES = _BREAKS_ONE_RULE, _BREAKS_RULES
+_NOTES_ON_RULES = *NOTES_ON_BROKEN_RULES, _FOLLOWS_FIGURE_2
 _OMITTED_EXTENSIONS = frozenset({"forgetting-ignored", "hint-not-used"})
 """The mutants that only omit an addition to Figure 2, and so break none of its rules."""
 _SYNCING = "syncing", "fsync"

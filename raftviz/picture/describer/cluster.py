@@ -60,17 +60,24 @@ class _Describer:
         lesson = focus.state.lesson
         faces = faces_of(focus.view, focus.subject.servers)
         faces = [in_example(without(face, lesson.hidden), lesson.example) for face in faces]
-        messages = [arrow_of(flight, focus) for flight in self._flights]
+        messages = [
+            arrow_of(flight, focus, has_logs=self._is_about_logs) for flight in self._flights
+        ]
         links = faulty_links(focus, has_messages=bool(messages))
         return Diagram(
             servers={face.id: self._server(face) for face in sorted(faces, key=lambda f: f.id)},
             indexes=self._logs.indexes if focus.may_show(ScreenPart.LOGS) else range(0),
             is_about_logs=self._is_about_logs,
-            sides=partition_in(focus),
+            sides=partition_in(focus, has_tally=self._majorities is not None),
             arrows=(*messages, *links.arrows),
             requests=requests_in(focus),
             tally=self._majorities and tally_of_majorities(self._majorities, focus),
-            footnotes=(*links.footnotes, *self._footnotes(), *footnotes.notes_on_cluster(focus)),
+            footnotes=(
+                *links.footnotes,
+                *self._footnotes(),
+                *footnotes.notes_on_rule_breakers(faces),
+                *footnotes.notes_on_cluster(focus),
+            ),
             has_legend=focus.reproduces_figure,
             has_fixed_order=lesson.is_figure,
             has_bare_terms=focus.reproduces_figure,

@@ -2,14 +2,14 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator
+from collections.abc import Iterable, Iterator
 
 from raftviz.model.screen_parts import FigureMark, ScreenPart
 from raftviz.model.sessions import newest_session, servers_by_progress
 from raftviz.model.snapshots import snapshot_of
 from raftviz.model.text.snapshots import metadata_texts, progress_text, session_name
 from raftviz.picture.content.entries import SKIPPED
-from raftviz.picture.content.faces import follows_figure_2
+from raftviz.picture.content.faces import NOTES_ON_BROKEN_RULES, Face, follows_figure_2
 from raftviz.picture.content.header import HeaderFacts, wording_of
 from raftviz.picture.content.machines import owners_of, shows_machines
 from raftviz.picture.content.membership import voter_change
@@ -39,6 +39,14 @@ def notes_on_cluster(focus: Focus) -> Iterator[DiagramNote]:
         yield DiagramNote("a rule is broken on purpose", NoteTone.BAD)
     if focus.state.lesson.in_walkthrough and header.violated_properties():
         yield note_of(wording_of(facts["safety"], MAX_FACT))
+
+
+def notes_on_rule_breakers(faces: Iterable[Face]) -> Iterator[DiagramNote]:
+    """Yield who breaks rules. In a row, the words would seem to be about the server's client."""
+    for face in faces:
+        for note in face.faults:
+            if note in NOTES_ON_BROKEN_RULES:
+                yield DiagramNote(f"{face.name} {note[0]}", NoteTone.BAD)
 
 
 def notes_on_voters(focus: Focus) -> Iterator[DiagramNote]:

@@ -21,6 +21,9 @@ from raftviz.picture.figure.diagram import (
 
 MAX_ARROWS = 6
 """More faulty links are listed below the figure, where their arrows would hide each other."""
+MAX_ALIKE = 2
+"""More links with one long label are listed too, so that the label stands only once."""
+SHORT_LABEL = len("slow 100 ms")
 MAX_LISTED = 6
 """More links with one fault are only counted."""
 
@@ -32,13 +35,21 @@ class FaultyLinks(NamedTuple):
     footnotes: list[DiagramNote]
 
 
-def partition_in(focus: Focus) -> tuple[DiagramSide, ...]:
-    """Return the sides of the network in the order of their lowest ids; none if it is whole."""
+def partition_in(focus: Focus, *, has_tally: bool) -> tuple[DiagramSide, ...]:
+    """Return the sides of the network in the order of their lowest ids; none if it is whole.
+
+    Beside a tally, which counts server by server, the sides have no labels.
+    """
     sides = sorted(sides_of(focus.view), key=lambda side: side.servers)
-    if len(sides) == 1:
+    telling = [side for side in sides if _runs(side, focus) or not focus.reproduces_figure]
+    if len(telling) <= 1:
         return ()
-    has_labels = focus.may_show(ScreenPart.SIDES) and not focus.reproduces_figure
+    has_labels = focus.may_show(ScreenPart.SIDES) and not (focus.reproduces_figure or has_tally)
     return tuple(DiagramSide(side.servers, _label(side) if has_labels else None) for side in sides)
+
+
+def _runs(side: Side, focus: Focus) -> bool:
+    return any(focus.view.servers[server].process.alive for server in side.servers)
 
 
 def _label(side: Side) -> DiagramNote:
@@ -55,12 +66,15 @@ def faulty_links(focus: Focus, *, has_messages: bool) -> FaultyLinks:
     side_of = {server: group for group in groups_of(focus.view) for server in group}
     within_sides = [fault for fault in faults.links if side_of[fault.src] == side_of[fault.dst]]
     degree = Counter(end for fault in within_sides for end in (fault.src, fault.dst))
+    uses = Counter(fault.labels[0] for fault in within_sides)
     taken = set()
     arrows = []
     listed = list(client_faults_of(focus.view))
     for fault in within_sides:
         pair = frozenset((fault.src, fault.dst))
-        if has_messages or pair in taken or len(within_sides) > MAX_ARROWS:
+        label = fault.labels[0]
+        is_repetitive = uses[label] > MAX_ALIKE and len(label) > SHORT_LABEL
+        if has_messages or pair in taken or is_repetitive or len(within_sides) > MAX_ARROWS:
             listed.append(fault)
         else:
             taken.add(pair)

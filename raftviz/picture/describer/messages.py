@@ -117,19 +117,29 @@ def _will_arrive(flight: Flight, focus: Focus) -> bool:
     return view.servers[flight.dst].process.alive and not is_doomed
 
 
-def arrow_of(flight: Flight, focus: Focus) -> DiagramArrow:
+def arrow_of(flight: Flight, focus: Focus, *, has_logs: bool) -> DiagramArrow:
     """Return a message's arrow. An unnamed reply to a heartbeat stands for the whole exchange."""
     look = _look(flight, focus)
     colour = flight.message.term
     if look.is_request:
-        return DiagramArrow(
-            flight.src, flight.dst, ArrowHeads.TO_PEER, _label(flight, focus), colour
-        )
+        label = _label(flight, focus)
+        if has_logs and _only_fills_empty_slots(flight, focus):  # dashed boxes show its entries
+            label = DiagramNote(label.short or label.text, label.tone)
+        return DiagramArrow(flight.src, flight.dst, ArrowHeads.TO_PEER, label, colour)
     is_exchange = look.is_routine and not focus.subject.has_message(flight.message)
     if is_exchange and not (flight.held or focus.has_mark(LogMark.REPLIES)):
         label = DiagramNote("heartbeat" if focus.may_show(ScreenPart.ROLES) else "")
         return DiagramArrow(flight.dst, flight.src, ArrowHeads.BOTH, label, colour)
     return DiagramArrow(flight.dst, flight.src, ArrowHeads.TO_HUB, _label(flight, focus), colour)
+
+
+def _only_fills_empty_slots(flight: Flight, focus: Focus) -> bool:
+    """Return whether a message is a current leader's, with entries beyond its receiver's log."""
+    request = flight.message
+    if not isinstance(request, msg.AppendEntries) or not request.entries:
+        return False
+    is_current = request.term == focus.view.term
+    return is_current and request.prev_log_index >= focus.view.servers[flight.dst].log.last_index
 
 
 def _label(flight: Flight, focus: Focus) -> DiagramNote:

@@ -12,6 +12,7 @@ from raftviz.model.server_view import ServerView
 from raftviz.model.text.durations import duration_text
 from raftviz.model.text.snapshots import state_wordings
 from raftviz.picture.content.faces import (
+    NOTES_ON_BROKEN_RULES,
     Body,
     CardStatus,
     Face,
@@ -120,8 +121,9 @@ def _contents(server: ServerView, focus: Focus) -> dict[str, str]:
 
 
 def fault_notes(face: Face) -> Iterator[DiagramNote]:
-    """Return what is wrong with a server."""
-    return (DiagramNote(text, NoteTone.BAD) for text, *_ in face.faults)
+    """Return what is wrong with a server. A footnote says if it breaks a rule."""
+    faults = (note for note in face.faults if note not in NOTES_ON_BROKEN_RULES)
+    return (DiagramNote(text, NoteTone.BAD) for text, *_ in faults)
 
 
 def activity_notes(face: Face, focus: Focus, *, with_votes: bool) -> Iterator[DiagramNote]:

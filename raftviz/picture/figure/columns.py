@@ -32,7 +32,7 @@ class RowColumns:
         self._density = density
         self.diagram = diagram
         self.logs = logs
-        x = max(map(self._end_of_log, diagram.servers.values()))
+        x = self._end_of_logs = max(map(self._end_of_log, diagram.servers.values()))
         self._values: dict[str, tuple[Graphic, float]] = {}
         """The heading and the middle of each column of values, by its title."""
         for title in _titles(diagram):
@@ -63,7 +63,8 @@ class RowColumns:
 
     def _notes_of(self, server: DiagramServer) -> Graphic:
         """Return a server's notes, after the gap that precedes them."""
-        may_wrap = self._density.stacks_notes and self._density.is_tight and len(server.notes) == 1
+        density = self._density
+        may_wrap = density.stacks_notes and density.has_short_words and len(server.notes) == 1
         width = MAX_LABEL_WIDTH if may_wrap else MAX_WIDTH
         notes = [self._pen.note(note, width=width) for note in server.notes]
         if not notes:
@@ -98,16 +99,21 @@ class RowColumns:
             svg += Graphic(svg=self.logs.row(shown.log, self.diagram, box_height)).at(GAP, 0)
         for title, (_, x) in self._values.items():
             svg += self._value(shown, title).at(x, 0, CENTRE)
-        svg += self._notes[server].at(self._notes_left, 0)
+        svg += self._notes[server].at(self._left_of_notes(server), 0)
         if server in self._clients:
             svg += self._client(server)
         return Graphic(svg=svg)
+
+    def _left_of_notes(self, server: ServerId) -> float:
+        """Return where a server's notes begin. In a row without values, they follow the logs."""
+        has_values = any(self.diagram.servers[server].values.values())
+        return self._notes_left if has_values else self._end_of_logs
 
     def _client(self, server: ServerId) -> str:
         """Return a client, and the arrow between it and the end of its server's row."""
         shown = self.diagram.servers[server]
         ends_with_log = not (shown.notes or any(shown.values.values()))
-        after_notes = self._notes_left + self._notes[server].width
+        after_notes = self._left_of_notes(server) + self._notes[server].width
         end = self._end_of_log(shown) if ends_with_log else after_notes
         return self._clients[server].at(self._clients_left, 0) + self._pen.client_arrow(
             client=FigurePoint(self._clients_left - WORD_GAP / 2, 0),

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from collections import defaultdict
 from collections.abc import Sequence
 from itertools import takewhile
 
@@ -207,9 +208,12 @@ class RowsLayout:
             notes = [DiagramNote("partition", NoteTone.BAD)]
             # The line before this one has labelled the side above.
             neighbours = {"▼": lower} if number else {"▲": upper, "▼": lower}
+            signs_by_label: dict[DiagramNote, str] = defaultdict(str)
             for sign, server in neighbours.items():
                 if label := diagram.sides[side_number(server, partition)].label:
-                    notes.append(DiagramNote(f"{sign} {label.text}", label.tone))
+                    signs_by_label[label] += sign
+            for label, signs in signs_by_label.items():
+                notes.append(DiagramNote(f"{signs} {label.text}", label.tone))
             shown = notes if self._labels_borders(diagram) else []
             labels[lower] = beside(
                 (self._pen.on_paper(self._pen.note(note)) for note in shown), GAP

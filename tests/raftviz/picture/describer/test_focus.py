@@ -49,7 +49,7 @@ def test_a_calm_cluster_without_marks_has_only_its_cards():
     [
         ("logs", (*ELECT, *WRITE), "index 2: term 1, x=1, committed"),
         ("copies", (*ELECT, "put x 1"), "index 2 (t1) on 1 of 5: not committed"),
-        ("messages", (*ELECT, "put x 1"), "from S1 to S2: AppendEntries 2 x=1"),
+        ("messages", (*ELECT, "put x 1"), "from S1 to S2: AppendEntries"),
         ("in-flight", (*ELECT, "put x 1"), "index 2: term 1, x=1, in flight"),
         ("checks", (*ELECT, "put x 1"), "checked for term 1 at index 1"),
         ("replies", (*ELECT, "put x 1", "advance 15ms"), "from S2 to S1: ok up to 2"),
@@ -180,3 +180,21 @@ def test_a_tally_of_one_configuration_names_it_once():
     assert tally.title == "S1 counts copies of C_new"
     assert [majority.name for majority in tally.majorities] == [""]
     assert "\nCounted: 0 of 2: no majority." in said(*leaving)
+
+
+def test_an_arrow_does_not_repeat_the_entries_that_dashed_boxes_show():
+    sending = *ELECT, "put x 1"
+    labels = {arrow.label.text for arrow in figure(*sending, marks="in-flight").arrows}
+    assert labels == {"AppendEntries"}
+
+
+def test_a_long_label_of_several_links_stands_only_once():
+    diagram = figure(*ELECT, "cut AppendEntriesReply all -> 1", marks="")
+    assert diagram.arrows == ()
+    assert [note.text.count("→ S1") for note in diagram.footnotes] == [4]
+
+
+def test_a_footnote_names_the_server_that_breaks_a_rule():
+    diagram = figure(*ELECT, "break vote-twice in 3", marks="")
+    assert [note.text for note in diagram.footnotes] == ["S3 breaks a rule"]
+    assert diagram.servers[3].notes == ()
