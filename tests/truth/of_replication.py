@@ -351,9 +351,14 @@ def never_committed(real, server, index, text):
 # --- Snapshots ---------------------------------------------------------------------------------
 
 
-@claim("{names} took a snapshot")
-def took_snapshot(real, server):
-    return server.alive and server.core.snapshot
+@claim("{names} took a snapshot up to index {index}")
+def took_snapshot(real, server, index):
+    return server.alive and server.core.snapshot.index == index
+
+
+@claim("it stands for those entries")
+def has_snapshot(real, server):
+    return server.core.snapshot
 
 
 @claim("{names} installed a snapshot")

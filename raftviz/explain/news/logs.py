@@ -385,7 +385,9 @@ def of_compaction(
         action = f"committed index {what.index} and took a snapshot"
         return at.says(action, reason, Weight.NEWS).or_briefly("it covers the log to there")
     weight = Weight.DETAIL if at.view.load else Weight.EVENT
-    return Statement(f"{servers} took a snapshot", reason, weight, at.server.term)
+    # The index belongs in the headline: other servers may have snapshots up to other indexes.
+    headline = f"{servers} took a snapshot up to index {what.index}"
+    return Statement(headline, "it stands for those entries", weight, at.server.term)
 
 
 def _snapshot_index(
