@@ -37,8 +37,11 @@ LONG_WAIT = 1.0
 """The seconds from which a wait is part of the story. The page's clock shows shorter ones."""
 MAX_NAMED_MESSAGES = 2
 """More messages than this are described together."""
+MAX_NAMED_WRITES = 4
+"""More writes than this are only counted."""
 MILLISECOND = 0.001
 _GROUPED = servers.Kill | servers.Restart | servers.Timeout | rules.Mend
+_Change = members.Promote | members.Demote | members.Remove
 _DELIVERING = time.StepCommand | time.StepUntil | messages.Deliver
 _ROLES = {
     Selector.ALL: "all servers",
@@ -60,6 +63,8 @@ class _Action:
     answer: str = ""
     operation: ev.OperationInvoked | None = None
     """The request of a client's command."""
+    later_writes: tuple[ev.OperationInvoked, ...] = ()
+    """The writes that directly follow that request, if it is a write, through the same server."""
     delivered: list[PeerMessage] = field(default_factory=list)
     dropped: list[PeerMessage] = field(default_factory=list)
     duplicated: list[PeerMessage] = field(default_factory=list)
@@ -100,19 +105,21 @@ def _timed_clauses(take: Take) -> Iterator[str]:
     Deliveries account for the time that they take.
     """
     now = take.scene[-1].virtual_time
-    has_actions = False
-    for action in _grouped(_with_elections(_merged(_actions(take)))):
+    previous: list[str] = []
+    for action in _with_writes(_grouped(_with_elections(_merged(_actions(take))))):
         if clause := _clause(action):
-            has_actions = True
+            is_repeat = clause in previous and isinstance(action.command, _GROUPED)
+            previous.append(clause)
+            clause += " again" if is_repeat else ""
             pause = action.start - now
             clause += " one after another" if action.is_in_turn else ""
-            yield f"{clause} {_seconds(pause)} later" if pause >= LONG_WAIT else clause
+            yield f"after {_seconds(pause)} {clause}" if pause >= LONG_WAIT else clause
             lasts = action.delivers or action.is_election or action.is_in_turn
             now = action.end if lasts else action.start
     rest = take.experiment[-1].virtual_time - now
     if rest >= LONG_WAIT:
         yield f"the cluster runs for {_seconds(rest)}"
-    elif rest >= MILLISECOND and not has_actions:
+    elif rest >= MILLISECOND and not previous:
         yield "the cluster keeps running"
 
 
@@ -136,6 +143,8 @@ def _grouped(actions: Iterable[_Action]) -> list[_Action]:
 def _joined(first: _Action, second: _Action) -> Command | None:
     """Return one command for the servers of two actions; None if they differ in anything else."""
     earlier, later = first.command, second.command
+    if isinstance(earlier, _Change) and isinstance(later, _Change):
+        return _joined_changes(earlier, later)
     if not (isinstance(earlier, _GROUPED) and isinstance(later, _GROUPED)):
         return None
     if isinstance(earlier.servers, Selector) or isinstance(later.servers, Selector):
@@ -144,6 +153,34 @@ def _joined(first: _Action, second: _Action) -> Command | None:
     if not is_alike or set(earlier.servers) & set(later.servers):
         return None
     return replace(earlier, servers=(*earlier.servers, *later.servers))
+
+
+def _joined_changes(earlier: _Change, later: _Change) -> Command | None:
+    if isinstance(earlier.server, Selector) or isinstance(later.server, Selector):
+        return None
+    is_alike = replace(earlier, server=later.server) == later
+    if not is_alike or set(earlier.server) & set(later.server):
+        return None
+    return replace(earlier, server=(*earlier.server, *later.server))
+
+
+def _with_writes(actions: Iterable[_Action]) -> list[_Action]:
+    """Return the actions, with one for each run of writes through the same server."""
+    joined: list[_Action] = []
+    for action in actions:
+        if joined and action.operation and _continues_writes(joined[-1], action):
+            writes = *joined[-1].later_writes, action.operation
+            joined[-1] = replace(joined[-1], end=action.end, later_writes=writes)
+        else:
+            joined.append(action)
+    return joined
+
+
+def _continues_writes(run: _Action, action: _Action) -> bool:
+    first, latest = run.operation, action.operation
+    if first is None or latest is None or action.start - run.start >= LONG_WAIT:
+        return False
+    return first.kind is latest.kind is ev.OperationKind.PUT and first.server == latest.server
 
 
 def _actions(take: Take) -> list[_Action]:
@@ -229,7 +266,9 @@ def _clause(action: _Action) -> str:
     if isinstance(command, messages.MessageCommand):
         return _of_messages(command, action)
     if isinstance(command, clients.ClientCommand):
-        return _request(action.operation) if action.operation else _as_answered(action)
+        if action.operation is None:
+            return _as_answered(action)
+        return _request(action.operation, action.later_writes)
     if isinstance(command, LoadCommand | ChaosCommand):
         return _as_answered(action)
     if isinstance(command, time.TimeCommand):
@@ -275,7 +314,8 @@ def _of_hosts(command: hosts.HostCommand) -> str:
         case hosts.Power(servers=who):
             return _doing(who, "loses power", "lose power")
         case hosts.Clock(servers=who, factor=factor):
-            return f"the clock of {_names(who)} runs at {factor:g} times its normal speed"
+            clocks = "the clock of {} runs" if _is_one(who) else "the clocks of {} run"
+            return f"{clocks.format(_names(who))} at {factor:g} times the normal speed"
         case hosts.Disk(servers=who, fault=fault):
             return f"the disk of {_names(who)} {_of_disk_fault(fault)}"
     assert_never(command)
@@ -424,18 +464,26 @@ def _of_new_cluster(command: BeginCommand, action: _Action) -> str:
             return _as_answered(action)
 
 
-def _request(operation: ev.OperationInvoked) -> str:
+def _request(operation: ev.OperationInvoked, later_writes: Sequence[ev.OperationInvoked]) -> str:
     through = f" through {end_text(operation.server)}" if operation.server else ""
     key = printable(operation.key, SHORT)
     match operation.kind:
         case ev.OperationKind.PUT:
-            return f"a client writes `{key}={value_text(operation.value, SHORT)}`{through}"
+            return f"a client writes {_values([operation, *later_writes])}{through}"
         case ev.OperationKind.GET if operation.consistency is Consistency.LINEARIZABLE:
             return f"a client reads `{key}`{through}"
         case ev.OperationKind.GET:
-            return f"a client makes a {operation.consistency.name.lower()} read of `{key}`{through}"
+            asked = end_text(operation.server) if operation.server else "the cluster"
+            consistency = operation.consistency.name.lower()
+            return f"a client asks {asked} for a {consistency} read of `{key}`"
         case _:
             return f"a client sends `{operation_text(operation)}`{through}"
+
+
+def _values(writes: Sequence[ev.OperationInvoked]) -> str:
+    if len(writes) > MAX_NAMED_WRITES:
+        return f"{len(writes)} values"
+    return series(f"`{printable(put.key, SHORT)}={value_text(put.value, SHORT)}`" for put in writes)
 
 
 def _arrivals(delivered: Sequence[PeerMessage]) -> str:
@@ -491,8 +539,11 @@ def _links(links: Links) -> str:
 
 def _doing(who: Servers, singular: str, plural: str) -> str:
     """Return the servers with the form of the verb that agrees with them."""
-    is_one = who in _ONE_SERVER if isinstance(who, Selector) else len(who) == 1
-    return f"{_names(who)} {singular if is_one else plural}"
+    return f"{_names(who)} {singular if _is_one(who) else plural}"
+
+
+def _is_one(who: Servers) -> bool:
+    return who in _ONE_SERVER if isinstance(who, Selector) else len(who) == 1
 
 
 def _names(who: Servers) -> str:
