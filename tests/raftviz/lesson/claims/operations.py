@@ -25,28 +25,28 @@ LOST_DISK = {
     "lost-votes": "s3.voted_for == 1 && leaders == 2 && 'Election Safety' in violated",
     "waiting": "leader == 1 && s3.voted_for == 1 && s2.forgotten && s2.voted_for == 0",
     "not-counted": ExplainedInWhy(
-        "the guard makes a write wait for S2", "last.outcome == 'unknown' && s2.alive"
+        "the guard will make a write wait for S2", "last.outcome == 'unknown' && s2.alive"
     ),
     "two-of-three": ExplainedInWhy(
-        "the guard therefore lets nobody win", "leader == 0 && term >= start.term + 3"
+        "the guard will let nobody win", "leader == 0 && term >= start.term + 3"
     ),
     "replacement": "voters == [1, 2, 4]",
 }
 WIRE = {
     "delivery": f"'append 1>2' in sent && s2.paused && s2.log == start.s2.log && {WAITING}",
     "duplicates": ExplainedInWhy(
-        "a duplicate stands for the retry",
+        "A duplicate will stand for the retry",
         "size(sent.filter(m, m == 'append_ok 2>1')) == 2 && s2.last_index == 2",
     ),
 }
 DEBUGGING = {
     "who-starts-it": "start.s4.log == [] && s4.leader == leader && s4.last_index == 1",
     "crash-loop": ExplainedInWhy(
-        "S4 replies only once its disk has free space", "s4.alive && s4.kv.x == '1'"
+        "S4 will reply only once its disk has free space", "s4.alive && s4.kv.x == '1'"
     ),
     "two-leaders": "'One Vote a Term' in violated && !s3.alive && alive == 4",
     "acknowledged-too-early": ExplainedInWhy(
-        "S4 then rejects S1's next request",
+        "S4 will reject S1's next request",
         "s4.last_index == 1 && match[4] == 2 && 'append_refused 4>1' in sent",
     ),
     "committed-too-early": (
@@ -58,7 +58,7 @@ DEBUGGING = {
 PRODUCTION = {
     "monitoring": f"match[3] < match[2] && {WRITTEN} && {ONE_ROUND_TRIP} && term == start.term",
     "backup": ExplainedInWhy(
-        "S3 starts with an empty disk", "start.s3.log == [] && s3.alive && s3.forgotten"
+        "S3 will start with an empty disk", "start.s3.log == [] && s3.alive && s3.forgotten"
     ),
     "wide-area": "leader != 0 && servers.all(s, s.clock < 1.0) && elapsed > 300",
 }
