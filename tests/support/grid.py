@@ -8,7 +8,8 @@ from rich.cells import cell_len
 
 PIECE = re.compile(
     r"(?P<text>[^\x00-\x1f]+)|\x1b\[(?P<y>\d+);(?P<x>\d+)H|\x1b\[(?P<style>[\d;]*)m"
-    r"|\x1b(?:\[[0-?]*[ -/]*[@-~]|\][^\x07\x1b]*(?:\x07|\x1b\\)|[PX^_].*?\x1b\\|[^\[\]PX^_])"
+    r"|\x1b(?:\[[0-?]*[ -/]*[@-~]|\][^\x07\x1b]*(?:\x07|\x1b\\)|[PX^_].*?\x1b\\|[^\[\]PX^_\x1b])"
+    r"|\x1b(?:\[[0-?]*[ -/]*)?(?=\x1b)"  # a sequence that is cut short
     r"|(?P<move>[\r\n\x08])|[^\x1b]",
     re.DOTALL,
 )
