@@ -35,10 +35,14 @@ def configuration_label(holder: ServerView, index: int, entry: Entry, focus: Foc
 
 
 def _effect(old: Members, new: Configuration) -> str:
-    """Return what a configuration changes, such as ``add S4``, if that is one thing."""
+    """Return what a configuration changes, such as ``remove S4``, if that is one thing.
+
+    A new learner is named as one, because ``add S4`` would read as a change of the majority.
+    """
     before, after = {*old.voters, *old.learners}, {*new.voters, *new.learners}
     changes = {
-        "add": after - before,
+        "add": set(new.voters) - before,
+        "learner": set(new.learners) - before,
         "remove": before - after,
         "promote": set(old.learners).intersection(new.voters),
         "demote": set(old.voters).intersection(new.learners),
