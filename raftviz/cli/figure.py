@@ -16,9 +16,7 @@ from raftviz.environment.export_mark import ExportKind
 from raftviz.environment.extras import missing_extra
 from raftviz.export.fonts.families import with_asian_fonts
 from raftviz.export.fonts.missing import font_warning, undrawable_character
-from raftviz.picture.figure.colours import BLACK_AND_WHITE
 from raftviz.picture.figure.diagram import Diagram
-from raftviz.picture.figure.drawer import draw_for_print
 
 PRINT_ZOOM = 3.0
 """Pixels per SVG unit, which makes a box about 1 cm wide at 300 dpi."""
@@ -26,6 +24,9 @@ PRINT_ZOOM = 3.0
 
 def write_figure(diagram: Diagram, file: Path, inputs: Iterable[str]) -> None:
     """Write a figure in the format that the file's name asks for, or print an error and exit."""
+    from raftviz.picture.figure.colours import BLACK_AND_WHITE  # these load Rich, which is slow
+    from raftviz.picture.figure.drawer import draw_for_print
+
     suffix = file.suffix.lower()
     if suffix not in (".svg", ".png"):
         fail(f"--figure {file}: expected a name that ends in .svg or .png")

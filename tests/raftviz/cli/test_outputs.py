@@ -111,7 +111,7 @@ def home(inputs, tmp_path, monkeypatch):
         "raftviz.slides.formats._palette", lambda *_: Image.new("RGB", (1, 1)).quantize()
     )
     monkeypatch.setattr("raftviz.cli.export._png", lambda _: picture("png"))
-    monkeypatch.setattr("raftviz.cli.figure._png", lambda _: picture("png"))
+    monkeypatch.setattr("raftviz.cli.figure._png", lambda *_: picture("png"))
 
 
 def output_of(command):
@@ -257,7 +257,7 @@ def test_no_page_is_replaced_if_the_disk_takes_only_some(monkeypatch):
 
 
 def test_a_file_that_appears_during_the_work_is_kept(monkeypatch):
-    def draw_slowly(figure):
+    def draw_slowly(svg, diagram):
         Path("out.png").write_text("my photo")
         return picture("png")
 

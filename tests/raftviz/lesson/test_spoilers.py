@@ -39,7 +39,8 @@ def test_the_copy_for_homework_differs_from_that_for_practice_only_in_the_spoile
     ):
         assert whole.explanation.splitlines()[0] not in text
         expected = replace(whole, explanation="", hints=(), lost=shown.lost)
-        assert step == replace(expected, withheld=step.withheld)
+        on_slides = whole.on_slides and replace(whole.on_slides, explanation="")
+        assert step == replace(expected, withheld=step.withheld, on_slides=on_slides)
 
 
 @pytest.mark.parametrize(
