@@ -14,10 +14,13 @@ from tests.repository.test_borders import nodes
 from tests.support.paths import ROOT
 
 TABLES_OF_INPUT = {"printable.py", "typography.py", "shortcuts.py", "graphemes.py", "alignment.py"}
+TABLE_OF_WIDTHS = ROOT / "raftviz" / "picture" / "figure" / "metrics.py"
 ONLY_IN_INPUT = set("¡¿Ú′\ufffd\ufeff\xa0\uf0e0≠⩽⩾µμ’∅➔➜⟶🡪⋯✔✘＋－＝＠\ufe0f²³\u0391ω‘“”\ufdd0")
 """Characters that the readers of commands and files recognize, and that nothing draws."""
 ONLY_IN_IMAGES = set("⌊⌋\U000dfffd")
 """Characters of users' texts that exported images can draw, and the probe for a missing glyph."""
+ONLY_IN_PDFS = {"\u200b", "\u200e"}
+"""Where Typst may break a long word, and the mark that keeps code from left to right."""
 ONLY_IN_HTML = {"\u2060"}
 """The word joiner, which question banks use and no terminal receives."""
 MAYBE_NOT_ASCII = re.compile(rb"[\x80-\xff]|\\[xuUN0-7]")
@@ -40,9 +43,10 @@ def test_all_that_we_draw_with_has_a_plain_form():
     files = [*(ROOT / "raft").rglob("*.py"), *(ROOT / "raftviz").rglob("*.py")]
     files += (ROOT / "lessons").glob("*.md")
     files = [path for path in files if path.name not in TABLES_OF_INPUT]
+    files.remove(TABLE_OF_WIDTHS)
     files = [path for path in files if MAYBE_NOT_ASCII.search(path.read_bytes())]
     drawn = {character for path in files for character in texts(path) if not character.isascii()}
-    drawn -= ONLY_IN_INPUT | ONLY_IN_HTML | ONLY_IN_IMAGES
+    drawn -= ONLY_IN_INPUT | ONLY_IN_PDFS | ONLY_IN_HTML | ONLY_IN_IMAGES
     assert drawn > set("→★")
     assert not {character for character in drawn if b"?" in character.encode("ascii", PLAIN_CELLS)}
 

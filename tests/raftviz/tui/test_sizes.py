@@ -80,7 +80,8 @@ async def test_every_server_is_in_the_picture(servers: int, size: tuple[int, int
 async def test_no_layout_drops_roles_terms_values_or_the_caption(size, has_lesson) -> None:
     lesson = load("elections")
     # An open question would withhold the caption and the title.
-    lesson = replace(lesson, steps=(replace(lesson.steps[0], question=None, hidden=frozenset()),))
+    step = replace(lesson.steps[0], question=None, hidden=frozenset(), marks=None)
+    lesson = replace(lesson, steps=(step,))
     async with explorer(lab_of(replication()), size, lesson if has_lesson else None) as pilot:
         for layout in LAYOUTS:
             pilot.app.state.display.layout = layout
