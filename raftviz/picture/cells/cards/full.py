@@ -2,7 +2,7 @@
 
 ::
 
-    ┏━━━━━━━━ CANDIDATE ┓    the top edge, with a candidate's tab or another server's note or pid
+    ┏━━━━━━━━ CANDIDATE ┓    the top edge, with a candidate's tab or another server's note
     ┃   ▀▀▄  term 1     ┃    _UPPER_ROW
     ┃    ▀▄  1 vote ●○○ ┃    _LOWER_ROW
     ┃ S ▄▄▀  ▄▄▄▄▄▄▄▄▄▄ ┃    _TIMER_ROW; on a card of four rows, this is the bottom edge
@@ -14,6 +14,7 @@ from __future__ import annotations
 from collections.abc import Sequence
 from functools import lru_cache
 
+from rich.style import Style
 from textual.geometry import Region
 
 from raftviz.picture.cells.canvas import Canvas
@@ -35,6 +36,7 @@ _SHORTEST_TIMER = 4
 """The cells that a note on the bottom edge must leave to the timer."""
 _EDGE = 1
 """The width of a card's left edge, and of its right one."""
+_NOT_BOLD = Style(bold=False)
 
 _UPPER_ROW = 1
 _LOWER_ROW = 2
@@ -77,6 +79,8 @@ def draw_full(card: Canvas, face: Face, palette: Palette) -> Timer:
         timer = _replace_edge_with_timer(card, face, palette, right=free_edge_end)
     if face.is_paused:
         _draw_paused(card, timer.region, palette)
+    elif card.height >= _ROOMY_HEIGHT and not face.has_timer:
+        _draw_pid(card, face, styles, text_x)
     return timer
 
 
@@ -172,6 +176,13 @@ def _draw_paused(card: Canvas, timer: Region, palette: Palette) -> None:
     card.text(timer.x, timer.y, text.center(timer.width), palette.warn_bold)
 
 
+def _draw_pid(card: Canvas, face: Face, styles: CardStyles, x: int) -> None:
+    """Write the pid from ``x`` on in the row of an absent timer, unless it would be clipped."""
+    text = f"pid {face.pid}"
+    if face.pid and x + len(text) <= card.width - _EDGE:
+        card.text(x, _TIMER_ROW, text, styles.term + _NOT_BOLD)
+
+
 # --- The edges -----------------------------------------------------------------------------------
 
 
@@ -189,11 +200,10 @@ def _draw_tab(card: Canvas, face: Face, palette: Palette, term: str, *, has_digi
 
 
 def _draw_top_note(card: Canvas, face: Face, styles: CardStyles, palette: Palette) -> None:
-    """Draw the server's main fault or activity, or else its pid, on the right of the top edge."""
+    """Draw the server's main fault or activity on the right of the top edge."""
     inner_width = card.width - 2 * _EDGE
     note = parts.note_spans(face, palette, inner_width)
     if not note:
-        _draw_pid(card, face, palette)
         return
     is_filled = face.status.body in (Body.SOLID, Body.TINTED) and not face.is_subject
     keeps_edge = palette.ascii and bool(face.configuration)  # or all cards would lose their tops
@@ -202,17 +212,6 @@ def _draw_top_note(card: Canvas, face: Face, styles: CardStyles, palette: Palett
         raised_edge = ("▐", styles.edge), (" " * inner_width, styles.name), ("▌", styles.edge)
         card.spans(0, 0, raised_edge)
     card.spans(card.width - _EDGE - width_of_pieces(note), 0, note)
-
-
-def _draw_pid(card: Canvas, face: Face, palette: Palette) -> None:
-    """Draw the pid on the right of the top edge, unless it would be clipped or break a halo."""
-    if not face.pid or face.is_subject:
-        return
-    for text in (f" pid {face.pid} ", f"pid {face.pid}"):
-        x = card.width - _EDGE - len(text)
-        if x >= _EDGE:
-            card.text(x, 0, text, palette.dim)
-            return
 
 
 def _draw_bottom_note(card: Canvas, face: Face, palette: Palette) -> int:

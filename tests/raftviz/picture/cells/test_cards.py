@@ -72,20 +72,32 @@ def test_a_joint_tally_counts_both_halves_and_no_learner():
     assert "●○ + ●●○" in card(view, 3)
 
 
-@pytest.mark.parametrize("size", [size for size in CARDS if size.height > 2])
-def test_a_card_shows_the_pid_only_of_a_real_live_process(size):
+def leader_with_pid():
     view = cluster()
-    view.servers[2].process.pid = view.servers[3].process.pid = 4194303
+    view.servers[2].role = Role.LEADER
+    view.servers[2].process.pid = 4194303
+    return view
+
+
+@pytest.mark.parametrize("size", [size for size in CARDS if size.height > 4])
+def test_a_card_shows_the_pid_only_of_a_real_live_process(size):
+    view = leader_with_pid()
     assert "pid 4194303" in card(view, 2, size)
-    view.servers[3].process.alive = False
-    assert "pid" not in card(view, 3, size)
+    view.servers[2].process.alive = False
+    assert "pid" not in card(view, 2, size)
+    view.servers[2].process.alive = True
     view.settings = replace(view.settings, in_process=True)
     assert "pid" not in card(view, 2, size)
 
 
+@pytest.mark.parametrize("size", CARDS)
+def test_a_pid_leaves_the_border_whole(size):
+    top, *_ = card(leader_with_pid(), 2, size).splitlines()
+    assert "pid" not in top
+
+
 def test_a_lesson_hides_the_pids():
-    view = cluster()
-    view.servers[2].process.pid = 82
+    view = leader_with_pid()
     emit(view, ev.StepTaught("tour", "first", ""))
     assert "pid" not in card(view, 2)
 
