@@ -7,11 +7,12 @@ from collections.abc import Callable, Iterable
 from typing import Any
 
 from raft.core.events import Role
-from raft.core.messages import AppendEntries, ServerId
+from raft.core.messages import AppendEntries, ServerId, Term
 from raft.core.words import role_name
 from raftviz.model.journal import Flight
 from raftviz.model.key_value import command_text
 from raftviz.model.operation_view import OperationView
+from raftviz.model.removal import removed_servers
 from raftviz.model.server_view import ServerView
 from raftviz.model.text.messages import kind_of
 from raftviz.model.view import ClusterView
@@ -23,7 +24,7 @@ NAMES = {
     "leader": "the id of the live leader of the highest term, 0 if there is none",
     "leaders": "the number of live servers in the leader role",
     "settled": "whether all servers follow one leader and have applied its whole log (with "
-    "textbook, as much of it as the leader can commit)",
+    "textbook, as much of it as the leader can commit); a removed server does not count",
     "term": "the highest term of any server",
     "commit": "the highest commitIndex of any live server",
     "voters": "the ids of the voting members, as a list",
@@ -198,23 +199,26 @@ def _leaders(view: ClusterView) -> int:
 
 def why_unsettled(view: ClusterView) -> str | None:
     """Return the first reason why ``settled`` is false, or None if it is true."""
-    for server in view.servers.values():
+    removed = removed_servers(view)
+    servers = [server for server in view.servers.values() if server.id not in removed]
+    for server in servers:
         if not server.process.alive:
             return f"S{server.id} is down"
     leader = view.servers.get(view.leader or ServerId(0))
     if leader is None:
         return "there is no leader"
-    for server in view.servers.values():
+    term = max((server.term for server in servers), default=leader.term)
+    for server in servers:
         if server.leader != leader.id:
             return f"S{server.id} does not follow S{leader.id}"
-        if not _has_caught_up(view, server, leader):
+        if not _has_caught_up(view, server, leader, term):
             return f"S{server.id} has entries left to apply"
     return None
 
 
-def _has_caught_up(view: ClusterView, server: ServerView, leader: ServerView) -> bool:
+def _has_caught_up(view: ClusterView, server: ServerView, leader: ServerView, term: Term) -> bool:
     last = leader.log.last_index
-    if leader.log.last_term == view.term:
+    if leader.log.last_term == term:
         return server.log.last_index == server.machine.last_applied == last
     # Without an entry of its own term, a leader commits nothing, and removes no entries after its
     # last one. A textbook leader stays so until it gets a request; any other appends a no-op.

@@ -11,6 +11,7 @@ from raft.core.events import ConfigurationChanged, Role, TimerKind
 from raft.core.messages import Granted, ServerId, Term
 from raft.core.value import value
 from raftviz.model.quorum import votes_of
+from raftviz.model.removal import is_member
 from raftviz.model.screen_parts import PARTS_WITH_LEASES, ScreenPart
 from raftviz.model.server_view import ServerView
 from raftviz.model.storage.text import unsynced_text
@@ -18,7 +19,7 @@ from raftviz.model.tally import C_NEW, C_OLD_NEW, Half, Tally
 from raftviz.model.text.faults import disk_mark
 from raftviz.model.view import ClusterView
 from raftviz.model.voter_change import VoterChange
-from raftviz.picture.content.membership import has_stepped_down, is_deposed, is_member, voter_change
+from raftviz.picture.content.membership import has_stepped_down, is_deposed, voter_change
 from raftviz.script.example import Example
 
 

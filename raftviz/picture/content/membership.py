@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from raft.core.events import ConfigurationChanged, Role
-from raft.core.messages import ServerId
+from raftviz.model.removal import is_member
 from raftviz.model.server_view import ServerView
 from raftviz.model.tally import C_NEW, C_OLD, C_OLD_NEW
 from raftviz.model.text.servers import listed
@@ -53,11 +53,6 @@ def _last_committed_by_leaders(servers: list[ServerView]) -> list[ConfigurationC
     """Return the configuration by which each leader last committed, which may precede its own."""
     commits = (server.last_commit for server in servers if server.role is Role.LEADER)
     return [commit.configuration for commit in commits if commit is not None]
-
-
-def is_member(server: ServerId, configuration: ConfigurationChanged) -> bool:
-    """Return whether a server is a voter, old or new, or a learner."""
-    return server in (*configuration.voters, *configuration.outgoing, *configuration.learners)
 
 
 def is_deposed(server: ServerView) -> bool:

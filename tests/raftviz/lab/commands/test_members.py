@@ -5,7 +5,10 @@ from __future__ import annotations
 import pytest
 
 from raft.core.events import ConfigurationChanged
+from raftviz.model.conditions.condition import Condition
 from raftviz.model.faults import ServerAdded, ServerRemoved
+from raftviz.model.removal import is_member
+from raftviz.model.view import ClusterView
 
 
 @pytest.fixture
@@ -162,3 +165,34 @@ async def test_only_one_of_two_concurrent_members_commands_takes_effect(five):
     await five.do("members 1 2 3 5")
     await five.do("advance 2s")
     assert voters(five.view) in {(1, 2, 3, 4), (1, 2, 3, 5)}  # never both additions
+
+
+def is_settled(view):
+    """Return what ``settled`` is, for a viewer that saw all events and for one that attaches."""
+    late = ClusterView()
+    for event in view.as_events():
+        late.apply(event)
+    [answer] = {Condition("settled").holds(each) for each in (view, late)}
+    return answer
+
+
+@pytest.mark.parametrize("change", ["members 3 4 5", "members 1 2 3 4", "members 1 2 by force"])
+async def test_settled_ignores_removed_servers(start_lab, change):
+    lab = await start_lab(seed=1, servers=5, check_quorum=True, rate=0, in_process=True)
+    for command in "timeout 3", "advance 100ms", change, "advance 2s":
+        await lab.do(command)
+    assert lab.view.term > lab.view.servers[lab.view.leader].term
+    assert is_settled(lab.view)
+    outsider = min(lab.view.servers.keys() - voters(lab.view))
+    await lab.do(f"kill {outsider}")
+    assert is_settled(lab.view)
+
+
+async def test_settled_waits_for_a_server_that_is_being_added(start_lab):
+    lab = await start_lab(seed=1, servers=4, check_quorum=True, rate=0, in_process=True)
+    for command in "timeout 3", "advance 100ms", "members 1 2 3", "advance 1s", "cut client all":
+        await lab.do(command)
+    assert is_settled(lab.view)
+    await lab.do("add 5")
+    assert not is_member(5, lab.view.configuration)
+    assert not is_settled(lab.view)
