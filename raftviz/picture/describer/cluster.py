@@ -9,14 +9,13 @@ from functools import cached_property
 from raft.core.messages import EntryKind, RequestVoteReply
 from raftviz.model.screen_parts import FigureMark, LogMark, ScreenPart
 from raftviz.model.server_view import ServerView
-from raftviz.model.text.snapshots import snapshot_names
 from raftviz.picture.content.faces import Face, faces_of, in_example, without
 from raftviz.picture.content.majorities import shown_majorities
 from raftviz.picture.describer import footnotes
 from raftviz.picture.describer.configurations import tally_of_majorities
 from raftviz.picture.describer.focus import Focus
 from raftviz.picture.describer.links import faulty_links, partition_in
-from raftviz.picture.describer.logs import DescribedLogs, shows_covered_entries
+from raftviz.picture.describer.logs import DescribedLogs
 from raftviz.picture.describer.messages import arrow_of, telling_flights
 from raftviz.picture.describer.repairs import repairs_in
 from raftviz.picture.describer.requests import requests_in
@@ -135,9 +134,6 @@ class _Describer:
             yield DiagramNote("log not reported", NoteTone.DIM)
         elif server.log.is_guessed and self._is_about_logs:
             yield DiagramNote("log is a guess", NoteTone.DIM)
-        if shows_covered_entries(server, focus):
-            name, _ = snapshot_names(server.log.last_included_index)
-            yield DiagramNote(f"and {name}")
         is_behind = 0 < server.log.last_index < self._logs.indexes.start
         if is_behind and not focus.reproduces_figure:
             yield DiagramNote(f"log ends at {server.log.last_index}")
@@ -153,6 +149,7 @@ class _Describer:
         if self._majorities is None:
             yield from footnotes.notes_on_copies(focus)
         indexes = self._logs.indexes
+        yield from footnotes.notes_on_disks(focus, indexes)
         yield from footnotes.notes_on_skips(focus, indexes)
         on_snapshot = list(footnotes.notes_on_snapshot(focus))  # it lists its sessions
         yield from on_snapshot or footnotes.notes_on_session(focus, indexes)

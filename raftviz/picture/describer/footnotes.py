@@ -7,7 +7,7 @@ from collections.abc import Iterable, Iterator
 from raftviz.model.screen_parts import FigureMark, ScreenPart
 from raftviz.model.sessions import newest_session, servers_by_progress
 from raftviz.model.snapshots import snapshot_of
-from raftviz.model.text.snapshots import metadata_texts, progress_text, session_name
+from raftviz.model.text.snapshots import metadata_texts, progress_text, session_name, snapshot_names
 from raftviz.picture.content.entries import SKIPPED
 from raftviz.picture.content.faces import NOTES_ON_BROKEN_RULES, Face, follows_figure_2
 from raftviz.picture.content.header import HeaderFacts, wording_of
@@ -16,6 +16,7 @@ from raftviz.picture.content.membership import voter_change
 from raftviz.picture.content.remarks import CommitStatus, remark_on
 from raftviz.picture.content.sides import groups_of
 from raftviz.picture.describer.focus import Focus
+from raftviz.picture.describer.logs import UNSYNCED, shows_covered_entries
 from raftviz.picture.describer.notes import note_of
 from raftviz.picture.figure.diagram import DiagramNote, NoteTone
 
@@ -98,6 +99,17 @@ def notes_on_snapshot(focus: Focus) -> Iterator[DiagramNote]:
     holders = [server for server in named if server.log.snapshot == newest.log.snapshot]
     metadata = " · ".join(metadata_texts(snapshot))
     yield DiagramNote(f"snapshot on {owners_of(focus.state, holders)}: {metadata}")
+
+
+def notes_on_disks(focus: Focus, indexes: range) -> Iterator[DiagramNote]:
+    """Yield what a disk holds beyond its row, and what the sign of an unsynced entry means."""
+    servers = focus.view.servers.values()
+    for server in servers:
+        if shows_covered_entries(server, focus):
+            snapshot, _ = snapshot_names(server.log.last_included_index)
+            yield DiagramNote(f"{focus.name(server.id)} also has {snapshot} on its disk")
+    if any(index in server.unsynced for server in servers for index in indexes):
+        yield DiagramNote(f"{UNSYNCED} not yet on disk", NoteTone.DIM)
 
 
 def notes_on_skips(focus: Focus, indexes: range) -> Iterator[DiagramNote]:

@@ -94,13 +94,19 @@ def _arrow(fault: LinkFault, *, is_from_hub: bool) -> DiagramArrow:
 
 
 def _footnotes(faults: Sequence[LinkFault], focus: Focus) -> list[DiagramNote]:
-    """Return a note for each kind of fault, such as ``cut: S1 → S2, S3–S4``."""
+    """Return a note for each kind of fault, such as ``links S1 → S2, S3–S4: cut``."""
     links_by_note = defaultdict(list)
     for fault in faults:
         name = focus.state.lesson.example.relabel(fault.link_name)
         links_by_note[_note(fault)].append(name.replace("►", " → "))
     footnotes = []
     for note, links in links_by_note.items():
-        named = ", ".join(links) if len(links) <= MAX_LISTED else f"{len(links)} links"
-        footnotes.append(DiagramNote(f"{note.text}: {named}", note.tone))
+        footnotes.append(DiagramNote(f"{_list_of(links)}: {note.text}", note.tone))
     return footnotes
+
+
+def _list_of(links: Sequence[str]) -> str:
+    if len(links) > MAX_LISTED:
+        return f"{len(links)} links"
+    noun = "link" if len(links) == 1 else "links"
+    return f"{noun} {', '.join(links)}"

@@ -50,7 +50,16 @@ def telling_flights(focus: Focus, *, shows_votes: bool) -> list[Flight]:
 
     drawable = (flight for flight in flights if claims[flight.message_id] >= least)
     by_pair = {frozenset((each.src, each.dst)): each for each in sorted(drawable, key=rank)}
-    return sorted(by_pair.values(), key=lambda flight: (flight.src, flight.dst))
+    chosen = by_pair.values()
+    answered = {reply.dst for reply in chosen if not _look(reply, focus).is_request}
+    # A request would share its line with the reply, so it stays only if the page is about it.
+    telling = (each for each in chosen if each.src not in answered or _is_named(each, focus))
+    return sorted(telling, key=lambda flight: (flight.src, flight.dst))
+
+
+def _is_named(flight: Flight, focus: Focus) -> bool:
+    subject = focus.subject
+    return flight.held or subject.has_message(flight.message) or flight.dst in subject.servers
 
 
 def _look(flight: Flight, focus: Focus) -> Look:
@@ -149,7 +158,7 @@ def _label(flight: Flight, focus: Focus) -> DiagramNote:
     else:
         look = in_plain_words(flight.message, look, is_labelled=focus.may_show(ScreenPart.ROLES))
         text = short = look.name.strip("●")  # an arrow stands for the terminal's dot
-    held = ", held" if flight.held else ""
+    held = ", held up" if flight.held else ""
     return note_of(focus.state.lesson.example.relabel(text) + held, short=short + held)
 
 

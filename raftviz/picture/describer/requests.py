@@ -8,10 +8,8 @@ from raft.core.messages import ServerId
 from raftviz.explain.requests import missed_write
 from raftviz.model.events import Outcome
 from raftviz.model.operation_view import OperationView
-from raftviz.model.pace import INSTANT
-from raftviz.model.screen_parts import FigureMark, ScreenPart
+from raftviz.model.screen_parts import FigureMark
 from raftviz.model.text.attempts import refusal_labels
-from raftviz.model.text.durations import duration_text
 from raftviz.model.text.snapshots import serial_text
 from raftviz.picture.content.requests import (
     client_letter,
@@ -92,7 +90,8 @@ def _result(operation: OperationView, focus: Focus) -> DiagramNote:
     if operation.outcome is Outcome.UNKNOWN:
         return DiagramNote("outcome unknown", NoteTone.WARNING)
     if is_stale:
-        return DiagramNote(text + _age(operation, focus), NoteTone.WARNING)
+        when = "earlier: " if _has_moved_on(operation, focus) else ""
+        return DiagramNote(when + text, NoteTone.WARNING)
     return note_of(text)
 
 
@@ -108,11 +107,7 @@ def _progress(operation: OperationView, focus: Focus) -> DiagramNote | None:
     return None
 
 
-def _age(read: OperationView, focus: Focus) -> str:
-    """Date a stale answer, if its server has caught up since."""
-    assert read.returned is not None
-    age = focus.view.time - read.returned
+def _has_moved_on(read: OperationView, focus: Focus) -> bool:
+    """Return whether a read's server now holds another value, which would seem to belie it."""
     server = focus.view.servers[_server(read)]
-    has_moved_on = server.machine.kv.get(read.key, b"") != read.answer
-    is_dated = has_moved_on and age > INSTANT and focus.may_show(ScreenPart.TIMERS)
-    return f" ({duration_text(age)} ago)" if is_dated else ""
+    return server.machine.kv.get(read.key, b"") != read.answer

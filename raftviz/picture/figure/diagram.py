@@ -6,11 +6,14 @@ whose colour a part has, or 0 for grey.
 
 from __future__ import annotations
 
+import re
 from collections.abc import Mapping
 from dataclasses import dataclass, field
 from enum import Enum, auto
 
 from raft.core.messages import ServerId
+
+SUBSCRIPT = re.compile(r"(?<=\bC)_(old,new|old|new)\b")
 
 
 class NoteTone(Enum):

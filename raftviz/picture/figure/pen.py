@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import math
-import re
 from collections.abc import Sequence
 from enum import Enum
 from html import escape
@@ -11,7 +10,13 @@ from typing import NamedTuple
 
 from raft.printable import printable
 from raftviz.picture.figure.colours import DiagramColours
-from raftviz.picture.figure.diagram import ArrowHeads, DiagramArrow, DiagramNote, NoteTone
+from raftviz.picture.figure.diagram import (
+    SUBSCRIPT,
+    ArrowHeads,
+    DiagramArrow,
+    DiagramNote,
+    NoteTone,
+)
 from raftviz.picture.figure.graphic import (
     NOTHING,
     WORD_GAP,
@@ -29,7 +34,6 @@ _RADIUS = 5
 _DASHES = ' stroke-dasharray="6 4"'
 _BASELINE = 0.35 * FONT_SIZE
 """How far the baseline lies below the middle of a line."""
-_SUBSCRIPT = re.compile(r"(?<=\bC)_(old,new|old|new)")
 _SUBSCRIPT_SCALE, _SUBSCRIPT_DROP = 0.8, 3
 MAX_LABEL_WIDTH = 190
 """The width beyond which a label takes another line."""
@@ -66,7 +70,7 @@ class Pen:
         if not text:
             return NOTHING
         content, width = "", 0.0
-        for position, run in enumerate(_SUBSCRIPT.split(printable(text))):
+        for position, run in enumerate(SUBSCRIPT.split(printable(text))):
             is_subscript = position % 2 == 1
             content += _subscript(run) if is_subscript else escape(run)
             width += text_width(run, is_bold=is_bold) * (_SUBSCRIPT_SCALE if is_subscript else 1)

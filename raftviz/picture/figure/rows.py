@@ -165,7 +165,7 @@ class RowsLayout:
         return list(map(self._page, self._diagrams, self._columns, self._footers))
 
     def _page(self, diagram: Diagram, columns: RowColumns, footer: Graphic) -> str:
-        heading = LINE_HEIGHT / 2
+        heading = min(self._tops[each] for each in diagram.servers) - self._heading_rise(diagram)
         bottom = max(2 * self._middles[each] - self._tops[each] for each in diagram.servers)
         svg = columns.headings(bottom - heading).at(self._columns_left, heading)
         if numbered_indexes(diagram):
@@ -180,6 +180,12 @@ class RowsLayout:
         x = self._nearest_to((left + right) / 2, footer.width)
         svg += footer.at(x, bottom + LINE_GAP + footer.height / 2, CENTRE)
         return Graphic(svg=svg).at(self._left, 0)
+
+    def _heading_rise(self, diagram: Diagram) -> float:
+        """Return how far the middle of the headings lies above a page's first row."""
+        first = min(diagram.servers, key=self._order.index)
+        border = self._border_height if first in self._borders else 0
+        return border + HEADING_HEIGHT - LINE_HEIGHT / 2
 
     def _nearest_to(self, middle: float, width: float) -> float:
         """Return the nearest middle with which a part stays within the figure."""

@@ -65,7 +65,7 @@ def test_a_calm_cluster_without_marks_has_only_its_cards():
         ("next-index", ELECT, "nextIndex 2"),
         ("state", (*ELECT, *WRITE), "state x=1"),
         ("sessions", (*ELECT, "put x 1 once", "advance 45ms"), "executed #1 on S1"),
-        ("covered", (*ELECT, *WRITE, "snapshot 2", "kill 2"), "S2: crashed, term 1, and snapshot"),
+        ("covered", (*ELECT, *WRITE, "snapshot 2", "kill 2"), "S2 also has snapshot 1–2"),
     ],
     ids=lambda value: value if isinstance(value, str) and " " not in value else "",
 )
@@ -82,7 +82,8 @@ def test_a_routine_fact_appears_only_with_its_mark(mark, commands, words):
         (["clock 2 x2"], "clock ×2"),
         (["isolate 2"], "One side of the partition: S2, minority 1 of 5."),
         (["cut 1 -> 2"], "The link from S1 to S2: cut."),
-        (["cut 1 -> client"], "cut: S1 → client"),
+        (["cut 1 -> client"], "link S1 → client: cut"),
+        (["disk 2 slow 1s", "put x 1", "advance 15ms"], "~ not yet on disk"),
         (["loss all 10%"], "all links: 10% loss"),
         (["timeout 2"], "from S2 to S3: RequestVote"),
         (["put x 1"], "index 2: term 1, x=1"),
@@ -112,7 +113,7 @@ def test_the_clients_of_two_sides_have_names():
 def test_a_stale_answer_is_dated_once_its_server_has_caught_up():
     read = *ELECT, *WRITE, "put x 2", 'step until last.outcome == "ok"', "get x stale @3"
     assert "get x stale, x=1, not latest." in said(*read, marks="clients")
-    assert "x=1, not latest (100 ms ago)" in said(*read, "advance 100ms", marks="clients")
+    assert "earlier: x=1, not latest" in said(*read, "advance 100ms", marks="clients")
 
 
 def test_a_crashed_server_sends_nothing_unless_the_subject_names_its_message():
@@ -125,6 +126,17 @@ def test_a_vote_that_the_winner_has_not_counted_says_so():
     won = "freeze", "delay 5 -> 1 50ms", "delay 4 -> 1 50ms", "timeout 1", "advance 21ms"
     notes = [server.notes[0].text for server in figure(*won, is_news=True).servers.values()]
     assert notes == ["votes: 3 of 5", *["voted for S1"] * 2, *["voted for S1 (late)"] * 2]
+
+
+def test_a_reply_displaces_the_requests_that_the_page_is_not_about():
+    one_reply = *ELECT, "timeout 2", "deliver RequestVote 2 -> 3"
+    assert [arrow.peer for arrow in figure(*one_reply).arrows] == [3]
+    assert {arrow.peer for arrow in figure(*one_reply, subject="S4").arrows} == {3, 4}
+
+
+def test_a_denial_says_whose_log_is_newer():
+    behind = *ELECT, "isolate 2", "put x 1", "advance 25ms", "heal", "timeout 2", "advance 25ms"
+    assert "denied S2: own log is newer" in said(*behind, marks="votes", is_news=True)
 
 
 def test_an_unmarked_figure_has_timers_until_its_logs_hold_a_command():

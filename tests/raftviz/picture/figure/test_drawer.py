@@ -118,7 +118,7 @@ def test_a_users_text_stays_text(name, is_about_logs):
 
 def test_a_control_character_is_shown_as_its_escape():
     (svg,) = drawn(changed(diagram_of(log_of()), 1, name="a\x1b"))
-    assert words(svg) == r"a\x1b empty"
+    assert words(svg) == r"a\x1b empty log"
 
 
 def test_a_hidden_log_is_not_called_empty():
@@ -296,3 +296,11 @@ def test_every_text_stands_out_from_what_is_behind_it(theme):
         fills = [box["fill"] for box in boxes_around(svg, part) if box["fill"] != "none"]
         dark, light = sorted(map(luminance, (part["fill"], [colours.paper, *fills][-1])))
         assert (light + 0.05) / (dark + 0.05) >= least_contrast, part.text
+
+
+def test_the_headings_stand_above_the_first_row_that_a_page_has():
+    whole = diagram_of(log_of(1), log_of(1), log_of(1))
+    shrunk = replace(whole, servers={3: whole.servers[3]})
+    before, after = (figure.svg for figure in draw_pages([whole, shrunk], COLOURS))
+    rise = text(before, "S1").middle[1] - text(before, "log index").middle[1]
+    assert text(after, "S3").middle[1] - text(after, "log index").middle[1] == pytest.approx(rise)
