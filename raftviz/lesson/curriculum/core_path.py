@@ -9,14 +9,13 @@ from dataclasses import replace
 from typing import TYPE_CHECKING, TypeVar
 
 from raftviz.lesson import library
-from raftviz.lesson.lesson import Lesson, Outline, SlideTexts, Step
+from raftviz.lesson.lesson import Lesson, Outline
 
 if TYPE_CHECKING:
     from raftviz.lesson.quiz.questions import Quiz
     from raftviz.lesson.saved_progress import LessonProgress
 
 _Part = TypeVar("_Part", bound=Lesson)
-_Texts = TypeVar("_Texts", Step, SlideTexts)
 
 LESSONS = ("elections", "replication", "log-repair", "figure-8")
 """The lessons of the path, which follow the tour."""
@@ -77,14 +76,9 @@ def _challenges() -> Lesson:
     lesson = library.load(library.CHALLENGES)
     by_id = {step.id: step for step in lesson.steps}
     first, *others = (by_id[id] for id in CHALLENGES.ids)
-    first = _introduced(first)
-    first = replace(first, on_slides=first.on_slides and _introduced(first.on_slides))
+    first = replace(first, narrative=f"{first.narrative} {CHALLENGES_INTRODUCTION}")
     selection = replace(lesson, steps=(first, *others), summary=CHALLENGES_SUMMARY, reading="")
     return _described_by(CHALLENGES, selection)
-
-
-def _introduced(texts: _Texts) -> _Texts:
-    return replace(texts, narrative=f"{texts.narrative} {CHALLENGES_INTRODUCTION}")
 
 
 def _described_by(outline: Outline, lesson: _Part) -> _Part:

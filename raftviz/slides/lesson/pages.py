@@ -146,6 +146,8 @@ class _StepPages:
         stages = list(self.stills)
         if Stage.CHOICES in stages and self._shows_text_with_choices():
             stages = [stage for stage in stages if stage is not Stage.TEXT]
+        if self._shows_experiment_with_explanation():
+            stages.remove(Stage.TASK)
         first, *others = map(self._page, stages)
         if first.body or first.picture:
             yield replace(first, bookmark=_plain(first.title))
@@ -203,6 +205,11 @@ class _StepPages:
         lines = sum(map(_lines_of, (*paragraphs, *(text.text for text in self._asking()))))
         return not paragraphs or lines <= _lines_below(self.stills[Stage.CHOICES].picture)
 
+    def _shows_experiment_with_explanation(self) -> bool:
+        """Return whether the experiment lacks a caption, so that only the explanation says more."""
+        task = self.stills.get(Stage.TASK)
+        return task is not None and not task.caption and Stage.EXPLANATION in self.stills
+
     def _body(self, stage: Stage) -> Blocks:
         step = self._step
         parts = for_class(step, stage, _CLASS)
@@ -218,6 +225,8 @@ class _StepPages:
                 experiment = self._experiment() if step.has_prediction else ()
                 answer = (choice for choice in parts.premise if choice.mark is ChoiceMark.RIGHT)
                 return *self._question_in_body, *experiment, *answer, *parts.prompt
+            case Stage.EXPLANATION if self._shows_experiment_with_explanation():
+                return *self._experiment(), *parts.premise
             case _:
                 return parts.premise
 
@@ -247,6 +256,6 @@ def _plain(title: Text) -> str:
 
 def _challenge(step: Step) -> Blocks:
     """Return a challenge's task and its par."""
-    commands = "1 command" if step.par == 1 else f"{step.par} commands"
+    moves = "1 move" if step.par == 1 else f"{step.par} moves"
     task = block(Kind.QUESTION, step.task)
-    return *task, *block(Kind.REMARK, f"Par: {commands}.")
+    return *task, *block(Kind.REMARK, f"Try to do it in {moves}.")

@@ -16,6 +16,7 @@ from markdown_it.tree import SyntaxTreeNode
 
 from raft.printable import printable
 from raftviz.model.text.addresses import is_web_address
+from raftviz.picture.figure.diagram import SUBSCRIPT
 from raftviz.presenter.pages.markdown import parse
 from raftviz.presenter.sheet import Kind, split_at_code
 from raftviz.slides.deck import Text
@@ -66,7 +67,7 @@ class Prose:
 
     def _line(self, runs: Iterable[Run]) -> list[Run]:
         """Return the runs of a line. An English one keeps its order in a right-to-left deck."""
-        line = list(_with_breaks(runs))
+        line = [part for run in _with_breaks(runs) for part in _with_subscripts(run)]
         if self.is_right_to_left and not _letters_by_direction(line)["rtl"]:
             return [_LEFT_TO_RIGHT, *line, _LEFT_TO_RIGHT]
         return line
@@ -127,6 +128,14 @@ def _with_breaks(runs: Iterable[Run]) -> Iterator[Run]:
             word_length = 0
         word_length = len(others[-1]) if others else word_length + len(first)
         yield run
+
+
+def _with_subscripts(run: Run) -> list[Run]:
+    """Split a run so that the names of configurations look as they do in figures."""
+    if run.get("code"):
+        return [run]
+    parts = enumerate(SUBSCRIPT.split(run["text"]))
+    return [run | {"text": text} | ({"sub": True} if at % 2 else {}) for at, text in parts]
 
 
 def _paragraph(runs: Iterable[Run], tone: Kind = Kind.TEXT) -> Node:

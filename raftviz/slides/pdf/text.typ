@@ -51,6 +51,7 @@
 
 #let run-of(run) = {
   let body = if run.at("code", default: false) { inline-code(run.text) } else { text(run.text) }
+  if "sub" in run { body = sub(body, typographic: false, size: 0.8em, baseline: 0.15em) }
   if "strong" in run { body = strong(body) }
   if "em" in run { body = emph(body) }
   if "s" in run { body = strike(body) }

@@ -5,7 +5,7 @@ import re
 
 import pytest
 
-from raftviz.lesson.curriculum.core_path import CHALLENGES_INTRODUCTION, load
+from raftviz.lesson.curriculum.core_path import load
 from raftviz.lesson.curriculum.listing import listed_names
 from raftviz.lesson.parsing.parser import parse
 from raftviz.presenter.sheet import Kind
@@ -26,7 +26,7 @@ OF_THE_EXPLORER = re.compile(
     r"""
     \b(?:press|type)\ ` | `:\w | resume\ time | time\ (?:is\ frozen|runs) | free\ play | glossary
     | caption | header | \bevents\ lists | watch\ the | \bwire\b | bracket | client's\ box
-    | `[★○►?]` | `\{ | \byour\ (?:entry|write)
+    | `[★○►?]` | `\{ | \byour\ (?:entry|write) | \bpar\b
     """,
     re.IGNORECASE | re.VERBOSE,
 )
@@ -55,11 +55,6 @@ def test_no_built_in_slide_speaks_of_the_explorer(name):
         assert not OF_THE_EXPLORER.findall(" ".join(" ".join(texts).split())), step.id
 
 
-def test_the_first_slide_of_the_core_challenges_explains_par():
-    deck = lesson_deck(load("core-challenges"), [0], Edition.CLASS, "light", lambda share: None)
-    assert CHALLENGES_INTRODUCTION in texts_of(deck.pages[0])[0]
-
-
 def test_a_teachers_slides_omit_the_passages_for_the_explorer():
     text = "S1 leads. <explorer>Look.</explorer>\n\n---\n\n<explorer>Press `j`.</explorer>"
     question, verdict = pages_of(text, QUESTION)
@@ -73,7 +68,16 @@ def test_a_challenge_omits_the_passages_of_its_task():
         goal = "!s1.alive"
         solution = ["kill 1"]"""
     (page,) = pages_of("S1 runs.", keys)
-    assert texts_of(page) == ["S1 runs.", "Stop S1.", "Par: 1 command."]
+    assert texts_of(page) == ["S1 runs.", "Stop S1.", "Try to do it in 1 move."]
+
+
+def test_an_experiment_without_a_caption_shares_the_page_of_its_explanation():
+    keys = """task = "Stop S1."
+        goal = "!s1.alive"
+        goal_caption = false
+        solution = ["kill 1"]"""
+    _, explained = pages_of("S1 runs.\n\n---\n\nNow it is down.", keys)
+    assert texts_of(explained) == ["Experiment: S1 crashes.", "Now it is down."]
 
 
 @pytest.mark.parametrize("edition", [Edition.CLASS, Edition.HANDOUT])

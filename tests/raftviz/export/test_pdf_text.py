@@ -142,3 +142,8 @@ def test_invisible_entities_stay_invisible_and_a_soft_hyphen_may_end_a_line(type
     whole, divided = page_texts(typeset(*(Slide("", body=(markdown(t),)) for t in (short, long))))
     assert visible(whole) == "Mehrheitsentscheidung gilt 1"
     assert re.search("Mehrheits[-\xad]+ entscheidung", divided)
+
+
+def test_a_configuration_has_a_subscript_as_in_figures_but_code_stays_as_typed(typeset):
+    text = page_texts(typeset(slide("It appends C_old,new and `C_new` to C_newer.")))[-1]
+    assert "Cold,newandC_newtoC_newer" in "".join(text.split())
