@@ -47,6 +47,11 @@ class Subject:
             self.labels | other.labels,
         )
 
+    @property
+    def indexes(self) -> set[int]:
+        """The indexes of the highlighted entries, in any log."""
+        return {index for _, index in self.entries}
+
     def has_entry(self, server: ServerId, index: int) -> bool:
         """Return whether the entry at ``index`` of this server's log is highlighted."""
         return (server, index) in self.entries or (None, index) in self.entries

@@ -19,6 +19,7 @@ from raftviz.model.key_value import (
     session_commands_of,
 )
 from raftviz.model.maelstrom import OP_PREFIX
+from raftviz.model.tally import C_OLD_NEW
 from raftviz.model.text.snapshots import serial_text
 
 SKIPPED = "skipped"
@@ -45,7 +46,7 @@ def ranges(numbers: Iterable[int], shortest: int) -> str:
 
 @lru_cache(maxsize=2048)
 def entry_text(entry: Entry) -> str:
-    """Return an entry's value."""
+    """Return an entry's value. ``EntryLabels`` has more to say of a configuration."""
     if is_placeholder(entry):
         return ""
     if entry.kind is EntryKind.NOOP:
@@ -54,7 +55,7 @@ def entry_text(entry: Entry) -> str:
         configuration = configuration_in(entry)
         if configuration is None:
             return _malformed(entry.data)
-        return _configuration_text(configuration)
+        return C_OLD_NEW if configuration.outgoing else "config"
     if entry.kind is EntryKind.COMMAND and not entry.data.startswith(OP_PREFIX):
         return _single_command(entry.data)
     if entry.kind is EntryKind.BATCH and session_commands_of(entry):
@@ -62,6 +63,7 @@ def entry_text(entry: Entry) -> str:
     return _with_visible_end(command_text(entry))  # a batch, or an operation of a Maelstrom program
 
 
+@lru_cache(maxsize=256)
 def configuration_in(entry: Entry) -> Configuration | None:
     """Return the configuration that an entry holds, if it holds a well-formed one."""
     if entry.kind is not EntryKind.CONFIGURATION:
@@ -70,20 +72,6 @@ def configuration_in(entry: Entry) -> Configuration | None:
         return Configuration.decode(entry.data)
     except ConfigurationError:
         return None
-
-
-def _configuration_text(configuration: Configuration) -> str:
-    """Return ``{1 2} ○4`` with the sign of a learner, or ``{1–3}►{3–5}`` if it is joint."""
-
-    def listed(servers: Iterable[int]) -> str:
-        return ranges(servers, shortest=3)  # a range of two would be no shorter
-
-    text = "{" + listed(configuration.voters) + "}"
-    if configuration.outgoing:
-        text = "{" + listed(configuration.outgoing) + "}►" + text
-    if configuration.learners:
-        text += f" ○{listed(configuration.learners)}"
-    return text
 
 
 def _single_command(data: bytes) -> str:

@@ -12,10 +12,10 @@ from raftviz.model.server_view import ServerView
 from raftviz.picture.content.faces import Face, faces_of, in_example, without
 from raftviz.picture.content.majorities import shown_majorities
 from raftviz.picture.describer import footnotes
-from raftviz.picture.describer.configurations import tally_of_majorities
 from raftviz.picture.describer.focus import Focus
 from raftviz.picture.describer.links import faulty_links, partition_in
 from raftviz.picture.describer.logs import DescribedLogs
+from raftviz.picture.describer.majorities import tally_of_majorities
 from raftviz.picture.describer.messages import arrow_of, telling_flights
 from raftviz.picture.describer.repairs import repairs_in
 from raftviz.picture.describer.requests import requests_in

@@ -13,9 +13,9 @@ from raftviz.model.screen_parts import FigureMark, LogMark, ScreenPart
 from raftviz.model.server_view import ServerView
 from raftviz.model.snapshots import snapshot_of
 from raftviz.model.text.snapshots import snapshot_names, state_wordings
+from raftviz.picture.content.configurations import EntryLabels
 from raftviz.picture.content.labels import labels_of
 from raftviz.picture.content.machines import shows_machines
-from raftviz.picture.describer.configurations import configuration_label
 from raftviz.picture.describer.focus import Focus
 from raftviz.picture.describer.repairs import Repairs
 from raftviz.picture.describer.window import MAX_COLUMNS, MAX_COLUMNS_WITH_COMMANDS, shown_indexes
@@ -42,6 +42,7 @@ class DescribedLogs:
         self._requests = {each.dst: each for each in messages if isinstance(each, AppendEntries)}
         self.indexes = shown_indexes(focus, self._marked_indexes())
         self._commands = self._labels()
+        self._configurations = EntryLabels(focus.view, focus.subject.indexes)
         self._shows_commits = not _invents_commits(focus)
 
     def log_of(self, server: ServerView) -> DiagramLog:
@@ -81,7 +82,7 @@ class DescribedLogs:
     def _entry(self, holder: ServerView, index: int, entry: Entry, look: EntryLook) -> DiagramEntry:
         focus = self._focus
         if entry.kind is EntryKind.CONFIGURATION:
-            command = configuration_label(holder, index, entry, focus)
+            command = self._configurations.of(index, entry)
         else:
             typed = focus.state.lesson.example.command(holder.id, index, entry.term)
             command = printable(typed, MAX_COMMAND) or self._commands.get(entry, "")

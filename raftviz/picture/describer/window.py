@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Collection
 
-from raftviz.picture.content.entries import entry_text
+from raftviz.picture.content.configurations import EntryLabels
 from raftviz.picture.describer.focus import Focus
 
 MAX_COLUMNS = 20
@@ -24,7 +24,7 @@ def shown_indexes(focus: Focus, marked: Collection[int]) -> range:
     last = max([0, *marked, *(log.last_index for log in logs)])
     first = focus.state.lesson.example.first_index
     whole = range(first, last + 1)
-    named = {index for _, index in focus.subject.entries}.union(marked)
+    named = focus.subject.indexes.union(marked)
     predecessors = [index - 1 for index in named if index in whole]
     columns = COLUMNS_UNDER_LOAD if focus.view.load else MAX_COLUMNS
     window = range(max(first, min([whole.stop - columns, *predecessors])), whole.stop)[:columns]
@@ -46,7 +46,8 @@ def _can_drop_first(window: range, named: Collection[int], focus: Focus) -> bool
     ends = {log.last_index for log in logs}
     if len(window) <= FEWEST_COLUMNS or window.start in ends.union(named):
         return False
-    columns = [list(filter(None, (log.entry(index) for log in logs))) for index in window]
-    widths = [len(entry_text(entries[0])) for entries in columns if entries]
+    configurations = EntryLabels(focus.view, focus.subject.indexes)
+    columns = {index: list(filter(None, (log.entry(index) for log in logs))) for index in window}
+    widths = [len(configurations.of(index, held[0])) for index, held in columns.items() if held]
     is_crowded = len(widths) > MAX_COLUMNS_WITH_COMMANDS or sum(widths) > ROOM_FOR_COMMANDS
     return is_crowded and is_settled(window.start, focus)

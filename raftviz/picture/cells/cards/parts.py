@@ -219,9 +219,10 @@ def tally_spans(face: Face, styles: CardStyles, width: int) -> Pieces:
         ]
     else:
         old, new = face.tally
+        deciding = new if old.is_majority else old
         forms = [
             [words("old "), dots(old), words(" new "), dots(new)],
-            [dots(old), words(" + "), dots(new)],
+            [words(f"{deciding.name} "), dots(deciding)],
         ]
     return fit_or_overflow([*forms, [words(fraction)]], width)
 

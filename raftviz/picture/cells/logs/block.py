@@ -14,7 +14,7 @@ from raftviz.picture.cells.logs.form import (
     USUAL_COMMAND,
     EntryForm,
     column_widths,
-    command_width,
+    label_width,
     newest_term,
 )
 from raftviz.picture.cells.logs.numbers import usual_numbers_width
@@ -169,5 +169,8 @@ def _common_command(state: ScreenState, logs: Logs) -> int:
 def _newest_commands(logs: Logs) -> list[int]:
     """Return the widths of the commands at the newest indexes."""
     newest = logs.everything[-_SHORT_LOG:]
-    entries = (entry for index in newest for entry in logs.entries_at(index))
-    return [command_width(entry, USUAL_COMMAND) for entry in entries]
+    return [
+        label_width(logs, index, entry, USUAL_COMMAND)
+        for index in newest
+        for entry in logs.entries_at(index)
+    ]

@@ -14,6 +14,7 @@ from typing import NamedTuple
 
 from raft.core.messages import Entry
 from raftviz.model.server_view import ServerView
+from raftviz.picture.content.configurations import EntryLabels
 
 GAP = 1
 """The blanks between two columns."""
@@ -86,6 +87,7 @@ class Logs:
     def __init__(
         self,
         servers: Sequence[ServerView],
+        labels: EntryLabels,
         subject: Iterable[int] = (),
         first_index: int = 1,
         *,
@@ -96,6 +98,7 @@ class Logs:
         If it ``recalls``, the compacted entries that the viewer has seen keep their columns.
         """
         self.servers = servers
+        self.labels = labels
         self.recalls = recalls
         self._entries: dict[int, frozenset[Entry]] = {}
         self.newest = max((server.log.last_index for server in servers), default=0)

@@ -8,7 +8,7 @@ from typing import NamedTuple
 
 from rich.style import Style
 
-from raft.core.messages import Entry, EntryKind
+from raft.core.messages import Entry
 from raft.core.words import entries_text
 from raftviz.model.screen_parts import LogMark, ScreenPart
 from raftviz.model.server_view import ServerView
@@ -31,8 +31,7 @@ from raftviz.picture.cells.logs.table import (
     has_commit_below_name,
     shows_numbers,
 )
-from raftviz.picture.content.entries import entry_text
-from raftviz.picture.content.labels import labels_of, text_fits
+from raftviz.picture.cells.logs.words import Words
 from raftviz.style.widths import Piece, first_that_fits, width_of
 from raftviz.viewer.screen import ScreenState
 
@@ -126,8 +125,7 @@ class _Grid:
         self._shows_terms = ScreenPart.TERMS not in state.lesson.hidden
         self._numbers = table.numbers if shows_numbers(state) else ()
         self._touch = table.has_touching_columns
-        self._short_labels: dict[int, dict[Entry, str]] = {}
-        """For each width to which a command was cut, the labels of all entries in view."""
+        self._words = Words(state, table)
         self._drawn_at: dict[_ShownEntry, int] = {}
         """The line on which each different cell was first drawn."""
 
@@ -207,18 +205,8 @@ class _Grid:
     # --- The entries of a row --------------------------------------------------------------------
 
     def _command(self, column: Column, entry: Entry) -> str:
-        """Return an entry's command. If it must be cut, it differs from all others in view."""
-        table = self._table
         around = self._form.width_around_command(self._state, entry.term)
-        limit = column.width - around
-        if not table.shows_commands or limit < len("x=1"):
-            return ""
-        text = entry_text(entry)
-        if entry.kind is not EntryKind.BATCH and text_fits(text, limit):
-            return text
-        if limit not in self._short_labels:
-            self._short_labels[limit] = labels_of(table.entries(), limit)
-        return self._short_labels[limit][entry]
+        return self._words.of(column.log_index, entry, column.width - around)
 
     def _draw_log(self, row: LogRow) -> None:
         """Draw a row's snapshot, its entries, and a dot for each entry that it lacks."""

@@ -46,7 +46,6 @@ from raftviz.picture.cells.logs.table import (
     LogTable,
     has_commit_below_name,
 )
-from raftviz.picture.content.entries import configuration_in
 from raftviz.picture.content.faces import face_of, without
 from raftviz.picture.content.machines import cites_machines, equal_states, owners_of, shows_machines
 from raftviz.picture.content.majorities import shown_majorities
@@ -422,7 +421,6 @@ def _draw_legends(
         _draw_legend(footer, state, table)
         if any(has_commit_below_name(state, table, row.server) for row in table.rows.shown):
             _draw_commit_legend(canvas, footer, state.palette, table)
-    footer.add(_configuration_legend_forms(state, table), from_bottom=True)
 
 
 def _faults_legend(state: ScreenState, table: LogTable) -> list[Pieces]:
@@ -501,23 +499,3 @@ def _draw_commit_legend(canvas: Canvas, footer: _Footer, palette: Palette, table
         return
     text = first_that_fits((legend, f"{COMMIT_MARK} = commit"), room)
     canvas.text(canvas.width - len(text), table.rows.index_y, text, palette.dim)
-
-
-def _configuration_legend_forms(state: ScreenState, table: LogTable) -> list[Pieces]:
-    """Return ways to explain as much of the notation as the configurations in view use.
-
-    A plain set of voters needs no explanation.
-    """
-    configurations = list(filter(None, map(configuration_in, table.entries())))
-    has_signs = any(each.learners or each.outgoing for each in configurations)
-    if not (table.shows_commands and has_signs):
-        return []
-    members = []
-    if any(not configuration.outgoing for configuration in configurations):
-        members.append("{voters}")
-    if any(configuration.learners for configuration in configurations):
-        members.append("○learners")
-    forms = [members]
-    if any(configuration.outgoing for configuration in configurations):
-        forms = [[*members, "{old}►{new} = joint"], [*members, "{old}►{new}"], ["{old}►{new}"]]
-    return [[("  ".join(form), state.palette.dim)] for form in forms]

@@ -128,7 +128,8 @@ def entry_widths(
         if index == logs.folded and (server := logs.least_compacted(index)):
             width = max(width, bar_width(state, server, form))
         for entry in logs.entries_at(index):
-            width = max(width, form.width_for(state, entry.term, command_width(entry, limit)))
+            command = label_width(logs, index, entry, limit)
+            width = max(width, form.width_for(state, entry.term, command))
         return width
 
     return ColumnWidths(width_at, form.gap)
@@ -153,12 +154,16 @@ def terms_only(state: ScreenState, logs: Logs, *, lines: int, count: int, room: 
     return EntryForm(lines, shows_commands=False, least_width=touching, gap=0)
 
 
-@lru_cache(maxsize=2048)
-def command_width(entry: Entry, limit: int) -> int:
+def label_width(logs: Logs, index: int, entry: Entry, limit: int) -> int:
     """Return the width of an entry's label: at most ``limit``, but a configuration is never cut."""
-    text = entry_text(entry)
     if entry.kind is EntryKind.CONFIGURATION:
-        return width_of(text)
+        return width_of(logs.labels.of(index, entry))
+    return _command_width(entry, limit)
+
+
+@lru_cache(maxsize=2048)
+def _command_width(entry: Entry, limit: int) -> int:
+    text = entry_text(entry)
     if entry.kind is EntryKind.BATCH:
         return limit  # its summary may have to give way to its commands
     if session_commands_of(entry):

@@ -47,6 +47,7 @@ from raftviz.picture.cells.logs.rows import (
     arrange_rows,
 )
 from raftviz.picture.cells.logs.snapshots import least_width
+from raftviz.picture.content.configurations import EntryLabels
 from raftviz.picture.content.entries import ranges
 from raftviz.picture.content.machines import cites_machines
 from raftviz.picture.content.sides import groups_of
@@ -367,9 +368,10 @@ def _spacings(
 
 def _logs_of(state: ScreenState, servers: Sequence[ServerView], *, is_dense: bool) -> Logs:
     """Return the rows' logs. The user's own machine takes snapshots too often to hide commands."""
-    subject_indexes = {index for _, index in state.lesson.subject.entries}
+    subject = state.lesson.subject.indexes
+    labels = EntryLabels(state.view, subject)
     recalls = not state.view.settings.supports.key_value and not is_dense
-    return Logs(servers, subject_indexes, state.lesson.example.first_index, recalls=recalls)
+    return Logs(servers, labels, subject, state.lesson.example.first_index, recalls=recalls)
 
 
 def _rows(

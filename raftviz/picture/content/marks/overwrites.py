@@ -8,6 +8,7 @@ from raft.core.messages import Entry, EntryKind
 from raftviz.model.key_value import is_placeholder
 from raftviz.model.screen_parts import ScreenPart
 from raftviz.model.server_view import ServerView
+from raftviz.picture.content.configurations import EntryLabels
 from raftviz.picture.content.emphasis import Emphasis
 from raftviz.picture.content.entries import entry_text
 from raftviz.picture.content.labels import labels_of
@@ -80,6 +81,7 @@ def _lost_values(state: ScreenState, server: ServerView) -> list[str]:
     names = []
     if 0 < len(values) <= _MAX_NAMED and not _is_written_again(server, deleted):
         labels = labels_of(values, _VALUE_LIMIT)
+        labels |= EntryLabels(state.view).of_deleted(server.log, deleted)
         names.append(", ".join(labels[entry] for entry in values))
     if len(values) > 1:
         names.append(f"{len(deleted)} entries")

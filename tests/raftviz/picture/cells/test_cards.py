@@ -11,7 +11,7 @@ from raftviz.model import events as ev
 from raftviz.model.faults import DiskChanged
 from raftviz.picture.cells.canvas import Canvas
 from raftviz.picture.cells.cards.deck import draw_card, draw_timer
-from raftviz.picture.cells.cards.parts import bar, card_styles
+from raftviz.picture.cells.cards.parts import bar, card_styles, tally_spans
 from raftviz.picture.cells.seats import CARDS
 from raftviz.picture.content.faces import face_of
 from raftviz.style.palette import Palette
@@ -69,7 +69,17 @@ def test_a_joint_tally_counts_both_halves_and_no_learner():
     view = cluster(6)
     view.servers[3].configuration = members(range(1, 6), outgoing=(1, 2, 3), learners=(6,))
     campaign(view.servers[3], [3, 4, 6])
-    assert "●○ + ●●○" in card(view, 3)
+    face = face_of(view.servers[3], view, is_subject=False)
+    spans = tally_spans(face, card_styles(face, PALETTE), width=20)
+    assert "".join(text for text, _ in spans) == "old ●○ new ●●○"
+
+
+@pytest.mark.parametrize(("votes", "tally"), [([3, 4, 5], "old ●○"), ([1, 3], "new ●●○")])
+def test_a_card_without_room_for_both_halves_names_one_that_lacks_a_majority(votes, tally):
+    view = cluster()
+    view.servers[3].configuration = members(range(1, 6), outgoing=(1, 2, 3))
+    campaign(view.servers[3], votes)
+    assert tally in card(view, 3)
 
 
 def leader_with_pid():

@@ -25,7 +25,7 @@ from raftviz.picture.cells.logs.columns import Column
 from raftviz.picture.cells.logs.marks.mark import Legend, RowMark, badge
 from raftviz.picture.cells.logs.rows import LogRow
 from raftviz.picture.cells.logs.table import LogTable
-from raftviz.picture.content.labels import labels_of
+from raftviz.picture.cells.logs.words import Words
 from raftviz.picture.content.marks.appends import (
     heartbeat_labels,
     is_notable,
@@ -34,7 +34,6 @@ from raftviz.picture.content.marks.appends import (
 )
 from raftviz.picture.content.marks.text import MarkText
 from raftviz.picture.content.marks.votes import vote_marks
-from raftviz.style.palette import Palette
 from raftviz.viewer.messages import SLOW, arrival
 from raftviz.viewer.screen import ScreenState
 
@@ -134,16 +133,17 @@ def _request_marks(
             continue
         is_subject = state.lesson.subject.has_entry(follower.id, column.log_index)
         if is_subject or state.shows_mark(LogMark.IN_FLIGHT):
-            marks.append(_offer_mark(request.entries[offset], column, follower, palette, table))
+            marks.append(_offer_mark(request.entries[offset], column, follower, state, table))
     if not request.entries and state.lesson.subject.has_message(request):
         marks.append(badge(MarkText(heartbeat_labels(request, follower)), palette))
     return marks
 
 
 def _offer_mark(
-    entry: Entry, column: Column, follower: ServerView, palette: Palette, table: LogTable
+    entry: Entry, column: Column, follower: ServerView, state: ScreenState, table: LogTable
 ) -> RowMark:
     """Mark an entry in flight. Among boxes, it gets one of its own if its slot is empty."""
+    palette = state.palette
     index = column.log_index
     has_box = table.form.is_boxed and table.has_slots(follower) and index > follower.log.last_index
     wordings: Sequence[str]
@@ -152,7 +152,7 @@ def _offer_mark(
         wordings = "+ in flight", "+in flight", "+ sent", "+"
     else:
         style = palette.fill_term(entry.term)
-        wordings = _offer_wordings(entry, column.width, table)
+        wordings = _offer_wordings(entry, column, Words(state, table))
     explains_itself = has_box and column.width >= len("+ sent")
     legend = None if explains_itself else Legend("+", style, ("entry in flight", "sent"))
     in_flight = entry if has_box else None
@@ -160,11 +160,8 @@ def _offer_mark(
     return RowMark(text, style, fills_column=True, legend=legend, in_flight=in_flight)
 
 
-def _offer_wordings(entry: Entry, width: int, table: LogTable) -> Sequence[str]:
-    """Return an entry on offer as ``+t2 x=1``, if its command fits ``width``, and as ``+t2``."""
+def _offer_wordings(entry: Entry, column: Column, words: Words) -> Sequence[str]:
+    """Return an entry on offer as ``+t2 x=1``, if its command fits, and as ``+t2``."""
     term = f"+t{entry.term}"
-    limit = width - len(f"{term} ")
-    if not table.shows_commands or limit < len("x=1"):
-        return (term,)
-    command = labels_of([entry], limit)[entry]
+    command = words.of(column.log_index, entry, column.width - len(f"{term} "))
     return f"{term} {command}".rstrip(), term

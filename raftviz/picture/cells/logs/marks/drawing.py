@@ -22,7 +22,7 @@ from raftviz.picture.cells.logs.marks.skips import skip_marks, skips_in_one_mark
 from raftviz.picture.cells.logs.rows import Group, LogRow
 from raftviz.picture.cells.logs.snapshots import GREY_TERM
 from raftviz.picture.cells.logs.table import LogTable
-from raftviz.picture.content.labels import labels_of
+from raftviz.picture.cells.logs.words import Words
 from raftviz.picture.content.marks.overwrites import overwrite_marks
 from raftviz.picture.content.marks.snapshots import snapshot_marks
 from raftviz.picture.content.marks.text import MarkText
@@ -128,7 +128,7 @@ def _draw_entry_in_flight(
     if entry is None or column is None:
         return
     limit = column.width - table.form.width_around_command(state, entry.term)
-    command = labels_of([entry], limit)[entry] if table.shows_commands else ""
+    command = Words(state, table).of(column.log_index, entry, limit)
     slot = CellSlot(column.x, row.y, column.width, background=table.background(column))
     cell = Cell(entry.term, f"t{entry.term}", command, is_filled=False)
     draw_box_in_flight(canvas.verbatim(), state.palette, table.form, slot, cell)

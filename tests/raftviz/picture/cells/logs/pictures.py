@@ -35,6 +35,7 @@ def state_of(logs, *, commits=(), leader=None, sides=None):
             role=Role.LEADER if server == leader else Role.FOLLOWER,
             commit_index=commits[server - 1] if commits else 0,
             configuration=ConfigurationChanged(0, ids, (), ()),
+            initial_configuration=ConfigurationChanged(0, ids, (), ()),
             process=ProcessView(alive=True),
             log=LogView(entries=list(log)),
         )

@@ -70,7 +70,7 @@ async def test_commands_are_whole_after_six_writes_and_a_failover(size, count):
     table, canvas = on_screen(state, size)
     commands = [command_of(table, canvas, 2, column.log_index) for column in table.columns]
     writes = [pair.replace(" ", "=") for pair in before + after]
-    assert [command for command in commands if command != "no-op"][-count:] == writes[-count:]
+    assert [command for command in commands if command][-count:] == writes[-count:]
 
 
 def test_state_machine_is_drawn_in_a_panel_without_room_for_it():
@@ -119,7 +119,7 @@ def test_free_play_shows_many_short_entries(size, count, situation):
     log = [noop(1), *(put(1, "x", str(value)) for value in range(1, 10))]
     table, canvas = on_screen(state_of([log] * 5, commits=[10] * 5), size, **situation)
     commands = [command_of(table, canvas, 5, column.log_index) for column in table.columns]
-    assert commands == ["no-op", *(f"x={value}" for value in range(1, 10))][-count:]
+    assert commands == ["", *(f"x={value}" for value in range(1, 10))][-count:]
 
 
 @pytest.mark.parametrize("size", [(80, 24), (100, 28), (120, 30), (160, 48)])

@@ -27,7 +27,6 @@ from raftviz.model.server.log import LogChange
 from raftviz.picture.cells.canvas import Canvas
 from raftviz.picture.cells.logs.drawing import draw_grid
 from raftviz.picture.cells.logs.table import has_commit_below_name, name_of
-from raftviz.picture.content.entries import entry_text
 from raftviz.picture.content.labels import shortened
 from raftviz.script.subject import Subject
 from raftviz.style.palette import Palette
@@ -154,13 +153,19 @@ def check_nothing_covers_the_grid(state, table, canvas):
     return grid
 
 
-def is_label_of(label, entry):
+def whole_text(table, index, entry):
+    """Return what an entry says in free play, given room."""
+    text = "" if entry.kind is EntryKind.NOOP else table.logs.labels.of(index, entry)
+    return "".join(cells_of(text))
+
+
+def is_label_of(label, table, column, entry):
     """Return whether a label is an entry's text, or parts of it between ellipses."""
     if entry.kind is EntryKind.BATCH:
         return True  # it may list commands that the batch's summary omits
     parts = re.sub(r"#\d+$", "", label).replace(" ", "").split("…")
     pattern = ".*".join(map(re.escape, parts))
-    text = "".join(cells_of(entry_text(entry)))
+    text = whole_text(table, column.log_index, entry)
     return re.fullmatch(pattern, text.replace(" ", "")) is not None
 
 
@@ -175,7 +180,8 @@ def check_cells(state, table, grid):
                 continue
             text = text_at(table, grid, server.id, column.log_index)
             assert text.strip("[] ").split()[0] == f"t{entry.term}"
-            assert is_label_of(command_of(table, grid, server.id, column.log_index), entry)
+            command = command_of(table, grid, server.id, column.log_index)
+            assert is_label_of(command, table, column, entry)
             committed = server.last_commit_index
             colours = state.palette.colours(entry.term)
             ground = grid.rows[row.y][1][column.middle].bgcolor.get_truecolor().hex
@@ -203,7 +209,7 @@ def check_short_commands_are_whole(table, grid):
         fills_the_panel = len(table.columns) == 1 and grid.width < 50
         if entry is None or entry.kind is EntryKind.BATCH:
             continue
-        text = "".join(cells_of(entry_text(entry)))
+        text = whole_text(table, column.log_index, entry)
         is_short = width_of(text) <= 13
         if fills_the_panel and not (table.is_stacked and is_short):
             continue
@@ -224,7 +230,8 @@ def check_rivals_differ(table, grid):
     for column in table.columns:
         commands = {}
         for row in table.rows.shown:
-            if entry := row.server.log.entry(column.log_index):
+            entry = row.server.log.entry(column.log_index)
+            if entry is not None and entry.kind is not EntryKind.CONFIGURATION:
                 label = command_of(table, grid, row.server.id, column.log_index)
                 assert commands.setdefault(label, entry.data) == entry.data
 
@@ -335,7 +342,7 @@ def test_boxes_agree_with_model_whatever_is_marked_on_them(random, values, width
             assert text.startswith("t" if is_committed else "[")
             term, command = (text if is_committed else text[1:-1]).split(" ", 1)
             assert term == f"t{entry.term}"
-            assert is_label_of(command, entry)
+            assert is_label_of(command, table, column, entry)
         elif column.log_index > row.server.log.last_index:
             assert box[0].isspace() or read_box(box).startswith("+")
     check_counts(state, table, canvas)

@@ -7,7 +7,6 @@ import pytest
 from raft.core.events import ConfigurationChanged
 from raft.wire.frames import FollowerProgress
 from raftviz.model.screen_parts import ScreenPart
-from raftviz.picture.content.entries import entry_text
 from raftviz.picture.content.labels import shortened
 from raftviz.script.subject import Subject, parse_subject
 from tests.raftviz.picture.cells.logs.pictures import (
@@ -140,8 +139,8 @@ def test_spare_room_goes_to_a_long_command():
     [
         (put(1, "colour", "yellow"), "colour=yellow"),
         (put(1, "x", "north"), "x=north"),
-        (members(1, (1, 2, 3, 4, 5), (1, 2, 3)), "{1–3}►{1–5}"),
-        (members(1, (1, 2, 3), learners=(4, 5)), "{1–3} ○4 5"),
+        (members(1, (1, 2, 3, 4, 5), (1, 2, 3)), "C_old,new"),
+        (members(1, (1, 2, 3), learners=(4,)), "learner S4"),
     ],
 )
 def test_a_narrow_panel_has_a_whole_command(entry, command, height):
@@ -159,7 +158,7 @@ def test_a_joint_configuration_is_not_cut_off(width, height):
         members(1, (1, 2, 3, 4, 5), outgoing=(1, 2, 3)),
     ]
     picture = "\n".join(lines_of(state_of([log]), width, height))
-    assert "{1–3}►{1–5}" in picture
+    assert "C_old,new" in picture
     assert "…" not in picture
 
 
@@ -170,7 +169,9 @@ def test_log_that_is_one_wide_entry_behind_shows_its_last_term():
 
 def test_two_values_stay_in_view_after_two_no_ops():
     log = [noop(1), *writes(5), noop(2), noop(3)]
-    assert "x=4  x=5  no-op no-op" in "".join(lines_of(state_of([log] * 3), 30, 14))
+    state = state_of([log] * 3)
+    present(state, is_guided=True)
+    assert "x=4  x=5  no-op no-op" in "".join(lines_of(state, 30, 14))
 
 
 def test_under_load_entries_shrink_to_their_terms():
@@ -234,22 +235,6 @@ def test_snapshot_is_named_in_one_narrow_column():
     state = state_of([writes(8)] * 2, commits=[8, 8])
     compact(state.view.servers[1], 6)
     assert "snap" in line(lines_of(state, 26, 7), "S1")
-
-
-def test_configurations_name_their_members():
-    joint, learning = members(1, (3, 4, 5), (1, 2, 3)), members(1, (1, 2), learners=(4,))
-    assert entry_text(joint) == "{1–3}►{3–5}"
-    assert entry_text(learning) == "{1 2} ○4"
-
-
-@pytest.mark.parametrize("width", [40, 120])
-def test_configurations_have_one_notation_at_any_width(width):
-    log = [members(1, (1, 2, 3, 5)), members(1, (1, 2, 3))]
-    picture = "\n".join(lines_of(state_of([log]), width, 8))
-    assert all(text in picture for text in ("{1–3 5}", "{1–3}"))
-    assert "{voters}" not in picture, "plain voters need no legend"
-    assert "○learners" not in picture
-    assert "{old}" not in picture
 
 
 def test_empty_logs_have_no_legend():
