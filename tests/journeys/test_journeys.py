@@ -273,12 +273,12 @@ def test_the_class_of_ninety_minutes(size, pause):
 @pytest.mark.parametrize("size", [SMALL, (100, 28), LARGE])
 @pytest.mark.parametrize("is_first_start", [True, False])
 def test_the_readmes_story_shows_all_four_entries(size, is_first_start):
-    all_four = r"index +1 +2 +3 +4\b", "no-op no-op no-op x=2"
+    all_four = r"index +1 +2 +3 +4\b", r"t1 +t2 +t3 +t3 .*\n.* x=2"
     with audience_of(size, seed=7, is_first_start=is_first_start) as audience:
         audience.wait_for("commits index 1")
         audience.press("k")
         audience.wait_for("commits index 2")
         write_to_both_sides(audience, AT_ONCE)
-        audience.wait_for(*all_four, "no-op no-op +x=1")
+        audience.wait_for(*all_four, r"t1 +t2 +\[t2 *\].*\n.* x=1")
         audience.press("h")
         audience.wait_for(*all_four, "x=1 overwritten")

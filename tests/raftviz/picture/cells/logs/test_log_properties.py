@@ -340,7 +340,7 @@ def test_boxes_agree_with_model_whatever_is_marked_on_them(random, values, width
             text = read_box(box)
             is_committed = column.log_index <= row.server.last_commit_index
             assert text.startswith("t" if is_committed else "[")
-            term, command = (text if is_committed else text[1:-1]).split(" ", 1)
+            term, _, command = (text if is_committed else text[1:-1]).partition(" ")
             assert term == f"t{entry.term}"
             assert is_label_of(command, table, column, entry)
         elif column.log_index > row.server.log.last_index:

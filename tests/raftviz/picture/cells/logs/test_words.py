@@ -74,8 +74,8 @@ def test_a_no_op_has_no_word_in_free_play(presentation, word):
 
 def test_a_no_op_has_its_word_while_the_caption_is_about_it():
     with audience_of((80, 24), seed=1, servers=3, rate=0.0) as audience:
-        while not audience.picture.shows("wins term"):
-            audience.next()
+        *_, win = (audience.next() for _ in ("election", "votes", "win"))
+        assert "wins term" in win
         assert "no-op" not in "".join(lines_of(audience.state, 120, 14))
         assert "store no-op" in audience.next()
         assert "".join(lines_of(audience.state, 120, 14)).count("t1 no-op") == 3
