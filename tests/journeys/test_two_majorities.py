@@ -116,7 +116,7 @@ def test_each_phase_of_figure_11_shows_who_counts(size):
 
         give(audience, "timeout 3", "advance 50ms", "remove 1", "remove 2", "advance 100ms")
         assert configurations(audience) == [None] * 3, "the change is over"
-        assert C_NEW not in audience.picture.text.replace(audience.picture.caption, "")
+        assert not audience.picture.shows("C_new =|counts copies|committed C_new")
 
 
 @pytest.mark.thorough

@@ -11,7 +11,7 @@ from tests.raftviz.tui.harness import NARROW
 @pytest.mark.parametrize(
     ("name", "step_id", "mark"),
     [
-        ("members", "learner", "○4"),
+        ("members", "learner", "learner S4"),
         ("members", "joint-consensus", "no C_old majority"),
         ("timeouts", "too-short", "delay 300 ms"),
     ],
