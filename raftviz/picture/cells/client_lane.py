@@ -38,6 +38,8 @@ class Leg:
     sent: float
     ended: float
     fate: Fate = Fate.DELIVERED
+    ended_in: int = 0
+    """The sequence number of its delivery or its loss, on a link with rules."""
 
 
 def legs_of(
@@ -94,11 +96,11 @@ class _LegReader:
             case ev.MessageDelivered():
                 for leg in self._in_flight.pop(what.message_id, ()):
                     leg.fate = Fate.DELIVERED
-                    leg.ended = node.at
+                    leg.ended, leg.ended_in = node.at, node.event
             case ev.MessageDropped():
                 for leg in self._in_flight.pop(what.message_id, ()):
                     leg.fate = Fate.LOST
-                    leg.ended = node.at
+                    leg.ended, leg.ended_in = node.at, node.event
 
     def _read_attempt(self, what: ev.AttemptChanged, node: CausalEvent) -> None:
         attempt = ev.AttemptId(what.operation_id, what.number)

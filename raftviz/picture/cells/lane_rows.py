@@ -4,6 +4,10 @@ Each instant gets a band of rows: those in which messages arrive, those of the s
 those in which messages leave. A horizontal line in the first part leads to one receiver, and one in
 the last part comes from one sender. The lines of different servers share a row only if they do not
 meet.
+
+A message that takes no time, such as a client's request, has its effects in the instant of its
+sending, and a crash destroys the messages to its server at once. The three parts of such an instant
+repeat in *rounds*, so that each effect is below its cause.
 """
 
 from __future__ import annotations
@@ -42,14 +46,19 @@ class LanePassage(NamedTuple):
     sent: float
     until: float
     """The simulated time at which the wire ends. For a message in flight, that is the present."""
+    ended_in: int
+    """The sequence number of the event that delivered or dropped the message, if one did."""
     is_of_client: bool = False
-    is_cause: bool = False
-    """Whether the message takes no time, and comes before the servers' events of its instant."""
 
     @property
     def is_instant(self) -> bool:
         """Whether the wire ends at the instant at which it starts, and so lies in one row."""
         return self.until <= self.sent
+
+    @property
+    def arrives_at_once(self) -> bool:
+        """Whether the message can have effects in the instant of its sending."""
+        return self.is_instant and self.fate is Fate.DELIVERED
 
     @property
     def forward(self) -> int:
@@ -62,6 +71,70 @@ class LanePassage(NamedTuple):
         if self.look.is_request:
             return self.target * SLOTS_PER_LANE - self.forward
         return self.source * SLOTS_PER_LANE + self.forward
+
+
+class LaneStep(NamedTuple):
+    """A server's own event, which has a label on its lane."""
+
+    event: int
+    lane: int
+    at: float
+
+
+class Round(NamedTuple):
+    """A part of an instant's band: the rows of some arrivals, labels and departures."""
+
+    at: float
+    number: int
+
+
+class Rounds:
+    """Puts each label, message and loss into a later round than what may have caused it."""
+
+    def __init__(self, passages: Sequence[LanePassage], steps: Iterable[LaneStep]) -> None:
+        self._numbers: dict[int, int] = {}
+        self._last_numbers: dict[float, int] = defaultdict(int)
+        self._received: dict[tuple[float, int], list[LanePassage]] = defaultdict(list)
+        """The messages that arrive at once, by instant and receiving lane."""
+        self._labelled: dict[tuple[float, int], list[int]] = defaultdict(list)
+        """The events with a label, by instant and lane."""
+        losses = [each for each in passages if each.fate is Fate.LOST and not each.is_instant]
+        instants = {passage.sent for passage in passages if passage.arrives_at_once}
+        instants.update(loss.until for loss in losses)
+        items: list[LanePassage | LaneStep] = [step for step in steps if step.at in instants]
+        items += (passage for passage in passages if passage.sent in instants)
+        for item in sorted(items, key=lambda item: item.event):
+            if isinstance(item, LaneStep):
+                self._place(item.event, item.at, item.lane)
+                self._labelled[item.at, item.lane].append(item.event)
+            else:
+                self._place_passage(item)
+        for loss in losses:  # the lab may notice a loss before the crash that caused it
+            self._place_after(loss.ended_in, loss.until, self._labelled[loss.until, loss.target])
+
+    def of(self, event: int, at: float) -> Round:
+        """Return the round of an event: one with a label, or one that sent or dropped a message."""
+        return Round(at, self._numbers.get(event, 0))
+
+    def within(self, at: float) -> list[Round]:
+        """Return the rounds of an instant, in order."""
+        return [Round(at, number) for number in range(self._last_numbers.get(at, 0) + 1)]
+
+    def _place_passage(self, passage: LanePassage) -> None:
+        """Place a message. A client's comes after all that has happened in its instant so far."""
+        earliest = self._last_numbers[passage.sent] if passage.is_of_client else 0
+        self._place(passage.event, passage.sent, passage.source, earliest)
+        if passage.arrives_at_once:
+            self._received[passage.sent, passage.target].append(passage)
+
+    def _place(self, event: int, at: float, lane: int, earliest: int = 0) -> None:
+        causes = (each.event for each in self._received[at, lane] if each.ended_in < event)
+        self._place_after(event, at, causes, earliest)
+
+    def _place_after(self, event: int, at: float, causes: Iterable[int], earliest: int = 0) -> None:
+        number = max([earliest, *(self._numbers[cause] + 1 for cause in causes)])
+        self._numbers[event] = number
+        self._last_numbers[at] = max(self._last_numbers[at], number)
 
 
 class _Owner(NamedTuple):
@@ -118,8 +191,8 @@ class DiagramRows:
     height: int = 0
     tops: list[int] = field(default_factory=list)
     """The first row of each band."""
-    labels: dict[float, int] = field(default_factory=dict)
-    """The first row for the servers' labels, by simulated time."""
+    labels: dict[Round, int] = field(default_factory=dict)
+    """The first row for the servers' labels, in each round."""
     departures: dict[int, int] = field(default_factory=dict)
     """The row in which a message leaves, by the event that sent it."""
     arrivals: dict[int, int] = field(default_factory=dict)
@@ -130,26 +203,32 @@ class DiagramRows:
         cls,
         moments: Sequence[float],
         passages: Iterable[LanePassage],
-        label_rows: Mapping[float, int],
+        rounds: Rounds,
+        label_rows: Mapping[Round, int],
         pitch: int,
     ) -> DiagramRows:
         """Return the rows for these messages. Each band has at least ``pitch`` of them."""
-        leaving: dict[float, _Lines] = defaultdict(_Lines)
-        arriving: dict[float, _Lines] = defaultdict(_Lines)
+        leaving: dict[Round, _Lines] = defaultdict(_Lines)
+        arriving: dict[Round, _Lines] = defaultdict(_Lines)
         for passage in passages:
-            _add_runs(passage, leaving[passage.sent], arriving[passage.until])
+            departure = rounds.of(passage.event, passage.sent)
+            arrival = rounds.of(passage.ended_in, passage.until)
+            _add_runs(passage, leaving[departure], arriving[arrival])
         rows = cls(moments)
         for at in moments:
-            top = rows.height
-            rows.tops.append(top)
-            rows.append(arriving[at].rows(), rows.arrivals)
-            departures = leaving[at].rows()
-            labels = label_rows.get(at, 0)
-            rows.labels[at] = max(rows.height, top + pitch - labels - max(len(departures), 1))
-            rows.height = rows.labels[at] + labels
-            rows.append(departures, rows.departures)
-            rows.height = max(rows.height, top + pitch)
-        rows.departures = rows.arrivals | rows.departures  # a cause leaves in a row of arrivals
+            end = rows.height + pitch
+            rows.tops.append(rows.height)
+            band = rounds.within(at)
+            for each in band:
+                rows.append(arriving[each].rows(), rows.arrivals)
+                departures = leaving[each].rows()
+                labels = label_rows.get(each, 0)
+                if each == band[-1]:  # the spare rows of a band lie above its last labels
+                    rows.height = max(rows.height, end - labels - max(len(departures), 1))
+                rows.labels[each] = rows.height
+                rows.height += labels
+                rows.append(departures, rows.departures)
+            rows.height = max(rows.height, end)
         return rows
 
     def append(self, rows: list[list[int]], row_of: dict[int, int]) -> None:
@@ -170,8 +249,7 @@ def _add_runs(passage: LanePassage, leaving: _Lines, arriving: _Lines) -> None:
         leaving.add(passage, sender, source, passage.drop_slot)
         arriving.add(passage, receiver, passage.drop_slot, target)
     elif passage.is_of_client:
-        lines = arriving if passage.is_cause else leaving
-        lines.add(passage, _Owner(passage.source, is_sender=True, event=alone), source, target)
+        leaving.add(passage, _Owner(passage.source, is_sender=True, event=alone), source, target)
     elif passage.look.is_request:
         sender = _Owner(passage.source, is_sender=True, fate=passage.fate)
         leaving.add(passage, sender, source, target)

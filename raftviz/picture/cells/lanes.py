@@ -33,7 +33,7 @@ from raftviz.model.text.durations import duration_text
 from raftviz.model.view import ClusterView
 from raftviz.picture.cells.canvas import Canvas
 from raftviz.picture.cells.client_lane import Leg
-from raftviz.picture.cells.lane_rows import DiagramRows, Fate, LanePassage
+from raftviz.picture.cells.lane_rows import DiagramRows, Fate, LanePassage, LaneStep, Round, Rounds
 from raftviz.picture.cells.wires.geometry import Cell
 from raftviz.style.palette import Palette
 from raftviz.style.widths import first_that_fits, width_of
@@ -104,8 +104,9 @@ class _Label(NamedTuple):
     step: CausalEvent
     text: str
     x: int
+    round: Round
     row: int
-    """The row among those for the labels of the event's instant."""
+    """The row among those for the labels of that round."""
 
 
 @dataclass(slots=True)
@@ -133,6 +134,7 @@ class Lanes:
     events: dict[Cell, int] = field(default_factory=dict)
     """Maps a (column, row) cell to the sequence number of the event drawn there, for clicks."""
     _rows: DiagramRows = field(default_factory=lambda: DiagramRows(()))
+    _rounds: Rounds = field(default_factory=lambda: Rounds((), ()))
     _scrolled: int = 0
     """The number of the diagram's rows above the window."""
     _passages: list[LanePassage] = field(default_factory=list)
@@ -170,16 +172,21 @@ class Lanes:
         """Assign rows to the messages and the servers' events, and scroll to the last ones."""
         passages = [*self._passages_of(transmissions), *self._passages_of_client(legs)]
         self._passages = sorted(passages, key=attrgetter("event"))
-        self._labels = list(self._labels_of(steps))
-        label_rows: dict[float, int] = defaultdict(int)
+        lanes = {server: lane for lane, server in enumerate(self.servers) if server != CLIENT}
+        shown = [step for step in steps if step.server in lanes]
+        places = (LaneStep(step.event, lanes[step.server], step.at) for step in shown)
+        rounds = self._rounds = Rounds(self._passages, places)
+        self._labels = list(self._labels_of(shown))
+        label_rows: dict[Round, int] = defaultdict(int)
         for label in self._labels:
-            label_rows[label.step.at] = max(label_rows[label.step.at], label.row + 1)
-        self._rows = DiagramRows.of(self.moments, self._passages, label_rows, self.pitch)
+            label_rows[label.round] = max(label_rows[label.round], label.row + 1)
+        self._rows = DiagramRows.of(self.moments, self._passages, rounds, label_rows, self.pitch)
         self._scrolled = max(self._rows.height - (self.bottom - TOP), 0)
 
     def centre_on(self, event: CausalEvent) -> None:
         """Scroll back until an event is in the middle of the window, unless it is below that."""
-        row = self._rows.departures.get(event.event, self._rows.labels[event.at])
+        label_row = self._rows.labels[self._rounds.of(event.event, event.at)]
+        row = self._rows.departures.get(event.event, label_row)
         centred = row - (self.bottom - TOP - 1) // 2
         self._scrolled = max(min(self._scrolled, centred), 0)
 
@@ -204,12 +211,12 @@ class Lanes:
                     fate=_fate_of(transmission),
                     sent=transmission.flight.sent,
                     until=until,
+                    ended_in=transmission.ended_in,
                 )
 
     def _passages_of_client(self, legs: Sequence[Leg]) -> Iterator[LanePassage]:
-        """Yield the requests and replies. An instant's last request causes what the servers do."""
+        """Yield the requests and replies whose server has a lane."""
         lanes = {server: lane for lane, server in enumerate(self.servers)}
-        last_request = {leg.sent: leg.event for leg in legs if leg.src == CLIENT}
         for leg in legs:
             if leg.src in lanes and leg.dst in lanes:
                 yield LanePassage(
@@ -221,31 +228,32 @@ class Lanes:
                     fate=leg.fate,
                     sent=leg.sent,
                     until=self.now if leg.fate is Fate.IN_FLIGHT else leg.ended,
+                    ended_in=leg.ended_in,
                     is_of_client=True,
-                    is_cause=leg.event <= last_request.get(leg.sent, 0),
                 )
 
     def _labels_of(self, steps: Iterable[CausalEvent]) -> Iterator[_Label]:
         """Yield the labels of the servers' events.
 
-        The labels of one server and instant follow each other. One that does not fit moves down.
+        The labels of one server and round follow each other. One that does not fit moves down.
         """
-        latest: dict[tuple[ServerId, float], _Label] = {}
+        latest: dict[tuple[ServerId, Round], _Label] = {}
         for step in steps:
             forms = labels_for(step)
-            if not forms or step.server == CLIENT or step.server not in self.servers:
+            if not forms:
                 continue
+            its_round = self._rounds.of(step.event, step.at)
             x = lane = self.column(step.server)
             end = min(lane + self.lane_width - 1, self.canvas.width)
             row = 0
-            if previous := latest.get((step.server, step.at)):
+            if previous := latest.get((step.server, its_round)):
                 x = previous.x + width_of(previous.text) + 1
                 row = previous.row
                 if x + width_of(forms[0]) > end and row + 1 < MAX_LABEL_ROWS:
                     x = lane
                     row += 1
-            label = _Label(step, first_that_fits(forms, end - x), x, row)
-            latest[step.server, step.at] = label
+            label = _Label(step, first_that_fits(forms, end - x), x, its_round, row)
+            latest[step.server, its_round] = label
             yield label
 
     # --- Servers -----------------------------------------------------------------------------
@@ -303,8 +311,8 @@ class Lanes:
 
     def draw_steps(self) -> None:
         """Label the servers' events on their lanes, just above the rows in which messages leave."""
-        for step, text, x, row in self._labels:
-            y = self._y(self._rows.labels[step.at] + row)
+        for step, text, x, its_round, row in self._labels:
+            y = self._y(self._rows.labels[its_round] + row)
             if TOP <= y < self.bottom:
                 self._put(x, y, text, self._emphasised(step.event, self.palette.strong), step.event)
                 self._taken |= _cells_of(x, y, text)

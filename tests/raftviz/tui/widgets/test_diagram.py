@@ -245,3 +245,32 @@ async def test_each_reply_has_its_request_whatever_the_filters(seed):
             assert {requests[reply] for reply in replies} <= set(shown)
             checked |= replies
     assert checked
+
+
+ELECTED = "timeout 1", "advance 100ms"
+UNTIL_COMMIT = "put x 1", "step until s1.commit == 2"
+
+
+@pytest.mark.parametrize(
+    ("commands", "story"),
+    [
+        ([*ELECTED, *UNTIL_COMMIT, "get x"], ["put x=1", "+ x=1", "commits 2", "answer", "get x"]),
+        (
+            [*ELECTED, *UNTIL_COMMIT, "put y 2", "put z 3"],
+            ["commits 2", "answer", "put y=2", "+ y=2", "put z=3", "+ z=3"],
+        ),
+        (
+            ["timeout 1", "deliver 1 -> 2", "deliver 1 -> 3", "deliver 2 -> 1", "deliver 3 -> 1"],
+            ["◇ candidate", "RequestVote", "✓ vote", "★ leader"],
+        ),
+        ([*ELECTED, "put x 1", "advance 5ms", "kill 2"], ["× crashed", "× ·"]),
+    ],
+    ids=["read after a commit", "writes after a commit", "election by hand", "loss by a crash"],
+)
+async def test_within_an_instant_each_effect_is_below_its_cause(commands, story):
+    state = ScreenState()
+    async with played(1, commands) as (_, events):
+        state.fold(events, 0.0)
+    rows = drawn(DiagramPanel, state, 200, 2 * TALL)
+    first_rows = [next(y for y, row in enumerate(rows) if text in row) for text in story]
+    assert first_rows == sorted(set(first_rows)), "\n".join(rows)
