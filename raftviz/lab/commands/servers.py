@@ -5,20 +5,17 @@ from __future__ import annotations
 import asyncio
 from collections.abc import Awaitable, Sequence
 from functools import partial
-from math import inf
 
 from raft.core.events import Role
 from raft.core.messages import Index, ServerId
 from raft.deterministic.loop import until_idle
-from raft.errors import RaftError
 from raft.wire.frames import Campaign, SetProbe
 from raftviz.commands import servers as cmd
-from raftviz.commands.clients import OPERATION_SECONDS
 from raftviz.commands.syntax.reader import Selector
 from raftviz.commands.targets import eligible
 from raftviz.lab.cluster.context import Context
-from raftviz.lab.cluster.operations import error_text
-from raftviz.lab.commands.pending import in_time, outcome_or_pending
+from raftviz.lab.commands.pending import outcome_or_pending
+from raftviz.lab.commands.snapshots import take_snapshots
 from raftviz.model.text.durations import duration_text
 from raftviz.model.text.servers import listed
 
@@ -69,7 +66,8 @@ class ServerHandler:
                 return f"{listed(chosen)} timed out"
             case cmd.Snapshot(servers):
                 chosen = eligible(servers, self._context.view, self._cannot_snapshot)
-                return outcome_or_pending(self._context, command, partial(self._snapshots, chosen))
+                work = partial(take_snapshots, self._context, chosen)
+                return outcome_or_pending(self._context, command, work)
             case cmd.Preempt(servers, seconds):
                 chosen = eligible(servers, self._context.view, self._cannot_stall)
                 for server in chosen:
@@ -112,22 +110,6 @@ class ServerHandler:
         if self._context.view.servers[server].has_applied_since_snapshot:
             return None
         return f"S{server} has applied no entry that a snapshot could add"
-
-    async def _snapshots(self, servers: Sequence[ServerId]) -> str:
-        """Ask servers for a snapshot at once, and describe the outcomes, each only once."""
-        outcomes = await asyncio.gather(*map(self._snapshot, servers))
-        servers_by_outcome: dict[str, list[ServerId]] = {}
-        for server, outcome in zip(servers, outcomes, strict=True):
-            servers_by_outcome.setdefault(outcome, []).append(server)
-        return "; ".join(f"{listed(some)} {did}" for did, some in servers_by_outcome.items())
-
-    async def _snapshot(self, server: ServerId) -> str:
-        limit = self._context.time.clock.now() + OPERATION_SECONDS
-        try:
-            index = await in_time(self._context, self._context.raft.snapshot(server, inf), limit)
-        except RaftError as error:
-            return f"reported no snapshot: {error_text(error)}"
-        return f"took a snapshot up to index {index}"
 
     async def _stop_later(self, servers: Sequence[ServerId]) -> str:
         """Stop servers as frozen time moves. Meanwhile, another command may end them."""

@@ -30,7 +30,19 @@ async def test_a_server_that_cannot_take_a_snapshot_is_named(lab):
     await lab.do("pause 3")
     assert "S3 is paused" in await lab.refused("snapshot 3")
     await lab.do("cut client 2")
-    assert (await lab.do("snapshot 2")).startswith("S2 reported no snapshot")
+    assert await lab.do("snapshot 2") == "S2 took no snapshot: the link from the client is blocked"
+
+
+@pytest.mark.parametrize("fault", ["cut", "stall", "hold"])
+async def test_a_snapshot_does_not_wait_for_a_blocked_reply(lab, fault):
+    await lab.do("freeze")
+    await lab.do(f"{fault} 2 -> client")
+    assert await lab.do("snapshot 2") == "S2 took a snapshot up to index 2"
+
+
+async def test_a_snapshot_whose_reply_is_lost_is_not_denied(lab):
+    await lab.do("loss 2 -> client 100%")
+    assert await lab.do("snapshot 2") == "S2 took a snapshot up to index 2"
 
 
 async def test_a_snapshot_proceeds_as_frozen_time_moves(lab):
