@@ -2,12 +2,13 @@
 
 from __future__ import annotations
 
-from typing import NamedTuple, assert_never
+from typing import assert_never
 
-from raft.core.events import RuleApplied, RuleValue
+from raft.core.events import RuleApplied
 from raft.core.messages import ServerId
 from raft.wire.frames import CommandSkipped, Consistency, SkipReason
 from raftviz.explain.attempts import ClientStep, redirecting_server, step_of
+from raftviz.explain.worded_rules import WordedDecision, applied
 from raftviz.model.events import AttemptChanged, Event, OperationReturned, Outcome
 from raftviz.model.operation_view import OperationView
 from raftviz.model.quorum import read_quorum
@@ -30,7 +31,8 @@ CLIENT_RULES = {
     "retry of a read": "A read changes nothing, so a client may repeat it at any server (§8).",
     "retry without a session": (
         "Without a serial number, a retry is a new command: if the first one was committed too, "
-        "the state machine executes both (§8)."
+        "the state machine executes both (§8). Raft is still safe, because every server applies "
+        "the same entries in the same order."
     ),
     "duplicate": (
         "If the state machine has already executed a command's serial number, it returns the "
@@ -57,15 +59,7 @@ CLIENT_RULES = {
 """Each rule in words, by its name."""
 
 
-class ClientDecision(NamedTuple):
-    """One of the ``CLIENT_RULES`` at work."""
-
-    server: ServerId
-    text: str
-    reason: RuleApplied
-
-
-def client_decision(event: Event, view: ClusterView) -> ClientDecision | None:
+def client_decision(event: Event, view: ClusterView) -> WordedDecision | None:
     """Return the rule that an event shows, if any. ``view`` is the cluster just before it."""
     what = event.what
     if view.load:
@@ -82,23 +76,18 @@ def client_decision(event: Event, view: ClusterView) -> ClientDecision | None:
     return _of_outcome(what, operation, view)
 
 
-def _applied(rule: str, result: str, **facts: object) -> RuleApplied:
-    values = tuple(RuleValue(name, str(fact)) for name, fact in facts.items())
-    return RuleApplied(rule, values, result)
-
-
-def _of_skip(skip: CommandSkipped, server: ServerId) -> ClientDecision | None:
+def _of_skip(skip: CommandSkipped, server: ServerId) -> WordedDecision | None:
     if skip.reason is not SkipReason.DUPLICATE:
         return None
-    reason = _applied(
+    reason = applied(
         "duplicate", "executed before, so skip it", session=skip.session, serial=skip.serial
     )
-    return ClientDecision(server, f"S{server} skips a duplicate at index {skip.index}", reason)
+    return WordedDecision(server, f"S{server} skips a duplicate at index {skip.index}", reason)
 
 
 def _of_attempt(
     what: AttemptChanged, operation: OperationView, view: ClusterView
-) -> ClientDecision | None:
+) -> WordedDecision | None:
     name = operation_text(operation)
     server = what.server
     step = step_of(what, view)
@@ -108,50 +97,50 @@ def _of_attempt(
         case ClientStep.REDIRECT:
             server = redirecting_server(what, operation)
             text = f"S{server} redirects the client to S{what.server}"
-            reason = _applied("redirect", f"ask S{what.server}", leader=f"S{what.server}")
+            reason = applied("redirect", f"ask S{what.server}", leader=f"S{what.server}")
         case ClientStep.LOST_REPLY:
             text = f"S{server}'s reply to the client is lost"
-            reason = _applied("unknown outcome", "the client waits")
+            reason = applied("unknown outcome", "the client waits")
         case ClientStep.RETRY:
             text = f"The client retries {name} at S{server}"
-            reason = _applied("retry", "sent again", session=what.session, serial=what.serial)
+            reason = applied("retry", "sent again", session=what.session, serial=what.serial)
             if operation.kind.is_read:
-                reason = _applied("retry of a read", "sent again")
+                reason = applied("retry of a read", "sent again")
         case ClientStep.REPETITION:
             text = f"The client repeats {name} at S{server}"
-            reason = _applied("retry without a session", "a new command")
+            reason = applied("retry without a session", "a new command")
         case _:
             assert_never(step)
-    return ClientDecision(server, text, reason)
+    return WordedDecision(server, text, reason)
 
 
 def _of_outcome(
     what: OperationReturned, operation: OperationView, view: ClusterView
-) -> ClientDecision | None:
+) -> WordedDecision | None:
     if operation.attempt is None:
         return None
     name = operation_text(operation)
     server = operation.attempt.server
     if what.outcome is Outcome.UNKNOWN and not operation.kind.is_read:
-        reason = _applied("unknown outcome", "the client gives up")
-        return ClientDecision(server, f"{name} has an unknown outcome", reason)
+        reason = applied("unknown outcome", "the client gives up")
+        return WordedDecision(server, f"{name} has an unknown outcome", reason)
     is_answered_read = what.outcome is Outcome.OK and operation.kind.is_read
     if is_answered_read and (rule := _rule_of_read(operation, view)):
-        return ClientDecision(server, f"S{server} answers {name}", rule)
+        return WordedDecision(server, f"S{server} answers {name}", rule)
     return None
 
 
 def _rule_of_read(read: OperationView, view: ClusterView) -> RuleApplied | None:
     if read.consistency is Consistency.STALE:
-        return _applied("stale read", "not confirmed")
+        return applied("stale read", "not confirmed")
     served = read.read
     if served is None or view.broken:  # such a server may skip the confirmation
         return None
     facts = {"leader": f"S{served.leader}", "term": served.term, "read_index": served.index}
     if served.by_lease:
-        return _applied("lease", "answered at once", **facts)
+        return applied("lease", "answered at once", **facts)
     confirmed = f"confirmed by {read_quorum(view)}"
     if read.consistency is Consistency.LEASE:
         check_quorum = view.settings.check_quorum
-        return _applied("no lease", confirmed, check_quorum=check_quorum, **facts)
-    return _applied("read index", confirmed, **facts)
+        return applied("no lease", confirmed, check_quorum=check_quorum, **facts)
+    return applied("read index", confirmed, **facts)

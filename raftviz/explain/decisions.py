@@ -18,6 +18,7 @@ from raftviz.explain.membership_rules import (
     membership_decision,
 )
 from raftviz.explain.news.item import News
+from raftviz.explain.snapshot_rules import SNAPSHOT_RULES, snapshot_decision
 from raftviz.model.events import Event, Payload
 from raftviz.model.quorum import votes_of
 from raftviz.model.text.events import describe
@@ -26,6 +27,8 @@ from raftviz.model.view import ClusterView
 
 MAX_DECISIONS = 500
 """The number of recent decisions (applications of a Raft rule by a server) kept for display."""
+WORDED_RULES = CLIENT_RULES | SNAPSHOT_RULES
+"""The statements of the rules that have no source to show, by name."""
 
 
 @dataclass(slots=True)
@@ -156,7 +159,7 @@ _RULES = {
 
 def rule_statement(rule: str) -> str:
     """Return a rule's one-sentence statement with its section, or "" for an unknown rule."""
-    return CLIENT_RULES.get(rule) or _rule(rule).statement
+    return WORDED_RULES.get(rule) or _rule(rule).statement
 
 
 def _rule(name: str) -> _Rule:
@@ -216,7 +219,8 @@ class Decisions:
     def apply(self, event: Event, view: ClusterView) -> None:
         """Record an event; ``view`` is the cluster just before it."""
         what = event.what
-        if (shown := client_decision(event, view)) is not None:
+        shown = client_decision(event, view) or snapshot_decision(event, view)
+        if shown is not None:
             at = event.virtual_time
             self.all.append(Decision(at, shown.server, shown.reason, shown.text, event.sequence))
             return
@@ -263,7 +267,7 @@ class Decisions:
         for decision in earlier:
             if decision.sequence == event.sequence:
                 return decision
-            if decision.reason.rule in CLIENT_RULES:
+            if decision.reason.rule in WORDED_RULES:
                 continue
             if isinstance(event.what, core.VoteReceived):  # the voter decided a while ago
                 is_vote = _rule(decision.reason.rule).leads_to == _VOTES

@@ -102,7 +102,7 @@ class StopFinder:
             self._heard.add(view.flights[what.message_id].dst)
         elif isinstance(what, TimerArmed):  # a leader without followers gets no message
             self._heard.add(event.source)
-        elif (news := self._reader.read(event, view)) and not news.is_drowned_by_load(view):
+        if (news := self._reader.read(event, view)) and not news.is_drowned_by_load(view):
             self._news.append(news)
             if news.is_victory:
                 self._has_told_half_win = False

@@ -12,6 +12,28 @@ from tests.truth.reality import commands_in, is_majority, messages
 SERVING_SECONDS = 1.0
 """The interval over which the header measures the load."""
 MISSED_HEARTBEATS = 2
+_SNAPSHOT_SENT = 'wait messages.exists(m, m.kind == "snapshot")'
+_LAGGARD = "kill 3; put y 2; snapshot 1; restart 3"
+RUNS = {
+    "short log": f"{_LAGGARD}; wait 200ms",
+    "two short logs": (
+        "add 4; add 5; wait 100ms; kill 4 5; put y 2; snapshot 1; restart 4 5; wait 200ms"
+    ),
+    "conflicting log": (
+        "isolate 1; put y 2 @1 &; timeout 2; wait s2.applied == 3; heal; snapshot 2; wait 200ms"
+    ),
+    "overtaken snapshot": (
+        "wait 60ms; put y 2 &; wait 5ms; put y 3 &; wait 1ms; hold sent AppendEntries 1 -> 3; "
+        f"wait s1.applied == 3; snapshot 1; {_SNAPSHOT_SENT}; release all; wait 100ms"
+    ),
+    "resent snapshot": (
+        f"{_LAGGARD}; {_SNAPSHOT_SENT}; hold sent InstallSnapshot 1 -> 3; "
+        "wait s3.applied == 3; release all; wait 100ms"
+    ),
+    "snapshot of an old term": (
+        f"cut RequestVote all; {_LAGGARD}; {_SNAPSHOT_SENT}; timeout 3; wait 15ms"
+    ),
+}
 
 # --- The leader --------------------------------------------------------------------------------
 
@@ -365,6 +387,61 @@ def has_snapshot(real, server):
 def installed_snapshot(real, server):
     index = server.core.snapshot and server.core.snapshot.index
     return any(messages(real.delivered, rpc.InstallSnapshot, dst=server.id, last_index=index))
+
+
+def _entry_met(server, index):
+    """Return the entry that the latest installed snapshot met at its last included index."""
+    assert server.core.snapshot.index == index
+    return server.before_install.entry(index)
+
+
+@claim("(?:it|they) discarded (?:its log|their logs)")
+def discarded_log(real, server):
+    snapshot = server.core.snapshot
+    entry = _entry_met(server, snapshot.index)
+    return entry is None or entry.term != snapshot.term
+
+
+@claim("(?:it|they) lacked entry {index}, so (?:it discarded its log|they discarded their logs)")
+def lacked_last_included(real, server, index):
+    return _entry_met(server, index) is None
+
+
+@claim(
+    "(?:its|their) entry {index} had another term, "
+    "so (?:it discarded its log|they discarded their logs)"
+)
+def conflicted_with_snapshot(real, server, index):
+    return _entry_met(server, index) is not None and discarded_log(real, server)
+
+
+@claim("(?:(?:its|their) entry {last} matched, so )?(?:it|they) kept the later entries")
+def kept_suffix(real, server, last=None):
+    index = server.core.snapshot.index
+    has_suffix = server.before_install.last_index > index
+    return last in (None, index) and has_suffix and not discarded_log(real, server)
+
+
+def _snapshots_received(real, server):
+    requests = messages(real.delivered, rpc.InstallSnapshot, dst=server.id)
+    return [request for request in requests if request.data]
+
+
+@claim("{server} ignores a late snapshot")
+def ignores_snapshot(real, server):
+    return len(_snapshots_received(real, server)) > server.installs
+
+
+@claim("it had already committed index {index}")
+def committed_before_snapshot(real, server, index):
+    is_received = any(each.last_index == index for each in _snapshots_received(real, server))
+    return is_received and server.core.commit_index >= index
+
+
+@claim("the sender's term, {term}, is over")
+def snapshot_of_old_term(real, server, term):
+    is_received = any(each.term == term for each in _snapshots_received(real, server))
+    return is_received and term < server.term
 
 
 @claim("it stands for all entries up to index {index}")

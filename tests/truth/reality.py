@@ -131,6 +131,9 @@ class Machine:
         """The entries that the latest truncation at each index deleted."""
         self.terms_held = {}
         """The term of each entry that the log has held, by index. Compaction removes none."""
+        self.installs = 0
+        self.before_install = Persistent()
+        """The log that the latest snapshot from a leader met."""
         self.earlier_deadline = 0.0
         """The timer's deadline before it was last reset."""
         self.appended_from = 0
@@ -146,6 +149,7 @@ class Machine:
         if has_started:
             self.process = self.disk.user
             self.core = self.process._running.core
+            _spy(self.core._state, "install", self._note_install)
             if self.starts:
                 self.restarted_at.append(self.core.log.last_index)
             self.starts += 1
@@ -173,6 +177,11 @@ class Machine:
             self.started_without_commits = self.core.commit_index <= self.memory.compacted
         self.durable_before_start = None if self.alive else self.read_disk()
         self.recovering_since = (self.recovering_since or now) if self.core.recovering else None
+
+    def _note_install(self, snapshot, checksum):
+        log = self.core.log
+        self.installs += 1
+        self.before_install = Persistent(compacted=log.prev_index, entries=tuple(log._entries))
 
     def _observe_pause(self, now):
         state = self.memory, self.role, self.core.commit_index, self.core.deadline

@@ -3,7 +3,7 @@
 import random
 
 from raftviz.api.holds import NextStop
-from tests.truth import of_clients, of_membership, of_stops
+from tests.truth import of_clients, of_membership, of_replication, of_stops
 from tests.truth.audit import audit
 
 FAULTS = (
@@ -97,6 +97,7 @@ RIVAL_OF_LAGGARD = "isolate 3; put y 2; kill 1; restart 1; heal all; hold 2 -> a
 STAGED = {
     **of_clients.RUNS,
     **of_membership.RUNS,
+    **of_replication.RUNS,
     **of_stops.RUNS,
     "load on stuck disks": "load 5/s; wait 500ms; disk followers slow 600s; wait 3s",
     "power cut": (

@@ -33,8 +33,10 @@ from raftviz.explain.news import (
     membership,
     network,
     own_machine,
+    snapshots,
 )
 from raftviz.explain.news.item import News, NewsContext, server_named_by
+from raftviz.explain.receipts import receipt_of
 from raftviz.explain.statement import Statement
 from raftviz.model import events as ev
 from raftviz.model.faults import (
@@ -58,6 +60,8 @@ def news_of(event: ev.Event, view: ClusterView) -> News | None:
     about = event.source
     if type(what) not in _OF_SERVER and type(what) not in _OF_LAB:
         return None
+    if (receipt := receipt_of(event, view)) is not None:
+        return News(event, receipt.server, view.servers[receipt.server].role, receipt=receipt)
     if isinstance(what, ev.MessageDelivered):
         return _delayed_request(event, what, view)
     if isinstance(what, ev.AttemptChanged) and step_of(what, view) is None:
@@ -199,6 +203,13 @@ def importance_of(news: News, statement: Statement) -> Importance:
     )
 
 
+def _delivery(what: ev.MessageDelivered, at: NewsContext) -> Statement | None:
+    """State that a late request has changed nothing."""
+    if at.news.receipt is not None:
+        return snapshots.of_late_snapshot(at.news.receipt, at)
+    return logs.of_delayed_request(what, at)
+
+
 def _verdict(what: ev.Verdict, view: ClusterView) -> Statement | None:
     _, current = view.verdicts.get(what.promise, (None, None))
     if current != what:
@@ -226,7 +237,7 @@ _OF_SERVER: dict[type, Callable[[Any, NewsContext], Statement | None]] = {
     RuleBroken: faults.of_rule_change,
     RuleMended: faults.of_rule_change,
     ev.MessageSent: logs.of_rejection,
-    ev.MessageDelivered: logs.of_delayed_request,
+    ev.MessageDelivered: _delivery,
     core.MessageIgnored: logs.of_stale_reply,
     core.PromisesForgotten: faults.of_lost_state,
     core.RoleChanged: elections.of_role_change,
@@ -240,9 +251,9 @@ _OF_SERVER: dict[type, Callable[[Any, NewsContext], Statement | None]] = {
     core.ProgressChanged: logs.of_progress,
     core.EntriesTruncated: logs.of_truncation,
     core.ConfigurationChanged: membership.of_configuration,
-    core.LogCompacted: logs.of_compaction,
-    core.SnapshotInstalled: logs.of_compaction,
-    core.SnapshotSent: logs.of_snapshot_sent,
+    core.LogCompacted: snapshots.of_compaction,
+    core.SnapshotInstalled: snapshots.of_installation,
+    core.SnapshotSent: snapshots.of_snapshot_sent,
     CommandSkipped: clients.of_duplicate,
 }
 _OF_LAB: dict[type, Callable[[Any, ClusterView], Statement | None]] = {

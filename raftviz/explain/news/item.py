@@ -9,6 +9,7 @@ from raft.core import events as core
 from raft.core.events import Role
 from raft.core.messages import Entry, ServerId
 from raft.wire.frames import CommandSkipped
+from raftviz.explain.receipts import Receipt, SnapshotFate
 from raftviz.explain.statement import Statement
 from raftviz.model import events as ev
 from raftviz.model.presentation import Weight
@@ -62,6 +63,8 @@ class News(NamedTuple):
     """For an append, whether its last entry is a write that the client has sent again."""
     has_just_applied: bool = False
     """For a snapshot, whether the server applied an entry at the same time."""
+    receipt: Receipt | None = None
+    """For an installed or an ignored snapshot, what it met at a built-in server."""
     committed_own_removal: bool = False
     """For the exit of a removed server, whether it was the leader that committed its removal."""
     simultaneous: Sequence[News] = ()
@@ -79,6 +82,8 @@ class News(NamedTuple):
         what = self.event.what
         if isinstance(what, core.RoleChanged | ev.RoleGuessed):
             return self.role_before is Role.LEADER and what.role is Role.FOLLOWER
+        if self.receipt is not None:
+            return self.receipt.fate is SnapshotFate.ENTRY_CONFLICTS
         return isinstance(what, core.EntriesTruncated)
 
     @property

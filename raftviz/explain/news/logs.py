@@ -1,4 +1,4 @@
-"""States the news of appends, commits, deletions and snapshots."""
+"""States the news of appends, commits and deletions."""
 
 from __future__ import annotations
 
@@ -369,40 +369,3 @@ def _truncation(what: core.EntriesTruncated, at: NewsContext) -> _Conflict | Non
     if leader is None or leader is at.server:
         return None
     return _Conflict(leader.id, what.from_index)
-
-
-def of_compaction(
-    what: core.LogCompacted | core.SnapshotInstalled, at: NewsContext
-) -> Statement | None:
-    if _snapshot_index(what, at) is None:
-        return None
-    servers = at.group(_snapshot_index)
-    reason = f"it stands for all entries up to index {what.index}"
-    if isinstance(what, core.SnapshotInstalled):
-        return Statement(f"{servers} installed a snapshot", reason, Weight.NEWS, at.server.term)
-    if at.role_before is Role.LEADER and at.news.has_just_applied and not at.view.load:
-        # Its commit shares the instant, and so the caption.
-        action = f"committed index {what.index} and took a snapshot"
-        return at.says(action, reason, Weight.NEWS).or_briefly("it covers the log to there")
-    weight = Weight.DETAIL if at.view.load else Weight.EVENT
-    # The index belongs in the headline: other servers may have snapshots up to other indexes.
-    headline = f"{servers} took a snapshot up to index {what.index}"
-    return Statement(headline, "it stands for those entries", weight, at.server.term)
-
-
-def _snapshot_index(
-    what: core.LogCompacted | core.SnapshotInstalled, at: NewsContext
-) -> int | None:
-    is_current = at.server.log.snapshot == (what.index, what.term) and at.server.process.alive
-    return what.index if is_current else None
-
-
-def of_snapshot_sent(what: core.SnapshotSent, at: NewsContext) -> Statement | None:
-    follower = at.view.servers.get(what.follower)
-    if at.server.role is not Role.LEADER or follower is None or not follower.process.is_running:
-        return None
-    known = at.server.progress.get(follower.id)
-    if follower.commit_index >= what.index or (known and known.next_index > what.index):
-        return None
-    reason = f"it has compacted entries that S{follower.id} lacks"
-    return at.says(f"sends S{follower.id} a snapshot", reason, Weight.NEWS)
