@@ -24,7 +24,7 @@ SHOWS = {
     "figure-8": ("older-terms-committed", "expect s1.commit < 2"),
     "full-disk": ("answered-before-saved", "expect s1.commit == 2"),
     "joint-consensus": ("changed-in-one-step", "expect s3.commit == 3"),
-    "log-compaction": ("applied-twice", 'step until last.outcome == "ok"'),
+    "log-compaction": ("applied-twice", "step until settled"),
     "one-way-link": ("higher-terms-ignored in 1", 'expect s1.role == "follower"'),
     "outage-cloudflare": ("log-not-compared", "Leader Completeness is violated"),
     "outage-constrained-election": ("log-not-compared", "Leader Completeness is violated"),
@@ -83,8 +83,9 @@ def test_every_scenario_is_known_for_what_it_shows():
 @pytest.mark.parametrize("name", SHOWS)
 def test_a_scenario_fails_without_the_rule_that_it_shows(name):
     rule, failure = SHOWS[name]
-    first, rest = scenarios.path(name).read_text().split("\n", 1)
-    status, out, _ = play("-", "--seed", "1", text=f"{first}\nbreak {rule}\n{rest}")
+    starts_cluster = re.compile(r"^(#!|begin\b).*", re.MULTILINE)
+    text = starts_cluster.sub(rf"\g<0>\nbreak {rule}", scenarios.path(name).read_text())
+    status, out, _ = play("-", "--seed", "1", text=text)
     assert status == 1, out
     failed = [line for line in out.splitlines() if re.search("FAILED|REFUSED|violated", line)]
     causes = "|".join(
