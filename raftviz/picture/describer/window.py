@@ -2,8 +2,9 @@
 
 from __future__ import annotations
 
-from collections.abc import Collection
+from collections.abc import Collection, Iterator
 
+from raft.core.messages import Entry, EntryKind
 from raftviz.picture.content.configurations import EntryLabels
 from raftviz.picture.describer.focus import Focus
 
@@ -42,12 +43,30 @@ def is_settled(index: int, focus: Focus) -> bool:
 
 
 def _can_drop_first(window: range, named: Collection[int], focus: Focus) -> bool:
-    logs = [server.log for server in focus.view.servers.values()]
-    ends = {log.last_index for log in logs}
-    if len(window) <= FEWEST_COLUMNS or window.start in ends.union(named):
+    ends = {server.log.last_index for server in focus.view.servers.values()}
+    if len(window) <= 1 or window.start in ends.union(named):
         return False
-    configurations = EntryLabels(focus.view, focus.subject.indexes)
-    columns = {index: list(filter(None, (log.entry(index) for log in logs))) for index in window}
-    widths = [len(configurations.of(index, held[0])) for index, held in columns.items() if held]
-    is_crowded = len(widths) > MAX_COLUMNS_WITH_COMMANDS or sum(widths) > ROOM_FOR_COMMANDS
-    return is_crowded and is_settled(window.start, focus)
+    if not is_settled(window.start, focus):
+        return False
+    return _is_crowded(window, focus) or _prepares_change(window[1:], focus)
+
+
+def _is_crowded(window: range, focus: Focus) -> bool:
+    widths = [len(label) for _, label in _labelled_entries(window, focus)]
+    has_too_much = len(widths) > MAX_COLUMNS_WITH_COMMANDS or sum(widths) > ROOM_FOR_COMMANDS
+    return has_too_much and len(window) > FEWEST_COLUMNS
+
+
+def _prepares_change(window: range, focus: Focus) -> bool:
+    """Return whether some entry only added a learner, for a change that the page is about."""
+    labelled = _labelled_entries(window, focus)
+    return any(entry.kind is EntryKind.CONFIGURATION and not label for entry, label in labelled)
+
+
+def _labelled_entries(window: range, focus: Focus) -> Iterator[tuple[Entry, str]]:
+    """Yield one entry of each index that some log holds."""
+    labels = EntryLabels(focus.view, focus.subject.indexes)
+    for index in window:
+        held = (server.log.entry(index) for server in focus.view.servers.values())
+        if entry := next(filter(None, held), None):
+            yield entry, labels.of(index, entry)

@@ -100,6 +100,12 @@ def test_a_log_that_ends_before_the_shown_indexes_does_not_look_empty():
     assert [note.text for note in behind.notes] == ["log ends at 1"]
 
 
+def test_the_figure_of_a_joint_change_begins_with_the_last_entry_before_it():
+    learners = "add 4 as learner", "step until s4.applied == 2", "add 5 as learner"
+    change = "step until s5.applied == 3", "promote 4 5 by force", "step until s1.last_index == 4"
+    assert figure("begin servers 3", *ELECT, *learners, *change).indexes == range(3, 5)
+
+
 def test_a_request_is_drawn_while_it_is_news():
     assert "put x=1, OK" in said(*ELECT, *WRITE, marks="", is_news=True)
 
