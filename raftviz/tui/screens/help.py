@@ -2,11 +2,13 @@
 
 from __future__ import annotations
 
+import math
 import textwrap
 from collections.abc import Iterable, Iterator, Sequence
 from itertools import zip_longest
 from typing import NamedTuple
 
+from rich.style import Style
 from rich.text import Text
 
 from raft.printable import printable
@@ -28,24 +30,30 @@ INDENT = 4
 MIN_DESCRIPTION_WIDTH = 10
 GUTTER = 2
 """The fewest cells between two columns."""
-FIRST_KEY_COUNT = 6
+KEY_COLUMN_GAP = 3
+FIRST_KEY_COUNT = 12
+FIRST_KEY_COLUMNS = 3
 FIRST_KEYS = {
-    "next": "go to the next event",
-    "why": "explain a decision",
-    "kill": "kill the selected server",
-    "partition": "partition the network",
     "put": "write a value",
-    "stderr": "show what a server printed",
+    "kill": "kill a server",
+    "restart": "restart it",
+    "menu": "more faults",
+    "partition": "partition the network",
+    "heal": "heal the network",
+    "why": "explain a decision",
+    "stderr": "show a server's stderr",
     "lessons": "take a lesson",
-    "menu": "all faults, and their repair",
-    "freeze": "freeze or resume time",
+    "freeze": "freeze or resume",
+    "next": "go to the next event",
+    "slower": "slow time down",
+    "faster": "speed time up",
     "palette": "search all commands",
     "before": "go back in time",
     "diagram": "show messages over time",
     "layout": "change the layout",
     "quit": "quit",
 }
-"""The keys for the first page, which shows the first six that the viewer may use."""
+"""The keys for the first page, which shows the first of them that the viewer may use."""
 
 
 class _Row(NamedTuple):
@@ -99,20 +107,18 @@ class HelpScreen(SearchScreen):
         return found or [Text("\nNo key, command or symbol matches.", self._state.palette.dim)]
 
     def _first_keys(self, width: int) -> Iterator[Text]:
-        """Yield the keys that a newcomer should try first, in two columns."""
+        """Yield the keys that a newcomer should try first, in as many columns as fit."""
         palette = self._state.palette
         shown = {key.name: key.shown for key in self._keys}
         texts = FIRST_KEYS
         if not self._state.view.settings.supports.key_value:
             texts = FIRST_KEYS | {"put": "propose a command"}
-        rows = [
-            Text.assemble((f"{shown[name]:<{KEY_WIDTH}}", palette.strong), text)
-            for name, text in texts.items()
-            if name in shown
-        ]
-        yield Text("Six keys to start with", palette.key)
-        half = FIRST_KEY_COUNT // 2
-        yield from _columns(rows[:half], rows[half:FIRST_KEY_COUNT], width)
+        rows = [_Row(shown[name], text) for name, text in texts.items() if name in shown]
+        for count in range(FIRST_KEY_COLUMNS, 0, -1):
+            lines = _key_table(rows[:FIRST_KEY_COUNT], count, palette.strong)
+            if all(line.cell_len <= width for line in lines):
+                break
+        yield from lines
 
     def _legend(self, width: int) -> Iterator[Text]:
         """Yield all symbols in two columns. Each group goes into the one that is shorter so far."""
@@ -186,6 +192,21 @@ def _symbol(symbol: Symbol) -> Text:
     """Return a line of the legend: a sample of the symbol, and its meaning."""
     sample = Text.assemble((symbol.sample, symbol.style))
     return Text.assemble(sample, " " * (SAMPLE_WIDTH - sample.cell_len), symbol.meaning)
+
+
+def _key_table(rows: list[_Row], column_count: int, key_style: Style) -> list[Text]:
+    """Return the lines of a table of keys, which is filled column by column."""
+    height = math.ceil(len(rows) / column_count)
+    lines = [Text() for _ in range(height)]
+    for start in range(0, len(rows), height):
+        column = rows[start : start + height]
+        key_width = max(len(row.term) for row in column) + GUTTER
+        left = max(line.cell_len for line in lines) + KEY_COLUMN_GAP if start else 0
+        for line, row in zip(lines, column, strict=False):
+            line.pad_right(left - line.cell_len)
+            line.append(row.term.ljust(key_width), key_style)
+            line.append(row.description)
+    return lines
 
 
 def _columns(left: Sequence[Text], right: Sequence[Text], width: int) -> Iterator[Text]:

@@ -33,5 +33,5 @@ async def test_an_open_dialog_follows_the_theme():
         dark = pilot.app.state.palette.text.bgcolor
         pilot.app.theme = "raftviz-light"
         await show(pilot)
-        assert "Six keys" in text_of(pilot)
+        assert "write a value" in text_of(pilot)
         assert dark not in {segment.style.bgcolor for row in rows_of(pilot.app) for segment in row}

@@ -5,6 +5,9 @@ import pytest
 from tests.raftviz.tui.harness import NARROW, explorer, lab_of, text_of
 from tests.raftviz.tui.scenes import replication
 
+STORY_KEYS = "w write", "k kill", "r restart", "% partition", "h heal"
+TIME_KEYS = "Space freeze", "n go to the next event", "- slow", "+ speed"
+
 
 def words_of(pilot):
     return " ".join(text_of(pilot).split())
@@ -16,7 +19,7 @@ async def test_the_first_page_is_whole_on_a_small_terminal():
         await pilot.press("question_mark")
         lines = [" ".join(line.plain.split()) for line in pilot.app.screen.lines(NARROW[0] - 6)]
         first_page = lines[: lines.index("Keys: general")]
-        for key in ("n go to the next event", "y explain a decision", "L take a lesson"):
+        for key in (*STORY_KEYS, *TIME_KEYS, "y explain a decision", "L take a lesson"):
             assert key in " ".join(first_page)
         assert [line for line in first_page if line not in words_of(pilot)] == []
 
