@@ -13,6 +13,7 @@ from textual.theme import Theme
 from raftviz.commands.screen import THEME_NAMES
 from raftviz.style.theme import THEMES, ColourTheme
 from raftviz.tui.stylesheet import CachedStylesheet
+from raftviz.viewer.invitation import offer_of
 from raftviz.viewer.keys import next_in_cycle
 from raftviz.viewer.preferences.document import Preferences, Value
 from raftviz.viewer.preferences.store import PreferenceStore
@@ -143,10 +144,16 @@ class Appearance:
             self._state.invitation.is_shown = False
             self._changed()
 
-    def advance_invitation(self) -> None:
-        """Let the invitation propose a partition. It is not shown at the next start."""
-        if self._state.invitation.is_shown and not self._state.invitation.has_killed:
-            self._state.invitation.has_killed = True
+    def follow_invitation(self) -> None:
+        """Note the end of the invitation's story, and hide it in a lab that it does not suit."""
+        state = self._state
+        if not state.invitation.is_shown:
+            return
+        view = state.live.view
+        if "lesson" in state.refused_verbs or view.load or view.chaos:
+            self.hide_invitation()
+        elif not state.invitation.has_ended and offer_of(state).is_last:
+            state.invitation.has_ended = True
             self._save("invitation", False)
 
     def dismiss_invitation(self) -> None:

@@ -114,12 +114,17 @@ def asks_for_target(name: str, state: ScreenState) -> bool:
     return state.lesson.leaves_targets_open and name in _ON_A_SERVER and not has_chosen
 
 
+def kills_leader(state: ScreenState) -> bool:
+    """Return whether the key for kill means whichever server leads, as the invitation says."""
+    return state.invitation.is_shown and state.selection.chosen is None
+
+
 def target_of(name: str, state: ScreenState) -> ServerId | None:
     """Return the server on which the key with this name would act at once, if there is one."""
     if asks_for_target(name, state):
         return None
     match name:
-        case "kill" if state.invitation.proposes_kill:
+        case "kill" if kills_leader(state):
             return state.live.view.leader
         case "restart":
             return state.to_restart

@@ -85,6 +85,8 @@ class PromptState:
     last_command: CommandStatus | None = None
     typing: bool = False
     """Whether the command line is open."""
+    is_writing: bool = False
+    """Whether the open command line holds a ``put``."""
     notice: str = ""
     """A status message from the screen itself. The next command clears it."""
     selection_hint: str = ""
@@ -120,14 +122,8 @@ class DisplayOptions:
 
 @dataclass(slots=True)
 class InvitationState:
-    """The invitation that proposes a first fault to a new user."""
+    """The line that leads a newcomer through free play."""
 
     is_shown: bool = False
-    """Whether the invitation for first-time users is shown."""
-    has_killed: bool = False
-    """Whether the user has killed a server, after which the invitation proposes a partition."""
-
-    @property
-    def proposes_kill(self) -> bool:
-        """Whether the invitation offers to kill the leader, whichever server is selected."""
-        return self.is_shown and not self.has_killed
+    has_ended: bool = False
+    """Whether the user has taken all its actions. It then stays until the next one."""

@@ -28,7 +28,7 @@ from raftviz.model.active_faults.links import network_faults
 from raftviz.model.screen_parts import ScreenPart
 from raftviz.model.text.logs import log_table
 from raftviz.tui.explorer import Explorer
-from raftviz.tui.widgets.invitation import LATER_OFFERS, OFFERS, sentence
+from raftviz.viewer.invitation import offer_of
 from raftviz.viewer.keys import KEYS, KEYS_BY_NAME, LESSON_KEYS, PROMPTING, offered
 from raftviz.web.menus import (
     MORE,
@@ -62,6 +62,8 @@ SPLIT_CONTROLS = (
     Control("cancel", "press", "leave"),
 )
 """The only buttons during the preview of a partition."""
+WATCH = Control("Watch", "press", "", is_enabled=False)
+"""What keeps the place of the invitation's action while none is due."""
 CODE = re.compile("`([^`]+)`")
 INSTRUCTIONS = "task", "hint", "remark", "bad"
 """The kinds of block in which a character in backticks is a key, and not a value."""
@@ -113,6 +115,8 @@ class Controls:
                 self._run(actions.commands.run_from_palette, argument)
             case "answer":
                 self._choose(argument)
+            case "dismiss":
+                self._explorer.appearance.dismiss_invitation()
             case "list":
                 self.list_lessons()
             case "search":
@@ -339,13 +343,9 @@ class Controls:
         state = self._state
         if not state.invitation.is_shown:
             return None
-        view = state.live.view
-        fault, *_ = LATER_OFFERS if state.invitation.has_killed else OFFERS
-        return {
-            "sentence": sentence(len(view.servers)),
-            "fault": {"name": fault.name, "label": fault.label},
-            "hasLeader": view.leader is not None,
-        }
+        offer = offer_of(state)
+        action = WATCH if offer.key is None else key_control(offer.key, offer.label)
+        return {"sentence": offer.sentence, "action": action._replace(is_primary=True)}
 
     def _named(self, sheet: LessonSheet) -> tuple[LessonSheet, list[Control]]:
         keys = [key for key in (*KEYS, *LESSON_KEYS) if key.name != "read"]

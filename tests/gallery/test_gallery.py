@@ -8,7 +8,7 @@ from tests.gallery.scenes import SCENES
 from tests.support.cases import only
 
 EXPECTED = {
-    "first-screen": "Kill the leader",
+    "first-screen": "Write a value",
     "steady": "★ LEADER",
     "write": "y=2",
     "many-writes": "state x=south",

@@ -156,7 +156,7 @@ def go_on_until(audience, pattern, pause):
 @at_every_size_and_pace((LARGE, TALKING), (SMALL, LECTURING))
 def test_the_first_five_minutes(size, pause):
     with audience_of(size, seed=7, is_first_start=True) as audience:
-        audience.wait_for("n  Next event", "n next")
+        audience.wait_for("Esc hides", "n next")
         audience.pause(pause)
         audience.wait_for("★ leader")
         assert audience.next()

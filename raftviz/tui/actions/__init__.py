@@ -63,7 +63,7 @@ class Actions:
         look = LookActions(app, panels, appearance, files, answers)
         past = PastActions(app, state, travel, run=self.run, press=self.press)
         self.gestures = Gestures(
-            state, appearance, answers, run=self.run, press=self._press_in_menu, open_menu=open_menu
+            state, answers, run=self.run, press=self._press_in_menu, open_menu=open_menu
         )
         context = ActionContext(
             app=app,

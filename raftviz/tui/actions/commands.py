@@ -15,10 +15,9 @@ from raftviz.api.trust import Trusted
 from raftviz.commands import viewer as cmd
 from raftviz.commands.begin import Fork, ForkOff
 from raftviz.commands.language import CommandText
-from raftviz.commands.network import Partition, ShowLinks
+from raftviz.commands.network import ShowLinks
 from raftviz.commands.screen import ScreenCommand
 from raftviz.commands.scripts import ScriptCommand
-from raftviz.commands.servers import Kill
 from raftviz.commands.status import ShowStatus
 from raftviz.commands.syntax.reader import CommandError
 from raftviz.commands.targets import select, servers_named
@@ -27,6 +26,7 @@ from raftviz.commands.typed_conditions import impossible_comparison
 from raftviz.menus.table import OfCluster
 from raftviz.model.conditions.error import ConditionError
 from raftviz.model.text.logs import STATUS_PARTS
+from raftviz.recording.changes import is_change
 from raftviz.tui.actions.command_order import CommandOrder
 from raftviz.tui.actions.context import ActionContext
 from raftviz.tui.actions.fault_removal import FaultRemoval
@@ -218,6 +218,8 @@ class CommandRunner:
     def _start_in_lab(self, line: CommandText, then: Callable[[], object]) -> None:
         """Start to send a command to the lab."""
         self._lessons.take_over()
+        if self._state.invitation.has_ended and is_change(line.parsed):
+            self._appearance.hide_invitation()
         worker = self._app.run_worker(self._perform_then(line, then), group="commands")
         self._sent.append(worker)
 
@@ -232,10 +234,6 @@ class CommandRunner:
             self._fork = _LastFork(origin=command.event, finished=answer.sequence)
             if command.change:
                 self.run("compare")  # the user changed something to see the difference
-        elif isinstance(command, Kill) and len(self._state.view.servers) > 1:
-            self._appearance.advance_invitation()
-        elif isinstance(command, Kill | Partition):
-            self._appearance.dismiss_invitation()
         then()
         return answer
 

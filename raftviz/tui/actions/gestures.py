@@ -11,7 +11,6 @@ from raftviz.menus.table import Item, OfCluster, OfLink, OfServer, Topic
 from raftviz.model.screen_parts import ScreenPart
 from raftviz.picture.content.sides import groups_of
 from raftviz.tui.actions.answers import Answers
-from raftviz.tui.appearance import Appearance
 from raftviz.viewer.keys import next_in_cycle
 from raftviz.viewer.screen import ScreenState
 from raftviz.viewer.split import PendingSplit
@@ -27,7 +26,6 @@ class Gestures:
     def __init__(
         self,
         state: ScreenState,
-        appearance: Appearance,
         answers: Answers,
         *,
         run: Callable[[str, Callable[[], object]], None],
@@ -35,7 +33,6 @@ class Gestures:
         open_menu: Callable[[Topic], None],
     ) -> None:
         self._state = state
-        self._appearance = appearance
         self._answers = answers
         self._run = run
         self._press = press
@@ -89,7 +86,6 @@ class Gestures:
             self._answers.refuse(text, "there is no such server now")
         else:
             self._state.select(server)
-            self._appearance.hide_invitation()  # k no longer means the leader
 
     def select_next(self) -> None:
         """Select the next server. Only a click on the footer's ``1-9`` leads here."""

@@ -15,6 +15,7 @@ from raftviz.viewer.keys import (
     LESSON_KEYS,
     STORY_KEYS,
     asks_for_target,
+    kills_leader,
 )
 
 _ARROWS_OF_REMOTE = {"older": "back", "up": "back", "newer": "next", "down": "next"}
@@ -59,7 +60,7 @@ class KeyRouter:
             self._story.keep_fresh_goal()
         elif asks_for_target(name, self._state):
             self._gestures.open_menu(OfMove(name))
-        elif name == "kill" and self._state.invitation.proposes_kill:
+        elif name == "kill" and kills_leader(self._state):
             self._accept_invitation()
         elif name in _LESSON_KEY_NAMES and (name not in STORY_KEYS or self._follows_lesson):
             self._lessons.press(name)

@@ -52,6 +52,13 @@ class LineInput:
         self._app.screen.set_focus(None)
         self._panels.arrange_line(self._app.size)
 
+    def close_proposals(self) -> bool:
+        """Close the command line if it proposes requests, and return whether it did."""
+        is_proposing = self._state.prompt.typing and bool(self._panels.hint.proposals)
+        if is_proposing:
+            self._close()
+        return is_proposing
+
     def press(self, key: str) -> None:
         """Submit, complete or close the command line."""
         line = self._panels.line
@@ -99,6 +106,7 @@ class LineInput:
         self._update_hint()
 
     def _update_hint(self, error: CommandError | None = None) -> None:
+        self._state.prompt.is_writing = self._panels.line.value.startswith("put ")
         self._panels.hint.show(self._panels.line.value, error, self._panels.line.queued)
         self._panels.arrange_line(self._app.size)
 

@@ -150,7 +150,7 @@ class ScreenKeys:
         """Handle Esc: cancel a fork, close a panel, clear the search, or restore the layout.
 
         Only the first of these that applies happens. If none does, Esc returns to the present, or
-        else deselects the server and dismisses the invitation. It always withdraws a lesson's
+        else deselects the server, or else dismisses the invitation. It always withdraws a lesson's
         request for a second press.
         """
         if self._panels.lesson is not None:
@@ -173,8 +173,9 @@ class ScreenKeys:
             self._lessons.end_revisit()
         else:
             if self._state.past is None:
+                if self._state.selection.chosen is None:
+                    self._appearance.dismiss_invitation()
                 self._gestures.follow_leader()
-                self._appearance.dismiss_invitation()
             self._past.show_present()  # even in the present, it cancels a search through the past
 
     def _open_request(self, key_name: str) -> None:

@@ -13,7 +13,7 @@ from raftviz.tui.layout.arrangement import (
     RowsWanted,
     Situation,
 )
-from raftviz.viewer.panel_names import CLUSTER, DIAGRAM, FEED, GRAPHS, LOGS, SERVER, WHY
+from raftviz.viewer.panel_names import CLUSTER, DIAGRAM, FEED, GRAPHS, INVITATION, LOGS, SERVER, WHY
 
 SIDE_BY_SIDE_WIDTH = 76
 """The fewest columns in which the cluster and the logs stand side by side."""
@@ -110,10 +110,12 @@ class Cutter:
     # --- Rows of the full width --------------------------------------------------------------
 
     def bars(self, screen: Region) -> Region:
-        """Place the header, footer, status line and list of scenes. Return the rest."""
+        """Place the header, footer, invitation, status line and list of scenes. Return the rest."""
         body = self.top("header", screen, 1)
         if not self.situation.picture_only:
             body = self.bottom("keys", body, 1)
+            if self.situation.is_inviting and not self.situation.has_lesson:
+                body = self.bottom(INVITATION, body, 1)
         body = self.bottom("status", body, 1)
         if self.situation.is_walkthrough and screen.height >= SCENES_HEIGHT:
             body = self.top("scenes", body, 2 if screen.height >= SPACED_SCENES_HEIGHT else 1)

@@ -2,7 +2,7 @@
 
 Every layout has a header at the top, and a caption, a status line and a footer at the bottom. Text
 gets the rows that it asks for, and the picture gets the rest. Panels that come and go during a run
-(votes, the invitation) only replace other text or blank rows, so that the picture stays in place.
+(such as votes) only replace other text or blank rows, so that the picture stays in place.
 The module ``lesson`` arranges a lesson.
 """
 
@@ -32,7 +32,6 @@ from raftviz.viewer.panel_names import (
     DIAGRAM,
     FEED,
     GRAPHS,
-    INVITATION,
     LAYOUTS,
     LESSON,
     LOGS,
@@ -70,10 +69,6 @@ ROOMY_CLUSTER_ROWS = 20
 """The fewest rows of which the cluster can spare one."""
 BIG_CLUSTER_ROWS = 23
 """The rows, with a border, in which the cluster has its biggest cards."""
-MIN_INVITATION_ROWS = 4
-"""The rows of the invitation's title and its three offers."""
-INVITATION_BLANK_ROWS = 1
-"""The rows that the invitation can do without, and still show all its text."""
 ROOMY_WHY_ROWS = 16
 """The rows of the why panel with its border and the blank rows between its paragraphs."""
 SERVER_ROWS = 19
@@ -200,7 +195,7 @@ class _ExplorerLayout:
     def _has_graphs_beside(self, area: Region) -> bool:
         """Return whether the graphs of a load fit under the logs, beside the cluster."""
         situation = self._situation
-        is_place_taken = situation.is_inviting or situation.is_partitioned or situation.has_prints
+        is_place_taken = situation.is_partitioned or situation.has_prints
         has_side_column = not situation.enlarged and self._layout not in ("logs", "projector")
         return (
             situation.is_loaded
@@ -244,14 +239,10 @@ class _ExplorerLayout:
     def _text_column(self, column: Region) -> None:
         """Fill the column beside the pictures. The feed gets the rows that the others leave.
 
-        The others are the first-time invitation, the graphs, and the why panel or else the selected
-        server and the votes. The feed is the list of events.
+        The others are the graphs, and the why panel or else the selected server and the votes. The
+        feed is the list of events.
         """
         situation = self._situation
-        if situation.is_inviting:
-            column = self._cutter.bottom(
-                INVITATION, column, self._cutter.wanted(INVITATION, column.width)
-            )
         if situation.is_loaded:
             column = self._cutter.bottom(GRAPHS, column, self._graphs_rows(column))
         if situation.tab == WHY:
@@ -286,21 +277,13 @@ class _ExplorerLayout:
         if situation.tab == DIAGRAM:
             self._cutter.put(DIAGRAM, area, RULE)
         elif self._layout == "projector" and area.width < MEDIUM_WIDTH:
-            self._cutter.alone(self._invite_below(area))
+            self._cutter.alone(area)
         elif area.width < SIDE_BY_SIDE_WIDTH:
-            self._cutter.stacked(self._invite_below(area))
+            self._cutter.stacked(area)
         elif self._situation.main == LOGS:
-            self._logs_first(self._invite_below(area))
+            self._logs_first(area)
         else:
             self._cluster_first(area)
-
-    def _invite_below(self, area: Region) -> Region:
-        """Place the invitation for new users, if shown, at an area's bottom. Return the rest."""
-        if not self._situation.is_inviting:
-            return area
-        most = max(area.height // 3, MIN_INVITATION_ROWS)
-        rows = min(self._cutter.wanted(INVITATION, area.width), most)
-        return self._cutter.bottom(INVITATION, area, rows)
 
     def _logs_first(self, area: Region) -> None:
         """Place the logs as the main picture, with another panel under or beside them."""
@@ -324,37 +307,22 @@ class _ExplorerLayout:
         """Fill ``side``, the right part of ``area``, with ``tab`` and any panel under it."""
         situation = self._situation
         is_minimal = self._layout == "projector"
-        is_inviting = situation.is_inviting
-        if is_inviting:
-            side = self._cutter.bottom(INVITATION, side, self._invitation_rows(side))
         if tab != LOGS:
             self._cutter.put(
                 tab, side, BOX if area.width >= BOXED_WIDTH and not is_minimal else RULE
             )
             return
         # The logs' rows are placed as if the panel under them were always there.
-        lent = 0 if is_minimal or is_inviting else self._rows_under_logs(side)
+        lent = 0 if is_minimal else self._rows_under_logs(side)
         spared = LEGEND_ROWS if lent else 0
         self._result.has_airy_logs = side.height - lent + spared >= self._cutter.airy_logs_rows(
             side
         )
-        self._result.shares_boundary = situation.is_partitioned and not is_inviting
+        self._result.shares_boundary = situation.is_partitioned
         frame = RULE if self._cutter.has_room_for_title(side) else None
         if lent and not situation.is_partitioned:
             side = self._under_logs(area, side, lent)
         self._cutter.put(LOGS, side, frame)
-
-    def _invitation_rows(self, side: Region) -> int:
-        """Return the invitation's rows under the logs.
-
-        It gives up its blank rows if that lets the logs keep their commands and their states.
-        """
-        wanted = self._cutter.wanted(INVITATION, side.width)
-        logs_with_one_footer_line = self._cutter.wanted(LOGS, side.width) - 1
-        spare = side.height - logs_with_one_footer_line
-        if spare >= MIN_INVITATION_ROWS:
-            wanted = min(wanted, max(spare, wanted - INVITATION_BLANK_ROWS))
-        return min(wanted, side.height - MIN_ROWS)
 
     def _rows_under_logs(self, side: Region) -> int:
         """Return the rows for the graphs, the votes or the events; 0 if the logs need them."""

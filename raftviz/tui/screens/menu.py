@@ -12,6 +12,7 @@ from textual import events
 from textual.app import ComposeResult
 from textual.binding import Binding, BindingType
 from textual.containers import Container, Vertical, VerticalScroll
+from textual.geometry import Region, Size
 from textual.widgets import OptionList, Static
 
 from raft.core.messages import ServerId
@@ -32,6 +33,7 @@ from raftviz.viewer.keys import KEYS_BY_NAME
 from raftviz.viewer.screen import ScreenState
 
 USAGE = "↑ ↓ Enter choose · ← → other menus · [@click=screen.dismiss]Esc closes[/]"
+MAX_SIZE = Size(90, 20)
 SIDE_BY_SIDE = 72
 """The least width at which a server's state stands beside its items, and not below them."""
 MAX_LABEL = 44
@@ -39,7 +41,7 @@ MAX_LABEL = 44
 
 
 class _Choices(OptionList):
-    """The rows of a menu, which may open under the pointer in the middle of a double click."""
+    """The rows of a menu. One may replace another in the middle of a double click."""
 
     def on_click(self, event: events.Click) -> None:
         if event.chain > 1:
@@ -63,8 +65,17 @@ class MenuScreen(Dialog):
         *(Binding(str(digit), f"server({digit})", show=False) for digit in range(1, 10)),
     ]
 
-    def __init__(self, state: ScreenState, topic: Topic, choose: Callable[[Item], None]) -> None:
+    def __init__(
+        self,
+        state: ScreenState,
+        topic: Topic,
+        choose: Callable[[Item], None],
+        beside: Region | None = None,
+    ) -> None:
+        """``beside`` is what the user has clicked, which the menu leaves visible."""
         super().__init__()
+        self._beside = beside
+        self.set_class(beside is not None, "beside")
         self._state = state
         self._choose = choose
         self._items: list[Item] = []
@@ -85,7 +96,11 @@ class MenuScreen(Dialog):
         self._show(self._tabs.topic)
 
     def on_resize(self, event: events.Resize) -> None:
-        self.set_class(event.size.width < SIDE_BY_SIDE, "narrow")
+        screen = event.size.region
+        area = screen if self._beside is None else _largest_area_beside(self._beside, screen)
+        self._box.styles.offset = _centred(area).offset
+        self._box.styles.width, self._box.styles.height = _centred(area).size
+        self.set_class(area.width < SIDE_BY_SIDE, "narrow")
 
     def _show(self, topic: Topic) -> None:
         """Turn to the menu of a topic."""
@@ -178,7 +193,7 @@ class MenuScreen(Dialog):
 
     def on_click(self, event: events.Click) -> None:
         """Close the dialog after a click beside it."""
-        if not self._box.region.contains_point(event.screen_offset) and event.chain == 1:
+        if not self._box.region.contains_point(event.screen_offset):
             self.dismiss()
 
     def _take(self, item: Item) -> None:
@@ -191,6 +206,26 @@ class MenuScreen(Dialog):
         elif self.is_active:
             self.dismiss()
             self._choose(item)
+
+
+def _centred(area: Region) -> Region:
+    """Return the menu's place in the middle of an area."""
+    width = min(area.width, MAX_SIZE.width)
+    height = min(area.height, MAX_SIZE.height)
+    x = area.x + (area.width - width) // 2
+    y = area.y + (area.height - height) // 2
+    return Region(x, y, width, height)
+
+
+def _largest_area_beside(clicked: Region, screen: Region) -> Region:
+    """Return the part of the screen, on one side of ``clicked``, in which the menu is largest."""
+    if not screen.contains_region(clicked):  # the terminal has shrunk
+        return screen
+    above, _ = screen.split_horizontal(clicked.y)
+    _, below = screen.split_horizontal(clicked.bottom)
+    left, _ = screen.split_vertical(clicked.x)
+    _, right = screen.split_vertical(clicked.right)
+    return max(below, above, right, left, key=lambda area: _centred(area).area)
 
 
 def _typeset(lead: str = "", *details: str) -> Group:

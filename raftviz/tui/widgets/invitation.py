@@ -1,139 +1,100 @@
-"""The "Start here" box, which tells a first-time user what is shown and what to try."""
+"""The line above the footer, which offers a newcomer one action at a time, and the tour."""
 
 from __future__ import annotations
 
-from functools import lru_cache
-from textwrap import wrap
+from collections.abc import Iterator
 from typing import NamedTuple
 
+from rich.style import Style
 from textual.geometry import Region
 
 from raftviz.picture.cells.canvas import Canvas
+from raftviz.style.widths import Piece, width_of_pieces
 from raftviz.tui.widgets.panel import Panel
+from raftviz.viewer.invitation import Offer, offer_of
+from raftviz.viewer.keys import KEYS_BY_NAME
+
+MARGIN = 1
+"""The blank cells at each end of the line."""
+GAP = 2
+"""The fewest blank cells between two parts of the line."""
+ROOMY_WIDTH = 90
+"""The minimum width at which every sentence leaves room for the tour's full label."""
 
 
-class _Offer(NamedTuple):
-    """Something to try, and the key that does it."""
+class _Part(NamedTuple):
+    """A part of the line, and the name of the key that a click on it presses, if any."""
 
-    name: str
-    """The name of the key in ``raftviz.viewer.keys``."""
-    key: str
-    label: str
-    remark: str
-    """What follows the label if there is room."""
+    pieces: list[Piece]
+    key: str | None = None
 
 
-TITLE = "Start here"
-HIDE = "Esc hides"
-KILL = _Offer(name="kill", key="k", label="Kill the leader", remark=" and watch")
-TOUR = _Offer(name="lessons", key="L", label="Take the tour", remark=" if Raft is new to you")
-PARTITION = _Offer(name="partition", key="%", label="Partition", remark=" the network")
-NEXT = _Offer(name="next", key="n", label="Next event", remark=", then stop")
-OFFERS = (KILL, NEXT, TOUR)
-LATER_OFFERS = (PARTITION, NEXT, TOUR)
-"""The offers once the user has killed a server."""
-WATCH = "Watch the election"
-"""What stands in place of the first offer until there is a leader."""
-WATCH_TIMERS = f"{WATCH} timers"
-"""The same before the first election. It names the cards' bars, which may have no legend."""
-PADDED_WIDTH = 36
-"""The minimum width for a blank row at the top and at the bottom of the box."""
-WITH_MARGINS = 26
-"""The minimum width for two blank columns on each side of the box."""
-GAPS = 1
-"""The blank rows before the offers."""
-PADDING = 2
-"""The blank rows at the top and at the bottom, together."""
-_NUMBERS = dict(enumerate(("Two", "Three", "Four", "Five", "Six", "Seven", "Eight", "Nine"), 2))
-_BOX = "rv-box"
+class _Form(NamedTuple):
+    """The parts at the left end of the line, and those at its right end."""
+
+    left: list[_Part]
+    right: list[_Part]
 
 
-def sentence(servers: int) -> str:
-    """Return the sentence that says what the screen shows."""
-    if servers == 1:
-        return "One server keeps a log; more could share it."
-    count = _NUMBERS.get(servers, str(servers)) if servers else "The"
-    if servers == 2:
-        return f"{count} servers keep one shared log, as long as both are up."
-    return f"{count} servers keep one shared log, even when some of them fail."
+class InvitationLine(Panel):
+    """A sentence and the action that follows from it. Each key on the line is also a button."""
 
-
-class InvitationPanel(Panel):
-    """One sentence about the cluster, and offers that can be clicked."""
-
-    def rows_wanted(self, width: int) -> int:
-        """Return the height of the "Start here" box at this width.
-
-        It holds a title, a sentence about the cluster, and the keys to try, with blank rows.
-        """
-        rows = 1 + len(self._lines(width)) + len(OFFERS) + GAPS
-        return rows + PADDING if width >= PADDED_WIDTH else rows
-
-    def _lines(self, width: int) -> list[str]:
-        """Return the sentence about the cluster, wrapped for a box of this width."""
-        return _wrap(sentence(len(self.state.view.servers)), max(width - 2 * _margin(width), 1))
+    ALLOW_SELECT = False
 
     def draw(self, canvas: Canvas) -> None:
-        """Draw the "Start here" box: a title, a sentence about the cluster, and the keys to try.
-
-        When rows are short, blank rows go first, and then the sentence.
-        """
-        text = self.state.palette.style("foreground", on=_BOX)
-        for y in range(canvas.height):
-            canvas.text(0, y, " " * canvas.width, text)
-        margin = _margin(canvas.width)
-        width = canvas.width - 2 * margin
-        room = canvas.height - 1 - len(OFFERS)
-        lines = self._lines(canvas.width)
-        if len(lines) > room:
-            lines = [" ".join(lines)] if room > 0 else []
-        spare = room - len(lines)
+        """Draw the fullest form that fits, or else the shortest."""
+        canvas.text(0, 0, " " * canvas.width, self._style("foreground"))
+        forms = list(self._forms(offer_of(self.state), canvas.width))
+        room = canvas.width - 2 * MARGIN
+        form = next((each for each in forms if _width(each.left + each.right) <= room), forms[-1])
+        right_start = canvas.width - MARGIN - _width(form.right)
         self._keys_at = {}
-        y = 1 if spare >= GAPS + PADDING else 0
-        self._draw_title(canvas, Region(margin, y, width, 1))
-        y += 1
-        for line in lines:
-            canvas.text(margin, y, line, text, width)
-            y += 1
-        if spare >= GAPS:
-            y += 1
-        for offer in LATER_OFFERS if self.state.invitation.has_killed else OFFERS:
-            self._draw_offer(canvas, Region(margin, y, width, 1), offer)
-            y += 1
+        self._draw_parts(canvas, form.left, MARGIN, right_start - GAP)
+        self._draw_parts(canvas, form.right, right_start, canvas.width)
 
-    def _draw_title(self, canvas: Canvas, row: Region) -> None:
-        """Draw the title, and at the right end the button that hides the box."""
-        palette = self.state.palette
-        canvas.text(row.x, row.y, TITLE, palette.style("foreground", on=_BOX, bold=True))
-        button = Region(row.right - len(HIDE), row.y, len(HIDE), 1)
-        canvas.text(button.x, button.y, HIDE, palette.style("rv-dim", on=_BOX))
-        self._keys_at[button] = "leave"
-
-    def _draw_offer(self, canvas: Canvas, row: Region, offer: _Offer) -> None:
-        """Draw a key for a newcomer to try, and make its whole row a button.
-
-        Until there is a leader, a prompt to watch the election replaces the offer of a fault.
-        """
-        palette = self.state.palette
-        dim = palette.style("rv-dim", on=_BOX)
-        if offer in (KILL, PARTITION) and self.state.live.view.leader is None:
-            names_timers = self.state.live.view.term == 0 and len(WATCH_TIMERS) <= row.width
-            canvas.text(row.x, row.y, WATCH_TIMERS if names_timers else WATCH, dim, row.width)
+    def _forms(self, offer: Offer, width: int) -> Iterator[_Form]:
+        """Yield the line's forms, longest first. The way to hide it goes before the sentence."""
+        sentence = [_Part([(offer.sentence, self._style("foreground"))])] if offer.sentence else []
+        action = [] if offer.key is None else [self._action(offer.key, offer.label)]
+        if self._are_keys_taken:
+            yield _Form(sentence + action, [])
+            yield _Form(action, [])
             return
-        key = (f" {offer.key} ", palette.style("background", on="foreground", bold=True))
-        label = (f" {offer.label}", palette.style("foreground", on=_BOX, bold=True))
-        end = canvas.spans(row.x, row.y, [key, label])
-        if end + len(offer.remark) <= row.right:
-            canvas.text(end, row.y, offer.remark, dim)
-        self._keys_at[Region(0, row.y, canvas.width, 1)] = offer.name
+        tour = self._button("lessons", "take the tour" if width >= ROOMY_WIDTH else "tour")
+        has_selection = self.state.selection.chosen is not None  # Esc would end that first
+        hide = [] if has_selection else [self._button("leave", "hides")]
+        yield _Form(sentence + action, [tour, *hide])
+        yield _Form(sentence + action, [tour])
+        yield _Form(action or sentence, [tour, *hide])
+        yield _Form(action or sentence, [tour])
+
+    @property
+    def _are_keys_taken(self) -> bool:
+        """Whether Esc ends the command line, a preview or a look at the past."""
+        state = self.state
+        is_previewing = state.selection.pending_split is not None
+        return state.prompt.typing or is_previewing or state.past is not None
+
+    def _action(self, key: str, label: str) -> _Part:
+        keycap = (f" {KEYS_BY_NAME[key].shown} ", self.state.palette.fill_accent)
+        pressed = "enter" if self.state.prompt.typing else key
+        return _Part([keycap, (f" {label}", self._style("primary", bold=True))], pressed)
+
+    def _button(self, key: str, label: str) -> _Part:
+        keycap = (KEYS_BY_NAME[key].shown, self._style("foreground", bold=True))
+        return _Part([keycap, (f" {label}", self._style("rv-dim"))], key)
+
+    def _style(self, colour: str, *, bold: bool = False) -> Style:
+        return self.state.palette.style(colour, on="rv-box", bold=bold)
+
+    def _draw_parts(self, canvas: Canvas, parts: list[_Part], x: int, right: int) -> None:
+        """Draw parts from column ``x``, and truncate them at column ``right``."""
+        for part in parts:
+            end = canvas.spans(x, 0, part.pieces, right=right)
+            if part.key is not None:
+                self._keys_at[Region(x, 0, end - x, 1)] = part.key
+            x = end + GAP
 
 
-def _margin(width: int) -> int:
-    """Return the blank columns on each side of a box of this width."""
-    return 2 if width >= WITH_MARGINS else 1
-
-
-@lru_cache(maxsize=4)
-def _wrap(text: str, width: int) -> list[str]:
-    """Wrap a text. The layout asks for the same lines in every frame."""
-    return wrap(text, width)
+def _width(parts: list[_Part]) -> int:
+    return sum(width_of_pieces(part.pieces) + GAP for part in parts) - GAP

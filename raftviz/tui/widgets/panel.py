@@ -95,15 +95,20 @@ class Panel(Widget):
         """Whether cells were written directly since Textual cached the panel's rows."""
         self._keys_at: dict[Region, str] = {}
         """The name of the key that a click on each region presses. ``draw`` may fill this in."""
+        self._clicked_key: str | None = None
+        """The name of the key that the last click has pressed, if any."""
 
     def draw(self, canvas: Canvas) -> None:
         """Draw the content. Subclasses override this."""
 
     def clicked(self, at: Offset) -> None:
         """Handle a click on a cell of the content. The default presses the key drawn there."""
-        for region, name in self._keys_at.items():
-            if region.contains_point(at):
-                self.post_message(self.Pressed(name))
+        if (name := self._key_at(at)) is not None:
+            self.post_message(self.Pressed(name))
+
+    def _key_at(self, at: Offset) -> str | None:
+        names = (name for region, name in self._keys_at.items() if region.contains_point(at))
+        return next(names, None)
 
     def scroll(self, steps: int, /) -> None:
         """Move back (positive) or forward. The default does nothing."""
@@ -173,10 +178,17 @@ class Panel(Widget):
     # --- The mouse ---------------------------------------------------------------------------
 
     def on_click(self, event: Click) -> None:
-        """Call ``clicked``, unless the click ends a text selection."""
+        """Call ``clicked``, unless the click ends a text selection.
+
+        The second click of a double click does not press a key that has replaced the first one's.
+        """
         event.prevent_default()  # Textual would select the whole panel on a double click
         at = event.get_content_offset(self)
-        if at is not None and self.text_selection is None:
+        if at is None or self.text_selection is not None:
+            return
+        key = self._key_at(at)
+        if event.chain == 1 or key == self._clicked_key:
+            self._clicked_key = key
             self.clicked(at)
 
     def on_mouse_scroll_up(self) -> None:

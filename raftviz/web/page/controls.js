@@ -88,7 +88,9 @@ export function controls(act, focusPicture, visit, leaveFilm) {
     fitKeys();
   }
   new ResizeObserver(() => requestAnimationFrame(fitKeys)).observe(at("touch"));
-  for (const button of at("invitation").querySelectorAll("button")) button.onclick = () => act("press", button.name);
+  const [offered, tour, dismiss] = at("invitation").querySelectorAll("button");
+  tour.onclick = () => act("press", "lessons");
+  dismiss.onclick = () => act("dismiss", "");
   at("lessons").onclick = () => act("list", "");
   at("terms").onclick = () => act("press", "glossary");
   at("suggestion").onclick = visit;
@@ -191,9 +193,8 @@ export function controls(act, focusPicture, visit, leaveFilm) {
     invitation(offer) {
       at("invitation").hidden = !offer;
       if (!offer) return;
-      const { sentence, fault, hasLeader } = offer;
-      at("invitation").querySelector("p").textContent = sentence;
-      Object.assign(at("invitation").querySelector("button"), { name: fault.name, textContent: fault.label, disabled: !hasLeader });
+      at("invitation").querySelector("p").textContent = offer.sentence;
+      Object.assign(offered, propertiesOf(offer.action));
     },
     keys: showKeys,
     steps: (list) => at("steps").replaceChildren(...list.map(buttonOf)),

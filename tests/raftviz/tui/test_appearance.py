@@ -13,8 +13,10 @@ from raftviz.tui.explorer import Explorer
 from raftviz.viewer.panel_names import LAYOUTS
 from raftviz.viewer.preferences.document import Preferences
 from raftviz.viewer.preferences.store import MemoryStore
-from tests.raftviz.tui.harness import NARROW, lab_of, promise, show, text_of
+from tests.raftviz.tui.harness import NARROW, explorer, lab_of, promise, show, text_of
 from tests.raftviz.tui.scenes import replication
+from tests.raftviz.tui.test_gestures import quiet_lab
+from tests.raftviz.tui.test_mouse import click
 from tests.support.fake_lab import cluster
 
 SAVED = 'theme = "light"\nlayout = "logs"\n'
@@ -113,31 +115,22 @@ async def test_only_a_plain_first_start_shows_the_invitation():
 @pytest.mark.parametrize(
     ("keys", "commands", "is_dismissed"),
     [
-        (["k"], ["kill leader"], True),
+        (["k"], ["kill leader"], False),
         (["escape"], [], True),
         (["4", "k"], ["kill 4"], False),
+        (["4", "escape"], [], False),
     ],
 )
-async def test_the_invitation_goes_when_the_user_acts(keys, commands, is_dismissed):
+async def test_the_invitation_stays_until_the_user_hides_it(keys, commands, is_dismissed):
     store, lab = MemoryStore(), lab_of(replication())
     async with started(store, lab) as pilot:
         await pilot.press("x", "escape")
-        assert "Kill the leader" in text_of(pilot)
+        assert "Esc hides" in text_of(pilot)
         await pilot.press(*keys)
         await show(pilot)
-        assert "Kill the leader" not in text_of(pilot)
+        assert pilot.app.state.invitation.is_shown != is_dismissed
     assert lab.commands == commands
     assert (store.load()[0].invitation is False) == is_dismissed
-
-
-@pytest.mark.thorough
-async def test_after_the_first_kill_the_invitation_proposes_a_partition():
-    async with started(MemoryStore(), lab_of(replication())) as pilot:
-        await pilot.press("k")
-        await show(pilot)
-        assert "%  Partition" in text_of(pilot)
-        await pilot.press("%", "enter")
-        assert not pilot.app.state.invitation.is_shown
 
 
 @pytest.mark.thorough
@@ -171,3 +164,18 @@ async def test_a_watcher_is_not_invited_and_dismisses_nothing():
         assert not pilot.app.state.invitation.is_shown
         await pilot.press("escape")
     assert store.load()[0] == Preferences()
+
+
+@pytest.mark.thorough_variants
+@pytest.mark.parametrize("size", [(80, 24), (40, 12)])
+async def test_the_invitation_can_be_clicked(size):
+    lab = quiet_lab()
+    async with explorer(lab, size) as pilot:
+        pilot.app.state.invitation.is_shown = True
+        await show(pilot)
+        await click(pilot, "Write a value")
+        await click(pilot, "Send the write")
+        assert lab.commands == ["put x 1"]
+        assert "L tour" in text_of(pilot)
+        await click(pilot, "Esc hides")
+        assert "L tour" not in text_of(pilot)

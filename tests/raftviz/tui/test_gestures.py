@@ -8,8 +8,7 @@ from raftviz.menus.table import OfCluster, OfLink, OfServer, OfStall, menu_of, n
 from raftviz.model.events import ServerExited
 from raftviz.viewer.lab import LabEnding, LabStatus
 from tests.raftviz.tui.harness import NARROW, explorer, show, text_of
-from tests.raftviz.tui.output.test_ordered_input import burst
-from tests.raftviz.tui.test_mouse import click, click_card, seats_of
+from tests.raftviz.tui.test_mouse import click, click_card
 from tests.raftviz.tui.test_new_lab import explorer_with_new_labs, until
 from tests.support.fake_lab import FakeLab, cluster
 
@@ -167,19 +166,6 @@ async def test_a_menu_adds_a_server_under_an_unused_id_and_starts_afresh():
         await pilot.press("&", "6", "right", "right")
         await click(pilot, "start afresh")
         await until(pilot, lambda: list(state.view.servers) == [1, 2, 3, 4, 5])
-
-
-@pytest.mark.thorough
-async def test_a_double_click_on_a_card_chooses_nothing_in_its_menu():
-    lab = quiet_lab()
-    async with explorer(lab, NARROW) as pilot:
-        x, y = map(int, seats_of(pilot).cards[5].center)
-        for _ in range(2):
-            pilot.app.CLICK_CHAIN_TIME_THRESHOLD = float("inf")
-            burst(pilot.app, f"\x1b[<0;{x};{y}M\x1b[<0;{x};{y}m")
-            await show(pilot)
-        assert "kill 5" in text_of(pilot)
-    assert lab.commands == []
 
 
 @pytest.mark.thorough

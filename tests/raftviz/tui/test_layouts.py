@@ -1,15 +1,12 @@
-"""The keys and clicks that change the layout, and the invitation."""
+"""The keys and clicks that change the layout."""
 
 from __future__ import annotations
 
 import pytest
 
 from raftviz.model.faults import LoadChanged
-from raftviz.tui.widgets.invitation import sentence
 from tests.raftviz.tui.harness import NARROW, WIDE, explorer, lab_of, show, text_of
 from tests.raftviz.tui.scenes import partition, replication
-from tests.raftviz.tui.test_mouse import click
-from tests.support.fake_lab import cluster
 
 BARS = {"header", "caption", "status", "keys"}
 
@@ -71,29 +68,3 @@ async def test_a_partition_has_one_line_through_the_cluster_and_the_logs():
         beside = set(line[panels.logs.region.x :]) - {" "}
         assert beside
         assert beside <= set(line[: panels.logs.region.x])
-
-
-@pytest.mark.thorough_variants
-@pytest.mark.parametrize("size", [(40, 12), NARROW])
-async def test_the_invitation_can_be_clicked(size):
-    lab = lab_of((0.0, emitted) for emitted in cluster(3, leader=2, term=1))
-    async with explorer(lab, size) as pilot:
-        pilot.app.state.invitation.is_shown = True
-        await show(pilot)
-        assert "Take the tour" in text_of(pilot)
-        if size == NARROW:
-            assert "Three servers" in text_of(pilot)
-            await click(pilot, "Kill the leader")
-            assert lab.commands == ["kill leader"]
-        else:
-            await click(pilot, "Esc hides")
-            assert "Start here" not in text_of(pilot)
-
-
-@pytest.mark.parametrize(
-    ("servers", "start", "survives"),
-    [(1, "One server ", False), (2, "Two ", False), (9, "Nine ", True), (25, "25 ", True)],
-)
-def test_the_invitation_is_true_for_any_number_of_servers(servers, start, survives):
-    assert sentence(servers).startswith(start)
-    assert ("fail" in sentence(servers)) == survives

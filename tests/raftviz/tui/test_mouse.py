@@ -72,7 +72,7 @@ async def test_the_footer_is_made_of_buttons() -> None:
 
 @pytest.mark.thorough
 async def test_buttons_that_are_the_screens_own() -> None:
-    async with explorer(lab_of(replication()), (170, 48)) as pilot:
+    async with explorer(lab_of(replication()), (180, 48)) as pilot:
         await click(pilot, "1-9 select")
         assert pilot.app.state.selection.chosen == 3
         await click(pilot, "? help")

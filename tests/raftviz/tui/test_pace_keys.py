@@ -14,12 +14,11 @@ from raftviz.model.events import ClockChanged, CommandBegun, CommandGiven, Serve
 from raftviz.model.pace import HOP, NOMINAL_RATE
 from raftviz.tui import explorer as explorer_module
 from raftviz.tui.teaching import walkthrough
-from raftviz.tui.widgets.invitation import WATCH
 from raftviz.viewer import time_travel
 from tests.raftviz.tui.harness import NARROW, explorer, show, text_of
 from tests.raftviz.tui.teaching.test_lesson_panel import settle
 from tests.raftviz.tui.teaching.test_walkthrough import story
-from tests.support.fake_lab import FakeLab, cluster, entries, server_state, started
+from tests.support.fake_lab import FakeLab, cluster, entries, started
 
 AUTOMATIC = ClockChanged(0.0, 0.0, NOMINAL_RATE, auto_rate=True)
 KILLED = ServerExited(ServerId(1), 81, "killed (SIGKILL)", expected=True, status=-9)
@@ -50,23 +49,6 @@ async def test_the_footer_offers_the_way_back_from_a_fixed_rate():
         lab.feed(ClockChanged(0.0, 0.0, 0.005))
         await show(pilot)
         assert "@ auto rate" in text_of(pilot)
-
-
-@pytest.mark.thorough
-async def test_the_invitation_offers_k_once_there_is_a_leader():
-    lab = FakeLab(*cluster(3))
-    async with explorer(lab, NARROW) as pilot:
-        pilot.app.state.invitation.is_shown = True
-        pilot.app.panels.arrange(pilot.app.size)
-        await pilot.press("k")
-        await show(pilot)
-        assert WATCH in text_of(pilot)
-        assert lab.commands == []
-        lab.feed((2, server_state(2, role=Role.LEADER, term=1, leader=2)))
-        await show(pilot)
-        assert "Kill the leader" in text_of(pilot)
-        await pilot.press("k")
-        assert lab.commands == ["kill leader"]
 
 
 # --- Replays ---------------------------------------------------------------------------------

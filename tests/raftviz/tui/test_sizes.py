@@ -95,7 +95,7 @@ async def test_no_layout_drops_roles_terms_values_or_the_caption(size, has_lesso
                 is_full = has_lesson and layout == "everything"
                 assert is_full or "z=7" in text_in(pilot, "logs"), layout
             assert "S2 sends heartbeats" in text_in(pilot, "caption"), layout
-            assert ("^P more" if has_lesson else "L lessons") in text_in(pilot, "keys"), layout
+            assert ("^P more" if has_lesson else "& menu") in text_in(pilot, "keys"), layout
             if has_lesson:
                 assert lesson.steps[0].title in text_in(pilot, "lesson"), layout
 

@@ -33,7 +33,7 @@ def screen(*events, **fields):
 def test_a_split_begins_with_the_largest_minority_around_the_leader(servers, leading, sides):
     shown = screen(*cluster(servers, leader=leading, term=1))
     run = Mock()
-    gestures = Gestures(shown, Mock(), Mock(), run=run, press=Mock(), open_menu=Mock())
+    gestures = Gestures(shown, Mock(), run=run, press=Mock(), open_menu=Mock())
     gestures.begin_split()
     assert gestures.settle("partition")
     assert gestures.settle("read")

@@ -14,9 +14,15 @@ def labels(phone):
     return [control[0] for rows in groups.values() for control, *_ in rows]
 
 
+def offered(phone):
+    """Return the label of the invitation's action."""
+    invitation = phone.shown.get("invitation")
+    return invitation["action"][0] if invitation else ""
+
+
 def cause_and_remove_a_fault():
     phone = Phone("?seed=7&rate=1")
-    phone.until(lambda: (phone.shown.get("invitation") or {}).get("hasLeader"))
+    phone.until(lambda: offered(phone) == "Write a value …")
     view = phone.page.explorer.state.view
     phone.page.act("open", "actions")
     phone.until(lambda: {"cut", "replay", "undo"} <= set(labels(phone)))
@@ -30,7 +36,7 @@ def cause_and_remove_a_fault():
     phone.page.act("choose", labels(phone)[0])
     phone.until(lambda: view.servers[2].host.disk_faults is None)
     phone.page.act("press", "kill")
-    phone.until(lambda: phone.shown["invitation"]["fault"]["name"] == "partition")
+    phone.until(lambda: offered(phone).startswith("Restart S"))
     phone.page.act("open", "put")
     phone.until(lambda: "type another …" in labels(phone))
     phone.page.act("run", "cut all")

@@ -113,7 +113,7 @@ def test_the_page_loads_and_a_phone_takes_a_lesson(address: str, tmp_path: Path)
     with browser(tmp_path) as page:
         page.resize(1920, 1080)
         page.open(f"{address}?seed=7")
-        page.until(drawn("Take the tour"))
+        page.until(drawn("take the tour"))
         assert page.evaluate("[terminal.cols, terminal.rows]") == [120, 30]
         page.click("#lessons")
         page.until("document.getElementById('list').open")
@@ -218,9 +218,10 @@ def test_a_phone_watches_an_election_again_and_changes_the_rate(
     with browser(tmp_path) as page:
         page.resize(390, 844, touch=True)
         page.open(f"{address}?seed=7&rate=0")
-        page.until(f"{written('#invitation', 'Five servers')} && {written('#keys', 'resume')}")
-        assert page.evaluate("document.querySelector('#invitation [name=kill]').disabled")
-        page.click("#keys button", "resume")
+        page.until(f"{written('#invitation', 'Time is frozen')} && {written('#keys', 'resume')}")
+        page.click("#invitation button", "Let it run")
+        page.click("#invitation button", "Write a value")
+        page.click("#menu .rows button", "put x 1")
         page.click("#invitation button", "Kill the leader")
         page.until(said("wins term 2"))
         press_in_menu(page, "replay")

@@ -72,8 +72,8 @@ def test_the_footer_starts_with_the_keys_for_the_situation(scene, events, first)
     assert words(drawn(KeysLine, state, 80)).startswith(f"n next {first}")
 
 
-@pytest.mark.parametrize("width", [40, 80, 160])
-def test_the_footer_always_leads_to_lessons_and_help(width):
+@pytest.mark.parametrize("width", [40, 90, 160])
+def test_the_footer_leads_to_lessons_and_help(width):
     present, past, watching = (state_of(replication()) for _ in range(3))
     past.past, watching.lab.watching = past.live, True
     texts = [words(drawn(KeysLine, state, width)) for state in (present, past, watching)]
@@ -89,9 +89,9 @@ def test_the_footer_always_leads_to_lessons_and_help(width):
     [
         ((), None, "k kill S2 % partition Space freeze"),
         ((), 4, "k kill S4 % partition Space freeze"),
-        ((CRASH,), None, "r restart S5 % partition Space freeze"),
-        ((CRASH,), 5, "r restart S5 % partition ^U undo Space freeze"),
-        ((CRASH, CUT), None, "r restart S5 h heal w write Space freeze"),
+        ((CRASH,), None, "r restart S5 Space freeze"),
+        ((CRASH,), 5, "r restart S5 Space freeze"),
+        ((CRASH, CUT), None, "r restart S5 h heal Space freeze"),
         ((CRASH, CUT), 4, "h heal w write ^U undo Space freeze"),
     ],
 )
@@ -103,11 +103,18 @@ def test_a_narrow_footer_names_targets_and_offers_to_freeze(events, chosen, keys
         assert "Space freeze" in words(drawn(KeysLine, state, width))
 
 
-def test_the_footer_names_the_leader_that_the_invitation_would_kill():
-    state = state_of(replication())
-    state.selection.chosen = 4
+def test_the_footer_leaves_the_faults_to_the_invitation():
+    state = state_of(replication(), CRASH)
     state.invitation.is_shown = True
-    assert "k kill S2" in words(drawn(KeysLine, state, 80))
+    expected = "n next Space freeze - slower + faster ^U undo & menu ? help q quit"
+    assert words(drawn(KeysLine, state, 80)) == expected
+
+
+@pytest.mark.parametrize("events", [(), (CRASH,), (CRASH, CUT)])
+def test_the_footer_can_slow_down_running_time(events):
+    state = state_of(replication(), *events)
+    for width in range(80, 250):
+        assert words(drawn(KeysLine, state, width)).count("- slower") == 1
 
 
 def test_the_footer_calls_a_target_by_its_label():

@@ -20,7 +20,7 @@ PANELS = ["cluster", "logs", "feed", "server", "why", "diagram"]
 
 
 def needs(**rows):
-    rows = {"logs": 14, "lesson": 7, "votes": 0, "invitation": 8} | rows
+    rows = {"logs": 14, "lesson": 7, "votes": 0} | rows
     return lambda name, _width: rows[name]
 
 
@@ -57,7 +57,6 @@ def random_case(rng):
         logs=(3 if situation.main == "logs" else 2) * servers + 3,
         lesson=rng.randint(3, 40),
         votes=rng.choice([0, 2, 6, 11]),
-        invitation=rng.randint(4, 8),
     )
     return size, situation, rows
 
@@ -85,8 +84,8 @@ def check(size, situation, rows):
         assert "timeline" in placed or not situation.is_past
         if size[0] >= 80 and size[1] >= 24:
             assert "graphs" in placed or not situation.is_loaded
-            if situation.is_inviting and not situation.has_lesson and situation.tab is None:
-                assert "invitation" in placed
+    if situation.is_inviting and not (situation.has_lesson or situation.picture_only):
+        assert placed["invitation"] == Region(0, size[1] - 2, size[0], 1)
     if found.shares_boundary:
         assert placed["cluster"].right == placed["logs"].x
         assert placed["cluster"].line_span == placed["logs"].line_span
@@ -107,7 +106,7 @@ def test_panels_tile_the_screen_and_the_essential_ones_are_never_dropped(cases):
 
 def test_the_invitation_leaves_rows_to_the_logs_on_the_lowest_screen():
     situation = Situation(layout="projector", servers=1, is_inviting=True)
-    check((249, MIN_HEIGHT), situation, needs(logs=5, invitation=8))
+    check((249, MIN_HEIGHT), situation, needs(logs=5))
 
 
 def test_an_election_never_moves_the_picture():
@@ -135,9 +134,14 @@ def test_a_terminal_below_the_minimum_has_no_arrangement(size):
 @pytest.mark.parametrize(
     ("size", "cluster"), list(zip(USUAL, [(50, 20), (54, 24), (62, 25), (108, 23)], strict=True))
 )
-def test_the_cluster_keeps_its_size_through_invitation_and_partition(size, cluster):
-    for activity in ({}, {"is_inviting": True}, {"is_partitioned": True}):
+def test_the_cluster_keeps_its_size_through_a_partition(size, cluster):
+    for activity in ({}, {"is_partitioned": True}):
         assert regions(size, **activity)["cluster"].size == cluster
+
+
+@pytest.mark.parametrize("size", [(90, 13), *USUAL, (200, 50)])
+def test_the_invitation_displaces_no_panel(size):
+    assert regions(size, is_inviting=True).keys() == {*regions(size), "invitation"}
 
 
 @pytest.mark.parametrize("is_class", [False, True])

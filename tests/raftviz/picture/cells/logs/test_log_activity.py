@@ -28,7 +28,7 @@ def on_screen(state, size, *, votes=0, **situation):
     """Return the table and the canvas of the logs panel on a terminal of this size."""
     situation, panel = Situation(**situation), LogsPanel(state, id=LOGS)
     panel.is_main = situation.main == LOGS
-    needs = {LOGS: panel.rows_wanted(size[0]), "lesson": 20, "votes": votes, "invitation": 8}
+    needs = {LOGS: panel.rows_wanted(size[0]), "lesson": 20, "votes": votes}
     found = arrange(*size, situation, lambda name, _width: needs[name])
     width, height = found.regions[LOGS].size
     frame = found.frames.get(LOGS)

@@ -1,0 +1,243 @@
+"""Leads a newcomer through free play: write, kill, restart, partition, write to both sides, heal.
+
+Each offer follows from the cluster and its history, not from the keys that were pressed. So it
+suits a user who acts in another order, types commands, or undoes one.
+"""
+
+from __future__ import annotations
+
+from itertools import pairwise
+
+from raft.core.events import Role
+from raft.core.value import value
+from raftviz.explain.effects import command_of
+from raftviz.model.events import OperationKind, Outcome
+from raftviz.model.key_value import writes_in
+from raftviz.model.operation_view import OperationView
+from raftviz.model.quorum import cluster_configuration, is_quorum, votes_of
+from raftviz.model.reach import can_commit, connected_to, reaches_quorum
+from raftviz.model.server_view import ServerView
+from raftviz.model.stranded import LATEST_REQUESTS, is_with_minority
+from raftviz.model.tally import count
+from raftviz.model.text.values import operation_text
+from raftviz.model.view import ClusterView
+from raftviz.viewer.keys import target_of
+from raftviz.viewer.moment import Moment
+from raftviz.viewer.roles import Phase
+from raftviz.viewer.screen import ScreenState
+
+MIN_VOTERS_FOR_TWO_SIDES = 3
+"""The fewest voters that a partition can divide into a majority and a minority."""
+WATCH_WRITE = "Watch the logs: a write commits once a majority stores it."
+_NUMBERS = dict(enumerate(("Two", "Three", "Four", "Five", "Six", "Seven", "Eight", "Nine"), 2))
+
+
+@value
+class Offer:
+    """What has happened or is to be watched, and the one thing to do next, if it is time."""
+
+    sentence: str
+    key: str | None = None
+    """The name of the ``Key`` to press."""
+    label: str = ""
+    is_last: bool = False
+
+
+def offer_of(state: ScreenState) -> Offer:
+    """Return what the invitation says now."""
+    if state.past is not None:
+        return Offer("This is the past.", "leave", "Return to the present")
+    if state.selection.pending_split is not None:
+        return Offer("No message will cross the line.", "read", "Apply the partition")
+    if state.prompt.typing:
+        return Offer("", "read", "Send the write") if state.prompt.is_writing else Offer("")
+    offer = _next_in_story(state.live)
+    if offer.key is None and not offer.is_last and state.frozen:
+        return Offer("Time is frozen.", "freeze", "Let it run")
+    if _misses_target(offer, state):
+        return Offer(f"Keys act on S{state.selected}, which you selected.", "leader", "Deselect it")
+    return offer
+
+
+def _misses_target(offer: Offer, state: ScreenState) -> bool:
+    """Return whether the user has selected another server than the one that an offer means."""
+    view = state.view
+    if state.selection.chosen not in view.servers:
+        return False
+    if offer.key == "kill":
+        return target_of("kill", state) != view.leader
+    return offer.key == "restart" and target_of("restart", state) != _crashed(view)[0].id
+
+
+def _next_in_story(moment: Moment) -> Offer:
+    """Return the next action or, while the last one still has effects, what to watch."""
+    view = moment.view
+    if not any(server.process.was_started for server in view.servers.values()):
+        return Offer("")
+    if not any(reaches_quorum(server, view) for server in view.servers.values()):
+        return _offer_in_stall(moment, "Without a majority, nothing commits.")
+    if moment.stall is not None:
+        return _offer_in_stall(moment, "The cluster is stalled.")
+    leader = None if view.leader is None else view.servers[view.leader]
+    if leader is None or not can_commit(leader, view):
+        return Offer(_election_to_watch(view))
+    if progress := _progress_to_watch(leader, view):
+        return Offer(progress)
+    if _has_cut_link(view):
+        return _next_in_partition(leader, view)
+    return _repair(view, _win_of(leader, view)) or _next_without_faults(leader, moment)
+
+
+def _next_without_faults(leader: ServerView, moment: Moment) -> Offer:
+    """Return the first action of the story that the user has not taken, or else its end."""
+    view = moment.view
+    committed = [write for write in _writes(view) if write.outcome is Outcome.OK]
+    if not committed:
+        return Offer(introduction(len(view.servers)), "put", "Write a value")
+    latest = _name_of(committed[-1])
+    if not _has_leader_crashed(moment):
+        return Offer(f"A majority stores {latest}: committed.", "kill", "Kill the leader")
+    if not _can_have_two_leaders(view):
+        return Offer(f"{latest} is committed, and survives a crash.", is_last=True)
+    lost = [write for write in _writes(view) if _is_lost(write, leader)]
+    if not lost:
+        return Offer("The cluster survived the crash.", "partition", "Partition the network")
+    outcome = f"{latest} reached a majority and survives; {_name_of(lost[-1])} did not."
+    return Offer(outcome, is_last=True)
+
+
+def _next_in_partition(leader: ServerView, view: ClusterView) -> Offer:
+    """Return a write for each leader that has had none since the partition, and then the repair."""
+    old = next((each for each in _leaders(view) if not reaches_quorum(each, view)), None)
+    if old is None:
+        return Offer(f"S{leader.id} leads the majority, with no rival.", "heal", "Heal the network")
+    if any(view.servers[peer].log.recency < old.log.recency for peer in connected_to(old, view)):
+        return Offer(WATCH_WRITE)
+    stranded = _write_to(old, view)
+    committed = _write_to(leader, view)
+    if stranded and committed:
+        sentence = f"{committed} is committed, {stranded} is not."
+        return Offer(sentence, "heal", "Heal the network")
+    if stranded:
+        return Offer(f"{stranded} gets no majority.", "put", "Write to the other leader")
+    if committed:
+        return Offer(f"{committed} is committed.", "put", "Write to the other leader")
+    return Offer(f"Two leaders: S{old.id} and S{leader.id}.", "put", "Write to one of them")
+
+
+def _repair(view: ClusterView, sentence: str) -> Offer | None:
+    """Return the offer to restart a server or to heal the network, if either is needed."""
+    if crashed := _crashed(view):
+        return Offer(sentence, "restart", f"Restart S{crashed[0].id}")
+    return Offer(sentence, "heal", "Heal the network") if _has_cut_link(view) else None
+
+
+def _offer_in_stall(moment: Moment, sentence: str) -> Offer:
+    """Return a repair from the story, or else the key that explains the stall and its remedies."""
+    if repair := _repair(moment.view, sentence):
+        return repair
+    return Offer(sentence) if moment.stall is None else Offer(sentence, "why", "See why")
+
+
+# --- What there is to watch ----------------------------------------------------------------------
+
+
+def introduction(servers: int) -> str:
+    """Return the sentence that says what the screen shows."""
+    if servers == 1:
+        return "One server keeps a log."
+    return f"{_NUMBERS.get(servers, servers)} servers keep one shared log."
+
+
+def _election_to_watch(view: ClusterView) -> str:
+    if view.term == 0:
+        return "Watch the timers: the first to run out starts an election."
+    voters = count((), cluster_configuration(view)).halves[0]
+    majority = f"{voters.needed} of {voters.size} votes"
+    last_won_term = view.journal.wins[-1].term if view.journal.wins else 0
+    if view.term > last_won_term + 1:
+        return f"No candidate got {majority}. Watch the next election."
+    return f"Watch the election: a leader needs {majority}."
+
+
+def _progress_to_watch(leader: ServerView, view: ClusterView) -> str:
+    """Return what the leader's followers have yet to learn; an empty string if nothing."""
+    reached = connected_to(leader, view)
+    last_index = leader.log.last_index
+    informed = {server for server in reached if view.servers[server].commit_index >= last_index}
+    if informed == reached:
+        is_writing = any(_is_under_way(write, view) for write in _writes(view)[-LATEST_REQUESTS:])
+        return WATCH_WRITE if is_writing else ""
+    if is_quorum(informed, leader, view):
+        return "Watch the logs: the leader makes them all equal to its own."
+    last_entry = leader.log.known_entry(last_index)
+    return WATCH_WRITE if last_entry and writes_in(last_entry) else _win_of(leader, view)
+
+
+def _is_under_way(write: OperationView, view: ClusterView) -> bool:
+    """Return whether a write is about to get its answer."""
+    return write.outcome is None and not is_with_minority(write, view)
+
+
+def _win_of(leader: ServerView, view: ClusterView) -> str:
+    return f"S{leader.id} won with {votes_of(leader, view).brief} votes."
+
+
+# --- What has happened ---------------------------------------------------------------------------
+
+
+def _writes(view: ClusterView) -> list[OperationView]:
+    return [operation for operation in view.operations if operation.kind is OperationKind.PUT]
+
+
+def _name_of(write: OperationView) -> str:
+    """Return a write as the logs show it, such as ``x=1``."""
+    return operation_text(write).removeprefix("put ")
+
+
+def _write_to(leader: ServerView, view: ClusterView) -> str:
+    """Return the last write that a leader has got since the partition; empty if there is none."""
+    for write in reversed(_writes(view)):
+        is_recent = write.invoked_in > view.rewired_in
+        if is_recent and write.last_asked == leader.id and _stores(leader, write):
+            return _name_of(write)
+    return ""
+
+
+def _stores(server: ServerView, write: OperationView) -> bool:
+    return any(command_of(write) in writes_in(entry) for entry in reversed(server.log.known))
+
+
+def _is_lost(write: OperationView, leader: ServerView) -> bool:
+    """Return whether a write went to a chosen leader, and the present one lacks it."""
+    if not write.server:
+        return False
+    return write.overwritten or (write.outcome is Outcome.UNKNOWN and not _stores(leader, write))
+
+
+def _has_leader_crashed(moment: Moment) -> bool:
+    return any(
+        (before.phase, after.phase) == (Phase.LEADER, Phase.CRASHED)
+        for changes in moment.roles.changes.values()
+        for before, after in pairwise(changes)
+    )
+
+
+def _leaders(view: ClusterView) -> list[ServerView]:
+    running = (server for server in view.servers.values() if server.process.is_running)
+    return [server for server in running if server.role is Role.LEADER]
+
+
+def _crashed(view: ClusterView) -> list[ServerView]:
+    members = (server for server in view.servers.values() if not server.process.removed)
+    return [server for server in members if server.process.exit is not None]
+
+
+def _has_cut_link(view: ClusterView) -> bool:
+    return any(link.is_broken for link in view.links.values())
+
+
+def _can_have_two_leaders(view: ClusterView) -> bool:
+    """Return whether a leader can outlast a partition. With check-quorum, it steps down."""
+    has_enough_voters = len(view.configuration.voters) >= MIN_VOTERS_FOR_TWO_SIDES
+    return has_enough_voters and not view.settings.check_quorum

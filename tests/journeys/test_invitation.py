@@ -1,0 +1,111 @@
+"""A newcomer follows only the invitation's line, with time running."""
+
+import re
+
+import pytest
+
+from raftviz.model.events import Outcome
+from raftviz.viewer.invitation import introduction, offer_of
+from tests.journeys.audience import audience_of
+
+SMALL = 80, 24
+BRISK = 0.5
+"""A rate at which the whole story takes seconds."""
+ACTION = re.compile(r"  (\S+)  ([A-Z]\w+)")
+"""A key on the line, and the verb of its label."""
+STORY = ["Write", "Send", "Kill", "Restart", "Partition", "Apply"]
+STORY += ["Write", "Send", "Write", "Send", "Heal"]
+
+
+def line_of(audience):
+    return audience.picture.text.splitlines()[-2]
+
+
+def wait_for_offer(audience):
+    """Wait until the line offers an action or has ended, and return its match of ``ACTION``."""
+    state = audience.state
+    audience.wait_until(lambda: offer_of(state).key or state.invitation.has_ended)
+    return ACTION.search(line_of(audience))
+
+
+def follow(audience, *, until=None):
+    """Press what the line says, up to its end or to the verb ``until``. Return the verbs."""
+    verbs = []
+    while (action := wait_for_offer(audience)) and action[2] != until:
+        key, verb = action.groups()
+        verbs.append(verb)
+        assert len(verbs) <= 2 * len(STORY), verbs
+        audience.press(key)
+    return verbs
+
+
+def newcomer(size=SMALL, seed=3, **settings):
+    return audience_of(size, seed, is_first_start=True, **{"rate": BRISK, **settings})
+
+
+@pytest.mark.thorough_variants
+@pytest.mark.parametrize(("size", "seed"), [(SMALL, 3), ((90, 13), 4)])
+def test_the_line_leads_to_one_write_that_survives_and_one_that_is_overwritten(size, seed):
+    with newcomer(size, seed) as audience:
+        assert follow(audience) == STORY
+        _, lost, survivor = audience.state.view.operations
+        assert (lost.value, lost.overwritten) == (b"2", True)
+        assert (survivor.value, survivor.outcome) == (b"3", Outcome.OK)
+        assert "x=3 reached a majority and survives; x=2 did not." in line_of(audience)
+        assert any(each.shows("won with 3 of 5 votes. +r  Restart") for each in audience.pictures)
+        assert "invitation = false" in audience.recorder.explorer.appearance._store.text()
+        audience.press("k")
+        assert "tour" not in audience.picture.text
+
+
+@pytest.mark.thorough
+def test_the_line_offers_nothing_during_an_election_and_follows_an_undo():
+    with newcomer(rate=0.05) as audience:
+        follow(audience, until="Kill")
+        audience.press("k")
+        while audience.state.view.leader is None:
+            assert "3 of 5 votes" in line_of(audience)
+            assert not ACTION.search(line_of(audience))
+            audience.look_after(0.5)
+        audience.press("Ctrl-U")
+        audience.wait_for("5 of 5 up", "Time is frozen|Kill the leader")
+        assert follow(audience, until="Restart")[-1] == "Kill"
+
+
+@pytest.mark.thorough
+@pytest.mark.parametrize(
+    ("keys", "verbs"),
+    [
+        (["k"], ["Restart", "Write", "Send", *STORY[4:]]),
+        (["%", "Enter"], [*STORY[6:], "Kill", "Restart"]),
+        ([":cut 1 2"], ["Heal", *STORY]),
+        (["Space"], ["Write", "Send", "Let", *STORY[2:]]),
+    ],
+)
+def test_the_line_follows_a_user_who_begins_elsewhere(keys, verbs):
+    with newcomer() as audience:
+        wait_for_offer(audience)
+        audience.press(*keys)
+        assert follow(audience) == verbs
+
+
+@pytest.mark.thorough
+def test_the_line_never_lets_its_key_hit_another_selected_server():
+    with newcomer() as audience:
+        follow(audience, until="Kill")
+        leader = audience.state.view.leader
+        audience.press(str(leader % 5 + 1))
+        assert follow(audience, until="Restart") == ["Deselect", "Kill"]
+        assert f"Restart S{leader}" in line_of(audience)
+
+
+@pytest.mark.thorough
+@pytest.mark.parametrize("settings", [{"servers": 1}, {"servers": 2}, {"check_quorum": True}])
+def test_the_story_ends_early_if_there_cannot_be_two_leaders(settings):
+    with newcomer(**settings) as audience:
+        assert follow(audience) == STORY[:4]
+
+
+@pytest.mark.parametrize(("servers", "start"), [(1, "One server "), (9, "Nine "), (25, "25 ")])
+def test_the_introduction_counts_the_servers(servers, start):
+    assert introduction(servers).startswith(start)
