@@ -68,6 +68,12 @@ def servers_named(command: Command) -> Iterator[ServerId]:
             yield from (number for number in numbers if number != CLIENT)
 
 
+def names_vacant_role(command: Command, view: ClusterView) -> bool:
+    """Return whether a command selects a role that no server has, as ``kill leader`` may."""
+    values = (getattr(command, field.name) for field in dataclasses.fields(command))
+    return any(isinstance(value, Selector) and not _selected(value, view) for value in values)
+
+
 def _selected(servers: Servers, view: ClusterView) -> tuple[ServerId, ...]:
     match servers:
         case Selector.ALL:

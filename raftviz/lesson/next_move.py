@@ -8,9 +8,12 @@ from __future__ import annotations
 from collections.abc import Iterator, Sequence
 from typing import NamedTuple
 
-from raftviz.commands.clients import Get
+from raftviz.commands.clients import Get, Put
 from raftviz.commands.language import Command, try_parse, verb
-from raftviz.commands.scripts import Wait
+from raftviz.commands.scripts import Expect, Wait
+from raftviz.commands.syntax.spec import OnServers
+from raftviz.commands.targets import names_vacant_role
+from raftviz.commands.time import RunUntil, StepUntil
 from raftviz.lesson.attempt import Attempt
 from raftviz.lesson.instructions import quoted_commands
 from raftviz.lesson.referee.effects import as_action, is_on_link
@@ -24,7 +27,7 @@ class NextMove(NamedTuple):
     """A move that the student has yet to make."""
 
     text: str
-    """The command, if the instructions spell it out, or else its pattern."""
+    """The command, or its pattern if the student is to choose the arguments."""
     follows_time: bool
     """Whether time must pass before it."""
 
@@ -45,7 +48,7 @@ def next_move(attempt: Attempt, hint: str, *, is_action_running: bool) -> NextMo
     one on the screen. ``is_action_running`` says that the student's last action has no result yet.
     """
     step, referee = attempt.step, attempt.referee
-    if referee is None or step.par:
+    if referee is None or step.par or referee.awaits_condition:
         return None
     awaits_answer = is_action_running or referee.has_unconfirmed_action
     if awaits_answer and FREEZE not in step.solution:  # the solution waits for that answer too
@@ -58,13 +61,25 @@ def next_move(attempt: Attempt, hint: str, *, is_action_running: bool) -> NextMo
         pattern = _move_of(action.command, patterns, is_repetition=not pending)
         if pattern is None:
             continue
-        if action.is_delayed:
+        if action.is_delayed or names_vacant_role(action.command, attempt.link.view):
             return None
-        spelled_out = quoted_commands(f"{step.task} {hint}")
-        return NextMove(spelled_out.get(action.command, pattern.text), action.follows_time)
+        text = _text_of(action.command, pattern, instructions=f"{step.task} {hint}")
+        return NextMove(text, action.follows_time)
     if awaits_answer or not pending:
         return None
     return NextMove(patterns[0].text, follows_time=False)  # the solution does without this move
+
+
+def _text_of(action: Command, move: Pattern, instructions: str) -> str:
+    """Return the move that the solution makes with an action, as the student is offered it.
+
+    A request, or a verb without its server, is offered as the solution has it. The keys would
+    choose a value or a server by themselves, which may not be the one that the task means.
+    """
+    if spelled_out := quoted_commands(instructions).get(action):
+        return spelled_out
+    lacks_server = isinstance(action, OnServers) and move.text == move.verb
+    return str(action) if isinstance(action, Put | Get) or lacks_server else move.text
 
 
 def _actions(lines: Sequence[str]) -> Iterator[_Action]:
@@ -76,6 +91,8 @@ def _actions(lines: Sequence[str]) -> Iterator[_Action]:
         is_delayed |= isinstance(command, Wait)
         if (action := as_action(command)) is not None:
             yield _Action(action, follows_time, is_delayed)
+        elif isinstance(command, Expect | RunUntil | StepUntil):
+            follows_time = False  # the referee has seen its condition hold
         elif line != FREEZE:
             follows_time = True
 

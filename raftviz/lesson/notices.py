@@ -5,7 +5,8 @@ from __future__ import annotations
 import enum
 from dataclasses import dataclass, replace
 
-RESET = "`s` resets the step."
+RESET = "`s` repeats the step."
+"""On the web page, the key reads "reset", so the sentence needs another verb."""
 
 
 class NoticeKind(enum.Enum):
@@ -45,7 +46,7 @@ class Notice:
         return f"{self.problem} {self.remedy}"
 
 
-OUTDATED = Notice(NoticeKind.OUTDATED, "This describes an earlier moment.", "`s` repeats the step.")
+OUTDATED = Notice(NoticeKind.OUTDATED, "This describes an earlier moment.")
 PAST_GOAL = replace(OUTDATED, problem="This describes the moment when you reached the goal.")
 SKIPPED = Notice(
     NoticeKind.SKIPPED, "The experiment was not run, so the picture lacks this result."

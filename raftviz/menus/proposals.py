@@ -18,6 +18,9 @@ from raftviz.viewer.screen import ScreenState
 
 MAX_DIGITS = 9
 """A longer value is not taken for a counter."""
+AS_THE_TASK_SAYS = "as the task says"
+WILDCARD = "*"
+"""What a task's move has in place of an argument that it leaves open."""
 
 
 class Proposal(NamedTuple):
@@ -31,17 +34,19 @@ class Proposal(NamedTuple):
 def proposals(verb: str, state: ScreenState) -> list[Proposal]:
     """Return the proposals for "put" or "get"; none for any other text.
 
-    During a partition, or with several leaders, each leader gets one. So does the server that a
-    lesson's task names for the request, and that one is the default. In homework, every server
-    gets one, and the default names none.
+    During a partition, or with several leaders, each leader gets one. If a lesson's task needs
+    such a request, the proposals have its key and value, and its server is the default. In
+    homework, every server gets one, and the default names none.
     """
     if verb not in ("put", "get") or state.is_read_only:
         return []
     view = state.view
     if not view.settings.supports.key_value:
         return []
-    key = _latest_key(state)
-    request = Put(key, _next_value(key, state)) if verb == "put" else Get(key, None)
+    needed = _needed_by_task(verb, state)
+    if needed is not None and _has_own_route(needed):
+        return [Proposal(str(needed), AS_THE_TASK_SAYS, is_default=True)]
+    request = _next_request(verb, state) if needed is None else replace(needed, server=None)
     plain = Proposal(str(request), "the client finds the leader", is_default=True)
     if state.lesson.leaves_targets_open:
         return [plain, *_to_each_server(request, state)]
@@ -62,6 +67,26 @@ def proposals(verb: str, state: ScreenState) -> list[Proposal]:
         )
         for server in destinations
     ]
+
+
+def _needed_by_task(verb: str, state: ScreenState) -> Put | Get | None:
+    """Return the task's next move, if it is a whole request of this kind."""
+    for need in state.prompt.task_needs():
+        request = try_parse(need)
+        is_whole = WILDCARD not in need
+        if isinstance(request, Put | Get) and is_whole and need.startswith(verb):
+            return request
+    return None
+
+
+def _has_own_route(request: Put | Get) -> bool:
+    """Return whether a request cannot be sent to one server: it follows redirects, or retries."""
+    return request.via is not None or (isinstance(request, Put) and request.once)
+
+
+def _next_request(verb: str, state: ScreenState) -> Put | Get:
+    key = _latest_key(state)
+    return Put(key, _next_value(key, state)) if verb == "put" else Get(key, None)
 
 
 def _to_each_server(request: Put | Get, state: ScreenState) -> list[Proposal]:
@@ -118,7 +143,7 @@ def _last_command(state: ScreenState) -> Command | CommandError | None:
 
 
 def _destination(server: ServerView, sides: tuple[Side, ...]) -> str:
-    role = f"leader of term {server.term}" if server.role is Role.LEADER else "as the task says"
+    role = f"leader of term {server.term}" if server.role is Role.LEADER else AS_THE_TASK_SAYS
     labels = [side.label for side in sides if server.id in side.servers]
     return ", ".join([f"to S{server.id}", role, *labels])
 

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from raft.printable import printable
+from raftviz.lesson.notices import RESET, NoticeKind
 from raftviz.lesson.traits import keys_of_store
 from raftviz.model.screen_parts import ScreenPart
 from raftviz.presenter.buttons import (
@@ -82,7 +83,7 @@ def _warning_about_skipping(situation: ReaderSituation) -> str:
 def _current_parts(situation: ReaderSituation) -> Parts:
     """Return the text of the step's stage (question, task or explanation), or its error."""
     if situation.error:
-        remedy = block(Kind.REMARK, "Press `s` to reset the step.")
+        remedy = block(Kind.REMARK, RESET)
         return Parts(prompt=(*block(Kind.BAD, situation.error), *remedy))
     view = situation.view
     feedback = situation.feedback
@@ -108,9 +109,7 @@ def _turnout(situation: ReaderSituation) -> Blocks:
         return ()
     if situation.is_for_revisit or situation.view.poll is PollState.CLOSED:
         is_final = situation.guide.quiz_answers is not None
-        return block(
-            Kind.REMARK, VOTE_CLOSED if is_final else f"{VOTE_CLOSED} `s` resets the step."
-        )
+        return block(Kind.REMARK, VOTE_CLOSED if is_final else f"{VOTE_CLOSED} {RESET}")
     if not situation.state.sharing.guests:
         return ()
     votes = sum(situation.state.sharing.votes)
@@ -126,9 +125,11 @@ def standing_of(situation: ReaderSituation) -> Blocks:
 
 
 def _needs(situation: ReaderSituation) -> tuple[str, ...]:
-    """Return what the task needs now, if it is open."""
+    """Return what the task needs now, if it is open. A refused move leaves it as it was."""
     run = situation.run
-    if not (run.ready and situation.is_readers_turn) or run.notice:
+    if not (run.ready and situation.is_readers_turn):
+        return ()
+    if run.notice and run.notice.kind is not NoticeKind.REFUSED:
         return ()
     return task_needs(run, situation.hint or "", situation.state)
 

@@ -9,7 +9,7 @@ from raft.core.messages import ServerId
 from raftviz.lesson.lesson import Step
 from raftviz.lesson.referee.moves import ANY
 from raftviz.lesson.secrecy import IN_THE_EVENTS, Secret
-from raftviz.model.screen_parts import ScreenPart
+from raftviz.model.screen_parts import FigureMark, ScreenPart
 from raftviz.presenter.hiding import HIDDEN_IN_TOUR, NOTHING, hidden_in, secrets_in
 from raftviz.presenter.situation import ReaderSituation
 from raftviz.presenter.stages import Stage
@@ -51,6 +51,7 @@ def step_presentation(step: Step, index: int) -> LessonPresentation:
         step=index,
         commands=step.solution,
         marks=step.marks,
+        cites_time=FigureMark.TIMERS in (step.figure_marks or ()),
         example=step.example,
         is_guided=True,
         is_challenge=bool(step.par),

@@ -34,6 +34,8 @@ class LessonPresentation:
     """What the current step points at."""
     marks: frozenset[LogMark] | None = None
     """The marks on the logs that the current step lists; None if it has no list."""
+    cites_time: bool = False
+    """Whether the step lists the timers in its marks. A narrow header then keeps the clock."""
     example: Example = NO_EXAMPLE
     """The labels and indexes of the typed logs that the step shows."""
     liveness_bug_origins: tuple[int, ...] = ()

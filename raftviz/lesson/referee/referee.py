@@ -29,6 +29,7 @@ from raftviz.lesson.referee.remainder import (
     Contribution,
     LineEffects,
     Work,
+    completed_actions,
     effects_by_line,
     remainder,
 )
@@ -153,8 +154,10 @@ class Referee:
         self._past = deque([_PastState(view.time, self._start)], STATES_KEPT)
         self._last: ev.Payload | None = None
         """The latest event. A command that directly precedes its answer has changed nothing."""
-        self._awaited_seen = False
-        """Whether the condition that the solution awaits before its next move has held."""
+        self._completed = 0
+        """How many of the solution's actions the student has made, in their order."""
+        self._awaited = self._condition_before_next_action()
+        """What the solution awaits before its next action; None once that has held."""
         self._refusal: Notice | None = None
         """The notice that the lab refused a move, until the next action or fork."""
         self._left_scene: Notice | None = None
@@ -172,6 +175,11 @@ class Referee:
     def pending_moves(self) -> tuple[str, ...]:
         """The patterns of the commands that the task requires and the student has yet to give."""
         return tuple(self._task.moves[index].text for index in self._tally.pending)
+
+    @property
+    def awaits_condition(self) -> bool:
+        """Whether the solution would still wait for a condition, and not make its next move."""
+        return self._awaited is not None
 
     @property
     def has_begun(self) -> bool:
@@ -205,13 +213,16 @@ class Referee:
     def remainder(self) -> tuple[str, ...]:
         """Return the lines of the solution that the student has left to do."""
         work = Work(
-            [Contribution(entry.action, entry.alternatives) for entry in self._history],
+            self._contributions(),
             self._controls,
             self._seconds_since_action,
             began_frozen=self._start_frozen,
             is_frozen=self._view.clock.rate == 0,
         )
         return remainder(self._solution, work)
+
+    def _contributions(self) -> list[Contribution]:
+        return [Contribution(entry.action, entry.alternatives) for entry in self._history]
 
     def refusal(self, read: Get) -> str:
         """Return why a read would spoil the step; empty if it is harmless, named or allowed."""
@@ -336,12 +347,20 @@ class Referee:
         If that has changed, the model solution waits for another condition, which is yet to be
         seen.
         """
-        pending = self._tally.pending
         self._tally = self._task.tally(
             [record.action for record in self._history if record.confirmed]
         )
-        if self._tally.pending != pending:
-            self._awaited_seen = False
+        completed = completed_actions(self._solution, self._contributions())
+        if completed != self._completed:
+            self._completed = completed
+            self._awaited = self._condition_before_next_action()
+
+    def _condition_before_next_action(self) -> Condition | None:
+        """Return what the solution awaits before its next action. A challenge follows no order."""
+        actions = sum(as_action(command) is not None for command in self._solution)
+        if self._is_challenge or self._completed == actions:
+            return None
+        return self._waits.get(self._completed, _NO_WAIT).condition
 
     def catch_up(self) -> None:
         """Update the attempt from the view. Call this whenever the view shows a consistent state.
@@ -357,9 +376,8 @@ class Referee:
             if not entry.confirmed and entry.time < self._view.time:
                 self._confirm(entry)  # a slow command takes effect before its answer
         if self._result is None:
-            awaited = self._current_wait().condition
-            if awaited is not None and not self._awaited_seen:
-                self._awaited_seen = self._evaluate(awaited, {})
+            if self._awaited is not None and self._evaluate(self._awaited, {}):
+                self._awaited = None
         elif not self._has_moved_on:
             self._result = self._result_after_freeze(self._result)
 
@@ -590,7 +608,7 @@ class Referee:
 
         ``wait`` is what the model solution waits for before that command.
         """
-        is_wait_over = wait.condition is None or self._awaited_seen
+        is_wait_over = wait.condition is None or not self.awaits_condition
         return self._is_challenge or (bool(self._tally.pending) and is_wait_over)
 
     def _may_need_action_or_freeze(self) -> bool:

@@ -46,12 +46,24 @@ def effects_by_line(solution: Sequence[Command], view: ClusterView) -> LineEffec
     }
 
 
+def completed_actions(solution: Sequence[Command], contributions: Iterable[Contribution]) -> int:
+    """Return how many of a solution's actions precede the first that the student has left."""
+    next_action = _next_action(solution, _lacking(contributions))
+    return sum(as_action(command) is not None for command in solution[:next_action])
+
+
+def _next_action(solution: Sequence[Command], lacking: LineEffects) -> int:
+    """Return the line of the first action that is not complete, or else the number of lines."""
+    actions = {index for index, command in enumerate(solution) if as_action(command) is not None}
+    complete = {index for index, left in lacking.items() if not left}
+    return min(actions - complete, default=len(solution))
+
+
 def remainder(solution: Sequence[Command], work: Work) -> tuple[str, ...]:
     """Return the lines that complete a student's work as the solution would."""
     lacking = _lacking(work.contributions)
     actions = [index for index, command in enumerate(solution) if as_action(command) is not None]
-    complete = {index for index, left in lacking.items() if not left}
-    next_action = min(set(actions) - complete, default=len(solution))
+    next_action = _next_action(solution, lacking)
     resume_at = max((index + 1 for index in actions if index < next_action), default=0)
     if next_action in lacking:  # it is begun, so the waits before it are over
         resume_at = next_action

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from raft.printable import printable
 from raftviz.lesson import Step
+from raftviz.lesson.notices import RESET
 from raftviz.lesson.phases import AttemptPhase
 from raftviz.lesson.watched_run import WatchedRun
 from raftviz.presenter.buttons import AGAIN
@@ -16,7 +17,7 @@ from raftviz.presenter.stages import block
 FINISH = "to the result"
 """The label of next while the solution plays."""
 STARTED_OVER = block(Kind.REMARK, "Started over after a failed attempt.")
-FAILED = block(Kind.HINT, "The solution has missed its goal. `s` resets the step.")
+FAILED = block(Kind.HINT, f"The solution has missed its goal. {RESET}")
 CONTINUE = "continue"
 """The label of next once the reader has begun the task."""
 MAX_SHOWN = 28

@@ -54,7 +54,7 @@ class ProofPlayback(SolutionPlayer):
     def feedback(self, run: WatchedRun, stage: Stage, hint: str | None) -> Feedback:
         """Warn of a proof that was cut short, or of an open question's disturbed cluster."""
         if self.progress is Progress.CUT_SHORT:
-            notice = block(Kind.HINT, "The proof was interrupted. Press `s` to replay it.")
+            notice = block(Kind.HINT, "The proof was interrupted. `s` shows it again.")
         else:
             notice = notice_of(run) if stage is Stage.CHOICES else ()
         if stage is Stage.EXPLANATION:

@@ -20,6 +20,7 @@ NOTICE_LOOKS = {
     NoticeKind.OFF_PATH: Kind.BAD,
     NoticeKind.SPOILED: Kind.BAD,
     NoticeKind.LOST: Kind.BAD,
+    NoticeKind.REFUSED: Kind.REMARK,
     NoticeKind.OUTDATED: Kind.REMARK,
     NoticeKind.SKIPPED: Kind.REMARK,
 }

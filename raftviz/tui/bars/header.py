@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+from collections.abc import Sequence
+
 from rich.style import Style
 from textual.geometry import Offset
 
@@ -14,6 +16,7 @@ from raftviz.tui.widgets.panel import Panel
 
 Item = list[Pieces]
 """The forms of one item of the header, shortest first. It has none if there is nothing to say."""
+Rounds = Sequence[tuple[Sequence[str], int | None]]
 
 LEFT = (
     "name",
@@ -46,6 +49,8 @@ ROUNDS = (
 
 Warnings grow before the items of low priority are placed, and all others after them.
 """
+ROUNDS_WITH_CLOCK = ((("rate", "broken", "safety", "stall", "leader", "term", "time"), 1), *ROUNDS)
+"""The same in a lesson's step that cites the time."""
 GAP = 2
 WIDE_GAP = 3
 MAX_TITLE = 40
@@ -68,7 +73,8 @@ class Header(Panel):
     def draw(self, canvas: Canvas) -> None:
         """Draw the items that fit, each in the longest form that the others leave room for."""
         canvas.text(0, 0, " " * canvas.width, self._style())
-        forms, spare = _fitting(self._items(), canvas.width - 2)
+        rounds = ROUNDS_WITH_CLOCK if self.state.lesson.cites_time else ROUNDS
+        forms, spare = _fitting(self._items(), canvas.width - 2, rounds)
         gap = WIDE_GAP if spare >= len(forms) * (WIDE_GAP - GAP) else GAP
         x = 1
         columns = {}
@@ -145,16 +151,16 @@ def _title_forms(title: str) -> list[str]:
     return [clip(title, width) for width in TITLE_WIDTHS]
 
 
-def _fitting(items: dict[str, Item], room: int) -> tuple[dict[str, Pieces], int]:
+def _fitting(items: dict[str, Item], room: int, rounds: Rounds) -> tuple[dict[str, Pieces], int]:
     """Choose a wording for each header item that fits in ``room``; also return the cells left.
 
-    An item lists its wordings (forms), shortest first. ``ROUNDS`` gives out the room by priority:
+    An item lists its wordings (forms), shortest first. ``rounds`` gives out the room by priority:
     in each round, an item takes a longer form if the room that remains allows it.
     """
     chosen: dict[str, Pieces] = {}
     taken: dict[str, int] = {}  # the cells of each chosen form, with the gap after it
     spare = room + GAP  # the last item needs no gap
-    for names, most_forms in ROUNDS:
+    for names, most_forms in rounds:
         for name in names:
             for form in items.get(name, [])[:most_forms]:
                 cells = width_of_pieces(form) + GAP

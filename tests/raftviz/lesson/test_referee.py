@@ -129,7 +129,7 @@ def test_an_explanation_is_flagged_once_the_cluster_moves_on():
 def test_a_wrong_move_earns_no_goal():
     run, view = play("timeout 2", "wait leader == 2", "kill 1", **CRASH)
     assert (view.leader, run.goal_met) == (2, False)
-    assert run.notice.text == "`timeout 2` is not part of this task. `s` resets the step."
+    assert run.notice.text == "`timeout 2` is not part of this task. `s` repeats the step."
 
 
 @pytest.mark.parametrize("how", [{"version": 1}, {"with_events": False}])

@@ -96,16 +96,19 @@ def default_of(verb, state):
     ("verb", "need", "command"),
     [
         ("put", "put * * @1", "put x 2 @1"),
-        ("put", "put y red @1", "put x 2 @1"),
+        ("put", "put y red @1", "put y red @1"),
+        ("put", "put y red", "put y red @2"),
+        ("put", "put y red once", "put y red once"),
+        ("put", "put y red via 3", "put y red via 3"),
         ("put", "put * * @3", "put x 2 @3"),
-        ("get", "get x stale @1", "get x @1"),
+        ("get", "get x stale @1", "get x stale @1"),
         ("get", "put * * @1", "get x @2"),
         ("put", "put * * @*", "put x 2 @2"),
         ("put", "put * * @9", "put x 2 @2"),
         ("put", "put", "put x 2 @2"),
     ],
 )
-def test_the_default_goes_to_the_server_that_the_task_names(verb, need, command):
+def test_the_default_is_the_request_that_the_task_needs(verb, need, command):
     state = screen(*LED, leader(2, 2), put(1, server=1))
     state.selection.chosen = 2
     state.prompt.task_needs = lambda: (need, "step")

@@ -27,6 +27,25 @@ def cited_marks(step):
     return PATTERNS.keys() & step.marks if has_chosen else set()
 
 
+CLOCK = re.compile(r"\d\.\d{3} s")
+CITING_THE_CLOCK = [
+    f"?lesson={name}&step={step.id}"
+    for name in lesson.names()
+    for step in lesson.load(name).steps
+    if "the clock" in (step.task or "")
+]
+
+
+@pytest.mark.thorough_variants
+@pytest.mark.parametrize("link", CITING_THE_CLOCK)
+def test_a_phone_keeps_the_clock_that_a_task_cites(tab, link):
+    tab.open(link)
+    assert CLOCK.search(tab.screen), tab.screen
+    tab.act("answer", "A")
+    tab.show_result()
+    assert CLOCK.search(tab.screen), tab.screen
+
+
 @pytest.mark.thorough_variants
 @pytest.mark.parametrize("case", only(CASES, *SHOWN_FAULTS), ids=str)
 def test_a_result_has_the_marks_that_its_step_lists(tab, case):

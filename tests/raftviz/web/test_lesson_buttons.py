@@ -3,15 +3,19 @@
 from __future__ import annotations
 
 import json
+import re
 from collections.abc import Iterator
 from contextlib import contextmanager
 
 import pytest
 
 from raftviz import lesson
-from raftviz.commands.language import parse
+from raftviz.commands.clients import Put
+from raftviz.commands.language import parse, try_parse, verb
 from raftviz.exam.homework import Assignment
 from raftviz.lesson.library import TOUR
+from raftviz.lesson.notices import NoticeKind
+from raftviz.lesson.referee.effects import parse_action
 from raftviz.lesson.referee.moves import ANY, Task
 from raftviz.presenter.sheet import Block, Kind, LessonSheet
 from raftviz.tui.bars.status import BLANKS
@@ -31,6 +35,8 @@ REACTION = 0.6
 """The seconds after a press at which the reader looks again."""
 MAX_PRESSES = 20
 """The presses after which a task counts as one that the buttons cannot finish."""
+WRITE = re.compile(r"`(\w+)=(\w+)`")
+"""A key and its value, as a task writes them."""
 
 
 class Reader:
@@ -73,8 +79,12 @@ class Reader:
         assert "advice" not in self.shown, (self.navigator.run.step.id, self.shown["advice"])
 
     def press(self, button):
-        """Press a button, and take the default of the proposals that it opens."""
+        """Press a button. Take the default of its proposals, or complete it as the solution does."""
         assert button.is_enabled
+        if button.action == "edit":
+            lines = self.navigator.run.attempt.remainder()
+            self.act("enter", next(line for line in lines if line.startswith(button.argument)))
+            return
         self.act(button.action, button.argument)
         if button.action == "open" and button.argument in ("put", "get"):
             rows = (Control(*row[0]) for row in self.shown["menu"]["groups"][""])
@@ -99,6 +109,8 @@ class Reader:
             labels.append(self.highlighted[0].label)
             assert len(labels) <= MAX_PRESSES, (run.step.id, labels)
             self.press(self.highlighted[0])
+            answer = self.state.prompt.last_command and self.state.prompt.last_command.answer
+            assert answer is None or answer.ok, (run.step.id, labels, answer.text)
 
     def go_on(self):
         """Press next until another step or the ending opens."""
@@ -141,6 +153,34 @@ def test_each_button_of_each_task_and_hint_can_be_pressed(name, tmp_path):
                 press_every_button(reader, hints=len(step.hints))
 
 
+@pytest.mark.parametrize("name", [thorough("timing"), *map(slow, sorted({*LESSONS} - {"timing"}))])
+def test_the_highlighted_buttons_do_what_each_task_says(name, tmp_path):
+    with reader_of(f"?lesson={name}", tmp_path) as reader:
+        loaded = reader.navigator.lesson
+        for index, step in enumerate(loaded.steps):
+            if step.goal is not None and not is_puzzle(step, loaded):
+                reader.open_task(index)
+                follow_the_highlights(reader)
+
+
+def is_puzzle(step, loaded):
+    """Return whether the student must find a move, so that no button may be highlighted for it."""
+    named = {move.verb for move in Task(step, strict=loaded.is_strict).moves}
+    needed = {verb(action) for action in map(parse_action, step.solution) if action}
+    return step.par or step.conceal or not needed <= named
+
+
+def follow_the_highlights(reader):
+    """Reach the goal by the highlighted buttons, and check the writes that the task spells out."""
+    step = reader.navigator.run.step
+    earlier = len(reader.state.live.view.operations)
+    reader.do_task()
+    made = reader.state.live.view.operations
+    written = {(each.key.decode(), each.value.decode()) for each in list(made)[earlier:]}
+    if any(isinstance(try_parse(line), Put) for line in step.solution):
+        assert written >= set(WRITE.findall(step.task)), step.id
+
+
 def press_every_button(reader, hints):
     """Press each button that appears for a task and its hints, until the step is over."""
     pressed = set()
@@ -175,10 +215,11 @@ def test_the_highlighted_buttons_finish_a_lesson_in_the_order_of_its_tasks(tmp_p
     [
         ("replication&step=two-leaders", [":put y ant @1", ":put y bear @leader"]),
         ("production&step=wide-area", [":clock all x0.2"]),
-        ("wire&step=delivery", [":pause 2-4", "write …"]),
+        ("wire&step=delivery", [":pause 2-4", ":put x 1"]),
+        ("members&step=two-at-once", ["resume", ":put x new @3", ":put x old @1"]),
         (
             "members&step=crashed-members",
-            [":remove 4", ":remove 5", "select S3", "kill S3", "write …"],
+            [":remove 4", ":remove 5", "select S3", "kill S3", ":put x 1"],
         ),
     ],
 )
@@ -186,6 +227,26 @@ def test_the_highlighted_buttons_make_the_moves_of_a_task_when_they_are_due(link
     with reader_of(f"?lesson={link}", tmp_path) as reader:
         reader.act("answer", "A")
         assert reader.do_task() == labels
+
+
+def test_a_move_is_highlighted_only_while_it_can_be_made_and_a_refusal_keeps_the_task(tmp_path):
+    with reader_of("?lesson=timing&step=choose", tmp_path) as reader:
+        reader.act("answer", "A")
+        reader.act("run", "begin timeouts 2s..4s")
+        reader.act("run", "freeze")
+        assert reader.state.view.leader is None
+        assert [button.label for button in reader.highlighted] == ["resume"]
+
+        reader.act("run", "kill leader")
+        assert reader.navigator.run.notice.kind is NoticeKind.REFUSED
+        sheet = reader.shown["sheet"]
+        kinds = [block["kind"] for block in (*sheet["premise"], *sheet["prompt"])]
+        assert kinds == ["task", "remark"], "a phone scrolls to any new block but a remark"
+        assert sheet["prompt"][0]["nodes"][-2:] == [["code", "reset"], " repeats the step."]
+
+        reader.act("run", "run until leader != 0 within 10s")
+        reader.act("run", "advance 100ms")
+        reader.until(lambda: ":kill leader" in [button.label for button in reader.highlighted])
 
 
 @pytest.mark.thorough

@@ -331,7 +331,7 @@ async def test_a_scene_that_fails_says_so_and_can_be_set_again() -> None:
         await press(pilot, "n")
         panel = text_of(pilot)
         assert "S5 is dead already" in panel
-        assert "Press s to reset the step." in panel
+        assert "s repeats the step." in panel
         lab.react("kill 5", ok=False, answer="it is dead even now")
         y = next(n for n, line in enumerate(panel.splitlines()) if "N back" in line)
         await pilot.click(offset=(panel.splitlines()[y].index("s reset"), y))
