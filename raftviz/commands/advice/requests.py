@@ -16,6 +16,8 @@ _NOISE = re.compile(
 )
 _CONSISTENCY = re.compile(r"(?:--)?\b(stale|lease)\b")
 _WORD = r"""(?:"[^"]*"|'[^']*'|[^\s=:?+'"]+)"""
+_SPACED_WORD = re.compile(r"""(?:"[^"]*"|'[^']*'|\S)+""")
+"""What lies between two spaces. Spaces in quotes belong to the word."""
 _PARTS = {
     **{verb: f"(?:{'|'.join(words_for(verb))})" for verb in ("put", "get", "delete", "cas")},
     **{name: f"(?P<{name}>{_WORD})" for name in ("key", "value", "old")},
@@ -39,7 +41,7 @@ def requested(text: str) -> Iterator[str]:
     """Yield the client commands that a text may mean, the likeliest first."""
     text = re.sub(r"^(\w+)\((.*)\)$", lambda call: f"{call[1]} {call[2].replace(',', ' ')}", text)
     consistency = _CONSISTENCY.findall(text)
-    text = _NOISE.sub("", " ".join(_CONSISTENCY.sub("", text).split()))
+    text = _NOISE.sub("", " ".join(_SPACED_WORD.findall(_CONSISTENCY.sub("", text))))
     readings = [(text, consistency)]
     for pattern in _SERVER_FIRST, _SERVER_LAST:
         if server := pattern.search(text):

@@ -225,6 +225,10 @@ class Reader:
         self._position = len(self._text)
         return rest
 
+    def rest_from(self, word: Word) -> str:
+        """Consume the rest, and return it verbatim from a word that was read before."""
+        return self._typed[word.column - 1 : self._position] + self.rest()
+
     def condition(self) -> str:
         """Consume a CEL condition, up to an unquoted ``within`` or comment."""
         match = _AFTER_CONDITION.search(blanked(self._text), self._position)
