@@ -47,6 +47,7 @@ export class Screen {
     useRichWidths(terminal);
     terminal.open(area.querySelector("div"));
     terminal.textarea.setAttribute("aria-label", "Keys for the cluster");
+    terminal.textarea.addEventListener("compositionupdate", () => this.#placeComposition());
     terminal.onData(send);
     terminal.attachCustomKeyEventHandler((event) => this.#filterKey(event));
     terminal.parser.registerOscHandler(52, copy);
@@ -118,6 +119,15 @@ export class Screen {
         this.#painter.paint(column, row, glyph, span, ...(isInverse ? colours.reverse() : colours), look);
       }
     }
+  }
+
+  // Put an input method's unconfirmed text, and with it the list of candidates, at the cursor.
+  #placeComposition() {
+    const { cols, rows, buffer: { active } } = this.terminal;
+    const { x, y, width, height } = this.#canvas.getBoundingClientRect();
+    const [left, top] = [x + (active.cursorX * width) / cols, y + (active.cursorY * height) / rows];
+    this.#area.style.setProperty("--cursor", `${top}px auto auto ${left}px`);
+    this.#area.style.setProperty("--row", `${height / rows}px`);
   }
 
   // Return whether xterm.js handles a key. Shift+Tab leaves the terminal, and Ctrl+V pastes.
