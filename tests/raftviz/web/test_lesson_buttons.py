@@ -33,6 +33,8 @@ FRAME = 0.5
 """The seconds between two looks at the page."""
 REACTION = 0.6
 """The seconds after a press at which the reader looks again."""
+PATIENT_SECONDS = 15
+"""How long the reader watches slow motion."""
 MAX_PRESSES = 20
 """The presses after which a task counts as one that the buttons cannot finish."""
 WRITE = re.compile(r"`(\w+)=(\w+)`")
@@ -64,6 +66,14 @@ class Reader:
     def until(self, holds):
         self._recorder.wait_until(holds)
 
+    def wait_or_hurry(self, holds):
+        """Wait for a condition, in real time if that takes long, as a client's timeout does."""
+        end = self._recorder.now + PATIENT_SECONDS
+        self.until(lambda: holds() or self._recorder.now > end)
+        if not (holds() or self.state.frozen):
+            self.act("run", "rate 1")
+        self.until(holds)
+
     def buttons(self, row):
         return [Control(*button) for button in self.shown[row]]
 
@@ -79,7 +89,7 @@ class Reader:
         assert "advice" not in self.shown, (self.navigator.run.step.id, self.shown["advice"])
 
     def press(self, button):
-        """Press a button. Take the default of its proposals, or complete it as the solution does."""
+        """Press a button. Take its default proposal, or complete it as the solution does."""
         assert button.is_enabled
         if button.action == "edit":
             lines = self.navigator.run.attempt.remainder()
@@ -103,7 +113,7 @@ class Reader:
         """Press the first highlighted button until the goal is reached. Return their labels."""
         run, labels = self.navigator.run, []
         while True:
-            self.until(lambda: run.goal_met or self.highlighted)
+            self.wait_or_hurry(lambda: run.goal_met or self.highlighted)
             if run.goal_met:
                 return labels
             labels.append(self.highlighted[0].label)
@@ -153,7 +163,9 @@ def test_each_button_of_each_task_and_hint_can_be_pressed(name, tmp_path):
                 press_every_button(reader, hints=len(step.hints))
 
 
-@pytest.mark.parametrize("name", [thorough("timing"), *map(slow, sorted({*LESSONS} - {"timing"}))])
+@pytest.mark.parametrize(
+    "name", [thorough(name) if name == "timing" else slow(name) for name in LESSONS]
+)
 def test_the_highlighted_buttons_do_what_each_task_says(name, tmp_path):
     with reader_of(f"?lesson={name}", tmp_path) as reader:
         loaded = reader.navigator.lesson
@@ -233,9 +245,8 @@ def test_a_move_is_highlighted_only_while_it_can_be_made_and_a_refusal_keeps_the
     with reader_of("?lesson=timing&step=choose", tmp_path) as reader:
         reader.act("answer", "A")
         reader.act("run", "begin timeouts 2s..4s")
-        reader.act("run", "freeze")
         assert reader.state.view.leader is None
-        assert [button.label for button in reader.highlighted] == ["resume"]
+        assert reader.highlighted == []
 
         reader.act("run", "kill leader")
         assert reader.navigator.run.notice.kind is NoticeKind.REFUSED
@@ -244,9 +255,9 @@ def test_a_move_is_highlighted_only_while_it_can_be_made_and_a_refusal_keeps_the
         assert kinds == ["task", "remark"], "a phone scrolls to any new block but a remark"
         assert sheet["prompt"][0]["nodes"][-2:] == [["code", "reset"], " repeats the step."]
 
-        reader.act("run", "run until leader != 0 within 10s")
-        reader.act("run", "advance 100ms")
-        reader.until(lambda: ":kill leader" in [button.label for button in reader.highlighted])
+        reader.act("run", "rate 2")
+        reader.until(lambda: reader.highlighted)
+        assert [button.label for button in reader.highlighted] == [":kill leader"]
 
 
 @pytest.mark.thorough
