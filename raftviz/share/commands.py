@@ -4,12 +4,17 @@ from __future__ import annotations
 
 import re
 import time
-from collections.abc import Awaitable, Callable
+from collections.abc import Awaitable, Callable, Iterable
+from typing import NamedTuple
 
 from raftviz.api.lab import Answer
 from raftviz.commands import language as cmd
+from raftviz.commands.outcomes import OutcomeMark, mark_of, may_have_started
 from raftviz.commands.syntax.reader import CommandError
 from raftviz.commands.traits import Access
+from raftviz.commands.viewer import Help
+from raftviz.model.operation_view import OperationView
+from raftviz.model.text.answers import PENDING
 
 MAX_COMMAND = 200
 """The longest command, in bytes, that a guest (a browser watching the screen) may send."""
@@ -18,7 +23,17 @@ MIN_INTERVAL = 0.5
 It applies to all of them together, so that the audience can follow each command."""
 MAX_IN_FLIGHT = 8
 NOT_HANDED_OVER = "the teacher has not handed the cluster over"
+EXAMPLES = "try: kill leader, restart all, cut 1 2, heal, put x 1, get x"
 _CONTROL = re.compile(r"[\x00-\x1f\x7f-\x9f\u2028\u2029]")
+
+
+class Reply(NamedTuple):
+    """What a guest is told about a command."""
+
+    ok: bool
+    """Whether the command was accepted."""
+    text: str
+    mark: OutcomeMark = OutcomeMark.FAILED
 
 
 class GuestCommands:
@@ -29,28 +44,52 @@ class GuestCommands:
 
     def __init__(self) -> None:
         self.handler: Callable[[str], Awaitable[Answer]] | None = None
+        self.operations: Callable[[], Iterable[OperationView]] = tuple
+        """Returns the clients' recent operations, with the events of the handler's answers."""
         self._next = 0.0
         self._in_flight = 0
 
-    async def execute(self, text: str) -> Answer:
+    async def execute(self, text: str) -> Reply:
         """Execute a guest's command, or return the reason for refusing it."""
         if self.handler is None:
-            return Answer(False, NOT_HANDED_OVER)
+            return Reply(False, NOT_HANDED_OVER)
         if time.monotonic() < self._next or self._in_flight >= MAX_IN_FLIGHT:
-            return Answer(False, "another guest was faster; try again in a moment")
+            return Reply(False, "another guest was faster; try again in a moment")
         self._next = time.monotonic() + MIN_INTERVAL
         if _CONTROL.search(text):  # with a line break it would be a script
-            return Answer(False, "expected one line of text")
+            return Reply(False, "expected one line of text")
         try:
             command = cmd.parse(text)
         except CommandError as error:
-            return Answer(False, str(error))
-        if command.traits.access is not Access.GUESTS:
-            return Answer(
-                False, "that is for the teacher; try kill, restart, cut, heal, put or get"
-            )
+            is_advice_open = _is_for_guests(cmd.try_parse(error.nearest))
+            return Reply(False, str(error) if is_advice_open else f"{error.reason}; {EXAMPLES}")
+        if isinstance(command, Help):
+            return Reply(True, EXAMPLES, OutcomeMark.AS_ANSWERED)
+        if not _is_for_guests(command):
+            return Reply(False, f"that is for the teacher; {EXAMPLES}")
+        ended_before = {each.id for each in self.operations() if each.outcome is not None}
         self._in_flight += 1
         try:
-            return await self.handler(text)
+            answer = await self.handler(text)
         finally:
             self._in_flight -= 1
+        if not answer.ok:
+            return Reply(False, answer.text)
+        operations = (each for each in self.operations() if each.id not in ended_before)
+        operation = _answered_operation(command, answer, operations)
+        return Reply(True, answer.text, mark_of(command, answer.text, operation))
+
+
+def _is_for_guests(command: cmd.Command | CommandError) -> bool:
+    return not isinstance(command, CommandError) and command.traits.access is Access.GUESTS
+
+
+def _answered_operation(
+    command: cmd.Command, answer: Answer, operations: Iterable[OperationView]
+) -> OperationView | None:
+    """Return the operation whose end an answer reports. Other guests may use the same key."""
+    if answer.text == PENDING:
+        return None
+    alike = (each for each in operations if may_have_started(command, each))
+    ended = (each for each in alike if 0 < each.returned_in <= answer.sequence)
+    return max(ended, key=lambda each: each.returned_in, default=None)

@@ -73,8 +73,8 @@ def lessons(names: list[str], size: Size) -> dict[str, list[Scene]]:
 
 
 def cluster() -> dict[str, list[Scene]]:
-    """Return a film with one picture of a cluster, for the links that open no lesson."""
-    return {"": [{"frames": _still(f"?lesson={TOUR}&step=leader", PHONE)}]}
+    """Return a film with one picture of a healthy cluster, for the links that open no lesson."""
+    return {"": [{"frames": _still(f"?lesson={TOUR}&step=heartbeats", PHONE)}]}
 
 
 def _texts(name: str) -> list[Scene]:

@@ -3,6 +3,7 @@
 import asyncio
 import json
 from contextlib import suppress
+from dataclasses import replace
 
 import pytest
 from websockets.exceptions import ConnectionClosed
@@ -16,7 +17,7 @@ from raftviz.share.endpoint import ShareError, listen
 from raftviz.share.files import REQUIRED
 from raftviz.share.server import EXPLORER_PATH, ShareServer
 from tests.gallery.student import student_of
-from tests.raftviz.presenter.test_guidance import LESSON
+from tests.raftviz.presenter.test_guidance import LESSON, STEP
 from tests.raftviz.share.guest import line_to
 from tests.raftviz.share.test_page import RED
 from tests.raftviz.tui.harness import explorer, show, text_of
@@ -31,12 +32,16 @@ async def encrypted():
     await room.close()
 
 
-async def give(line, text):
+async def reply_to(line, text):
     await line.send(f":{text}")
     async for told in line:
         if isinstance(told, str) and "answer" in json.loads(told):
-            return json.loads(told)["answer"]
-    return None
+            return json.loads(told)
+    return {}
+
+
+async def give(line, text):
+    return (await reply_to(line, text)).get("answer")
 
 
 @pytest.mark.thorough
@@ -128,6 +133,40 @@ async def test_a_command_is_refused_while_a_vote_is_open(monkeypatch):
             assert servers[3].process.alive
             await answer_to(teacher, line, "kill 3")
             await teacher.until(lambda: not servers[3].process.alive)
+
+
+async def test_only_a_write_that_has_succeeded_gets_a_tick(monkeypatch):
+    monkeypatch.setattr(commands, "MIN_INTERVAL", 0)
+    step = replace(STEP, question=None, goal=None, task="", solution=())
+    async with student_of(replace(LESSON, servers=3, steps=(step,)), (80, 24)) as teacher:
+        room = await teacher.app.sharing.start("127.0.0.1", tls="")
+        teacher.app.sharing.allow_commands(on=True)
+        async with line_to(room.endpoint) as line:
+
+            async def mark_of(text):
+                giving = asyncio.create_task(reply_to(line, text))
+                await teacher.until(giving.done)
+                return giving.result()["mark"]
+
+            assert await mark_of("put x 0") == "…"
+            await teacher.type("rate 5")
+            assert await mark_of("put x 1") == "✓"
+            assert await mark_of("cas x 7 8") == "×"
+            assert await mark_of("kill followers") == "✓"
+            assert await mark_of("put x 2 @leader") == "?"
+            assert await mark_of("kill 9") == "×"
+
+
+@pytest.mark.parametrize("text", ["hello", "sav x", "rate mox", "put x 'a", "kil 1", "help", "?"])
+async def test_no_advice_leads_a_guest_to_a_refusal(text, monkeypatch):
+    monkeypatch.setattr(commands, "MIN_INTERVAL", 0)
+    guests = commands.GuestCommands()
+    guests.handler = FakeLab().command
+    reply = await guests.execute(text)
+    assert "for the teacher" not in reply.text
+    _, _, advice = reply.text.partition("try: ")
+    for command in advice.split(", "):
+        assert (await guests.execute(command)).ok, reply.text
 
 
 async def test_without_tls_a_command_ends_the_connection(room):

@@ -115,3 +115,24 @@ async def test_a_phone_shows_the_lesson_as_text_and_then_the_end_of_the_class(
         await asyncio.wait({visiting}, timeout=0.1)
     await room.close()
     assert await visiting == []
+
+
+@pytest.mark.slow
+@pytest.mark.skipif(CHROMIUM is None, reason="needs Chromium")
+async def test_a_laptop_says_why_the_screen_is_paused(room: ShareServer, tmp_path: Path) -> None:
+    def look() -> list[str]:
+        is_told = "document.body?.innerText.includes('The picture is paused')"
+        with browser(tmp_path) as page:
+            page.resize(1366, 768)
+            page.open(room.endpoint.link)
+            page.until(is_told)
+            room.is_screen_paused = False
+            page.until(f"!{is_told}")
+            return page.errors
+
+    room.is_screen_paused = True
+    looking = asyncio.create_task(asyncio.to_thread(look))
+    while not looking.done():
+        room.send_screen(lambda: RED, "")
+        await asyncio.wait({looking}, timeout=0.1)
+    assert looking.result() == []

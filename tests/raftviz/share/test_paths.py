@@ -42,6 +42,7 @@ class Eavesdropper:
         self._line = line
         self.guest = Guest()
         self.heard = ""
+        self.status = {}
         self._marks = count()
 
     async def until(self, holds):
@@ -54,6 +55,8 @@ class Eavesdropper:
     def _take(self, data):
         if isinstance(data, str):
             self.heard += str(json.loads(data))
+            if "isScreenPaused" in data:
+                self.status = json.loads(data)
         elif self._line.request.path.endswith(EXPLORER_PATH):
             self.heard += str(list(events_of([data])))
         else:
@@ -119,6 +122,16 @@ async def test_no_typed_path_and_no_answer_with_one_is_sent(keys):
             await listener.catch_up()
         await listener.until(lambda: SECRET in teacher.text())
         await listener.catch_up()
+
+
+async def test_guests_are_told_while_a_private_dialog_holds_the_screen():
+    async with explorer(FakeLab(*cluster(3)), TERMINAL) as pilot, eavesdropper(pilot) as listener:
+        await listener.catch_up()
+        assert not listener.status["isScreenPaused"]
+        await pilot.press("ctrl+p")
+        await listener.until(lambda: listener.status["isScreenPaused"])
+        await pilot.press("escape")
+        await listener.until(lambda: not listener.status["isScreenPaused"])
 
 
 @pytest.mark.thorough

@@ -87,3 +87,12 @@ def test_the_quiz_and_the_challenges_of_the_core_path_have_an_opening():
         assert first["frames"]
         assert first["sheet"]["premise"]
         assert first["sheet"]["prompt"][0]["kind"] in ("question", "task")
+
+
+@pytest.mark.thorough
+def test_the_picture_behind_any_other_link_has_no_crash():
+    (scene,) = record("cluster()")[""]
+    ((_, frame),) = scene["frames"]
+    picture = "".join("".join(text) for text in frame["runs"][3::4])
+    assert "LEADER" in picture
+    assert "crashed" not in picture

@@ -9,6 +9,7 @@ from types import SimpleNamespace
 import pytest
 
 from raftviz.api.frames import encode_event
+from raftviz.tui.recorder.frames import frame_recorder
 from raftviz.viewer.screen import ScreenState
 from raftviz.web import watched
 from raftviz.web.start import WATCH, Page
@@ -90,3 +91,30 @@ def test_a_page_that_opens_during_a_pause_becomes_ready(tmp_path):
     while page.turn() >= 0:
         assert time.monotonic() < deadline
     page.loop.close()
+
+
+def test_a_guest_who_went_back_sees_the_present_step_after_each_pause(tmp_path):
+    sent = []
+
+    def send_step(servers):
+        """Send the history of a step's cluster, as the teacher does after a pause."""
+        offset = sent[-1].sequence if sent else 0
+        run = events_of("wait settled; put x 1; freeze", servers=servers)
+        sent[:] = [replace(event, sequence=event.sequence + offset) for event in run]
+        page.heard(zlib.compress(b"".join(map(encode_event, sent))))
+        recorder.wait_until(lambda: page.explorer.state.live.view.sequence == sent[-1].sequence)
+
+    with frame_recorder(0.5) as recorder:
+        progress = tmp_path / "progress.json"
+        page = Page(
+            WATCH, 80, 24, len, len, lambda: None, progress_file=progress, loop=recorder.loop
+        )
+        recorder.follow(page.main, lambda: page.explorer)
+        state = page.explorer.state
+        send_step(servers=3)
+        for servers in (5, 4):
+            page.act("press", "before")
+            recorder.wait_until(lambda: state.past is not None)
+            page.paused()
+            send_step(servers)
+            assert (state.past, len(state.view.servers)) == (None, servers)
