@@ -26,6 +26,7 @@ from raftviz.model.active_faults.links import changed_latency, normal_latency
 from raftviz.model.active_faults.servers import CLOCK, DISK, DOWN, PAUSED
 from raftviz.model.journal import Flight
 from raftviz.model.link_rules import LINK_FAULTS
+from raftviz.model.removal import removed_servers
 from raftviz.model.server_view import ServerView
 from raftviz.model.simulation import simulation_of
 from raftviz.model.view import ClusterView, LinkView
@@ -165,11 +166,15 @@ def _has_dead_server(view: ClusterView) -> bool:
     return not all(server.process.alive for server in view.servers.values())
 
 
-def _can_change_members(view: ClusterView) -> bool:
+def _accepts_changes(view: ClusterView) -> bool:
     simulation = simulation_of(view.settings.simulation)
     if view.clock.rate == 0 and not simulation.changes_members_while_frozen:
         return False
-    return view.settings.supports.membership and view.leader is not None
+    return view.settings.supports.membership
+
+
+def _can_change_members(view: ClusterView) -> bool:
+    return _accepts_changes(view) and view.leader is not None
 
 
 def _can_add_server(view: ClusterView) -> bool:
@@ -211,6 +216,8 @@ _SERVER: tuple[_Row[ServerView], ...] = (
     _Row("normal clock", CLOCK.remover, applies=CLOCK.affects),
     _Row("take a snapshot", "snapshot {a}", applies=_can_take_snapshot),
 )
+_REMOVE: _Row[ClusterView] = _Row("remove", "remove {a}", applies=_accepts_changes)
+"""Ends the process of a server that the cluster has removed. The command waits for a leader."""
 _CUTS = ("cut", "cut_one_way")
 """The names of the keys that begin at a server, and need the other end of a link."""
 _LINK: tuple[_Row[_Link], ...] = (
@@ -424,6 +431,8 @@ def _server_items(server: ServerId, state: ScreenState) -> Iterator[Item]:
     servers = state.view.servers
     if server not in servers or state.is_read_only:
         return
+    if server in removed_servers(state.view):
+        yield from _items([_REMOVE], state.view, state, a=server)
     yield from _items(_SERVER, servers[server], state, a=server)
     for other in servers:
         if other != server:

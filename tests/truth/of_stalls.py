@@ -114,6 +114,18 @@ def absent(real, names, lost=None):
     )
 
 
+@claim(
+    "{names} (?:has not heard of its|have not heard of their) removal",
+    r"{names} (?:is|are) removed but still calls? elections \(§6\)"
+    "(?:; shut (?:it|them) down, or turn on CheckQuorum)?",
+)
+def unaware_of_removal(real, names):
+    configurations = (machine.core.configuration for machine in real if machine.core)
+    removed = {server for configuration in configurations for server in configuration.removed}
+    campaigning = real.ids(lambda machine: machine.runs and machine.core._state.may_campaign)
+    return names.among(removed & campaigning)
+
+
 def _holds_for(real, names, condition):
     return names.among(real.ids(condition)) if names else all(map(condition, real))
 

@@ -281,6 +281,7 @@ STALLS = {
     "stale log, votes cut": (
         "isolate 3; put y 2; kill 1; heal all; cut RequestVoteReply 3 -> 2; wait 1500ms"
     ),
+    "removed server": "members 1 2; wait 1500ms",
     "equal timeouts": "kill 1; wait 1500ms",
     "chaos": "load 5/s; chaos on every 200ms; wait 1500ms",
 }

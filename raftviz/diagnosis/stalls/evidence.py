@@ -18,7 +18,7 @@ from raftviz.model.quorum import count_for, quorum_noun
 from raftviz.model.text.durations import duration_text
 from raftviz.model.text.messages import LONG
 from raftviz.model.text.nouns import plural
-from raftviz.model.text.servers import IN_FAULT, names_of
+from raftviz.model.text.servers import IN_FAULT, listed, names_of
 from raftviz.model.text.values import clock_text
 from raftviz.model.view import ClusterView
 
@@ -89,6 +89,9 @@ def _effects(obstacle: Obstacle, view: ClusterView) -> Iterator[str]:
     servers = (view.servers[server] for server in obstacle.servers)
     for server in [server for server in servers if server.process.exited_unexpectedly][:QUOTED]:
         yield f"S{server.id} exited: {printable(server.process.exit or '', LONG).rstrip('.')}."
+    if obstacle.factor is StallFactor.REMOVED:
+        yield f"A leader sends no heartbeats to {listed(obstacle.servers)}."
+        yield "A removed server cannot win, but the higher term of its election deposes the leader."
     if obstacle.factor is StallFactor.SLOW_DISK:
         slow = view.servers[obstacle.servers[0]]
         assert slow.host.disk_faults is not None

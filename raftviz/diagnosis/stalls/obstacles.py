@@ -26,6 +26,9 @@ from raftviz.model.link_rules import (
 )
 from raftviz.model.maelstrom import type_name
 from raftviz.model.quorum import electorates, voters_of
+from raftviz.model.reach import rules_for
+from raftviz.model.removal import removed_servers
+from raftviz.model.rpc import Rpc
 from raftviz.model.server_view import ServerView
 from raftviz.model.view import ClusterView, LinkView
 
@@ -104,7 +107,7 @@ def negligible_delay(view: ClusterView) -> float:
 
 def obstacles(record: LivenessRecord, view: ClusterView) -> list[Obstacle]:
     """Return the obstacles in the order of ``StallFactor``, which has the absolute ones first."""
-    found = [*_of_servers(record, view), *_of_links(record, view)]
+    found = [*_of_servers(record, view), *_of_links(record, view), *_of_removed_servers(view)]
     return sorted(found, key=lambda obstacle: obstacle.factor.value)
 
 
@@ -141,8 +144,12 @@ def representatives(found: list[Obstacle], view: ClusterView) -> dict[ServerId, 
 
 
 def _of_servers(record: LivenessRecord, view: ClusterView) -> Iterator[Obstacle]:
+    """Yield the faults of servers. Those of a removed server hinder nothing."""
     groups: dict[tuple[StallFactor, float], list[ServerId]] = defaultdict(list)
+    removed = removed_servers(view)
     for server in view.servers.values():
+        if server.id in removed:
+            continue
         for fault in _server_faults(server):
             groups[fault].append(server.id)
         if server.forgotten or _awaits_recovery(server, record, view):
@@ -178,6 +185,36 @@ def _server_faults(server: ServerView) -> Iterator[tuple[StallFactor, float]]:
         yield StallFactor.SLOW_DISK, server.host.disk_faults.delay
     if CLOCK.affects(server):
         yield StallFactor.CLOCK, server.host.clock
+
+
+def _of_removed_servers(view: ClusterView) -> Iterator[Obstacle]:
+    """Yield the removed servers that ask members for votes (§6). They need a running one to act."""
+    removed = removed_servers(view)
+    by_has_acted: dict[bool, list[ServerId]] = defaultdict(list)
+    for server in (view.servers[each] for each in removed):
+        if not _is_unaware_of_removal(server):
+            continue
+        asked = [view.servers[peer] for peer in _asked_by(server, view) if peer not in removed]
+        if asked:
+            by_has_acted[any(peer.process.is_running for peer in asked)].append(server.id)
+    for has_acted, servers in by_has_acted.items():
+        yield Obstacle(StallFactor.REMOVED, tuple(servers), has_acted=has_acted)
+
+
+def _is_unaware_of_removal(server: ServerView) -> bool:
+    """Return whether a removed server runs, and lacks C_new or the news of its commit."""
+    own = server.configuration
+    is_voter = server.id in (*own.voters, *own.outgoing)
+    awaits_commit = server.id in server.old_voters and own.index > server.commit_index
+    return server.process.is_running and not server.forgotten and (is_voter or awaits_commit)
+
+
+def _asked_by(candidate: ServerView, view: ClusterView) -> Iterator[ServerId]:
+    """Yield the servers that a candidate's RequestVote reaches."""
+    for voter in voters_of(candidate, view):
+        is_blocked = rules_for(Rpc.REQUEST_VOTE, candidate.id, voter, view).blocked
+        if voter in view.servers and not is_blocked:
+            yield voter
 
 
 def _of_links(record: LivenessRecord, view: ClusterView) -> Iterator[Obstacle]:

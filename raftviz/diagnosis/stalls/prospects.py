@@ -17,6 +17,7 @@ from raftviz.diagnosis.stalls.stall import StallFactor
 from raftviz.model.link_rules import CLIENT
 from raftviz.model.pace import INSTANT
 from raftviz.model.quorum import is_quorum, voters_of
+from raftviz.model.removal import removed_servers
 from raftviz.model.rpc import REPLY_TO, Rpc
 from raftviz.model.view import ClusterView
 
@@ -67,6 +68,7 @@ class ClusterProspects:
         """The servers that run, and count toward a majority."""
         absences = (obstacle for obstacle in self.obstacles if obstacle.factor in ABSENCES)
         absent = {server for obstacle in absences for server in obstacle.servers}
+        absent.update(removed_servers(self.view))
         return [server for server in self.view.servers if server not in absent]
 
     @cached_property
@@ -254,6 +256,20 @@ class ClusterProspects:
 
     def disruptors(self, leader: ServerId) -> list[ServerId]:
         """Return the servers that would time out under a leader, and whose terms would end it."""
+        return self._deaf_disruptors(leader) + self.removed_disruptors
+
+    @cached_property
+    def removed_disruptors(self) -> list[ServerId]:
+        """The removed servers whose terms would end any leader.
+
+        With CheckQuorum the members ignore them, and with Pre-Vote their stale logs stop them.
+        """
+        if self.check_quorum or self.pre_vote:
+            return []
+        removed = (each for each in self.obstacles if each.factor is StallFactor.REMOVED)
+        return [server for obstacle in removed for server in obstacle.servers]
+
+    def _deaf_disruptors(self, leader: ServerId) -> list[ServerId]:
         deaf = [peer for peer in self.eligible if peer != leader and not self.hears(peer, leader)]
         if self.pre_vote:
             return [peer for peer in deaf if self.vote_seconds(peer, deaf) < math.inf]

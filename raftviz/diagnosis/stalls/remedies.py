@@ -79,7 +79,11 @@ def _next_to_blame(
     actual: ClusterProspects, complete: ClusterProspects, succeeds: ProgressTest
 ) -> ClusterProspects | None:
     """Return what prevents the missing progress, or else what would stall the cluster next."""
-    return narrowed(actual, succeeds) or narrowed(complete, ClusterProspects.can_elect_and_commit)
+    return (
+        narrowed(actual, succeeds)
+        or narrowed(complete, ClusterProspects.can_elect_and_commit)
+        or narrowed(complete, lambda prospects: not prospects.removed_disruptors)
+    )
 
 
 def _removal(obstacle: Obstacle, view: ClusterView, record: LivenessRecord) -> Remedy | None:
@@ -104,6 +108,9 @@ def _removal(obstacle: Obstacle, view: ClusterView, record: LivenessRecord) -> R
             return Remedy(f"end the disk delay on {who}", (*waking, *DISK.removal(servers)))
         case StallFactor.CLOCK:
             return Remedy(f"end the clock skew on {who}", CLOCK.removal(servers))
+        case StallFactor.REMOVED:
+            removals = tuple(f"remove {server}" for server in obstacle.servers)
+            return Remedy(f"shut down {who}", removals)
         case _:
             return None
 
@@ -134,15 +141,14 @@ def extensions(actual: ClusterProspects, succeeds: ProgressTest) -> Iterator[Rem
         return
     actual = replace(actual, odds=UNLIKELY)
     is_stuck = not actual.can_recover()
-    what_ifs = (
+    singles = [
         ("Pre-Vote", "pre-vote", replace(actual, pre_vote=True)),
         ("CheckQuorum", "check-quorum", replace(actual, check_quorum=True)),
-        (
-            "Pre-Vote and CheckQuorum",
-            "pre-vote check-quorum",
-            replace(actual, pre_vote=True, check_quorum=True),
-        ),
-    )
+    ]
+    if actual.removed_disruptors:
+        singles.reverse()  # CheckQuorum has the paper's own remedy (§6)
+    with_both = replace(actual, pre_vote=True, check_quorum=True)
+    what_ifs = *singles, ("Pre-Vote and CheckQuorum", "pre-vote check-quorum", with_both)
     for name, settings, changed in what_ifs:
         if changed.can_recover() and (is_stuck or succeeds(changed)):
             yield Remedy(f"what if {name} were on", (f"fork now with {settings}",))

@@ -30,6 +30,7 @@ class StallFactor(enum.Enum):
     BANDWIDTH = enum.auto()
     SLOW_DISK = enum.auto()
     CLOCK = enum.auto()
+    REMOVED = enum.auto()
     STALE_LOG = enum.auto()
     DISRUPTION = enum.auto()
     SPLIT_VOTES = enum.auto()

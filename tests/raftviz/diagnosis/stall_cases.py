@@ -74,6 +74,8 @@ CASES = {
     "term not raised": Case("break term-not-raised", "DOWN"),
     "terms ignored": Case("break higher-terms-ignored", "BROKEN_RULE"),
     "voter removed": Case("kill 3; remove 2 by force", "DOWN STALE_LOG", servers=3),
+    "removed servers": Case("members 3 4 5; disk 4 slow 5ms", "REMOVED"),
+    "removed and down": Case("members 1 2 3; kill 2 3 4", "DOWN"),
     "clients cut": Case(f"{LOAD}; cut client all; kill 5", "BLOCKED_LINKS"),
     "answers cut": Case("cut 1 -> client; put x 1", "BLOCKED_LINKS"),
     "slow clients": Case("delay client all 2s; put x 1", "DELAY"),

@@ -236,6 +236,13 @@ SERVER = (
     Case("take a snapshot", lambda user: user.s2.log.snapshot, "advance 100ms", takes="10ms"),
     Case("link to S1 …", lambda user: user.opened == OfLink(2, 1)),
     Case("link to S3 …", lambda user: user.opened == OfLink(2, 3)),
+    Case(
+        "remove",
+        lambda user: 2 not in user.view.servers,
+        "rate 1\nmembers 1 3\nfreeze",
+        is_offered=can_change_members,
+        takes="100ms",
+    ),
 )
 LINK = (
     Case("heal", lambda user: user.cut == ALL_LINKS - BOTH_WAYS, "cut all"),

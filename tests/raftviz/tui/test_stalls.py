@@ -42,6 +42,15 @@ async def test_a_stall_is_explained_until_its_remedy_ends_it():
         assert "stalled" not in text_of(pilot)
 
 
+async def test_the_caption_names_removed_servers_and_has_room_for_both_remedies():
+    async with explorer_with_new_labs() as (pilot, _):
+        await command(pilot, "timeout 3\nadvance 100ms\nmembers 3\nadvance 1500ms")
+        assert caption_of(pilot).endswith(
+            "S1, S2, S4 and S5 are removed but still call elections (§6); "
+            "shut them down, or turn on CheckQuorum."
+        )
+
+
 @pytest.mark.thorough
 async def test_the_menu_opens_with_its_evidence_so_that_the_remedies_do_not_move(monkeypatch):
     monkeypatch.setattr(MenuScreen, "follow", lambda *_, **__: None)  # no later frame adds it
