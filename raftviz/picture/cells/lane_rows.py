@@ -81,7 +81,7 @@ class LaneStep(NamedTuple):
     at: float
 
 
-class Round(NamedTuple):
+class BandRound(NamedTuple):
     """A part of an instant's band: the rows of some arrivals, labels and departures."""
 
     at: float
@@ -112,13 +112,13 @@ class Rounds:
         for loss in losses:  # the lab may notice a loss before the crash that caused it
             self._place_after(loss.ended_in, loss.until, self._labelled[loss.until, loss.target])
 
-    def of(self, event: int, at: float) -> Round:
+    def of(self, event: int, at: float) -> BandRound:
         """Return the round of an event: one with a label, or one that sent or dropped a message."""
-        return Round(at, self._numbers.get(event, 0))
+        return BandRound(at, self._numbers.get(event, 0))
 
-    def within(self, at: float) -> list[Round]:
+    def within(self, at: float) -> list[BandRound]:
         """Return the rounds of an instant, in order."""
-        return [Round(at, number) for number in range(self._last_numbers.get(at, 0) + 1)]
+        return [BandRound(at, number) for number in range(self._last_numbers.get(at, 0) + 1)]
 
     def _place_passage(self, passage: LanePassage) -> None:
         """Place a message. A client's comes after all that has happened in its instant so far."""
@@ -191,7 +191,7 @@ class DiagramRows:
     height: int = 0
     tops: list[int] = field(default_factory=list)
     """The first row of each band."""
-    labels: dict[Round, int] = field(default_factory=dict)
+    labels: dict[BandRound, int] = field(default_factory=dict)
     """The first row for the servers' labels, in each round."""
     departures: dict[int, int] = field(default_factory=dict)
     """The row in which a message leaves, by the event that sent it."""
@@ -204,12 +204,12 @@ class DiagramRows:
         moments: Sequence[float],
         passages: Iterable[LanePassage],
         rounds: Rounds,
-        label_rows: Mapping[Round, int],
+        label_rows: Mapping[BandRound, int],
         pitch: int,
     ) -> DiagramRows:
         """Return the rows for these messages. Each band has at least ``pitch`` of them."""
-        leaving: dict[Round, _Lines] = defaultdict(_Lines)
-        arriving: dict[Round, _Lines] = defaultdict(_Lines)
+        leaving: dict[BandRound, _Lines] = defaultdict(_Lines)
+        arriving: dict[BandRound, _Lines] = defaultdict(_Lines)
         for passage in passages:
             departure = rounds.of(passage.event, passage.sent)
             arrival = rounds.of(passage.ended_in, passage.until)

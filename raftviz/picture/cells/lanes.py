@@ -33,7 +33,14 @@ from raftviz.model.text.durations import duration_text
 from raftviz.model.view import ClusterView
 from raftviz.picture.cells.canvas import Canvas
 from raftviz.picture.cells.client_lane import Leg
-from raftviz.picture.cells.lane_rows import DiagramRows, Fate, LanePassage, LaneStep, Round, Rounds
+from raftviz.picture.cells.lane_rows import (
+    BandRound,
+    DiagramRows,
+    Fate,
+    LanePassage,
+    LaneStep,
+    Rounds,
+)
 from raftviz.picture.cells.wires.geometry import Cell
 from raftviz.style.palette import Palette
 from raftviz.style.widths import first_that_fits, width_of
@@ -104,7 +111,7 @@ class _Label(NamedTuple):
     step: CausalEvent
     text: str
     x: int
-    round: Round
+    round: BandRound
     row: int
     """The row among those for the labels of that round."""
 
@@ -177,7 +184,7 @@ class Lanes:
         places = (LaneStep(step.event, lanes[step.server], step.at) for step in shown)
         rounds = self._rounds = Rounds(self._passages, places)
         self._labels = list(self._labels_of(shown))
-        label_rows: dict[Round, int] = defaultdict(int)
+        label_rows: dict[BandRound, int] = defaultdict(int)
         for label in self._labels:
             label_rows[label.round] = max(label_rows[label.round], label.row + 1)
         self._rows = DiagramRows.of(self.moments, self._passages, rounds, label_rows, self.pitch)
@@ -237,7 +244,7 @@ class Lanes:
 
         The labels of one server and round follow each other. One that does not fit moves down.
         """
-        latest: dict[tuple[ServerId, Round], _Label] = {}
+        latest: dict[tuple[ServerId, BandRound], _Label] = {}
         for step in steps:
             forms = labels_for(step)
             if not forms:
