@@ -3,17 +3,17 @@
 from __future__ import annotations
 
 import math
-from textwrap import shorten
 
 from raft.printable import printable
 from raftviz.diagnosis.liveness_bugs.activity import Activity
+from raftviz.diagnosis.liveness_bugs.advice import ADVICE
 from raftviz.diagnosis.liveness_bugs.watch import liveness_bugs
 from raftviz.diagnosis.stalls.causes import Attribution, CauseSearch
 from raftviz.diagnosis.stalls.evidence import observations
 from raftviz.diagnosis.stalls.record import LivenessRecord
 from raftviz.diagnosis.stalls.stall import ClusterStall, StallCause, StallFactor, StallKind
 from raftviz.diagnosis.stalls.symptoms import Persistence, Symptom, headline
-from raftviz.diagnosis.stalls.wording import MAX_BRIEF, MAX_TEXT
+from raftviz.diagnosis.stalls.wording import MAX_TEXT
 from raftviz.model.view import ClusterView
 
 RECOVERY_TIMEOUTS = 3
@@ -146,12 +146,14 @@ class StallExaminer:
         """Return what a program keeps doing, or fails to do, although no fault hinders it."""
         if self._activity is None or symptom.persistence < Persistence.CHRONIC:
             return None
-        texts = [printable(found.text) for found in liveness_bugs(self._activity, now)]
-        if not texts:
+        bugs = list(liveness_bugs(self._activity, now))
+        if not bugs:
             return None
+        texts = [printable(bug.text) for bug in bugs]
+        advice = ADVICE[bugs[0].kind]  # a cut text would lose its advice, which comes last
         cause = StallCause(
-            text=shorten(texts[0], MAX_TEXT, placeholder=" …"),
-            brief=shorten(texts[0], MAX_BRIEF, placeholder=" …"),
+            text=texts[0] if len(texts[0]) <= MAX_TEXT else advice,
+            brief=advice,
             factors=frozenset({StallFactor.PROGRAM}),
         )
         return Attribution(cause, tuple(f"No progress: {text}." for text in texts))

@@ -9,6 +9,8 @@ import pytest
 from raft.system.loop import run_loop
 from raftviz.api.options import LabOptions
 from raftviz.cli.attach import narrate
+from raftviz.diagnosis.liveness_bugs.activity import LivenessBugKind
+from raftviz.diagnosis.liveness_bugs.advice import ADVICE
 from raftviz.diagnosis.stalls.announcer import STALL_ENDED, StallAnnouncer
 from raftviz.diagnosis.stalls.prospects import ClusterProspects
 from raftviz.diagnosis.stalls.stall import StallFactor, StallKind
@@ -210,6 +212,13 @@ def test_program_shares_the_diagnosis(bug, faults, factor):
     blamed = {found for seen in viewer.explained for found in seen.stall.cause.factors}
     assert blamed == ({factor} if factor else set())
     assert factor or not viewer.sightings
+    assert not any("…" in seen.stall.sentence for seen in viewer.explained), "no cause is cut"
+
+
+def test_the_advice_for_each_liveness_bug_fits_one_row_of_80_columns():
+    assert set(ADVICE) == set(LivenessBugKind)
+    for advice in ADVICE.values():
+        assert len(f" ▌ No leader for 100 terms: {advice}.") <= 80
 
 
 @pytest.mark.thorough_variants
