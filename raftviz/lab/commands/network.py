@@ -27,6 +27,8 @@ from raftviz.model.text.links import rules_text
 from raftviz.model.text.servers import end_text, listed
 from raftviz.model.view import ClusterView
 
+MAX_LINKS_NAMED = 4
+"""The most links that an answer lists, so that it fits one line with its command."""
 MAX_LEFT_NAMED = 3
 """The most remaining faults that the answer to ``heal`` names."""
 
@@ -79,8 +81,10 @@ class NetworkHandler:
         wanted = list(self._fabric.links) if links.everywhere else self._named(links)
         changed = [link for link in wanted if self._fabric.heal(link, links.kind)]
         left = _faults_left(self._context.view) if links.everywhere else ""
+        if not (left or changed):
+            return "there was nothing to heal"
         if not left:
-            return f"healed: {arrows(changed)}" if changed else "there was nothing to heal"
+            return "every link works again" if links.everywhere else f"healed: {arrows(changed)}"
         # A list of links would push the remaining faults out of the status line.
         return f"{'healed the links' if changed else 'no link to heal'}; still active: {left}"
 
@@ -130,14 +134,14 @@ class NetworkHandler:
         if len(parts) == 1:
             raise CommandRefused("that is one group: name those of one side only")
         self._connect(parts, (*named, *rest))
-        return "groups that cannot reach each other: " + " | ".join(map(listed, parts))
+        return "split into " + " | ".join(map(listed, parts))
 
     def _ring(self, order: tuple[ServerId, ...]) -> str:
         if len(order) < 3:
             raise CommandRefused(f"a ring needs three servers or more, not {len(order)}")
         self._connect(itertools.pairwise((*order, order[0])), order)
         ring = " — ".join(map(end_text, (*order, order[0])))
-        return f"each reaches its neighbours only: {ring}{self._untouched(order)}"
+        return f"the ring is {ring}{self._untouched(order)}"
 
     def _bridge(
         self,
@@ -187,14 +191,14 @@ def between(links: Links, view: ClusterView) -> list[LinkId]:
 
 
 def arrows(links: list[LinkId]) -> str:
-    """Format links as text, such as ``S1 ↔ S2, S1 → S3``."""
+    """Format links as text, such as ``S1 ↔ S2, S1 → S3``, or count them if they are many."""
     shown = []
     for src, dst in links:
         if (dst, src) not in links:
             shown.append(f"{end_text(src)} → {end_text(dst)}")
         elif src < dst:
             shown.append(f"{end_text(src)} ↔ {end_text(dst)}")
-    return ", ".join(shown)
+    return ", ".join(shown) if len(shown) <= MAX_LINKS_NAMED else f"{len(shown)} links"
 
 
 def show_links(fabric: Fabric) -> str:
