@@ -13,6 +13,7 @@ from raft.core.messages import (
     RequestVote,
     RequestVoteReply,
     ServerId,
+    StaleTerm,
     Term,
     VoteOutcome,
 )
@@ -183,6 +184,14 @@ def _stage_without_message(voter: ServerView, candidate: ServerView) -> BallotSt
     if voter.disk.synced is not None and candidate.id in voter.disk.synced.replies_to:
         return BallotStage.REPLY_AWAITS_DISK
     return BallotStage.SILENT
+
+
+def denied_candidate(voter: ServerView) -> ServerId | None:
+    """Return the candidate to which a server has last denied its vote in its current term."""
+    refusal = voter.election.refused
+    if refusal is None or refusal.term != voter.term or isinstance(refusal.outcome, StaleTerm):
+        return None
+    return None if refusal.candidate == voter.voted_for else refusal.candidate
 
 
 def supporters_of(winner: ServerView, view: ClusterView) -> set[ServerId]:

@@ -60,9 +60,7 @@ class RequestOutcomes:
             self._placements.clear()
             self._last_returned = None
         elif isinstance(what, NEXT_ACTION):
-            self._last_returned = None
-            for write in self._overwritten(view):
-                del self._placements[write.id]
+            self.forget(view)
         elif isinstance(what, RoleChanged) and what.role in (Role.LEADER, Role.FOLLOWER):
             self._last_returned = None  # a refusal may name the leader
         elif isinstance(what, ev.OperationReturned):
@@ -71,6 +69,12 @@ class RequestOutcomes:
             server = view.servers.get(event.source)
             if server is not None and server.role is Role.LEADER:
                 self._appended(what, server, view)
+
+    def forget(self, view: ClusterView) -> None:
+        """Say no more of the requests that have ended."""
+        self._last_returned = None
+        for write in self._overwritten(view):
+            del self._placements[write.id]
 
     def adopt(self, view: ClusterView) -> None:
         """Find the latest writes in the leaders' logs, after an undo or a late attach."""

@@ -3,6 +3,9 @@
 The caption is about a recent event (``explain.news``) or else about the present state
 (``explain.situation``). Either is stated anew after every change, so truth never depends on timing.
 News that has given way to later news or to the situation is over, even if it is still true.
+
+The exception is a ``Dwell``: at the automatic rate, a caption that has just appeared stays, even if
+events overtake it. To keep that rare, no minor caption appears while news is about to come.
 """
 
 from __future__ import annotations
@@ -12,7 +15,7 @@ from collections.abc import Iterator
 from dataclasses import dataclass, field
 from typing import NamedTuple
 
-from raft.core.events import EntriesAppended, TimerArmed, TimerKind
+from raft.core.events import EntriesAppended, ProgressChanged, TimerArmed, TimerKind
 from raft.core.messages import ServerId
 from raftviz.explain.in_flight import replication_in_flight
 from raftviz.explain.instants import begins_instant
@@ -35,14 +38,17 @@ from raftviz.model.events import (
 from raftviz.model.presentation import Weight
 from raftviz.model.view import ClusterView
 from raftviz.script.subject import NO_SUBJECT, Subject
+from raftviz.viewer.dwell import MAX_LATENESS, Dwell, is_election_near
 from raftviz.viewer.messages import SLOW
 
 READING = 3.0
 """The real seconds for which a caption about an event stays, unless a more important one waits."""
 MIN_CAPTION_SECONDS = 1.0
 """The real seconds for which any caption stays while it is true and time runs."""
-SETBACK_SECONDS = 2.0
-"""The real seconds for which a step-down or a deletion stays in slow motion, whatever follows."""
+MILESTONE_SECONDS = 2.0
+"""The real seconds for which a win, a step-down or a deletion stays in slow motion."""
+OUTCOME_SECONDS = 12.0
+"""The real seconds for which free play says what went wrong with a request, while time runs."""
 HEADLINE_SECONDS = 1.5
 """The real seconds for which a new caption is only a headline while time runs. That exceeds a hop,
 so the steps of an election or a write pass as headlines."""
@@ -125,11 +131,13 @@ class _Report(NamedTuple):
         is_verdict = isinstance(self.event.what, Verdict)
         return not is_verdict and situation.weight >= self.statement.weight
 
-    def can_wait_for(self, earlier: _Report) -> bool:
-        """Return whether this is no more important than an earlier event of the same command."""
-        if isinstance(self.event.what, Verdict) or self.item.command != earlier.item.command:
+    def is_quiet(self, view: ClusterView) -> bool:
+        """Return whether free play omits this while time runs: a no-op, or a mere reply."""
+        if view.lesson_step is not None:
             return False
-        return self.statement.weight <= earlier.statement.weight
+        is_reply = isinstance(self.event.what, ProgressChanged)
+        is_minor_reply = is_reply and self.statement.weight is Weight.DETAIL
+        return is_minor_reply or self.item.news.is_about_no_op(view)
 
 
 @dataclass(slots=True)
@@ -138,6 +146,7 @@ class Caption:
 
     line: Statement | None = None
     """The sentence to show. It stays the same object for as long as its content does."""
+    dwell: Dwell = field(default_factory=Dwell)
     _item: _Item | None = None
     """The event that ``line`` reports; None if it states the situation."""
     _items: dict[tuple[type, ServerId], _Item] = field(default_factory=dict)
@@ -154,6 +163,10 @@ class Caption:
     """The sequence number of ``LabStarted``, shared by all events that restate earlier state."""
     _is_settled: bool = False
     """Whether ``line`` describes the last step, and no event has come since."""
+    _has_new_events: bool = False
+    """Whether an event has come since the last ``update``."""
+    _next: _Item | None = None
+    """The news of the latest hop in slow motion, until it becomes the caption or is dropped."""
     _reported: int = 0
     """The sequence number of the newest event that has been the caption."""
     _oldest_current: int | None = None
@@ -167,8 +180,8 @@ class Caption:
     """The value of ``_real`` when the headline of ``line`` appeared."""
     _is_whole: bool = False
     """Whether ``line`` has its reason, which it then keeps."""
-    _setbacks: list[_Item] = field(default_factory=list)
-    """The step-downs and deletions that have not yet been shown for long enough, oldest first."""
+    _milestones: list[_Item] = field(default_factory=list)
+    """The wins, step-downs and deletions that have not been shown for long enough, oldest first."""
     _outcomes: RequestOutcomes = field(default_factory=RequestOutcomes)
     _focus: Subject | None = None
     """The subject of the lesson's step while its goal is shown; otherwise None."""
@@ -189,6 +202,17 @@ class Caption:
         return not self._is_whole
 
     @property
+    def is_dwelling(self) -> bool:
+        """Whether what the screen shows has only just appeared, and so must stay."""
+        return self._real < self.dwell.until
+
+    @property
+    def winners(self) -> set[ServerId]:
+        """The servers whose win the caption reports, or is about to."""
+        items = filter(None, (self._item, *self._milestones))
+        return {item.news.server for item in items if item.news.is_victory}
+
+    @property
     def subject(self) -> Subject:
         """The log entries that the caption is about."""
         entries = self.line.entries if self.line else None
@@ -200,6 +224,7 @@ class Caption:
         The events that only restate earlier state share ``LabStarted``'s number, and are skipped.
         """
         self._is_settled = False
+        self._has_new_events = True
         if self._oldest_current is not None and _ends_followed_instant(event, view):
             self._end_old_news(view)
         if view.sequence == self._start_sequence != event.sequence:  # the state has been restated
@@ -209,6 +234,7 @@ class Caption:
             self._reader = NewsReader()
         elif isinstance(event.what, CommandBegun):
             self._commands += 1
+            self.dwell.yield_to(event)
             self._reader.read(event, view)
         elif isinstance(event.what, TimerArmed):
             if event.what.kind is TimerKind.ELECTION:
@@ -248,16 +274,21 @@ class Caption:
             self._oldest_current = news.event.sequence
         if news.is_fault:
             self._has_new_fault = True
-        if news.is_fault or kind is Verdict:
-            self._setbacks.clear()
-        elif news.is_setback:
-            queued = {type(setback.news.event.what) for setback in self._setbacks}
-            if kind not in queued:
-                self._setbacks.append(item)
+        self.dwell.hear(news.event, self._real)
+        if kind is Verdict or (news.is_fault and not view.chaos):
+            self._milestones.clear()
+            self.dwell.end()
+        elif news.is_victory or (news.is_setback and kind not in self._waiting_setbacks()):
+            self._milestones.append(item)
+
+    def _waiting_setbacks(self) -> set[type]:
+        """Return the kinds of the setbacks that wait. One caption covers all of a kind."""
+        return {type(item.news.event.what) for item in self._milestones if item.news.is_setback}
 
     def elapse(self, seconds: float) -> None:
         """Count real seconds as reading time. Call this before applying a frame's events."""
         self._real += seconds
+        self.dwell.frame_seconds = seconds
 
     def forget(self, view: ClusterView) -> None:
         """Report none of the events so far, such as those that set up a lesson's scene."""
@@ -274,69 +305,146 @@ class Caption:
             self.settle(view)
 
     def update(
-        self, view: ClusterView, rate: float, *, follows: bool, is_live: bool = False
+        self, view: ClusterView, virtual: float, rate: float, *, follows: bool, is_live: bool
     ) -> None:
-        """Restate or replace the caption while time runs at ``rate``.
+        """Restate or replace the caption at the simulated time ``virtual``, which runs at ``rate``.
 
         If the caption ``follows`` the events, they come slowly enough to describe each at once.
-        If the run ``is_live`` and in slow motion, faults and setbacks get their reading time first.
+        If the run ``is_live`` and in slow motion, faults and milestones get their reading time.
         """
         if not view.servers:
             return
-        can_dwell = is_live and 0 < rate <= SLOW and not view.chaos
-        if not can_dwell:
-            self._setbacks.clear()
-        if (setback := self._next_setback(view)) is not None:
-            self._is_settled = False
-            if setback.item is not self._item:
-                self._since = self._real
-            self._show(setback.statement, setback.item)
-        elif not follows or (can_dwell and self._has_unread_fault):
-            self._is_settled = False
-            self._update_at_reading_speed(view, rate)
-        elif not self._is_settled and can_dwell:
-            self._follow_events(view)
-        elif not self._is_settled:
-            self.settle(view)
-        self._has_new_fault = False
         is_running = is_live and rate != 0
-        if not is_running or self._is_reason_due(follows=follows):
+        is_automatic = is_running and view.clock.auto_rate
+        is_slow = is_automatic or (is_running and rate <= SLOW)
+        if view.chaos or not is_slow:
+            self._milestones.clear()
+        if is_running:
+            self._end_old_outcome(view)
+        expects_news = follows or (is_automatic and is_election_near(view, virtual))
+        if is_automatic:
+            self._update_at_automatic_rate(view, rate, follows=follows, expects_news=expects_news)
+        else:
+            self._update_at_fixed_rate(view, rate, follows=follows)
+        self._has_new_fault = False
+        self._has_new_events = False
+        if not is_running or self._is_reason_due(
+            is_automatic=is_automatic, expects_news=expects_news
+        ):
             self._is_whole = True
 
-    def _is_reason_due(self, *, follows: bool) -> bool:
+    def begin_dwell(self, stall: Statement | None, view: ClusterView) -> None:
+        """Keep what has just appeared: the caption, or a ``stall``'s sentence in its place."""
+        self.dwell.stall = stall
+        if stall is not None:  # its rising count of terms makes no new caption
+            self.dwell.begin("stall", self._real + MIN_CAPTION_SECONDS, view)
+        elif self.line is not None:
+            is_milestone = self.news is not None and self.news.is_milestone
+            seconds = MILESTONE_SECONDS if is_milestone else MIN_CAPTION_SECONDS
+            self.dwell.begin((self.line.headline, self._is_whole), self._real + seconds, view)
+
+    def _update_at_fixed_rate(self, view: ClusterView, rate: float, *, follows: bool) -> None:
+        """Choose the caption at a rate that the user has set, in frozen time or in a replay."""
+        self.dwell.end()
+        if (milestone := self._next_milestone(view)) is not None:
+            self._is_settled = False
+            self._report(milestone)
+        elif not follows:
+            self._is_settled = False
+            self._update_at_reading_speed(view, rate)
+        elif not self._is_settled:
+            self.settle(view)
+
+    def _update_at_automatic_rate(
+        self, view: ClusterView, rate: float, *, follows: bool, expects_news: bool
+    ) -> None:
+        """Choose the caption so that none flashes. Only milestones wait for their turn."""
+        self._is_settled = False
+        if follows and self._has_new_events:
+            self._next = self._news_of_last_step(view) or self._next
+        if self.is_dwelling:
+            if self._has_new_events:
+                self._restate(view)
+        elif (milestone := self._next_milestone(view)) is not None:
+            self._report(milestone)
+        elif self._has_new_fault:
+            self._update_at_reading_speed(view, rate)
+        elif self._next is not None:
+            self._report_or_drop(self._next, view, follows=follows)
+        elif not ((expects_news or self._is_unread) and self._restate(view)):
+            self._update_at_reading_speed(view, rate)
+
+    @property
+    def _is_unread(self) -> bool:
+        """Whether important news, such as a commit, lacks its reason or has only just appeared."""
+        if self._item is None or self.line is None or self.line.weight < Weight.NEWS:
+            return False
+        return not self._is_whole or self._real - self._since < MILESTONE_SECONDS
+
+    def _news_of_last_step(self, view: ClusterView) -> _Item | None:
+        """Return the most important event of the latest instant, unless it is quiet or past."""
+        reports = (report for report in self._last_step(view) if not report.is_quiet(view))
+        best = max(reports, key=_Report.importance, default=None)
+        return None if best is None or best.item.sequence <= self._reported else best.item
+
+    def _report_or_drop(self, item: _Item, view: ClusterView, *, follows: bool) -> None:
+        """Report a hop's news, unless it is late, more ``follows``, and the caption still holds."""
+        still_holds = self._restate(view)
+        if still_holds and self.dwell.is_gathering(self._real):
+            return
+        self._next = None
+        is_dropped = still_holds and follows and self._real - item.seen > MAX_LATENESS
+        if is_dropped or item.sequence <= self._reported:
+            return
+        if (statement := statement_of(item.news, view)) is not None:
+            self._report(_Report(statement, item))
+
+    def _report(self, report: _Report) -> None:
+        """Make an event the caption, and count its reading time from its first appearance."""
+        if self.line is None or report.statement.headline != self.line.headline:
+            self._since = self._real
+        self._show(report.statement, report.item)
+
+    def _restate(self, view: ClusterView) -> bool:
+        """Reword the caption for this view. Return False, and leave it, if it is out of date."""
+        current = self._restated(view)
+        if current is not None:
+            self._show(current, self._item)
+        return current is not None
+
+    def _end_old_outcome(self, view: ClusterView) -> None:
+        """Forget what went wrong with a request, once the caption has said it for long enough."""
+        is_old = self._real - self._headline_since > OUTCOME_SECONDS
+        if is_old and self.line and self.line.is_bad and self.line == self.outcome(view):
+            self._outcomes.forget(view)
+
+    def _is_reason_due(self, *, is_automatic: bool, expects_news: bool) -> bool:
         """Return whether the headline should get its reason now, although time runs."""
         if self.line is None or self._is_urgent:
             return True
-        if follows:
-            return False  # the next event would replace the reason before it could be read
-        headline_age = self._real - self._headline_since
-        return headline_age >= HEADLINE_SECONDS
+        if expects_news:
+            return False  # it would replace the reason before that could be read
+        is_lasting = is_automatic and self._item is None
+        return is_lasting or self._real - self._headline_since >= HEADLINE_SECONDS
 
     @property
     def _is_urgent(self) -> bool:
-        """Whether the caption reports bad news, a fault, a repair or a setback."""
-        if self.line is not None and self.line.is_bad:
+        """Whether the caption reports bad news, a turning point, a fault or a repair."""
+        if self.line is not None and (self.line.is_bad or self.line.weight is Weight.TURN):
             return True
-        return self.news is not None and (self.news.is_fault or self.news.is_setback)
+        return self.news is not None and self.news.is_fault
 
-    @property
-    def _has_unread_fault(self) -> bool:
-        """Whether a fault or a repair is about to become the caption, or has just become it."""
-        shows_fault = self.news is not None and self.news.is_fault
-        has_just_appeared = self._real - self._since < MIN_CAPTION_SECONDS
-        return self._has_new_fault or (shows_fault and has_just_appeared)
-
-    def _next_setback(self, view: ClusterView) -> _Report | None:
-        """Discard the setbacks that have been read or are no longer true, and return the next.
+    def _next_milestone(self, view: ClusterView) -> _Report | None:
+        """Discard the milestones that have been read or are no longer true, and return the next.
 
         A step-down and a deletion may come at once, or amid other events. Each gets its turn.
         """
-        while self._setbacks:
-            item = self._setbacks[0]
-            is_read = item is self._item and self._real - self._since >= SETBACK_SECONDS
+        while self._milestones:
+            item = self._milestones[0]
+            is_read = item is self._item and self._real - self._since >= MILESTONE_SECONDS
             if not is_read and (statement := statement_of(item.news, view)):
                 return _Report(statement, item)
-            del self._setbacks[0]
+            del self._milestones[0]
         return None
 
     def _situation(self, view: ClusterView) -> Statement:
@@ -413,13 +521,15 @@ class Caption:
         )
 
     def settle(self, view: ClusterView) -> None:
-        """Choose the caption for the last step: in frozen time, in the past, and in slow motion.
+        """Choose the caption for the last step: in frozen time, and in the past.
 
         The caption reports the most important event of the latest instant. If no event is recent,
         it describes the cluster's present state (the situation).
         """
         self._is_settled = True
-        self._setbacks = []
+        self._next = None
+        self._milestones = []
+        self.dwell.end()
         self._since = self._real
         self._hurried = 0
         if (surplus := self._surplus_in_focus(view)) is not None:
@@ -439,28 +549,16 @@ class Caption:
                 return surplus
         return None
 
-    def _follow_events(self, view: ClusterView) -> None:
-        """Settle in slow motion, but keep a headline that has only just appeared.
-
-        More important news replaces it at once, and so does the effect of a command. Other news,
-        such as a rival's in an election, gets no caption.
-        """
-        has_just_appeared = self._real - self._headline_since < MIN_CAPTION_SECONDS
-        if has_just_appeared and self._item is not None and (current := self._restated(view)):
-            best = self._best_of_last_step(view)
-            if best is not None and best.can_wait_for(_Report(current, self._item)):
-                self._is_settled = True
-                self._show(current, self._item)
-                return
-        self.settle(view)
+    def _last_step(self, view: ClusterView) -> list[_Report]:
+        """Return the events of the latest instant that has a recent one."""
+        reports = list(self._recent_reports(view))
+        return [report for report in reports if reports[0].item.is_simultaneous_with(report.item)]
 
     def _best_of_last_step(self, view: ClusterView) -> _Report | None:
-        """Return the most important event of the latest instant that has a recent one."""
-        reports = list(self._recent_reports(view))
-        if not reports:
+        """Return the most important of those events."""
+        last_step = self._last_step(view)
+        if not last_step:
             return None
-        newest = reports[0].item
-        last_step = [report for report in reports if newest.is_simultaneous_with(report.item)]
         focus = self._focus
         if focus is None:
             return max(last_step, key=_Report.importance)
@@ -503,7 +601,7 @@ class Caption:
         if self.line is _overview(view):
             return self.line
         situation = self._situation(view)
-        return situation if situation == self.line else None
+        return situation if self.line and situation.headline == self.line.headline else None
 
     def _show_next(self, view: ClusterView, rate: float, unread: Statement | None) -> None:
         """Show the most important unreported event, or else the cluster's state (the situation).
@@ -539,14 +637,20 @@ class Caption:
         """Yield the caption's candidates: the fresh events that are newer than any it has reported.
 
         Each must be at least as important as ``situation``, the statement of the cluster's state.
+        One that a dwell has delayed must be more important.
         """
         min_weight = max(situation.weight, Weight.EVENT)
         for item in self._items.values():
             is_fresh = self._real - item.seen <= STALE
-            if is_fresh and self._is_unreported(item.news, view):
-                statement = statement_of(item.news, view)
-                if statement is not None and statement.weight >= min_weight:
-                    yield _Report(statement, item)
+            if not (is_fresh and self._is_unreported(item.news, view)):
+                continue
+            statement = statement_of(item.news, view)
+            if statement is None or statement.weight < min_weight:
+                continue
+            report = _Report(statement, item)
+            is_needless = self.dwell.has_outlasted(item.seen) and statement.weight == min_weight
+            if not (is_needless or report.is_quiet(view)):
+                yield report
 
     def _is_unreported(self, news: News, view: ClusterView) -> bool:
         """Return whether an event is still news."""

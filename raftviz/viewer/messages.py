@@ -164,6 +164,14 @@ def look_of(message: PeerMessage, view: ClusterView) -> Look:
             assert_never(message)
 
 
+def without_no_op(message: PeerMessage, look: Look) -> Look:
+    """Return a message's look without the label that names a no-op, which nobody has asked for."""
+    entries = message.entries if isinstance(message, msg.AppendEntries) else ()
+    if len(entries) == 1 and entries[0].kind is msg.EntryKind.NOOP:
+        return replace(look, detailed=look.detailed[-1:])
+    return look
+
+
 def in_plain_words(message: PeerMessage, look: Look, *, is_labelled: bool) -> Look:
     """Return a message's look for readers who do not know the RPCs yet, as in "vote for me?".
 

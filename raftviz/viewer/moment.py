@@ -40,6 +40,8 @@ from raftviz.viewer.messages import MessageLooks
 from raftviz.viewer.roles import RoleHistory
 from raftviz.viewer.stall_watch import StallWatch
 
+OVERWRITE_SECONDS = 10.0
+"""The real seconds for which free play marks overwritten entries while time runs."""
 _FROZEN = Pace(0.0, PacePhase.WATCHING)
 _UNKNOWN_TERM = Term(0)
 _OPERATIONS = OperationInvoked, AttemptChanged, OperationReturned
@@ -180,6 +182,9 @@ class Moment:
         """The sentence below the picture. A stall replaces the account of its single events."""
         if self.is_replayed:
             return self.caption.line
+        if self.caption.is_dwelling:
+            stall = self.caption.dwell.stall
+            return self.caption.line if stall is None else self.progress.statement or stall
         return self.progress.instead_of(self.caption, self.view) or self.caption.line
 
     @classmethod
@@ -205,7 +210,7 @@ class Moment:
         event's own ``monotonic_time`` is used. ``real_now`` is the viewer's time, if it has one.
         """
         if now is not None and self.pace.rate:
-            self.caption.elapse(self._real_seconds_until(now, real_now))
+            self._elapse(self._real_seconds_until(now, real_now))
         self._real_seen = real_now
         warning = ""
         visible = filter(None, map(concealed, events)) if self.conceals else events
@@ -218,16 +223,26 @@ class Moment:
         virtual = self.view.clock.now(self._seen)
         if events or virtual >= self.pace.until:
             self.pace = self._pace_at(virtual)
-        self.caption.update(
-            self.view,
-            self.pace.rate,
-            follows=self._caption_follows_events,
-            is_live=now is not None and not self.is_replayed,
-        )
-        self.progress.update(self.view, virtual, conceals=self.conceals)
+        self._update_statement(virtual, is_live=now is not None and not self.is_replayed)
         self.traffic.prune(self._seen, self.pace.rate)
         self.last_leader = self.view.leader or self.last_leader
         return warning
+
+    def _elapse(self, seconds: float) -> None:
+        """Count real seconds in which time has run, and forget old deletions that no text cites."""
+        self.caption.elapse(seconds)
+        self.overwrites.age += seconds
+        is_old = self.overwrites.deleted and self.overwrites.age > OVERWRITE_SECONDS
+        if is_old and self.view.lesson_step is None and self.caption.outcome(self.view) is None:
+            self.overwrites.deleted.clear()
+
+    def _update_statement(self, virtual: float, *, is_live: bool) -> None:
+        """Bring the caption and the stall up to date, and let whichever appears be read."""
+        view, caption, rate = self.view, self.caption, self.pace.rate
+        caption.update(view, virtual, rate, follows=self._caption_follows_events, is_live=is_live)
+        self.progress.update(view, virtual, conceals=self.conceals)
+        if is_live and rate and view.clock.auto_rate and not caption.is_dwelling:
+            caption.begin_dwell(self.progress.instead_of(caption, view), view)
 
     def _real_seconds_until(self, now: float, real_now: float | None) -> float:
         """Return the real seconds since the last ``fold``: measured, or else estimated."""

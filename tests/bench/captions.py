@@ -1,7 +1,7 @@
 """The words a minute that the captions ask of a room, in unattended elections and writes.
 
 Run it with `python -m tests.bench.captions [SEEDS]`. The recorder's clock makes it repeatable. A
-scene lasts from its first caption to that of its commit, and each word that appears counts once.
+scene lasts from its first caption to its commit or to a leader at rest, and each word counts once.
 """
 
 import re
@@ -14,6 +14,7 @@ from tests.journeys.audience import audience_of
 
 SIZES = (80, 24), (120, 30)
 COMMIT = r"▌ S\d commits index"
+AT_REST = r"▌ S\d (sends heartbeats|leads with)"
 REST_SECONDS = 8
 
 
@@ -33,27 +34,27 @@ def new_words(before, caption):
     return len(caption.split()) - (len(headline.split()) if is_continued else 0)
 
 
-def watch(audience, keys, first_caption):
-    """Press keys, and measure the scene from a caption to the next commit."""
+def watch(audience, keys, first_caption, last_caption):
+    """Press keys, and measure the scene from one caption to another."""
     start = audience.now
     audience.press(*keys)
     audience.wait_for(first_caption)
-    audience.wait_for(COMMIT)
-    *pictures, commit = audience.since(start)
+    audience.wait_for(last_caption)
+    *pictures, last = audience.since(start)
     first = next(picture for picture in pictures if re.search(first_caption, picture.caption))
     shown = pictures[pictures.index(first) :]
     captions = [caption for caption, _ in groupby(picture.caption for picture in shown)]
     words = sum(map(new_words, ["", *captions], captions))
     audience.pause(REST_SECONDS)
-    return Scene(words, commit.time - first.time)
+    return Scene(words, last.time - first.time)
 
 
 def scenes_of(size, seed):
     with audience_of(size, seed) as audience:
-        audience.wait_for(COMMIT)
+        audience.wait_for(AT_REST)
         audience.pause(REST_SECONDS)
-        write = watch(audience, ["w", "Enter"], "appends")
-        election = watch(audience, ["k"], "starts an election")
+        write = watch(audience, ["w", "Enter"], "appends", COMMIT)
+        election = watch(audience, ["k"], "starts an election", AT_REST)
     return {"election": election, "write": write}
 
 

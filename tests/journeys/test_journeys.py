@@ -20,8 +20,10 @@ AT_ONCE, TALKING, LECTURING = 0, 10, 120
 """The seconds between two steps."""
 GLANCE, SENTENCE = 1.0, 1.8
 """The seconds that it takes to read a headline, and a whole caption."""
+ENDING = 9.0
+"""The seconds that it takes to read the two rows on which write survived."""
 AFTERMATH = 30
-"""The seconds after the heal at which a latecomer looks at the screen."""
+"""The seconds after the heal for which the audience watches its outcome."""
 TWO_LEADERS = r"★ (S\d) term \d+ +★ (S\d) term"
 VOTING = r"(grants?|denies|deny) S\d"
 LOST_ON_A_WIRE = r"(?<!\d  )× (\w+ )?lost"
@@ -71,7 +73,7 @@ def watch_election(audience, pause):
     audience.pause(pause)
     check_beats(audience, start, "starts an election", VOTING, seconds=GLANCE)
     if pause:
-        check_beats(audience, start, "wins term", "commits index", seconds=GLANCE)
+        check_beats(audience, start, "wins term .* votes, a majority", seconds=SENTENCE)
 
 
 def write_to_both_sides(audience, pause):
@@ -107,8 +109,10 @@ def heal(audience, old, pause):
         knowledge = rf"x=1{AT} (\? )?unknown", "The client got no answer"
     else:
         knowledge = f"x=1{AT} (× )?failed", "The client was told that it failed"
-    for picture in audience.since(audience.reads(ending, after=healed, seconds=SENTENCE)):
-        for text in (ending, f"x=2{AT} ✓ OK", "x=1 overwritten", *knowledge):
+    audience.reads(ending, after=healed, seconds=ENDING)
+    assert not audience.picture.shows("overwritten at|was overwritten"), "an old outcome leaves"
+    for picture in (picture for picture in audience.since(healed) if picture.shows(ending)):
+        for text in (f"x=2{AT} ✓ OK", "x=1 overwritten", *knowledge):
             assert picture.shows(text), f"{text}:\n{picture.text}"
     check_never(audience.since(healed), LOST_ON_A_WIRE, "━ partition", "state x=1")
 
@@ -275,9 +279,9 @@ def test_the_class_of_ninety_minutes(size, pause):
 def test_the_readmes_story_shows_all_four_entries(size, is_first_start):
     all_four = r"index +1 +2 +3 +4\b", r"t1 +t2 +t3 +t3 .*\n.* x=2"
     with audience_of(size, seed=7, is_first_start=is_first_start) as audience:
-        audience.wait_for("commits index 1")
+        audience.wait_for("sends heartbeats")
         audience.press("k")
-        audience.wait_for("commits index 2")
+        audience.wait_for("leads with 4 of 5")
         write_to_both_sides(audience, AT_ONCE)
         audience.wait_for(*all_four, r"t1 +t2 +\[t2 *\].*\n.* x=1")
         audience.press("h")

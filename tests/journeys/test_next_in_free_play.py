@@ -163,10 +163,14 @@ def test_an_undo_keeps_the_diagrams_past(time_command):
 
 def test_while_time_runs_a_reason_waits_until_nothing_newer_follows():
     with audience_of(SMALL, seed=7) as audience:
-        audience.wait_for("S4 commits index 1: a majority")
+        audience.wait_for("sends heartbeats")
+        audience.press("w", "Enter")
+        audience.wait_for("S4 commits index 2: a majority")
         passing = {picture.caption for picture in audience.pictures}
-        assert {f"{headline}." for headline in ELECTION + NO_OP} <= passing
-        assert not any(caption.startswith("S4 wins term 1:") for caption in passing)
+        *campaign, win = ELECTION
+        assert {f"{headline}." for headline in [*campaign, "S4 commits index 2"]} <= passing
+        assert f"{win}." not in passing, "a win has its reason at once"
+        assert not any(caption.startswith(tuple(NO_OP)) for caption in passing)
         audience.press("k")
         assert audience.picture.caption.startswith("S4 crashed: it was the leader")
         audience.wait_for("starts an election")
@@ -178,16 +182,16 @@ def test_while_time_runs_a_reason_waits_until_nothing_newer_follows():
 @pytest.mark.thorough
 def test_a_rival_does_not_interrupt_a_headline():
     with audience_of(SMALL, seed=3) as audience:
-        audience.wait_for("commits index 1")
-        audience.pause(8)
+        audience.wait_for("sends heartbeats")
+        audience.pause(7.4)
         audience.press("w", "Enter")
         audience.wait_for("commits index 2")
         audience.pause(8)
         killed = audience.now
         audience.press("k")
-        audience.wait_for("commits index 3")
+        audience.wait_for("leads with 4 of 5")
         assert any(picture.text.count("◇") > 1 for picture in audience.since(killed))
-        for beat in ("starts an election", "grant", "wins term", "store no-op"):
+        for beat in ("starts an election", "grant", "wins term"):
             audience.reads(beat, after=killed, seconds=1.0)
 
 
@@ -201,7 +205,7 @@ def test_the_step_key_freezes_a_running_cluster_and_steps():
 @pytest.mark.thorough
 def test_next_returns_to_a_present_that_runs_on():
     with audience_of(SMALL, seed=7) as audience:
-        audience.wait_for("commits index 1")
+        audience.wait_for("sends heartbeats")
         audience.pause(10)
         audience.press(",")
         presses(audience, "n", 2)

@@ -299,7 +299,6 @@ def wins(real, server, term):
     return server.leads and server.term == term
 
 
-@claim("{share} voted for it")
 def voted_for_winner(real, server, share):
     """A vote without a granted reply counts only if it is on disk."""
     received = real.votes_received(server, server.term)
@@ -321,10 +320,24 @@ def got_votes(real, server, share, quorum):
     return is_majority(share) and (won.is_joint or voted_for_winner(real, server, share))
 
 
-@claim("the first {count} votes were a majority")
-def first_votes(real, server, count):
+@claim("it needed {share} votes, a majority")
+def needed_votes(real, server, share):
     won = real.counts.wins[server.id, server.term]
-    return not won.is_joint and is_majority(won.share) and count == len(won.counted)
+    ((count, total),) = share
+    return won.share == share and count == total // 2 + 1
+
+
+@claim("{count} voted for it")
+def supported(real, server, share, count):
+    ((_, total),) = share
+    return voted_for_winner(real, server, [(count, total)])
+
+
+@claim("{names} denied (?:its vote|their votes)")
+def denied_winner(real, server, names):
+    """A denial counts once the voter has decided, even if its reply waits for the disk."""
+    in_term = real.ids(lambda machine: machine.term == server.term)
+    return names.among(in_term - real.ids(lambda machine: _has_vote(machine.memory, server)))
 
 
 def _is_electable(real, candidate):

@@ -20,7 +20,7 @@ from raft.core.messages import (
     VoteOutcome,
 )
 from raft.core.words import vote_refusal
-from raftviz.explain.ballots import election_term, supporters_of, voters_in
+from raftviz.explain.ballots import denied_candidate, election_term, supporters_of, voters_in
 from raftviz.explain.disks import has_waiting_replies
 from raftviz.explain.news.item import NewsContext, group_of
 from raftviz.explain.news.membership import stepped_down
@@ -142,7 +142,12 @@ def _became_leader(what: core.RoleChanged, at: NewsContext) -> Statement:
         votes = f"it reports {count_for(voters, server, at.view)} votes" if voters else ""
         return at.says(f"becomes the leader of term {what.term}", votes, Weight.TURN)
     reason = _pause_of_load(server, at.view) or _winning_votes(server, at.view)
-    return at.says(f"wins term {what.term}", reason, Weight.TURN)
+    win = at.says(f"wins term {what.term}", reason, Weight.TURN)
+    peers = (peer for peer in at.view.servers.values() if peer.term == what.term)
+    deniers = Group(peer.id for peer in peers if denied_candidate(peer) == server.id)
+    if not deniers:
+        return win
+    return win.adding(f"{deniers} denied {deniers.agree('its vote', 'their votes')}")
 
 
 def _pause_of_load(leader: ServerView, view: ClusterView) -> str:
@@ -162,7 +167,8 @@ def _winning_votes(leader: ServerView, view: ClusterView) -> str:
         return votes
     supporters = tally.among(supporters_of(leader, view))
     if supporters != tally and not tally.is_joint:
-        return f"{supporters} voted for it; the first {len(tally.counted)} votes were a majority"
+        (half,) = supporters.halves
+        return f"it needed {half.needed} of {half.size} votes, a majority; {half.have} voted for it"
     return f"{votes}, {tally.requirement}"
 
 

@@ -7,7 +7,7 @@ from typing import Any, NamedTuple
 
 from raft.core import events as core
 from raft.core.events import Role
-from raft.core.messages import Entry, ServerId
+from raft.core.messages import Entry, EntryKind, ServerId
 from raft.wire.frames import CommandSkipped
 from raftviz.explain.receipts import Receipt, SnapshotFate
 from raftviz.explain.statement import Statement
@@ -26,6 +26,10 @@ def server_named_by(what: ev.Payload) -> ServerId | None:
     if isinstance(what, ev.OperationReturned | ev.AttemptChanged):
         return None  # a client has asked that server, but the lab has done nothing to it
     return getattr(what, "server", None)
+
+
+def _is_no_op(entry: Entry | None) -> bool:
+    return entry is not None and entry.kind is EntryKind.NOOP
 
 
 class News(NamedTuple):
@@ -98,6 +102,22 @@ class News(NamedTuple):
         """Whether a server has won an election."""
         what = self.event.what
         return isinstance(what, core.RoleChanged | ev.RoleGuessed) and what.role is Role.LEADER
+
+    @property
+    def is_milestone(self) -> bool:
+        """Whether a reader must not miss this: a win, a step-down or a deletion."""
+        return self.is_victory or self.is_setback
+
+    def is_about_no_op(self, view: ClusterView) -> bool:
+        """Return whether the event only replicates or commits no-ops. A catch-up does more."""
+        match self.event.what:
+            case core.EntriesAppended(first_index, entries):
+                return first_index > self.committed_before and all(map(_is_no_op, entries))
+            case core.CommitAdvanced(last):
+                first = min(self.committed_before + 1, last)
+                log = view.servers[self.server].log
+                return all(_is_no_op(log.known_entry(index)) for index in range(first, last + 1))
+        return False
 
     def is_about_earlier_request(self, view: ClusterView) -> bool:
         """Return whether the event is about a client's request, and another has begun since."""

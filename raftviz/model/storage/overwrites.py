@@ -31,6 +31,8 @@ class Overwrites:
     """
 
     deleted: dict[ServerId, dict[int, Entry]] = field(default_factory=dict)
+    age: float = 0.0
+    """The real seconds for which a viewer has seen time run since the last deletion."""
 
     def apply(self, event: ev.Event, view: ClusterView) -> None:
         """Record or forget deleted entries. Call this before ``view`` applies the event."""
@@ -50,6 +52,7 @@ class Overwrites:
         first = max(from_index, server.log.first_index)
         entries = server.log.entries[first - server.log.first_index :]
         self.deleted[server.id] = dict(enumerate(entries, start=first))
+        self.age = 0.0
 
 
 def _first_conflict(server: ServerView, what: SnapshotInstalled, view: ClusterView) -> int | None:

@@ -16,7 +16,7 @@ from raftviz.picture.cells.seats import Seating
 from raftviz.script.example import NO_EXAMPLE, Example
 from raftviz.script.subject import NO_SUBJECT, Subject
 from raftviz.style.palette import Palette
-from raftviz.viewer.messages import SLOW, Look, MessageLooks, in_plain_words
+from raftviz.viewer.messages import SLOW, Look, MessageLooks, in_plain_words, without_no_op
 from raftviz.viewer.motion import NO_PULL, Pull
 
 
@@ -52,6 +52,7 @@ class Frame:
     """The parts of the screen that a lesson has not yet introduced."""
     is_touring: bool = False
     """Whether a tour is being shown. Its scenes end in still pictures, which must stay clear."""
+    is_free_play: bool = False
     example: Example = NO_EXAMPLE
     conceals: bool = False
     """Whether the view lacks the links' rules, because a lesson conceals its faults."""
@@ -63,6 +64,8 @@ class Frame:
 
     def worded(self, flight: Flight, look: Look) -> Look:
         """Return a message's look, in plain words if a lesson has not yet introduced the RPCs."""
+        if self.is_free_play:
+            return without_no_op(flight.message, look)
         if ScreenPart.RPCS not in self.hidden:
             return look
         return in_plain_words(flight.message, look, is_labelled=ScreenPart.ROLES not in self.hidden)

@@ -113,6 +113,8 @@ class Face:
     shows_term: bool = True
     value: str = ""
     """The latest write that the server holds, such as ``x=1``. Only a tour's cards show one."""
+    won_with: Note = ()
+    """The votes that have just elected a leader."""
     pid: int = 0
     """The id of the server's process; 0 if the card shows none."""
     voted_for: ServerId | None = None
@@ -170,6 +172,7 @@ def without(face: Face, hidden: Collection[ScreenPart]) -> Face:
     has_process = face.status.body is not Body.DASHED
     if ScreenPart.ROLES in hidden and has_process:
         face = replace(face, status=CardStatus.SERVER, tally=(), activities=(), standing="")
+        face = replace(face, won_with=())
     if ScreenPart.BROKEN in hidden:
         faults = (note for note in face.faults if note not in _NOTES_ON_RULES)
         face = replace(face, faults=tuple(faults))

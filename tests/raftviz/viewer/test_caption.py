@@ -70,16 +70,14 @@ def last_caption(script, **options):
     return moment.caption
 
 
-def test_at_the_automatic_rate_the_caption_describes_each_hop():
+def test_at_the_automatic_rate_the_caption_describes_each_hop_but_a_no_ops():
     told = story(
         "wait 1ms; timeout 1; wait 45ms; put x 1; wait 10ms", servers=3, **rate_fields(AUTO)
     )
-    assert [text.split(":")[0] for text in told[-8:]] == [
+    assert [text.split(":")[0] for text in told[-6:]] == [
         "S1 starts an election",
         "S2 and S3 grant S1 their votes",
         "S1 wins term 1",
-        "S2 and S3 store no-op",
-        "S1 commits index 1",
         "S1 appends x=1 at index 2",
         "S2 and S3 store x=1",
         "S1 commits index 2",
@@ -122,7 +120,7 @@ def test_a_failover_in_slow_motion_is_told_in_order():
     assert told[crash + 1].endswith(
         "an election: its election timeout elapsed without a heartbeat."
     )
-    victory = "wins term 2: 4 of 5 voted for it; the first 3 votes were a majority."
+    victory = "wins term 2: it needed 3 of 5 votes, a majority; 4 voted for it."
     assert any(text.endswith(victory) for text in told)
     assert told[-1].endswith("leads with 4 of 5 voters: a majority is enough to commit entries.")
 

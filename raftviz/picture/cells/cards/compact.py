@@ -69,6 +69,9 @@ def _sign_and_note(face: Face, styles: CardStyles, palette: Palette, card_width:
 
 def _role_or_tally(face: Face, styles: CardStyles, card_width: int) -> Pieces:
     """Return the second row of a card: a candidate's sign and tally, or another server's role."""
+    if face.won_with:
+        forms = [f" {face.status.sign} {form}" for form in face.won_with]
+        return [(fit_or_clip(forms, card_width), styles.role)]
     if not face.tally:
         return [(f" {parts.role_text(face, card_width - _PADDING)}", styles.role)]
     sign = face.status.sign

@@ -80,6 +80,6 @@ def test_the_caption_and_the_events_count_the_votes_that_came_after_the_win():
         (3, RoleChanged(Role.LEADER, term, RoleReason.WON_ELECTION)),
         *votes[majority:],
     )
-    assert state.statement.reason == "5 of 5 voted for it; the first 3 votes were a majority"
+    assert state.statement.reason == "it needed 3 of 5 votes, a majority; 5 voted for it"
     last_vote = state.live.causes.find(state.view.sequence)
     assert last_vote.text == "S3 has the vote of S2 (5 of 5)"
