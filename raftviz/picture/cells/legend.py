@@ -11,7 +11,7 @@ from textual.geometry import Region
 from raftviz.model.capabilities import BUILT_IN, Capabilities
 from raftviz.picture.cells.boundary import DASH
 from raftviz.picture.cells.canvas import Canvas
-from raftviz.picture.cells.cards.parts import fault_mark, fractions, timer_sample
+from raftviz.picture.cells.cards.parts import fault_mark, fraction_of, timer_sample
 from raftviz.picture.content.faces import CardStatus, Face
 from raftviz.style.palette import Palette
 from raftviz.style.widths import Piece, Pieces, width_of_pieces
@@ -178,8 +178,11 @@ def _active_item(face: Face, palette: Palette) -> Pieces:
     """Describe a leader or a candidate, such as "◇ S2 term 3: 1/3 votes"."""
     long_term, _ = face.terms
     text = f"{face.status.sign} S{face.id} {long_term}"
-    if face.tally:
-        text += f": {fractions(face.tally)} {face.vote_noun}s"
+    if len(face.tally) > 1:
+        counts = " + ".join(f"{half.have} {half.name}" for half in face.tally)
+        text += f": {counts} {face.vote_noun}s"
+    elif face.tally:
+        text += f": {fraction_of(face.tally)} {face.vote_noun}s"
     return [(text, palette.term(face.term, bold=True))]
 
 

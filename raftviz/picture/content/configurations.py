@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Container, Iterable, Iterator
+from collections.abc import Collection, Iterable, Iterator
 from functools import cached_property
 
 from raft.core.membership import Configuration
@@ -22,7 +22,7 @@ IndexedEntry = tuple[int, Entry]
 class EntryLabels:
     """The labels of the configurations in a view's logs. Each depends on the one before it."""
 
-    def __init__(self, view: ClusterView, subject: Container[int] = ()) -> None:
+    def __init__(self, view: ClusterView, subject: Collection[int] = ()) -> None:
         """``subject`` has the indexes that a text is about."""
         self._view = view
         self._subject = subject
@@ -30,13 +30,13 @@ class EntryLabels:
     def of(self, index: int, entry: Entry) -> str:
         """Return the label of a configuration that some log holds, or any other entry's text.
 
-        An entry that only added a learner has none once a change of several voters follows it,
-        unless it is the subject. Figure 11 leaves out that phase too.
+        An entry that only added a learner has none if the picture is about a later entry, unless
+        it is the subject itself. Figure 11 leaves out that phase too.
         """
         if entry.kind is not EntryKind.CONFIGURATION:
             return entry_text(entry)
         label = self._labels.get((index, entry)) or entry_text(entry)
-        is_preparation = label.startswith(_LEARNER) and index < self._last_change
+        is_preparation = label.startswith(_LEARNER) and index < self._last_prominent
         return "" if is_preparation and index not in self._subject else label
 
     def of_deleted(self, log: LogView, deleted: dict[int, Entry]) -> dict[Entry, str]:
@@ -47,10 +47,10 @@ class EntryLabels:
         return {entry: label for (index, entry), label in labelled if index in deleted}
 
     @cached_property
-    def _last_change(self) -> int:
-        """The highest index of a C_old,new or a C_new; 0 if there is none."""
+    def _last_prominent(self) -> int:
+        """The highest index of the subject, a C_old,new or a C_new; 0 if there is none."""
         named = (at for (at, _), label in self._labels.items() if label in (C_OLD_NEW, C_NEW))
-        return max(named, default=0)
+        return max([*named, *self._subject], default=0)
 
     @cached_property
     def _labels(self) -> dict[IndexedEntry, str]:

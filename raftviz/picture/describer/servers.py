@@ -5,7 +5,6 @@ from __future__ import annotations
 from collections.abc import Iterator
 
 from raft.core.events import EntriesTruncated, Role
-from raft.core.messages import EntryKind
 from raftviz.exam.reading.labels import leadership
 from raftviz.model.screen_parts import FigureMark, LogMark, ScreenPart
 from raftviz.model.server_view import ServerView
@@ -149,10 +148,7 @@ def overwrite_notes(server: ServerView, focus: Focus) -> Iterator[DiagramNote]:
     truncations = (each for each in focus.news if isinstance(each.what, EntriesTruncated))
     if focus.state.lesson.in_walkthrough and all(each.source != server.id for each in truncations):
         return  # an earlier page has shown them
-    deleted = focus.state.shown.overwrites.deleted.get(server.id, {}).values()
-    has_configuration = any(entry.kind is EntryKind.CONFIGURATION for entry in deleted)
     for mark in overwrite_marks(focus.state, server, is_busy=False):
-        text = "configuration overwritten" if has_configuration else mark.wordings[0]
-        names_values = text != OVERWRITTEN and not has_configuration
-        short = text if names_values else mark.placed(OVERWRITTEN)
+        text = mark.wordings[0]
+        short = mark.placed(OVERWRITTEN) if text == OVERWRITTEN else text
         yield DiagramNote(mark.placed(text), NoteTone.BAD, short)

@@ -122,7 +122,7 @@ def _one_row_details(face: Face, styles: CardStyles) -> list[Pieces]:
     term = f" {face.terms.short}", styles.term
     if not face.tally:
         return [[term], [(face.doubt, styles.term)]]
-    votes_of_needed = f" {parts.fractions(face.tally)}", styles.role
+    votes_of_needed = f" {parts.fraction_of(face.tally)}", styles.role
     votes = _votes_received(face), styles.role
     return [[term, votes_of_needed], [term, votes], [votes_of_needed], [votes], []]
 

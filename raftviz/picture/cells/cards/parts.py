@@ -189,9 +189,15 @@ def role_and_term(face: Face, styles: CardStyles, term: str, width: int) -> Piec
     return [(role_text(face, room), styles.role), (term, styles.term)]
 
 
-def fractions(tally: Sequence[Half]) -> str:
-    """Return the votes received over the votes needed, such as "2/3", or "2/2+1/3" if joint."""
-    return "+".join(f"{votes.have}/{votes.needed}" for votes in tally)
+def fraction_of(tally: Sequence[Half]) -> str:
+    """Return the votes received over the votes needed, such as "2/3", or "1/2 old" if joint."""
+    votes = _deciding_half(tally)
+    return f"{votes.have}/{votes.needed} {votes.name}".rstrip()
+
+
+def _deciding_half(tally: Sequence[Half]) -> Half:
+    """Return the first half that lacks a majority, or else the last."""
+    return next((half for half in tally if not half.is_majority), tally[-1])
 
 
 def tally_spans(face: Face, styles: CardStyles, width: int) -> Pieces:
@@ -207,7 +213,7 @@ def tally_spans(face: Face, styles: CardStyles, width: int) -> Pieces:
         """Return one dot for each vote needed, filled once it is received."""
         return ("●" * votes.have).ljust(votes.needed, "○"), styles.accent
 
-    fraction = fractions(face.tally)
+    fraction = fraction_of(face.tally)
     forms: list[Pieces]
     if len(face.tally) == 1:
         (votes,) = face.tally
@@ -219,7 +225,7 @@ def tally_spans(face: Face, styles: CardStyles, width: int) -> Pieces:
         ]
     else:
         old, new = face.tally
-        deciding = new if old.is_majority else old
+        deciding = _deciding_half(face.tally)
         forms = [
             [words("old "), dots(old), words(" new "), dots(new)],
             [words(f"{deciding.name} "), dots(deciding)],

@@ -12,7 +12,7 @@ from collections.abc import Callable, Iterable, Iterator, Sequence
 from itertools import chain, product
 from typing import NamedTuple
 
-from raft.core.messages import Entry
+from raft.core.messages import Entry, EntryKind
 from raftviz.model.server_view import ServerView
 from raftviz.picture.content.configurations import EntryLabels
 
@@ -125,6 +125,12 @@ class Logs:
             held = (log.known_entry(index) if self.recalls else log.entry(index) for log in logs)
             self._entries[index] = frozenset(entry for entry in held if entry is not None)
         return self._entries[index]
+
+    def is_unlabelled(self, index: int) -> bool:
+        """Return whether ``index`` holds only entries whose labels are left out."""
+        entries = self.entries_at(index)
+        is_configuration = any(entry.kind is EntryKind.CONFIGURATION for entry in entries)
+        return is_configuration and not any(self.labels.of(index, entry) for entry in entries)
 
     def least_compacted(self, index: int) -> ServerView | None:
         """Return the server with the shortest snapshot that has replaced ``index``, if any has."""

@@ -139,6 +139,11 @@ class StepMemory:
         self.plan = None
         self._widths = {}
 
+    def release_unlabelled(self, logs: Logs) -> None:
+        """Let the columns shrink whose entries have given up their labels."""
+        for index in list(filter(logs.is_unlabelled, self._widths)):
+            del self._widths[index]
+
     def steadied(self, wanted: ColumnWidths, needed: ColumnWidths) -> ColumnWidths:
         """Return the ``wanted`` widths for new columns. The others keep theirs.
 

@@ -466,6 +466,7 @@ def _divided(
         plan.form if plan.form.is_boxed or plan.form.shows_commands else EntryForm(plan.form.lines)
     )
     needed = entry_widths(state, logs, form)
+    memory.release_unlabelled(logs)
     usual = memory.steadied(wanted_widths(state, logs, form, USUAL_COMMAND), needed)
     numbers: Sequence[NumberColumn] = ()
     if panel.is_main or form.lines != STACKED:

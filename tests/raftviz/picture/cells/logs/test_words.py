@@ -3,6 +3,7 @@
 import pytest
 
 from raft.core.events import EntriesAppended, EntriesTruncated, TimerKind
+from raftviz.picture.cells.logs.plan import StepMemory
 from raftviz.picture.content.configurations import EntryLabels
 from raftviz.script.subject import parse_subject
 from tests.journeys.audience import audience_of
@@ -44,6 +45,24 @@ def test_a_learners_entry_keeps_its_label_as_the_subject():
     state = state_of([[*LEARNERS, JOINT]] * 3)
     present(state, subject=parse_subject("index 2"))
     assert words(state) == ["", "learner S5", "C_old,new"]
+
+
+def test_the_learners_entries_give_way_to_a_later_subject():
+    state = state_of([[*LEARNERS, put(1, "x", "1")]] * 3)
+    assert words(state) == ["learner S4", "learner S5", "x=1"]
+    present(state, subject=parse_subject("index 3"))
+    assert words(state) == ["", "", "x=1"]
+
+
+def test_the_learners_columns_shrink_even_within_a_step():
+    state = state_of([LEARNERS] * 3)
+    present(state, step=0)
+    memory = StepMemory()
+    before, _ = drawn(state, 60, 14, memory=memory)
+    state.view.servers[1].log.entries.append(JOINT)
+    after, _ = drawn(state, 60, 14, memory=memory)
+    assert before.column(1).width == len("learner S4")
+    assert after.column(1).width <= len("no-op")
 
 
 def test_no_effect_is_claimed_if_the_previous_configuration_is_unknown():
