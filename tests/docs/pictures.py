@@ -28,7 +28,7 @@ PICTURES = {
 """The gallery's scene and the terminal's size for each file."""
 SLIDES = {
     "lesson-slide.png": ("replication", 7, 2),
-    "scene-slide.png": ("joint-consensus", 2, 1),
+    "scene-slide.png": ("joint-consensus", 4, 1),
 }
 """For each file: what is exported, its step or scene, and the page of that."""
 SLIDE_WIDTH = 1200

@@ -135,10 +135,10 @@ class Windows:
         self.programs.append(Program(command, self.directory, self.environment))
         return self.programs[-1]
 
-    def run(self, *arguments: str) -> str:
-        """Run Python with these arguments, require success, and return the standard output."""
+    def run(self, *arguments: str, status: int = 0) -> str:
+        """Run Python with these arguments, require an exit status, and return the output."""
         finished = self.start(*arguments).finish()
-        assert finished.returncode == 0, finished.stdout[-2000:] + finished.stderr
+        assert finished.returncode == status, finished.stdout[-2000:] + finished.stderr
         assert "Traceback" not in finished.stderr, finished.stderr
         return finished.stdout
 

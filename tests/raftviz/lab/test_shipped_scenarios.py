@@ -8,6 +8,7 @@ from raftviz.cli.main import main
 from raftviz.commands.scripts import Expect
 from raftviz.script.parser import options, read_script
 from tests.support import sample
+from tests.support.shipped import assert_as_promised
 
 OFTEN = {"figure-8", "rolling-replacement"}
 """Played on processes in every run; the others in the longer one, and within one process always
@@ -22,8 +23,7 @@ def marked(name):
 @pytest.mark.parametrize("name", map(marked, scenarios.names()))
 def test_a_scenario_meets_its_expectations(name):
     played = CliRunner().invoke(main, ["run", name])
-    assert played.exit_code == 0, played.output
-    assert "passed" in played.output.splitlines()[-1]
+    assert_as_promised(name, played.exit_code, played.output)
 
 
 @pytest.mark.slow
@@ -31,7 +31,7 @@ def test_a_scenario_meets_its_expectations(name):
 def test_a_scenario_meets_its_expectations_with_any_seed(name):
     for seed in sample.seeds(range(1, 51), one_in=10):
         played = CliRunner().invoke(main, ["run", name, "--in-process", "--seed", str(seed)])
-        assert played.exit_code == 0, f"seed {seed}: {played.output}"
+        assert_as_promised(name, played.exit_code, f"seed {seed}:\n{played.output}")
 
 
 @pytest.mark.thorough_variants

@@ -11,6 +11,7 @@ from raftviz.api.options import MAX_SERVERS_IN_PROCESS, LabOptions
 from raftviz.cli.main import main
 from raftviz.lab.launch.batch import run_batch
 from raftviz.model.checkers.protocol import ProtocolProperty
+from tests.support.shipped import VIOLATIONS, assert_as_promised
 
 SHOWS = {
     "clients": ("read-without-quorum", "Linearizability is violated"),
@@ -72,7 +73,7 @@ def test_the_largest_cluster_keeps_the_papers_timeouts():
 @pytest.mark.parametrize("name", scenarios.names())
 def test_a_scenario_keeps_what_it_promises(name):
     status, out, _ = play(name, "--seed", "1")
-    assert (status, "passed" in out.splitlines()[-1]) == (0, True), out
+    assert_as_promised(name, status, out)
 
 
 def test_every_scenario_is_known_for_what_it_shows():
@@ -84,7 +85,10 @@ def test_every_scenario_is_known_for_what_it_shows():
 def test_a_scenario_fails_without_the_rule_that_it_shows(name):
     rule, failure = SHOWS[name]
     starts_cluster = re.compile(r"^(#!|begin\b).*", re.MULTILINE)
-    text = starts_cluster.sub(rf"\g<0>\nbreak {rule}", scenarios.path(name).read_text())
+    text = scenarios.path(name).read_text()
+    if name in VIOLATIONS:  # leave out the first cluster, which breaks the rule already
+        text = re.sub(r"\n.*?\nbegin\n", "\n", text, count=1, flags=re.DOTALL)
+    text = starts_cluster.sub(rf"\g<0>\nbreak {rule}", text)
     status, out, _ = play("-", "--seed", "1", text=text)
     assert status == 1, out
     failed = [line for line in out.splitlines() if re.search("FAILED|REFUSED|violated", line)]
