@@ -1,6 +1,7 @@
 """The places that next must not pass by accident, because back cannot repair that.
 
 Such a *barrier* is an open question, a class's votes, an unsolved challenge or a class's summary.
+So is each step of a tour, which has no other stage.
 The key for next passes one only after the screen has shown it.
 """
 
@@ -25,6 +26,7 @@ class Barrier(enum.Enum):
     VOTES = enum.auto()
     CHALLENGE = enum.auto()
     CLASS_SUMMARY = enum.auto()
+    TOUR_STEP = enum.auto()
 
 
 def barrier_at(situation: ReaderSituation) -> Barrier | None:
@@ -34,6 +36,8 @@ def barrier_at(situation: ReaderSituation) -> Barrier | None:
         return Barrier.CLASS_SUMMARY if leads_class_on else None
     if situation.error:
         return None
+    if situation.guide.is_tour:
+        return Barrier.TOUR_STEP
     if situation.stage is Stage.CHOICES:
         return Barrier.QUESTION
     if situation.stage is Stage.VOTES:
@@ -54,7 +58,7 @@ def second_press_request(situation: ReaderSituation) -> str:
             return UNSOLVED_AND_FROZEN if state.frozen else UNSOLVED
         case Barrier.CLASS_SUMMARY:
             return LEAVING
-        case Barrier.VOTES | None:
+        case Barrier.VOTES | Barrier.TOUR_STEP | None:
             return ""
 
 

@@ -13,6 +13,7 @@ from typing import Protocol
 from raft.printable import printable
 from raftviz.api.lab import Lab
 from raftviz.commands.language import Command
+from raftviz.commands.traits import Purpose
 from raftviz.lesson import Lesson, Outline, SceneError
 from raftviz.lesson.curriculum.listing import following
 from raftviz.lesson.saved_progress import ReaderWork
@@ -106,6 +107,8 @@ class LessonNavigator:
         """Whether the reader has advanced past the last step."""
         self.has_played_on = False
         """Whether the reader has given the lab a command since then."""
+        self.has_left_script = False
+        """Whether the reader has given a command that affects the cluster, in this step."""
         self._earlier_layout = state.display.layout
         """The layout to return to when the lesson closes."""
         self._hint: str | None = None
@@ -166,6 +169,7 @@ class LessonNavigator:
                 is_text_only=first.is_text_only,
                 is_guided=True,
                 is_touring=self.guide.is_tour,
+                is_on_script=self.guide.is_tour,
             )
         return presentation_of(self.situation(run))
 
@@ -315,9 +319,10 @@ class LessonNavigator:
             self.after_change()
         return withholds
 
-    def hand_over(self) -> None:
+    def hand_over(self, command: Command) -> None:
         """Take note that the reader gives the lab a command."""
         self.has_played_on = self.is_finished
+        self.has_left_script |= command.traits.purpose is not Purpose.INSPECT
         self.revisits.end()
         self.withdraw_request()
         if self.guide.playback is not None:
@@ -377,6 +382,7 @@ class LessonNavigator:
             is_finished=self.is_finished,
             is_scene_due=self._is_scene_due or self.is_returning,
             awaits_second_press=self._awaits_second_press,
+            has_left_script=self.has_left_script,
         )
 
     def _stage(self, run: WatchedRun) -> Stage:
@@ -655,7 +661,7 @@ class LessonNavigator:
         self._hint = None
         self._awaits_second_press = self._asks_to_erase = False
         self._destination = None
-        self.is_finished = self.has_played_on = False
+        self.is_finished = self.has_played_on = self.has_left_script = False
         self._pager.reset()
         self.state.update_lesson()
         self._runtime.start("scene", partial(self.set_scene, index))

@@ -24,6 +24,7 @@ def presentation_of(situation: ReaderSituation) -> LessonPresentation:
     subject = run.step.subject if run.ready and not situation.is_finished else ""
     playback = situation.guide.playback
     secrets = _secrets(situation)
+    is_touring = situation.guide.is_tour and not situation.is_finished
     return replace(
         step_presentation(run.step, run.index),
         hidden=_hidden(situation, secrets),
@@ -33,7 +34,8 @@ def presentation_of(situation: ReaderSituation) -> LessonPresentation:
         targets=frozenset() if run.step.conceal else _ids_in(run.pending_moves[:1]),
         leaves_targets_open=run.lesson.is_graded and bool(run.step.par),
         is_quiz=situation.guide.quiz_answers is not None,
-        is_touring=situation.guide.is_tour and not situation.is_finished,
+        is_touring=is_touring,
+        is_on_script=is_touring and not situation.has_left_script,
         is_setting_up=situation.is_unwatched,
         repeats_scene=playback is not None and playback.repeats_scene,
         is_hurried=situation.is_hurried,

@@ -24,6 +24,7 @@ class ReaderSituation(NamedTuple):
     is_finished: bool
     is_scene_due: bool
     awaits_second_press: bool
+    has_left_script: bool = False
     is_for_revisit: bool = False
     """Whether the sheet is kept for a revisit, by which time its vote has closed."""
 

@@ -73,6 +73,8 @@ class Button:
 
 STORY_KEYS = ("next", "back")
 """The names of the keys that move the story on and back, with or without a lesson."""
+SLIDE_KEYS = {"freeze": "next", "read": "next", "newer": "next", "older": "back"}
+"""The keys of any slide show, and what they do while a tour or a named scene is on its script."""
 PROMPTING = ("lessons", "cut", "cut_one_way", "partition", "messages", "put", "get", "command")
 """The names of the shortcuts that run a lab command only after asking for further input."""
 
@@ -159,6 +161,26 @@ def offered(*, lesson: bool, watching: bool, lab: LabStarted | None = None) -> t
     if watching:
         keys = tuple(key for key in keys if key.command is None and key.name not in PROMPTING)
     return keys
+
+
+def slide_keys(state: ScreenState) -> tuple[str, ...]:
+    """Return the names of the ``SLIDE_KEYS`` that stand for next or back now."""
+    if not state.lesson.is_on_script or state.is_rewound or state.ending.reason is not None:
+        return ()
+    return ("older",) if state.lesson.is_at_end else tuple(SLIDE_KEYS)
+
+
+def with_slide_keys(keys: Iterable[Key], state: ScreenState) -> tuple[Key, ...]:
+    """Return the keys as they act now: next and back name the slide keys, which are left out."""
+    names = slide_keys(state)
+    result = []
+    for key in keys:
+        aliases = [KEYS_BY_NAME[name].shown for name in names if SLIDE_KEYS[name] == key.name]
+        if aliases:
+            result.append(replace(key, help=", ".join([key.help, *aliases])))
+        elif key.name not in names:
+            result.append(key)
+    return tuple(result)
 
 
 def _accepted_by(lab: LabStarted) -> Iterator[Key]:

@@ -49,6 +49,10 @@ class LessonPresentation:
     in_walkthrough: bool = False
     is_explored: bool = False
     """Whether the walkthrough is a run to investigate, with all keys, and not a presentation."""
+    is_on_script: bool = False
+    """Whether a tour or a named scene is presented, and no command of the user's has changed it."""
+    is_at_end: bool = False
+    """Whether a walkthrough has played its last line."""
     is_challenge: bool = False
     leaves_targets_open: bool = False
     """Whether no key or button may choose whom a move affects, as that could solve homework."""
@@ -58,7 +62,7 @@ class LessonPresentation:
     is_setting_up: bool = False
     """Whether a scene is being set, which is not meant to be watched."""
     repeats_scene: bool = False
-    """Whether a set-up only restores the scene on the screen, as it does before a quiz's proof."""
+    """Whether a set-up only restores or finishes the scene on screen, as for a proof or a skip."""
     is_hurried: bool = False
     """Whether the set-up is a solution that is played at once, so that its news is the reader's."""
     is_voting: bool = False
@@ -72,7 +76,7 @@ class LessonPresentation:
 
     @property
     def holds_picture(self) -> bool:
-        """Whether the panels keep what they show, until a tour or a quiz has set its scene.
+        """Whether the panels keep what they show, until a tour, a quiz or a skip has its scene.
 
         The scene's sentence and its first picture then appear in the same frame.
         """
@@ -81,7 +85,7 @@ class LessonPresentation:
     @property
     def withholds_events(self) -> bool:
         """Whether the guests' explorers get no events: these are secret, or only set a scene."""
-        return self.has_secret_events or (self.is_setting_up and not self.in_walkthrough)
+        return self.has_secret_events or self.is_setting_up
 
     @property
     def hides_captions(self) -> bool:

@@ -148,13 +148,19 @@ class ScreenState:
         return self.past is not None and self.revisited is None
 
     @property
-    def awaits_scene(self) -> bool:
-        """Whether the cluster is not yet the one that the lesson's text describes.
+    def revisits_scene(self) -> bool:
+        """Whether a walkthrough shows an earlier scene. A command first returns the lab to it."""
+        return self.revisited is not None and self.revisited.in_walkthrough
 
-        It is not drawn meanwhile. A walkthrough has one cluster, whose progress stays visible.
-        """
-        lesson = self.lesson
-        return lesson.is_setting_up and not lesson.in_walkthrough and self.ending.reason is None
+    @property
+    def is_in_past(self) -> bool:
+        """Whether an earlier moment is shown, on which no command can act."""
+        return self.past is not None and not self.revisits_scene
+
+    @property
+    def awaits_scene(self) -> bool:
+        """Whether the cluster is not yet the one that the text describes, and so is not drawn."""
+        return self.lesson.is_setting_up and self.ending.reason is None
 
     @property
     def has_presenter(self) -> bool:
@@ -335,7 +341,7 @@ class ScreenState:
         return (
             self.lab.watching
             or self.lab.recorded
-            or self.past is not None
+            or self.is_in_past
             or self.ending.reason is not None
         )
 

@@ -357,7 +357,7 @@ class Controls:
         """Return the button of each key that has an effect now, by the key's name."""
         state = self._state
         keys = offered(lesson=False, watching=state.lab.watching, lab=state.view.settings)
-        if state.past is not None:
+        if state.is_in_past:
             keys = tuple(key for key in keys if key.name in PAST_KEYS)
         return {key.name: button_of(key, state) for key in keys}
 
@@ -393,7 +393,7 @@ class Controls:
         state = self._state
         if state.ending.offers_new_lab:
             return [Control("new lab", "press", "again", is_primary=True)]
-        if state.past is not None:
+        if state.is_in_past:
             names = PAST_KEYS if state.is_rewound else ("leave", "why")
         elif state.lab.watching:
             names = ("back", "before", "replay", "why")

@@ -324,8 +324,8 @@ class HeaderFacts:
         ``reached`` is the measured speed, if the requested one is not met.
         """
         state = self._state
-        if state.past is not None:
-            text = "◄ replay" if state.past.is_replayed else "◄ past"
+        if state.is_in_past or (state.past is not None and not state.frozen):
+            text = "◄ replay" if state.shown.is_replayed else "◄ past"
             return _badges(text, emphasis=Emphasis.WARNING)
         if state.ending.reason is not None:
             return _badges("■ ended", emphasis=Emphasis.BAD)

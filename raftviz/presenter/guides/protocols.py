@@ -130,6 +130,7 @@ class GuideHost(Protocol):
     lesson: Lesson
     error: str | None
     is_finished: bool
+    has_left_script: bool
 
     @property
     def has_scene(self) -> bool: ...

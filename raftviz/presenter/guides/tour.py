@@ -86,7 +86,7 @@ class TourPlayback:
 
     def interrupt(self) -> None:
         """Stop the animation. Keep the cluster, unless the reader may have changed it."""
-        if self._host.state.prompt.last_command or self._host.is_finished:
+        if self._host.has_left_script or self._host.is_finished:
             self._cluster.abandon()
         self._host.cancel_work(WORKERS)
         self.is_playing = True

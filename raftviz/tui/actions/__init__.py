@@ -100,6 +100,10 @@ class Actions:
         """Execute the key with this name."""
         self._router.press(name)
 
+    def strike(self, name: str) -> None:
+        """Execute the key with this name, which was pressed on the keyboard."""
+        self._router.strike(name)
+
     def run(self, text: str, then: Callable[[], object] = lambda: None) -> None:
         """Start a command; call ``then`` once it succeeds. Raises CommandError for bad syntax."""
         self.commands.run(text, then)

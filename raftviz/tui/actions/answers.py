@@ -31,7 +31,7 @@ class Answers:
     def refuse(self, text: str, reason: str) -> None:
         """Show a command, and why it was not executed, in the status line."""
         self.report(text, Answer(False, reason))
-        if self._state.past is not None:  # there, the status line shows notices but no answers
+        if self._state.is_in_past:  # there, the status line shows notices but no answers
             self._state.prompt.notice = f"{text}: {reason}"
 
     def show_in_full(self) -> None:

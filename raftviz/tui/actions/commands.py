@@ -5,6 +5,7 @@ from __future__ import annotations
 import os
 from collections import deque
 from collections.abc import Callable, Sequence
+from functools import partial
 from typing import NamedTuple
 
 from textual.worker import Worker
@@ -14,7 +15,7 @@ from raftviz.api.lab import Answer, Lab, LabError
 from raftviz.api.trust import Trusted
 from raftviz.commands import viewer as cmd
 from raftviz.commands.begin import Fork, ForkOff
-from raftviz.commands.language import CommandText
+from raftviz.commands.language import Command, CommandText
 from raftviz.commands.network import ShowLinks
 from raftviz.commands.screen import ScreenCommand
 from raftviz.commands.scripts import ScriptCommand
@@ -170,29 +171,44 @@ class CommandRunner:
             case cmd.Live():
                 self._lessons.end_revisit()
                 self._past.show_present()
+            case _ if self._lessons.is_away_from_scene:
+                self._run_after_return(line, then)
+                return
             case cmd.Back(condition):
                 self._go_back_until(condition, text)
             case _ if self._state.past is not None:
                 self._state.prompt.notice = self._notice_of_past
-            case cmd.RemoveFaults():
-                self._fault_removal.start(text, then)
-                return
-            case cmd.UndoLast():
-                self._lessons.take_over()
-                self._undo.start(text, then)
-                return
-            case _ if isinstance(command, ScriptCommand):
-                self._answers.refuse(text, "only for scripts and lessons: raftviz run FILE")
-            case _ if reason := self._refusal_to_show(command):
-                self._answers.refuse(text, reason)
-                return
-            case _ if (guide := self._panels.lesson) and (reason := guide.refusal(command)):
-                self._answers.refuse(text, reason)
-                return
             case _:
-                self._start_in_lab(line, then)
+                self._run_on_cluster(line, command, then)
                 return
         then()
+
+    def _run_on_cluster(
+        self, line: CommandText, command: Command, then: Callable[[], object]
+    ) -> None:
+        """Start a command for the present cluster, unless the screen or the lesson refuses it."""
+        text = line.text
+        match command:
+            case cmd.RemoveFaults():
+                self._fault_removal.start(text, then)
+            case cmd.UndoLast():
+                self._lessons.take_over(command)
+                self._undo.start(text, then)
+            case _ if isinstance(command, ScriptCommand):
+                self._answers.refuse(text, "only for scripts and lessons: raftviz run FILE")
+                then()
+            case _ if reason := self._refusal_to_show(command):
+                self._answers.refuse(text, reason)
+            case _ if (guide := self._panels.lesson) and (reason := guide.refusal(command)):
+                self._answers.refuse(text, reason)
+            case _:
+                self._lessons.take_over(command)
+                self._start_in_lab(line, then)
+
+    def _run_after_return(self, line: CommandText, then: Callable[[], object]) -> None:
+        """Show a command as pending, and run it once the cluster is at the walkthrough's scene."""
+        self._lessons.after_return(partial(self._run, line, then))
+        self._answers.report(line, None)
 
     def _refusal_to_show(self, command: object) -> str:
         """Return the refusal of a command whose answer has what a lesson hides; else nothing."""
@@ -217,7 +233,6 @@ class CommandRunner:
 
     def _start_in_lab(self, line: CommandText, then: Callable[[], object]) -> None:
         """Start to send a command to the lab."""
-        self._lessons.take_over()
         if self._state.invitation.has_ended and is_change(line.parsed):
             self._appearance.hide_invitation()
         worker = self._app.run_worker(self._perform_then(line, then), group="commands")

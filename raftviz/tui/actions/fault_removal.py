@@ -50,9 +50,10 @@ class FaultRemoval:
     async def _apply(self, remedy: str) -> bool:
         """Send a remedy to the lab, unless the lesson refuses it. Return whether it succeeds."""
         if (guide := self._panels.lesson) is not None:
-            if reason := guide.refusal(parse(remedy)):
+            command = parse(remedy)
+            if reason := guide.refusal(command):
                 self._answers.refuse(remedy, reason)
                 return False
-            guide.hand_over()
+            guide.hand_over(command)
         answer = await self._order.send(CommandText(remedy))
         return answer.ok

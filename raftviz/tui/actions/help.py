@@ -10,6 +10,7 @@ from raftviz.tui.screens.text import TextScreen
 from raftviz.viewer.keys import (
     Key,
     offered,
+    with_slide_keys,
 )
 
 
@@ -27,4 +28,5 @@ def offered_keys(panels: Panels) -> tuple[Key, ...]:
     """Return the keys that the help and the palette list."""
     state = panels.state
     has_lesson = panels.lesson is not None
-    return offered(lesson=has_lesson, watching=state.lab.watching, lab=state.view.settings)
+    keys = offered(lesson=has_lesson, watching=state.lab.watching, lab=state.view.settings)
+    return with_slide_keys(keys, state)

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Callable
+from functools import partial
 
 from raftviz.menus.table import OfMove
 from raftviz.tui.actions.commands import REVISITED
@@ -13,9 +14,11 @@ from raftviz.tui.actions.story import STEP_KEYS, StoryActions
 from raftviz.viewer.keys import (
     KEYS_BY_NAME,
     LESSON_KEYS,
+    SLIDE_KEYS,
     STORY_KEYS,
     asks_for_target,
     kills_leader,
+    slide_keys,
 )
 
 _ARROWS_OF_REMOTE = {"older": "back", "up": "back", "newer": "next", "down": "next"}
@@ -45,6 +48,19 @@ class KeyRouter:
         self._screen_keys = screen_keys
         self._run = run
 
+    def strike(self, name: str) -> None:
+        """Execute a key of the keyboard. Unlike a button, it may stand for next or back."""
+        self.press(SLIDE_KEYS[name] if self._turns_slide(name) else name)
+
+    def _turns_slide(self, name: str) -> bool:
+        """Return whether a key moves a presentation, and nothing on the screen claims it."""
+        state, panels = self._state, self._panels
+        if name == "older" and state.lesson.is_at_end and panels.logs.can_scroll(1):
+            return False
+        if name == "read" and (state.selection.pending_split or panels.status.is_cut):
+            return False
+        return name in slide_keys(state) and (name == "freeze" or not panels.diagram.display)
+
     def press(self, name: str) -> None:
         """Execute the key with this name: run its command, or act on the screen."""
         key = KEYS_BY_NAME.get(name)
@@ -52,6 +68,8 @@ class KeyRouter:
             return
         if name in _ARROWS_OF_REMOTE and self._moves_class(name):
             self.press(_ARROWS_OF_REMOTE[name])
+        elif name in (*_THROUGH_THE_PAST, "replay") and self._lessons.is_away_from_scene:
+            self._lessons.after_return(partial(self.press, name))
         elif name in _THROUGH_THE_PAST and self._state.revisited is not None:
             self._press_in_revisit(name)
         elif name in STEP_KEYS:

@@ -8,6 +8,7 @@ from typing import TYPE_CHECKING
 
 from raftviz.commands import viewer as cmd
 from raftviz.commands.availability import refusal
+from raftviz.commands.language import Command
 from raftviz.commands.time import Freeze, Thaw
 from raftviz.model.screen_parts import ScreenPart
 from raftviz.tui.actions.context import ActionContext
@@ -143,10 +144,22 @@ class LessonOpener:
         }
         handlers[name]()
 
-    def take_over(self) -> None:
+    @property
+    def is_away_from_scene(self) -> bool:
+        """Whether the cluster is not yet, or no longer, at the walkthrough's scene on screen."""
+        state = self._state
+        is_seeking = state.lesson.in_walkthrough and state.lesson.is_setting_up
+        return (state.revisits_scene or is_seeking) and not state.is_read_only
+
+    def after_return(self, action: Callable[[], object]) -> None:
+        """Bring the cluster to the walkthrough's scene on screen, and then call ``action``."""
+        if self._panels.walkthrough is not None:
+            self._panels.walkthrough.after_return(action)
+
+    def take_over(self, command: Command) -> None:
         """End a lesson's demonstration, because the reader changes the cluster."""
         if self._panels.lesson is not None:
-            self._panels.lesson.hand_over()
+            self._panels.lesson.hand_over(command)
 
     def end_revisit(self) -> None:
         """Return from an earlier text of the lesson to the current one."""

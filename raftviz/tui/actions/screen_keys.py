@@ -169,6 +169,8 @@ class ScreenKeys:
             self._panels.enlarge()
         elif self._panels.covers_lesson_picture and not self._state.is_rewound:
             self._panels.close_tab()
+        elif self._state.revisits_scene:  # it stands for the present
+            self._gestures.follow_leader()
         elif self._state.revisited is not None:
             self._lessons.end_revisit()
         else:

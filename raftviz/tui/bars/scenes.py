@@ -50,6 +50,10 @@ class ScenesBar(Panel):
         self._places: list[tuple[range, int]] = []
         """The columns of each tab as it was last drawn, with the index of its scene."""
 
+    @property
+    def is_held(self) -> bool:
+        return False  # it changes together with the caption
+
     def draw(self, canvas: Canvas) -> None:
         """Draw the tabs, centred and joined by lines, and highlight the current scene."""
         palette = self.state.palette

@@ -253,7 +253,7 @@ async def test_the_command_line_opens_logs_in_a_running_explorer():
                 [],
             ]
             assert "With these logs, S1 and S2 can win" in text_of(pilot)
-            assert pilot.app.panels.lesson.scenes_bar.is_attached
+            assert pilot.app.panels.lesson_panel.scenes_bar.is_attached
             pilot.app.actions.run("timeout 2")
             await settle(pilot)
             assert "S2" in pilot.app.state.caption.line.headline

@@ -58,6 +58,13 @@ async def touring(at, lesson=TOUR, size=NARROW, *, picture_only=False):
         await lab.close()
 
 
+async def until_drawn(pilot):
+    """Wait until a frame has shown the step's sentence, as next does."""
+    while pilot.app.state.lesson.is_setting_up:
+        await show(pilot)
+    await show(pilot)
+
+
 def moment(pilot):
     return variables(pilot.app.state.view)
 
@@ -108,7 +115,9 @@ async def test_early_presses_keep_the_cluster_and_reach_the_moment_that_a_link_o
     async with touring("election") as (pilot, _):
         linked = moment(pilot)
     async with touring("leader") as (pilot, begun):
-        await pilot.press("n", "n", "n", "n")
+        for _ in range(4):
+            await pilot.press("n")
+            await until_drawn(pilot)
         await settle(pilot)
         assert (moment(pilot), begun) == (linked, [])
         assert pilot.app.state.frozen
@@ -149,7 +158,9 @@ async def test_the_ending_does_not_say_frozen_while_the_last_step_still_plays(mo
     async with touring("servers", replace(TOUR, steps=TOUR.steps[:1])) as (pilot, _):
         never = asyncio.Event()
         monkeypatch.setattr(TourCluster, "play_step", lambda *_: never.wait())
-        await pilot.press("s", "n")
+        await pilot.press("s")
+        await until_drawn(pilot)
+        await pilot.press("n")
         await show(pilot)
         assert "The cluster is yours" in text_of(pilot)
         assert pilot.app.state.frozen

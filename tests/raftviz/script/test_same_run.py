@@ -225,7 +225,7 @@ class Presenter(Audience):
 
     @property
     def playback(self):
-        return self.recorder.explorer.panels.lesson._run
+        return self.recorder.explorer.panels.lesson.playback.run
 
 
 @contextmanager
@@ -285,14 +285,11 @@ def test_time_runs_on_after_the_script(load, keys):
 
 
 def test_a_key_while_the_cluster_starts_plays_the_first_command(load):
-    script = load(STRANDED)
-
-    async def drive(lab):
-        playback = WalkthroughRun(script.walkthrough(), lab)
-        await asyncio.gather(playback.seek(0), playback.next())
-        assert (playback.position, playback.failed) == (1, False)
-
-    recorded(script.options, drive)
+    with presenting(load(STRANDED)) as (presenter, _):
+        navigator = presenter.lesson
+        presenter.recorder.call(lambda: (navigator.again(), navigator.next()))
+        presenter.wait_until(lambda: not presenter.playback.is_playing)
+        assert (presenter.playback.position, presenter.playback.failed) == (1, False)
 
 
 @pytest.mark.thorough

@@ -2,7 +2,6 @@
 
 import asyncio
 import io
-from types import SimpleNamespace
 
 import pytest
 
@@ -101,7 +100,7 @@ def test_back_is_where_one_was():
         before = await told()
         await run.next()
         assert (await told())[0] == 1
-        await run.back()
+        await run.seek(2)
         assert await told() == before
         assert run.position == 2
         await run.next()
@@ -130,10 +129,12 @@ def test_a_script_that_passes_in_run_plays_forwards_and_backwards(text):
 
     async def play(lab):
         playback = WalkthroughRun(walkthrough, lab)
-        for move in (playback.next, playback.back):
-            for _ in walkthrough.lines:
-                await move()
-                assert not playback.failed, playback.answer.text
+        while not playback.over:
+            await playback.next()
+            assert not playback.failed, playback.answer.text
+        for stop in reversed(walkthrough.stops):
+            await playback.seek(stop)
+            assert not playback.failed, playback.answer.text
         await playback.seek(len(walkthrough.lines))
         assert not playback.failed, playback.answer.text
 
@@ -148,19 +149,3 @@ def test_every_scenario_is_a_walkthrough(name):
     assert walkthrough.title == scenarios.title(name)
     assert all(scene.caption and scene.title for scene in walkthrough.scenes)
     assert not walkthrough.problems
-
-
-async def test_next_does_not_start_a_skip_over():
-    async def main(lab):
-        scripts = []
-        send = lab.command
-
-        async def command(text):
-            scripts.append(text)
-            return await send(text)
-
-        run = WalkthroughRun(walkthrough_of(TEXT), SimpleNamespace(command=command))
-        await asyncio.gather(run.seek(2), run.next(), run.next())
-        assert (len(scripts), run.position, run.is_playing) == (1, 2, False)
-
-    await run_batch(LabOptions(seed=1, rate=0, in_process=True), main)

@@ -12,8 +12,8 @@ from raftviz.lesson import Lesson, LessonError, Step
 from raftviz.lesson.parsing.parser import parse
 from raftviz.model.events import ClockChanged, CommandBegun, CommandGiven, ServerExited
 from raftviz.model.pace import HOP, NOMINAL_RATE
+from raftviz.presenter.walkthrough import playback
 from raftviz.tui import explorer as explorer_module
-from raftviz.tui.teaching import walkthrough
 from raftviz.viewer import time_travel
 from tests.raftviz.tui.harness import NARROW, explorer, show, text_of
 from tests.raftviz.tui.teaching.test_lesson_panel import settle
@@ -125,7 +125,7 @@ def real_time(monkeypatch):
     """Return the explorer's real clock, which only the test moves."""
     clock = SimpleNamespace(now=0.0, monotonic=lambda: clock.now)
     monkeypatch.setattr(explorer_module, "time", clock)
-    monkeypatch.setattr(walkthrough, "COMMAND_INTERVAL", 0.0)
+    monkeypatch.setattr(playback, "COMMAND_INTERVAL", 0.0)
     return clock
 
 

@@ -34,11 +34,11 @@ from raftviz.model.view import PRINTS_KEPT, ClusterView
 from raftviz.picture.cells.canvas import Canvas
 from raftviz.picture.cells.cards.deck import draw_card
 from raftviz.picture.content.faces import faces_of
+from raftviz.presenter.walkthrough.captions import NO_FAILURE
 from raftviz.recording.chapters import CHAPTER_EVENTS, Recorder
 from raftviz.script.parser import read_script
 from raftviz.script.walkthrough import parse_walkthrough
 from raftviz.tui.screens.palette import PaletteActions, palette_entries
-from raftviz.tui.teaching.walkthrough import NO_FAILURE
 from raftviz.viewer.feed import MAX_LINES, FeedFilter, Listing
 from raftviz.viewer.keys import offered
 from raftviz.viewer.messages import LookKind, look_of

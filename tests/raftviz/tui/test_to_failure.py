@@ -4,7 +4,7 @@ import asyncio
 
 import pytest
 
-from raftviz.tui.teaching.walkthrough import BEFORE_END, LEFT_SCRIPT
+from raftviz.presenter.walkthrough.captions import BEFORE_END, LEFT_SCRIPT
 from tests.raftviz.script.test_failure import find
 from tests.raftviz.tui.test_new_lab import explorer_with_new_labs, until
 from tests.raftviz.tui.test_way_back import undo

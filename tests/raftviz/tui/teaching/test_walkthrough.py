@@ -62,7 +62,9 @@ async def test_a_plain_script_is_played_a_command_at_a_time():
         assert "it does not hold" in await press(pilot, "n")
         lab.commands.clear()
         assert "The first part." in await press(pilot, "N")
-        assert lab.commands == ["begin", "kill 1", "step until leader > 1"]
+        assert lab.commands == []
+        await press(pilot, "n")
+        assert lab.commands == ["begin", "kill 1", "step until leader > 1", "expect leader == 2"]
 
 
 @pytest.mark.thorough
@@ -73,7 +75,7 @@ async def test_the_caption_describes_the_scene_that_was_played_last():
         assert "S1 is down" not in text_of(pilot)
         for key in "nj":
             shown = await press(pilot, key)
-            assert lab.commands[-3:] == ["kill 1", "expect !s1.alive", "kill 2"]
+            assert lab.commands[:3] == ["kill 1", "expect !s1.alive", "kill 2"]
             assert "S1 is down: it crashed." in shown
             assert "expect" not in shown
             assert state.lesson.subject.servers == {1}

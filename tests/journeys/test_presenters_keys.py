@@ -1,0 +1,252 @@
+"""The keys of a slide show move the tour and named scenes, and a lecturer can improvise."""
+
+from contextlib import contextmanager
+
+import pytest
+
+from raftviz.lesson import load
+from raftviz.presenter.walkthrough.captions import LEFT_SCRIPT
+from raftviz.tui.actions.help import offered_keys
+from tests.journeys.audience import FRAME, audience_of_lesson, audience_of_walkthrough
+from tests.journeys.test_back_in_lessons import press, settle
+
+SIZE = 80, 24
+SCRIPT = """\
+#!/usr/bin/env -S raftviz run --servers 3 --rate 0 --seed 1
+# A leader in a minority.
+
+# @scene Elected
+# S1 leads.
+timeout 1
+step until settled
+
+# @scene Cut off
+# S1 is alone.
+isolate 1
+advance 10ms
+
+# @scene Another leader
+# S2 leads too.
+timeout 2
+advance 50ms
+expect leaders == 2
+
+# @scene Healed
+# S1 follows.
+heal
+step until settled
+"""
+CAPTIONS = "Press n to start", "S1 leads.", "S1 is alone.", "S2 leads too.", "S1 follows."
+
+
+@pytest.fixture
+def lecture(tmp_path):
+    """Return a function that opens a script at a scene. ``sent`` has the lab's later commands."""
+
+    @contextmanager
+    def open_at(scene, script=SCRIPT):
+        path = tmp_path / "lecture.txt"
+        path.write_text(script, encoding="utf-8")
+        with audience_of_walkthrough(SIZE, str(path)) as audience:
+            press(audience, *["j"] * scene)
+            lab = audience.recorder.explorer.actions.lab
+            send, audience.sent = lab.command, []
+
+            async def command(text):
+                audience.sent.append(text)
+                return await send(text)
+
+            audience.lesson.playback.run._sender._send = lab.command = command
+            yield audience
+
+    return open_at
+
+
+def scene_of(audience):
+    (scene,) = (scene for scene, text in enumerate(CAPTIONS) if text in audience.picture.text)
+    return scene
+
+
+def replays(audience):
+    return sum(text.startswith("begin") for text in audience.sent)
+
+
+def frames_until(audience, holds):
+    """Return the cluster's panel in every frame until a condition holds, on a slow screen."""
+    cluster = audience.recorder.explorer.panels.cluster
+    drawn = []
+    with pytest.MonkeyPatch.context() as patch:
+        patch.setattr("raftviz.tui.explorer.BATCHES_PER_TICK", 1)
+        patch.setattr("raftviz.tui.explorer.BATCH_SIZE", 40)
+        for _ in audience.recorder.frames(lambda: None, holds):
+            audience.recorder.call(cluster.repaint)
+            canvas = cluster.picture
+            drawn.append("".join(canvas.read(y, 0, canvas.width) for y in range(canvas.height)))
+    return drawn
+
+
+def test_the_keys_of_a_slide_show_move_through_named_scenes(lecture):
+    with lecture(0) as audience:
+        scenes = []
+        for key in ("Space", "Enter", "Right", "Left", "Left", "Space", "Right", "Right", "Left"):
+            press(audience, key)
+            scenes.append(scene_of(audience))
+        assert scenes == [1, 2, 3, 2, 1, 2, 3, 4, 3]
+        assert replays(audience) == 0
+
+
+@pytest.mark.parametrize(("scene", "keys"), [(1, ["k"]), (4, [])], ids=["command", "end"])
+def test_space_resumes_time_once_the_script_is_left_or_over(lecture, scene, keys):
+    with lecture(scene) as audience:
+        press(audience, *keys, "Space")
+        assert not audience.state.frozen
+
+
+def test_the_help_says_what_the_keys_do_now(lecture):
+    with lecture(1) as audience:
+        panels = audience.recorder.explorer.panels
+
+        def helps():
+            return {key.shown: key.help for key in offered_keys(panels)}
+
+        assert helps()["n"].endswith("Space, Enter, Right")
+        assert helps().keys().isdisjoint({"Space", "Enter", "Right", "Left"})
+        press(audience, "k")
+        assert "Space" not in helps()["n"]
+        assert "freeze" in helps()["Space"]
+
+
+def test_enter_applies_the_preview_of_a_partition(lecture):
+    with lecture(1) as audience:
+        press(audience, "%", "Enter")
+        assert audience.sent[0].startswith("partition")
+
+
+def test_back_shows_the_same_picture_at_once_and_without_the_lab(lecture):
+    with lecture(1) as audience:
+        press(audience, "n")
+        audience.pause(1)
+        before = audience.picture.text
+        press(audience, "n")
+        audience.sent.clear()
+        audience.recorder.call(audience.lesson.back)
+        audience.look_after(0)
+        assert (audience.picture.text, audience.sent) == (before, [])
+
+
+def test_next_animates_a_scene_again_and_a_second_press_ends_that(lecture):
+    with lecture(3) as audience:
+        audience.press("N", "n")
+        assert audience.picture.shows("Another leader …")
+        assert audience.state.past.is_replayed
+        audience.press("n")
+        assert (scene_of(audience), audience.state.past, audience.sent) == (3, None, [])
+
+
+def test_a_command_acts_on_the_revisited_scene_after_a_replay_that_is_not_drawn(lecture):
+    with lecture(4) as audience:
+        press(audience, "N", "N", "3")
+        state, actions = audience.state, audience.recorder.explorer.actions
+        time = state.view.time
+        audience.recorder.call(lambda: (actions.press("kill"), actions.run("pause 2")))
+        *during_replay, _ = frames_until(audience, lambda: state.past is None)
+        assert len(set(during_replay)) == 1
+        audience.wait_for(LEFT_SCRIPT)
+        assert audience.sent[1:] == ["kill 3", "pause 2"]
+        assert (state.view.time, state.view.leader, state.selected) == (time, 1, 3)
+        press(audience, "n")
+        assert scene_of(audience) == 2
+        press(audience, "n", "n")
+        assert scene_of(audience) == 4
+
+
+def test_back_to_a_scene_that_was_never_shown_draws_no_other(lecture):
+    with lecture(0) as audience:
+        audience.recorder.call(lambda: audience.lesson.go_to_scene(3))
+        settle(audience)
+        audience.recorder.call(audience.lesson.back)
+        *during_replay, _ = frames_until(audience, lambda: audience.lesson.playback.is_at_rest)
+        assert {frame.strip() for frame in during_replay} == {""}
+        settle(audience)
+        assert scene_of(audience) == 3
+
+
+def test_a_skip_goes_on_with_the_same_cluster(lecture):
+    with lecture(2) as audience:
+        audience.press("n")
+        assert audience.picture.shows("n skip")
+        audience.press("n")
+        assert (scene_of(audience), replays(audience)) == (3, 0)
+
+
+def test_presses_during_a_skip_neither_start_it_over_nor_pass_its_scene(lecture):
+    with lecture(2) as audience:
+        audience.recorder.call(lambda: [audience.lesson.next() for _ in range(5)])
+        settle(audience)
+        assert (scene_of(audience), len(audience.sent)) == (3, 1)
+
+
+@pytest.mark.thorough_variants
+@pytest.mark.parametrize(
+    ("scene", "command"),
+    [(2, ":heal"), (0, ":isolate 2"), (2, ":cut 2 3"), (2, ":advance 1ms"), (2, ":get x")],
+)
+def test_a_command_that_affects_the_cluster_leaves_the_script(lecture, scene, command):
+    with lecture(scene) as audience:
+        press(audience, command)
+        assert audience.picture.shows(LEFT_SCRIPT)
+        press(audience, "n")
+        assert scene_of(audience) == scene
+        press(audience, *["j"] * (3 - scene))
+        assert scene_of(audience) == 3
+
+
+@pytest.mark.thorough_variants
+@pytest.mark.parametrize("keys", [[":restart 2"], [":status", "Esc"], ["h", "Ctrl-U"]])
+def test_a_refusal_a_listing_or_an_undone_command_does_not_leave_it(lecture, keys):
+    with lecture(2) as audience:
+        press(audience, *keys)
+        audience.wait_for(CAPTIONS[2])
+        press(audience, "Space")
+        assert scene_of(audience) == 3
+
+
+def test_a_command_ends_the_playback_of_a_scene(lecture):
+    with lecture(2) as audience:
+        audience.press("n", "h")
+        settle(audience)
+        assert audience.picture.shows(LEFT_SCRIPT)
+        assert audience.sent == ["timeout 2", "heal all"]
+        press(audience, "n", "n")
+        assert scene_of(audience) == 3
+
+
+def test_a_plain_script_that_fails_after_a_command_has_left_the_script(lecture):
+    script = SCRIPT.replace("@scene", "")
+    with lecture(2, script) as audience:
+        press(audience, ":kill 3", "n", "n")
+        assert audience.picture.shows(LEFT_SCRIPT)
+        assert not audience.picture.shows("did not follow")
+        press(audience, "n")
+        assert audience.picture.shows(CAPTIONS[3])
+
+
+def test_the_keys_of_a_slide_show_move_through_the_tour():
+    with audience_of_lesson(SIZE, load("tour")) as audience:
+        steps = []
+        for key in ("Space", "Enter", "Right", "Left"):
+            audience.press(key)
+            audience.wait_until(lambda: not audience.state.lesson.is_setting_up)
+            steps.append(audience.run.index)
+        assert (steps, audience.state.frozen) == ([1, 2, 3, 2], True)
+        audience.press("k", "Space")
+        assert (audience.run.index, audience.state.frozen) == (2, False)
+
+
+def test_quick_presses_pass_no_step_of_the_tour_unseen():
+    with audience_of_lesson(SIZE, load("tour")) as audience:
+        audience.look_after(FRAME)
+        with pytest.MonkeyPatch.context() as patch:
+            patch.setattr("raftviz.tui.teaching.lesson.LessonPanel.changes", lambda panel: [])
+            audience.press(*["n"] * 4)
+        assert audience.run.index == 1
