@@ -107,7 +107,7 @@ def _log_symbols(palette: Palette) -> list[Symbol]:
         Symbol(" t1 x=1 ", committed, "term 1, known committed"),
         Symbol("[t2] ┃t2┃", uncommitted, "term 2, not known yet"),
         Symbol("t1? +t2", palette.fill_term(2), "prevLogTerm, new entry"),
-        Symbol("no-op", palette.text, "an entry with no command"),
+        Symbol("t1, no-op", palette.text, "an entry with no command"),
     ]
 
 
