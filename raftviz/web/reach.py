@@ -39,6 +39,8 @@ UNUSED_FEATURES = (
 
 Such a module is still included if our own code imports it, or a library does so unconditionally.
 """
+REFUSED_FEATURES = ("raftviz.golab", "raftviz.share", "raftviz.tui.screens.share")
+"""What our own code imports on demand, for ``--go-lab`` and ``share``. The page refuses both."""
 
 
 class Import(NamedTuple):
@@ -88,8 +90,9 @@ class ImportGraph:
                 continue
             submodule = f"{statement.module}.{statement.name}"
             targets = {statement.module, submodule, *self._origins(statement)}
-            if statement.is_nested and not is_within(module, OWN_PACKAGES):
-                targets = {name for name in targets if not is_within(name, UNUSED_FEATURES)}
+            if statement.is_nested:
+                unused = REFUSED_FEATURES if is_within(module, OWN_PACKAGES) else UNUSED_FEATURES
+                targets = {name for name in targets if not is_within(name, unused)}
             names |= targets
         return names & self._paths.keys()
 

@@ -258,3 +258,27 @@ def test_the_tours_buttons_are_in_sight_and_the_next_lesson_keeps_its_look(user)
     page.until(f"{ROWS}.some({is_centred})")
     page.press("a")
     page.until("document.querySelector('#sheet .guessed')")
+
+
+def test_an_input_methods_text_is_visible_at_the_cursor_until_it_is_confirmed(
+    address,  # noqa: F811
+    tmp_path,
+):
+    composition = "document.querySelector('.composition-view')"
+    with browser(tmp_path) as page:
+        page.resize(*SCREENS["laptop"])
+        page.open(address + CLUSTER)
+        page.until(f"{LIVE} && {drawn('5 of 5 up')}")
+        page.press(":")
+        page.ask("Input.insertText", text="put x ")
+        page.until(drawn(": put x"))
+        page.ask("Input.imeSetComposition", text="やま", selectionStart=2, selectionEnd=2)
+        page.until(f"{composition}.textContent.includes('やま')")
+        x, y = page.evaluate(f"(({{ x, y }}) => [x, y])({composition}.getBoundingClientRect())")
+        assert page.evaluate(f"document.elementFromPoint({x + 2}, {y + 2}) === {composition}")
+        line_x, line_y = locate(page, ": put x")
+        assert 0 < x - line_x < 100
+        assert 0 < line_y - y < 25
+        page.ask("Input.insertText", text="山")
+        page.until(f"{drawn('put x 山')} && !{composition}.checkVisibility()")
+        assert page.errors == []
