@@ -7,13 +7,6 @@ export function menu(dialog, button, act) {
   let isWanted = false; // whether Python has a menu open
 
   dialog.addEventListener("close", () => isWanted && !dialog.open && act("close", ""));
-  // The second click of a double click that has opened the menu closes it, whichever row is under the pointer.
-  let hasBeenClicked = false;
-  dialog.addEventListener("click", (event) => {
-    if (event.detail > 1) event.stopPropagation();
-    if (event.detail > 1 && !hasBeenClicked) dialog.close();
-    hasBeenClicked = dialog.open;
-  }, true);
   dialog.addEventListener("click", ({ target }) => target === dialog && dialog.close()); // a click on the backdrop
 
   // A row's key chooses it, as in the terminal's menus.
@@ -53,7 +46,6 @@ export function menu(dialog, button, act) {
       part("nav").replaceChildren(...value.tabs.map(button));
       part("dl").replaceChildren(...(value.fields ?? []).flatMap(field));
       part(".rows").replaceChildren(...Object.entries(value.groups).map(group));
-      if (opens) hasBeenClicked = false;
       if (opens) dialog.showModal();
       // Enter takes the default row, as on the terminal's command line, unless the reader has moved on.
       const kept = focused && !opens ? part(`[name="${CSS.escape(focused)}"]`) : null;

@@ -390,7 +390,7 @@ def test_a_window_that_changes_while_the_page_loads_is_filled(address: str, tmp_
                 page.until("globalThis.terminal")
         page.until(said("wins term"))
         first, *_, last = page.evaluate(ROWS)
-        assert ("raftviz" in first, "k kill" in last) == (True, True)
+        assert ("raftviz" in first, "? help" in last) == (True, True)
 
 
 @pytest.mark.skipif(not CHROMIUM, reason="needs Chromium")
