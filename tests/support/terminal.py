@@ -19,7 +19,7 @@ from pathlib import Path
 import psutil
 
 from tests.support.deadline import DEADLINE
-from tests.support.grid import Grid
+from tests.support.grid import Cell, Grid
 
 COLUMNS, ROWS = 160, 48
 
@@ -48,6 +48,11 @@ class Program:
     def shown(self) -> str:
         """The text that stands on the terminal."""
         return self._grid.text
+
+    @property
+    def cells(self) -> list[list[Cell]]:
+        """A copy of the characters that stand on the terminal, with their styles."""
+        return [list(row) for row in self._grid.rows]
 
     def shows(self, text: str) -> bool:
         """Return whether a text is on the terminal."""
@@ -107,9 +112,11 @@ class Program:
 class Explorer(Program):
     """A running `raftviz`."""
 
-    def __init__(self, *arguments: str, **variables: str) -> None:
+    def __init__(
+        self, *arguments: str, size: tuple[int, int] = (COLUMNS, ROWS), **variables: str
+    ) -> None:
         program = str(Path(sys.executable).with_name("raftviz"))
-        super().__init__(program, *arguments, **variables)
+        super().__init__(program, *arguments, size=size, **variables)
 
     def processes(self) -> dict[str, list[psutil.Process]]:
         """Return the processes by what they are: screen, lab, servers."""
