@@ -6,8 +6,9 @@ Every key is pressed once in free play, the tour, a lesson and a walkthrough, at
 the end of each, on server processes. SITUATION selects by a part of the name, such as "tour".
 It lists the keys that take over 0.1 s, with the CPU time of the explorer and the lab meanwhile.
 
+It needs a quiet machine, where it takes two to three minutes.
 Time is frozen and animations are off, so that only the key changes the screen. The keys that quit
-or suspend are left out. The explorer's timer has slowed before the first key only.
+or suspend are left out.
 """
 
 from __future__ import annotations
@@ -29,13 +30,16 @@ from tests.support.terminal import Explorer
 
 SIZE = 120, 30
 LIMIT = 0.1
-STILL = 0.12
+STILL = 0.08
 """The seconds without a change, and almost without work, after which the screen is at rest."""
+PATIENCE = 0.3
+"""The same, after which a key is taken to have no effect."""
 BUSY = 0.25
 """The share of a core above which the explorer and the lab are at work."""
 LONGEST = 10.0
 LESSON, WALKTHROUGH = "log-repair", "clients"
-ESC = "\x1b"
+ESC = "\x1b[27u"
+"""Esc in kitty's protocol, which unlike the plain byte cannot begin another key."""
 UNBOUND = "\x1b[24~"
 """F12 stands between two letters, which would otherwise begin a command without its colon."""
 SEQUENCES = {
@@ -44,7 +48,7 @@ SEQUENCES = {
     "Space": " ",
     "Enter": "\r",
     "Tab": "\t",
-    "Esc": ESC,
+    "Esc": "\x1b",
     "Backspace": "\x7f",
     "Ctrl-P": "\x10",
     "Ctrl-U": "\x15",
@@ -83,7 +87,7 @@ class Keyboard:
         explorer.until(lambda: explorer.shows("? help") and not explorer.shows("starting"), 60)
         screen = psutil.Process(explorer.process.pid)
         self._processes = [screen, *screen.children()]
-        self.rest(2.0)
+        self.rest(1.2)
 
     def _cpu_seconds(self) -> float:
         times = (process.cpu_times() for process in self._processes)
@@ -98,7 +102,8 @@ class Keyboard:
             with contextlib.suppress(TimeoutError):
                 self.explorer.until(lambda: self.explorer.cells != before, within=still)
                 return True
-            if self._cpu_seconds() - cpu_seconds < BUSY * still:
+            is_runnable = any(each.status() == psutil.STATUS_RUNNING for each in self._processes)
+            if not is_runnable and self._cpu_seconds() - cpu_seconds < BUSY * still:
                 break
         return False
 
@@ -117,7 +122,7 @@ class Keyboard:
             self.type(BEFORE[key.name])
         cpu_seconds = self._cpu_seconds()
         pressed = self.explorer.press(SEQUENCES.get(key.shown, key.shown))
-        has_effect = self._await_change(2 * STILL)
+        has_effect = self._await_change(PATIENCE)
         timing = Timing(key, time.monotonic() - pressed, self._cpu_seconds() - cpu_seconds)
         if AFTER.get(key.name, "").startswith(":"):
             self.type(AFTER[key.name])
@@ -138,7 +143,7 @@ class Situation(NamedTuple):
 def play_for_long(keyboard: Keyboard) -> None:
     keyboard.type(":load 20/s\r")
     keyboard.explorer.press(":rate 10\r")
-    keyboard.explorer.idle(6.0)
+    keyboard.explorer.idle(4.0)
     keyboard.type(":freeze\r:load off\r")
 
 

@@ -5,6 +5,7 @@ from contextlib import contextmanager
 import pytest
 
 from raftviz.lesson import load
+from raftviz.presenter.sheet import SETTING_THE_SCENE
 from raftviz.presenter.walkthrough.captions import LEFT_SCRIPT
 from raftviz.tui.actions.help import offered_keys
 from tests.journeys.audience import FRAME, audience_of_lesson, audience_of_walkthrough
@@ -241,6 +242,18 @@ def test_the_keys_of_a_slide_show_move_through_the_tour():
         assert (steps, audience.state.frozen) == ([1, 2, 3, 2], True)
         audience.press("k", "Space")
         assert (audience.run.index, audience.state.frozen) == (2, False)
+
+
+def test_back_in_the_tour_is_acknowledged_before_its_replay_has_ended():
+    with audience_of_lesson(SIZE, load("tour")) as audience:
+        press(audience, "n")
+        with pytest.MonkeyPatch.context() as patch:
+            patch.setattr("raftviz.tui.explorer.BATCH_SIZE", 0)
+            audience.press("Left")
+            assert audience.picture.shows(SETTING_THE_SCENE)
+        settle(audience)
+        assert audience.picture.shows("One copy")
+        assert not audience.picture.shows(SETTING_THE_SCENE)
 
 
 def test_quick_presses_pass_no_step_of_the_tour_unseen():

@@ -33,15 +33,14 @@ WORKERS = "play"
 
 def tour_guide(host: GuideHost, progress: ProgressStore | None) -> LessonGuide:
     """Return the guide of a tour."""
-    cluster = TourCluster()
-    playback = TourPlayback(host, cluster)
+    playback = TourPlayback(host)
     return LessonGuide(
         "tour",
         record=ProgressRecord(progress),
         playback=playback,
         after_scene=playback.start_if_ready,
         after_last_step=playback.start,
-        reach_scene=cluster.reach_scene,
+        reach_scene=playback.cluster.reach_scene,
         ending=_invitation,
         next_label=CONTINUE,
         last_label=CONTINUE,
@@ -56,14 +55,21 @@ class TourPlayback:
     is_hurried = False
     repeats_scene = False
 
-    def __init__(self, host: GuideHost, cluster: TourCluster) -> None:
+    def __init__(self, host: GuideHost) -> None:
         self._host = host
-        self._cluster = cluster
+        self.cluster = TourCluster(self._announce_replay)
+        self._has_played = False
         self.is_playing = True
         """Whether the current step has yet to be played and drawn to its end."""
 
+    def _announce_replay(self) -> None:
+        """Acknowledge a key, although the previous step stays on the screen during the replay."""
+        if self._has_played:
+            self._host.state.prompt.notice = SETTING_THE_SCENE
+
     def start_if_ready(self, run: WatchedRun) -> None:
         """Start playing the step, if its scene could be set."""
+        self._has_played = True
         if run.ready:
             self.start(run)
 
@@ -76,7 +82,7 @@ class TourPlayback:
         if self._host.state.animation.animates_steps and not self._host.is_finished:
             await asyncio.sleep(HEAD_START)
         try:
-            await self._cluster.play_step(run.step, run.play)
+            await self.cluster.play_step(run.step, run.play)
         except SceneError as error:
             self._host.show_error(error)
         self.is_playing = False
@@ -87,12 +93,15 @@ class TourPlayback:
     def interrupt(self) -> None:
         """Stop the animation. Keep the cluster, unless the reader may have changed it."""
         if self._host.has_left_script or self._host.is_finished:
-            self._cluster.abandon()
+            self.cluster.abandon()
         self._host.cancel_work(WORKERS)
         self.is_playing = True
 
     def follow(self, run: WatchedRun) -> None:
-        """Do nothing: a step ends with its script."""
+        """Withdraw the notice of a replay that has ended."""
+        prompt = self._host.state.prompt
+        if run.ready and prompt.notice == SETTING_THE_SCENE:
+            prompt.notice = ""
 
     def show_result(self, run: WatchedRun) -> None:
         """Do nothing: a step plays by itself."""
@@ -101,14 +110,14 @@ class TourPlayback:
         """Do nothing: the next step starts a new cluster."""
 
     def close(self) -> None:
-        self._cluster.close()
+        self.cluster.close()
 
     def adapt(self, sheet: LessonSheet, run: WatchedRun) -> LessonSheet:
         """Use the tour's buttons. The one that continues stands out once the step has ended."""
         is_playing = self.is_playing or self._host.state.animation.gliding
         forward = Button("next", "n", CONTINUE, is_primary=not is_playing)
         sheet = replace(sheet, buttons=(forward, REPLAY, BACK))
-        if self._cluster.is_starting_over:
+        if self.cluster.is_starting_over:
             return replace(sheet, title=SETTING_THE_SCENE)
         return replace(sheet, is_playing=is_playing)
 
