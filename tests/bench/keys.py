@@ -62,7 +62,7 @@ FIRST = "next", "back", "newer", "older", "freeze", "read", "answer", "hint", "s
 """A presenter's keys come while the cluster is on its script."""
 ONWARD = 3
 """The steps by which those keys lead on."""
-LAST = "layout", "light", "theme"
+LAST = "layout", "light", "theme", "lessons"
 BEFORE = {"fork": ",", "without": ",", "leave": ":"}
 """What gives a key something to do."""
 OPENING = """read steps menu partition cut cut_one_way messages replay before mark_before put get

@@ -109,7 +109,7 @@ class Tab:
         if not self.page.explorer.is_ready:
             return False
         if not self.has_steps:
-            return not guide._run.is_playing and (guide._described or not guide.position[1])
+            return guide.playback.is_at_rest and not guide._visits.is_animating
         return guide.revisits.has_arrived and not guide.situation(guide.run).is_playing
 
     def act(self, action, argument):
