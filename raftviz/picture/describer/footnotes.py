@@ -17,7 +17,6 @@ from raftviz.picture.content.remarks import CommitStatus, remark_on
 from raftviz.picture.content.sides import groups_of
 from raftviz.picture.describer.focus import Focus
 from raftviz.picture.describer.logs import UNSYNCED, shows_covered_entries
-from raftviz.picture.describer.notes import note_of
 from raftviz.picture.figure.diagram import DiagramNote, NoteTone
 
 MAX_FACT = 60
@@ -38,8 +37,9 @@ def notes_on_cluster(focus: Focus) -> Iterator[DiagramNote]:
     breaks_rule = not all(map(follows_figure_2, view.servers.values()))
     if facts.get("broken") and is_broken_alike and breaks_rule:
         yield DiagramNote("a rule is broken on purpose", NoteTone.BAD)
-    if focus.state.lesson.in_walkthrough and header.violated_properties():
-        yield note_of(wording_of(facts["safety"], MAX_FACT))
+    if focus.state.lesson.in_walkthrough:
+        for name in header.violated_properties()[:1]:
+            yield DiagramNote(f"{name} violated", NoteTone.NO)
 
 
 def notes_on_rule_breakers(faces: Iterable[Face]) -> Iterator[DiagramNote]:

@@ -18,7 +18,12 @@ from raftviz.picture.content.labels import labels_of
 from raftviz.picture.content.machines import shows_machines
 from raftviz.picture.describer.focus import Focus
 from raftviz.picture.describer.repairs import Repairs
-from raftviz.picture.describer.window import MAX_COLUMNS, MAX_COLUMNS_WITH_COMMANDS, shown_indexes
+from raftviz.picture.describer.window import (
+    MAX_COLUMNS,
+    MAX_COLUMNS_WITH_COMMANDS,
+    nearby_indexes,
+    shown_indexes,
+)
 from raftviz.picture.figure.diagram import (
     DiagramCheck,
     DiagramEntry,
@@ -41,18 +46,18 @@ class DescribedLogs:
         messages = (flight.message for flight in flights)
         self._requests = {each.dst: each for each in messages if isinstance(each, AppendEntries)}
         self.indexes = shown_indexes(focus, self._marked_indexes())
+        self._nearby = nearby_indexes(self.indexes, focus)
         self._commands = self._labels()
         self._configurations = EntryLabels(focus.view, focus.subject.indexes)
         self._shows_commits = not _invents_commits(focus)
 
     def log_of(self, server: ServerView) -> DiagramLog:
         """Return a log, with its last entry, and the earlier ones that another page may need."""
-        near = range(self.indexes.start - MAX_COLUMNS, self.indexes.stop + 1)
         first = self._focus.state.lesson.example.first_index
         entries = self._entries_in_flight(server)
         is_uncovered = shows_covered_entries(server, self._focus)
         entry_at = server.log.known_entry if is_uncovered else server.log.entry
-        for index in sorted({*near, server.log.last_index}):
+        for index in sorted({*self._nearby, server.log.last_index}):
             if index >= first and (entry := entry_at(index)) is not None:
                 entries[index] = self._stored(server, index, entry)
         log = DiagramLog(entries, None if is_uncovered else self._snapshot(server))

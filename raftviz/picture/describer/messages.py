@@ -127,7 +127,7 @@ def _will_arrive(flight: Flight, focus: Focus) -> bool:
 
 
 def arrow_of(flight: Flight, focus: Focus, *, has_logs: bool) -> DiagramArrow:
-    """Return a message's arrow. An unnamed reply to a heartbeat stands for the whole exchange."""
+    """Return a message's arrow. An unnamed reply to a heartbeat stands for that heartbeat."""
     look = _look(flight, focus)
     colour = flight.message.term
     if look.is_request:
@@ -138,7 +138,7 @@ def arrow_of(flight: Flight, focus: Focus, *, has_logs: bool) -> DiagramArrow:
     is_exchange = look.is_routine and not focus.subject.has_message(flight.message)
     if is_exchange and not (flight.held or focus.has_mark(LogMark.REPLIES)):
         label = DiagramNote("heartbeat" if focus.may_show(ScreenPart.ROLES) else "")
-        return DiagramArrow(flight.dst, flight.src, ArrowHeads.BOTH, label, colour)
+        return DiagramArrow(flight.dst, flight.src, ArrowHeads.TO_PEER, label, colour)
     return DiagramArrow(flight.dst, flight.src, ArrowHeads.TO_HUB, _label(flight, focus), colour)
 
 
@@ -158,7 +158,7 @@ def _label(flight: Flight, focus: Focus) -> DiagramNote:
     else:
         look = in_plain_words(flight.message, look, is_labelled=focus.may_show(ScreenPart.ROLES))
         text = short = look.name.strip("●")  # an arrow stands for the terminal's dot
-    held = ", held up" if flight.held else ""
+    held = ", delayed" if flight.held else ""
     return note_of(focus.state.lesson.example.relabel(text) + held, short=short + held)
 
 

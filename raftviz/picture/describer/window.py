@@ -34,6 +34,14 @@ def shown_indexes(focus: Focus, marked: Collection[int]) -> range:
     return window
 
 
+def nearby_indexes(window: range, focus: Focus) -> range:
+    """Return the indexes that a page may add, so that its columns are those of its neighbours."""
+    nearby = range(window.start - MAX_COLUMNS, window.stop + 1)
+    if _prepares_change(nearby, focus):  # it was left out on purpose
+        return range(window.start - 1, nearby.stop)
+    return nearby
+
+
 def is_settled(index: int, focus: Focus) -> bool:
     """Return whether all servers have one committed entry at an index, or have compacted it."""
     servers = focus.view.servers.values()

@@ -127,8 +127,8 @@ def _rows(
 ) -> Iterator[RowsLayout]:
     """Yield the ways to lay out rows, from the most to the least spacious."""
     order = server_order(diagrams)
-    if _span_of_indexes(diagrams) <= MAX_SHARED_INDEXES:
-        aligned = from_one_index(diagrams)
+    aligned = from_one_index(diagrams)
+    if _can_share_columns(aligned):
         for density in LOSSLESS:
             yield RowsLayout(pen, aligned, order, [density], height, shares_columns=True)
     short = list(map(abridging.with_short_arrows, diagrams))
@@ -137,9 +137,11 @@ def _rows(
         yield RowsLayout(pen, worded, order, densities, height, shares_columns=False)
 
 
-def _span_of_indexes(diagrams: Sequence[Diagram]) -> int:
-    ranges = [diagram.indexes for diagram in diagrams if diagram.indexes] or [range(0)]
-    return max(each.stop for each in ranges) - min(each.start for each in ranges)
+def _can_share_columns(diagrams: Sequence[Diagram]) -> bool:
+    """Return whether all pages begin at one index, and none reaches far from it."""
+    ranges = [diagram.indexes for diagram in diagrams if diagram.indexes]
+    starts = {each.start for each in ranges}
+    return len(starts) <= 1 and all(len(each) <= MAX_SHARED_INDEXES for each in ranges)
 
 
 def _scale(layout: _Layout, height: float) -> float:

@@ -29,7 +29,7 @@ from raftviz.picture.figure.pen import NO_COLOUR, THICK, DrawnSign, Pen
 
 MIN_BOX_WIDTH, MIN_TIGHT_BOX_WIDTH = 38, 28
 BOX_GAP = 4
-_EMPTY, _ELLIPSIS = "empty log", "…"
+_EMPTY, _ELLIPSIS = "empty", "…"
 _ELLIPSIS_WIDTH = text_width(_ELLIPSIS) + BOX_GAP
 _BADGE = 3 * BOX_GAP
 """A badge covers the gap between two boxes, and their narrowest padding."""

@@ -15,6 +15,8 @@
 #let height = page-height - margin.top - margin.bottom
 #let (gap, max-gap) = (6pt, 16pt)
 #let column-gap = 24pt
+// A low picture gets this share of the spare height above it, and as much below it.
+#let share-of-spare = 0.2
 
 #let title-sizes = (26pt, 24pt, 22pt, 20pt)
 #let max-title-height = height / 4
@@ -144,7 +146,7 @@
   let for-choices = questions.map(slide => scale-above(tallest-body((slide,), smallest, width)))
   let scale = calc.min(widest, for-prose, ..for-choices.filter(scale => scale >= min-scale))
   let spare = room - scale * extent.height - gap - tallest
-  let padding = calc.max(0pt, calc.min(spare / 2, max-gap - gap))
+  let padding = calc.max(0pt, calc.min(spare / 2, max-gap - gap), spare * share-of-spare)
   (
     scale: scale,
     picture: (left: (width - scale * extent.width) / 2, top: padding),

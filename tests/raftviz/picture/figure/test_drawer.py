@@ -118,7 +118,7 @@ def test_a_users_text_stays_text(name, is_about_logs):
 
 def test_a_control_character_is_shown_as_its_escape():
     (svg,) = drawn(changed(diagram_of(log_of()), 1, name="a\x1b"))
-    assert words(svg) == r"a\x1b empty log"
+    assert words(svg) == r"a\x1b empty"
 
 
 def test_a_hidden_log_is_not_called_empty():
@@ -304,3 +304,10 @@ def test_the_headings_stand_above_the_first_row_that_a_page_has():
     before, after = (figure.svg for figure in draw_pages([whole, shrunk], COLOURS))
     rise = text(before, "S1").middle[1] - text(before, "log index").middle[1]
     assert text(after, "S3").middle[1] - text(after, "log index").middle[1] == pytest.approx(rise)
+
+
+def test_a_page_that_cannot_begin_with_its_neighbour_leaves_no_empty_columns():
+    whole = diagram_of(log_of(1, 1, 1, 1, 1, 1))
+    end = diagram_of(log_of(1, 1, 1, first=4), indexes=range(5, 7))
+    before, after = (figure.svg for figure in draw_pages([whole, end], COLOURS))
+    assert text(after, "5").left < text(before, "3").left
