@@ -33,7 +33,7 @@ QUIZ = Outline(
 
 CHALLENGES = Outline(
     name="core-challenges",
-    title="Two challenges: find the commands yourself",
+    title="Two challenges: find the way yourself",
     steps=("Three leaders", "An entry on three servers"),
     topic="Practice",
     minutes=12,

@@ -256,6 +256,6 @@ def _plain(title: Text) -> str:
 
 def _challenge(step: Step) -> Blocks:
     """Return a challenge's task and its par."""
-    moves = "1 move" if step.par == 1 else f"{step.par} moves"
+    enough = "1 action is" if step.par == 1 else f"{step.par} actions are"
     task = block(Kind.QUESTION, step.task)
-    return *task, *block(Kind.REMARK, f"Try to do it in {moves}.")
+    return *task, *block(Kind.REMARK, f"{enough} enough.")

@@ -189,7 +189,7 @@ def test_a_handout_has_a_page_for_each_problem_and_no_answer():
     _, question, challenge = pages = exported("mine.md", "--questions-only")
     assert question.startswith("Is 2*3*4 #1 for $5?")
     assert "S3 has crashed. A It is 2*3*4 B" in question
-    assert "S1 leads. Make S2 the leader. Try to do it in 1 move." in challenge
+    assert "S1 leads. Make S2 the leader. 1 action is enough." in challenge
     for answer in (
         "It succeeds",
         "majority",

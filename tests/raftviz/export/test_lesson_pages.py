@@ -155,7 +155,7 @@ def test_a_challenge_shows_only_its_problem():
     assert len(deck_of("core-challenges").pages) == 1 + len(challenges)
     for step, (page,) in challenges:
         assert text_of(*page.body) == text_of(
-            (step.on_slides or step).narrative, step.task, "Try to do it in 2 moves."
+            (step.on_slides or step).narrative, step.task, "2 actions are enough."
         )
 
 

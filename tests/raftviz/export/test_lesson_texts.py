@@ -26,7 +26,7 @@ OF_THE_EXPLORER = re.compile(
     r"""
     \b(?:press|type)\ ` | `:\w | resume\ time | time\ (?:is\ frozen|runs) | free\ play | glossary
     | caption | header | \bevents\ lists | watch\ the | \bwire\b | bracket | client's\ box
-    | `[★○►?]` | `\{ | \byour\ (?:entry|write) | \bpar\b
+    | `[★○►?]` | `\{ | \byour\ (?:entry|write) | \bpar\b | raftviz | \bthe\ lab\b
     """,
     re.IGNORECASE | re.VERBOSE,
 )
@@ -68,7 +68,7 @@ def test_a_challenge_omits_the_passages_of_its_task():
         goal = "!s1.alive"
         solution = ["kill 1"]"""
     (page,) = pages_of("S1 runs.", keys)
-    assert texts_of(page) == ["S1 runs.", "Stop S1.", "Try to do it in 1 move."]
+    assert texts_of(page) == ["S1 runs.", "Stop S1.", "1 action is enough."]
 
 
 def test_an_experiment_without_a_caption_shares_the_page_of_its_explanation():
