@@ -15,6 +15,7 @@ from raftviz.diagnosis.stalls.symptoms import Symptom
 from raftviz.diagnosis.stalls.wording import obstacle_text
 from raftviz.model.link_rules import DELAY
 from raftviz.model.quorum import count_for, quorum_noun
+from raftviz.model.removal import removed_servers
 from raftviz.model.text.durations import duration_text
 from raftviz.model.text.messages import LONG
 from raftviz.model.text.nouns import plural
@@ -31,7 +32,8 @@ def observations(symptom: Symptom, record: LivenessRecord, view: ClusterView) ->
     since = clock_text(symptom.since).strip()
     match symptom.kind:
         case StallKind.NO_LEADER:
-            quorum = quorum_noun(view.servers.values())
+            removed = removed_servers(view)
+            quorum = quorum_noun(each for each in view.servers.values() if each.id not in removed)
             yield f"No running leader has had a {quorum} since {since}."
             yield from _elections(symptom, record, view)
         case StallKind.CHANGING_LEADERS:

@@ -199,6 +199,13 @@ def test_a_stall_blames_the_removed_servers_that_depose_the_leaders(seed, blamed
     assert (stall.cause.servers if stall else set()) == blamed
 
 
+def test_the_remedy_for_dead_members_restarts_no_removed_server_and_ends_those_that_run():
+    stall = watch("timeout 1; wait settled; members 1 2 3; kill 2 3 4; wait 1500ms").stall
+    assert stall.cause.servers == {2, 3}
+    assert stall.evidence[0].startswith("No running leader has had a majority")
+    assert stall.remedies[0].commands == ("restart 2 3", "remove 5")
+
+
 @pytest.mark.slow
 @pytest.mark.parametrize("seed", range(9001, 9101))
 def test_after_any_change_of_members_each_stall_has_a_true_cause_and_remedies(seed):
