@@ -16,7 +16,7 @@ from raftviz.lesson.variations import Play, on_new_cluster
 class TourCluster:
     """Tracks what a tour's cluster has played, so that a step sends only the missing commands."""
 
-    def __init__(self, on_starting_over: Callable[[], None] = lambda: None) -> None:
+    def __init__(self, on_starting_over: Callable[[Step], None] = lambda step: None) -> None:
         self._on_starting_over = on_starting_over
         self._played: tuple[str, ...] | None = None
         """The commands that led to the cluster's state; None if they are unknown."""
@@ -32,7 +32,7 @@ class TourCluster:
         """Continue to the step's scene or, if the cluster is past it, start a new cluster."""
         if not await self._continue_to(step.scene, play):
             self._played = None
-            self._on_starting_over()
+            self._on_starting_over(step)
             await on_new_cluster(step, opening, play)
             self._played = step.scene
 

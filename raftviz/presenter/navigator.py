@@ -185,7 +185,8 @@ class LessonNavigator:
         self._is_on_screen = True
         situation = self.situation(self.run)
         barrier = self._unseen_barrier(situation)
-        if barrier is None or situation.is_unwatched or self._is_covered:
+        is_blank = situation.is_unwatched and self.state.revisited is None
+        if barrier is None or is_blank or self._is_covered:
             return
         if self.current_page(self.sheet).is_last:
             self._seen_barriers.add(barrier)

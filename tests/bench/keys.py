@@ -93,6 +93,15 @@ class Keyboard:
         times = (process.cpu_times() for process in self._processes)
         return sum(each.user + each.system for each in times)
 
+    def _is_any_runnable(self) -> bool:
+        """Return whether the explorer, the lab or a server works, or waits for a processor."""
+        screen, *_ = self._processes
+        for process in (screen, *screen.children(recursive=True)):
+            with contextlib.suppress(psutil.NoSuchProcess):
+                if process.status() == psutil.STATUS_RUNNING:
+                    return True
+        return False
+
     def _await_change(self, still: float) -> bool:
         """Return True at the next change of the screen, or False once it is at rest."""
         before = self.explorer.cells
@@ -102,8 +111,7 @@ class Keyboard:
             with contextlib.suppress(TimeoutError):
                 self.explorer.until(lambda: self.explorer.cells != before, within=still)
                 return True
-            is_runnable = any(each.status() == psutil.STATUS_RUNNING for each in self._processes)
-            if not is_runnable and self._cpu_seconds() - cpu_seconds < BUSY * still:
+            if self._cpu_seconds() - cpu_seconds < BUSY * still and not self._is_any_runnable():
                 break
         return False
 

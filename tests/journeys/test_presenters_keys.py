@@ -244,15 +244,35 @@ def test_the_keys_of_a_slide_show_move_through_the_tour():
         assert (audience.run.index, audience.state.frozen) == (2, False)
 
 
-def test_back_in_the_tour_is_acknowledged_before_its_replay_has_ended():
+@contextmanager
+def unfinished_replay():
+    with pytest.MonkeyPatch.context() as patch:
+        patch.setattr("raftviz.tui.explorer.BATCH_SIZE", 0)
+        yield
+
+
+def test_back_in_the_tour_shows_the_step_before_its_replay_has_ended():
     with audience_of_lesson(SIZE, load("tour")) as audience:
-        press(audience, "n")
-        with pytest.MonkeyPatch.context() as patch:
-            patch.setattr("raftviz.tui.explorer.BATCH_SIZE", 0)
+        audience.press("n", "n")
+        audience.look_after(FRAME)
+        opening = audience.picture.text
+        audience.press("n")
+        with unfinished_replay():
             audience.press("Left")
+            assert audience.picture.text == opening
+            audience.press("Right")
+            assert audience.run.index == 3
+        audience.wait_for("The leader +■ ended")
+        assert audience.state.past is None
+
+
+def test_a_step_of_the_tour_that_needs_a_replay_is_announced():
+    with audience_of_lesson(SIZE, load("tour")) as audience:
+        audience.press(":kill 3")
+        with unfinished_replay():
+            audience.press("n")
             assert audience.picture.shows(SETTING_THE_SCENE)
-        settle(audience)
-        assert audience.picture.shows("One copy")
+        audience.wait_for("Consensus +► playing")
         assert not audience.picture.shows(SETTING_THE_SCENE)
 
 

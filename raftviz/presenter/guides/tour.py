@@ -14,6 +14,7 @@ from raftviz.presenter.buttons import BACK, REPLAY
 from raftviz.presenter.guides.guide import LessonGuide
 from raftviz.presenter.guides.protocols import GuideHost
 from raftviz.presenter.guides.reader import ProgressRecord
+from raftviz.presenter.guides.tour_openings import StepOpenings
 from raftviz.presenter.pages.box import MAX_LINE
 from raftviz.presenter.pages.page import MARGIN
 from raftviz.presenter.pages.typeset import typeset
@@ -57,21 +58,20 @@ class TourPlayback:
 
     def __init__(self, host: GuideHost) -> None:
         self._host = host
-        self.cluster = TourCluster(self._announce_replay)
-        self._has_played = False
+        self._openings = StepOpenings(host.state)
+        self.cluster = TourCluster(on_starting_over=self._openings.show)
         self.is_playing = True
         """Whether the current step has yet to be played and drawn to its end."""
 
-    def _announce_replay(self) -> None:
-        """Acknowledge a key, although the previous step stays on the screen during the replay."""
-        if self._has_played:
-            self._host.state.prompt.notice = SETTING_THE_SCENE
-
     def start_if_ready(self, run: WatchedRun) -> None:
         """Start playing the step, if its scene could be set."""
-        self._has_played = True
-        if run.ready:
-            self.start(run)
+        if run.ready or self._host.error:
+            self._openings.end()
+        if not run.ready:
+            return
+        if not (self._host.has_left_script or self._host.state.lesson.is_setting_up):
+            self._openings.note(run.step)
+        self.start(run)
 
     def start(self, run: WatchedRun) -> None:
         """Start playing what remains of the step."""
@@ -95,13 +95,11 @@ class TourPlayback:
         if self._host.has_left_script or self._host.is_finished:
             self.cluster.abandon()
         self._host.cancel_work(WORKERS)
+        self._openings.end()
         self.is_playing = True
 
     def follow(self, run: WatchedRun) -> None:
-        """Withdraw the notice of a replay that has ended."""
-        prompt = self._host.state.prompt
-        if run.ready and prompt.notice == SETTING_THE_SCENE:
-            prompt.notice = ""
+        """Do nothing: a step ends with its script."""
 
     def show_result(self, run: WatchedRun) -> None:
         """Do nothing: a step plays by itself."""
@@ -110,6 +108,7 @@ class TourPlayback:
         """Do nothing: the next step starts a new cluster."""
 
     def close(self) -> None:
+        self._openings.end()
         self.cluster.close()
 
     def adapt(self, sheet: LessonSheet, run: WatchedRun) -> LessonSheet:
@@ -117,7 +116,7 @@ class TourPlayback:
         is_playing = self.is_playing or self._host.state.animation.gliding
         forward = Button("next", "n", CONTINUE, is_primary=not is_playing)
         sheet = replace(sheet, buttons=(forward, REPLAY, BACK))
-        if self.cluster.is_starting_over:
+        if self.cluster.is_starting_over and not self._openings.is_shown:
             return replace(sheet, title=SETTING_THE_SCENE)
         return replace(sheet, is_playing=is_playing)
 

@@ -36,6 +36,7 @@ from raftviz.tui.actions.help import open_help
 from raftviz.tui.actions.lessons import LessonOpener
 from raftviz.tui.actions.undo import Undo
 from raftviz.tui.sharing import NO_LAB, LeftBehind, Sharing
+from raftviz.viewer.screen import SETTING_UP
 
 PAST = "this is the past: f forks from here, Esc returns to the present"
 WATCHED_PAST = "this is the past: Esc returns to the present"
@@ -224,7 +225,7 @@ class CommandRunner:
     def _notice_of_past(self) -> str:
         """Why no command runs in the past, and how this viewer can leave it."""
         if self._state.revisited is not None:
-            return REVISITED
+            return SETTING_UP if self._state.lesson.is_touring else REVISITED
         if not self._state.has_keyboard:
             return PAST_WITHOUT_KEYS
         return PAST if self._state.can_fork else WATCHED_PAST
