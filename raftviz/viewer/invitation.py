@@ -29,6 +29,8 @@ from raftviz.viewer.screen import ScreenState
 MIN_VOTERS_FOR_TWO_SIDES = 3
 """The fewest voters that a partition can divide into a majority and a minority."""
 WATCH_WRITE = "Watch the logs: a write commits once a majority stores it."
+WATCH_CATCH_UP = "Watch the logs: the leader sends what a follower has missed."
+WATCH_CONTEST = "Watch the logs: which write survives?"
 _NUMBERS = dict(enumerate(("Two", "Three", "Four", "Five", "Six", "Seven", "Eight", "Nine"), 2))
 
 
@@ -165,11 +167,12 @@ def _progress_to_watch(leader: ServerView, view: ClusterView) -> str:
     reached = connected_to(leader, view)
     last_index = leader.log.last_index
     informed = {server for server in reached if view.servers[server].commit_index >= last_index}
+    latest_writes = _writes(view)[-LATEST_REQUESTS:]
     if informed == reached:
-        is_writing = any(_is_under_way(write, view) for write in _writes(view)[-LATEST_REQUESTS:])
-        return WATCH_WRITE if is_writing else ""
+        return WATCH_WRITE if any(_is_under_way(write, view) for write in latest_writes) else ""
     if is_quorum(informed, leader, view):
-        return "Watch the logs: the leader makes them all equal to its own."
+        is_contested = any(write.server and not write.is_answered for write in latest_writes)
+        return WATCH_CONTEST if is_contested and not _has_cut_link(view) else WATCH_CATCH_UP
     last_entry = leader.log.known_entry(last_index)
     return WATCH_WRITE if last_entry and writes_in(last_entry) else _win_of(leader, view)
 

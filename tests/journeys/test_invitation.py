@@ -59,6 +59,19 @@ def test_the_line_leads_to_one_write_that_survives_and_one_that_is_overwritten(s
 
 
 @pytest.mark.thorough
+def test_the_story_has_the_same_end_if_the_minoritys_client_has_given_up():
+    with newcomer(rate=2) as audience:
+        follow(audience, until="Apply")
+        audience.press("Enter")
+        wait_for_offer(audience)
+        audience.press("w", "Enter")
+        operations = audience.state.view.operations
+        audience.wait_until(lambda: operations[-1].outcome is Outcome.UNKNOWN)
+        assert follow(audience) == ["Write", "Send", "Heal"]
+        assert "x=3 reached a majority and survives; x=2 did not." in line_of(audience)
+
+
+@pytest.mark.thorough
 def test_the_line_offers_nothing_during_an_election_and_follows_an_undo():
     with newcomer(rate=0.05) as audience:
         follow(audience, until="Kill")
