@@ -38,13 +38,11 @@ from raftviz.model.events import (
 from raftviz.model.presentation import Weight
 from raftviz.model.view import ClusterView
 from raftviz.script.subject import NO_SUBJECT, Subject
-from raftviz.viewer.dwell import MAX_LATENESS, Dwell, is_election_near
+from raftviz.viewer.dwell import MAX_LATENESS, MIN_CAPTION_SECONDS, Dwell, is_election_near
 from raftviz.viewer.messages import SLOW
 
 READING = 3.0
 """The real seconds for which a caption about an event stays, unless a more important one waits."""
-MIN_CAPTION_SECONDS = 1.0
-"""The real seconds for which any caption stays while it is true and time runs."""
 MILESTONE_SECONDS = 2.0
 """The real seconds for which a win, a step-down or a deletion stays in slow motion."""
 OUTCOME_SECONDS = 12.0
@@ -316,8 +314,8 @@ class Caption:
             return
         is_running = is_live and rate != 0
         is_automatic = is_running and view.clock.auto_rate
-        is_slow = is_automatic or (is_running and rate <= SLOW)
-        if view.chaos or not is_slow:
+        is_slow = is_running and rate <= SLOW and not view.chaos
+        if not (is_automatic or is_slow):
             self._milestones.clear()
         if is_running:
             self._end_old_outcome(view)
@@ -335,13 +333,11 @@ class Caption:
 
     def begin_dwell(self, stall: Statement | None, view: ClusterView) -> None:
         """Keep what has just appeared: the caption, or a ``stall``'s sentence in its place."""
-        self.dwell.stall = stall
-        if stall is not None:  # its rising count of terms makes no new caption
-            self.dwell.begin("stall", self._real + MIN_CAPTION_SECONDS, view)
+        self.dwell.note_stall(stall, self._real)
+        if stall is not None:
+            self.dwell.begin("stall", self._real, view)
         elif self.line is not None:
-            is_milestone = self.news is not None and self.news.is_milestone
-            seconds = MILESTONE_SECONDS if is_milestone else MIN_CAPTION_SECONDS
-            self.dwell.begin((self.line.headline, self._is_whole), self._real + seconds, view)
+            self.dwell.begin((self.line.headline, self._is_whole), self._real, view)
 
     def _update_at_fixed_rate(self, view: ClusterView, rate: float, *, follows: bool) -> None:
         """Choose the caption at a rate that the user has set, in frozen time or in a replay."""
@@ -637,7 +633,7 @@ class Caption:
         """Yield the caption's candidates: the fresh events that are newer than any it has reported.
 
         Each must be at least as important as ``situation``, the statement of the cluster's state.
-        One that a dwell has delayed must be more important.
+        At the automatic rate, one that has waited for long must be more important.
         """
         min_weight = max(situation.weight, Weight.EVENT)
         for item in self._items.values():
@@ -648,7 +644,8 @@ class Caption:
             if statement is None or statement.weight < min_weight:
                 continue
             report = _Report(statement, item)
-            is_needless = self.dwell.has_outlasted(item.seen) and statement.weight == min_weight
+            is_late = view.clock.auto_rate and self._real - item.seen > MIN_CAPTION_SECONDS
+            is_needless = is_late and statement.weight == min_weight
             if not (is_needless or report.is_quiet(view)):
                 yield report
 

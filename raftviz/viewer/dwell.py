@@ -12,6 +12,8 @@ from raftviz.model.events import Event
 from raftviz.model.pace import HOP, waiting_rate
 from raftviz.model.view import ClusterView
 
+MIN_CAPTION_SECONDS = 1.0
+"""The real seconds for which a caption stays while time runs; at a fixed rate, only while true."""
 GATHERING = 0.1
 """The real seconds for which news waits for the rest of its instant, which may be a frame late."""
 MAX_LATENESS = 0.2
@@ -31,6 +33,8 @@ class Dwell:
     """The stall's sentence, if that is what the screen shows."""
     frame_seconds: float = 0.0
     """The real seconds between the last two frames, in which the latest events have arrived."""
+    _stall_since: float = -math.inf
+    """The real time at which ``stall`` appeared."""
     _topic: object = None
     """What identifies the caption on the screen."""
     _instant: float = -math.inf
@@ -38,15 +42,23 @@ class Dwell:
     _news_seen: float = -math.inf
     """The real time just before the latest news of another instant arrived."""
 
-    def begin(self, topic: object, until: float, view: ClusterView) -> None:
+    def begin(self, topic: object, real: float, view: ClusterView) -> None:
         """Dwell on a caption, unless the screen has shown its topic already."""
         if topic != self._topic:
             self._topic = topic
-            self.until = until
+            self.until = real + MIN_CAPTION_SECONDS
             self._instant = view.time
+
+    def note_stall(self, stall: Statement | None, real: float) -> None:
+        """Record which stall's sentence is due, if any. Its rising count changes once a second."""
+        is_recent = real - self._stall_since < MIN_CAPTION_SECONDS
+        if stall != self.stall and not (stall and self.stall and is_recent):
+            self.stall = stall
+            self._stall_since = real
 
     def end(self) -> None:
         self.until = -math.inf
+        self.stall = None
 
     def yield_to(self, command: Event) -> None:
         """Let the effects of a command replace the caption at once."""
@@ -63,10 +75,6 @@ class Dwell:
     def is_gathering(self, real: float) -> bool:
         """Return whether more news of the latest instant may be on its way from the lab."""
         return real - self._news_seen < GATHERING
-
-    def has_outlasted(self, seen: float) -> bool:
-        """Return whether news that arrived at this real time has waited for too long."""
-        return self.until - seen > MAX_LATENESS
 
 
 def is_election_near(view: ClusterView, virtual: float) -> bool:

@@ -183,9 +183,9 @@ class Moment:
         if self.is_replayed:
             return self.caption.line
         if self.caption.is_dwelling:
-            stall = self.caption.dwell.stall
-            return self.caption.line if stall is None else self.progress.statement or stall
-        return self.progress.instead_of(self.caption, self.view) or self.caption.line
+            return self.caption.dwell.stall or self.caption.line
+        stall = self.caption.dwell.stall or self.progress.instead_of(self.caption, self.view)
+        return stall or self.caption.line
 
     @classmethod
     def after(cls, events: Sequence[Event], *, conceals: bool = False) -> Moment:

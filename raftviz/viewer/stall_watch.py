@@ -27,9 +27,8 @@ class StallWatch:
         self.stall: ClusterStall | None = None
         self.is_stepping = False
         """Whether the user follows single events, each of which then has its own caption."""
-        self.statement: Statement | None = None
-        """The stall's sentence."""
         self._detector = StallDetector()
+        self._statement: Statement | None = None
         self._has_lost_cause = False
         """Whether the stall had a cause that is gone, so that the cluster is recovering."""
 
@@ -51,7 +50,7 @@ class StallWatch:
             had_cause = self._has_lost_cause or bool(self.stall and self.stall.cause)
             self._has_lost_cause = had_cause and stall is not None and stall.cause is None
             self.stall = stall
-            self.statement = None if stall is None else stall_statement(stall)
+            self._statement = None if stall is None else stall_statement(stall)
 
     def instead_of(self, caption: Caption, view: ClusterView) -> Statement | None:
         """Return the stall's sentence if it replaces the usual caption; otherwise None.
@@ -61,13 +60,13 @@ class StallWatch:
         While time is frozen at an event, only such an election makes way, and only for a cause.
         """
         if self.stall is None or caption.news is None:
-            return self.statement
+            return self._statement
         if self.is_stepping or self._has_lost_cause or _is_turning_point(caption.news):
             return None
         if caption.news.is_candidacy and self.stall.cause is not None:
-            return self.statement
+            return self._statement
         is_of_this_instant = view.time - caption.news.event.virtual_time < INSTANT
-        return None if is_of_this_instant and not view.clock.rate else self.statement
+        return None if is_of_this_instant and not view.clock.rate else self._statement
 
 
 def _is_turning_point(news: News) -> bool:

@@ -103,11 +103,6 @@ class News(NamedTuple):
         what = self.event.what
         return isinstance(what, core.RoleChanged | ev.RoleGuessed) and what.role is Role.LEADER
 
-    @property
-    def is_milestone(self) -> bool:
-        """Whether a reader must not miss this: a win, a step-down or a deletion."""
-        return self.is_victory or self.is_setback
-
     def is_about_no_op(self, view: ClusterView) -> bool:
         """Return whether the event only replicates or commits no-ops. A catch-up does more."""
         match self.event.what:

@@ -3,7 +3,8 @@
 import asyncio
 from dataclasses import replace
 from functools import cache
-from itertools import groupby
+from itertools import groupby, pairwise
+from operator import attrgetter, itemgetter
 
 import pytest
 
@@ -11,7 +12,8 @@ from raftviz.model.events import FULL_SPEED
 from raftviz.model.pace import AUTO, rate_fields
 from raftviz.model.view import ClusterView
 from raftviz.tui.widgets.caption import TEXT_COLUMN, form_that_fits
-from raftviz.viewer.caption import MIN_CAPTION_SECONDS, Caption
+from raftviz.viewer.caption import Caption
+from raftviz.viewer.dwell import MIN_CAPTION_SECONDS
 from raftviz.viewer.moment import Moment
 from raftviz.viewer.screen import ScreenState
 from tests.raftviz.lab.commands.test_every_command_ends import OPTIONS, with_lab
@@ -19,6 +21,8 @@ from tests.raftviz.viewer.presenting import present
 from tests.support.cases import only
 
 FRAME = 1 / 30
+LATE_EVENT = 0.002
+"""The real seconds between two events of one instant on a busy host."""
 ELECTED = "rate 1; timeout 1; wait settled; put x 1"
 TOUR = (
     f"{ELECTED}; get x; cut 1 -> 2; cut 1 2; heal all; partition 1 2 | 3 4 5; put y 2 &; "
@@ -193,3 +197,36 @@ def test_a_commit_points_at_its_entry():
 def test_the_newest_fault_replaces_the_caption_of_a_heavier_one_at_once():
     told = story(f"{ELECTED}; kill 2; wait 100ms; clock 3 x2; wait 100ms")
     assert [text.split(":")[0] for text in told[-2:]] == ["S2 crashed", "S3's clock runs at ×2"]
+
+
+def headlines_on_a_busy_host(script):
+    """Return each headline with its real seconds, if each server's events arrive on their own."""
+    events = events_of(script, **rate_fields(AUTO))
+    batches = [list(run) for _, run in groupby(events, attrgetter("source", "virtual_time"))]
+    moment, real, shown = Moment(), 0.0, []
+    for batch, following in pairwise(batches):
+        now = batch[-1].monotonic_time
+        moment.fold(batch, now, real)
+        gap = (following[0].monotonic_time - now) / (moment.pace.rate or 1)
+        count = max(round(gap / FRAME), 1)
+        for seconds in [max(gap / count, LATE_EVENT)] * count:
+            shown.append((moment.statement and moment.statement.headline, seconds))
+            real += seconds
+            moment.fold([], now, real)
+    runs = groupby(shown, itemgetter(0))
+    return [(headline, sum(seconds for _, seconds in run)) for headline, run in runs]
+
+
+def test_no_caption_flashes_on_a_busy_host():
+    shown = headlines_on_a_busy_host("timeout 1; wait settled; partition 1 2 | 3 4 5; wait 500ms")
+    headlines = [headline for headline, _ in shown]
+    partitioned = headlines.index("S1 cannot commit")
+    assert "S5 wins term 2" in headlines[partitioned:-1]
+    assert min(seconds for _, seconds in shown[partitioned:-1]) >= MIN_CAPTION_SECONDS
+
+
+def test_the_count_of_a_stall_changes_once_a_second():
+    shown = headlines_on_a_busy_host("wait 1ms; kill 1 2 3; wait 2s")
+    counts = [seconds for headline, seconds in shown[:-1] if "No leader for" in str(headline)]
+    assert len(counts) > 1
+    assert min(counts) >= MIN_CAPTION_SECONDS
