@@ -183,7 +183,7 @@ def _is_under_way(write: OperationView, view: ClusterView) -> bool:
 
 
 def _win_of(leader: ServerView, view: ClusterView) -> str:
-    return f"S{leader.id} won with {votes_of(leader, view).brief} votes."
+    return f"S{leader.id} won with {votes_of(leader, view).brief} votes, a majority."
 
 
 # --- What has happened ---------------------------------------------------------------------------

@@ -52,7 +52,7 @@ def test_the_line_leads_to_one_write_that_survives_and_one_that_is_overwritten(s
         assert (lost.value, lost.overwritten) == (b"2", True)
         assert (survivor.value, survivor.outcome) == (b"3", Outcome.OK)
         assert "x=3 reached a majority and survives; x=2 did not." in line_of(audience)
-        assert any(each.shows("won with 3 of 5 votes. +r  Restart") for each in audience.pictures)
+        assert any(each.shows("3 of 5 votes, a majority. +r ") for each in audience.pictures)
         assert "invitation = false" in audience.recorder.explorer.appearance._store.text()
         audience.press("k")
         assert "tour" not in audience.picture.text
