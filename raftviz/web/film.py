@@ -65,10 +65,11 @@ def tour(size: Size) -> dict[str, list[Scene]]:
 
 
 def lessons(names: list[str], size: Size) -> dict[str, list[Scene]]:
-    """Return a film with the text of these lessons, and the first picture of each."""
+    """Return a film with the text of these lessons, and the picture of each first step."""
     film = {name: _texts(name) for name in names}
     for name, scenes in film.items():
-        scenes[0]["frames"] = _still(f"?lesson={name}", size)
+        if not lesson.load(name).steps[0].is_text_only:
+            scenes[0]["frames"] = _still(f"?lesson={name}", size)
     return film
 
 

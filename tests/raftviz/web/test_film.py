@@ -6,6 +6,7 @@ import json
 import os
 import subprocess
 import sys
+from dataclasses import replace
 
 import pytest
 
@@ -16,6 +17,7 @@ from raftviz.style.palette import Palette
 from raftviz.style.theme import THEMES
 from raftviz.tui.appearance import THEME_PREFIX
 from raftviz.tui.recorder.film_colours import RECORDED, colours_of, translations
+from raftviz.web import film
 from raftviz.web.build import PAGE_TERMINAL
 
 # In a process of its own, because recording replaces the clock.
@@ -80,9 +82,9 @@ def test_a_lesson_opens_with_its_question_and_without_the_messages_of_its_set_up
 
 @pytest.mark.thorough
 def test_the_quiz_and_the_challenges_of_the_core_path_have_an_opening():
-    film = record("lessons(names, film.LESSON_SIZES['phone'])", [part.name for part in COMPOSED])
+    scenes = record("lessons(names, film.LESSON_SIZES['phone'])", [part.name for part in COMPOSED])
     for part in COMPOSED:
-        first, _ = film[part.name]
+        first, _ = scenes[part.name]
         assert first["id"] == part.ids[0]
         assert first["frames"]
         assert first["sheet"]["premise"]
@@ -96,3 +98,12 @@ def test_the_picture_behind_any_other_link_has_no_crash():
     picture = "".join("".join(text) for text in frame["runs"][3::4])
     assert "LEADER" in picture
     assert "crashed" not in picture
+
+
+def test_a_lesson_that_begins_with_only_text_opens_without_a_picture(monkeypatch):
+    loaded = lesson.load("elections")
+    step = replace(loaded.steps[0], layout="text")
+    monkeypatch.setattr(lesson, "load", lambda name: replace(loaded, steps=(step,)))
+    monkeypatch.setattr(film, "_still", lambda address, size: [])
+    (scene,) = film.lessons(["elections"], film.PHONE)["elections"]
+    assert "frames" not in scene
