@@ -9,6 +9,7 @@ from typing import NamedTuple
 
 from raftviz.api.lab import Answer
 from raftviz.commands import language as cmd
+from raftviz.commands.clients import ClientCommand
 from raftviz.commands.outcomes import OutcomeMark, mark_of, may_have_started
 from raftviz.commands.syntax.reader import CommandError
 from raftviz.commands.traits import Access
@@ -44,8 +45,8 @@ class GuestCommands:
 
     def __init__(self) -> None:
         self.handler: Callable[[str], Awaitable[Answer]] | None = None
-        self.operations: Callable[[], Iterable[OperationView]] = tuple
-        """Returns the clients' recent operations, with the events of the handler's answers."""
+        self.operations_after: Callable[[Answer], Awaitable[Iterable[OperationView]]] | None = None
+        """Returns the clients' recent operations, once the events before an answer are known."""
         self._next = 0.0
         self._in_flight = 0
 
@@ -67,7 +68,6 @@ class GuestCommands:
             return Reply(True, EXAMPLES, OutcomeMark.AS_ANSWERED)
         if not _is_for_guests(command):
             return Reply(False, f"that is for the teacher; {EXAMPLES}")
-        ended_before = {each.id for each in self.operations() if each.outcome is not None}
         self._in_flight += 1
         try:
             answer = await self.handler(text)
@@ -75,21 +75,21 @@ class GuestCommands:
             self._in_flight -= 1
         if not answer.ok:
             return Reply(False, answer.text)
-        operations = (each for each in self.operations() if each.id not in ended_before)
-        operation = _answered_operation(command, answer, operations)
+        operation = await self._answered_operation(command, answer)
         return Reply(True, answer.text, mark_of(command, answer.text, operation))
+
+    async def _answered_operation(
+        self, command: cmd.Command, answer: Answer
+    ) -> OperationView | None:
+        """Return the operation whose end an answer reports. Other guests may use the same key."""
+        has_ended = isinstance(command, ClientCommand) and answer.text != PENDING
+        if not has_ended or self.operations_after is None:
+            return None
+        operations = await self.operations_after(answer)
+        alike = (each for each in operations if may_have_started(command, each))
+        ended = (each for each in alike if 0 < each.returned_in <= answer.sequence)
+        return max(ended, key=lambda each: each.returned_in, default=None)
 
 
 def _is_for_guests(command: cmd.Command | CommandError) -> bool:
     return not isinstance(command, CommandError) and command.traits.access is Access.GUESTS
-
-
-def _answered_operation(
-    command: cmd.Command, answer: Answer, operations: Iterable[OperationView]
-) -> OperationView | None:
-    """Return the operation whose end an answer reports. Other guests may use the same key."""
-    if answer.text == PENDING:
-        return None
-    alike = (each for each in operations if may_have_started(command, each))
-    ended = (each for each in alike if 0 < each.returned_in <= answer.sequence)
-    return max(ended, key=lambda each: each.returned_in, default=None)
