@@ -50,7 +50,7 @@ def next_move(attempt: Attempt, hint: str, *, is_action_running: bool) -> NextMo
     step, referee = attempt.step, attempt.referee
     if referee is None or step.par or referee.awaits_condition:
         return None
-    awaits_answer = is_action_running or referee.has_unconfirmed_action
+    awaits_answer = is_action_running or referee.has_unconfirmed_action or referee.has_open_request
     if awaits_answer and FREEZE not in step.solution:  # the solution waits for that answer too
         return None
     pending = referee.pending_moves

@@ -145,6 +145,7 @@ class Referee:
         self._start_time = view.time
         self._start_leader = view.leader
         self._start_frozen = view.clock.rate == 0
+        self._start_operation = max((operation.id for operation in view.operations), default=0)
 
         self._history: list[_Entry] = []
         self._controls: list[Command] = []
@@ -180,6 +181,14 @@ class Referee:
     def awaits_condition(self) -> bool:
         """Whether the solution would still wait for a condition, and not make its next move."""
         return self._awaited is not None
+
+    @property
+    def has_open_request(self) -> bool:
+        """Whether a student's request has no outcome yet, in a step that began in running time."""
+        if self._start_frozen or self._view.load:
+            return False
+        own = (each for each in self._view.operations if each.id > self._start_operation)
+        return any(operation.outcome is None for operation in own)
 
     @property
     def has_begun(self) -> bool:

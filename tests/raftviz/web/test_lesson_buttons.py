@@ -31,9 +31,11 @@ LESSONS = [name for name in lesson.names() if name != TOUR]
 PHONE = 55, 22
 FRAME = 0.5
 """The seconds between two looks at the page."""
+SHORT_FRAME = 0.05
+"""The same in real time. The lab does not catch up with a longer jump of the clock."""
 REACTION = 0.6
 """The seconds after a press at which the reader looks again."""
-PATIENT_SECONDS = 15
+PATIENT_SECONDS = 10
 """How long the reader watches slow motion."""
 MAX_PRESSES = 20
 """The presses after which a task counts as one that the buttons cannot finish."""
@@ -72,7 +74,7 @@ class Reader:
         self.until(lambda: holds() or self._recorder.now > end)
         if not (holds() or self.state.frozen):
             self.act("run", "rate 1")
-        self.until(holds)
+        self._recorder.wait_until(holds, SHORT_FRAME)
 
     def buttons(self, row):
         return [Control(*button) for button in self.shown[row]]
