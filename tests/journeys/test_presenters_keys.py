@@ -172,6 +172,17 @@ def test_back_to_a_scene_that_was_never_shown_draws_no_other(lecture):
         assert scene_of(audience) == 3
 
 
+def test_a_replay_in_slow_motion_does_not_replace_a_later_scenes_picture(lecture):
+    with lecture(2) as audience:
+        audience.recorder.call(lambda: audience.recorder.explorer.actions.press("replay"))
+        assert audience.state.is_rewound
+        audience.recorder.call(lambda: audience.lesson.go_to_scene(0))
+        picture = audience.state.past
+        workers = audience.recorder.explorer.workers
+        audience.wait_until(lambda: all(worker.group != "travel" for worker in workers))
+        assert (scene_of(audience), audience.state.past) == (1, picture)
+
+
 def test_a_skip_goes_on_with_the_same_cluster(lecture):
     with lecture(2) as audience:
         audience.press("n")
@@ -209,6 +220,16 @@ def test_a_refusal_a_listing_or_an_undone_command_does_not_leave_it(lecture, key
         press(audience, *keys)
         audience.wait_for(CAPTIONS[2])
         press(audience, "Space")
+        assert scene_of(audience) == 3
+
+
+def test_next_does_not_overtake_the_events_of_a_command(lecture):
+    with lecture(2) as audience:
+        actions = audience.recorder.explorer.actions
+        audience.recorder.call(lambda: (actions.press("heal"), actions.press("next")))
+        settle(audience)
+        assert scene_of(audience) == 2
+        press(audience, "j")
         assert scene_of(audience) == 3
 
 

@@ -25,11 +25,15 @@ class DepartureWatch:
         """The commands that affect the cluster and that the lab has not refused, by number."""
         self.is_replaced = False
         """Whether a fork, an undo or a new cluster has replaced the run."""
+        self.awaits_command = False
+        """Whether the user has given a command whose events have yet to arrive."""
         self.has_left = False
         """Whether the cluster is no longer the one that the scene's caption describes."""
 
     def apply(self, event: Event) -> None:
         what = event.what
+        if isinstance(what, LabStarted | CommandBegun):
+            self.awaits_command = False
         if isinstance(what, LabStarted):
             self.is_replaced = True
             self._commands.clear()  # an undo may have taken them back, which the outline shows

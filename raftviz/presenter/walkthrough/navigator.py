@@ -42,6 +42,9 @@ class WalkthroughHost(CaptionRoom, Protocol):
     def cancel_work(self, group: str) -> None:
         """Cancel a group's work."""
 
+    def cancel_travel(self) -> None:
+        """Cancel the user's seek in the past, if there is one."""
+
 
 class WalkthroughNavigator:
     """Keeps the presenter's place in a walkthrough. It has the interface of ``LessonNavigator``."""
@@ -229,7 +232,7 @@ class WalkthroughNavigator:
             self._go_to(playback, self._destination(playback) or least)
         elif visit is not None:
             self._go_on_from(visit, playback, one_command=one_command)
-        elif playback.has_left_script:
+        elif playback.must_return:
             self._return_to(playback, playback.run.position)
         elif not playback.is_seeking:  # its scene would be passed unseen
             self._play_next(playback, one_command=one_command)
@@ -289,7 +292,7 @@ class WalkthroughNavigator:
     def _go_to(self, playback: LivePlayback, position: int) -> None:
         """Show a position at once, by the quickest means."""
         self._forget_requests()
-        self._host.cancel_work(ANIMATION)
+        self._stop_moving()
         run = playback.run
         visit = self._visits.at(position)
         is_approached = playback.is_intact and position == run.destination
@@ -315,13 +318,18 @@ class WalkthroughNavigator:
     def _return_to(self, playback: LivePlayback, position: int) -> None:
         """Have the lab replay up to a position. Its picture is shown meanwhile, if there is one."""
         self._forget_requests()
-        self._host.cancel_work(ANIMATION)
+        self._stop_moving()
         self._finishes_scene = False
         if (visit := self._visits.at(position)) is None:
             self._visits.end()
         else:
             self._visits.show(visit)
         playback.replay(position)
+
+    def _stop_moving(self) -> None:
+        """End all that would replace the picture later: an animation, or a seek in the past."""
+        self._host.cancel_work(ANIMATION)
+        self._host.cancel_travel()
 
     def _forget_requests(self) -> None:
         """Forget what the user has asked of the last scene, and the answers."""

@@ -39,7 +39,7 @@ class LivePlayback:
         self._watch: DepartureWatch | None = None
         """None during a playback, and until the view has caught up with it."""
         self._was_disturbed = False
-        """Whether this cluster got a command of the user's before the last playback ended."""
+        """Whether this cluster has got a command of the user's that ``_watch`` may not know."""
         self._located: dict[Origin, int] = {}
         """The sequence number, in this run, of each of the walkthrough's origins."""
         self._changed = asyncio.Event()
@@ -70,9 +70,15 @@ class LivePlayback:
         return self._is_staged and self._watch is not None and self._watch.has_left
 
     @property
+    def must_return(self) -> bool:
+        """Whether the cluster has left the script, or a command on its way may make it leave."""
+        is_leaving = self._is_staged and self._watch is not None and self._watch.awaits_command
+        return is_leaving or self.has_left_script
+
+    @property
     def is_intact(self) -> bool:
         """Whether a replay would lead to this cluster."""
-        if self.run.failed or self.has_left_script:
+        if self.run.failed or self.must_return:
             return False
         return self._is_staged or not self._is_disturbed
 
@@ -118,13 +124,15 @@ class LivePlayback:
         self._start_work(self.run.seek(position))
 
     def hand_over(self, command: Command) -> None:
-        """Stop a named scene's playback, if the user's command affects the cluster."""
-        if self.is_at_rest or not affects_cluster(command, is_frozen=self._state.frozen):
+        """Expect the events of the user's command. If it affects a named scene, that ends."""
+        if not affects_cluster(command, is_frozen=self._state.frozen):
             return
         self._was_disturbed = True
-        if self._is_staged:
+        if self._watch is None and self._is_staged:
             self.run.interrupt()
             self._watch = DepartureWatch(self._state.live.view)
+        if self._watch is not None:
+            self._watch.awaits_command = True
 
     def _note_departure(self) -> None:
         if self.run.position in self._stops and not self.run.is_playing:

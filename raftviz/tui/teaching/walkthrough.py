@@ -66,6 +66,9 @@ class WalkthroughPanel(Panel):
     def cancel_work(self, group: str) -> None:
         self.workers.cancel_group(self, group)
 
+    def cancel_travel(self) -> None:
+        self.workers.cancel_group(self.app, "travel")
+
     def fitted(self, statement: Statement) -> str:
         width, height = self.size
         return form_that_fits(statement, width - INDENT - 1, max(height - 1, 1)).text
