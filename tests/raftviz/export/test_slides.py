@@ -295,7 +295,7 @@ def assert_pages(shots, *patterns):
 @pytest.mark.parametrize("pause", [AT_ONCE, slow(2 * LECTURING)])
 def test_the_partition_demo_tells_its_story_without_an_undone_crash(shots, pause):
     with audience_of(SMALL, seed=7, record=Trusted(Path("a.raftviz").resolve())) as audience:
-        audience.wait_for("sends heartbeats")
+        audience.wait_until(lambda: audience.state.view.commit_index)
         audience.press("%", "Enter")
         audience.wait_for(TWO_LEADERS)
         audience.press("w", "Enter", "w", "Enter")
