@@ -86,6 +86,21 @@ async def test_a_sheet_names_what_its_task_needs_unless_that_is_the_puzzle():
         assert (student.navigator.sheet.step, student.navigator.sheet.needs) == (2, ("step",))
 
 
+@pytest.mark.thorough_variants
+@pytest.mark.parametrize(
+    ("move", "solution", "need"),
+    [
+        ("put", "put y new", "put y new"),
+        ("kill", "kill 2", "kill 2"),
+        ("kill *", "kill 2", "kill *"),
+    ],
+)
+async def test_a_task_needs_the_solutions_command_where_a_key_would_guess(move, solution, need):
+    step = replace(STEP, question=None, moves=(move,), solution=(solution,))
+    async with student_of(replace(LESSON, steps=(step,)), NARROW) as student:
+        assert student.navigator.sheet.needs == (need,)
+
+
 async def test_a_move_is_not_needed_again_while_its_answer_is_ahead_of_the_picture():
     step = replace(STEP, question=None, scene=("freeze",), solution=("kill 2", "step"))
     async with student_of(replace(LESSON, steps=(step,)), NARROW) as student:
