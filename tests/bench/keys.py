@@ -6,7 +6,7 @@ Every key is pressed once in free play, the tour, a lesson and a walkthrough, at
 the end of each, on server processes. SITUATION selects by a part of the name, such as "tour".
 It lists the keys that take over 0.1 s, with the CPU time of the explorer and the lab meanwhile.
 
-It needs a quiet machine, where it takes two to three minutes.
+It needs a quiet machine.
 Time is frozen and animations are off, so that only the key changes the screen. The keys that quit
 or suspend are left out.
 """
@@ -32,7 +32,7 @@ SIZE = 120, 30
 LIMIT = 0.1
 STILL = 0.08
 """The seconds without a change, and almost without work, after which the screen is at rest."""
-PATIENCE = 0.3
+PATIENCE = 0.25
 """The same, after which a key is taken to have no effect."""
 BUSY = 0.25
 """The share of a core above which the explorer and the lab are at work."""
@@ -58,7 +58,7 @@ SEQUENCES = {
     "Left": "\x1b[D",
 }
 LEFT_OUT = "quit", "copy", "suspend"
-FIRST = "next", "back", "newer", "older", "freeze", "read", "answer", "hint", "steps", "again"
+FIRST = "next", "back", "newer", "older", "read", "freeze", "answer", "hint", "steps", "again"
 """A presenter's keys come while the cluster is on its script."""
 ONWARD = 3
 """The steps by which those keys lead on."""
@@ -109,7 +109,7 @@ class Keyboard:
         while time.monotonic() < deadline:
             cpu_seconds = self._cpu_seconds()
             with contextlib.suppress(TimeoutError):
-                self.explorer.until(lambda: self.explorer.cells != before, within=still)
+                self.explorer.until(lambda: self.explorer.differs_from(before), within=still)
                 return True
             if self._cpu_seconds() - cpu_seconds < BUSY * still and not self._is_any_runnable():
                 break
@@ -151,7 +151,7 @@ class Situation(NamedTuple):
 def play_for_long(keyboard: Keyboard) -> None:
     keyboard.type(":load 20/s\r")
     keyboard.explorer.press(":rate 10\r")
-    keyboard.explorer.idle(4.0)
+    keyboard.explorer.idle(3.0)
     keyboard.type(":freeze\r:load off\r")
 
 

@@ -54,6 +54,10 @@ class Program:
         """A copy of the characters that stand on the terminal, with their styles."""
         return [list(row) for row in self._grid.rows]
 
+    def differs_from(self, cells: list[list[Cell]]) -> bool:
+        """Return whether the terminal has changed since it had these ``cells``."""
+        return self._grid.rows != cells
+
     def shows(self, text: str) -> bool:
         """Return whether a text is on the terminal."""
         return text in self.shown
