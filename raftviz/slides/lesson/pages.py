@@ -40,6 +40,7 @@ LINE_LENGTH = 100
 """About this many characters fit on a line."""
 MAX_TITLE_CELLS = 2 * LINE_LENGTH
 """A longer question stands in the body of its pages."""
+_WHAT_COUNTS = "An action is one fault, repair, timeout or request."
 _CLASS = Reading(is_class=True)
 
 
@@ -197,13 +198,18 @@ class _StepPages:
 
         Code always does: the question is about it.
         """
-        tokens = parse(self._step.narrative)
-        has_code = any(token.type in ("fence", "code_block") for token in tokens)
-        if has_code or self.edition is Edition.HANDOUT:
+        if self._code() or self.edition is Edition.HANDOUT:
             return True
+        tokens = parse(self._step.narrative)
         paragraphs = [token.content for token in tokens if token.type == "inline"]
         lines = sum(map(_lines_of, (*paragraphs, *(text.text for text in self._asking()))))
         return not paragraphs or lines <= _lines_below(self.stills[Stage.CHOICES].picture)
+
+    def _code(self) -> Blocks:
+        """Return the code in the step's text, which its question and its verdict are about."""
+        tokens = parse(self._step.narrative)
+        listings = (token.content for token in tokens if token.type in ("fence", "code_block"))
+        return tuple(part for listing in listings for part in code_block(listing.rstrip()))
 
     def _shows_experiment_with_explanation(self) -> bool:
         """Return whether the experiment lacks a caption, so that only the explanation says more."""
@@ -224,7 +230,7 @@ class _StepPages:
             case Stage.VERDICT:
                 experiment = self._experiment() if step.has_prediction else ()
                 answer = (choice for choice in parts.premise if choice.mark is ChoiceMark.RIGHT)
-                return *self._question_in_body, *experiment, *answer, *parts.prompt
+                return *self._code(), *self._question_in_body, *experiment, *answer, *parts.prompt
             case Stage.EXPLANATION if self._shows_experiment_with_explanation():
                 return *self._experiment(), *parts.premise
             case _:
@@ -258,4 +264,4 @@ def _challenge(step: Step) -> Blocks:
     """Return a challenge's task and its par."""
     enough = "1 action is" if step.par == 1 else f"{step.par} actions are"
     task = block(Kind.QUESTION, step.task)
-    return *task, *block(Kind.REMARK, f"{enough} enough.")
+    return *task, *block(Kind.REMARK, f"{enough} enough. {_WHAT_COUNTS}")

@@ -154,9 +154,8 @@ def test_a_challenge_shows_only_its_problem():
     challenges = list(steps_with_pages("core-challenges"))
     assert len(deck_of("core-challenges").pages) == 1 + len(challenges)
     for step, (page,) in challenges:
-        assert text_of(*page.body) == text_of(
-            (step.on_slides or step).narrative, step.task, "2 actions are enough."
-        )
+        par = "2 actions are enough. An action is one fault, repair, timeout or request."
+        assert text_of(*page.body) == text_of((step.on_slides or step).narrative, step.task, par)
 
 
 def test_a_part_of_a_tour_has_the_pictures_of_the_whole():

@@ -68,7 +68,15 @@ def test_a_challenge_omits_the_passages_of_its_task():
         goal = "!s1.alive"
         solution = ["kill 1"]"""
     (page,) = pages_of("S1 runs.", keys)
-    assert texts_of(page) == ["S1 runs.", "Stop S1.", "1 action is enough."]
+    par = "1 action is enough. An action is one fault, repair, timeout or request."
+    assert texts_of(page) == ["S1 runs.", "Stop S1.", par]
+
+
+def test_a_verdict_repeats_the_code_that_its_question_is_about():
+    _, verdict = pages_of("S1 printed this:\n\n```\nstored x\n```", QUESTION)
+    code, *others = texts_of(verdict)
+    assert "stored x" in code
+    assert others == ["Yes", "It is."]
 
 
 def test_an_experiment_without_a_caption_shares_the_page_of_its_explanation():
