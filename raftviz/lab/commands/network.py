@@ -84,7 +84,8 @@ class NetworkHandler:
         if not (left or changed):
             return "there was nothing to heal"
         if not left:
-            return "every link works again" if links.everywhere else f"healed: {arrows(changed)}"
+            is_complete = links.everywhere and not links.kind
+            return "every link works again" if is_complete else f"healed: {arrows(changed)}"
         # A list of links would push the remaining faults out of the status line.
         return f"{'healed the links' if changed else 'no link to heal'}; still active: {left}"
 

@@ -85,6 +85,12 @@ async def test_heal_names_what_it_leaves_except_broken_rules(lab):
     )
 
 
+async def test_a_heal_of_one_message_type_does_not_claim_that_every_link_works(lab):
+    await run_all(lab, ["cut RequestVote all", "cut 2 3"])
+    await lab.do('teach Elections "step 1" "Ask first."')  # a lesson hides what is left
+    assert (await lab.do("heal RequestVote all")).startswith("healed: ")
+
+
 SLOW_BUT_FOR_ONE_LINK = ("delay 400ms", "delay 1 2 10ms", "cut 1 2")
 
 
