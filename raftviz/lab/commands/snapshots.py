@@ -10,12 +10,14 @@ import asyncio
 from collections.abc import Sequence
 from math import inf
 
+from raft.core.events import LogCompacted
 from raft.core.messages import Index, ServerId
 from raft.errors import RaftError
 from raftviz.commands.clients import OPERATION_SECONDS
 from raftviz.lab.cluster.context import Context
 from raftviz.lab.cluster.operations import error_text
 from raftviz.lab.commands.pending import in_time
+from raftviz.model.events import Event
 from raftviz.model.link_rules import CLIENT, LinkId
 from raftviz.model.text.servers import listed
 
@@ -36,13 +38,24 @@ class _SnapshotRequest:
     def __init__(self, context: Context, server: ServerId) -> None:
         self._context = context
         self._server = server
-        self._server_view = context.view.servers[server]
-        self._earlier_snapshot = self._server_view.log.snapshot
+        self._new_index: Index | None = None
+        """The last index of a snapshot that the server has taken since the request, if any."""
 
     async def outcome(self) -> str:
         """Send the request, and describe what the server did."""
-        if not self._is_blocked((self._server, CLIENT)):
-            return await self._ask()
+        listeners = self._context.stream.before_event
+        listeners.add(self._note_snapshot)
+        try:
+            is_muted = self._is_blocked((self._server, CLIENT))
+            return await (self._ask_without_reply() if is_muted else self._ask())
+        finally:
+            listeners.discard(self._note_snapshot)
+
+    def _note_snapshot(self, event: Event) -> None:
+        if event.source == self._server and isinstance(event.what, LogCompacted):
+            self._new_index = event.what.index
+
+    async def _ask_without_reply(self) -> str:
         # The request stays open, because a link that heals may still deliver its reply.
         asking = self._context.tasks.create_task(self._ask())
         self._context.stepper.keep_instants_whole(during=asking)
@@ -64,12 +77,6 @@ class _SnapshotRequest:
             if self._is_blocked((CLIENT, self._server)):
                 return "took no snapshot: the link from the client is blocked"
             return f"reported no snapshot: {error_text(error)}"
-
-    @property
-    def _new_index(self) -> Index | None:
-        """The last index of a snapshot that the server has got since the request, if any."""
-        snapshot = self._server_view.log.snapshot
-        return snapshot[0] if snapshot and snapshot != self._earlier_snapshot else None
 
     def _is_blocked(self, ends: LinkId) -> bool:
         link = self._context.view.client_links.get(ends)

@@ -50,3 +50,16 @@ async def test_a_snapshot_proceeds_as_frozen_time_moves(lab):
     await lab.do("snapshot 2")
     await lab.do("advance 100ms")
     assert snapshot_indexes(lab.view) == [None, 2, None]
+
+
+async def test_the_leaders_snapshot_is_not_mistaken_for_the_followers_own(lab):
+    leader = lab.view.leader
+    laggard = next(server for server in lab.view.servers if server != leader)
+    for command in f"isolate {laggard}", "put x 2", f"snapshot {leader}", f"cut client {laggard}":
+        await lab.do(command)
+    await lab.do("freeze")
+    await lab.do(f"heal {leader} {laggard}")
+    await lab.do(f"snapshot {laggard}")
+    await lab.do("advance 6s")
+    assert lab.view.servers[laggard].log.snapshot
+    assert any("took no snapshot" in str(event.what) for event in lab.events)
