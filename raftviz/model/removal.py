@@ -18,15 +18,26 @@ def removed_servers(view: ClusterView) -> list[ServerId]:
 
     A server that is being added is not among them, although no such configuration has it either.
     """
-    if not view.committed_configurations:
+    committed = _committed_configurations(view)
+    latest = max(committed, key=lambda configuration: configuration.index, default=NO_MEMBERS)
+    if not latest.index:
         return []
-    latest = max(view.committed_configurations, key=lambda configuration: configuration.index)
     outsiders = (server for server in view.servers.values() if not is_member(server.id, latest))
-    return [server.id for server in outsiders if _was_member(server, view)]
+    return [server.id for server in outsiders if _was_member(server, committed, view)]
 
 
-def _was_member(server: ServerView, view: ClusterView) -> bool:
-    committed = view.committed_configurations
+def _committed_configurations(view: ClusterView) -> set[ConfigurationChanged]:
+    """Return those whose commit the viewer saw, and those that a server knows to be committed."""
+    return view.committed_configurations | {
+        server.configuration
+        for server in view.servers.values()
+        if server.configuration.voters and server.configuration.index <= server.last_commit_index
+    }
+
+
+def _was_member(
+    server: ServerView, committed: set[ConfigurationChanged], view: ClusterView
+) -> bool:
     initial = server.initial_configuration or NO_MEMBERS
     if any(is_member(server.id, configuration) for configuration in (initial, *committed)):
         return True

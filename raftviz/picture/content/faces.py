@@ -11,7 +11,7 @@ from raft.core.events import ConfigurationChanged, Role, TimerKind
 from raft.core.messages import Granted, ServerId, Term
 from raft.core.value import value
 from raftviz.model.quorum import votes_of
-from raftviz.model.removal import is_member
+from raftviz.model.removal import is_member, removed_servers
 from raftviz.model.screen_parts import PARTS_WITH_LEASES, ScreenPart
 from raftviz.model.server_view import ServerView
 from raftviz.model.storage.text import unsynced_text
@@ -405,13 +405,7 @@ def refusal_notes(candidate: ServerView) -> Iterator[Note]:
 
 def _has_missed_removal(server: ServerView, view: ClusterView) -> bool:
     """Return whether a server has yet to receive a committed configuration that excludes it."""
-    own = server.configuration
-    latest = view.configuration
-    is_outdated = own.index < latest.index
-    if not (is_outdated and is_member(server.id, own) and _excludes(latest, server.id)):
-        return False
-    users = (other for other in view.servers.values() if other.configuration == latest)
-    return any(user.last_commit_index >= latest.index for user in users)
+    return is_member(server.id, server.configuration) and server.id in removed_servers(view)
 
 
 def _excludes(configuration: ConfigurationChanged, server: ServerId) -> bool:

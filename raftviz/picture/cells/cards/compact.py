@@ -123,13 +123,14 @@ def _one_row_details(face: Face, styles: CardStyles) -> list[Pieces]:
     if not face.tally:
         return [[term], [(face.doubt, styles.term)]]
     votes_of_needed = f" {parts.fraction_of(face.tally)}", styles.role
-    votes = _votes_received(face), styles.role
+    votes = f"●{parts.deciding_half(face.tally).have}", styles.role
     return [[term, votes_of_needed], [term, votes], [votes_of_needed], [votes], []]
 
 
 def _votes_received(face: Face) -> str:
-    """Return ``●2``, or ``●1+3`` for the old and the new voters."""
-    return "●" + "+".join(str(count.have) for count in face.tally)
+    """Return ``●2``, or ``old●1`` for the half that decides a joint election."""
+    votes = parts.deciding_half(face.tally)
+    return f"{votes.name}●{votes.have}"
 
 
 def _clear(card: Canvas, styles: CardStyles) -> None:

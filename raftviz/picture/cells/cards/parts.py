@@ -191,11 +191,11 @@ def role_and_term(face: Face, styles: CardStyles, term: str, width: int) -> Piec
 
 def fraction_of(tally: Sequence[Half]) -> str:
     """Return the votes received over the votes needed, such as "2/3", or "1/2 old" if joint."""
-    votes = _deciding_half(tally)
+    votes = deciding_half(tally)
     return f"{votes.have}/{votes.needed} {votes.name}".rstrip()
 
 
-def _deciding_half(tally: Sequence[Half]) -> Half:
+def deciding_half(tally: Sequence[Half]) -> Half:
     """Return the first half that lacks a majority, or else the last."""
     return next((half for half in tally if not half.is_majority), tally[-1])
 
@@ -225,7 +225,7 @@ def tally_spans(face: Face, styles: CardStyles, width: int) -> Pieces:
         ]
     else:
         old, new = face.tally
-        deciding = _deciding_half(face.tally)
+        deciding = deciding_half(face.tally)
         forms = [
             [words("old "), dots(old), words(" new "), dots(new)],
             [words(f"{deciding.name} "), dots(deciding)],

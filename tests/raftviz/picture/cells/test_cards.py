@@ -166,6 +166,10 @@ def test_a_server_that_has_not_heard_of_its_removal_is_marked():
     assert "removed" not in card(view, 2), "the change may still be overwritten"
     view.servers[1].commit_index = 3
     assert ["removed" in card(view, server) for server in (1, 2, 3)] == [False, True, False]
+    view.servers[3].configuration, view.servers[3].commit_index = view.configuration, 3
+    view.servers[1].configuration = members([1, 3, 4], index=4)
+    assert "removed" in card(view, 2), "a later change is under way"
+    assert "removed" not in card(view, 5)
 
 
 @pytest.mark.parametrize("learners", [(), (2,)])
@@ -195,7 +199,7 @@ def test_a_joint_candidate_of_two_rows_shows_its_votes_and_its_configuration():
     view.servers[4].configuration = members(range(1, 6), outgoing=(1, 2, 3), index=3)
     campaign(view.servers[4], [3, 4, 5])
     upper, lower = card(view, 4, size=(13, 2)).splitlines()
-    assert upper.split() == ["S4", "●1+3", "t1"]
+    assert upper.split() == ["S4", "old●1", "t1"]
     assert "◇ C_old,new" in lower
 
 
