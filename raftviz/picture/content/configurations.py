@@ -2,8 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Collection, Iterable, Iterator
-from functools import cached_property
+from collections.abc import Collection, Iterator
 
 from raft.core.membership import Configuration
 from raft.core.messages import Entry, EntryKind
@@ -16,16 +15,19 @@ from raftviz.picture.content.entries import configuration_in, entry_text, ranges
 _LEARNER = "learner"
 """The word for a new learner. ``add S4`` would read as a change of the majority."""
 
-IndexedEntry = tuple[int, Entry]
-
 
 class EntryLabels:
-    """The labels of the configurations in a view's logs. Each depends on the one before it."""
+    """The labels of the configurations in a view's logs. Each depends on the one before it.
+
+    Logs may be long, so only the entries next to the wanted one are read.
+    """
 
     def __init__(self, view: ClusterView, subject: Collection[int] = ()) -> None:
         """``subject`` has the indexes that a text is about."""
         self._view = view
         self._subject = subject
+        self._logs = [server.log for server in view.servers.values()]
+        self._labels: dict[tuple[int, Entry], str] = {}
 
     def of(self, index: int, entry: Entry) -> str:
         """Return the label of a configuration that some log holds, or any other entry's text.
@@ -35,59 +37,61 @@ class EntryLabels:
         """
         if entry.kind is not EntryKind.CONFIGURATION:
             return entry_text(entry)
-        label = self._labels.get((index, entry)) or entry_text(entry)
-        is_preparation = label.startswith(_LEARNER) and index < self._last_prominent
-        return "" if is_preparation and index not in self._subject else label
+        if (index, entry) not in self._labels:
+            label = self._in_full(index, entry)
+            gives_way = label.startswith(_LEARNER) and self._gives_way(index)
+            self._labels[index, entry] = "" if gives_way else label
+        return self._labels[index, entry]
 
     def of_deleted(self, log: LogView, deleted: dict[int, Entry]) -> dict[Entry, str]:
         """Return the labels of the configurations among the entries that a log has lost."""
-        first_deleted = min(deleted, default=0)
-        kept = zip(range(log.known_from, first_deleted), log.known, strict=False)
-        labelled = self._labelled(log, [*kept, *sorted(deleted.items())])
-        return {entry: label for (index, entry), label in labelled if index in deleted}
+        lost = [entry for _, entry in sorted(deleted.items()) if configuration_in(entry)]
+        if not lost:
+            return {}
+        predecessors = self._before(min(deleted), log), *map(configuration_in, lost[:-1])
+        return {entry: _label(old, entry) for old, entry in zip(predecessors, lost, strict=True)}
 
-    @cached_property
-    def _last_prominent(self) -> int:
-        """The highest index of the subject, a C_old,new or a C_new; 0 if there is none."""
-        named = (at for (at, _), label in self._labels.items() if label in (C_OLD_NEW, C_NEW))
-        return max([*named, *self._subject], default=0)
+    def _in_full(self, index: int, entry: Entry) -> str:
+        """Return a configuration's label, by the log that remembers the most before it."""
+        holders = (log for log in self._logs if log.known_entry(index) == entry)
+        log = min(holders, key=lambda log: log.known_from, default=None)
+        return _label(None if log is None else self._before(index, log), entry)
 
-    @cached_property
-    def _labels(self) -> dict[IndexedEntry, str]:
-        labels: dict[IndexedEntry, str] = {}
-        for server in self._view.servers.values():
-            log = server.log
-            labels.update(self._labelled(log, enumerate(log.known, log.known_from)))
-        return labels
+    def _before(self, index: int, log: LogView) -> Members | None:
+        """Return the configuration that was in effect just before ``index``, if it is known."""
+        for entry in reversed(log.known[: max(index - log.known_from, 0)]):
+            if entry.kind is EntryKind.CONFIGURATION:
+                return configuration_in(entry)
+        return self._view.initial_configuration if log.known_from == 1 else None
 
-    def _labelled(
-        self, log: LogView, entries: Iterable[IndexedEntry]
-    ) -> Iterator[tuple[IndexedEntry, str]]:
-        """Yield each configuration whose predecessor is known, from a log's first known entry."""
-        old = self._initial() if log.known_from == 1 else None
-        for index, entry in entries:
-            if entry.kind is not EntryKind.CONFIGURATION:
-                continue
-            new = configuration_in(entry)
-            if old is not None and new is not None:
-                yield (index, entry), _label(old, new) or entry_text(entry)
-            old = new
-
-    def _initial(self) -> Members | None:
-        """Return the founders' configuration, which a server that joins later does not know."""
-        initial = (server.initial_configuration for server in self._view.servers.values())
-        return next((each for each in initial if each is not None and each.voters), None)
+    def _gives_way(self, index: int) -> bool:
+        """Return whether the subject, a C_old,new or a C_new comes after another entry."""
+        if index in self._subject:
+            return False
+        if index < max(self._subject, default=0):
+            return True
+        later = {each for log in self._logs for each in _configurations_after(index, log)}
+        return any(self._in_full(*each) in (C_OLD_NEW, C_NEW) for each in later)
 
 
-def _label(old: Members, new: Configuration) -> str:
-    """Return a name from §6, or else the entry's one effect; nothing if it has neither."""
-    if new.outgoing:
-        return C_OLD_NEW
+def _configurations_after(index: int, log: LogView) -> Iterator[tuple[int, Entry]]:
+    """Yield the index and the entry of each later configuration that is known."""
+    first = max(index + 1, log.known_from)
+    for later, entry in enumerate(log.known[first - log.known_from :], first):
+        if entry.kind is EntryKind.CONFIGURATION:
+            yield later, entry
+
+
+def _label(old: Members | None, entry: Entry) -> str:
+    """Return a name from §6, or else the entry's one effect, or else its plain text."""
+    new = configuration_in(entry)
+    if old is None or new is None or new.outgoing:
+        return entry_text(entry)
     changed_voters = set(old.voters) ^ set(new.voters)
     if old.outgoing or len(changed_voters) > 1:
         return C_NEW
     effects = _effects(old, new)
-    return effects[0] if len(effects) == 1 else ""
+    return effects[0] if len(effects) == 1 else entry_text(entry)
 
 
 def _effects(old: Members, new: Configuration) -> list[str]:

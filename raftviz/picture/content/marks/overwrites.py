@@ -95,9 +95,14 @@ def _is_written_again(server: ServerView, deleted: dict[int, Entry]) -> bool:
 
     A mark that named the value would seem to be about the new entry.
     """
-    lost = {entry_text(entry) for entry in _with_values(deleted).values()}
+    lost = set(map(_value_of, _with_values(deleted).values()))
     successors = map(server.log.entry, deleted)
-    return any(entry_text(entry) in lost for entry in successors if entry is not None)
+    return any(_value_of(entry) in lost for entry in successors if entry is not None)
+
+
+def _value_of(entry: Entry) -> str | bytes:
+    """Return what is equal for two attempts at one write. Configurations share their texts."""
+    return entry.data if entry.kind is EntryKind.CONFIGURATION else entry_text(entry)
 
 
 def _lost_no_op(state: ScreenState, server: ServerView) -> list[str]:

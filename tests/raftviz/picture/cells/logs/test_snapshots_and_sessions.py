@@ -165,7 +165,7 @@ def test_a_snapshot_keeps_its_configuration_after_a_change():
     for event in view.as_events():
         late.apply(event)
     assert snapshot_of(late.servers[1], late).state == {b"x": b"3", b"y": b"2"}
-    assert snapshot_of(late.servers[1], late).configuration is None
+    assert snapshot_of(late.servers[1], late).configuration.voters == (1, 2, 3)
     assert snapshot_of(late.servers[2], late).configuration.voters == (1, 2, 3, 4)
 
 

@@ -6,9 +6,11 @@ from raft.core.events import EntriesAppended, EntriesTruncated, TimerKind
 from raftviz.picture.cells.logs.plan import StepMemory
 from raftviz.picture.content.configurations import EntryLabels
 from raftviz.script.subject import parse_subject
+from raftviz.viewer.screen import ScreenState
 from tests.journeys.audience import audience_of
 from tests.raftviz.picture.cells.logs.pictures import command_of, drawn, lines_of, members, state_of
 from tests.raftviz.tui.scenes import noop, put
+from tests.raftviz.tui.seeded_runs import played
 from tests.raftviz.viewer.presenting import present
 from tests.support.fake_lab import Stream
 
@@ -73,10 +75,30 @@ def test_no_effect_is_claimed_if_the_previous_configuration_is_unknown():
     assert EntryLabels(view).of(8, LEARNERS[1]) == "config"
 
 
-def test_an_overwritten_configuration_keeps_its_label():
+@pytest.mark.parametrize(
+    "commands",
+    [
+        ["fork now with check-quorum"],
+        ["members 6", "advance 1s", *(f"remove {founder}" for founder in range(1, 6))],
+    ],
+    ids=["a fork", "the removal of all founders"],
+)
+async def test_the_first_configuration_keeps_its_label_after(commands):
+    state = ScreenState()
+    added = "timeout 1", "advance 100ms", "add 6", "advance 300ms"
+    async with played(1, [*added, *commands, "advance 1s"], pre_vote=True) as (_, events):
+        state.fold(events, 0.0)
+    entry = state.view.servers[6].log.entry(2)
+    assert EntryLabels(state.view, subject={2}).of(2, entry) == "learner S6"
+
+
+@pytest.mark.parametrize(
+    "successor", [noop(2), members(2, OLD)], ids=["by a no-op", "by another configuration"]
+)
+def test_an_overwritten_configuration_keeps_its_label(successor):
     state = state_of([[LEARNERS[0], members(1, (1, 2, 3, 4))], [], []])
     state.view.servers[1].timer.kind = TimerKind.ELECTION  # or the view would ignore its events
-    appended = EntriesAppended(2, (noop(2),))
+    appended = EntriesAppended(2, (successor,))
     state.fold(Stream().events((1, EntriesTruncated(2)), (1, appended)), 0.0)
     assert "promote S4 overwritten" in "".join(lines_of(state, 100, 14))
 
