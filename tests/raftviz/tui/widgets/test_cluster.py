@@ -229,9 +229,16 @@ def check_card(canvas, region, server, palette):
 
 
 def check_tally(text, region, server):
+    """A joint tally shows both halves, or else names the one that decides: the first that lacks."""
     halves = counted(server.election.votes, server.configuration)
     votes = [(have, voters // 2 + 1) for have, voters in halves]
     text = "\n".join(text.splitlines()[: 3 if region.height > 2 else 2])
+    named = re.findall(r"(?<![\w,])(old|new)(?![\w,])", text)
+    if len(named) == 1:
+        old, new = votes
+        has_old_majority = old[0] >= old[1]
+        assert named == ["new" if has_old_majority else "old"], text
+        votes = [new if has_old_majority else old]
     if numbers := re.findall(r"(\d+)(?:/| of | votes? of )(\d+)", text):
         assert [tuple(map(int, pair)) for pair in numbers] == votes, text
     elif region.height > 1 and not re.search(r"●\d", text):
