@@ -44,6 +44,7 @@ from raftviz.model.reach import (
 )
 from raftviz.model.rpc import Rpc
 from raftviz.model.server_view import ServerView
+from raftviz.model.tally import Tally
 from raftviz.model.text.servers import names_of
 from raftviz.model.view import ClusterView
 
@@ -113,6 +114,12 @@ def _stuck(headline: str, reason: str) -> Statement:
     return Statement(headline, reason, Weight.TURN, is_bad=True)
 
 
+def _servers_in(tally: Tally, view: ClusterView) -> str:
+    """Return ``4 of 5 servers``. "Voters" reads as votes, so it is for where some do not vote."""
+    noun = "servers" if view.servers.keys() == set(tally.voters) else "voters"
+    return f"{tally} {noun}"
+
+
 def _reaches_too_few(reached: set[ServerId], leader: ServerView, view: ClusterView) -> Reason:
     """Count the voters in contact with a leader. It does not hear back from itself."""
     verb = contact_verb([leader], view)
@@ -120,7 +127,7 @@ def _reaches_too_few(reached: set[ServerId], leader: ServerView, view: ClusterVi
     if set(tally.counted) <= {leader.id}:
         reason = brief = f"it {verb} no other voter"
     else:
-        brief = f"it {verb} only {tally} voters"
+        brief = f"it {verb} only {_servers_in(tally, view)}"
         if leader.id in tally.counted and loses_replies([leader], view):
             brief += " (counting itself)"
         reason = f"{brief}, not a {tally.shortfall}"
@@ -229,7 +236,8 @@ def _of_leader(leader: ServerView, view: ClusterView) -> Statement:
         if cut_off := [voter for voter in missing if is_cut_off(voter, leader, view)]:
             reason = f"{_cut_off_text(cut_off, leader, view)}; a majority suffices"
         reason = _with_paused_voters(reason, leader, view)
-        return Statement(f"{me} leads with {tally} voters", reason, term=term)
+        headline = f"{me} leads, and {contact_verb([leader], view)} {_servers_in(tally, view)}"
+        return Statement(headline, reason, term=term)
     return _of_healthy_leader(leader, view)
 
 

@@ -15,7 +15,13 @@ from collections.abc import Iterator
 from dataclasses import dataclass, field
 from typing import NamedTuple
 
-from raft.core.events import EntriesAppended, ProgressChanged, TimerArmed, TimerKind
+from raft.core.events import (
+    ConfigurationChanged,
+    EntriesAppended,
+    ProgressChanged,
+    TimerArmed,
+    TimerKind,
+)
 from raft.core.messages import ServerId
 from raftviz.explain.in_flight import replication_in_flight
 from raftviz.explain.instants import begins_instant
@@ -238,6 +244,8 @@ class Caption:
             if event.what.kind is TimerKind.ELECTION:
                 self._heartbeat_heard_at = event.virtual_time
         elif event.sequence != self._start_sequence:
+            if isinstance(event.what, ConfigurationChanged) and self._item is None:
+                self.dwell.end()  # the situation on the screen may count the former voters
             self._outcomes.apply(event, view)
             if (news := self._reader.read(event, view)) is not None:
                 self._remember(news, view)

@@ -14,7 +14,7 @@ from tests.journeys.audience import audience_of
 
 SIZES = (80, 24), (120, 30)
 COMMIT = r"▌ S\d commits index"
-AT_REST = r"▌ S\d (sends heartbeats|leads with)"
+AT_REST = r"▌ S\d (sends heartbeats|leads, and)"
 REST_SECONDS = 8
 
 

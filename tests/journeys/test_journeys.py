@@ -281,7 +281,7 @@ def test_the_readmes_story_shows_all_four_entries(size, is_first_start):
     with audience_of(size, seed=7, is_first_start=is_first_start) as audience:
         audience.wait_for("sends heartbeats")
         audience.press("k")
-        audience.wait_for("leads with 4 of 5")
+        audience.wait_for("leads, and reaches 4 of 5")
         write_to_both_sides(audience, AT_ONCE)
         audience.wait_for(*all_four, r"t1 +t2 +\[t2 *\].*\n.* x=1")
         audience.press("h")

@@ -189,7 +189,7 @@ def test_a_rival_does_not_interrupt_a_headline():
         audience.pause(8)
         killed = audience.now
         audience.press("k")
-        audience.wait_for("leads with 4 of 5")
+        audience.wait_for("leads, and reaches 4 of 5")
         assert any(picture.text.count("◇") > 1 for picture in audience.since(killed))
         for beat in ("starts an election", "grant", "wins term"):
             audience.reads(beat, after=killed, seconds=1.0)

@@ -90,7 +90,7 @@ class Viewer:
 
     def seconds_with_count(self, term, winner):
         """Return for how long a card and the caption together gave the count of a win."""
-        reason = rf"S{winner} wins term {term}: it \w+ 3 of 5 votes, a majority"
+        reason = rf"S{winner} wins term {term}: it (got|needed only) 3 of 5 votes, a majority"
         return sum(
             following.time - sight.time
             for sight, following in pairwise(self.sights)

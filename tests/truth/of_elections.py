@@ -320,17 +320,13 @@ def got_votes(real, server, share, quorum):
     return is_majority(share) and (won.is_joint or voted_for_winner(real, server, share))
 
 
-@claim("it needed {share} votes, a majority")
+@claim("it needed only {share} votes, a majority")
 def needed_votes(real, server, share):
     won = real.counts.wins[server.id, server.term]
     ((count, total),) = share
-    return won.share == share and count == total // 2 + 1
-
-
-@claim("{count} voted for it")
-def supported(real, server, share, count):
-    ((_, total),) = share
-    return voted_for_winner(real, server, [(count, total)])
+    larger = ([(more, total)] for more in range(count + 1, total + 1))
+    has_surplus = any(voted_for_winner(real, server, each) for each in larger)
+    return won.share == share and count == total // 2 + 1 and has_surplus
 
 
 @claim("{names} denied (?:its vote|their votes)")
@@ -338,6 +334,23 @@ def denied_winner(real, server, names):
     """A denial counts once the voter has decided, even if its reply waits for the disk."""
     in_term = real.ids(lambda machine: machine.term == server.term)
     return names.among(in_term - real.ids(lambda machine: _has_vote(machine.memory, server)))
+
+
+@claim("{names} had already cast (?:its|their) one vote of this term")
+def voted_for_a_loser(real, server, names):
+    voted = real.ids(lambda machine: machine.memory.voted_for is not None)
+    return denied_winner(real, server, names) and names.among(voted)
+
+
+@claim(
+    "{names} denied (?:its vote, as its log was|their votes, as their logs were) more up-to-date"
+)
+def denied_winner_for_its_log(real, server, names):
+    sent = messages(real.sent, rpc.RequestVoteReply, dst=server.id, term=server.term)
+    unsent = (reply for machine in real for reply in machine.unsent)
+    replies = [reply for reply in (*sent, *unsent) if isinstance(reply, rpc.RequestVoteReply)]
+    ahead = {reply.src for reply in replies if isinstance(reply.outcome, rpc.LogBehind)}
+    return denied_winner(real, server, names) and names.among(ahead)
 
 
 def _is_electable(real, candidate):

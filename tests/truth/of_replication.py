@@ -50,16 +50,27 @@ def reaches_nobody(real, server, verb):
     return others.isdisjoint(real.contacts(server, verb))
 
 
-@claim(r"it {verb} only {share} voters(?: \(counting itself\))?(?:, not a {majority})?")
-def reaches(real, server, verb, share, majority=None):
+COUNTED = "(?P<counted>servers|voters)"
+
+
+def _names_the_counted(real, server, counted):
+    """A count of "servers" must leave none out."""
+    return counted == "voters" or real.machines.keys() <= set().union(*server.electorates)
+
+
+@claim(r"it {verb} only {share} " + COUNTED + r"(?: \(counting itself\))?(?:, not a {majority})?")
+def reaches(real, server, verb, share, counted, majority=None):
     if majority and not misses(majority, share):
+        return False
+    if not _names_the_counted(real, server, counted):
         return False
     return not is_majority(share) and server.share(real.contacts(server, verb)) == share
 
 
-@claim("{server} leads with {share} voters")
-def leads_with(real, server, share):
-    return server.leads and server.share(real.reach(server)) == share
+@claim("{server} leads, and {verb} {share} " + COUNTED)
+def leads_with(real, server, share, counted):
+    is_counted = server.share(real.reach(server)) == share
+    return server.leads and is_counted and _names_the_counted(real, server, counted)
 
 
 @claim(

@@ -144,10 +144,21 @@ def _became_leader(what: core.RoleChanged, at: NewsContext) -> Statement:
     reason = _pause_of_load(server, at.view) or _winning_votes(server, at.view)
     win = at.says(f"wins term {what.term}", reason, Weight.TURN)
     peers = (peer for peer in at.view.servers.values() if peer.term == what.term)
-    deniers = Group(peer.id for peer in peers if denied_candidate(peer) == server.id)
-    if not deniers:
-        return win
-    return win.adding(f"{deniers} denied {deniers.agree('its vote', 'their votes')}")
+    deniers = [peer for peer in peers if denied_candidate(peer) == server.id]
+    return win.adding(_denials_of(deniers)) if deniers else win
+
+
+def _denials_of(deniers: list[ServerView]) -> str:
+    """Say who denied the winner a vote, and why, if they all had the same reason."""
+    group = Group(denier.id for denier in deniers)
+    refusals = filter(None, (denier.election.refused for denier in deniers))
+    grounds = {type(refusal.outcome) for refusal in refusals}
+    if grounds == {AlreadyVoted}:
+        return f"{group} had already cast {group.agree('its', 'their')} one vote of this term"
+    denial = f"{group} denied {group.agree('its vote', 'their votes')}"
+    if grounds == {LogBehind}:
+        return f"{denial}, as {group.agree('its log was', 'their logs were')} more up-to-date"
+    return denial
 
 
 def _pause_of_load(leader: ServerView, view: ClusterView) -> str:
@@ -160,15 +171,13 @@ def _pause_of_load(leader: ServerView, view: ClusterView) -> str:
 
 
 def _winning_votes(leader: ServerView, view: ClusterView) -> str:
-    """Count a new leader's votes, including those that came, or will come, after it had won."""
+    """Count the votes with which a leader won. If it has more by now, it only "needed" these."""
     tally = votes_of(leader, view)
     votes = f"it got {tally} votes"
     if not tally.is_quorum:
         return votes
-    supporters = tally.among(supporters_of(leader, view))
-    if supporters != tally and not tally.is_joint:
-        (half,) = supporters.halves
-        return f"it needed {half.needed} of {half.size} votes, a majority; {half.have} voted for it"
+    if not tally.is_joint and tally.among(supporters_of(leader, view)) != tally:
+        return f"it needed only {tally} votes, a majority"
     return f"{votes}, {tally.requirement}"
 
 

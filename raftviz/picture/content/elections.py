@@ -1,27 +1,50 @@
-"""What free play and the tour add to the cards about an election: its count, and its denials."""
+"""What free play and the tour change on the cards in an election: its count, and its votes."""
 
 from __future__ import annotations
 
 from dataclasses import replace
 
-from raftviz.explain.ballots import denied_candidate
-from raftviz.model.quorum import votes_of
+from raftviz.explain.ballots import denied_candidate, voters_in
+from raftviz.model.quorum import voters_of, votes_of
 from raftviz.model.server_view import ServerView
 from raftviz.model.tally import Tally
-from raftviz.picture.content.faces import CardStatus, Face, winning_votes
+from raftviz.model.view import ClusterView
+from raftviz.picture.content.faces import CardStatus, Face, Note, vote_note, winning_votes
 from raftviz.viewer.screen import ScreenState
 
 
 def with_election_notes(face: Face, state: ScreenState) -> Face:
-    """Add a new leader's count of votes or, in free play, the vote that a follower has denied."""
-    server = state.view.servers[face.id]
+    """Add a new leader's count of votes and, in free play, the votes that no count includes."""
+    view = state.view
+    server = view.servers[face.id]
     if face.status is CardStatus.LEADER and (votes := _recent_win(server, state)):
         count = f"{votes.brief} votes", f"{len(votes.counted)} votes"
         return replace(face, activities=(*face.activities, count), won_with=count)
-    awaits_leader = face.status is CardStatus.FOLLOWER and server.leader is None
-    if awaits_leader and not state.lesson.is_guided and (denied := denied_candidate(server)):
-        return replace(face, activities=(*face.activities, (f"denied S{denied}",)))
+    if state.lesson.is_guided:
+        return face
+    if face.status is CardStatus.CANDIDATE and (coming := _votes_in_flight(server, view)):
+        note = f"+{coming} on the way", f"+{coming} coming"
+        return replace(face, activities=(note, *face.activities))
+    if face.status is CardStatus.FOLLOWER and server.leader is None:
+        return replace(face, activities=_notes_of_voter(face, server, view))
     return face
+
+
+def _votes_in_flight(candidate: ServerView, view: ClusterView) -> int:
+    """Return how many votes a candidate will gain if the replies in flight arrive."""
+    messages = [flight.message for flight in view.flights.values()]
+    uncounted = set(voters_of(candidate, view)).difference(candidate.election.granted)
+    return len(uncounted & voters_in(messages, candidate, candidate.term))
+
+
+def _notes_of_voter(face: Face, voter: ServerView, view: ClusterView) -> tuple[Note, ...]:
+    """Add a denial, and drop a vote for the winner, beside whose count it would be a second."""
+    notes = face.activities
+    if view.leader is not None and view.servers[view.leader].term == voter.term:
+        notes = tuple(note for note in notes if note != vote_note(view.leader))
+    if denied := denied_candidate(voter):
+        return *notes, (f"denied S{denied}",)
+    return notes
 
 
 def _recent_win(leader: ServerView, state: ScreenState) -> Tally | None:

@@ -70,7 +70,7 @@ def test_news_lasts_until_it_is_overtaken(words):
     [
         ([cut(2, 3)], "S2 cannot reach S3", True),
         ([cut(2, 3), cut(3, 2)], "S2 and S3 cannot reach each other", True),
-        ([cut(2, 3), cut(1, 3)], "S1 leads with 2 of 3 voters", False),
+        ([cut(2, 3), cut(1, 3)], "S1 leads, and reaches 2 of 3 servers", False),
         ([cut(2, 3), lossy(2, 3, 0.5)], "No link is cut", False),
         ([cut(2, 3), lossy(2, 3, 0)], "The network is healed", False),
         ([killed(2)], "S2 crashed", True),

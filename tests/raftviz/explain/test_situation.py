@@ -78,7 +78,7 @@ SITUATIONS = {
     "those to S2 may not arrive": [*LED, lossy(1, 2, 0.5)],
     "S2 cannot hear it": [*LED, lossy(1, 2, 1)],
     "a majority is enough": [*LED, killed(2)],
-    "only 2 of 4 voters": [*cluster(4, leader=1, term=1), killed(2), killed(3)],
+    "only 2 of 4 servers": [*cluster(4, leader=1, term=1), killed(2), killed(3)],
     "when it hears from S2": [*LED, state(2, term=2), state(3, term=2)],
     "S1 and S2 lead term 1": [*LED, leader(2, 1)],
     "S2 and S3 lead term 2": [*LED, leader(2, 2), leader(3, 2)],

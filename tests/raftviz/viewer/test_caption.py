@@ -124,9 +124,9 @@ def test_a_failover_in_slow_motion_is_told_in_order():
     assert told[crash + 1].endswith(
         "an election: its election timeout elapsed without a heartbeat."
     )
-    victory = "wins term 2: it needed 3 of 5 votes, a majority; 4 voted for it."
+    victory = "wins term 2: it needed only 3 of 5 votes, a majority."
     assert any(text.endswith(victory) for text in told)
-    assert told[-1].endswith("leads with 4 of 5 voters: a majority is enough to commit entries.")
+    assert told[-1].endswith("reaches 4 of 5 servers: a majority is enough to commit entries.")
 
 
 @pytest.mark.thorough

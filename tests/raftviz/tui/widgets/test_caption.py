@@ -68,7 +68,7 @@ async def test_a_new_headline_is_not_deferred_like_other_text(monkeypatch) -> No
         assert after.headline in text_of(pilot)
 
 
-def test_the_caption_and_the_events_count_the_votes_that_came_after_the_win():
+def test_only_the_events_count_the_votes_that_came_after_the_win():
     term = Term(4)
     votes = [(3, VoteReceived(term, ServerId(voter), Granted())) for voter in (3, 4, 5, 1, 2)]
     majority = 3
@@ -80,6 +80,6 @@ def test_the_caption_and_the_events_count_the_votes_that_came_after_the_win():
         (3, RoleChanged(Role.LEADER, term, RoleReason.WON_ELECTION)),
         *votes[majority:],
     )
-    assert state.statement.reason == "it needed 3 of 5 votes, a majority; 5 voted for it"
+    assert state.statement.reason == "it needed only 3 of 5 votes, a majority"
     last_vote = state.live.causes.find(state.view.sequence)
     assert last_vote.text == "S3 has the vote of S2 (5 of 5)"
