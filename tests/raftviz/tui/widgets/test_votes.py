@@ -37,8 +37,17 @@ def test_each_voter_has_a_row_and_a_vote_of_an_older_term_is_no_reply():
 
 def test_too_few_rows_count_the_voters_and_leave_none_out():
     rows = drawn(VotesPanel, state_of(replication(), *ELECTION), 24, 4)[1:]
-    assert rows[0] == "● own vote"
-    assert sum(int(row.split()[1].rstrip("×")) for row in rows[1:]) == 4
+    assert rows == ["● own vote", "○ 3 pending", "× 1 crashed"]
+
+
+def test_equal_ballots_share_a_row():
+    rows = drawn(
+        VotesPanel,
+        state_of(replication(), *ELECTION[:-1], MessageSent(52, ask(3, 4, 4), AT + 1)),
+        24,
+        5,
+    )[1:]
+    assert rows == ["● own vote", "○ 2 asked", "○ 1 granted, in flight", "× 1 crashed"]
 
 
 @pytest.mark.thorough
