@@ -10,15 +10,16 @@ from itertools import pairwise
 
 from raft.core.events import Role
 from raft.core.value import value
+from raftviz.explain.ballots import candidates_of, election_term
 from raftviz.explain.effects import command_of
 from raftviz.model.events import OperationKind, Outcome
 from raftviz.model.key_value import writes_in
 from raftviz.model.operation_view import OperationView
-from raftviz.model.quorum import cluster_configuration, is_quorum, votes_of
+from raftviz.model.quorum import is_quorum, votes_of
 from raftviz.model.reach import can_commit, connected_to, reaches_quorum
 from raftviz.model.server_view import ServerView
 from raftviz.model.stranded import LATEST_REQUESTS, is_with_minority
-from raftviz.model.tally import count
+from raftviz.model.text.servers import names_of
 from raftviz.model.text.values import operation_text
 from raftviz.model.view import ClusterView
 from raftviz.viewer.keys import target_of
@@ -28,6 +29,8 @@ from raftviz.viewer.screen import ScreenState
 
 MIN_VOTERS_FOR_TWO_SIDES = 3
 """The fewest voters that a partition can divide into a majority and a minority."""
+WATCH_TIMERS = "Watch the timers: without heartbeats, one will run out."
+ABOUT_TERMS = "Each election begins a new term, which has at most one leader."
 WATCH_WRITE = "Watch the logs: a write commits once a majority stores it."
 WATCH_CATCH_UP = "Watch the logs: the leader sends what a follower has missed."
 WATCH_CONTEST = "Watch the logs: which write survives?"
@@ -87,7 +90,9 @@ def _next_in_story(moment: Moment) -> Offer:
         return Offer(progress)
     if _has_cut_link(view):
         return _next_in_partition(leader, view)
-    return _repair(view, _win_of(leader, view)) or _next_without_faults(leader, moment)
+    return _repair(view, "The cluster works with a majority.") or _next_without_faults(
+        leader, moment
+    )
 
 
 def _next_without_faults(leader: ServerView, moment: Moment) -> Offer:
@@ -95,16 +100,16 @@ def _next_without_faults(leader: ServerView, moment: Moment) -> Offer:
     view = moment.view
     committed = [write for write in _writes(view) if write.outcome is Outcome.OK]
     if not committed:
-        return Offer(introduction(len(view.servers)), "put", "Write a value")
+        return Offer(f"S{leader.id} leads, so writes go to it.", "put", "Write a value")
     latest = _name_of(committed[-1])
     if not _has_leader_crashed(moment):
         return Offer(f"A majority stores {latest}: committed.", "kill", "Kill the leader")
     if not _can_have_two_leaders(view):
-        return Offer(f"{latest} is committed, and survives a crash.", is_last=True)
+        return Offer(f"The end. {latest} has survived a crash.", is_last=True)
     lost = [write for write in _writes(view) if _is_lost(write, leader)]
     if not lost:
         return Offer("The cluster survived the crash.", "partition", "Partition the network")
-    outcome = f"{latest} reached a majority and survives; {_name_of(lost[-1])} did not."
+    outcome = f"The end. {latest} had a majority; {_name_of(lost[-1])} is lost."
     return Offer(outcome, is_last=True)
 
 
@@ -124,7 +129,8 @@ def _next_in_partition(leader: ServerView, view: ClusterView) -> Offer:
         return Offer(f"{stranded} gets no majority.", "put", "Write to the other leader")
     if committed:
         return Offer(f"{committed} is committed.", "put", "Write to the other leader")
-    return Offer(f"Two leaders: S{old.id} and S{leader.id}.", "put", "Write to one of them")
+    sentence = f"Two leaders, yet safe: only S{leader.id} can commit."
+    return Offer(sentence, "put", "Write to either")
 
 
 def _repair(view: ClusterView, sentence: str) -> Offer | None:
@@ -144,22 +150,37 @@ def _offer_in_stall(moment: Moment, sentence: str) -> Offer:
 # --- What there is to watch ----------------------------------------------------------------------
 
 
-def introduction(servers: int) -> str:
+def introduction(view: ClusterView) -> str:
     """Return the sentence that says what the screen shows."""
-    if servers == 1:
-        return "One server keeps a log."
-    return f"{_NUMBERS.get(servers, servers)} servers keep one shared log."
+    size = len(view.servers)
+    servers = _NUMBERS.get(size, size)
+    subject = f"{servers} servers share one log" if size > 1 else "One server keeps a log"
+    is_slow = view.clock.auto_rate or view.clock.rate < 1
+    return f"{subject}, in slow motion." if is_slow else f"{subject}."
 
 
 def _election_to_watch(view: ClusterView) -> str:
-    if view.term == 0:
-        return "Watch the timers: the first to run out starts an election."
-    voters = count((), cluster_configuration(view)).halves[0]
-    majority = f"{voters.needed} of {voters.size} votes"
-    last_won_term = view.journal.wins[-1].term if view.journal.wins else 0
-    if view.term > last_won_term + 1:
-        return f"No candidate got {majority}. Watch the next election."
-    return f"Watch the election: a leader needs {majority}."
+    """Return why the election is at its present step. The first one also has the introduction."""
+    is_first = not view.journal.wins and view.term <= 1
+    hopeful = [server for server in candidates_of(view) if reaches_quorum(server, view)]
+    if not hopeful:
+        return introduction(view) if is_first else WATCH_TIMERS
+    newest = hopeful[0]
+    rivals = [server.id for server in hopeful if election_term(server) == election_term(newest)]
+    if len(rivals) > 1:
+        return f"{names_of(rivals)} timed out, but a server votes once per term."
+    if is_first:
+        return f"{introduction(view)} S{newest.id}'s timer ran out."
+    return f"A timer that runs out starts an election: S{newest.id} needs {_needs(newest, view)}."
+
+
+def _needs(candidate: ServerView, view: ClusterView) -> str:
+    """Return what a candidate needs to win, such as ``3 of 5 votes``."""
+    tally = votes_of(candidate, view)
+    if tally.is_joint:
+        return tally.requirement
+    (voters,) = tally.halves
+    return f"{voters.needed} of {voters.size} votes"
 
 
 def _progress_to_watch(leader: ServerView, view: ClusterView) -> str:
@@ -174,16 +195,12 @@ def _progress_to_watch(leader: ServerView, view: ClusterView) -> str:
         is_contested = any(write.server and not write.is_answered for write in latest_writes)
         return WATCH_CONTEST if is_contested and not _has_cut_link(view) else WATCH_CATCH_UP
     last_entry = leader.log.known_entry(last_index)
-    return WATCH_WRITE if last_entry and writes_in(last_entry) else _win_of(leader, view)
+    return WATCH_WRITE if last_entry and writes_in(last_entry) else ABOUT_TERMS
 
 
 def _is_under_way(write: OperationView, view: ClusterView) -> bool:
     """Return whether a write is about to get its answer."""
     return write.outcome is None and not is_with_minority(write, view)
-
-
-def _win_of(leader: ServerView, view: ClusterView) -> str:
-    return f"S{leader.id} won with {votes_of(leader, view).brief} votes, a majority."
 
 
 # --- What has happened ---------------------------------------------------------------------------

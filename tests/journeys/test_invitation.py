@@ -5,7 +5,7 @@ import re
 import pytest
 
 from raftviz.model.events import Outcome
-from raftviz.viewer.invitation import introduction, offer_of
+from raftviz.viewer.invitation import ABOUT_TERMS, offer_of
 from tests.journeys.audience import audience_of
 
 SMALL = 80, 24
@@ -25,7 +25,7 @@ def wait_for_offer(audience):
     """Wait until the line offers an action or has ended, and return its match of ``ACTION``."""
     state = audience.state
     audience.wait_until(lambda: offer_of(state).key or state.invitation.has_ended)
-    return ACTION.search(line_of(audience))
+    return None if state.invitation.has_ended else ACTION.search(line_of(audience))
 
 
 def follow(audience, *, until=None):
@@ -51,8 +51,9 @@ def test_the_line_leads_to_one_write_that_survives_and_one_that_is_overwritten(s
         _, lost, survivor = audience.state.view.operations
         assert (lost.value, lost.overwritten) == (b"2", True)
         assert (survivor.value, survivor.outcome) == (b"3", Outcome.OK)
-        assert "x=3 reached a majority and survives; x=2 did not." in line_of(audience)
-        assert any(each.shows("3 of 5 votes, a majority. +r ") for each in audience.pictures)
+        assert "The end. x=3 had a majority; x=2 is lost." in line_of(audience)
+        assert re.search("L +Tour and lessons +Esc free play", line_of(audience))
+        assert any(each.shows(r"safe: only S\d can commit. +w ") for each in audience.pictures)
         assert "invitation = false" in audience.recorder.explorer.appearance._store.text()
         audience.press("k")
         assert "tour" not in audience.picture.text
@@ -68,7 +69,7 @@ def test_the_story_has_the_same_end_if_the_minoritys_client_has_given_up():
         operations = audience.state.view.operations
         audience.wait_until(lambda: operations[-1].outcome is Outcome.UNKNOWN)
         assert follow(audience) == ["Write", "Send", "Heal"]
-        assert "x=3 reached a majority and survives; x=2 did not." in line_of(audience)
+        assert "The end. x=3 had a majority; x=2 is lost." in line_of(audience)
 
 
 @pytest.mark.thorough
@@ -77,7 +78,7 @@ def test_the_line_offers_nothing_during_an_election_and_follows_an_undo():
         follow(audience, until="Kill")
         audience.press("k")
         while audience.state.view.leader is None:
-            assert "3 of 5 votes" in line_of(audience)
+            assert re.search("timer|timed out", line_of(audience))
             assert not ACTION.search(line_of(audience))
             audience.look_after(0.5)
         audience.press("Ctrl-U")
@@ -119,6 +120,30 @@ def test_the_story_ends_early_if_there_cannot_be_two_leaders(settings):
         assert follow(audience) == STORY[:4]
 
 
-@pytest.mark.parametrize(("servers", "start"), [(1, "One server "), (9, "Nine "), (25, "25 ")])
-def test_the_introduction_counts_the_servers(servers, start):
-    assert introduction(servers).startswith(start)
+def test_the_first_election_has_an_introduction_a_cause_and_one_count():
+    opening = "Five servers share one log, in slow motion."
+    with audience_of(SMALL, seed=3, is_first_start=True) as audience:
+        audience.wait_for(opening, "There is no leader")
+        audience.wait_for(f"{opening} S4's timer ran out", "S4 starts an election")
+        audience.wait_for("grant S4 their votes", "1 vote", r"\+4 (on the way|coming)", "for S4")
+        audience.wait_for("S4 wins term 1: it needed only 3 of 5 votes, a majority.")
+        assert ABOUT_TERMS in line_of(audience)
+        assert not audience.picture.shows("voted")
+
+
+@pytest.mark.thorough
+def test_the_line_says_why_two_candidates_are_rivals():
+    with newcomer(rate=0.0) as audience:
+        audience.wait_until(lambda: audience.state.view.servers)
+        audience.press(":timeout 1 2", ":rate auto")
+        audience.wait_for("S1 and S2 timed out, but a server votes once per term.")
+
+
+@pytest.mark.thorough
+@pytest.mark.parametrize(
+    ("servers", "rate", "sentence"),
+    [(1, 0.01, "One server keeps a log, in slow motion."), (3, 1, "Three servers share one log.")],
+)
+def test_the_introduction_counts_the_servers_and_knows_the_rate(servers, rate, sentence):
+    with newcomer(servers=servers, rate=rate) as audience:
+        audience.wait_for(sentence)

@@ -28,7 +28,7 @@ TOPIC_WIDTH = 16
 """The cells of a topic's name in the list of verbs, including the margin before it."""
 USAGE = "  Enter runs the command · Tab completes · Up recalls · Esc closes"
 SEND = "Enter or a click sends it · or type your own"
-CHOOSE = f"↑ ↓ choose a leader · {SEND}"
+CHOOSE = f"↑ ↓ choose · {SEND}"
 
 
 class _VerbRow(NamedTuple):

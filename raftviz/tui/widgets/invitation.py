@@ -60,9 +60,13 @@ class InvitationLine(Panel):
             yield _Form(sentence + action, [])
             yield _Form(action, [])
             return
-        tour = self._button("lessons", "take the tour" if width >= ROOMY_WIDTH else "tour")
+        if offer.is_last:
+            tour = self._action("lessons", "Tour and lessons")
+        else:
+            tour = self._button("lessons", "take the tour" if width >= ROOMY_WIDTH else "tour")
         has_selection = self.state.selection.chosen is not None  # Esc would end that first
-        hide = [] if has_selection else [self._button("leave", "hides")]
+        way_out = "free play" if offer.is_last else "hides"
+        hide = [] if has_selection else [self._button("leave", way_out)]
         yield _Form(sentence + action, [tour, *hide])
         yield _Form(sentence + action, [tour])
         yield _Form(action or sentence, [tour, *hide])
