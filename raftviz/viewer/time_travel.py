@@ -75,6 +75,8 @@ class TimeTravel:
     def __init__(self, state: ScreenState) -> None:
         self.lab: Lab | None = None
         self.marks: list[Mark] = []
+        self.end_revisit: Callable[[], None] = lambda: None
+        """Ends a walkthrough's revisit, whose caption would not fit another moment."""
         self._state = state
         self._past: FetchedChapter | None = None
         """The chapter that was last fetched from the lab."""
@@ -216,8 +218,11 @@ class TimeTravel:
     async def seek(self, event: int) -> None:
         """Show the cluster just after an event, or at the oldest recorded one."""
         moment = await self.moment_after(event, conceals=self._state.masked is not None)
-        if moment is not None:
-            self._state.past = moment
+        if moment is None:
+            return
+        if self._state.revisits_scene:
+            self.end_revisit()
+        self._state.past = moment
 
     async def moment_after(self, event: int, *, conceals: bool) -> Moment | None:
         """Return the cluster just after an event, or at the oldest recorded one, if any.

@@ -111,11 +111,11 @@ def _can_act(name: str, state: ScreenState) -> bool:
         return True
     match name:
         case "heal":  # a disabled button would give away that a lesson hides no fault
-            return state.shown.conceals or any(network_faults(state.live.view))
+            return state.shown.conceals or any(network_faults(state.view))
         case "undo":
             return state.live.may_have_changes
         case "fork":
-            return state.past is not None or bool(state.lab.recorded)
+            return state.is_in_past or bool(state.lab.recorded)
         case "kill" | "pause" | "timeout" | "restart" | "isolate":
             target = target_of(name, state)
             server = None if target is None else state.view.servers.get(target)

@@ -3,6 +3,7 @@
 from contextlib import contextmanager
 
 import pytest
+from textual.geometry import Offset
 
 from raftviz.lesson import load
 from raftviz.presenter.sheet import SETTING_THE_SCENE
@@ -159,6 +160,27 @@ def test_a_command_acts_on_the_revisited_scene_after_a_replay_that_is_not_drawn(
         assert scene_of(audience) == 2
         press(audience, "n", "n")
         assert scene_of(audience) == 4
+
+
+def test_save_at_a_revisited_scene_ends_with_that_scene(lecture, tmp_path, monkeypatch):
+    monkeypatch.chdir(tmp_path)
+    with lecture(3) as audience:
+        press(audience, "N", ":save demo.txt")
+        audience.wait_for("raftviz export demo.txt")
+        assert scene_of(audience) == 2
+    saved = (tmp_path / "demo.txt").read_text(encoding="utf-8")
+    assert saved.splitlines()[-2:] == ["isolate 1", "advance 10ms"]
+
+
+def test_a_click_on_the_timeline_takes_the_revisited_scenes_caption_away(lecture):
+    with lecture(4) as audience:
+        press(audience, "N", ":layout everything")
+        timeline = audience.recorder.explorer.query_one("#timeline")
+        assert timeline.display
+        audience.recorder.call(lambda: timeline.clicked(Offset(0, 0)))
+        audience.wait_until(lambda: audience.state.view.time == 0)
+        assert not audience.picture.shows(CAPTIONS[3])
+        assert audience.state.is_rewound
 
 
 def test_back_to_a_scene_that_was_never_shown_draws_no_other(lecture):

@@ -1,7 +1,8 @@
 """Moves through a walkthrough: takes the presses, and chooses the quickest way to each scene.
 
 Going back changes only the display. The lab follows, by a replay that is not drawn, once the
-presenter gives a command there or goes on to a scene that is not recorded.
+presenter gives a command there or goes on to a scene that is not recorded. While the screen is
+shared, it follows at once, because the guests' explorers and commands have only the lab's cluster.
 """
 
 from __future__ import annotations
@@ -296,8 +297,11 @@ class WalkthroughNavigator:
         run = playback.run
         visit = self._visits.at(position)
         is_approached = playback.is_intact and position == run.destination
+        is_shared = self.state.sharing.guests is not None
         if is_approached and playback.is_at_rest:
             self._visits.end()
+        elif visit is not None and is_shared and not is_approached:
+            self._return_to(playback, position)
         elif visit is not None and (playback.is_seeking or not is_approached):
             self._visits.show(visit)
         elif playback.is_intact and position >= run.position:

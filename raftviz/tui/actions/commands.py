@@ -105,6 +105,9 @@ class CommandRunner:
                 self._app.run_worker(self._share(line), group="share", exclusive=True)
             case cmd.ShareCommands(on):
                 self._answers.report(line.value.text, self._sharing.allow_commands(on=on))
+            case cmd.Save() if self._lessons.is_away_from_scene:
+                self._lessons.after_return(partial(self.run_typed, line, *more))
+                return
             case cmd.Save():
                 self._app.run_worker(self._save(line), group="save", exclusive=True)
             case command if isinstance(command, ScreenCommand):
@@ -344,4 +347,6 @@ class CommandRunner:
             return
         self._panels.arrange()  # the teacher's notes are hidden while sharing
         if sharing.server is not None:
+            if self._state.revisits_scene:  # the guests' explorers show the lab's cluster
+                self._lessons.after_return(lambda: None)
             ShareScreen(sharing.server, left_behind.guests, left_behind.votes).open(self._app)

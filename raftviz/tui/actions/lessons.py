@@ -40,6 +40,7 @@ class LessonOpener:
         self._switch_lesson = switch_lesson
         self._state.prompt.task_needs = self._task_needs
         self._state.prompt.lesson_holds_time = self._lesson_holds_time
+        context.travel.end_revisit = self.end_revisit
 
     def offer(self) -> None:
         """Open the list of lessons or, while first-time users are invited to it, the first one."""

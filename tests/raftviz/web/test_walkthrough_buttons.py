@@ -2,6 +2,11 @@
 
 from contextlib import closing
 
+from raftviz.viewer.keys import KEYS_BY_NAME
+from raftviz.web.menus import button_of
+from tests.journeys.audience import audience_of_walkthrough
+from tests.journeys.test_back_in_lessons import press
+from tests.journeys.test_presenters_keys import SCRIPT, SIZE
 from tests.raftviz.web.test_reload import Tab
 
 
@@ -23,3 +28,14 @@ def test_a_command_at_an_earlier_scene_leaves_the_script_and_next_returns(tmp_pa
         assert "has left the script" in str(sheet)
         assert buttons == ["back", "return"]
         assert act("press", "next") == first
+
+
+def test_heal_is_offered_at_an_earlier_scene_whose_partition_has_healed(tmp_path):
+    path = tmp_path / "lecture.txt"
+    path.write_text(SCRIPT, encoding="utf-8")
+    with audience_of_walkthrough(SIZE, str(path)) as audience:
+        press(audience, *"jjjj")
+        assert not button_of(KEYS_BY_NAME["heal"], audience.state).is_enabled
+        press(audience, "N")
+        assert button_of(KEYS_BY_NAME["heal"], audience.state).is_enabled
+        assert not button_of(KEYS_BY_NAME["fork"], audience.state).is_enabled
