@@ -329,28 +329,29 @@ def needed_votes(real, server, share):
     return won.share == share and count == total // 2 + 1 and has_surplus
 
 
-@claim("{names} denied (?:its vote|their votes)")
-def denied_winner(real, server, names):
+@claim(
+    "{names} denied (?:its vote|their votes)"
+    "(?P<is_ahead>, as (?:its log was|their logs were) more up-to-date)?"
+)
+def denied_winner(real, server, names, is_ahead=None):
     """A denial counts once the voter has decided, even if its reply waits for the disk."""
+    if is_ahead and not names.among(_found_log_behind(real, server)):
+        return False
     in_term = real.ids(lambda machine: machine.term == server.term)
     return names.among(in_term - real.ids(lambda machine: _has_vote(machine.memory, server)))
+
+
+def _found_log_behind(real, winner):
+    sent = messages(real.sent, rpc.RequestVoteReply, dst=winner.id, term=winner.term)
+    unsent = (reply for machine in real for reply in machine.unsent)
+    replies = [reply for reply in (*sent, *unsent) if isinstance(reply, rpc.RequestVoteReply)]
+    return {reply.src for reply in replies if isinstance(reply.outcome, rpc.LogBehind)}
 
 
 @claim("{names} had already cast (?:its|their) one vote of this term")
 def voted_for_a_loser(real, server, names):
     voted = real.ids(lambda machine: machine.memory.voted_for is not None)
     return denied_winner(real, server, names) and names.among(voted)
-
-
-@claim(
-    "{names} denied (?:its vote, as its log was|their votes, as their logs were) more up-to-date"
-)
-def denied_winner_for_its_log(real, server, names):
-    sent = messages(real.sent, rpc.RequestVoteReply, dst=server.id, term=server.term)
-    unsent = (reply for machine in real for reply in machine.unsent)
-    replies = [reply for reply in (*sent, *unsent) if isinstance(reply, rpc.RequestVoteReply)]
-    ahead = {reply.src for reply in replies if isinstance(reply.outcome, rpc.LogBehind)}
-    return denied_winner(real, server, names) and names.among(ahead)
 
 
 def _is_electable(real, candidate):
