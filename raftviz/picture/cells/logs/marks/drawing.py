@@ -82,7 +82,8 @@ def draw_marks(canvas: Canvas, state: ScreenState, table: LogTable) -> ForFooter
 def _snapshots_in_flight(state: ScreenState) -> dict[ServerId, RowMark]:
     """Return the marks of the snapshots' receivers, in the colour of the senders' bars."""
     style = state.palette.style("foreground", on=state.palette.colours(GREY_TERM).committed)
-    return {server: RowMark(text, style) for server, text in snapshot_marks(state).items()}
+    texts = snapshot_marks(state)
+    return {server: RowMark(text, style, avoids_edges=True) for server, text in texts.items()}
 
 
 def _servers_by_loss(state: ScreenState, row: LogRow, *, is_busy: bool) -> dict[RowMark, Group]:
@@ -200,6 +201,9 @@ def _places_on_row(
     if mark.text.log_index is None and canvas.width - after_boxes >= _ROOM_FOR_VOTES:
         yield after_boxes, middle, mark.text.wordings[0]
         yield after_boxes, middle + 1, mark.text.wordings[0]
+    if mark.avoids_edges:
+        for x, text in _places(canvas, table, mark):
+            yield x, middle + 1, text
     for x, text in _places(canvas, table, mark):
         if table.has_slots(row.server):
             yield x, middle, text

@@ -30,6 +30,8 @@ class RowMark(NamedTuple):
     legend: Legend | None = None
     in_flight: Entry | None = None
     """An entry on its way to the empty slot at the index. The text labels its dashed box."""
+    avoids_edges: bool = False
+    """Whether a shorter wording beside the boxes is better than a longer one on their edges."""
 
 
 def badge(text: MarkText, palette: Palette) -> RowMark:
