@@ -106,7 +106,8 @@ class ScreenState:
                 self.lab.warning = warning
         if self.masked is not None:
             self.masked.fold(events, shown_at, self.real_now)
-        if not (self._lesson.is_setting_up or self.lab.recorded):
+        is_scripted = self._lesson.is_setting_up or self._lesson.is_on_script
+        if not (is_scripted or self.lab.recorded):
             self._report_ended_changes(events)
         if (
             self.selection.pending_split

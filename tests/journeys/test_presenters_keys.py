@@ -245,6 +245,24 @@ def test_a_refusal_a_listing_or_an_undone_command_does_not_leave_it(lecture, key
         assert scene_of(audience) == 3
 
 
+def test_off_the_script_the_note_offers_space_while_time_is_frozen(lecture):
+    with lecture(2) as audience:
+        press(audience, ":put x 1")
+        assert audience.picture.shows("Space lets time run, n returns to the scene")
+        press(audience, "Space")
+        audience.wait_for(f"{LEFT_SCRIPT}: n returns to the scene")
+
+
+def test_only_the_presenters_change_of_members_is_answered_in_the_status_line(lecture):
+    script = SCRIPT.replace("isolate 1\nadvance 10ms", "add 4 as learner\nadvance 100ms")
+    with lecture(1, script.replace("--seed 1", "--seed 1 --simulation 2")) as audience:
+        press(audience, "n")
+        audience.wait_for(CAPTIONS[2])
+        assert not audience.picture.shows("add 4")
+        press(audience, ":add 5 as learner", ":advance 100ms")
+        audience.wait_for("add 5 as learner +→ S5 is a learner")
+
+
 def test_next_does_not_overtake_the_events_of_a_command(lecture):
     with lecture(2) as audience:
         actions = audience.recorder.explorer.actions

@@ -130,7 +130,8 @@ class Narration:
         if is_over:
             return f"{LEFT_SCRIPT}."
         if self._state.has_keyboard:
-            return f"{LEFT_SCRIPT}: n returns to the scene."
+            space = "Space lets time run, " if self._state.frozen else ""
+            return f"{LEFT_SCRIPT}: {space}n returns to the scene."
         return f"{LEFT_SCRIPT}: return to the scene to go on."
 
     def _usual_caption(self, note: str) -> SceneCaption:
