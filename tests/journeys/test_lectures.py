@@ -13,7 +13,9 @@ from tests.journeys.audience import audience_of_walkthrough
 PROJECTOR = 120, 30
 CITATION = re.compile(r"\b(?:[Ee]ntry|entries|index) (\d+)(?: and (\d+))?")
 BOX_TITLE = re.compile(r"╭─ ?client")
-REQUEST_IN_BOX = re.compile(r"│ (?:put |get |cas |x=\d)")
+MARK_ON_AN_EDGE = re.compile(r"^[^▌┃\n]*\+snapshot", re.MULTILINE)
+"""A snapshot in flight on a line without the side of a box, which is a line of edges."""
+REQUEST_IN_BOX = re.compile(r"│ (?:put |get |cas |x=\d(?!!))")  # "x=1!" is a stale answer
 
 
 def scenes_of(name):
@@ -54,6 +56,7 @@ def test_log_compaction_keeps_to_its_subject_and_shows_each_outcome():
     for scene, audience in scenes_of("log-compaction"):
         check_cited_entries(scene, audience)
         check_whole_text(scene, audience)
+        assert not MARK_ON_AN_EDGE.search(audience.picture.text), audience.picture.text
         servers = audience.state.view.servers
         assert list(servers) == [1, 2, 3]
         if any(server.machine.state.sessions for server in servers.values()):
@@ -70,3 +73,6 @@ def test_clients_has_one_request_in_each_box():
         check_whole_text(scene, audience)
         for picture in audience.picture.text, on_a_phone(audience, CLUSTER):
             assert len(REQUEST_IN_BOX.findall(picture)) == len(BOX_TITLE.findall(picture)), picture
+        if scene.title == "A read":
+            assert audience.picture.shows("waiting…")
+            assert audience.picture.shows(r"\[heartbeat ►\]")
