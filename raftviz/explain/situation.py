@@ -237,7 +237,7 @@ def _of_leader(leader: ServerView, view: ClusterView) -> Statement:
             reason = f"{_cut_off_text(cut_off, leader, view)}; a majority suffices"
         reason = _with_paused_voters(reason, leader, view)
         headline = f"{me} leads, and {contact_verb([leader], view)} {_servers_in(tally, view)}"
-        return Statement(headline, reason, term=term)
+        return Statement(headline, reason, term=term).or_briefly("a majority suffices")
     return _of_healthy_leader(leader, view)
 
 

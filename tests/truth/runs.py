@@ -243,6 +243,10 @@ STAGED = {
     "end of a load": "load 2 clients get 100%; wait 105ms; load off",
     "power cut of two": "add 4; add 5; wait 100ms; power 1 4",
     "outvoted denial": "add 4; add 5; wait 100ms; kill 1; hold 5 -> all; timeout 2 5; wait 15ms",
+    "outvoted logs": (
+        "add 4; add 5; wait 100ms; cut AppendEntries 1 -> 3; cut AppendEntries 1 -> 4; "
+        "cut AppendEntries 1 -> 5; put y 2 &; wait 30ms; timeout 3; wait 30ms"
+    ),
     "mixed denials": f"{RIVAL_OF_LAGGARD}; wait 15ms",
     "stale and behind": f"{RIVAL_OF_LAGGARD}; timeout 2; wait 15ms",
     "pre-vote after a restart": (
