@@ -98,7 +98,7 @@ def test_no_figure_of_a_built_in_lesson_has_a_hidden_part(name):
     ("name", "step_id", "at_question", "at_end"),
     [
         ("reads", "stale-leader", "put x=new, OK", "x=old, not latest.\n.*get x, timed out"),
-        ("reads", "stale-follower", "S3: .*state x=old", r"x=old, not latest \(\d+ ms ago\)"),
+        ("reads", "stale-follower", "S3: .*state x=old", r"earlier: x=old, not latest"),
         ("reads", "clock-skew", r"S1: leader, term 1, clock ×0.1\.", "S1: .*lease 168 ms"),
         ("snapshots", "crash-before-truncation", "S3. index 1: term 1, no-op", "commitIndex 6"),
         ("log-repair", "delayed-message", "from S1 to S2: AppendEntries 1 a=1", "to S1: ok"),

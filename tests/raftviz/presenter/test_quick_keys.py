@@ -18,7 +18,7 @@ WITH_TASK = replace(LESSON, steps=(replace(STEP, question=None),))
 
 def record_shortcuts(app):
     pressed = []
-    app.actions.press = pressed.append
+    app.actions.strike = pressed.append
     return pressed
 
 
