@@ -158,7 +158,7 @@ def test_a_reset_reopens_a_question_that_one_press_too_many_has_closed(in_class,
 
 @pytest.mark.thorough
 def test_back_reopens_a_vote_only_before_its_experiment():
-    closed = "The vote is closed. s resets"
+    closed = "The vote is closed. s repeats"
     with audience_of_lesson(CLASSROOM, load("figure-8"), in_class=True) as audience:
         sharing = audience.state.sharing
         sharing.guests = 2

@@ -244,8 +244,9 @@ def check_tally(text, region, server):
     elif region.height > 1 and not re.search(r"●\d", text):
         dots = [(run.count("●"), len(run)) for run in re.findall("[●○]+", text)]
         assert dots == [(have, max(have, needed)) for have, needed in votes], text
-    elif brief := re.search(r"●([\d+]+)", text):
-        assert list(map(int, brief[1].split("+"))) == [have for have, _ in votes], text
+    elif brief := re.search(r"●(\d+)", text):  # one row has no room for the half's name
+        deciding = next((have for have, needed in votes if have < needed), votes[-1][0])
+        assert int(brief[1]) == deciding, text
 
 
 JOINT_VERDICTS = {
