@@ -49,8 +49,11 @@ from raftviz.viewer.messages import SLOW
 
 READING = 3.0
 """The real seconds for which a caption about an event stays, unless a more important one waits."""
-MILESTONE_SECONDS = 2.0
-"""The real seconds for which a win, a step-down or a deletion stays in slow motion."""
+MILESTONE_SECONDS = 2.1
+"""The real seconds for which a win, a step-down or a deletion stays in slow motion.
+
+The screen may show it a frame late, and must still show it for two seconds.
+"""
 OUTCOME_SECONDS = 12.0
 """The real seconds for which free play says what went wrong with a request, while time runs."""
 HEADLINE_SECONDS = 1.5
@@ -187,6 +190,8 @@ class Caption:
     _milestones: list[_Item] = field(default_factory=list)
     """The wins, step-downs and deletions that have not been shown for long enough, oldest first."""
     _outcomes: RequestOutcomes = field(default_factory=RequestOutcomes)
+    _known_situation: tuple[int, Statement] | None = None
+    """The last event's sequence number, and the situation since then. Most frames have no event."""
     _focus: Subject | None = None
     """The subject of the lesson's step while its goal is shown; otherwise None."""
 
@@ -249,6 +254,7 @@ class Caption:
             self._outcomes.apply(event, view)
             if (news := self._reader.read(event, view)) is not None:
                 self._remember(news, view)
+        self._known_situation = None
 
     def _end_old_news(self, view: ClusterView) -> None:
         """End all news that the instant which has just ended does not report.
@@ -301,6 +307,7 @@ class Caption:
         self._items.clear()
         self._reader = NewsReader()
         self._outcomes = RequestOutcomes()
+        self._known_situation = None
         self.settle(view)
         self._since = -math.inf
 
@@ -421,6 +428,7 @@ class Caption:
         is_old = self._real - self._headline_since > OUTCOME_SECONDS
         if is_old and self.line and self.line.is_bad and self.line == self.outcome(view):
             self._outcomes.forget(view)
+            self._known_situation = None
 
     def _is_reason_due(self, *, is_automatic: bool, expects_news: bool) -> bool:
         """Return whether the headline should get its reason now, although time runs."""
@@ -452,6 +460,11 @@ class Caption:
         return None
 
     def _situation(self, view: ClusterView) -> Statement:
+        if self._known_situation is None or self._known_situation[0] != view.sequence:
+            self._known_situation = view.sequence, self._derived_situation(view)
+        return self._known_situation[1]
+
+    def _derived_situation(self, view: ClusterView) -> Statement:
         """Return the cluster's state or, if that is routine, what has gone wrong for the user.
 
         An error in the user's own state machine comes first, because it explains that state.

@@ -93,7 +93,7 @@ class HeaderFacts:
             "guests": self._guests(),
             "recorded": self._recorded(),
             "lag": self._lag(),
-            "time": self._time(),
+            "time": _texts(self.clock_text),
         }
         return {
             name: fact
@@ -296,11 +296,12 @@ class HeaderFacts:
             return _badges(f"behind by {state.lag.seconds:.0f} s", emphasis=Emphasis.BAD)
         return []
 
-    def _time(self) -> Fact:
-        """Return the simulated time, with milliseconds while it is frozen."""
+    @property
+    def clock_text(self) -> str:
+        """The simulated time, with milliseconds while it is frozen."""
         state = self._state
         decimals = 3 if state.frozen or state.past is not None else 2
-        return _texts(f"{state.virtual:.{decimals}f} s")
+        return f"{state.virtual:.{decimals}f} s"
 
     def _guests(self) -> Fact:
         """Return the number of guests of a shared screen, as a warning if they may run commands."""

@@ -62,16 +62,21 @@ class Header(Panel):
     """The row at the top of the screen."""
 
     VERBATIM = True
-    MOVES = True
     guide_title: str | None = None
     """The title of the open lesson or walkthrough."""
     _fault_columns = range(0)
     """Where the number of faults was last drawn."""
     _stall_columns = range(0)
     """Where the warning of a stall was last drawn."""
+    _drawn_time = ""
+
+    def has_moved(self) -> bool:
+        """Return whether the clock's digits have changed. In slow motion, few frames do that."""
+        return self._facts.clock_text != self._drawn_time
 
     def draw(self, canvas: Canvas) -> None:
         """Draw the items that fit, each in the longest form that the others leave room for."""
+        self._drawn_time = self._facts.clock_text
         canvas.text(0, 0, " " * canvas.width, self._style())
         rounds = ROUNDS_WITH_CLOCK if self.state.lesson.cites_time else ROUNDS
         forms, spare = _fitting(self._items(), canvas.width - 2, rounds)

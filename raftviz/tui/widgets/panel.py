@@ -101,6 +101,10 @@ class Panel(Widget):
     def draw(self, canvas: Canvas) -> None:
         """Draw the content. Subclasses override this."""
 
+    def has_moved(self) -> bool:
+        """Return whether time alone may have changed the content since it was drawn."""
+        return self.MOVES
+
     def clicked(self, at: Offset) -> None:
         """Handle a click on a cell of the content. The default presses the key drawn there."""
         if (name := self._key_at(at)) is not None:
