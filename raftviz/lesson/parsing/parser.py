@@ -8,6 +8,7 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 from dataclasses import replace
+from functools import cache
 
 from raftviz.lesson.lesson import Lesson, Outline, Step
 from raftviz.lesson.parsing.commands import MAX_COMMANDS
@@ -33,6 +34,7 @@ from raftviz.model.text.typography import visible
 MAX_STEPS = 50
 
 
+@cache
 def outline(name: str, text: str, file: str) -> Outline:
     """Parse only the front matter, the headings and the ids. This is faster than ``parse``."""
     source = Source(file, tuple(text.split("\n")))

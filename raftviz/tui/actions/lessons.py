@@ -43,11 +43,11 @@ class LessonOpener:
         context.travel.end_revisit = self.end_revisit
 
     def offer(self) -> None:
-        """Open the list of lessons or, while first-time users are invited to it, the first one."""
+        """Open the list of lessons or, while first-time users are invited to it, the tour."""
         if self._state.invitation.is_shown:
-            from raftviz.lesson import outlines
+            from raftviz.lesson.library import TOUR
 
-            self._run(f"lesson {outlines()[0].name}")
+            self._run(f"lesson {TOUR}")
         else:
             self.open_list()
 
