@@ -9,8 +9,9 @@ from __future__ import annotations
 from itertools import pairwise
 
 from raft.core.events import Role
+from raft.core.messages import EntryKind
 from raft.core.value import value
-from raftviz.explain.ballots import candidates_of, election_term
+from raftviz.explain.ballots import candidates_of, election_term, supporters_of
 from raftviz.explain.effects import command_of
 from raftviz.model.events import OperationKind, Outcome
 from raftviz.model.key_value import writes_in
@@ -30,9 +31,9 @@ from raftviz.viewer.screen import ScreenState
 MIN_VOTERS_FOR_TWO_SIDES = 3
 """The fewest voters that a partition can divide into a majority and a minority."""
 WATCH_TIMERS = "Watch the timers: without heartbeats, one will run out."
-ABOUT_TERMS = "Each election begins a new term, which has at most one leader."
+ABOUT_TERMS = "Only one server can get a majority of a term's votes."
 WATCH_WRITE = "Watch the logs: a write commits once a majority stores it."
-WATCH_CATCH_UP = "Watch the logs: the leader sends what a follower has missed."
+WATCH_CATCH_UP = "The leader sends what a follower lacks, and says what is committed."
 WATCH_CONTEST = "Watch the logs: which write survives?"
 _NUMBERS = dict(enumerate(("Two", "Three", "Four", "Five", "Six", "Seven", "Eight", "Nine"), 2))
 
@@ -100,10 +101,10 @@ def _next_without_faults(leader: ServerView, moment: Moment) -> Offer:
     view = moment.view
     committed = [write for write in _writes(view) if write.outcome is Outcome.OK]
     if not committed:
-        return Offer(f"S{leader.id} leads, so writes go to it.", "put", "Write a value")
+        return Offer(_about_new_leader(leader), "put", "Write a value")
     latest = _name_of(committed[-1])
     if not _has_leader_crashed(moment):
-        return Offer(f"A majority stores {latest}: committed.", "kill", "Kill the leader")
+        return Offer(f"{latest} is committed: it cannot be lost.", "kill", "Kill the leader")
     if not _can_have_two_leaders(view):
         return Offer(f"The end. {latest} has survived a crash.", is_last=True)
     lost = [write for write in _writes(view) if _is_lost(write, leader)]
@@ -111,6 +112,14 @@ def _next_without_faults(leader: ServerView, moment: Moment) -> Offer:
         return Offer("The cluster survived the crash.", "partition", "Partition the network")
     outcome = f"The end. {latest} had a majority; {_name_of(lost[-1])} is lost."
     return Offer(outcome, is_last=True)
+
+
+def _about_new_leader(leader: ServerView) -> str:
+    """Return who leads, and what the entry is that nobody has asked for."""
+    entry = leader.log.known_entry(leader.log.last_index)
+    if entry is None or entry.kind is not EntryKind.NOOP:
+        return f"S{leader.id} leads, so writes go to it."
+    return f"S{leader.id} began term {entry.term} with an empty entry, t{entry.term}."
 
 
 def _next_in_partition(leader: ServerView, view: ClusterView) -> Offer:
@@ -164,11 +173,13 @@ def _election_to_watch(view: ClusterView) -> str:
     is_first = not view.journal.wins and view.term <= 1
     hopeful = [server for server in candidates_of(view) if reaches_quorum(server, view)]
     if not hopeful:
-        return introduction(view) if is_first else WATCH_TIMERS
+        return f"{introduction(view)} Each bar is a timer." if is_first else WATCH_TIMERS
     newest = hopeful[0]
     rivals = [server.id for server in hopeful if election_term(server) == election_term(newest)]
     if len(rivals) > 1:
         return f"{names_of(rivals)} timed out, but a server votes once per term."
+    if newest.role is Role.CANDIDATE and supporters_of(newest, view) - {newest.id}:
+        return f"A server votes once per term. S{newest.id} needs {_needs(newest, view)}."
     if is_first:
         return f"{introduction(view)} S{newest.id}'s timer ran out."
     return f"A timer that runs out starts an election: S{newest.id} needs {_needs(newest, view)}."

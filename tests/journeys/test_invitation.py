@@ -5,8 +5,9 @@ import re
 import pytest
 
 from raftviz.model.events import Outcome
+from raftviz.model.pace import ELECTION_HOP
 from raftviz.viewer.invitation import ABOUT_TERMS, offer_of
-from tests.journeys.audience import audience_of
+from tests.journeys.audience import FRAME, audience_of
 
 SMALL = 80, 24
 BRISK = 0.5
@@ -78,7 +79,7 @@ def test_the_line_offers_nothing_during_an_election_and_follows_an_undo():
         follow(audience, until="Kill")
         audience.press("k")
         while audience.state.view.leader is None:
-            assert re.search("timer|timed out", line_of(audience))
+            assert re.search("timer|timed out|votes once", line_of(audience))
             assert not ACTION.search(line_of(audience))
             audience.look_after(0.5)
         audience.press("Ctrl-U")
@@ -123,12 +124,17 @@ def test_the_story_ends_early_if_there_cannot_be_two_leaders(settings):
 def test_the_first_election_has_an_introduction_a_cause_and_one_count():
     opening = "Five servers share one log, in slow motion."
     with audience_of(SMALL, seed=3, is_first_start=True) as audience:
-        audience.wait_for(opening, "There is no leader")
+        audience.wait_for(f"{opening} Each bar is a timer.", "There is no leader")
         audience.wait_for(f"{opening} S4's timer ran out", "S4 starts an election")
         audience.wait_for("grant S4 their votes", "1 vote", r"\+4 (on the way|coming)", "for S4")
+        assert "A server votes once per term. S4 needs 3 of 5 votes." in line_of(audience)
         audience.wait_for("S4 wins term 1: it needed only 3 of 5 votes, a majority.")
         assert ABOUT_TERMS in line_of(audience)
         assert not audience.picture.shows("voted")
+        for step in "S4 starts an election", "grant S4 their votes":
+            seconds = sum(each.seconds for each in audience.pictures if each.shows(step))
+            assert seconds == pytest.approx(ELECTION_HOP, abs=2 * FRAME)
+        audience.wait_for("S4 began term 1 with an empty entry, t1. +w +Write a value")
 
 
 @pytest.mark.thorough

@@ -56,7 +56,7 @@ def test_three_newest_indexes_are_in_view_with_the_states(size, situation):
         shown = [int(number) for number in re.findall(r"\d+", canvas.read(0, 0, canvas.width))]
         assert shown[-3:] == [count - 2, count - 1, count]
         assert text_at(table, canvas, 1, count).startswith(f"t{term}")
-        assert re.search(r"z=1 on S1\s.*empty on S2–5|states differ", text_of(canvas), re.S)
+        assert re.search(r"z=1 on S1\s.*empty on S2–5|some states lag", text_of(canvas), re.S)
 
 
 @pytest.mark.parametrize(("size", "count"), [((180, 50), 6), ((120, 30), 3), ((80, 24), 3)])
