@@ -90,13 +90,16 @@ class MenuScreen(Dialog):
 
     def compose(self) -> ComposeResult:
         self._box.border_subtitle = USAGE
+        self._place(self.app.size.region)  # the first frame precedes the first resize
         yield self._box
 
     def on_mount(self) -> None:
         self._show(self._tabs.topic)
 
     def on_resize(self, event: events.Resize) -> None:
-        screen = event.size.region
+        self._place(event.size.region)
+
+    def _place(self, screen: Region) -> None:
         area = screen if self._beside is None else _largest_area_beside(self._beside, screen)
         self._box.styles.offset = _centred(area).offset
         self._box.styles.width, self._box.styles.height = _centred(area).size

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Iterable
 
+from rich.style import Style
 from rich.text import Text
 from textual.geometry import Size
 from textual.selection import Selection
@@ -41,6 +42,7 @@ class TextRows(Widget):
         row = Text().append_text(self._rows[y]) if y < len(self._rows) else Text()
         if self.text_selection and (span := self.text_selection.get_span(y)):
             start, end = span
-            row.stylize(self.selection_style, start, None if end < 0 else end)
+            highlight = Style(bgcolor=self.selection_style.bgcolor)
+            row.stylize(highlight, start, None if end < 0 else end)
         strip = Strip(row.render(self.app.console)).adjust_cell_length(self.size.width)
         return strip.apply_style(self.rich_style).apply_offsets(0, y)

@@ -133,3 +133,18 @@ async def test_help_and_lessons_can_be_copied() -> None:
         await drag(pilot, "select a server", "click on it")
         assert await copied(pilot) == "select a server; or click on it"
         assert "help" in text_of(pilot)
+
+
+async def test_marked_text_of_a_dialog_stays_legible() -> None:
+    async with explorer(lab_of(replication())) as pilot:
+        await pilot.press("question_mark")
+        await pilot.pause()
+        await drag(pilot, "kill a server")
+        screen = pilot.app.screen
+        rows = screen._compositor.render_strips(screen.size)
+        before, marked = (
+            next(piece.style for row in rows for piece in row if words in piece.text)
+            for words in ("write a value", "kill a server")
+        )
+        assert marked.color == before.color
+        assert marked.bgcolor not in (before.bgcolor, marked.color)
