@@ -1,4 +1,4 @@
 """Where is a question about Raft answered?
 
-A full-text search of the glossary, the lessons, the walkthroughs and the settings.
+The glossary, and a full-text search of it, the lessons, the walkthroughs and the settings.
 """

@@ -11,9 +11,9 @@ from raftviz.commands import screen
 from raftviz.commands.settings import SETTINGS, Setting
 from raftviz.lesson import Outline, Question, Step, library
 from raftviz.lesson.curriculum import core_path
-from raftviz.lesson.glossary import Definition, definitions
 from raftviz.lesson.parsing import parser
 from raftviz.script.shipped import scenario_heading, scenario_walkthrough
+from raftviz.text_search.glossary import Definition, definitions
 from raftviz.text_search.ranking import SearchPassage
 from raftviz.text_search.results import (
     InGlossary,

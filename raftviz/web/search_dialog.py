@@ -5,7 +5,7 @@ from __future__ import annotations
 import json
 from collections.abc import Callable, Mapping, Sequence
 
-from raftviz.lesson import glossary
+from raftviz.text_search import glossary
 from raftviz.text_search.results import InGlossary, OnCommandLine, ResultPlace, SearchResult
 from raftviz.tui.explorer import Explorer
 from raftviz.web.menus import Control

@@ -124,7 +124,7 @@ class ScreenKeys:
             self._gestures.open_selected_menu()
 
     def _press_glossary(self) -> None:
-        from raftviz.tui.screens.glossary import GlossaryScreen  # imports the lessons, slowly
+        from raftviz.tui.screens.glossary import GlossaryScreen
 
         guide = self._panels.lesson
         context = "" if guide is None else guide.sheet.text

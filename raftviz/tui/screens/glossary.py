@@ -7,7 +7,7 @@ from collections.abc import Iterable, Iterator
 
 from rich.text import Text
 
-from raftviz.lesson.glossary import Definition, definitions, mentioned_in, search
+from raftviz.text_search.glossary import Definition, definitions, mentioned_in, search
 from raftviz.tui.screens.text import SearchScreen
 from raftviz.viewer.screen import ScreenState
 
@@ -27,7 +27,7 @@ class GlossaryScreen(SearchScreen):
         if term:
             self._heading = "Found, with the terms that it uses"
             context = f"**{term}** {search(term)[0].text}"
-        self._mentioned = mentioned_in(context)
+        self._mentioned = mentioned_in(context) if context else []
 
     def everything(self, width: int) -> Iterator[Text]:
         """Yield all definitions, first those of the terms that the context mentions."""

@@ -16,11 +16,11 @@ from raftviz import lesson
 from raftviz.commands.advice.machines import needs_other_machine
 from raftviz.commands.availability import refusal
 from raftviz.commands.viewer import Learn
-from raftviz.lesson.glossary import mentioned_in
 from raftviz.script.shipped import scenario_walkthrough
 from raftviz.script.walkthrough import Walkthrough
 from raftviz.style.palette import Palette
 from raftviz.text_search import catalogue
+from raftviz.text_search.glossary import mentioned_in
 from raftviz.text_search.results import (
     InGlossary,
     InLesson,

@@ -6,8 +6,8 @@ import pytest
 
 from raftviz.commands.settings import SETTINGS
 from raftviz.lesson import Question, Step, library
-from raftviz.lesson.glossary import definitions
 from raftviz.text_search.catalogue import find
+from raftviz.text_search.glossary import definitions
 from raftviz.text_search.ranking import SearchIndex
 from raftviz.text_search.results import InGlossary, InLesson, InWalkthrough, OnCommandLine
 from raftviz.text_search.sources import passages, step_passage

@@ -60,7 +60,7 @@ def test_a_change_records_only_the_lessons_that_show_it(
     ("name", "is_program"),
     [
         ("raftviz/tui/app.py", True),
-        ("raftviz/lesson/glossary.toml", True),
+        ("raftviz/text_search/glossary.toml", True),
         ("raftviz/scenarios/__init__.py", True),
         ("raftviz/scenarios/demo.txt", False),
         ("raftviz/lessons/ours.md", False),

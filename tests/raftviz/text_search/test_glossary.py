@@ -2,7 +2,7 @@
 
 import pytest
 
-from raftviz.lesson.glossary import definitions, mentioned_in, search
+from raftviz.text_search.glossary import definitions, mentioned_in, search
 
 
 def terms(entries):
