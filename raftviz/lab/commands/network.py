@@ -74,7 +74,7 @@ class NetworkHandler:
     def _rule(self, links: Links, what: str, **changes: Any) -> str:
         wanted = between(links, self._context.view)
         changed = [link for link in wanted if self._fabric.rule(link, links.kind, **changes)]
-        kind = f"{links.kind} " if links.kind else ""
+        kind = f"{links.kind} on " if links.kind else ""
         return f"{what}: {kind}{arrows(changed)}" if changed else f"already {what}"
 
     def _heal(self, links: Links) -> str:
@@ -85,7 +85,7 @@ class NetworkHandler:
             return "there was nothing to heal"
         if not left:
             is_complete = links.everywhere and not links.kind
-            return "every link works again" if is_complete else f"healed: {arrows(changed)}"
+            return "healed every link" if is_complete else f"healed: {arrows(changed)}"
         # A list of links would push the remaining faults out of the status line.
         return f"{'healed the links' if changed else 'no link to heal'}; still active: {left}"
 
