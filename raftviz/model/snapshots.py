@@ -67,7 +67,7 @@ def _follows_from_log(view: ClusterView) -> bool:
     """
     if view.load or view.broken or not view.settings.supports.known_rules:
         return False
-    return not any(verdict.violated for _, verdict in view.verdicts.values())
+    return not view.has_violation
 
 
 def _configuration_at(index: Index, server: ServerView, replay: Replay | None) -> Members | None:

@@ -150,7 +150,8 @@ class Appearance:
         if not state.invitation.is_shown:
             return
         view = state.live.view
-        if "lesson" in state.refused_verbs or view.load or view.chaos:
+        is_unsafe = view.broken or view.has_violation  # the line's promises would be false
+        if "lesson" in state.refused_verbs or view.load or view.chaos or is_unsafe:
             self.hide_invitation()
         elif not state.invitation.has_ended and offer_of(state).is_last:
             state.invitation.has_ended = True

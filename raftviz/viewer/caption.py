@@ -460,6 +460,11 @@ class Caption:
         return None
 
     def _situation(self, view: ClusterView) -> Statement:
+        """Return the situation, which is derived once after each event.
+
+        ``apply`` does not get concealed events, and a snapshot's events share one sequence number.
+        So both it and a new number discard the known situation.
+        """
         if self._known_situation is None or self._known_situation[0] != view.sequence:
             self._known_situation = view.sequence, self._derived_situation(view)
         return self._known_situation[1]

@@ -31,6 +31,7 @@ from raftviz.viewer.screen import ScreenState
 MIN_VOTERS_FOR_TWO_SIDES = 3
 """The fewest voters that a partition can divide into a majority and a minority."""
 WATCH_TIMERS = "Watch the timers: without heartbeats, one will run out."
+ABOUT_VOTES = "A term is a round of voting: one vote each."
 ABOUT_TERMS = "Only one server can get a majority of a term's votes."
 WATCH_WRITE = "Watch the logs: a write commits once a majority stores it."
 WATCH_CATCH_UP = "The leader sends what a follower lacks, and says what is committed."
@@ -115,11 +116,11 @@ def _next_without_faults(leader: ServerView, moment: Moment) -> Offer:
 
 
 def _about_new_leader(leader: ServerView) -> str:
-    """Return who leads, and what the entry is that nobody has asked for."""
+    """Explain the leader's no-op, which nobody has asked for, or else say who leads."""
     entry = leader.log.known_entry(leader.log.last_index)
-    if entry is None or entry.kind is not EntryKind.NOOP:
+    if entry is None or (entry.kind, entry.term) != (EntryKind.NOOP, leader.term):
         return f"S{leader.id} leads, so writes go to it."
-    return f"S{leader.id} began term {entry.term} with an empty entry, t{entry.term}."
+    return f"S{leader.id} logged an empty entry. t{entry.term} means term {entry.term}."
 
 
 def _next_in_partition(leader: ServerView, view: ClusterView) -> Offer:
@@ -173,13 +174,13 @@ def _election_to_watch(view: ClusterView) -> str:
     is_first = not view.journal.wins and view.term <= 1
     hopeful = [server for server in candidates_of(view) if reaches_quorum(server, view)]
     if not hopeful:
-        return f"{introduction(view)} Each bar is a timer." if is_first else WATCH_TIMERS
+        return f"{introduction(view)} Bars are election timers." if is_first else WATCH_TIMERS
     newest = hopeful[0]
     rivals = [server.id for server in hopeful if election_term(server) == election_term(newest)]
     if len(rivals) > 1:
         return f"{names_of(rivals)} timed out, but a server votes once per term."
     if newest.role is Role.CANDIDATE and supporters_of(newest, view) - {newest.id}:
-        return f"A server votes once per term. S{newest.id} needs {_needs(newest, view)}."
+        return f"{ABOUT_VOTES} S{newest.id} needs {_needs(newest, view)}."
     if is_first:
         return f"{introduction(view)} S{newest.id}'s timer ran out."
     return f"A timer that runs out starts an election: S{newest.id} needs {_needs(newest, view)}."
@@ -206,7 +207,11 @@ def _progress_to_watch(leader: ServerView, view: ClusterView) -> str:
         is_contested = any(write.server and not write.is_answered for write in latest_writes)
         return WATCH_CONTEST if is_contested and not _has_cut_link(view) else WATCH_CATCH_UP
     last_entry = leader.log.known_entry(last_index)
-    return WATCH_WRITE if last_entry and writes_in(last_entry) else ABOUT_TERMS
+    if last_entry and writes_in(last_entry):
+        return WATCH_WRITE
+    if old := next((each for each in _leaders(view) if each.term < leader.term), None):
+        return f"S{old.id} still leads an older term: it has not heard of this election."
+    return ABOUT_TERMS
 
 
 def _is_under_way(write: OperationView, view: ClusterView) -> bool:

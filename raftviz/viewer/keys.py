@@ -117,8 +117,12 @@ def asks_for_target(name: str, state: ScreenState) -> bool:
 
 
 def kills_leader(state: ScreenState) -> bool:
-    """Return whether the key for kill means whichever server leads, as the invitation says."""
-    return state.invitation.is_shown and state.selection.chosen is None
+    """Return whether the key for kill means whichever server leads, as the invitation says.
+
+    Between two leaders, the key acts on the selected server, as it does without the invitation.
+    """
+    is_between_leaders = state.live.view.leader is None and state.live.last_leader is not None
+    return state.invitation.is_shown and state.selection.chosen is None and not is_between_leaders
 
 
 def target_of(name: str, state: ScreenState) -> ServerId | None:

@@ -79,7 +79,7 @@ def test_the_line_offers_nothing_during_an_election_and_follows_an_undo():
         follow(audience, until="Kill")
         audience.press("k")
         while audience.state.view.leader is None:
-            assert re.search("timer|timed out|votes once", line_of(audience))
+            assert re.search("timer|timed out|one vote each", line_of(audience))
             assert not ACTION.search(line_of(audience))
             audience.look_after(0.5)
         audience.press("Ctrl-U")
@@ -124,17 +124,19 @@ def test_the_story_ends_early_if_there_cannot_be_two_leaders(settings):
 def test_the_first_election_has_an_introduction_a_cause_and_one_count():
     opening = "Five servers share one log, in slow motion."
     with audience_of(SMALL, seed=3, is_first_start=True) as audience:
-        audience.wait_for(f"{opening} Each bar is a timer.", "There is no leader")
+        audience.wait_for(f"{opening} Bars are election timers.", "There is no leader")
         audience.wait_for(f"{opening} S4's timer ran out", "S4 starts an election")
         audience.wait_for("grant S4 their votes", "1 vote", r"\+4 (on the way|coming)", "for S4")
-        assert "A server votes once per term. S4 needs 3 of 5 votes." in line_of(audience)
+        assert "A term is a round of voting: one vote each. S4 needs 3 of 5 votes." in line_of(
+            audience
+        )
         audience.wait_for("S4 wins term 1: it needed only 3 of 5 votes, a majority.")
         assert ABOUT_TERMS in line_of(audience)
         assert not audience.picture.shows("voted")
         for step in "S4 starts an election", "grant S4 their votes":
             seconds = sum(each.seconds for each in audience.pictures if each.shows(step))
             assert seconds == pytest.approx(ELECTION_HOP, abs=2 * FRAME)
-        audience.wait_for("S4 began term 1 with an empty entry, t1. +w +Write a value")
+        audience.wait_for("S4 logged an empty entry. t1 means term 1. +w +Write a value")
 
 
 @pytest.mark.thorough
@@ -153,3 +155,43 @@ def test_the_line_says_why_two_candidates_are_rivals():
 def test_the_introduction_counts_the_servers_and_knows_the_rate(servers, rate, sentence):
     with newcomer(servers=servers, rate=rate) as audience:
         audience.wait_for(sentence)
+
+
+@pytest.mark.thorough
+def test_the_line_explains_two_leaders_as_soon_as_the_second_has_won():
+    with newcomer() as audience:
+        follow(audience, until="Partition")
+        old = audience.state.view.leader
+        audience.press(":rate auto", "%", "Enter")
+        audience.wait_until(lambda: audience.state.view.leader not in (old, None))
+        assert f"S{old} still leads an older term" in line_of(audience)
+
+
+@pytest.mark.thorough
+def test_the_line_credits_a_leader_with_no_entry_of_an_earlier_term():
+    with newcomer(textbook=True) as audience:
+        wait_for_offer(audience)
+        audience.press(":get x")
+        audience.wait_for("logged an empty entry")
+        audience.press("k")
+        follow(audience, until="Write")
+        assert "leads, so writes go to it" in line_of(audience)
+
+
+@pytest.mark.thorough
+def test_the_line_leaves_once_its_promises_may_be_false():
+    with newcomer() as audience:
+        follow(audience, until="Kill")
+        assert "it cannot be lost" in line_of(audience)
+        audience.press(":break vote-twice in 1")
+        assert not audience.picture.shows("cannot be lost|L tour")
+
+
+@pytest.mark.thorough
+def test_between_two_leaders_the_key_kills_the_selected_server_as_without_the_line():
+    with newcomer() as audience:
+        follow(audience, until="Kill")
+        leader = audience.state.view.servers[audience.state.view.leader]
+        audience.press("Space", "k", "r", "k")
+        assert audience.state.invitation.is_shown
+        assert not leader.process.alive

@@ -7,7 +7,6 @@ from __future__ import annotations
 
 from collections.abc import Iterable, Sequence
 from copy import copy
-from itertools import combinations
 from typing import NamedTuple
 
 from raft.core.messages import ServerId
@@ -321,18 +320,12 @@ def _draw_states_on_one_line(
         separator = _STATE_SEPARATOR if line else ""
         pieces = state_pieces(state, group, groups, share - len(separator))
         if not pieces:  # some of the states alone would pass for all
-            footer.add([[(_summary_of_states(groups), dim)]])
+            summary = "states differ" if state.view.has_violation else "some states lag"
+            footer.add([[(summary, dim)]])
             return
         line += [(separator, dim), *pieces]
         room -= len(separator) + width_of_pieces(pieces)
     footer.draw(gap, [(_STATE_TITLE, dim), *line])
-
-
-def _summary_of_states(groups: Sequence[Group]) -> str:
-    """Return why the states differ. It is normal that some servers have applied fewer entries."""
-    applied = [{server.machine.last_applied for server in group} for group in groups]
-    is_lag = all(one.isdisjoint(other) for one, other in combinations(applied, 2))
-    return "some states lag" if is_lag else "states differ"
 
 
 # --- Snapshots -----------------------------------------------------------------------------------

@@ -6,6 +6,7 @@ from dataclasses import replace
 import pytest
 
 from raft.core.messages import AppendEntries
+from raftviz.model.events import Verdict
 from raftviz.model.journal import Flight
 from raftviz.model.screen_parts import ALL_MARKS
 from raftviz.model.server.log import LogChange
@@ -340,3 +341,13 @@ def test_a_deleted_entry_of_a_dense_row_is_named_in_the_footer():
     state.view.servers[5].log.truncated = LogChange(state.virtual, 2, range(9, 10))
     state.view.settings = replace(state.view.settings, heartbeat_interval=0.05)
     assert "S5: overwritten" in "".join(lines_of(state, 44, 9))
+
+
+@pytest.mark.parametrize(
+    ("is_violated", "summary"), [(False, "some states lag"), (True, "states differ")]
+)
+def test_states_without_room_are_said_to_lag_only_while_the_cluster_is_safe(is_violated, summary):
+    state = written(3)
+    verdict = Verdict("State Machine Safety", "§5.4.3", "", violated=is_violated)
+    state.view.verdicts[verdict.promise] = 0.0, verdict
+    assert summary in "".join(lines_of(state, 30, 12))
