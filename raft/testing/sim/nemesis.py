@@ -562,9 +562,21 @@ class Nemesis:
         node.kill(kept=0)
         node.disk.lose()
         self._world.invariants.facts[node.server].damaged = True
+        if self._could_found_again():
+            node.join_from_now_on()
         for link in self._into(node):
             self._world.network.reset(link)
         self._later(fault.lasts, partial(self.start, node))
+
+    def _could_found_again(self) -> bool:
+        """Return whether enough founders lack their data to elect a leader of a new cluster.
+
+        While no other server reaches them, they cannot tell that this is not their first start.
+        """
+        size = self._world.scenario.size
+        facts = self._world.invariants.facts
+        lacking = sum(facts[ServerId(founder)].may_lack for founder in range(1, size + 1))
+        return lacking >= majority(size)
 
     def _spare_ids(self, free: Callable[[ServerId], bool]) -> list[ServerId]:
         """Return the IDs of the next spare servers that satisfy ``free``."""

@@ -219,6 +219,9 @@ class Invariants(Checker[NodeFacts]):
             facts.damaged = False
             facts.interrupted = None
             self.coverage["disk lost"] += 1
+        if harm is not Harm.NONE:  # its log may need another repair within the leader's term
+            for leader in self.facts.values():
+                del leader.backed_up[server, leader.term]
         chain, configurations = self._read(server, found, first)
         # The pairs of a log and a hard state that the disk may hold.
         allowed = [(facts.durable, facts.hard_state)]

@@ -210,6 +210,10 @@ class Node:
         world.connect(self)
         self.turn()
 
+    def join_from_now_on(self) -> None:
+        """Start without the list of founders, as ``raft serve --join`` does."""
+        self._members = ()
+
     def kill(self, kept: int | None = None) -> None:
         """Kill the process if it runs. The first ``kept`` pending saves (default: all) complete."""
         if self.core is not None:

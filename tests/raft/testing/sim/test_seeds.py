@@ -103,3 +103,15 @@ def test_a_transfer_may_be_given_up_in_the_turn_that_hands_over() -> None:
 @pytest.mark.parametrize("first", range(0, 20_000, BLOCK))
 def test_twenty_thousand_long_seeds(first: int) -> None:
     check(Order(seconds=LONG), first, BLOCK)
+
+
+@pytest.mark.thorough
+def test_a_sole_founder_that_loses_its_disk_while_cut_off_founds_no_second_cluster() -> None:
+    check(Order(seconds=LONG, keep=(795, 243, 386, 639, 777), until=28.0, operations=0), 409, 1)
+
+
+@pytest.mark.thorough
+def test_each_loss_of_a_disk_within_one_term_needs_its_own_repair() -> None:
+    kinds = "lost-disk", "members", "isolate"
+    keep = 42, 49, 65, 109, 114, 128, 72, 92, 75
+    check(Order(servers=1, seconds=20.0, kinds=kinds, keep=keep, until=6.1), 1, 1)
