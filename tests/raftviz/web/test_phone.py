@@ -2,25 +2,33 @@
 
 import json
 import time
+from itertools import pairwise
 from multiprocessing import get_context
 
 import pytest
 
+from raftviz.explain.narrator import WORDS_PER_SECOND
 from raftviz.web.start import Page
 from tests.raftviz.web.browser import CHROMIUM, browser, drawn
 from tests.raftviz.web.test_page import address, written  # noqa: F401 (fixtures)
 from tests.support.deadline import DEADLINE
 
 LINK = "?lesson=figure-8&step=1"
+ONE_WORD = 1 / WORDS_PER_SECOND
+"""The seconds by which the page's clock and the test's may be read apart."""
 
 
 class Phone:
     """A page without a browser, and what it has shown and said."""
 
     def __init__(self, link):
-        self.said, self.shown = [], {}
-        self.page = Page(link, 54, 28, len, self.said.append, lambda: None, show=self._show)
+        self.said, self.said_at, self.shown = [], [], {}
+        self.page = Page(link, 54, 28, len, self._say, lambda: None, show=self._show)
         self.page.resized(54, 28, is_picture_only=True)
+
+    def _say(self, sentence):
+        self.said.append(sentence)
+        self.said_at.append(time.monotonic())
 
     def _show(self, changes):
         self.shown |= json.loads(changes)
@@ -55,14 +63,17 @@ def a_task_highlights_its_buttons_and_its_set_up_is_not_spoken():
     phone.until(lambda: phone.highlighted == ["resume"])
 
 
-def an_election_is_told_in_few_sentences():
+def an_election_is_told_no_faster_than_it_can_be_spoken():
     phone = Phone("?seed=7")
     phone.until(lambda: any("wins term 1" in sentence for sentence in phone.said))
     phone.said.clear()
+    phone.said_at.clear()
     phone.page.act("run", "kill leader")
     phone.until(lambda: any("wins term 2" in sentence for sentence in phone.said))
     assert "crashed" in phone.said[0]
-    assert len(phone.said) <= 3, phone.said
+    before_win = phone.said_at[:-1]  # a win interrupts
+    for sentence, (began, ended) in zip(phone.said, pairwise(before_win), strict=False):
+        assert ended - began > len(sentence.split()) / WORDS_PER_SECOND - ONE_WORD, phone.said
 
 
 @pytest.mark.slow
@@ -70,7 +81,7 @@ def an_election_is_told_in_few_sentences():
     "visit",
     [
         a_task_highlights_its_buttons_and_its_set_up_is_not_spoken,
-        an_election_is_told_in_few_sentences,
+        an_election_is_told_no_faster_than_it_can_be_spoken,
     ],
 )
 def test_a_visit(visit):
