@@ -4,7 +4,7 @@ import subprocess
 
 from tests.support.paths import ROOT
 
-LATEST_RELEASE = "bfd5c950"
+LATEST_RELEASE = "6cd2897f"
 """The one release with which the current code shares clusters."""
 
 
