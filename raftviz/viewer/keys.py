@@ -77,6 +77,12 @@ SLIDE_KEYS = {"freeze": "next", "read": "next", "newer": "next", "older": "back"
 """The keys of any slide show, and what they do while a tour or a named scene is on its script."""
 PROMPTING = ("lessons", "cut", "cut_one_way", "partition", "messages", "put", "get", "command")
 """The names of the shortcuts that run a lab command only after asking for further input."""
+REPEATING = (
+    *("next", "back", "step", "event", "before", "mark_before", "slower", "faster"),
+    *("older", "newer", "up", "down", "earlier", "later"),
+    *("select", "tab", "layout", "theme", "listing"),
+)
+"""The names of the keys that go one further each time. A double click presses others once."""
 
 _ON_A_SERVER = ("kill", "restart", "pause", "timeout", "isolate", "cut", "cut_one_way")
 """The names of the keys that act on the selected server."""

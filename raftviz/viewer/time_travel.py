@@ -192,13 +192,14 @@ class TimeTravel:
     async def wait_for_events(self, answer: Answer) -> None:
         """Wait until the screen shows or withholds the events before an answer, or has no lab."""
         lab = self.lab
-        while self.lab is lab and self._is_behind(answer):  # noqa: ASYNC110 - a view announces no changes
+        while self.lab is lab and not self.has_reached(answer.sequence):  # noqa: ASYNC110 - a view announces no changes
             await asyncio.sleep(POLL_SECONDS)
 
-    def _is_behind(self, answer: Answer) -> bool:
+    def has_reached(self, sequence: int) -> bool:
+        """Return whether the screen shows or withholds an event, or will get no more events."""
         state = self._state
         received = max(state.live.view.sequence, self.last_withheld)
-        return state.ending.reason is None and received < answer.sequence
+        return state.ending.reason is not None or received >= sequence
 
     def switch_to(self, lab: Lab) -> None:
         """Follow a new lab, which does not have the past of any earlier one."""

@@ -5,7 +5,7 @@ from __future__ import annotations
 from textual.drivers import win32
 from textual.drivers.windows_driver import WindowsDriver
 
-from raftviz.tui.output.paste import PasteParser
+from raftviz.tui.output.click_times import TerminalParser
 from raftviz.tui.output.watchdog import WatchdogDriver
 
 
@@ -14,7 +14,7 @@ class WindowsConsole(WatchdogDriver, WindowsDriver):
 
     def start_application_mode(self) -> None:
         """Take over the console. Textual hard-codes its parser, so its module is patched."""
-        vars(win32)["XTermParser"] = PasteParser
+        vars(win32)["XTermParser"] = TerminalParser
         super().start_application_mode()
 
     @property

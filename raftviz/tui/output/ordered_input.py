@@ -1,4 +1,4 @@
-"""A Textual app that finishes each key, click or paste before it routes the next.
+"""A Textual app that finishes each key, click, paste or outside button before it routes the next.
 
 Textual routes input on arrival, and each widget handles it later, from a queue of its own. Input
 arrives in bursts from a held key, a slow connection or a busy host. Without this order, it would
@@ -9,6 +9,7 @@ from __future__ import annotations
 
 import asyncio
 from collections import deque
+from collections.abc import Callable
 
 from textual import _time, events
 from textual.app import App
@@ -28,6 +29,17 @@ MAX_TYPED_REPEATS = 20
 """A slow connection may deliver this many deliberate presses of one key together."""
 MAX_LAG = 1.0
 """A key that has waited this many real seconds is skipped if it is held, or if Ctrl-C follows."""
+
+
+class OutsideInput(events.InputEvent):
+    """The use of a control outside the terminal, such as a web page's button.
+
+    ``act`` is called once the input before it has been handled.
+    """
+
+    def __init__(self, act: Callable[[], object]) -> None:
+        super().__init__()
+        self.act = act
 
 
 class HeldKey:
@@ -80,6 +92,10 @@ class OrderedInputApp(App[None]):
         if len(self._inputs) == 1:
             await self._begin_input()
 
+    def on_outside_input(self, event: OutsideInput) -> None:
+        """Act on input that has bubbled up, as a key does before its binding acts."""
+        event.act()
+
     async def route_input(self, event: UserInput) -> None:
         """Pass input to its binding or widget. A subclass may change or withhold it."""
         await super().on_event(event)
@@ -107,8 +123,9 @@ class OrderedInputApp(App[None]):
     async def _finish_input(self, receiver: Widget, earlier_screen_count: int) -> None:
         """Wait for what the input's binding has caused, and go on to the next input."""
         event = self._inputs[0]
-        if isinstance(event, events.Key):
+        if not isinstance(event, events.MouseEvent):
             await _until_bubbled(receiver)
+        if isinstance(event, events.Key):
             has_opened_dialog = len(self.screen_stack) > earlier_screen_count
             if has_opened_dialog and self.held_key.repeats:
                 self.held_key.spend()  # its next repeat might close the dialog
@@ -133,7 +150,9 @@ class OrderedInputApp(App[None]):
             await _until_caught_up(self.screen)
 
     def _receiver_of(self, event: UserInput) -> Widget:
-        """Return the widget under the mouse or, for other input, the one with the focus."""
+        """Return the widget to which Textual first passes an input."""
+        if isinstance(event, OutsideInput):
+            return self.screen
         if not isinstance(event, events.MouseEvent):
             return self.focused or self.screen
         try:

@@ -36,10 +36,14 @@ class PageTerminal:
         self.size = columns, rows
         self.driver: PageDriver | None = None
 
-    def type(self, text: str) -> None:
-        """Forward terminal input to the driver: keys, mouse reports or pasted text."""
+    def type(self, text: str, made_at: float | None = None) -> None:
+        """Forward terminal input to the driver: keys, mouse reports or pasted text.
+
+        ``made_at`` is the time of a mouse report, in seconds on the browser's clock. It identifies
+        a double click, however late Python gets to it.
+        """
         if self.driver is not None:
-            self.driver.feed(text)
+            self.driver.feed(text, made_at)
 
     def resize(self, columns: int, rows: int) -> None:
         has_changed = self.size != (columns, rows)
@@ -59,12 +63,15 @@ class PageDriver(Driver):
         self._parser = PasteParser()
         self._timeout: asyncio.TimerHandle | None = None
 
-    def feed(self, text: str) -> None:
+    def feed(self, text: str, made_at: float | None = None) -> None:
         """Parse terminal input. The page must deliver each escape sequence in one piece."""
         if text == ESCAPE:  # so a lone escape character is the key, and need not wait
             self.process_message(events.Key("escape", ESCAPE))
             return
-        self._dispatch(self._parser.feed(text))
+        for message in self._parser.feed(text):
+            if made_at is not None:
+                message.time = made_at
+            self.process_message(message)
         if self._timeout is not None:
             self._timeout.cancel()
         self._timeout = self._loop.call_later(

@@ -21,6 +21,7 @@ from raftviz.picture.cells.canvas import Canvas, Span
 from raftviz.style.widths import clip, width_of
 from raftviz.style.wrapping import wrap
 from raftviz.tui.output.cells import clear_line_cache, writable, write
+from raftviz.viewer.keys import REPEATING
 from raftviz.viewer.screen import ScreenState
 
 EXPLAINING = "feed", "why", "diagram"
@@ -110,6 +111,11 @@ class Panel(Widget):
         if (name := self._key_at(at)) is not None:
             self.post_message(self.Pressed(name))
 
+    def repeats_at(self, at: Offset) -> bool:
+        """Return whether each of several quick clicks on a cell acts."""
+        key = self._key_at(at)
+        return key in REPEATING and key == self._clicked_key
+
     def _key_at(self, at: Offset) -> str | None:
         names = (name for region, name in self._keys_at.items() if region.contains_point(at))
         return next(names, None)
@@ -184,15 +190,14 @@ class Panel(Widget):
     def on_click(self, event: Click) -> None:
         """Call ``clicked``, unless the click ends a text selection.
 
-        The second click of a double click does not press a key that has replaced the first one's.
+        A double click acts once, unless it is on something that ``repeats_at`` its cell.
         """
         event.prevent_default()  # Textual would select the whole panel on a double click
         at = event.get_content_offset(self)
         if at is None or self.text_selection is not None:
             return
-        key = self._key_at(at)
-        if event.chain == 1 or key == self._clicked_key:
-            self._clicked_key = key
+        if event.chain == 1 or self.repeats_at(at):
+            self._clicked_key = self._key_at(at)
             self.clicked(at)
 
     def on_mouse_scroll_up(self) -> None:

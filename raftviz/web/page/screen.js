@@ -40,7 +40,8 @@ export class Screen {
   #hasCursor = true;
   #colours = { ink: "#e6e9ef", ground: "#0d1016" };
 
-  // "area" holds a canvas and an element for the keyboard. "send" takes terminal input.
+  // "area" holds a canvas and an element for the keyboard. "send" takes terminal input and,
+  // with a mouse report, its time in seconds.
   constructor(area, send) {
     [this.#area, this.#canvas, this.#send] = [area, area.querySelector("canvas"), send];
     const { terminal } = this;
@@ -48,7 +49,7 @@ export class Screen {
     terminal.open(area.querySelector("div"));
     terminal.textarea.setAttribute("aria-label", "Keys for the cluster");
     terminal.textarea.addEventListener("compositionupdate", () => this.#placeComposition());
-    terminal.onData(send);
+    terminal.onData((text) => send(text));
     terminal.attachCustomKeyEventHandler((event) => this.#filterKey(event));
     terminal.parser.registerOscHandler(52, copy);
     for (const final of "hl") {
@@ -154,7 +155,7 @@ export class Screen {
       const x = cellAt(event.clientX - box.x, box.width, this.terminal.cols);
       const y = cellAt(event.clientY - box.y, box.height, this.terminal.rows);
       const text = `\x1b[<${button + 4 * event.shiftKey + 8 * event.altKey + 16 * event.ctrlKey};${x};${y}${final}`;
-      if (event.type !== "mousemove" || text !== last) this.#send((last = text));
+      if (event.type !== "mousemove" || text !== last) this.#send((last = text), event.timeStamp / 1000);
     };
     canvas.onmousedown = (event) => {
       event.preventDefault(); // or the keyboard would lose the focus

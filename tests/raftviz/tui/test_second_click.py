@@ -1,11 +1,14 @@
 """A second click does no harm, whatever the first has put under the pointer."""
 
 import pytest
+from textual import _time
+from textual.app import App
 from textual.geometry import Offset
 
 from raftviz.model.events import ServerExited
 from raftviz.picture.cells.wires.routes import wiring
-from tests.raftviz.tui.harness import NARROW, explorer, lab_of, show, text_of
+from raftviz.tui.output.click_times import TerminalParser
+from tests.raftviz.tui.harness import NARROW, WIDE, explorer, lab_of, show, text_of
 from tests.raftviz.tui.output.test_ordered_input import burst
 from tests.raftviz.tui.scenes import frozen
 from tests.raftviz.tui.test_gestures import quiet_lab
@@ -89,3 +92,40 @@ async def test_a_double_click_does_not_press_the_button_that_replaces_the_first(
         assert place_of(pilot, "r restart S1") == point
         await click_at(pilot, point, DOUBLE)
     assert lab.commands == ["kill 1"]
+
+
+@pytest.mark.parametrize(
+    ("label", "commands"), [("h heal", ["heal all"]), (". step", ["step", "step"])]
+)
+async def test_a_double_click_on_an_unchanged_button_acts_once_unless_it_steps(label, commands):
+    lab = lab_of(frozen())
+    async with explorer(lab, WIDE) as pilot:
+        point = place_of(pilot, label)
+        await click_at(pilot, point, DOUBLE)
+        await click_at(pilot, point, DOUBLE)
+    assert lab.commands == commands
+
+
+POLL = 0.1
+"""The seconds between two polls of Textual's drivers."""
+
+
+@pytest.mark.parametrize(
+    ("intervals", "is_double"),
+    [
+        pytest.param([POLL] * 3 + [5.0], True, id="stalled before the second click is read"),
+        pytest.param([POLL] * 7, False, id="two clicks"),
+        pytest.param([POLL] * 4 + [5.0] + [POLL] * 4, False, id="two clicks around a stall"),
+    ],
+)
+def test_a_stall_does_not_separate_the_halves_of_a_double_click(monkeypatch, intervals, is_double):
+    now = 100.0
+    monkeypatch.setattr(_time, "get_time", lambda: now)
+    parser = TerminalParser()
+    release = "\x1b[<0;1;1m"
+    (first,) = parser.feed(release)
+    for interval in intervals:
+        list(parser.tick())
+        now += interval
+    (second,) = parser.feed(release)
+    assert (second.time - first.time <= App.CLICK_CHAIN_TIME_THRESHOLD) == is_double
