@@ -24,6 +24,7 @@ SECRETS = {
     "f3829ddd": b"34ed1f0afab33dcfb98857bd36198ccf72527fbff8bbafd4e986213dd44aac02",
     "cc7e194c": b"5beb3580c8545959e3ecc1a623299f4c2b3efecce282c6e6cc7e3f2e114d5e58",
     "bfd5c950": b"40119e9b6e3950aa38a3988a733c054b890da8a3e6436025091a30c6c8d4a68a",
+    "6cd2897f": b"82157de43401ca7ea301d58ad11632079ad01f18be05ea602d787712c521c368",
 }
 EXPIRY = {
     "5d39f32": datetime.date(2036, 12, 23),
@@ -33,6 +34,7 @@ EXPIRY = {
     "f3829ddd": datetime.date(2037, 1, 2),
     "cc7e194c": datetime.date(2037, 1, 2),
     "bfd5c950": datetime.date(2037, 1, 5),
+    "6cd2897f": datetime.date(2037, 1, 6),
 }
 HOLDERS = {
     "client-alice.pem": Subject("golden", Holder.CLIENT, "alice"),

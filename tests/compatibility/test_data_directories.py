@@ -15,7 +15,8 @@ These commands of a release wrote ``golden/data_directories/RELEASE``, where ``A
 ``asyncio.gather``, then proposes ``last=c``, and exits without closing its session. Then the
 servers were killed. The directories are archives because a segment is megabytes of zeros.
 ``test_moved_data_directories`` has those of release f3829ddd, ``test_marked_data_directories``
-those of cc7e194c and bfd5c950, and ``test_members_data_directories`` those of a ``Member``.
+those of later releases, and ``test_members_data_directories`` and ``test_stopped_founder`` those
+of a ``Member``.
 """
 
 import tarfile

@@ -7,8 +7,8 @@ without which a server records no removal. All were killed after these commands:
     raft put x 1; raft add 4 127.0.0.1:28754; raft remove 4; raft snapshot 1
     raft put y 2; raft status --check; raft append x +
 
-Release bfd5c950 ran the same commands, and then restarted server 2, which took a generation.
-An unpacked directory is a copy, and its mark says so.
+Releases bfd5c950 and 6cd2897f ran the same commands, and then restarted server 2, which took a
+generation. An unpacked directory is a copy, and its mark says so.
 """
 
 from contextlib import closing
@@ -56,6 +56,12 @@ RELEASES = (
         "bfd5c950",
         history=0x11AAC8A519650E26,
         disks=(0x7161EBD7B1104B84, 0xD94A14A9088EC1A8, 0x35819D8C38706040, 0x9275DBD8DB116BF4),
+        generation=16,
+    ),
+    Release(
+        "6cd2897f",
+        history=0x00F0A242E63893E8,
+        disks=(0xE3235479E274C74A, 0x780B065C35E11EFD, 0xC4406664B2153085, 0x59FA70DD24E6494E),
         generation=16,
     ),
 )

@@ -1,8 +1,8 @@
 """The data directory of an application's ``Member`` keeps its commands, and applies each once.
 
-Release bfd5c950 wrote both directories. A sole founder of the cluster ``golden``, with the machine
-``FileJournal``, proposed ``COMMANDS`` and stopped. In ``bfd5c950-without-snapshot``, the machine's
-``snapshot`` raised an error each time.
+Releases bfd5c950 and 6cd2897f wrote the directories. A sole founder of the cluster ``golden``, with
+the machine ``FileJournal``, proposed ``COMMANDS`` and stopped. In ``bfd5c950-without-snapshot``,
+the machine's ``snapshot`` raised an error each time.
 """
 
 import pytest
@@ -43,8 +43,9 @@ def file(tmp_path):
     return path
 
 
-def test_the_first_snapshot_resets_the_machines_file(file, tmp_path):
-    assert journal_after_start(moved_directory("bfd5c950-member", tmp_path), file) == JOURNAL
+@pytest.mark.parametrize("release", ["bfd5c950", "6cd2897f"])
+def test_the_first_snapshot_resets_the_machines_file(release, file, tmp_path):
+    assert journal_after_start(moved_directory(f"{release}-member", tmp_path), file) == JOURNAL
 
 
 def test_commands_without_a_snapshot_are_refused_until_the_file_is_reset(file, tmp_path):

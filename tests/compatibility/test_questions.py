@@ -1,7 +1,7 @@
 """A version of the question generator never changes, because hand-ins are graded with it.
 
 To pin a new version, run ``python -m tests.compatibility.test_questions``.
-Releases cc7e194c and bfd5c950 write the file of version 1.
+Releases cc7e194c, bfd5c950 and 6cd2897f write the file of version 1.
 """
 
 import hashlib

@@ -4,7 +4,7 @@ Explanations and proofs may change. To pin the quizzes of a release, run
 ``python -m tests.compatibility.test_quiz_seeds NAME``. Release 3e46f83e writes the same file as
 348488fd. The file of ba288a88 has only the request for all questions of the lessons. Release
 960b5793 writes the quizzes of these two files. So do 9fb9148c, 88a1bab4, 74f6a3e6, 05876d38,
-fd2aa89e, f3829ddd, cc7e194c and bfd5c950, with the renamed values.
+fd2aa89e, f3829ddd, cc7e194c, bfd5c950 and 6cd2897f, with the renamed values.
 """
 
 import json

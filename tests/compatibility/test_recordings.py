@@ -4,8 +4,8 @@ Commit 4bdcea2 wrote recordings of format 1, releases 9a1ba67 and dc82badc of fo
 1a2f8034 of format 3, commit a71bf292 of format 4, release 0072c85c of format 5, release 348488fd
 of format 6, release ea8c7695 of format 7, release 3e46f83e of format 8, commit 88697107 of
 format 9, release 9e85b536 of format 10, releases 9274d72e, 960b5793, 9fb9148c, 88a1bab4,
-74f6a3e6, 05876d38, fd2aa89e and f3829ddd of format 11, release cc7e194c of format 12, and release
-bfd5c950 of format 13. Each version ran these commands on the scripts in
+74f6a3e6, 05876d38, fd2aa89e and f3829ddd of format 11, release cc7e194c of format 12, and releases
+bfd5c950 and 6cd2897f of format 13. Each version ran these commands on the scripts in
 ``golden/recordings``::
 
     raftviz run failover.txt --servers 3 --seed 7 --in-process --record failover.raftviz \
@@ -18,7 +18,7 @@ bfd5c950 of format 13. Each version ran these commands on the scripts in
     raftviz run clients.txt --servers 3 --seed 7 --in-process --check-quorum \
         --record clients.raftviz --json > clients.jsonl  # cc7e194c
     raftviz run members.txt --servers 4 --seed 7 --in-process --record members.raftviz \
-        --json > members.jsonl  # bfd5c950
+        --json > members.jsonl  # from bfd5c950
     cat members.txt load.txt | raftviz run - --servers 4 --seed 7 --in-process \
         --record load.raftviz  # bfd5c950
 
@@ -144,6 +144,9 @@ def test_the_additions_of_a_format_keep_every_field(name, additions):
         ("bfd5c950", "failover", 13),
         ("bfd5c950", "program", 13),
         ("bfd5c950", "members", 13),
+        ("6cd2897f", "failover", 13),
+        ("6cd2897f", "program", 13),
+        ("6cd2897f", "members", 13),
     ],
 )
 def test_a_recording_has_the_events_that_its_version_printed(version, name, number):

@@ -1,7 +1,7 @@
 """A bank lives on in a course: its seed keeps its questions, and its links keep opening them.
 
 To pin a new format, write both files with ``ARGUMENTS`` into a folder named after its version.
-Releases f3829ddd, cc7e194c and bfd5c950 write the files of version 1.
+Releases f3829ddd, cc7e194c, bfd5c950 and 6cd2897f write the files of version 1.
 """
 
 from pathlib import Path

@@ -9,9 +9,13 @@ them; only those scripts read them.
 
 That of bfd5c950 has a prediction, a quiz with a skipped question, and a solved challenge.
 ``history.json`` has the states of those visits' history entries, and that of a walkthrough.
+
+That of 6cd2897f has a prediction, an answer in a quiz, a solved challenge and a setting. Its
+``history.json`` also has free play, in which the leader was killed after a write.
 """
 
 import json
+from contextlib import closing
 from pathlib import Path
 from unittest import mock
 
@@ -22,10 +26,12 @@ from raftviz.lesson.saved_progress import SKIPPED, LessonProgress, ProgressStore
 from raftviz.presenter.bookmark import Bookmark
 from raftviz.presenter.guides.quiz import QuizRecord
 from raftviz.web.address import parse_link
+from raftviz.web.free_play import is_free_play
 from raftviz.web.hand_in import StoredHandIn
 from raftviz.web.start import TOUR, Page
 from raftviz.web.storage import BrowserStorage, StoredProgress
 from tests.compatibility.test_recordings import contains
+from tests.raftviz.web.test_free_play import FreePlayTab
 
 GOLDEN = Path(__file__).parent / "golden" / "browser"
 QUIZZES = {
@@ -34,7 +40,12 @@ QUIZZES = {
     "?question=possible.v1.f4f349f8d0560b09": {0: 1},
 }
 """For each link, the position of the chosen answer on the screen, by the question's index."""
-HISTORY = json.loads((GOLDEN / "bfd5c950" / "history.json").read_text(encoding="utf-8"))
+HISTORY = {
+    f"{file.parent.name} {visit}": place
+    for file in sorted(GOLDEN.glob("*/history.json"))
+    for visit, place in json.loads(file.read_text(encoding="utf-8")).items()
+}
+BOOKMARKS = {visit: place for visit, place in HISTORY.items() if not is_free_play(place)}
 
 
 def stored_by(release):
@@ -80,25 +91,40 @@ def test_a_hand_in_keeps_its_answers_and_its_outdated_download(storage, tmp_path
     assert hand_in.is_download_outdated
 
 
-@pytest.fixture
-def later_storage():
-    return BrowserStorage(stored_by("bfd5c950"), lambda name, text: None)
-
-
-def test_a_skipped_question_stays_skipped(later_storage, tmp_path):
-    saved = StoredProgress(tmp_path / "progress.json", later_storage).load("?quiz=7")
+def test_a_skipped_question_stays_skipped(tmp_path):
+    storage = BrowserStorage(stored_by("bfd5c950"), lambda name, text: None)
+    saved = StoredProgress(tmp_path / "progress.json", storage).load("?quiz=7")
     assert saved.answers == {"majorities-half": 2, "elections-election-restriction": SKIPPED}
 
 
-def test_a_hand_in_keeps_its_solved_challenge(later_storage, tmp_path, monkeypatch):
+def test_a_prediction_and_the_answer_in_a_quiz_are_kept(tmp_path):
+    storage = BrowserStorage(stored_by("6cd2897f"), lambda name, text: None)
+    progress = StoredProgress(tmp_path / "progress.json", storage)
+    assert progress.load("elections").answers == {"old-leader-restarts": 0}
+    assert progress.load("?quiz=7").answers == {"majorities-half": 1}
+
+
+@pytest.mark.parametrize("release", ["bfd5c950", "6cd2897f"])
+def test_a_hand_in_keeps_its_solved_challenge(release, tmp_path, monkeypatch):
+    storage = BrowserStorage(stored_by(release), lambda name, text: None)
     monkeypatch.chdir(tmp_path)
     request = parse_link("?homework=week4.challenges&student=alice")
-    hand_in = StoredHandIn(request.homework, request.guide, later_storage, lambda name, text: None)
+    hand_in = StoredHandIn(request.homework, request.guide, storage, lambda name, text: None)
     (solution,) = hand_in.answers.solutions_of(request.guide).values()
     assert [command for _, command in solution.commands] == ["timeout 2", "thaw", "freeze"]
 
 
-@pytest.mark.parametrize("place", HISTORY.values(), ids=HISTORY)
+@pytest.mark.parametrize("place", BOOKMARKS.values(), ids=BOOKMARKS)
 def test_a_history_entry_keeps_its_whole_bookmark(place):
     bookmark = {name: value for name, value in place.items() if name not in ("link", "student")}
     assert contains(Bookmark.from_json(place).to_json(), bookmark)
+
+
+def test_a_history_entry_of_free_play_returns_to_its_cluster(tmp_path, monkeypatch):
+    with closing(FreePlayTab(tmp_path, monkeypatch)) as tab:
+        tab.open("", HISTORY["6cd2897f free play"])
+        seed, rate, time, servers = tab.cluster
+    assert "lostRun" not in tab.shown
+    assert (seed, rate, time) == (7, 0, 0.6333416)
+    assert [server.process.alive for server in servers] == [False, True, True]
+    assert [server.log.last_index for server in servers] == [2, 2, 2]

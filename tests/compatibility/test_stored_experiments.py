@@ -6,8 +6,8 @@ Each release wrote ``golden/experiment/RELEASE/trials.csv`` with::
 
 Release 348488fd writes the same file as 1a2f8034, and cc7e194c the same as f3829ddd. The trials in
 ``f3829ddd-seeded`` share one seed; ``tests/raftviz/experiments/test_nothing_ignored.py`` resumes
-them. Those in ``cc7e194c-seeded`` each derive their own from it. Release bfd5c950 writes the same
-files as cc7e194c.
+them. Those in ``cc7e194c-seeded`` each derive their own from it. Releases bfd5c950 and 6cd2897f
+write the same files as cc7e194c.
 """
 
 import csv

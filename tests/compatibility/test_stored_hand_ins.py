@@ -2,8 +2,9 @@
 
 ``golden/hand-ins/1`` has format version 1. ``SavedAnswers.save`` wrote the files in its ``inbox``:
 one has every answer right, so that a change of any answer shows. ``grades.csv`` is the output of
-``raftviz grade week3.q12.v1 inbox``. Releases f3829ddd, cc7e194c and bfd5c950 save each stored
-hand-in unchanged. Where the last two print more columns, ``grades-cc7e194c.csv`` has their table.
+``raftviz grade week3.q12.v1 inbox``. Releases f3829ddd, cc7e194c, bfd5c950 and 6cd2897f save each
+stored hand-in unchanged. Where the last three print more columns, ``grades-cc7e194c.csv`` has their
+table.
 """
 
 import csv

@@ -19,6 +19,9 @@ wrote a copy for a site, ``hinted.md``, and one for homework, which keeps some o
 
     raftviz quiz --assign week7 --lesson hinted.md
 
+Release 6cd2897f writes ``mine.md`` in format 9, and the same copy for a site. Its two copies for
+homework name their original, and have no hints.
+
 ``golden/lessons/format-9`` uses all that format 9 adds.
 """
 
@@ -29,13 +32,13 @@ import pytest
 
 from raftviz.lesson import load
 from raftviz.lesson.homework import challenges
-from raftviz.lesson.students_copy import is_unedited_copy
+from raftviz.lesson.students_copy import is_unedited_copy, origin_of
 from raftviz.lesson.traits import traits_of
 from tests.raftviz.cli.test_main import raftviz
 
 GOLDEN = Path(__file__).parent / "golden" / "lessons"
-STUDENTS_COPY = GOLDEN.with_name("students-copies") / "cc7e194c" / "week4.challenges.md"
-HINTED = STUDENTS_COPY.parents[1] / "bfd5c950"
+COPIES = GOLDEN.with_name("students-copies")
+HINTED = COPIES / "bfd5c950"
 IDEA, MOVE = "A leader steps down when it sees a higher term.", "Type `timeout 3`."
 SLOW = pytest.mark.slow
 TOO_EARLY = (
@@ -59,6 +62,7 @@ TOO_EARLY = (
         ("9274d72e/mine.md", []),
         ("960b5793/mine.md", []),
         ("9fb9148c/mine.md", []),
+        ("6cd2897f/mine.md", []),
         ("format-9/mine.md", []),
     ],
 )
@@ -82,8 +86,10 @@ def test_a_lesson_of_format_9_keeps_its_language_its_text_step_and_its_passages(
     assert rule.on_slides.narrative == "Eine **Mehrheit** entscheidet."
 
 
-def test_a_students_copy_has_all_of_its_original_but_the_solutions():
-    copy, original = load(str(STUDENTS_COPY)), load(str(GOLDEN.parent / "hand-ins/2/own.md"))
+@pytest.mark.parametrize("release", ["cc7e194c", "6cd2897f"])
+def test_a_students_copy_has_all_of_its_original_but_the_solutions(release):
+    copy = load(str(COPIES / release / "week4.challenges.md"))
+    original = load(str(GOLDEN.parent / "hand-ins/2/own.md"))
     assert copy.is_students_copy
     assert (copy.format, copy.title, copy.servers) == (4, "Own challenges", 3)
     for step, whole in zip(copy.steps, original.steps, strict=True):
@@ -100,13 +106,19 @@ def test_a_students_copy_with_hints_opens_whole(name, hints):
     assert [loss.condition for loss in step.lost] == ["!s3.alive", "!s1.alive && !s2.alive"]
 
 
-def test_a_students_copy_with_hints_opens_as_homework():
-    (item,) = challenges(str(HINTED / "week7.challenges.md")).items
+@pytest.mark.parametrize("release", ["bfd5c950", "6cd2897f"])
+def test_the_copy_of_a_lesson_with_hints_opens_as_homework(release):
+    (item,) = challenges(str(COPIES / release / "week7.challenges.md")).items
     assert (item.step.id, item.step.par) == ("depose", 1)
 
 
+def test_a_copy_for_homework_keeps_the_name_of_its_original():
+    copy = COPIES / "6cd2897f" / "week7.challenges.md"
+    assert origin_of(copy.read_text(encoding="utf-8")) == "hinted"
+
+
 @pytest.mark.parametrize(
-    "copy", [STUDENTS_COPY, *sorted(HINTED.iterdir())], ids=lambda copy: copy.name
+    "copy", sorted(COPIES.glob("*/*")), ids=lambda copy: f"{copy.parent.name}/{copy.name}"
 )
 def test_a_students_copy_is_recognised_as_unedited(copy):
     assert is_unedited_copy(copy.read_text(encoding="utf-8"))

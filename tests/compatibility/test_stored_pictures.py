@@ -11,6 +11,8 @@ Release cc7e194c wrote ``golden/pictures/cc7e194c`` from its stored recording an
 Release bfd5c950 writes the same files, except for the PDF. It also wrote the slides of a lesson::
 
     raftviz lesson new mine.md; raftviz export mine.md --output export-lesson.pdf
+
+Release 6cd2897f ran all these commands. Its ``experiment.svg`` is that of cc7e194c.
 """
 
 from pathlib import Path

@@ -18,8 +18,8 @@ The following loop wrote the other files. Release 3349094 ran it for all its les
         save(name, run.reading)
 
 Releases dc82badc, 348488fd and f3829ddd wrote ``progress.json`` with the same progress in all their
-lessons. Release 1a2f8034 writes the same file as dc82badc, and cc7e194c and bfd5c950 the same as
-f3829ddd.
+lessons. Release 1a2f8034 writes the same file as dc82badc, and cc7e194c, bfd5c950 and 6cd2897f the
+same as f3829ddd.
 
 ``version-3/progress.json`` has a quiz whose first question is skipped.
 

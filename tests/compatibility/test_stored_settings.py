@@ -1,7 +1,8 @@
 """A settings file that a release wrote keeps its meaning.
 
 Release dc82badc wrote ``golden/settings/dc82badc/settings.toml`` with one ``SettingsFile.save`` for
-each setting. Releases 1a2f8034, 348488fd, f3829ddd, cc7e194c and bfd5c950 write the same file.
+each setting. Releases 1a2f8034, 348488fd, f3829ddd, cc7e194c, bfd5c950 and 6cd2897f write the same
+file.
 """
 
 from pathlib import Path

@@ -5,8 +5,8 @@ from recordings that release 9a1ba67 made with ``raftviz run --in-process --reco
 
     python -m tests.compatibility.test_traces 9a1ba67 --raftviz PATH/TO/THAT/RELEASE/bin/raftviz
 
-Releases dc82badc, 1a2f8034, cc7e194c and bfd5c950 produce the same traces. Release ea8c7695 added
-``torn-writes``.
+Releases dc82badc, 1a2f8034, cc7e194c, bfd5c950 and 6cd2897f produce the same traces.
+Release ea8c7695 added ``torn-writes``.
 
 Without ``--raftviz`` the command runs this checkout. It only adds traces that the current
 simulation version lacks.
