@@ -20,7 +20,7 @@ bfd5c950 and 6cd2897f of format 13. Each version ran these commands on the scrip
     raftviz run members.txt --servers 4 --seed 7 --in-process --record members.raftviz \
         --json > members.jsonl  # from bfd5c950
     cat members.txt load.txt | raftviz run - --servers 4 --seed 7 --in-process \
-        --record load.raftviz  # bfd5c950
+        --record load.raftviz  # from bfd5c950
 
 Release 5d39f32 had neither ``--in-process`` nor ``--record``, and wrote only ``failover.jsonl``.
 """
@@ -169,6 +169,7 @@ def test_a_recording_has_the_events_that_its_version_printed(version, name, numb
         ("dc82badc/faults", 1, 1035),
         ("1a2f8034/faults", 1, 1035),
         ("bfd5c950/load", 3, 4962),
+        ("6cd2897f/load", 3, 4962),
     ],
 )
 def test_every_chapter_opens_with_the_state_that_the_events_lead_to(
