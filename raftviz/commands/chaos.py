@@ -19,6 +19,7 @@ DISK_KINDS = frozenset({"power", "disk"})
 _CHAOS = Traits(
     purpose=Purpose.CHANGE,
     access=Access.USER,
+    is_public=True,
     needs=(),
     adds=NOTHING,
     concerns_faults=True,

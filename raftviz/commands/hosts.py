@@ -27,6 +27,7 @@ FASTEST, SLOWEST = 10.0, 0.1
 _HOST_FAULT = Traits(
     purpose=Purpose.CHANGE,
     access=Access.USER,
+    is_public=True,
     needs=(),
     adds=NOTHING,
     concerns_faults=True,

@@ -17,6 +17,7 @@ MAX_SIZE = 16384
 _WORKLOAD = Traits(
     purpose=Purpose.CHANGE,
     access=Access.USER,
+    is_public=True,
     needs=(),
     adds=NOTHING,
     concerns_faults=False,

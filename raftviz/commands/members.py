@@ -24,6 +24,7 @@ _ENTRIES_OF_VOTERS = 2
 _REQUEST = Traits(
     purpose=Purpose.CHANGE,
     access=Access.USER,
+    is_public=True,
     needs=(needs.MEMBERSHIP,),
     adds=NOTHING,
     concerns_faults=False,

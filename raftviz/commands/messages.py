@@ -12,6 +12,7 @@ from raftviz.commands.traits import NOTHING, Access, Purpose, Traits
 _INTERVENTION = Traits(
     purpose=Purpose.CHANGE,
     access=Access.GUESTS,
+    is_public=True,
     needs=(),
     adds=NOTHING,
     concerns_faults=False,

@@ -38,6 +38,7 @@ _DISTRIBUTIONS = {distribution.name.lower(): distribution for distribution in Di
 _FAULT_OR_REPAIR = Traits(
     purpose=Purpose.CHANGE,
     access=Access.GUESTS,
+    is_public=True,
     needs=(),
     adds=NOTHING,
     concerns_faults=True,

@@ -11,6 +11,7 @@ from raftviz.commands.traits import NOTHING, Access, Purpose, Traits
 _CHANGE_OF_RULES = Traits(
     purpose=Purpose.CHANGE,
     access=Access.USER,
+    is_public=True,
     needs=(needs.BREAKABLE_RULES,),
     adds=NOTHING,
     concerns_faults=True,

@@ -5,6 +5,8 @@ They write the settings file or a screenshot, so only the user can run them.
 
 from __future__ import annotations
 
+from dataclasses import replace
+
 from raft.core.value import value
 from raftviz.commands.syntax.reader import Reader
 from raftviz.commands.syntax.spec import CommandSpec, written
@@ -18,6 +20,7 @@ SCREENSHOT_PARTS = ("cluster", "logs")
 _WRITES_FILE = Traits(
     purpose=Purpose.MANAGE,
     access=Access.TYPED,
+    is_public=True,
     needs=(),
     adds=NOTHING,
     concerns_faults=False,
@@ -61,7 +64,7 @@ class Screenshot:
 
     part: str | None = None
 
-    traits = _WRITES_FILE
+    traits = replace(_WRITES_FILE, is_public=False)
 
     def __str__(self) -> str:
         return f"screenshot {self.part}" if self.part else "screenshot"

@@ -18,6 +18,7 @@ _LIKE_DURATION = re.compile(r"[0-9.][0-9.,'\u2019_\s]*+[^\W\d]*+\s*+(#|$)")
 _WAITING = Traits(
     purpose=Purpose.PACE,
     access=Access.USER,
+    is_public=True,
     needs=(),
     adds=NOTHING,
     concerns_faults=False,

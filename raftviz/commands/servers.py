@@ -17,6 +17,7 @@ MAX_INDEX = 999_999_999
 _INTERVENTION = Traits(
     purpose=Purpose.CHANGE,
     access=Access.GUESTS,
+    is_public=True,
     needs=(),
     adds=NOTHING,
     concerns_faults=False,

@@ -14,6 +14,7 @@ class ShowStatus:
     traits = Traits(
         purpose=Purpose.INSPECT,
         access=Access.USER,
+        is_public=True,
         needs=(),
         adds=NOTHING,
         concerns_faults=False,

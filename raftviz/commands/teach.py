@@ -27,6 +27,7 @@ class Teach:
     traits = Traits(
         purpose=Purpose.MANAGE,
         access=Access.USER,
+        is_public=False,
         needs=(),
         adds=NOTHING,
         concerns_faults=False,

@@ -28,6 +28,7 @@ _DIGIT = re.compile("[0-9]")
 _PACING = Traits(
     purpose=Purpose.PACE,
     access=Access.USER,
+    is_public=True,
     needs=(needs.SIMULATED_TIME,),
     adds=NOTHING,
     concerns_faults=False,

@@ -61,6 +61,9 @@ class Traits:
 
     purpose: Purpose
     access: Access
+    is_public: bool
+    """Whether the guests of a shared screen see its line and its answer, once it has succeeded.
+    Neither may then name a file, or repeat words that the command does not check."""
     needs: tuple[Requirement, ...]
     """What the servers must support. A lab refuses the command for the first need that is unmet."""
     adds: Growth

@@ -11,7 +11,7 @@ from dataclasses import fields, is_dataclass, replace
 from typing import Any, TypeVar
 
 from raft.wire.frames import MachineReport
-from raftviz.environment.host_paths import HIDDEN, HostPaths, has_separator, paths_in
+from raftviz.environment.host_paths import HostPaths, has_separator, paths_in
 from raftviz.model import events as ev
 
 T = TypeVar("T")
@@ -74,10 +74,6 @@ class PathGuard:
     def shown(self, value: T) -> T:
         """Return a text or a value with texts, as the screen may show it now."""
         return self.hide(value) if self.is_on else value
-
-    def shown_search(self, words: str) -> str:
-        """Return a search as the screen may show it now. Any piece of a path can be searched."""
-        return HIDDEN if self.is_on and has_separator(words) else words
 
     def has_path(self, value: object) -> bool:
         return self.hide(value) is not value

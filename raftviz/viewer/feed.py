@@ -16,6 +16,7 @@ from raft.core.value import value
 from raft.wire.frames import JsonMessage, PeerMessage
 from raftviz.commands.language import waits_for_time
 from raftviz.commands.pending import is_from_chaos
+from raftviz.commands.privacy import WITHHELD
 from raftviz.commands.time import Freeze, Thaw
 from raftviz.model import events as ev
 from raftviz.model.faults import ServerFault
@@ -247,11 +248,13 @@ class History:
         return line.as_routine() if self._repeats_outcome(line) else line
 
     def _adds_nothing(self, line: FeedLine) -> bool:
-        """Return whether a line is a repetition, or says what the header's clock shows.
+        """Return whether a line is a repetition, is withheld, or says what the clock shows.
 
-        That is a freeze, a thaw, or a wait for some time, of which a link has three for each stop.
+        The last is a freeze, a thaw, or a timed wait, of which a link has three for each stop.
         """
         what = line.what
+        if isinstance(what, ev.CommandGiven) and what.text == WITHHELD:
+            return True
         if isinstance(what, ev.CommandGiven) and what.ok:
             return what.text in (str(Freeze()), str(Thaw())) or waits_for_time(what.text)
         return self._is_repeated(line)

@@ -68,6 +68,15 @@ class SharingStatus:
     """For each answer to the lesson's question, the number of votes from watching browsers."""
     paths: PathGuard = field(default_factory=PathGuard, compare=False)
 
+    @property
+    def is_on(self) -> bool:
+        """Whether the screen is shared."""
+        return self.guests is not None
+
+    def without_matches(self, search: str) -> str:
+        """Return the note on a search that has failed, whose words are not for guests."""
+        return "nothing matches" if self.is_on else f"nothing matches: {search}"
+
 
 @dataclass(slots=True)
 class DisplayLag:

@@ -9,6 +9,7 @@ from raft.core.messages import ServerId
 from raft.core.value import value
 from raftviz.api.lab import Answer
 from raftviz.commands.language import CommandText
+from raftviz.commands.privacy import is_public
 from raftviz.viewer.feed import Listing
 from raftviz.viewer.split import PendingSplit
 
@@ -26,6 +27,12 @@ class CommandStatus:
     @property
     def text(self) -> str:
         return self.line.text
+
+    @property
+    def is_public(self) -> bool:
+        """Whether the guests of a shared screen may see the command and its answer."""
+        has_succeeded = self.answer is not None and self.answer.ok
+        return is_public(self.line.parsed, has_succeeded=has_succeeded)
 
 
 @value
@@ -89,12 +96,22 @@ class PromptState:
     """Whether the open command line holds a ``put``."""
     notice: str = ""
     """A status message from the screen itself. The next command clears it."""
+    private_notice: str = ""
+    """The latest notice that is not for the guests of a shared screen."""
     selection_hint: str = ""
     """The status message while text is selected with the mouse; otherwise empty."""
     task_needs: Callable[[], tuple[str, ...]] = field(default=tuple, compare=False)
     """A function that returns the next moves of a lesson's task, such as ``put * * @1``."""
     lesson_holds_time: Callable[[], bool] = field(default=bool, compare=False)
     """A function that returns whether a lesson refuses to freeze or resume time now."""
+
+    def notify_privately(self, notice: str) -> None:
+        """Show a notice that quotes a private command or its answer."""
+        self.notice = self.private_notice = notice
+
+    @property
+    def has_private_notice(self) -> bool:
+        return bool(self.notice) and self.notice == self.private_notice
 
 
 @dataclass(slots=True)

@@ -48,8 +48,6 @@ class Takes(enum.Enum):
     CONDITION = enum.auto()
     RULE = enum.auto()
     SETTINGS = enum.auto()
-    PATH = enum.auto()
-    """An argument may be a path, so guests never see the line. Only ``words`` are suggested."""
 
 
 class Form(NamedTuple):

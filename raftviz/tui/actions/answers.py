@@ -32,9 +32,10 @@ class Answers:
         """Show a command, and why it was not executed, in the status line."""
         self.report(text, Answer(False, reason))
         if self._state.is_in_past:  # there, the status line shows notices but no answers
-            self._state.prompt.notice = f"{text}: {reason}"
+            self._state.prompt.notify_privately(f"{text}: {reason}")
 
     def show_in_full(self) -> None:
         """Open the status line's full text in a dialog, unless a dialog or the : line is open."""
         if len(self._app.screen_stack) == 1 and not self._state.prompt.typing:
-            AnswerScreen(*self._panels.status.full_text).open(self._app)
+            status = self._panels.status
+            AnswerScreen(*status.full_text, is_private=status.has_private_text).open(self._app)

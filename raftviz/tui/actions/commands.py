@@ -304,7 +304,7 @@ class CommandRunner:
             answer = await self._files.save(lab, line)
             self._answers.report(line.value.text, answer)
             if self._state.past is not None:  # there, the status line shows only notices
-                self._state.prompt.notice = answer.text
+                self._state.prompt.notify_privately(answer.text)
 
     async def _compare(self, text: str) -> None:
         """Compare the current run with the previous one."""

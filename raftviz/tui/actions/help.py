@@ -5,6 +5,7 @@ from __future__ import annotations
 from textual.app import App
 
 from raftviz.commands.language import help_text
+from raftviz.commands.viewer import Help
 from raftviz.tui.panels import Panels
 from raftviz.tui.screens.text import TextScreen
 from raftviz.viewer.keys import (
@@ -19,7 +20,7 @@ def open_help(app: App[None], panels: Panels, topic: str = "") -> None:
     from raftviz.tui.screens.help import HelpScreen
 
     if topic:
-        TextScreen("Help", help_text(topic)).open(app)
+        TextScreen("Help", help_text(topic), is_private=not Help.traits.is_public).open(app)
     else:
         HelpScreen(offered_keys(panels), panels.state).open(app)
 

@@ -43,8 +43,6 @@ class Hint(Panel):
 
     VERBATIM = True
     _text = ""
-    drawn_for = ""
-    """The command line for which the hint was last drawn."""
     error: CommandError | None = None
     _queued = 0
     _picked: int | None = None
@@ -89,7 +87,6 @@ class Hint(Panel):
 
     def draw(self, canvas: Canvas) -> None:
         """Draw the hint's lines on the background colour of buttons."""
-        self.drawn_for = self._text
         for y, line in enumerate(self._lines(canvas.width)):
             canvas.text(0, y, " " * canvas.width, self.state.palette.fill_panel)
             canvas.spans(0, y, line)

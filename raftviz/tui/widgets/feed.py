@@ -14,6 +14,7 @@ from textual.geometry import Offset
 
 from raft.printable import printable
 from raft.wire.frames import JsonMessage
+from raftviz.commands.privacy import WITHHELD, quotes_private_line
 from raftviz.model.checkers import timeline
 from raftviz.model.presentation import Sentence, Tone
 from raftviz.model.screen_parts import ScreenPart
@@ -89,9 +90,10 @@ class Feed(Panel):
     def _title(self) -> str:
         """The title in the border, which names the search or the filter in effect."""
         only = self.state.feed_filter
-        search = self.state.sharing.paths.shown_search(self.state.display.search)
+        search = self.state.display.search
         if search and not self.state.prompt.typing:
-            return f"{printable(search)} · Esc shows all"
+            is_private = self.state.sharing.is_on and not self._lines()  # it has not succeeded
+            return f"{WITHHELD if is_private else printable(search)} · Esc shows all"
         if not only.has_events:
             has_own_machine = not self.state.view.settings.supports.key_value
             stream = "Output" if has_own_machine else "Standard error"
@@ -132,6 +134,8 @@ class Feed(Panel):
             lines = [line for line in lines if line.event > state.set_up_end]
         if state.has_presenter:
             lines = [line for line in lines if not is_machinery(line, state.set_up_end)]
+        if state.sharing.is_on:
+            lines = [line for line in lines if not quotes_private_line(line.what)]
         return lines
 
     def _bottom(self, lines: Sequence[FeedLine]) -> int:
@@ -230,7 +234,7 @@ class Feed(Panel):
         """Draw a note if the search or the filter is the reason that no line is shown."""
         state = self.state
         if state.display.search:
-            note = f"nothing matches: {state.sharing.paths.shown_search(state.display.search)}"
+            note = state.sharing.without_matches(state.display.search)
         elif not state.feed_filter.has_events:
             note = "no printed lines"
         else:

@@ -6,7 +6,6 @@ import pytest
 
 from raftviz.commands.availability import refusal
 from raftviz.commands.language import TABLE, Command, may_be_pending, parse, try_parse, verb
-from raftviz.commands.paths import may_name_file
 from raftviz.commands.traits import Access, Purpose, Traits
 from raftviz.lesson.challenge.rules import RESERVED
 from raftviz.lesson.referee.effects import as_action
@@ -156,4 +155,10 @@ def test_the_wildcard_of_a_challenge_allows_only_these_commands():
 def test_a_command_whose_syntax_has_a_file_is_hidden_from_guests():
     with_files = [spec for spec in TABLE if "FILE" in spec.syntax or "FOLDER" in spec.syntax]
     assert with_files
-    assert [spec.name for spec in with_files if not may_name_file(spec.example)] == []
+    assert [spec.name for spec in with_files if parse(spec.example).traits.is_public] == []
+
+
+def test_guests_never_see_these_commands():
+    assert verbs_that(lambda traits: not traits.is_public) == words(
+        "help save share lesson screenshot teach"
+    )

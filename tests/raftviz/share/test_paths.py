@@ -10,6 +10,8 @@ from itertools import count
 import pytest
 
 from raftviz.api.frames import events_of
+from raftviz.api.options import LabOptions
+from raftviz.lab.launch.embedded import EmbeddedLab
 from raftviz.lesson.errors import SceneError
 from raftviz.model import events as ev
 from raftviz.share.files import REQUIRED
@@ -97,7 +99,8 @@ async def test_only_the_teacher_sees_what_save_is_given_and_answers(home):
         assert SECRET * 6 in teacher.text()
         await teacher.pilot.press("escape", ":", "up")
         await listener.catch_up()
-        await teacher.pilot.press("escape", *":kill 5")
+        await teacher.pilot.press("escape", *":kill 5", "enter")
+        await listener.until(lambda: ": kill 5  ✓" in listener.guest.text)
         await listener.until(lambda: listener.guest.text == text_of(teacher.pilot))
         await listener.catch_up()
 
@@ -112,16 +115,57 @@ async def test_only_the_teacher_sees_what_save_is_given_and_answers(home):
         [*f":share tls {SECRET}/x", "enter"],
         [*f":share page {SECRET}", "enter"],
         ["ctrl+p", *f"save {SECRET}/x"],
+        [*f":help {SECRET} 1/x", "enter"],
+        [*f":kill {SECRET}", "enter"],
+        [*f":find {SECRET}", "enter"],
+        [*f":back until {SECRET}", "enter"],
+        ["comma", *f":lesson {SECRET}", "enter", "enter"],
     ],
     ids="".join,
 )
 async def test_no_typed_path_and_no_answer_with_one_is_sent(keys):
     async with student_of(LESSON, TERMINAL) as teacher, eavesdropper(teacher.pilot) as listener:
+        shown_to_teacher = ""
         for key in keys:
             await teacher.pilot.press(key)
             await listener.catch_up()
-        await listener.until(lambda: SECRET in teacher.text())
+            shown_to_teacher += teacher.text()
+        assert SECRET in shown_to_teacher
         await listener.catch_up()
+
+
+async def test_a_line_is_sent_only_once_it_has_succeeded():
+    async with student_of(LESSON, TERMINAL) as teacher, eavesdropper(teacher.pilot) as listener:
+        await teacher.pilot.press(*f":put {SECRET} 1")
+        await listener.catch_up()
+        assert f"put {SECRET} 1" in teacher.text()
+        await teacher.pilot.press("enter")
+        await listener.until(lambda: f": put {SECRET} 1" in listener.guest.text)
+
+
+@pytest.fixture
+async def lab():
+    lab = await EmbeddedLab().start(LabOptions(servers=3, seed=1, rate=0, in_process=True))
+    yield lab
+    await lab.close()
+
+
+async def test_a_line_that_the_lab_refuses_is_in_no_event_that_is_sent(lab, tmp_path):
+    for name in REQUIRED:
+        (tmp_path / name).touch()
+    async with (
+        explorer(lab, TERMINAL) as pilot,
+        eavesdropper(pilot, str(tmp_path)) as listener,
+        line_to(pilot.app.sharing.server.endpoint, EXPLORER_PATH) as line,
+    ):
+        await pilot.press("v", *f":get {SECRET} @9", "enter")
+        await listener.until(lambda: f": get {SECRET} @9  ×" in text_of(pilot))
+        await listener.catch_up()
+        await pilot.press(*":cut 1 2", "enter")
+        alone = Eavesdropper(pilot, line)
+        await alone.until(lambda: "cut 1 2" in alone.heard)
+        await listener.catch_up()
+        assert SECRET not in alone.heard
 
 
 async def test_guests_are_told_while_a_private_dialog_holds_the_screen():
@@ -141,15 +185,16 @@ async def test_a_search_for_a_path_is_not_sent():
         await listener.catch_up()
         assert SECRET in text_of(pilot)
         await pilot.press("enter")
-        await listener.until(lambda: "nothing matches: …" in listener.guest.text)
+        await listener.until(lambda: "nothing matches" in listener.guest.text)
         await listener.catch_up()
 
 
 @pytest.mark.thorough
 async def test_a_search_that_looks_like_markup_is_sent_as_text():
-    async with explorer(FakeLab(*cluster(3)), TERMINAL) as pilot, eavesdropper(pilot) as listener:
+    lab = FakeLab(*cluster(3), ev.Warned("[x=1"))
+    async with explorer(lab, TERMINAL) as pilot, eavesdropper(pilot) as listener:
         await pilot.press(*":find [x=1", "enter")
-        await listener.until(lambda: "nothing matches: [x=1" in listener.guest.text)
+        await listener.until(lambda: "[x=1 · Esc shows all" in listener.guest.text)
         await listener.catch_up()
 
 

@@ -112,8 +112,9 @@ async def test_a_phone_keeps_a_panel_that_the_hint_covers(typed, covered) -> Non
             await until(pilot, student, lambda: covered in student.parts)
             uncovered = student.part(covered)
             await pilot.press(":", *typed)
-            await until(pilot, student, lambda: student.text == text_of(pilot))
+            await until(pilot, student, lambda: ":" in map(str.strip, student.text.splitlines()))
             panels = pilot.app.panels
+            assert not student.text.splitlines()[panels.hint.region.y].strip()
             assert panels.hint.region.overlaps(pilot.app.query_one(f"#{covered}").region)
             assert student.part(covered) == uncovered
             assert {"header", "cluster", "logs"} <= student.parts.keys()
