@@ -204,3 +204,42 @@ def test_a_link_beyond_the_limits_is_refused() -> None:
 @pytest.mark.thorough
 def test_the_longest_script_fits_into_a_link() -> None:
     assert len(parse_link("?do=" + "%0A" * MAX_SCRIPT).commands) == MAX_SCRIPT
+
+
+RULES = "break=vote-twice&break=log-not-compared"
+
+
+def test_a_link_breaks_every_rule_that_it_names() -> None:
+    first, second = (parse_link(f"?{rule}").options.broken for rule in RULES.split("&"))
+    assert set(parse_link(f"?{RULES}").options.broken) == {*first, *second}
+
+
+def test_a_link_to_a_step_keeps_every_broken_rule() -> None:
+    assert at_step(f"?play=split-vote&{RULES}", 2) == f"?play=split-vote&{RULES}&step=2"
+
+
+def test_a_link_runs_the_commands_of_every_do_in_order() -> None:
+    assert parse_link("?do=step&seed=7&do=kill 1&do=step").commands == "step\nkill 1\nstep"
+
+
+def test_a_quiz_is_about_every_lesson_that_its_link_names() -> None:
+    repeated = parse_link("?quiz=7&about=elections&about=replication")
+    assert repeated.quiz_link == parse_link("?quiz=7&about=elections,replication").quiz_link
+
+
+@pytest.mark.parametrize(
+    "address",
+    [
+        "?seed=1&seed=2",
+        "?lesson=elections&lesson=replication",
+        "?lesson=elections&step=1&step=2",
+        "?homework=a.q1.v1&homework=b.q1.v1&student=amy",
+    ],
+)
+def test_a_parameter_with_two_values_is_refused(address: str) -> None:
+    with pytest.raises(AddressError, match="is given with different values"):
+        parse_link(address)
+
+
+def test_an_equal_or_unknown_parameter_may_be_repeated() -> None:
+    assert parse_link("?seed=7&utm_source=a&seed=7&utm_source=b").options.seed == 7

@@ -1,13 +1,18 @@
 """A site has a teacher's lesson either for practice or as homework, and each link says which."""
 
+import json
 import shutil
 from pathlib import Path
 
 import pytest
 
+from raftviz.exam.homework import Assignment, HandIn, Solution
 from raftviz.lesson import library
 from raftviz.lesson.curriculum.listing import listed_names
+from raftviz.presenter.guides.homework import deliver
 from raftviz.web.address import AddressError, corrected_link, parse_link
+from raftviz.web.hand_in import StoredHandIn
+from raftviz.web.storage import BrowserStorage
 from tests.compatibility.test_stored_students_copies import COPY
 from tests.raftviz.cli.test_main import raftviz
 
@@ -122,7 +127,27 @@ def test_the_built_in_challenges_stay_both_beside_a_teachers_own_of_that_name(si
     built_in = titles("?lesson=challenges")
     assert titles("?homework=week4.challenges&lesson=challenges&student=amy") == ["Stop it"]
     assert titles("?homework=week5.challenges&lesson=challenges&student=amy") == built_in
-    assert titles("?homework=week4.challenges&student=amy") == built_in
+    assert titles("?homework=week5.challenges&student=amy") == built_in
+
+
+@pytest.mark.parametrize("lesson", ["", "&lesson=", "&lesson=mine", "&lesson=challenges"])
+def test_a_code_opens_the_sites_own_homework_however_the_link_is_written(site, lesson):
+    assign()
+    site.build()
+    assert titles(f"?homework=Week4.challenges{lesson}&student=amy") == ["Stop it"]
+
+
+def test_saved_solutions_of_the_built_in_challenges_stay_in_the_download(site):
+    assign()
+    site.build()
+    solutions = {"change-of-leader": Solution(1, ((0.08, "timeout 2"), (0.11, "freeze")))}
+    saved = HandIn(Assignment.parse("week4.challenges"), "amy", solutions=solutions)
+    storage = BrowserStorage(json.dumps({saved.file_name: saved.serialize()}), keep=print)
+    request = parse_link("?homework=week4.challenges&student=amy")
+    downloads = {}
+    StoredHandIn(request.homework, request.guide, storage, downloads.__setitem__)
+    deliver(request.homework)
+    assert downloads == {"raftviz-week4.challenges-amy-0-of-1.json": saved.serialize()}
 
 
 def test_assignments_from_originals_of_one_name_stay_apart(site):
