@@ -14,7 +14,7 @@ from raftviz.cli.course import NAME
 from raftviz.environment.outputs import NamedOutput, create_all
 from raftviz.environment.text_file import TextError, read_text
 from raftviz.exam.homework import Assignment
-from raftviz.lesson import LessonError, library
+from raftviz.lesson import Lesson, LessonError, library
 from raftviz.lesson.homework import challenges_of
 from raftviz.lesson.lint import lost_steps
 from raftviz.lesson.parsing.parser import parse
@@ -32,7 +32,9 @@ PUBLIC = (
 
 def announce(assignment: Assignment, lesson: str | None) -> None:
     """Print how to hand out and grade an assignment. Raises HomeworkError."""
-    challenges_of(assignment, lesson)  # finds an unusable lesson before the students do
+    challenges = challenges_of(
+        assignment, lesson
+    )  # finds an unusable lesson before the students do
     to_do = to_grade = str(assignment)
     link = f"?homework={assignment}"
     alternative = "or the address of your web page (see `raftviz page`)"
@@ -54,9 +56,21 @@ def announce(assignment: Assignment, lesson: str | None) -> None:
         "Grade a folder of the students' files, or your learning platform's zip:\n"
         f"  raftviz grade {to_grade} FOLDER --output {assignment.name}.csv"
     )
-    if assignment.of_challenges:
+    if challenges is not None:
+        _name_omitted_steps(challenges.items[0].lesson)
         click.echo(NO_HINTS)
         click.echo(_step_for_site(assignment) if is_own_file else PUBLIC)
+
+
+def _name_omitted_steps(lesson: Lesson) -> None:
+    """Warn of each step that is no challenge. The challenges may rely on its text."""
+    omitted = {number: step for number, step in enumerate(lesson.steps, 1) if not step.par}
+    if not omitted:
+        return
+    print_error("warning: homework has only the steps with a par, and leaves out these:")
+    for number, step in omitted.items():
+        print_error(f"  step {number}: {printable(step.title)}")
+    print_error("If a challenge relies on one of them, repeat that in the challenge's text.")
 
 
 def _step_for_site(assignment: Assignment) -> str:

@@ -25,6 +25,9 @@ REPLAY = Button(AGAIN.name, AGAIN.key, "replay")
 WHY = Button("why", "y", "why")
 GLOSSARY = Button("glossary", ";", "glossary")
 LESSONS = Button("lessons", "L", "lessons")
+STEP = Button("step", ".", "step")
+RUN = Button("freeze", "Space", "run")
+FREEZE = Button(RUN.name, RUN.key, "freeze")
 
 
 def page_buttons(sheet: LessonSheet, page: CurrentPage) -> list[Button]:
@@ -45,13 +48,16 @@ def task_time_buttons(run: LessonRun, *, frozen: bool) -> list[Button]:
     """Return the buttons that step, freeze or resume time, if the step's task needs them.
 
     It does if its model solution controls time, or if the reader only waits while time is frozen.
+    In homework that would be a hint, so every challenge gets the same buttons.
     """
+    if run.lesson.is_graded and run.step.par:
+        return [RUN, STEP] if frozen else [FREEZE]
     control = traits_of(run.step).time
     buttons = []
     if frozen and control is TimeControl.STEP:
-        buttons.append(Button("step", ".", "step"))
+        buttons.append(STEP)
     if control is not TimeControl.NONE or (frozen and run.is_waiting):
-        buttons.append(Button("freeze", "Space", "run" if frozen else "freeze"))
+        buttons.append(RUN if frozen else FREEZE)
     return buttons
 
 

@@ -48,6 +48,7 @@ WITH_SPOILERS = (
     LESSON.replace("par =", 'Hints = ["Who may campaign?", "Type `:timeout 2`."]\npar =')
     + "\n---\n\nS2 campaigned first.\n"
 )
+TEXT_STEP = '\n## The {0}\n\n```toml\nid = "{0}"\n```\n\nOnly text.\n'
 ASSIGN = "quiz", "--assign", "week4", "--lesson", "SECRET/mine.md"
 SHEET = "quiz", "--sheet", "--questions", "2", "--kinds", "vote"
 COPY = Path("week4.challenges.md")
@@ -164,6 +165,14 @@ def test_the_teacher_learns_that_help_belongs_in_the_task(lesson):
     assert "leaves out all hints" in printed
     assert "belongs in the task" in printed
     assert (f"put {COPY} into your course folder" in printed) == (lesson != "challenges")
+
+
+def test_the_teacher_learns_of_each_step_that_homework_leaves_out(original):
+    assert raftviz(*ASSIGN).stderr == ""
+    original.write_text(LESSON + TEXT_STEP.format("rule") + TEXT_STEP.format("end"))
+    result = raftviz(*ASSIGN)
+    assert result.exit_code == 0
+    assert re.findall(r"step \d.*", result.stderr) == ["step 2: The rule", "step 3: The end"]
 
 
 def test_a_copy_is_not_assigned():

@@ -7,6 +7,8 @@ from tests.raftviz.web.test_lesson_buttons import reader_of
 
 LINK = "?homework=week4.challenges&student=amy"
 CHANGE_OF_LEADER, THREE_DOWN = 0, 1
+ON_THREE_SERVERS = 7
+"""The challenge whose solution steps through frozen time."""
 
 
 @pytest.fixture
@@ -63,6 +65,13 @@ def test_a_stall_offers_no_remedy(reader):
     reader.until(lambda: reader.state.stall and reader.state.stall.remedies)
     reader.act("press", "why")
     assert list(menu_buttons(reader)) == ["explain a server's last decision"]
+
+
+def test_the_highlight_does_not_tell_that_a_solution_steps(reader):
+    for challenge in (THREE_DOWN, ON_THREE_SERVERS):
+        reader.open_task(challenge)
+        assert [button.label for button in reader.highlighted] == ["resume"]
+        assert "step" in key_buttons(reader)
 
 
 def test_practice_keeps_the_button_with_a_target(tmp_path):
