@@ -6,6 +6,7 @@ from copy import copy
 from dataclasses import replace
 
 from raft.printable import printable
+from raftviz.lesson.watched_run import WatchedRun
 from raftviz.presenter.bookmark import StepState
 from raftviz.presenter.buttons import (
     AGAIN,
@@ -57,7 +58,10 @@ def approach(situation: ReaderSituation, state: StepState) -> bool:
         playback.show_result(run)
     if situation.is_playing:
         return False
-    if state.has_result and not run.goal_met:
+    if _is_solved_without_answer(run, state):
+        run.attempt.disclosure = state.disclosure
+        run.revisits = True
+    elif state.has_result and not run.goal_met:
         run.revisit_if_done(run.index)
     else:
         run.attempt.disclosure = state.disclosure
@@ -65,6 +69,12 @@ def approach(situation: ReaderSituation, state: StepState) -> bool:
     guess = state.guess if state.guess in range(len(choices)) else None
     situation.guide.flow.return_to(run, state.stage, guess)
     return True
+
+
+def _is_solved_without_answer(run: WatchedRun, state: StepState) -> bool:
+    """Return whether a bookmark shows a challenge as solved, after its question was skipped."""
+    shows_solved = state.has_result or state.is_revisit
+    return shows_solved and run.was_solved_earlier and run.asks
 
 
 def visit_of(situation: ReaderSituation) -> Visit:

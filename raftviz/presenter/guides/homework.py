@@ -145,7 +145,8 @@ class SolutionsRecord:
         return min(set(indexes) - self._solved(), default=indexes[-1])
 
     def recall(self, run: WatchedRun, work: ReaderWork) -> None:
-        """Do nothing: only what the hand-in holds counts."""
+        """Add the answers to the challenges' questions. Only the hand-in says what is solved."""
+        run.recall(ReaderWork(answers=work.answers))
 
     def save(self, run: WatchedRun, *, is_finished: bool) -> None:
         """Save a new solution, and mark as done exactly what the hand-in has solved."""

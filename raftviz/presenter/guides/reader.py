@@ -138,6 +138,8 @@ def task_feedback(
     if run.was_solved_earlier and run.notice == REVISITED:
         notice = *block(Kind.GOOD, earlier_result), *ANOTHER_ATTEMPT
     buttons = [AGAIN] if notice else []
+    if run.was_solved_earlier and stage is Stage.CHOICES:  # a question's page has no status
+        notice = notice or block(Kind.GOOD, earlier_result)
     if stage is Stage.TASK and run.step.hints and not run.goal_met:
         buttons.append(HINT)
     return Feedback(notice, _status(run, stage, hint, earlier_result), buttons)

@@ -33,6 +33,7 @@ let isReading = false; // whether it has a lesson open for one reader, and not f
 let latestVisit = 0; // counts the requests to open an address
 let openVisit; // the request that the explorer has answered
 let isRunning = false; // whether the explorer has started, and has not ended
+let isTraversing; // whether the latest navigation was Back or Forward; undefined if the browser does not say
 let announceTerminal;
 const terminalIsReady = new Promise((resolve) => (announceTerminal = resolve));
 const act = (action, argument) => ask({ act: [action, argument] }, action === "search" ? "Searching …" : undefined);
@@ -87,8 +88,8 @@ function notePlace(place) {
 // Free play after a lesson or a recording gets an entry of its own, or their link would open that run.
 function noteRun(place) {
   try {
-    if (history.state?.link || isRecording(currentAddress())) history.pushState(place, "", FREE_PLAY);
-    else history.replaceState(place, "");
+    if (history.state?.link || isRecording(currentAddress())) history.pushState({ ...place, origin: "" }, "", FREE_PLAY);
+    else history.replaceState({ ...place, origin: originOfRun() }, "");
     warning.isRunUnsaved = false;
   } catch {
     warning.isRunUnsaved = true;
@@ -96,9 +97,12 @@ function noteRun(place) {
   warning.update();
 }
 
-// The new cluster gets an entry of its own, so that Back returns to the former one.
+// Return the query string from which free play began. Copy link puts another into the address bar.
+const originOfRun = () => history.state?.origin ?? location.search;
+
+// Start the run's link again. The new cluster gets an entry of its own, so that Back returns to the former one.
 function startNewCluster() {
-  history.pushState(null, "", FREE_PLAY);
+  history.pushState(null, "", originOfRun() || FREE_PLAY);
   if (isRunning) terminal.focus();
   onpopstate();
 }
@@ -358,12 +362,21 @@ const handlers = {
   },
 };
 
+// Chrome keeps an entry's state if its address is entered again. The link gets an entry of its own instead.
+const isEnteredAgain = history.state && performance.getEntriesByType("navigation")[0]?.type === "navigate";
+if (isEnteredAgain) history.pushState(null, "");
+// For an address with a fragment, it loads nothing, and copies the state to a new entry.
+globalThis.navigation?.addEventListener("navigate", ({ navigationType }) => (isTraversing = navigationType === "traverse"));
 const isFirstVisit = !history.state && !currentAddress() && !location.hash && !Object.keys(files.texts).length;
 if (isFirstVisit) history.replaceState(null, "", "?lesson=tour"); // A reload continues it.
 const address = currentAddress();
 const signIn = new SignIn(files, start, visit, handlers.download);
 openCurrentEntry();
-onpopstate = () => (isRunning ? reopen() : location.reload());
+onpopstate = () => {
+  if (isTraversing === false) history.replaceState(null, "");
+  if (isRunning) reopen();
+  else location.reload();
+};
 at("new").onclick = startNewCluster;
 document.body.classList.toggle("stacked", STACKED.matches);
 parts.inClass(new URLSearchParams(address).has("class"));

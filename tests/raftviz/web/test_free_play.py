@@ -136,7 +136,7 @@ def test_free_play_after_a_lesson_does_not_return_to_the_lesson(tab, link):
 
 def test_a_reload_keeps_the_play_at_the_tours_ending(tab):
     tab.finish_tour()
-    assert tab.shown["place"] == {"link": "?lesson=tour"}
+    assert tab.shown["place"] == {"link": "?lesson=tour", "hasTourEnded": True}
     tab.run("kill 2")
     assert "kill%202" in tab.page.address()
     assert_reload_keeps_the_frozen_cluster(tab)

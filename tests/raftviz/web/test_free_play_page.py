@@ -22,6 +22,7 @@ pytestmark = [
 ]
 
 IS_READY = "!document.querySelector('#touch[inert]')"
+AT_ENDING = reads("The cluster is yours", "sheet")
 ENDLESS_RUN = "?seed=7&do=wait until 3000s"
 
 
@@ -40,6 +41,16 @@ def await_cluster(page, words):
 def kill(page, server):
     type_command(page, f"kill {server}")
     page.until(f"history.state?.run?.includes('kill%20{server}')")
+
+
+def play_at_tours_ending(page, address):
+    page.open(address)
+    page.until(scene(1))
+    for _ in STEPS:
+        page.press("n")
+    page.until(f"{LIVE} && {AT_ENDING}")
+    page.click("#keys [name=kill]")
+    page.until(f"history.state.run && {drawn('4 of 5 up')}")
 
 
 def reload_with(page, state):
@@ -61,17 +72,67 @@ def test_a_reload_back_and_forward_keep_free_play_and_its_address(student):
     assert page.evaluate(in_sight("#lessons, #new, #in-words"))
 
     page.click("#new")
-    await_cluster(page, "5 of 5 up")
+    await_cluster(page, "3 of 3 up")
     kill(page, 3)
     page.evaluate("history.back()")
     await_cluster(page, "1 of 3 up")
     page.evaluate("history.forward()")
-    await_cluster(page, "4 of 5 up")
+    await_cluster(page, "2 of 3 up")
 
     student.open_from_list(load("elections").title)
     page.until(f"{IS_LIVE} && history.state?.link && document.getElementById('new').hidden")
     page.evaluate("history.back()")
+    await_cluster(page, "2 of 3 up")
+
+
+def test_a_link_that_is_entered_again_starts_again_and_back_returns_to_the_run(student):
+    page = student.page
+    kill(page, 1)
+    page.open(page.evaluate("location.href"))
+    await_cluster(page, "3 of 3 up")
+    page.evaluate("history.back()")
+    await_cluster(page, "2 of 3 up")
+
+
+def test_the_address_of_a_live_cluster_starts_a_new_one_each_time(student):
+    page = student.page
+    page.open(f"{student.address}#cluster")
+    for server in (1, 2, 3):
+        await_cluster(page, "5 of 5 up")
+        kill(page, server)
+        await_cluster(page, "4 of 5 up")
+        page.open(f"{student.address}#cluster")
+    await_cluster(page, "5 of 5 up")
+    page.evaluate("history.back()")
     await_cluster(page, "4 of 5 up")
+
+
+def test_new_cluster_starts_the_link_again_with_its_commands(student):
+    page = student.page
+    link = "?seed=7&servers=3&do=kill%203"
+    page.open(student.address + link)
+    await_cluster(page, "2 of 3 up")
+    kill(page, 2)
+    await_cluster(page, "1 of 3 up")
+    page.click("#new")
+    await_cluster(page, "2 of 3 up")
+    assert page.evaluate("location.search") == link
+
+
+def test_back_from_play_at_the_tours_ending_returns_to_the_ending(page_folder, tmp_path):
+    with served(page_folder) as address, student_at(address, tmp_path) as student:
+        page = student.page
+        play_at_tours_ending(page, address)
+        page.evaluate("history.back()")
+        page.until(f"{IS_READY} && {AT_ENDING} && {drawn('5 of 5 up')}")
+        page.evaluate("history.forward()")
+        await_cluster(page, "4 of 5 up")
+        page.reload()
+        await_cluster(page, "4 of 5 up")
+        page.evaluate("history.back()")
+        page.until_loaded(f"{IS_READY} && {AT_ENDING} && {drawn('5 of 5 up')}")
+        page.reload()
+        page.until(f"{LIVE} && {AT_ENDING}")
 
 
 def test_free_play_after_a_lesson_leaves_the_lessons_link_and_place_alone(student):
@@ -90,13 +151,7 @@ def test_free_play_after_a_lesson_leaves_the_lessons_link_and_place_alone(studen
 def test_a_reload_keeps_the_play_at_the_ending_of_a_first_visit(page_folder, tmp_path):
     with served(page_folder) as address, student_at(address, tmp_path) as student:
         page = student.page
-        page.open(address)
-        page.until(scene(1))
-        for _ in STEPS:
-            page.press("n")
-        page.until(f"{LIVE} && {reads('The cluster is yours', 'sheet')}")
-        page.click("#keys [name=kill]")
-        page.until(f"history.state.run && {drawn('4 of 5 up')}")
+        play_at_tours_ending(page, address)
         page.click("#back")
         page.until(f"{scene(len(STEPS))} && location.search === '?lesson=tour'")
         page.evaluate("history.back()")
@@ -134,12 +189,12 @@ def test_a_replay_survives_a_reload_and_ends_at_one_press(student):
     page.until(written("#stage", "Returning to your cluster"))
     assert page.evaluate("history.state.run") == ENDLESS_RUN
     page.click("#new")
-    await_cluster(page, "5 of 5 up")
+    await_cluster(page, "3 of 3 up")
 
     page.evaluate("history.back()")  # this replay runs without a new load of the page
-    page.until(f"history.state?.run === {ENDLESS_RUN!r} && !{drawn('5 of 5 up')}")
+    page.until(f"history.state?.run === {ENDLESS_RUN!r} && !{drawn('3 of 3 up')}")
     page.click("#new")
-    await_cluster(page, "5 of 5 up")
+    await_cluster(page, "3 of 3 up")
 
 
 def test_the_page_says_that_a_run_is_lost_or_cannot_be_saved(student):

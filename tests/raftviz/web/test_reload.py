@@ -2,12 +2,14 @@
 
 import json
 from contextlib import ExitStack
+from dataclasses import replace
 from itertools import count
 from random import Random
 from string import ascii_uppercase
 
 import pytest
 
+from raftviz.lesson import load
 from raftviz.presenter.bookmark import Bookmark
 from raftviz.presenter.navigator import LessonNavigator
 from raftviz.tui.recorder.frames import frame_recorder
@@ -318,13 +320,61 @@ def test_a_verdict_returns_with_the_picture_of_its_result(tab, link):
 def test_a_solved_challenge_stays_solved_and_its_solution_is_not_played(tab, link):
     tab.open(link)
     scene = tab.picture
+    solve_first_challenge(tab)
+    assert_reload_changes_nothing(tab)
+    assert "solved earlier" in tab.guide.sheet.text
+    assert tab.picture == scene
+
+
+def solve_first_challenge(tab):
     tab.type_solution(1)
     tab.press("freeze")
     tab._recorder.wait_until(lambda: tab.guide.run.goal_met)
     tab.settle()
+
+
+@pytest.fixture
+def asking_challenge(monkeypatch):
+    """Give the first challenge of homework a question."""
+    lesson = load("challenges")
+    question = replace(load("core-quiz").steps[0].question, is_prediction=False)
+    steps = (replace(lesson.steps[0], question=question),)
+    monkeypatch.setattr("raftviz.lesson.homework.load", lambda name: replace(lesson, steps=steps))
+
+
+@pytest.mark.usefixtures("asking_challenge")
+def test_homework_keeps_the_answer_to_a_challenges_question(tab):
+    tab.open(CHALLENGES)
+    tab.act("answer", "B")
     assert_reload_changes_nothing(tab)
+    solve_first_challenge(tab)
+    tab.reload()
+    assert tab.guide.run.answers == {0: 1}
+    assert "solved earlier with 1 command" in tab.guide.sheet.text
+
+
+@pytest.mark.thorough
+@pytest.mark.usefixtures("asking_challenge")
+def test_a_challenge_whose_question_was_skipped_stays_solved(tab):
+    tab.open(CHALLENGES)
+    tab.press("next", "next")
+    solve_first_challenge(tab)
+    for _ in range(2):
+        tab.reload()
+        assert not tab.guide.run.asks
+        assert "solved earlier" in tab.guide.sheet.text
+    tab.open(CHALLENGES)
+    assert tab.guide.run.asks, "a new visit asks again"
     assert "solved earlier" in tab.guide.sheet.text
-    assert tab.picture == scene
+
+
+@pytest.mark.thorough
+def test_the_entry_of_the_tours_ending_opens_there_without_a_film(tab):
+    ending = {"link": "?lesson=tour", "hasTourEnded": True}
+    tab.open(ending["link"], ending)
+    assert tab.guide.sheet.title == "The cluster is yours"
+    assert tab.shown["place"] == ending
+    tab._recorder.wait_until(lambda: not tab.page.explorer.state.frozen)
 
 
 @pytest.mark.thorough
