@@ -10,6 +10,7 @@ from raftviz.commands.clients import Get, Put
 from raftviz.commands.language import Command, try_parse
 from raftviz.commands.syntax.reader import CommandError
 from raftviz.commands.targets import select
+from raftviz.menus.acceptance import is_accepted
 from raftviz.model.events import OperationKind
 from raftviz.model.screen_parts import ScreenPart
 from raftviz.model.server_view import ServerView
@@ -36,8 +37,13 @@ def proposals(verb: str, state: ScreenState) -> list[Proposal]:
 
     During a partition, or with several leaders, each leader gets one. If a lesson's task needs
     such a request, the proposals have its key and value, and its server is the default. In
-    homework, every server gets one, and the default names none.
+    homework, every server gets one, and the default names none. What a challenge forbids is left
+    out, even if that leaves no default.
     """
+    return [each for each in _candidates(verb, state) if is_accepted(each.command, state)]
+
+
+def _candidates(verb: str, state: ScreenState) -> list[Proposal]:
     if verb not in ("put", "get") or state.is_read_only:
         return []
     view = state.view

@@ -14,12 +14,12 @@ from raft.core.events import Role
 from raft.core.messages import ServerId
 from raft.core.value import value
 from raftviz.api.options import max_servers
-from raftviz.commands.availability import refusal
 from raftviz.commands.begin import Fork
 from raftviz.commands.language import parse
 from raftviz.commands.members import Members
 from raftviz.commands.syntax.reader import format_duration
 from raftviz.diagnosis.stalls.stall import Remedy
+from raftviz.menus.acceptance import are_accepted, is_forbidden
 from raftviz.menus.message_fields import fields_of, heading_of
 from raftviz.model.active_faults import active_faults
 from raftviz.model.active_faults.links import changed_latency, normal_latency
@@ -395,7 +395,7 @@ def _own_menu(topic: Topic, state: ScreenState) -> Menu:
 
 def _cluster_items(state: ScreenState) -> Iterator[Item]:
     view = state.view
-    yield from _items(_REQUESTS, view, state, new=_unused_id(state))
+    yield from _items(_REQUESTS, view, state, new=unused_id(state))
     if _can_choose_voters(state):
         yield Item("change the voters …", opens=OfVoters(frozenset(view.configuration.voters)))
     yield from _items(_CLUSTER, view, state)
@@ -404,7 +404,9 @@ def _cluster_items(state: ScreenState) -> Iterator[Item]:
 def _can_choose_voters(state: ScreenState) -> bool:
     known = state.view.configuration
     has_choice = len((*known.voters, *known.learners)) > 1 and not known.outgoing
-    return has_choice and _can_change_members(state.view) and not state.is_read_only
+    allowed = state.lesson.allowed_moves
+    is_allowed = not state.is_read_only and (allowed is None or allowed.names("members"))
+    return has_choice and _can_change_members(state.view) and is_allowed
 
 
 def _voter_items(chosen: frozenset[ServerId], state: ScreenState) -> Iterator[Item]:
@@ -421,7 +423,7 @@ def _voter_items(chosen: frozenset[ServerId], state: ScreenState) -> Iterator[It
         yield Item("make these the voters", (str(Members(voters)),))
 
 
-def _unused_id(state: ScreenState) -> int:
+def unused_id(state: ScreenState) -> int:
     """Return the id for a new server. The id of a removed server cannot be used again."""
     ever_seen = (*state.view.servers, *state.shown.roles.changes)
     return max(ever_seen, default=0) + 1
@@ -469,7 +471,8 @@ def _stall_menu(state: ScreenState) -> Menu:
     items = []
     offers_remedies = not (state.is_read_only or state.lesson.leaves_targets_open)
     if stall is not None and offers_remedies:
-        items += [_remedy_item(remedy, state) for remedy in stall.remedies]
+        remedies = (remedy for remedy in stall.remedies if are_accepted(remedy.commands, state))
+        items += [_remedy_item(remedy, state) for remedy in remedies]
     if state.view.settings.supports.known_rules:
         items.append(Item("explain a server's last decision", key="why"))
     return Menu("the stall has ended" if stall is None else "why the cluster is stalled", items)
@@ -488,18 +491,22 @@ def _faults_menu(state: ScreenState) -> Menu:
     if state.shown.conceals:
         return Menu("this step hides the faults", [])
     faults = active_faults(state.view)
-    items = [Item(fault.text, fault.remedies, outcome="removed") for fault in faults]
     if state.is_read_only:
-        return Menu("active faults", [Item(item.label) for item in items])
+        return Menu("active faults", [Item(fault.text) for fault in faults])
     undo = _items([_UNDO], state.view, state)
     if not faults:
         return Menu("no active faults", list(undo))
+    removable = [fault for fault in faults if are_accepted(fault.remedies, state)]
+    items = [Item(fault.text, fault.remedies, outcome="removed") for fault in removable]
+    lasting = [Item(fault.text) for fault in faults if fault not in removable]
+    if lasting:  # a challenge forbids their remedies
+        return Menu("active faults", [*items, *lasting, *undo])
     remove_all = Item("remove all faults", ("faults off",))
     return Menu("active faults: choose one to remove it", [*items, remove_all, *undo])
 
 
 def _items(rows: Iterable[_Row[T]], subject: T, state: ScreenState, **ids: int) -> Iterator[Item]:
-    """Yield the rows that apply to a subject, and that this kind of lab accepts."""
+    """Yield the rows that apply to a subject, and that the lab and a challenge accept."""
     if state.is_read_only:
         return
     settings = state.view.settings
@@ -507,6 +514,6 @@ def _items(rows: Iterable[_Row[T]], subject: T, state: ScreenState, **ids: int) 
     fields = {**ids, "slow": slow, "usual": format_duration(settings.delay)}
     for row in rows:
         commands = () if row.command is None else (row.command.format_map(fields),)
-        is_refused = any(refusal(parse(command), settings.supports) for command in commands)
-        if row.applies(subject) and not is_refused:
+        is_offered = are_accepted(commands, state) and not is_forbidden(row.key, state)
+        if row.applies(subject) and is_offered:
             yield Item(row.label.format_map(fields), commands, row.key)

@@ -6,6 +6,7 @@ from collections.abc import Sequence
 from dataclasses import replace
 
 from raft.core.messages import ServerId
+from raftviz.lesson.challenge.allowed import AllowedMoves
 from raftviz.lesson.lesson import Step
 from raftviz.lesson.referee.moves import ANY
 from raftviz.lesson.secrecy import IN_THE_EVENTS, Secret
@@ -32,6 +33,7 @@ def presentation_of(situation: ReaderSituation) -> LessonPresentation:
         subject=resolve_subject(subject, situation.state.live.view.leader),
         verbs=_verbs(situation),
         targets=frozenset() if run.step.conceal else _ids_in(run.pending_moves[:1]),
+        allowed_moves=_allowed_moves(situation),
         leaves_targets_open=run.lesson.is_graded and bool(run.step.par),
         is_quiz=situation.guide.quiz_answers is not None,
         is_touring=is_touring,
@@ -94,6 +96,12 @@ def _verbs(situation: ReaderSituation) -> frozenset[str] | None:
     if run.step.conceal or ANY in patterns:
         return None
     return frozenset(pattern.split()[0] for pattern in patterns)
+
+
+def _allowed_moves(situation: ReaderSituation) -> AllowedMoves | None:
+    run = situation.run
+    is_in_force = run.step.par and run.attempt.rules_in_force is not None
+    return AllowedMoves.of(run.step) if is_in_force else None
 
 
 def _ids_in(moves: Sequence[str]) -> frozenset[ServerId]:

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from dataclasses import dataclass
-from typing import Protocol
+from typing import TYPE_CHECKING, Protocol
 
 from raft.core.messages import ServerId
 from raftviz.model.screen_parts import ALL_MARKS, LogMark, ScreenPart
@@ -11,6 +11,9 @@ from raftviz.script.example import NO_EXAMPLE, Example
 from raftviz.script.subject import NO_SUBJECT, Subject
 from raftviz.style.widths import Piece, Pieces
 from raftviz.viewer.panel_names import CLUSTER
+
+if TYPE_CHECKING:
+    from raftviz.lesson.challenge.allowed import AllowedMoves
 
 _CAPTION_PARTS = ScreenPart.CAPTIONS, ScreenPart.CAPTION_TEXT
 
@@ -54,6 +57,8 @@ class LessonPresentation:
     is_at_end: bool = False
     """Whether a walkthrough has played its last line."""
     is_challenge: bool = False
+    allowed_moves: AllowedMoves | None = None
+    """The rules of a challenge, while they are in force. No menu offers what they forbid."""
     leaves_targets_open: bool = False
     """Whether no key or button may choose whom a move affects, as that could solve homework."""
     is_quiz: bool = False

@@ -15,7 +15,7 @@ from functools import cached_property
 from string import ascii_uppercase
 from typing import TYPE_CHECKING, Any
 
-from raftviz.commands.language import parse, try_parse
+from raftviz.commands.language import TABLE, parse, try_parse
 from raftviz.commands.screen import ScreenCommand
 from raftviz.commands.syntax.reader import CommandError
 from raftviz.lesson.curriculum.listing import sections
@@ -23,6 +23,7 @@ from raftviz.lesson.instructions import SERVER_KEY, beginning_of
 from raftviz.lesson.library import TOUR
 from raftviz.lesson.referee.moves import ANY, Pattern
 from raftviz.lesson.saved_progress import ProgressStore
+from raftviz.menus.acceptance import is_forbidden
 from raftviz.model.active_faults import active_faults
 from raftviz.model.active_faults.links import network_faults
 from raftviz.model.screen_parts import ScreenPart
@@ -32,10 +33,12 @@ from raftviz.viewer.invitation import offer_of
 from raftviz.viewer.keys import KEYS, KEYS_BY_NAME, LESSON_KEYS, PROMPTING, offered
 from raftviz.web.menus import (
     MORE,
+    MOVES,
     STEPS,
     Control,
     Menus,
     button_of,
+    completion_control,
     disable_if_futile,
     key_control,
     label_of,
@@ -64,6 +67,10 @@ SPLIT_CONTROLS = (
 """The only buttons during the preview of a partition."""
 WATCH = Control("Watch", "press", "", is_enabled=False)
 """What keeps the place of the invitation's action while none is due."""
+ONWARD = Control("Tour and lessons", "press", "lessons")
+"""The invitation's action at its end."""
+SYNTAX = {spec.name: (spec.syntax, spec.examples) for spec in TABLE}
+"""What the command field shows for the command that is being typed."""
 CODE = re.compile("`([^`]+)`")
 INSTRUCTIONS = "task", "hint", "remark", "bad"
 """The kinds of block in which a character in backticks is a key, and not a value."""
@@ -231,6 +238,7 @@ class Controls:
         self._withdraw_outdated_notice()
         notice = self._state.prompt.notice
         now["notice"] = {"text": notice, "namesFile": notice == self._download_notice}
+        now["syntax"] = SYNTAX
         now["theme"] = self._explorer.appearance.theme
         now["inClass"] = self._state.display.in_class
         lesson = self._explorer.panels.lesson
@@ -344,8 +352,12 @@ class Controls:
         if not state.invitation.is_shown:
             return None
         offer = offer_of(state)
-        action = WATCH if offer.key is None else key_control(offer.key, offer.label)
-        return {"sentence": offer.sentence, "action": action._replace(is_primary=True)}
+        if offer.key is not None:
+            action = key_control(offer.key, offer.label)
+        else:
+            action = ONWARD if offer.is_last else WATCH
+        action = action._replace(is_primary=True)
+        return {"sentence": offer.sentence, "action": action, "isLast": offer.is_last}
 
     def _named(self, sheet: LessonSheet) -> tuple[LessonSheet, list[Control]]:
         keys = [key for key in (*KEYS, *LESSON_KEYS) if key.name != "read"]
@@ -372,16 +384,20 @@ class Controls:
             "heal": any(network_faults(view)),
             "undo": state.prompt.last_command is not None,
         }
-        return [name for name in applies if applies[name]]
+        return [name for name in applies if applies[name] and not is_forbidden(name, state)]
 
     def _lesson_buttons(self) -> list[Control]:
         """Return a lesson's row of buttons, of which a phone shows those that fit.
 
-        The keys of time come first, where one tap too many lands once a goal is reached.
+        The keys of time come first, where one tap too many lands once a goal is reached. In a
+        challenge, the menu of its moves follows them.
         """
         verbs = self._state.lesson.verbs
         allowed = [name for name in MAIN_KEYS if verbs is None or name in verbs]
-        return self._row((*TIME_KEYS, *self._remedies(), *allowed))
+        row = self._row((*TIME_KEYS, *self._remedies(), *allowed))
+        if self._state.lesson.allowed_moves is not None and not self._state.is_read_only:
+            row.insert(len(TIME_KEYS), MOVES)
+        return row
 
     def _tour_buttons(self) -> list[Control]:
         """Return the buttons of the tour's ending. Those that come and go are last, and wrap."""
@@ -410,7 +426,7 @@ def buttons_for(need: str, controls: Sequence[Control], selected: int | None) ->
     """Return the buttons that make a move: one of a sheet's ``needs``, such as ``put * *``.
 
     That is a key, after the button that selects its server, or else the whole command. A move that
-    leaves its arguments open gets a button of the instructions, proposals, or the command field.
+    leaves its arguments open gets a button of the instructions, proposals, or the move's menu.
     """
     verb, _, target = need.partition(" ")
     if key := _key_for(verb, target, controls):
@@ -428,16 +444,16 @@ def buttons_for(need: str, controls: Sequence[Control], selected: int | None) ->
     for control in controls:
         if control.action in ("edit", "open") and control.argument.partition(" ")[0] == verb:
             return [control]
-    return [Control(f"{verb} …", "edit", f"{verb} ")]
+    return [completion_control(f"{verb} …", f"{verb} ")]
 
 
 def _command_button(text: str) -> Control:
-    """Return the button that runs an instruction's command, or opens the field with its beginning.
+    """Return the button that runs an instruction's command, or asks for the rest of it.
 
     Only the reader may change the screen's settings, so the field gets such a command whole.
     """
     if (beginning := beginning_of(text)) is not None:
-        return Control(f":{beginning}…", "edit", beginning)
+        return completion_control(f":{beginning}…", beginning)
     action = "edit" if isinstance(try_parse(text), ScreenCommand) else "run"
     return Control(f":{text}", action, text)
 

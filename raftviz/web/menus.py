@@ -8,6 +8,9 @@ from __future__ import annotations
 from typing import TYPE_CHECKING, NamedTuple
 
 from raft.core.events import Role
+from raftviz.commands.language import parse
+from raftviz.menus.acceptance import is_forbidden
+from raftviz.menus.drafts import Draft, continuations, draft_of, open_verbs
 from raftviz.menus.message_fields import fields_of
 from raftviz.menus.proposals import proposals
 from raftviz.menus.table import (
@@ -42,6 +45,8 @@ if TYPE_CHECKING:
 
 ALL_KEYS = "actions"
 """The name of the menu that has a button for each key."""
+ALL_MOVES = "moves"
+"""The name of the menu that leads to each move that the lab and a challenge allow."""
 STEPS = "steps"
 """The name of the menu that lists a lesson's steps, and of the key that it stands for."""
 REQUESTS = ("put", "get")
@@ -66,6 +71,7 @@ class Control(NamedTuple):
 
 
 MORE = Control("more …", "open", ALL_KEYS)
+MOVES = Control("moves …", "open", ALL_MOVES)
 
 
 class _Row(NamedTuple):
@@ -87,6 +93,16 @@ def key_control(name: str, label: str) -> Control:
     return Control(label, "press", name)
 
 
+def completion_control(label: str, beginning: str) -> Control:
+    """Return a button that asks for the rest of a command: by menus, or else in the field.
+
+    A request gets the field, because its key and value may be any text.
+    """
+    if draft_of(beginning) is None or beginning.strip() in REQUESTS:
+        return Control(label, "edit", beginning)
+    return Control(label, "open", beginning.strip())
+
+
 def label_of(key: Key, state: ScreenState) -> str:
     """Return what a key would do now."""
     return "resume" if key.name == "freeze" and state.view.clock.rate == 0 else key.label
@@ -100,7 +116,9 @@ def button_of(key: Key, state: ScreenState) -> Control:
 
 def disable_if_futile(control: Control, state: ScreenState) -> Control:
     """Disable a key's button while it cannot act. Removing it would move the others."""
-    if control.action != "press" or _can_act(control.argument, state):
+    if control.action not in ("press", "open"):
+        return control
+    if _can_act(control.argument, state) and not is_forbidden(control.argument, state):
         return control
     return control._replace(label=KEYS_BY_NAME[control.argument].label, is_enabled=False)
 
@@ -140,8 +158,8 @@ class Menus:
     def __init__(self, state: ScreenState, gestures: Gestures) -> None:
         self._state = state
         self._gestures = gestures
-        self.topic: Topic | str | None = None
-        """The open menu, if any. A string is ``ALL_KEYS``, ``STEPS`` or one of ``REQUESTS``."""
+        self.topic: Topic | Draft | str | None = None
+        """The open menu, if any. A string is the name of a menu, or one of ``REQUESTS``."""
         self._server = ServerPanel(state, id="server")
         self._server.lists_entries = True
 
@@ -149,17 +167,23 @@ class Menus:
     def _tabs(self) -> dict[str, Topic | str]:
         clusters = {topic.value: topic for topic in OfCluster}
         servers = {f"S{server}": OfServer(server) for server in self._state.view.servers}
-        return {ALL_KEYS: ALL_KEYS, **clusters, **servers}
+        return {ALL_KEYS: ALL_KEYS, ALL_MOVES: ALL_MOVES, **clusters, **servers}
 
     def open(self, name: str) -> None:
-        """Open a tab or the proposals of a request, by name."""
-        self.topic = name if name in REQUESTS else self._tabs.get(name)
+        """Open a tab, the proposals of a request or the first question of a move, by name."""
+        self.topic = name if name in REQUESTS else self._tabs.get(name) or draft_of(name)
 
     def choose(self, label: str) -> None:
         """Take the open menu's item with this label, unless it has ceased to apply."""
-        if self.topic is None or isinstance(self.topic, str):
-            return
-        items = {item.label: item for item in menu_of(self.topic, self._state).items}
+        if self.topic == ALL_MOVES:
+            self.topic = draft_of(label) or self.topic
+        elif isinstance(self.topic, Draft):
+            self.topic = continuations(self.topic, self._state).get(label, self.topic)
+        elif self.topic is not None and not isinstance(self.topic, str):
+            self._choose_item(self.topic, label)
+
+    def _choose_item(self, topic: Topic, label: str) -> None:
+        items = {item.label: item for item in menu_of(topic, self._state).items}
         if (item := items.get(label)) is not None:
             self.topic = item.opens
             if item.opens is None:
@@ -170,8 +194,16 @@ class Menus:
         topic = self.topic
         if topic is None:
             return None
-        current = topic if isinstance(topic, str) else tab_of(topic)
-        tabs = [Control(name, "open", name, tab == current) for name, tab in self._tabs.items()]
+        if isinstance(topic, Draft):
+            title = f"{topic} … {topic.question.text}"
+            return {
+                "title": title,
+                "tabs": self._tab_row(ALL_MOVES),
+                "groups": self._answers(topic),
+            }
+        tabs = self._tab_row(topic if isinstance(topic, str) else tab_of(topic))
+        if topic == ALL_MOVES:
+            return {"title": "choose a move", "tabs": tabs, "groups": {"": self._moves()}}
         if topic == ALL_KEYS:
             return {"title": "all actions", "tabs": tabs, "groups": self._keys(in_lesson=in_lesson)}
         if isinstance(topic, str):
@@ -185,8 +217,13 @@ class Menus:
             return {"title": relabel(title), "tabs": [], "groups": groups, "fields": fields}
         return {"title": title, "tabs": tabs, "groups": groups}
 
+    def _tab_row(self, current: Topic | str) -> list[Control]:
+        return [Control(name, "open", name, tab == current) for name, tab in self._tabs.items()]
+
     def notes(self) -> list[str]:
         """Return the text that goes with the open menu. It changes more often than the buttons."""
+        if self.topic == ALL_MOVES or isinstance(self.topic, Draft):
+            return notes_of(OfCluster.ALL, self._state)
         if self.topic is None or isinstance(self.topic, str):
             return []
         if isinstance(self.topic, OfMessage):  # its fields are a table
@@ -218,7 +255,39 @@ class Menus:
             _Row(Control(remark, "run", command, is_default), command)
             for command, remark, is_default in proposals(verb, self._state)
         ]
-        return [*rows, _Row(Control("type another …", "edit", f"{verb} "))]
+        return [*rows, _typing_row(verb)]
+
+    def _moves(self) -> list[_Row]:
+        """Return a row for each command that a challenge spells out, and for each other move."""
+        state = self._state
+        allowed = state.lesson.allowed_moves
+        whole = [] if allowed is None or state.is_read_only else map(str, allowed.whole_commands)
+        rows = [_Row(Control(command, "run", command)) for command in whole]
+        return [*map(_verb_row, open_verbs(state)), *rows]
+
+    def _answers(self, draft: Draft) -> dict[str, list[_Row]]:
+        rows = []
+        for label, longer in continuations(draft, self._state).items():
+            if longer.is_whole:
+                command = str(parse(str(longer)))
+                rows.append(_Row(Control(label, "run", command), command))
+            else:
+                rows.append(_Row(Control(f"{label} …", "choose", label)))
+        return {"": [*rows, _typing_row(str(draft))]}
+
+
+def _typing_row(beginning: str) -> _Row:
+    return _Row(Control("type another …", "edit", f"{beginning} "))
+
+
+def _verb_row(verb: str) -> _Row:
+    """Return the row that leads to a partition's preview, to a move's questions or to the field."""
+    label = f"{verb} …"
+    if verb == "partition":
+        return _Row(Control(label, "press", verb))
+    if draft_of(verb) is None:
+        return _Row(Control(label, "edit", f"{verb} "))
+    return _Row(Control(label, "choose", verb))
 
 
 def steps_menu(run: LessonRun, shown: int) -> dict[str, object]:

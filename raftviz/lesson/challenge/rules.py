@@ -8,14 +8,13 @@ from raftviz.commands.begin import BeginCommand
 from raftviz.commands.syntax.reader import CommandError
 from raftviz.commands.time import Due, StepCommand, TimeCommand
 from raftviz.exam.homework import MAX_COMMANDS, MAX_SECONDS, Solution
+from raftviz.lesson.challenge.allowed import RESERVED, AllowedMoves
 from raftviz.lesson.lesson import Step
-from raftviz.lesson.referee.effects import as_action, effects
-from raftviz.lesson.referee.moves import ANY, Pattern
+from raftviz.lesson.referee.effects import as_action
+from raftviz.lesson.referee.moves import ANY
 from raftviz.model import events as ev
 from raftviz.model.view import ClusterView
 
-RESERVED = ("break", "mend", "transfer", "members", "snapshot", "disk", "chaos", "load")
-"""The commands that ``*`` does not allow."""
 MAX_EVENTS = 100_000
 """The most events that an attempt may cause. This bounds the work of replaying it."""
 MAX_QUOTED = 40
@@ -46,12 +45,10 @@ class ChallengeRules:
 
     def refusal(self, command: cmd.Command, view: ClusterView) -> str | None:
         """Return why the challenge does not allow a command, or None if it does."""
-        if self._challenge is None:
+        if self._challenge is None or AllowedMoves.of(self._challenge).allows(command, view):
             return None
-        if isinstance(command, BeginCommand):  # the log cannot follow into another cluster
+        if isinstance(command, BeginCommand):
             return f"{cmd.verb(command)} is not allowed in a challenge"
-        if as_action(command) is None or _allows(self._challenge, command, view):
-            return None
         quoted = printable(str(command), MAX_QUOTED)
         return f"{quoted} is not allowed; this challenge allows {allowed_text(self._challenge)}"
 
@@ -131,7 +128,7 @@ def allowed_text(step: Step) -> str:
     """Describe the commands that a challenge allows, besides time controls and inspection."""
     withheld = [verb for verb in RESERVED if verb not in step.allow]
     any_other = f"any command but {', '.join(withheld)}"
-    return ", ".join(any_other if pattern == ANY else pattern for pattern in _patterns(step))
+    return ", ".join(any_other if pattern == ANY else pattern for pattern in step.allow or (ANY,))
 
 
 def count(solution: Solution) -> int:
@@ -163,24 +160,6 @@ def _chooses_what_is_next(step: StepCommand) -> bool:
     if step.due is Due.EVENT:
         return False
     return step.due is not Due.ANY or step.servers is not None
-
-
-def _patterns(challenge: Step) -> tuple[str, ...]:
-    """Return the patterns of the commands that a challenge allows."""
-    return challenge.allow or (ANY,)
-
-
-def _allows(challenge: Step, action: cmd.Command, view: ClusterView) -> bool:
-    """Return whether the challenge's patterns cover every effect of an action.
-
-    An effect is the command's part on one server, link or message. The wildcard ``*`` does not
-    cover the ``RESERVED`` verbs.
-    """
-    patterns = [Pattern.parse(text) for text in _patterns(challenge)]
-    if cmd.verb(action) in RESERVED:
-        patterns = [pattern for pattern in patterns if pattern.verb != ANY]
-    allowed = frozenset().union(*(pattern.wanted(action, view) for pattern in patterns))
-    return effects(action, view) <= allowed
 
 
 def _against_par(used: int, par: int) -> str:

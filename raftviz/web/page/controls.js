@@ -3,6 +3,7 @@
 import { menu } from "./menu.js";
 import { search } from "./search.js";
 
+const MAX_EXAMPLES = 2; // More would not fit above a phone's keyboard.
 const at = (id) => document.getElementById(id);
 
 export const opensTab = ({ ctrlKey, metaKey, shiftKey }) => ctrlKey || metaKey || shiftKey;
@@ -16,7 +17,7 @@ function fitKeys() {
   const keys = [...at("keys").querySelectorAll("button:not([name=actions])")];
   for (const key of keys) key.hidden = false;
   if (at("sheet").hidden || !document.body.matches(".stacked:not(.touring)")) return;
-  const lastNeeded = keys.findLast((key) => key.matches(".main, .command")) ?? keys[0];
+  const lastNeeded = keys.findLast((key) => key.matches(".main, .command, [name=moves]")) ?? keys[0];
   const surplus = keys.filter((key) => key.offsetTop < lastNeeded.offsetTop); // Further rows are above.
   for (const key of surplus) key.hidden = true;
 }
@@ -32,11 +33,24 @@ export function controls(act, focusPicture, visit, leaveFilm) {
   // The text log opens at its newest line, and returns there when its size changes.
   new ResizeObserver(() => (at("words").scrollTop = at("words").scrollHeight)).observe(at("words"));
 
+  // The field shows the syntax of its command, and the examples that agree with most of its words.
+  let syntaxes = new Map();
+  function showSyntax() {
+    const words = field.value.replace(/^:/, "").trim().split(/\s+/);
+    const [syntax, examples] = syntaxes.get(words[0]) ?? ["", []];
+    const shared = (example) => example.split(" ").filter((word) => words.includes(word)).length;
+    const nearest = [...examples].sort((a, b) => shared(b) - shared(a)).slice(0, MAX_EXAMPLES);
+    at("syntax").hidden = !syntax;
+    at("syntax").firstElementChild.textContent = syntax;
+    at("syntax").lastElementChild.textContent = `For example: ${nearest.join(" · ")}`;
+  }
+  field.oninput = showSyntax;
   function edit(text) {
     at("menu").close();
     at("advice").hidden = true;
     form.hidden = false;
     field.value = text;
+    showSyntax();
     field.focus();
   }
   function run(text) {
@@ -144,6 +158,7 @@ export function controls(act, focusPicture, visit, leaveFilm) {
       Object.assign(offer, { textContent: `Run: ${nearest}`, hidden: !nearest, onclick: () => run(nearest) });
       at("advice").hidden = false;
     },
+    syntax: (byName) => (syntaxes = new Map(Object.entries(byName))),
     search: search(at("search"), buttonOf, act, leaveFilm),
     list({ groups, inClass, problem, suggestion, isOpen, needsNewLab }) {
       const list = at("list");
@@ -195,6 +210,8 @@ export function controls(act, focusPicture, visit, leaveFilm) {
       if (!offer) return;
       at("invitation").querySelector("p").textContent = offer.sentence;
       Object.assign(offered, propertiesOf(offer.action));
+      tour.hidden = offer.isLast; // The action then leads there.
+      dismiss.textContent = offer.isLast ? "Free play" : "Dismiss";
     },
     keys: showKeys,
     steps: (list) => at("steps").replaceChildren(...list.map(buttonOf)),

@@ -23,6 +23,7 @@ CUT_OFF = f"""{KEYS}.filter((key) => {{
     const isCovered = edges.some((point) => document.elementFromPoint(...point) !== key);
     return isCovered || key.scrollWidth > key.clientWidth;
 }}).map((key) => key.textContent)"""
+CUT_OFF_TEXT = f"{KEYS}.filter((key) => key.scrollHeight > key.clientHeight).map((key) => key.name)"
 DISABLED = f"{KEYS}.filter((key) => key.disabled).map((key) => key.name).sort().join()"
 
 
@@ -73,3 +74,27 @@ def test_no_key_of_a_lesson_is_cut_off(visit):
     page.until("document.querySelector('#words.shown')")
     assert page.evaluate(CUT_OFF) == []
     assert page.evaluate(PLACES) == places
+
+
+def test_a_challenge_keeps_its_moves_in_sight_and_a_preview_fits_its_buttons(visit):
+    page = visit("?lesson=challenges&step=lease")
+    page.click("#keys [name=moves]")
+    assert page.evaluate(CUT_OFF_TEXT) == []
+    page.click("#menu .rows button", "partition")
+    page.until(written("#keys", "apply the partition"))
+    assert page.evaluate(CUT_OFF) == []
+    assert page.evaluate(CUT_OFF_TEXT) == []
+
+
+def test_the_command_field_shows_the_syntax_of_its_command(visit):
+    page = visit("?lesson=challenges&step=client-in-doubt")
+    page.click("#keys [name=moves]")
+    page.click("#menu .rows button", "cut")
+    page.click("#menu .rows button", "type another")
+    page.until(written("#syntax", "cut [KIND] A -> B"))
+    page.evaluate("document.querySelector('#command input').select()")
+    page.ask("Input.insertText", text="begin timeouts ")
+    page.until(written("#syntax", "timeouts 150ms..300ms"))
+    page.evaluate("document.querySelector('#command input').select()")
+    page.ask("Input.insertText", text="constructor")
+    page.until("!document.getElementById('syntax').checkVisibility()")

@@ -36,8 +36,9 @@ def test_a_task_names_the_buttons_of_its_keys_and_commands(task, shown, buttons)
     [
         ("heal", (":heal", "run", "heal")),
         ("put lock B", (":put lock B", "run", "put lock B")),
-        ("remove", (":remove …", "edit", "remove ")),
-        ("begin timeouts FROM..TO", (":begin timeouts …", "edit", "begin timeouts ")),
+        ("remove", (":remove …", "open", "remove")),
+        ("ring SERVERS", (":ring …", "edit", "ring ")),
+        ("begin timeouts FROM..TO", (":begin timeouts …", "open", "begin timeouts")),
         ("put x 1 @SERVER", (":put x 1 @…", "edit", "put x 1 @")),
         ("put KEY VALUE", (":put …", "edit", "put ")),
         ("get <key>", (":get …", "edit", "get ")),
@@ -45,7 +46,7 @@ def test_a_task_names_the_buttons_of_its_keys_and_commands(task, shown, buttons)
         ("theme light", (":theme light", "edit", "theme light")),
     ],
 )
-def test_a_button_runs_a_whole_command_or_opens_the_field_with_its_beginning(command, button):
+def test_a_button_runs_a_whole_command_or_asks_for_the_rest_of_it(command, button):
     sheet = LessonSheet("", prompt=(Block(Kind.TASK, f"Type `:{command}`."),))
     assert name_buttons(sheet, LABELS) == (sheet, [Control(*button)])
 

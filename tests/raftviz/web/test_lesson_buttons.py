@@ -62,8 +62,12 @@ class Reader:
         self._page.resized(*PHONE, is_picture_only=True)
         recorder.follow(self._page.main, lambda: self._page.explorer)
         self.until(lambda: self._page.explorer.is_running and self._page.explorer.is_ready)
-        self.navigator = self._page.explorer.panels.lesson
-        self.state = self._page.explorer.state
+        self.explorer = self._page.explorer
+        self.navigator = self.explorer.panels.lesson
+        self.state = self.explorer.state
+
+    def start(self, coroutine):
+        return self._recorder.loop.create_task(coroutine)
 
     def until(self, holds):
         self._recorder.wait_until(holds)
