@@ -145,6 +145,8 @@ struct HistoryClaim {
   index @1 :UInt64;
   # The index of the entry that proposed it.
   committed @2 :Bool;
+  initialState @3 :Data;
+  # The server's latest report of its state machine. Empty: the server is not compared.
 }
 
 struct Proof {

@@ -47,6 +47,7 @@ from raft.storage.replay import Replay
 
 LOG_NAME, SNAPSHOT_NAME, VOTE_NAME, SET_ASIDE = "log-", "snapshot-", "vote", "damaged-"
 EXPOSURE_NAME = "applied-without-snapshot"
+REPLACED_NAME = "replaced-initial-state-"
 _FILE_NUMBER = re.compile(r"[1-9]\d{0,18}")
 _OLD_LOG = "raft.wal"
 

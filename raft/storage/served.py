@@ -54,6 +54,10 @@ class ServedStore(LogStore, ABC):
         """Return the file by which release 0.20 has marked commands without a snapshot, or ""."""
         return ""
 
+    def set_aside(self, state: bytes) -> str:
+        """Keep a machine's state for the operator. Return the file's path, or "" if it has none."""
+        return ""
+
     def claim_lock(self) -> None:
         """Keep the store's lock from the processes that this one forks from now on."""
 

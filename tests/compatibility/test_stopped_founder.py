@@ -69,3 +69,18 @@ def test_the_founder_stops_at_each_start_and_the_others_run_on(folder):
     simulate(main())
     for server in (1, 2):
         assert journal_file(folder, server).read_bytes() == JOURNAL + b"c\nd\n"
+
+
+def test_the_founders_data_is_set_aside_if_the_others_have_compacted_their_logs(folder):
+    async def main():
+        async with member(folder, 1) as first, member(folder, 2) as second:
+            await first.propose(b"c\n")
+            for survivor in (first, second):
+                await survivor.wait(lambda status: status.last_applied == status.last_index)
+                await survivor.snapshot(survivor.id)
+            async with member(folder, STOPPED) as founder:
+                compacted = (await first.status()).snapshot_index
+                await founder.wait(lambda status: status.last_applied >= compacted)
+
+    simulate(main())
+    assert (folder / f"s{STOPPED}" / "replaced-initial-state-1").read_bytes() == ONLY_COPY

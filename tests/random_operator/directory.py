@@ -12,6 +12,7 @@ from raft.deterministic.loop import DeterministicLoop
 from raft.storage.base import LogStore
 from raft.storage.memory import MemoryStore
 from raft.storage.original import MARK_NAME
+from raft.storage.reading import REPLACED_NAME
 from raft.testing.disk import SimulatedDisk
 from tests.random_operator.releases import CURRENT, Release
 
@@ -82,6 +83,15 @@ class Directory:
     def history(self) -> bytes | None:
         """The first record that was applied from this directory, if any."""
         return self.ever_applied[0] if self.ever_applied else None
+
+    @property
+    def has_files(self) -> bool:
+        return self._kind is StoreKind.WAL
+
+    def states_set_aside(self) -> list[bytes]:
+        """Return the machine's own states that a leader's snapshot has replaced."""
+        paths = (path for path in self.disk.paths() if path.name.startswith(REPLACED_NAME))
+        return [self.disk.content(path) for path in paths]
 
     def copy(self) -> Directory:
         """Return a directory with the files that this one has now."""

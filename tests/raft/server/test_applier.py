@@ -11,8 +11,10 @@ from raft.core.core import Core
 from raft.core.messages import Entry, EntryKind, Index, Term
 from raft.core.ready import Ready
 from raft.machine.batch import EntryMachine, encode_batch
+from raft.machine.watch import Stalls
 from raft.server import applier
 from raft.server.applier import Answers, Applier, SnapshotPolicy
+from raft.server.snapshot_taker import SnapshotTaker
 from tests.raft.machine.test_batch import Numbered
 
 
@@ -48,6 +50,7 @@ def test_a_slow_state_machine_yields_between_the_commands_of_a_batch(
         cast(Core, core),
         machine,
         SnapshotPolicy(0, 0),
+        SnapshotTaker(machine, Stalls(), lambda: None),
         applied=answer,
         go_on=lambda: None,
     )

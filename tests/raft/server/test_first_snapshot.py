@@ -1,7 +1,6 @@
-"""The first snapshot of a machine in a file: for newcomers, for founders, and when it fails."""
+"""The first snapshot of a machine in a file: for newcomers, and when it fails."""
 
 import asyncio
-import itertools
 from contextlib import AsyncExitStack, suppress
 
 import pytest
@@ -14,7 +13,6 @@ from raft import (
     Raft,
     RaftError,
     ServerConfig,
-    SnapshotPolicy,
     StateMachineError,
     StorageError,
     Wal,
@@ -211,201 +209,52 @@ def test_a_restarted_leader_that_needs_the_newcomer_to_commit_does_not_wait_for_
     assert simulate(main()) == b"x\n"
 
 
-# --- Founders compare their states ---------------------------------------------------------------
+# --- A state that the leader's snapshot replaces --------------------------------------------------
 
 
-class WithTimestamp(AppendsToFile):
-    """Never gives the same snapshot twice, like gzip."""
-
-    _clock = itertools.count()
-
-    def snapshot(self):
-        return b"%d " % next(self._clock) + super().snapshot()
-
-    def restore(self, snapshot):
-        super().restore(snapshot.partition(b" ")[2])
+def states_set_aside(directory):
+    return [file.read_bytes() for file in sorted(directory.glob("replaced-initial-state-*"))]
 
 
-class FreshWithTimestamp(WithTimestamp):
-    starts_fresh = True
-
-
-@pytest.mark.parametrize("eager_noop", [True, False])
-@pytest.mark.parametrize(("leader", "stopped"), [(1, {2, 3}), (2, {1})])
-def test_founders_that_differ_from_the_leader_stop_with_their_data(
-    leader, stopped, eager_noop, tmp_path
-):
-    files = {1: EXISTING, 2: b"", 3: b""}
-
+@pytest.mark.parametrize(("own_data", "kept"), [(b"own\n", [b"own\n"]), (EXISTING, []), (b"", [])])
+def test_a_joiner_keeps_a_state_of_its_own_as_a_file(own_data, kept, tmp_path):
     async def main():
-        async with Cluster(tmp_path, THREE, eager_noop=eager_noop) as cluster:
+        async with Cluster(tmp_path, (1,)) as cluster:
             cluster.file(1).write_bytes(EXISTING)
-            await cluster.found(leader=leader)
-            await cluster.try_to_write()
-            await until(lambda: cluster.failures.keys() == stopped)
-            return cluster
-
-    cluster = simulate(main())
-    for server in stopped:
-        assert cluster.file(server).read_bytes() == files[server]
-        assert_names_exemption_last(cluster.failures[server], "snapshots differ", "add the others")
-
-
-def assert_names_exemption_last(message, cause, remedy):
-    assert message.index(cause) < message.index(remedy) < message.index("keeps nothing on disk")
-    assert message.endswith("`starts_fresh = True`")
-
-
-def test_a_stopped_founder_stops_again_until_its_directory_is_replaced(tmp_path):
-    async def main():
-        async with Cluster(tmp_path, THREE) as cluster:
-            cluster.file(3).write_bytes(b"left over\n")
-            await cluster.found()
-            await cluster.try_to_write()
-            await until(lambda: cluster.failures.pop(3, None))
-            await cluster.start(3)
-            await until(lambda: cluster.failures.pop(3, None))
-            assert cluster.file(3).read_bytes() == b"left over\n"
-
-            del cluster.stores[3]
-            member = await cluster.start(3, joins=True)
-            await member.wait(lambda status: status.last_applied > 0)
-            return await cluster.content_of(member)
-
-    assert simulate(main()) == b"x\n"
-
-
-@pytest.mark.parametrize("is_compacted", [False, True])
-def test_a_founder_without_entries_is_compared_until_the_leader_compacts(is_compacted, tmp_path):
-    async def main():
-        async with Cluster(tmp_path, THREE) as cluster:
-            cluster.file(3).write_bytes(EXISTING)
-            members = [await cluster.start(server) for server in THREE]
-            await until(lambda: not any(member._status().problems for member in members))
-            await cluster.stop(3)
-            assert not cluster.stores[3].load().entries
-            await members[0].propose(b"x", DEADLINE)
-            if is_compacted:
-                await members[0].snapshot()
-            await cluster.start(3)
-            await until(lambda: cluster.failures or cluster.file(3).read_bytes() == b"x\n")
-            return cluster.file(3).read_bytes()
-
-    assert simulate(main()) == (b"x\n" if is_compacted else EXISTING)
-
-
-def test_founders_are_compared_under_a_newcomer_that_has_compacted(tmp_path):
-    async def main():
-        async with Cluster(tmp_path, (1, 2)) as cluster:
-            cluster.file(1).write_bytes(EXISTING)
-            members = await cluster.found()
-            joiner = await cluster.start(3, joins=True)
-            await members[1].add(3, joiner.address)
-            await members[1].transfer_leadership(3)
-            await cluster.content_of(joiner)
-            await joiner.snapshot()
-            await joiner.propose(b"x", DEADLINE)
-            await until(lambda: cluster.failures)
-            return set(cluster.failures)
-
-    assert simulate(main()) == {2}
-
-
-class CountsRestores(AppendsToFile):
-    """Gives other bytes for the same state after each ``restore``, like SQLite's ``backup``."""
-
-    restores = 0
-
-    def snapshot(self):
-        return b"%d " % self.restores + super().snapshot()
-
-    def restore(self, snapshot):
-        self.restores += 1
-        super().restore(snapshot.partition(b" ")[2])
-
-
-@pytest.mark.parametrize("leader", [1, 3], ids=["founder leads", "newcomer leads"])
-def test_a_newcomers_own_snapshot_of_the_restored_state_stops_no_server(leader, tmp_path):
-    async def main():
-        async with Cluster(tmp_path, (1, 2)) as cluster:
-            for server in (1, 2):
-                cluster.file(server).write_bytes(EXISTING)
-            members = await cluster.found(CountsRestores)
-            members[3] = await cluster.start(3, CountsRestores, joins=True)
-            await members[1].add(3, address(3))
-            await members[1].transfer_leadership(leader)
-            await cluster.content_of(members[3])
-            await members[3].snapshot(3)
-            await cluster.try_to_write()
-            written = 3 * [EXISTING + b"x\n"]
-            files = [cluster.file(server) for server in members]
-            await until(lambda: cluster.failures or [f.read_bytes() for f in files] == written)
-            return cluster.failures
-
-    assert not simulate(main())
-
-
-def test_a_founder_that_loses_its_log_unnoticed_is_reset_by_a_later_leader(tmp_path):
-    async def main():
-        async with Cluster(tmp_path, THREE) as cluster:
-            cluster.stores = {server: MemoryStore() for server in THREE}
-            members = await cluster.found()
-            await members[1].propose(b"x", DEADLINE)
-            await cluster.content_of(members[3])
-            await cluster.stop(3)
-            await members[1].transfer_leadership(2)
-            cluster.stores[3] = MemoryStore()
-            member = await cluster.start(3)
-            await member.wait(lambda status: status.last_applied > 0)
-            return await cluster.content_of(member)
-
-    assert simulate(main()) == b"x\n"
-
-
-@pytest.mark.parametrize("policy", [DEFAULT_POLICY, SnapshotPolicy(1)], ids=["default", "always"])
-def test_unequal_bytes_do_not_stop_the_servers_of_a_sole_founder(policy, tmp_path):
-    async def main():
-        async with Cluster(tmp_path, (1,), policy) as cluster:
-            founder = await cluster.start(1, WithTimestamp)
-            joiner = await cluster.start(2, WithTimestamp, joins=True)
+            cluster.file(2).write_bytes(own_data)
+            cluster.stores[2] = Wal(tmp_path / "data", "test", 2)
+            founder, joiner = await cluster.start(1), await cluster.start(2, joins=True)
             await founder.add(2, joiner.address)
-            await founder.propose(b"x", DEADLINE)
             return await cluster.content_of(joiner)
 
-    assert simulate(main()) == b"x\n"
+    assert simulate(main()) == EXISTING
+    assert states_set_aside(tmp_path / "data") == kept
 
 
-@pytest.mark.parametrize("is_compacted", [False, True])
-def test_a_cluster_that_has_had_a_command_is_never_compared(is_compacted, tmp_path):
-    """Like an earlier release, the exempt servers neither announce nor compare."""
-
+def test_a_founder_that_lags_until_a_compaction_keeps_its_state_as_a_file(tmp_path):
     async def main():
         async with Cluster(tmp_path, THREE) as cluster:
-            members = await cluster.found(FreshWithTimestamp)
+            cluster.stores[3] = Wal(tmp_path / "data", "test", 3)
+            members = await cluster.found()
+            await cluster.stop(3)
+            cluster.file(3).write_bytes(EXISTING)
             await members[1].propose(b"x", DEADLINE)
-            if is_compacted:
-                await members[1].snapshot()
-            for server in THREE:
-                await cluster.stop(server)
-                cluster.file(server).unlink()
-            members = await cluster.found(WithTimestamp)
-            await members[1].propose(b"y", DEADLINE)
-            return [await cluster.content_of(member) for member in members.values()]
+            await members[1].snapshot()
+            cluster.stores[3] = Wal(tmp_path / "data", "test", 3)
+            await cluster.start(3)
+            await until(lambda: cluster.file(3).read_bytes() == b"x\n")
 
-    assert simulate(main()) == 3 * [b"x\ny\n"]
+    simulate(main())
+    assert states_set_aside(tmp_path / "data") == [EXISTING]
 
 
-def test_a_restarted_leader_without_an_eager_noop_takes_its_first_command(tmp_path):
-    async def main():
-        async with Cluster(tmp_path, (1, 2), eager_noop=False) as cluster:
-            await cluster.found()
-            for server in (1, 2):
-                await cluster.stop(server)
-            members = [await cluster.start(server) for server in (1, 2)]
-            await members[0].propose(b"x", DEADLINE)
-            return await cluster.content_of(members[1])
-
-    assert simulate(main()) == b"x\n"
+def test_a_state_that_was_set_aside_is_never_overwritten(tmp_path):
+    store = wal(tmp_path)
+    store.load()
+    store.set_aside(b"first")
+    store.set_aside(b"second")
+    store.close()
+    assert states_set_aside(tmp_path / "data") == [b"first", b"second"]
 
 
 # --- A first snapshot that fails -----------------------------------------------------------------
@@ -413,6 +262,11 @@ def test_a_restarted_leader_without_an_eager_noop_takes_its_first_command(tmp_pa
 
 def wal(folder):
     return Wal(folder / "data", "test", 1)
+
+
+def assert_names_no_exemption(message, cause, remedy):
+    assert message.index(cause) < message.index(remedy)
+    assert "starts_fresh" not in message
 
 
 class HasNoSnapshot(AppendsToFile):
@@ -430,7 +284,7 @@ def test_a_file_gets_no_command_until_a_snapshot_works(machine, tmp_path):
     for _ in range(2):
         with pytest.raises(StateMachineError) as raised:
             simulate(add_one(wal(tmp_path), machine(path)))
-        assert_names_exemption_last(str(raised.value), "its snapshot was taken", "initial state")
+        assert_names_no_exemption(str(raised.value), "its snapshot was taken", "initial state")
     assert simulate(add_one(wal(tmp_path), AppendsToFile(path))) == 1
 
 
@@ -450,6 +304,14 @@ def test_a_machine_that_starts_fresh_may_gain_its_snapshot_later(tmp_path):
     assert simulate(add_one(wal(tmp_path), MisreadsEmptyState())) == 2
 
 
+def test_a_file_that_is_wrongly_declared_fresh_gets_each_command_once(tmp_path):
+    class ClaimsToStartFresh(AppendsToFile):
+        starts_fresh = True
+
+    machines = [ClaimsToStartFresh(tmp_path / "file") for _ in range(3)]
+    assert [simulate(add_one(wal(tmp_path), machine)) for machine in machines] == [1, 2, 3]
+
+
 def mark_as_exposed(folder):
     """Leave a directory as release 0.20 did after a command without a snapshot."""
     simulate(add_one(wal(folder), StartsFresh()))
@@ -462,7 +324,7 @@ def test_a_marked_directory_is_refused_until_the_mark_is_deleted(tmp_path):
     path.write_bytes(b"x\n")
     with pytest.raises(StorageError) as raised:
         simulate(add_one(wal(tmp_path), AppendsToFile(path)))
-    assert_names_exemption_last(str(raised.value), "would apply again", RECORD)
+    assert_names_no_exemption(str(raised.value), "would apply again", RECORD)
     assert path.read_bytes() == b"x\n"
 
     (tmp_path / "data" / RECORD).unlink()

@@ -17,9 +17,11 @@ from raft.core.log import Snapshot
 from raft.core.membership import Configuration
 from raft.core.messages import Appended, AppendEntriesReply, Entry, EntryKind, Index, Term
 from raft.core.ready import Ready
+from raft.machine.watch import Stalls
 from raft.server import applier
 from raft.server.applier import Applier, SnapshotPolicy
 from raft.server.links.keepalive import KeepAlive
+from raft.server.snapshot_taker import SnapshotTaker
 from tests.raft.machine.test_steps import Words, wrapped
 from tests.raft.server.test_applier import Committed
 from tests.raft.server.test_member import ONE, SECRET, TWO
@@ -48,6 +50,7 @@ def test_a_restore_yields_to_the_loop_and_to_a_newer_snapshot(
         cast(Core, core),
         wrapped(machine),
         SnapshotPolicy(0, 0),
+        SnapshotTaker(wrapped(machine), Stalls(), lambda: None),
         applied=lambda *_: None,
         go_on=lambda: scheduled.append(True),
     )

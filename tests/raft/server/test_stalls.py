@@ -10,7 +10,7 @@ import pytest
 
 from raft import Config, Member, MemoryStore, ServerConfig
 from raft.machine import watch
-from raft.server import applier, proposals, requests
+from raft.server import applier, proposals, requests, snapshot_taker
 from tests.raft.server.test_member import ONE, SECRET, TWO, Journal, alone
 from tests.support.cluster import eventually
 from tests.support.deadline import DEADLINE
@@ -27,7 +27,7 @@ class Clocks:
 def clocks(monkeypatch: pytest.MonkeyPatch) -> Clocks:
     clocks = Clocks()
     monkeypatch.delitem(sys.modules, "sqlite3", raising=False)  # or one snapshot is taken twice
-    for module in (applier, proposals, requests):
+    for module in (applier, proposals, requests, snapshot_taker):
         monkeypatch.setattr(module, "host_clock", lambda: lambda: clocks.now)
     monkeypatch.setattr(watch, "host_time", lambda: clocks.now)
     monkeypatch.setattr(watch, "_work_of_other_threads", lambda: clocks.other_threads)

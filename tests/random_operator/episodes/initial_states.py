@@ -3,27 +3,29 @@
 from __future__ import annotations
 
 import asyncio
+import zlib
+from contextlib import suppress
 
+from raft import RaftError
 from raft.core.messages import ServerId
-from raft.core.quorum import majority
 from tests.random_operator.checker import Journal, Violation
-from tests.random_operator.cluster import Cluster, happens
+from tests.random_operator.cluster import Cluster, client_of, happens
 from tests.random_operator.episodes.founding import (
     EXISTING_DATA,
     FOUNDING_SECONDS,
     MEETING_SECONDS,
     found,
-    found_alone_and_grow,
     require_data,
     start_founder,
 )
 from tests.random_operator.network import RUNNING_ON
-from tests.random_operator.site import RECOVERY_SECONDS
+from tests.random_operator.site import RECOVERY_SECONDS, REQUEST_SECONDS
 
 FIRST_COMMAND_SECONDS = 0.15
 """About the time from a client's first request to the first command."""
 VERDICT_SECONDS = 3.0
 """The time in which a founder that has returned is compared, or catches up."""
+CRC_BYTES = 4
 
 
 class FailingSnapshot(Journal):
@@ -39,6 +41,21 @@ class UnequalBytes(Journal):
 
 
 class Exempt(UnequalBytes):
+    starts_fresh = True
+
+
+class EndsInChecksum(Journal):
+    """Gives all short states snapshots of one size and one CRC-32."""
+
+    def snapshot(self) -> bytes:
+        state = super().snapshot().ljust(len(EXISTING_DATA))
+        return state + zlib.crc32(state).to_bytes(CRC_BYTES, "little")
+
+    def restore(self, snapshot: bytes) -> None:
+        super().restore(snapshot[:-CRC_BYTES])
+
+
+class DeclaredFresh(Journal):
     starts_fresh = True
 
 
@@ -60,6 +77,22 @@ async def found_on_equal_data(cluster: Cluster) -> None:
     require_data(cluster, [EXISTING_DATA])
 
 
+async def load_all_running_founders(cluster: Cluster) -> None:
+    """The founders get equal data after their start. A minority misses the first command."""
+    cluster.site.has_machine_files = True
+    for server in cluster.founders:
+        await start_founder(cluster, server)
+    await _wait_for_founding(cluster)
+    for server in cluster.founders:
+        _file_of(cluster, server).append(EXISTING_DATA)
+    down = cluster.rng.sample(cluster.founders, cluster.rng.randint(0, cluster.spare))
+    await cluster.kill(down)
+    await cluster.require_commit("without a minority of equal founders")
+    await cluster.restart(down)
+    await cluster.settle("after data was loaded into all founders")
+    require_data(cluster, [EXISTING_DATA])
+
+
 async def found_with_exempt_machines(cluster: Cluster) -> None:
     cluster.site.machine = Exempt
     await found(cluster)
@@ -69,13 +102,13 @@ async def found_with_exempt_machines(cluster: Cluster) -> None:
 
 
 async def found_on_different_data(cluster: Cluster) -> None:
-    """One founder has data that the others lack. Any founder may miss the first command."""
-    rng, site = cluster.rng, cluster.site
-    site.has_machine_files = site.has_machine_mistake = True
-    initial: dict[ServerId, list[bytes]] = {server: [] for server in cluster.founders}
-    initial[rng.choice(cluster.founders)] = [EXISTING_DATA]
-    for server, data in initial.items():
-        await start_founder(cluster, server, data)
+    """Only some founders have the data. Any of them may crash, lag or take a snapshot."""
+    rng = cluster.rng
+    cluster.site.has_machine_files = True
+    cluster.site.machine = rng.choice((Journal, EndsInChecksum))
+    with_data = rng.sample(cluster.founders, rng.randint(1, len(cluster.founders) - 1))
+    for server in cluster.founders:
+        await start_founder(cluster, server, [EXISTING_DATA] if server in with_data else [])
 
     lagging = rng.sample(cluster.founders, rng.choice((0, 1)))
     if lagging:
@@ -83,25 +116,66 @@ async def found_on_different_data(cluster: Cluster) -> None:
     else:
         await _wait_for_founding(cluster)
     await cluster.kill(lagging)
-    await cluster.commits(FOUNDING_SECONDS)
+    await _require_refusal(cluster, with_data)
     if rng.random() < 0.3:
         await cluster.snapshot()
-    await cluster.restart(lagging)
-    await cluster.commits(FOUNDING_SECONDS)
+    await cluster.restart(rng.choice((lagging, cluster.founders)))
+    await _require_refusal(cluster, with_data)
+    await _copy_data(cluster, with_data)
+
+
+async def load_one_running_founder(cluster: Cluster) -> None:
+    cluster.site.has_machine_files = True
+    for server in cluster.founders:
+        await start_founder(cluster, server)
+    await _wait_for_founding(cluster)
+    loaded = cluster.rng.choice(cluster.founders)
+    _file_of(cluster, loaded).append(EXISTING_DATA)
+    if await cluster.commits(FOUNDING_SECONDS):
+        cluster.fail(Violation.CHANGED, "a command was admitted after data was loaded")
+    await _require_refusal(cluster, [loaded])
+    await _copy_data(cluster, [loaded])
+
+
+async def load_one_stopped_founder(cluster: Cluster) -> None:
+    """The others run on without the data. Its founder must stop with it, or set it aside."""
+    site = cluster.site
+    site.has_machine_files = site.has_machine_mistake = True
+    for server in cluster.founders:
+        await start_founder(cluster, server)
+    await _wait_for_founding(cluster)
+    loaded = cluster.rng.choice(cluster.founders)
+    await cluster.kill([loaded])
+    directory = cluster.processes[loaded].directory
+    directory.machine_file.append(EXISTING_DATA)
+    await cluster.require_commit("without the loaded founder")
+    if cluster.rng.random() < 0.5:
+        await cluster.snapshot()
+    await cluster.restart([loaded])
     await asyncio.sleep(VERDICT_SECONDS)
 
-    # The one gap: a founder that lags until the leader compacts gets the leader's state.
-    may_be_reset = cluster.founders if site.snapshot_entries else lagging
-    for server, data in initial.items():
-        if server not in may_be_reset or not cluster.processes[server].is_running:
-            _require_kept(cluster, server, data)
-    await _repair_founding(cluster)
+    if not cluster.processes[loaded].is_running:
+        _require_unchanged(cluster, loaded, [EXISTING_DATA])
+        await cluster.start_empty(loaded)
+    elif directory.has_files and EXISTING_DATA not in directory.states_set_aside():
+        cluster.fail(Violation.LOST, f"the data that was loaded into server {loaded}")
+    site.has_machine_mistake = False
+    await cluster.settle("after a founder with other data returned")
+
+
+async def declare_files_fresh(cluster: Cluster) -> None:
+    """Machines that keep files claim to start fresh. No restart may apply a command twice."""
+    cluster.site.has_machine_files = True
+    cluster.site.machine = DeclaredFresh
+    await found(cluster)
+    await cluster.restart(cluster.founders)
+    await cluster.settle("after a restart of machines that were declared fresh")
 
 
 async def found_with_failing_snapshot(cluster: Cluster) -> None:
     """The machines keep files, and cannot take a snapshot until the program is corrected."""
     site = cluster.site
-    site.has_machine_files = site.has_machine_mistake = True
+    site.has_machine_files = True
     site.machine = FailingSnapshot
     for server in cluster.founders:
         await start_founder(cluster, server)
@@ -114,8 +188,7 @@ async def found_with_failing_snapshot(cluster: Cluster) -> None:
 
 
 async def found_with_unequal_bytes(cluster: Cluster) -> None:
-    """The machines are in memory, but are declared exempt only after some servers have stopped."""
-    cluster.site.has_machine_mistake = True
+    """The machines are in memory, but are declared exempt only after a refusal."""
     cluster.site.machine = UnequalBytes
     for server in cluster.founders:
         await start_founder(cluster, server)
@@ -126,24 +199,29 @@ async def found_with_unequal_bytes(cluster: Cluster) -> None:
 async def _correct_program(cluster: Cluster, machine: type[Journal]) -> None:
     await cluster.kill(cluster.founders)
     cluster.site.machine = machine
-    cluster.site.has_machine_mistake = False
     for server in cluster.founders:
         await cluster.start(cluster.processes[server].directory, cluster.founding_command(server))
     await cluster.settle("after the program was corrected")
 
 
-async def _repair_founding(cluster: Cluster) -> None:
-    """Replace the stopped founders' disks, or else found the cluster again with one server."""
-    cluster.site.has_machine_mistake = False
-    running = [server for server in cluster.founders if cluster.processes[server].is_running]
-    if len(running) >= majority(len(cluster.founders)):
-        for server in cluster.others(*running):
-            await cluster.start_empty(server)
-        await cluster.settle("after the stopped founders were replaced")
-        return
-    await cluster.kill(running)
-    fullest = max(running, key=lambda server: len(_file_of(cluster, server)))
-    await found_alone_and_grow(cluster, fullest, _file_of(cluster, fullest))
+async def _require_refusal(cluster: Cluster, with_data: list[ServerId]) -> None:
+    """Require that no write or read succeeds, and that every founder keeps its state."""
+    await cluster.commits(FOUNDING_SECONDS)
+    async with client_of(cluster.ports) as client:
+        with suppress(RaftError):
+            answer = await client.read(b"", timeout=REQUEST_SECONDS)
+            cluster.fail(Violation.FALSE_ANSWER, f"founders that differ answered {answer!r}")
+    for server in cluster.founders:
+        _require_unchanged(cluster, server, [EXISTING_DATA] if server in with_data else [])
+
+
+async def _copy_data(cluster: Cluster, with_data: list[ServerId]) -> None:
+    for server in cluster.others(*with_data):
+        await cluster.kill([server])
+        _file_of(cluster, server).append(EXISTING_DATA)
+        await cluster.restart([server])
+    await cluster.settle("after the data was copied")
+    require_data(cluster, [EXISTING_DATA])
 
 
 async def _wait_for_founding(cluster: Cluster) -> None:
@@ -156,15 +234,6 @@ async def _wait_for_founding(cluster: Cluster) -> None:
 
 def _file_of(cluster: Cluster, server: ServerId) -> list[bytes]:
     return cluster.processes[server].directory.machine_file
-
-
-def _require_kept(cluster: Cluster, server: ServerId, data: list[bytes]) -> None:
-    """Require that a founder has built on its own data, or has stopped without changing it."""
-    file = _file_of(cluster, server)
-    if not cluster.processes[server].is_running:
-        _require_unchanged(cluster, server, data)
-    elif (EXISTING_DATA in file) != (EXISTING_DATA in data):
-        cluster.fail(Violation.CHANGED, f"server {server} had {data}, and has {file}")
 
 
 def _require_unchanged(cluster: Cluster, server: ServerId, data: list[bytes]) -> None:
