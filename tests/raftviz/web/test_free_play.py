@@ -151,7 +151,7 @@ def test_going_back_from_the_play_at_the_tours_ending_returns_to_the_tour(tab):
     tab.run("kill 2")
     assert "run" in tab.shown["place"]
     tab.press("back")
-    assert tab.shown["place"] == {"link": "?lesson=tour"}
+    assert tab.shown["place"] == {"link": "?lesson=tour", "hasTourEnded": False}
 
 
 def test_a_reload_keeps_the_play_on_a_fork_of_a_recording(tab):
