@@ -19,7 +19,7 @@ from raftviz.commands.language import Command
 from raftviz.commands.members import MemberCommand
 from raftviz.commands.servers import Snapshot
 from raftviz.commands.syntax.reader import CommandError
-from raftviz.model.events import OperationKind, Outcome
+from raftviz.model.events import OperationInvoked, OperationKind, Outcome
 from raftviz.model.operation_view import OperationView
 from raftviz.model.text.answers import PENDING
 
@@ -40,7 +40,7 @@ def mark_of(
 ) -> OutcomeMark:
     """Return the mark of an accepted command. ``operation`` is a client command's, if known."""
     if isinstance(command, ClientCommand):
-        return _mark_of_outcome(None if operation is None else operation.outcome)
+        return mark_of_outcome(None if operation is None else operation.outcome)
     if answer == PENDING:
         return OutcomeMark.UNFINISHED
     if isinstance(command, MemberCommand | Snapshot):
@@ -48,7 +48,9 @@ def mark_of(
     return OutcomeMark.SUCCEEDED
 
 
-def may_have_started(command: Command | CommandError, operation: OperationView) -> bool:
+def may_have_started(
+    command: Command | CommandError, operation: OperationView | OperationInvoked
+) -> bool:
     """Return whether an operation has a client command's kind and key."""
     if not isinstance(command, ClientCommand):
         return False
@@ -56,7 +58,8 @@ def may_have_started(command: Command | CommandError, operation: OperationView) 
     return operation.kind == _kind_of(command) and operation.key == key
 
 
-def _mark_of_outcome(outcome: Outcome | None) -> OutcomeMark:
+def mark_of_outcome(outcome: Outcome | None) -> OutcomeMark:
+    """Return the mark of an operation. Its outcome is None until it has ended."""
     match outcome:
         case None:
             return OutcomeMark.UNFINISHED

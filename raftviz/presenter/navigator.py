@@ -732,6 +732,11 @@ class LessonNavigator:
         return revisited_poll(visit, self.lesson.steps[step], identity=(self._opening, step))
 
     @property
+    def precedes_task(self) -> bool:
+        """Whether the step's task is still to come, so that a guest's command would spoil it."""
+        return self.run is None or self.situation(self.run).precedes_task
+
+    @property
     def _present_poll(self) -> Poll | None:
         run = self.run
         if run is None or run.step.question is None or self.error or self.is_finished:

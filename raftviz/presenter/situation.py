@@ -65,6 +65,15 @@ class ReaderSituation(NamedTuple):
         return has_question and self.stage in BEFORE_THE_ANSWER
 
     @property
+    def precedes_task(self) -> bool:
+        """Whether the step has a task that a later stage will show."""
+        step = self.run.step
+        if not step.task or self.is_finished:
+            return False
+        stages = self.guide.flow.stages(step)
+        return Stage.TASK in stages and self.stage in stages[: stages.index(Stage.TASK)]
+
+    @property
     def is_readers_turn(self) -> bool:
         """Whether the task is open, and is not being demonstrated."""
         if self.is_finished or self.run.goal_met or self.is_playing:

@@ -52,6 +52,7 @@ class WalkthroughNavigator:
 
     poll = None
     """Always None, because a walkthrough has no question for the audience to vote on."""
+    precedes_task = False
     is_held = False
 
     def __init__(

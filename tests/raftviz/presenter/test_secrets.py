@@ -153,6 +153,7 @@ async def test_links_is_refused_to_the_student_and_to_guests_while_a_fault_is_co
         await student.type("links")
         assert "AppendEntriesReply" not in student.text()
         assert not student.app.state.prompt.last_command.answer.ok
-        assert not (await student.app.sharing._execute("links")).ok
+        assert student.app.sharing._refusal()
         assert await student.solve()
+        assert not student.app.sharing._refusal()
         assert "AppendEntriesReply" in (await student.app.sharing._execute("links")).text
