@@ -11,6 +11,9 @@ from itertools import pairwise
 from raft.core.events import Role
 from raft.core.messages import EntryKind
 from raft.core.value import value
+from raftviz.commands.language import Command
+from raftviz.commands.syntax.reader import CommandError
+from raftviz.commands.time import Thaw
 from raftviz.explain.ballots import candidates_of, election_term, supporters_of
 from raftviz.explain.effects import command_of
 from raftviz.model.events import OperationKind, Outcome
@@ -23,6 +26,7 @@ from raftviz.model.stranded import LATEST_REQUESTS, is_with_minority
 from raftviz.model.text.servers import names_of
 from raftviz.model.text.values import operation_text
 from raftviz.model.view import ClusterView
+from raftviz.recording.changes import is_change
 from raftviz.viewer.keys import target_of
 from raftviz.viewer.moment import Moment
 from raftviz.viewer.roles import Phase
@@ -59,11 +63,18 @@ def offer_of(state: ScreenState) -> Offer:
     if state.prompt.typing:
         return Offer("", "read", "Send the write") if state.prompt.is_writing else Offer("")
     offer = _next_in_story(state.live)
+    under_way = [line.parsed for line in state.prompt.under_way]
+    if offer.key is not None and any(_changes_cluster(command) for command in under_way):
+        return Offer("")  # the user may just have taken this offer
     if offer.key is None and not offer.is_last and state.frozen:
-        return Offer("Time is frozen.", "freeze", "Let it run")
+        return offer if Thaw() in under_way else Offer("Time is frozen.", "freeze", "Let it run")
     if _misses_target(offer, state):
         return Offer(f"Keys act on S{state.selected}, which you selected.", "leader", "Deselect it")
     return offer
+
+
+def _changes_cluster(command: Command | CommandError) -> bool:
+    return not isinstance(command, CommandError) and is_change(command)
 
 
 def _misses_target(offer: Offer, state: ScreenState) -> bool:
@@ -215,8 +226,12 @@ def _progress_to_watch(leader: ServerView, view: ClusterView) -> str:
 
 
 def _is_under_way(write: OperationView, view: ClusterView) -> bool:
-    """Return whether a write is about to get its answer."""
-    return write.outcome is None and not is_with_minority(write, view)
+    """Return whether a write is about to get its answer, or to enter the log of a minority."""
+    if write.outcome is not None:
+        return False
+    asked = view.servers.get(write.last_asked) if write.last_asked else None
+    is_arriving = asked is not None and asked.role is Role.LEADER and not _stores(asked, write)
+    return is_arriving or not is_with_minority(write, view)
 
 
 # --- What has happened ---------------------------------------------------------------------------

@@ -90,6 +90,8 @@ class PromptState:
     """The command line, and the status messages that share its place."""
 
     last_command: CommandStatus | None = None
+    under_way: tuple[CommandText, ...] = ()
+    """The user's commands whose effects the screen does not show yet."""
     typing: bool = False
     """Whether the command line is open."""
     is_writing: bool = False

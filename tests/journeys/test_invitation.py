@@ -1,6 +1,7 @@
 """A newcomer follows only the invitation's line, with time running."""
 
 import re
+from itertools import groupby
 
 import pytest
 
@@ -195,3 +196,22 @@ def test_between_two_leaders_the_key_kills_the_selected_server_as_without_the_li
         audience.press("Space", "k", "r", "k")
         assert audience.state.invitation.is_shown
         assert not leader.process.alive
+
+
+def test_the_line_never_repeats_an_offer_that_was_just_taken(monkeypatch):
+    drawn = []
+
+    def record(state):
+        offer = offer_of(state)
+        if offer.key:
+            drawn.append(offer.label)
+        return offer
+
+    monkeypatch.setattr("raftviz.tui.widgets.invitation.offer_of", record)
+    # On a busy host, a frame may be drawn after any event.
+    monkeypatch.setattr("raftviz.tui.appearance.offer_of", record)
+    monkeypatch.setattr("raftviz.tui.explorer.BATCH_SIZE", 1)
+    monkeypatch.setattr("raftviz.tui.explorer.BATCHES_PER_TICK", 1000)
+    with newcomer() as audience:
+        follow(audience)
+    assert [label.split()[0] for label, _ in groupby(drawn)] == STORY

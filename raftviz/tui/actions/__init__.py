@@ -14,6 +14,7 @@ from textual.app import App
 from raftviz.api.lab import Lab
 from raftviz.menus.table import Topic
 from raftviz.tui.actions.answers import Answers
+from raftviz.tui.actions.command_queue import Then
 from raftviz.tui.actions.commands import CommandRunner
 from raftviz.tui.actions.context import ActionContext
 from raftviz.tui.actions.files import FileActions
@@ -104,7 +105,7 @@ class Actions:
         """Execute the key with this name, which was pressed on the keyboard."""
         self._router.strike(name)
 
-    def run(self, text: str, then: Callable[[], object] = lambda: None) -> None:
+    def run(self, text: str, then: Then = None) -> None:
         """Start a command; call ``then`` once it succeeds. Raises CommandError for bad syntax."""
         self.commands.run(text, then)
 

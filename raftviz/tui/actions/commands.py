@@ -14,7 +14,7 @@ from raft.system.limits import CAN_LISTEN
 from raftviz.api.lab import Answer, Lab, LabError
 from raftviz.api.trust import Trusted
 from raftviz.commands import viewer as cmd
-from raftviz.commands.begin import Fork, ForkOff
+from raftviz.commands.begin import Fork
 from raftviz.commands.language import Command, CommandText
 from raftviz.commands.network import ShowLinks
 from raftviz.commands.screen import ScreenCommand
@@ -28,7 +28,7 @@ from raftviz.menus.table import OfCluster
 from raftviz.model.conditions.error import ConditionError
 from raftviz.model.text.logs import STATUS_PARTS
 from raftviz.recording.changes import is_change
-from raftviz.tui.actions.command_order import CommandOrder
+from raftviz.tui.actions.command_queue import CommandQueue, Then
 from raftviz.tui.actions.context import ActionContext
 from raftviz.tui.actions.fault_removal import FaultRemoval
 from raftviz.tui.actions.files import FileActions
@@ -84,9 +84,9 @@ class CommandRunner:
         self._current_lab = current_lab
         self._end = context.end
         self._fork = _LastFork()
-        self._order = CommandOrder(self._travel, self.perform)
-        self._undo = Undo(self._app, self._panels, self._travel, self._order, self._answers)
-        self._fault_removal = FaultRemoval(self._app, self._panels, self._order, self._answers)
+        self.queue = CommandQueue(self._app, self._state, self._travel)
+        self._undo = Undo(self._panels, self._travel, self.queue, self._answers)
+        self._fault_removal = FaultRemoval(self._panels, self.queue, self._answers, self.perform)
         self._sent: deque[Worker[Answer]] = deque(maxlen=KEPT_COMMANDS)
 
     def run_typed(self, line: Trusted[CommandText], *more: Trusted[CommandText]) -> None:
@@ -95,11 +95,7 @@ class CommandRunner:
         Commands that open a port or write to a path can be run only through this method, and those
         that write the settings or a screenshot only through it, a key or the palette.
         """
-
-        def run_rest() -> None:
-            if more:
-                self.run_typed(*more)
-
+        run_rest = partial(self.run_typed, *more) if more else None
         match line.value.parsed:
             case cmd.Share():
                 self._app.run_worker(self._share(line), group="share", exclusive=True)
@@ -115,7 +111,8 @@ class CommandRunner:
             case _:
                 self._run_if_possible(line.value, then=run_rest)
                 return
-        run_rest()
+        if run_rest is not None:
+            run_rest()
 
     def run_from_palette(self, text: str) -> None:
         """Run a command from the palette, which unlike ``run`` may change the screen's settings."""
@@ -125,20 +122,18 @@ class CommandRunner:
         else:
             self._run_if_possible(line)
 
-    def _run_if_possible(
-        self, line: CommandText, then: Callable[[], object] = lambda: None
-    ) -> None:
+    def _run_if_possible(self, line: CommandText, then: Then = None) -> None:
         """Run a typed command, unless it has a comparison that can never hold."""
         if reason := impossible_comparison(line.parsed):
             self._answers.refuse(line.text, reason)
         else:
             self._run(line, then)
 
-    def run(self, text: str, then: Callable[[], object] = lambda: None) -> None:
+    def run(self, text: str, then: Then = None) -> None:
         """Start a command; call ``then`` once it succeeds. Raises CommandError for bad syntax."""
         self._run(CommandText(text), then)
 
-    def _run(self, line: CommandText, then: Callable[[], object] = lambda: None) -> None:
+    def _run(self, line: CommandText, then: Then = None) -> None:
         """Execute a command on the screen, refuse it, or send it to the lab. Raises CommandError.
 
         ``then`` is called afterwards, unless the command quits or the lesson or the lab refuses it.
@@ -185,22 +180,22 @@ class CommandRunner:
             case _:
                 self._run_on_cluster(line, command, then)
                 return
-        then()
+        if then is not None:
+            then()
 
-    def _run_on_cluster(
-        self, line: CommandText, command: Command, then: Callable[[], object]
-    ) -> None:
+    def _run_on_cluster(self, line: CommandText, command: Command, then: Then) -> None:
         """Start a command for the present cluster, unless the screen or the lesson refuses it."""
         text = line.text
         match command:
             case cmd.RemoveFaults():
-                self._fault_removal.start(text, then)
+                self._fault_removal.start(line, then)
             case cmd.UndoLast():
                 self._lessons.take_over(command)
-                self._undo.start(text, then)
+                self._undo.start(line, then)
             case _ if isinstance(command, ScriptCommand):
                 self._answers.refuse(text, "only for scripts and lessons: raftviz run FILE")
-                then()
+                if then is not None:
+                    then()
             case _ if reason := self._refusal_to_show(command):
                 self._answers.refuse(text, reason)
             case _ if (guide := self._panels.lesson) and (reason := guide.refusal(command)):
@@ -209,7 +204,7 @@ class CommandRunner:
                 self._lessons.take_over(command)
                 self._start_in_lab(line, then)
 
-    def _run_after_return(self, line: CommandText, then: Callable[[], object]) -> None:
+    def _run_after_return(self, line: CommandText, then: Then) -> None:
         """Show a command as pending, and run it once the cluster is at the walkthrough's scene."""
         self._lessons.after_return(partial(self._run, line, then))
         self._answers.report(line, None)
@@ -235,40 +230,40 @@ class CommandRunner:
 
     # --- In the lab --------------------------------------------------------------------------
 
-    def _start_in_lab(self, line: CommandText, then: Callable[[], object]) -> None:
+    def _start_in_lab(self, line: CommandText, then: Then) -> None:
         """Start to send a command to the lab."""
         if self._state.invitation.has_ended and is_change(line.parsed):
             self._appearance.hide_invitation()
-        worker = self._app.run_worker(self._perform_then(line, then), group="commands")
+        worker = self.queue.send(line, partial(self._perform_and_note_fork, line), then)
         self._sent.append(worker)
 
-    async def _perform_then(self, line: CommandText, then: Callable[[], object]) -> Answer:
-        """Send a command to the lab, and call ``then`` if it succeeds."""
-        if not isinstance(line.parsed, ForkOff):  # it ends the fork for which the others wait
-            await self._order.wait_for_turn()
-        answer = await self._order.send(line)
-        if not answer.ok:
-            return answer
-        if isinstance(command := line.parsed, Fork):
+    async def _perform_and_note_fork(self, line: CommandText) -> Answer:
+        answer = await self.perform(line)
+        if answer.ok and isinstance(command := line.parsed, Fork):
             self._fork = _LastFork(origin=command.event, finished=answer.sequence)
             if command.change:
                 self.run("compare")  # the user changed something to see the difference
-        then()
         return answer
 
     async def perform(self, line: CommandText) -> Answer:
         """Send a command to the lab. The status line shows it as pending, then its answer."""
         pending = self._answers.report(line, None)
         self._state.animation.steps.skip()
-        lab = self._current_lab()
-        answer = NO_LAB if lab is None else await lab.command(line.text)
+        answer = await self._ask_lab(line.text)
         if self._state.prompt.last_command is pending:  # no later command has taken the status line
             self._answers.report(line, answer)
         return answer
 
+    def cancel_fork(self) -> None:
+        """End the fork in progress, even from the past or in a lesson that refuses commands."""
+        line = CommandText("fork off")
+        self.queue.send(line, partial(self.perform, line))
+
     async def send_silently(self, text: str) -> Answer:
         """Send the lab a text that the user has not typed, and so the status line does not show."""
-        await self._order.wait_for_turn()
+        return await self.queue.send(CommandText(text), partial(self._ask_lab, text)).wait()
+
+    async def _ask_lab(self, text: str) -> Answer:
         lab = self._current_lab()
         return NO_LAB if lab is None else await lab.command(text)
 
@@ -299,6 +294,7 @@ class CommandRunner:
             self._answers.refuse(text, error.reason)
 
     async def _save(self, line: Trusted[CommandText]) -> None:
+        await self.queue.wait_for_earlier()
         lab = self._current_lab()
         if lab is not None:
             answer = await self._files.save(lab, line)

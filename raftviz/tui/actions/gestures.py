@@ -11,6 +11,7 @@ from raftviz.menus.table import Item, OfCluster, OfLink, OfServer, Topic
 from raftviz.model.screen_parts import ScreenPart
 from raftviz.picture.content.sides import groups_of
 from raftviz.tui.actions.answers import Answers
+from raftviz.tui.actions.command_queue import Then
 from raftviz.viewer.keys import next_in_cycle
 from raftviz.viewer.screen import ScreenState
 from raftviz.viewer.split import PendingSplit
@@ -28,7 +29,7 @@ class Gestures:
         state: ScreenState,
         answers: Answers,
         *,
-        run: Callable[[str, Callable[[], object]], None],
+        run: Callable[[str, Then], None],
         press: Callable[[str], None],
         open_menu: Callable[[Topic], None],
     ) -> None:
@@ -38,13 +39,11 @@ class Gestures:
         self._press = press
         self.open_menu = open_menu
 
-    def run_all(self, commands: Sequence[str], then: Callable[[], object] = lambda: None) -> None:
+    def run_all(self, commands: Sequence[str], then: Then = None) -> None:
         """Run commands one after another, until one fails. Call ``then`` if none does."""
-        if commands:
-            self._state.selection.chosen_at = None
-            self._run(commands[0], partial(self.run_all, commands[1:], then))
-        else:
-            then()
+        first, *rest = commands
+        self._state.selection.chosen_at = None
+        self._run(first, partial(self.run_all, rest, then) if rest else then)
 
     # --- Servers and links -------------------------------------------------------------------
 

@@ -9,7 +9,6 @@ from textual.actions import SkipAction
 from raft.system import terminal
 from raft.wire.frames import JsonMessage
 from raftviz.api.lab import NOT_FORKING
-from raftviz.commands.language import CommandText
 from raftviz.explain.news.own_machine import problem_of_machine
 from raftviz.menus.table import OfStall
 from raftviz.tui.actions.commands import CommandRunner
@@ -156,7 +155,7 @@ class ScreenKeys:
         if self._panels.lesson is not None:
             self._panels.lesson.withdraw_request()
         if self._state.lab.forking != NOT_FORKING and not self._state.lab.watching:
-            self._app.run_worker(self._commands.perform(CommandText("fork off")), group="commands")
+            self._commands.cancel_fork()
         elif self._panels.why.display:
             self._panels.toggle_why()
         elif self._panels.diagram.display:

@@ -11,6 +11,7 @@ from textual.app import App
 from raftviz.api.holds import NextStop
 from raftviz.api.lab import Answer
 from raftviz.commands.time import Freeze
+from raftviz.tui.actions.command_queue import Then
 from raftviz.viewer.keys import Key
 from raftviz.viewer.screen import ScreenState
 from raftviz.viewer.time_travel import TimeTravel
@@ -37,7 +38,7 @@ class StoryActions:
         travel: TimeTravel,
         *,
         seek: Callable[[Coroutine[Any, Any, None]], None],
-        run: Callable[[str, Callable[[], object]], None],
+        run: Callable[[str, Then], None],
         send: Callable[[str], Awaitable[Answer]],
     ) -> None:
         self._app = app
@@ -98,7 +99,7 @@ class StoryActions:
         if state.lesson.holds_goal and (state.lesson.shows_task or state.has_just_reached_goal):
             self._explain_goal(AT_GOAL)
         elif key.command is not None and (text := key.command(state)) is not None:
-            self._run(text, lambda: None)
+            self._run(text, None)
 
     def keep_fresh_goal(self) -> None:
         """Refuse a press of Space that was meant to freeze time."""

@@ -2,21 +2,22 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Sequence
+from collections.abc import Sequence
+from functools import partial
 from typing import NamedTuple
 
-from textual.app import App
 from textual.worker import Worker
 
 from raftviz.api.lab import Answer, Lab, LabError
 from raftviz.commands.begin import Fork
+from raftviz.commands.language import CommandText
 from raftviz.commands.time import Rate, Thaw
 from raftviz.model.events import ClockChanged, CommandBegun, CommandGiven, Event, StepTaught
 from raftviz.model.presentation import MarkKind
 from raftviz.model.text.values import clock_text
 from raftviz.recording.changes import is_undoable
 from raftviz.tui.actions.answers import Answers
-from raftviz.tui.actions.command_order import CommandOrder
+from raftviz.tui.actions.command_queue import CommandQueue, Then
 from raftviz.tui.panels import Panels
 from raftviz.viewer.time_travel import TimeTravel
 
@@ -40,61 +41,57 @@ class Undo:
 
     def __init__(
         self,
-        app: App[None],
         panels: Panels,
         travel: TimeTravel,
-        order: CommandOrder,
+        queue: CommandQueue,
         answers: Answers,
     ) -> None:
-        self._app = app
         self._panels = panels
         self._state = panels.state
         self._travel = travel
         self._answers = answers
-        self._order = order
+        self._queue = queue
         self._pending = 0
 
-    def start(self, text: str, then: Callable[[], object]) -> None:
-        """Undo in the background, answer the command ``text``, and call ``then`` on success."""
+    def start(self, line: CommandText, then: Then) -> None:
+        """Undo in the background, answer the command, and call ``then`` on success."""
         if self._pending < MAX_PENDING:
             self._pending += 1
-            self._app.run_worker(self._perform(text, then), group="commands")
+            self._answers.report(line, None)
+            self._queue.run_alone(line, partial(self._perform, line), then)
 
     def take_back(self, commands: Sequence[Worker[Answer]]) -> None:
         """Undo, in the background, these commands that the user did not mean to give.
 
         They may still await their answers. The status line reports only a failure.
         """
-        self._app.run_worker(self._take_back(commands), group="commands")
+        self._queue.run_alone(CommandText("undo"), partial(self._take_back, commands))
 
-    async def _take_back(self, commands: Sequence[Worker[Answer]]) -> None:
-        async with self._order.turn:
-            answers = [await command.wait() for command in commands]
-            lab = self._travel.lab
-            try:
-                change = None if lab is None else await _first_change_of(lab, answers)
-                if lab is None or change is None:
-                    return
-                reason = self._refusal()
-                answer = Answer(False, reason) if reason else await self._fork_before(lab, change)
-            except LabError as error:
-                answer = Answer(False, str(error))
+    async def _take_back(self, commands: Sequence[Worker[Answer]]) -> Answer:
+        answers = [await command.wait() for command in commands]
+        lab = self._travel.lab
+        try:
+            change = None if lab is None else await _first_change_of(lab, answers)
+            if lab is None or change is None:
+                return Answer(False, NOTHING_TO_UNDO)
+            reason = self._refusal()
+            answer = Answer(False, reason) if reason else await self._fork_before(lab, change)
+        except LabError as error:
+            answer = Answer(False, str(error))
         if not answer.ok and not self._state.prompt.notice:
             self._state.prompt.notice = f"the first letters acted as keys: {answer.text}"
+        return answer
 
-    async def _perform(self, text: str, then: Callable[[], object]) -> None:
+    async def _perform(self, line: CommandText) -> Answer:
+        self._answers.report(line, None)  # an earlier command may have taken the status line
         try:
-            async with self._order.turn:
-                self._answers.report(text, None)
-                await self._order.wait_for_faults()
-                answer = await self._undo()
+            answer = await self._undo()
         except LabError as error:
             answer = Answer(False, str(error))
         finally:
             self._pending -= 1
-        self._answers.report(text, answer)
-        if answer.ok:
-            then()
+        self._answers.report(line, answer)
+        return answer
 
     def _refusal(self) -> str:
         if self._state.refusal:

@@ -29,7 +29,9 @@ export function controls(act, focusPicture, visit, leaveFilm) {
   const sheet = new SheetView(at("sheet"), (letter) => act("answer", letter));
   const [form, field] = [at("command"), at("command").querySelector("input")];
   // A lesson's next gets another meaning with each press, even if Python has yet to change its label.
-  ignoreDoubleTaps("#steps [name=next], #hand-in, #warning button");
+  // Of the keys, only those that move through time are meant to be pressed in quick succession.
+  const singleKeys = "#keys button:not([name=next], [name=back], [name=step], [name=event], [name=before])";
+  ignoreDoubleTaps(`#steps [name=next], #hand-in, #warning button, #invitation button, ${singleKeys}`);
   // The text log opens at its newest line, and returns there when its size changes.
   new ResizeObserver(() => (at("words").scrollTop = at("words").scrollHeight)).observe(at("words"));
 

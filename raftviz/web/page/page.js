@@ -389,7 +389,7 @@ at("skip").onclick = (event) => {
 await opening.open(isPastFilm(history.state) ? "" : address, files.texts, screenClass(), history.state);
 
 const worker = new Worker(new URL("./worker.js", import.meta.url), { type: "module" });
-const send = (typed) => ask({ typed });
+const send = (typed, madeAt) => ask({ typed, madeAt });
 worker.onmessage = ({ data }) => {
   for (const [what, value] of Object.entries(data)) handlers[what](value);
 };

@@ -188,6 +188,15 @@ class ChromiumPage(Page):
         assert "exceptionDetails" not in answer, answer["exceptionDetails"]
         return answer["result"].get("value")
 
+    def evaluate_in_worker(self, expression: str) -> None:
+        """Evaluate an expression in the page's worker, where Python runs."""
+        targets = self.ask("Target.getTargets")["targetInfos"]
+        (worker,) = (target["targetId"] for target in targets if target["type"] == "worker")
+        attached = self.ask("Target.attachToTarget", targetId=worker, flatten=True)
+        self._session = {"sessionId": attached["sessionId"]}
+        self.evaluate(expression)
+        self._session = {"sessionId": self.tab}
+
     def press(self, key: str) -> None:
         code = KEY_CODES.get(key, ord(key[0].upper()))
         character = "\r" if key == "Enter" else key  # without it, Enter presses no button
@@ -219,6 +228,16 @@ class ChromiumPage(Page):
     def _time(self) -> float:
         """The time of a mouse or touch event. Presses are a second apart, as a person's are."""
         return time.time() + self._presses
+
+    def click_at(self, point: Point, at: float | None = None) -> float:
+        """Click with the left button, and return the click's time. ``at`` dates it back."""
+        self._presses += 1
+        x, y = point
+        timestamp = self._time if at is None else at
+        click = {"x": x, "y": y, "timestamp": timestamp, "button": "left", "clickCount": 1}
+        for event in ("mousePressed", "mouseReleased"):
+            self.ask("Input.dispatchMouseEvent", type=event, **click)
+        return timestamp
 
     def drag(self, start: Point, end: Point) -> None:
         """Drag with the left button."""
