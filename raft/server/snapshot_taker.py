@@ -11,13 +11,16 @@ from raft.clock import host_clock, simulated_host
 from raft.core.value import value
 from raft.machine.base import StateMachineError
 from raft.machine.batch import EntryMachine
+from raft.machine.sessions import is_initial_snapshot
 from raft.machine.watch import Stalls
 from raft.server.snapshot_thread import SnapshotThread, is_wrong_thread
+
+_OnFailure = Callable[[StateMachineError], None]
 
 
 @value
 class Taken:
-    """A snapshot's data, with its CRC-32 and, on request, its SHA-256."""
+    """A snapshot's data, with its CRC-32 and, if it is an initial one, its SHA-256."""
 
     data: bytes
     checksum: int
@@ -33,8 +36,7 @@ class SnapshotTaker:
         self._go_on = go_on
         self._task: asyncio.Future[Taken] | None = None
         self._use: Callable[[Taken], None]
-        self._failed: Callable[[StateMachineError], None] | None = None
-        self._with_digest = False
+        self._failed: _OnFailure | None = None
         self._thread: SnapshotThread[Taken] | None = None
         """None before the first snapshot, and on a simulated host, which has no threads."""
 
@@ -43,15 +45,9 @@ class SnapshotTaker:
         """Whether a snapshot has begun, and ``finish`` has not yet passed on its result."""
         return self._task is not None
 
-    def begin(
-        self,
-        use: Callable[[Taken], None],
-        failed: Callable[[StateMachineError], None] | None = None,
-        *,
-        with_digest: bool = False,
-    ) -> None:
+    def begin(self, use: Callable[[Taken], None], failed: _OnFailure | None = None) -> None:
         """Start a snapshot for ``use``. Without ``failed``, ``finish`` raises its error."""
-        self._use, self._failed, self._with_digest = use, failed, with_digest
+        self._use, self._failed = use, failed
         self._stalls.snapshot_began()
         if simulated_host() is None:
             self._thread = self._thread or SnapshotThread(self._take)
@@ -89,7 +85,7 @@ class SnapshotTaker:
     def _take(self) -> Taken:
         """Return the machine's state. Runs in a thread; the hashes release the interpreter lock."""
         data = self._machine.snapshot()
-        digest = hashlib.sha256(data).digest() if self._with_digest else b""
+        digest = hashlib.sha256(data).digest() if is_initial_snapshot(data) else b""
         return Taken(data, zlib.crc32(data), digest)
 
     def _take_in_loop(self) -> Taken:

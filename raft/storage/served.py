@@ -54,9 +54,8 @@ class ServedStore(LogStore, ABC):
         """Return the file by which release 0.20 has marked commands without a snapshot, or ""."""
         return ""
 
-    def set_aside(self, state: bytes) -> str:
-        """Keep a machine's state for the operator. Return the file's path, or "" if it has none."""
-        return ""
+    def set_aside(self, state: bytes) -> None:
+        """Keep a machine's state, which the leader's snapshot is about to replace."""
 
     def claim_lock(self) -> None:
         """Keep the store's lock from the processes that this one forks from now on."""

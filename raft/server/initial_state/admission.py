@@ -9,21 +9,22 @@ from __future__ import annotations
 
 import logging
 
-from raft.core.core import Core
 from raft.core.events import Role
 from raft.core.messages import EntryKind, ServerId
 from raft.core.quorum import majority
 from raft.core.ready import Declined
 from raft.server.initial_state.comparison import FAILED, FINAL_STEPS, NOT_COMPARED, Comparison, Step
+from raft.server.requests import Requests
 from raft.storage.formats.founding import founding_of, is_confirmed
 
 _REMEDIES = (
     "Stop each founder that lacks the right data, copy that data to it, and start it again. If "
-    "equal states give different bytes, as with a timestamp or a set, found the cluster again with "
-    "one server, and add the others. Only if the machine always starts in the same state, and "
-    "keeps nothing on disk, you may instead give its class `starts_fresh = True`"
+    "equal states give different bytes, as with a timestamp or a set, stop all servers, found the "
+    "cluster again on empty data directories with only one that has the right data, and add the "
+    "others. Only if the machine always starts in the same state, and keeps nothing on disk, you "
+    "may instead give its class `starts_fresh = True`"
 )
-_LABELS = {b"": "no answer, so start or remove it", FAILED: "`snapshot` fails, as its log shows"}
+_LABELS = {b"": "no answer, so start or remove it", FAILED: "`snapshot` fails, so see its log"}
 _SHOWN_DIGITS = 8
 
 _log = logging.getLogger(__name__)
@@ -32,14 +33,16 @@ _log = logging.getLogger(__name__)
 class Admission:
     """Decides when a leader handles the requests that wait."""
 
-    def __init__(self, core: Core, comparison: Comparison) -> None:
-        self._core = core
+    def __init__(self, comparison: Comparison, requests: Requests) -> None:
+        self._core = comparison.core
+        self._requests = requests
         self._comparison = comparison
+        self._asked_at = 0.0
         self._is_asked_for_command = False
         self._must_refuse = False
         """Whether the requests that have waited for the latest DIFFER are not yet refused."""
 
-    def advance(self, now: float, *, has_commands: bool, has_reads: bool) -> bool:
+    def advance(self, now: float) -> bool:
         """Write the next step if it is due. Return whether the requests may be handled now."""
         core = self._core
         index, step = self._comparison.last_step()
@@ -50,15 +53,19 @@ class Admission:
             return True
         if step is Step.ASK and core.log.entry(index).term == core.term:
             return self._conclude(index, now)
-        if self._must_refuse:
+        if self._must_refuse and not self._comparison.has_news:
             # A refused program may exit and take its server along, so the result must be committed.
-            self._must_refuse = index > core.commit_index
-            return not self._must_refuse
+            if index > core.commit_index:
+                return False
+            self._must_refuse = False
+            self._requests.proposals.reject(self._comparison.dispute())
+            return True
         if step is None and not is_confirmed(core.configuration):
             self._compare_at_founding()
-        dispute = self._comparison.dispute()
-        if has_commands or (dispute and (has_reads or self._comparison.has_news)):
-            self._is_asked_for_command = has_commands
+        dispute, has_commands = self._comparison.dispute(), bool(self._requests.proposals)
+        has_cause = self._comparison.has_news or self._requests.reads.has_queries()
+        if has_commands or (dispute and has_cause):
+            self._asked_at, self._is_asked_for_command = now, has_commands
             self._write(Step.ASK, dispute.encode())
             return False
         return True
@@ -75,17 +82,20 @@ class Admission:
         core, answers = self._core, self._answers(asked_at)
         mine = self._comparison.answer_of(core.config.server, asked_at)
         silent = {voter for voter, answer in answers.items() if not answer}
-        recently = now - core.config.election_timeout_max
-        if not mine or any(core.progress[voter].replied_at > recently for voter in silent):
+        if not mine or any(self._may_answer(voter, now) for voter in silent):
             return False
         differ = mine == FAILED or not set(answers.values()) <= {mine, b""}
         if differ or (silent and self._comparison.dispute()):
-            self._must_refuse = self._differ(answers)
+            self._differ(answers)
         elif not self._is_asked_for_command:
             self._write(Step.EQUAL)
         elif core.configuration.is_quorum(set(core.configuration.members) - silent, majority):
             return self._write(Step.AGREED, self._comparison.reports[core.config.server])
         return False
+
+    def _may_answer(self, voter: ServerId, now: float) -> bool:
+        waits_since = max(self._asked_at, self._core.progress[voter].replied_at)
+        return now - waits_since < self._core.config.election_timeout_max
 
     def _answers(self, asked_at: int) -> dict[ServerId, bytes]:
         """Return each voter's digest. One that has lost its disk gets the leader's state anyway."""
@@ -97,21 +107,21 @@ class Admission:
             if voter not in rejoining and comparison.reports.get(voter) != NOT_COMPARED
         }
 
-    def _differ(self, answers: dict[ServerId, bytes]) -> bool:
+    def _differ(self, answers: dict[ServerId, bytes]) -> None:
         found = "; ".join(
-            f"server {voter}: {_LABELS.get(answer, answer.hex()[:_SHOWN_DIGITS])}"
+            f"server {voter}: {_LABELS.get(answer, 'SHA-256 ' + answer.hex()[:_SHOWN_DIGITS])}"
             for voter, answer in answers.items()
         )
+        dispute = f"the founders' initial states may differ ({found})"
         if len(set(answers.values()) - {b""}) > 1:
             dispute = f"the founders' initial states differ ({found}). {_REMEDIES}"
-        else:
-            dispute = f"the founders' initial states may differ ({found})"
-        if not self._comparison.dispute():
-            _log.warning("%s", dispute)
-        return self._write(Step.DIFFER, dispute.encode())
+            if not self._comparison.dispute():
+                _log.warning("%s", dispute)
+        self._write(Step.DIFFER, dispute.encode())
 
     def _write(self, step: Step, detail: bytes = b"") -> bool:
         """Append a step. Return False if the core declines it; a later turn then tries again."""
-        self._comparison.has_news = False
-        written = self._core.propose_all([step.value + detail], EntryKind.NOOP)
-        return not isinstance(written, Declined)
+        if isinstance(self._core.propose_all([step.value + detail], EntryKind.NOOP), Declined):
+            return False
+        self._comparison.has_news, self._must_refuse = False, step is Step.DIFFER
+        return True

@@ -2,7 +2,7 @@
 
 A founder reports at its first start, so that a difference is known before any request. It reports
 again for the first command, because the application may have loaded data meanwhile. A founder that
-was silent then is compared when it reaches the leader's result, and stops if it differs.
+was silent then gets the leader's snapshot, or else reaches the result and stops if it differs.
 
 A *report* is the term and index of the ASK that it answers, followed by the snapshot's SHA-256.
 """
@@ -43,13 +43,14 @@ _log = logging.getLogger(__name__)
 
 
 class Step(enum.Enum):
-    """The start of a no-op's data. The rest is the step's *detail*."""
+    """The start of a no-op that records the comparison. The rest of its data is the *detail*."""
 
     ASK = b"ask\n"
     """Every server reports its state. The detail repeats that of an open dispute."""
     DIFFER = b"differ\n"
-    """The detail is the text with which requests are refused."""
+    """Opens or renews a *dispute*. The detail is the text with which requests are refused."""
     EQUAL = b"equal\n"
+    """Ends a dispute while no command waits, so the application may still load data."""
     AGREED = b"agreed\n"
     """The detail is the leader's report, and every server stores that state."""
     CHECKSUM = b"initial\n"
@@ -77,9 +78,9 @@ class Comparison:
     def __init__(
         self, core: Core, taker: SnapshotTaker, send: Callable[[bytes], None], *, is_exempt: bool
     ) -> None:
-        self._core = core
+        self.core = core
         self._me = core.config.server
-        self._taker = taker
+        self.taker = taker
         self._send = send
         self._is_exempt = is_exempt
         self.is_over = is_exempt
@@ -93,7 +94,7 @@ class Comparison:
 
     def last_step(self) -> tuple[int, Step | None]:
         """Return the latest step in the log, with its index."""
-        log, snapshot = self._core.log, self._core.snapshot
+        log, snapshot = self.core.log, self.core.snapshot
         for index in range(log.last_index, log.first_index - 1, -1):
             if (step := step_of(log.entry(index))) is not None:
                 return index, step
@@ -107,7 +108,7 @@ class Comparison:
         index, step = self.last_step()
         if step not in (Step.ASK, Step.DIFFER):
             return ""
-        return self._core.log.entry(index).data.removeprefix(step.value).decode(errors="replace")
+        return self.core.log.entry(index).data.removeprefix(step.value).decode(errors="replace")
 
     def record(self, server: ServerId, report: bytes) -> None:
         """Keep a server's latest report."""
@@ -120,24 +121,26 @@ class Comparison:
         return report.removeprefix(question) if report.startswith(question) else b""
 
     def _question(self, index: int) -> bytes:
-        return _QUESTION.pack(self._core.log.entry(index).term if index else 0, index)
+        return _QUESTION.pack(self.core.log.entry(index).term if index else 0, index)
 
     async def report_at_founding(self) -> None:
         """Report a founder's state, before the application can load data into the machine."""
-        core = self._core
+        core = self.core
         is_founding = len(core.config.members) > 1 and not is_confirmed(core.configuration)
         is_untouched = core.snapshot is None and self.last_step()[1] is None
         if is_founding and is_untouched and not self._is_exempt:
             self._answer(0)
-            await self._taker.wait(START_SECONDS)
-            self._taker.finish()
+            await self.taker.wait(START_SECONDS)
+            self.taker.finish()
 
     def work(self) -> None:
         """Answer the leader's open ASK, if this server has not yet."""
-        self._taker.finish()
+        if self.is_over:
+            return
+        self.taker.finish()
         index, step = self.last_step()
-        self.is_over = step is Step.COMMAND and index <= self._core.commit_index
-        if step is Step.ASK and not self._taker.busy and not self.answer_of(self._me, index):
+        self.is_over = step is Step.COMMAND and index <= self.core.commit_index
+        if step is Step.ASK and not self.taker.busy and not self.answer_of(self._me, index):
             self._answer(index)
 
     def _answer(self, asked_at: int) -> None:
@@ -152,8 +155,8 @@ class Comparison:
                 _log.error("%s", error, exc_info=error.__cause__)
             self._report(question + FAILED)
 
-        if (stored := self._core.snapshot) is None:
-            self._taker.begin(report, report_failure, with_digest=True)
+        if (stored := self.core.snapshot) is None:
+            self.taker.begin(report, report_failure)
         else:  # that is the state which a restart restores
             self._report(question + hashlib.sha256(stored.data).digest())
 

@@ -11,16 +11,14 @@ command first has its state set aside, because that may be the only copy of some
 
 from __future__ import annotations
 
-import logging
 from collections.abc import Callable
 
-from raft.core.core import Core
 from raft.core.messages import AppendEntries, Entry, Message, ServerId
 from raft.core.quorum import majority
 from raft.machine.base import StateMachineError
-from raft.machine.sessions import initial_state_in
+from raft.machine.sessions import Sessions, initial_state_in
 from raft.server.initial_state.comparison import FINAL_STEPS, Comparison, step_of
-from raft.server.snapshot_taker import SnapshotTaker, Taken
+from raft.server.snapshot_taker import Taken
 from raft.storage.base import StorageError
 from raft.storage.served import Chores, ServedStore
 
@@ -28,8 +26,6 @@ _SNAPSHOT_REQUIRED = (
     "A server applies no command before it has stored a snapshot, or a restart could apply it "
     "twice. Give the machine a `snapshot` that works on its initial state too"
 )
-
-_log = logging.getLogger(__name__)
 
 
 def refuse_exposed_machine(record: str) -> None:
@@ -51,23 +47,22 @@ class FirstSnapshot:
 
     def __init__(
         self,
-        core: Core,
         comparison: Comparison,
-        taker: SnapshotTaker,
+        sessions: Sessions,
         store: ServedStore,
         chores: Chores,
         go_on: Callable[[], None],
         *,
         starts_fresh: bool,
     ) -> None:
-        self._core = core
+        self._core = comparison.core
         self.comparison = comparison
-        self._taker = taker
         self._store = store
         self._chores = chores
         self._schedule_turn = go_on
+        self.is_initial = sessions.is_initial
         self._starts_fresh = starts_fresh
-        self.is_owed = core.snapshot is None
+        self.is_owed = self._core.snapshot is None
         """Whether the machine must wait for a snapshot, so that every later start restores one."""
         self._is_wanted = False
         self._is_setting_aside = False
@@ -99,7 +94,7 @@ class FirstSnapshot:
         if (agreed := self.comparison.take_agreed(next_entry)) is not None:
             store(agreed)
         else:
-            self._taker.begin(store, self._failed)
+            self.comparison.taker.begin(store, self._failed)
 
     def _failed(self, error: StateMachineError) -> None:
         if not self._starts_fresh:
@@ -112,9 +107,8 @@ class FirstSnapshot:
         """Keep the machine's own state as a file, before the leader's snapshot replaces it."""
 
         def write() -> None:
-            state = initial_state_in(snapshot)
-            if state and (path := self._store.set_aside(state)):
-                _log.info("the leader's state replaces this server's own, which is now in %s", path)
+            if state := initial_state_in(snapshot):
+                self._store.set_aside(state)
 
         def written() -> None:
             self._is_setting_aside = False

@@ -18,6 +18,9 @@ from tests.raft.server.test_first_snapshot import EXISTING, Cluster, IsLocked
 from tests.raft.server.test_stored_machines import DEFAULT_POLICY, AppendsToFile, CreatesItsFile
 from tests.support.deadline import DEADLINE
 
+DOWNTIME = 3.0
+"""The simulated seconds for a repair, after which the leader no longer expects that server."""
+
 
 class WithTimestamp(AppendsToFile):
     """Never gives the same snapshot twice, like gzip."""
@@ -52,6 +55,7 @@ def digests_in(message):
 
 async def copy_data_to(cluster, server, machine=AppendsToFile):
     await cluster.stop(server)
+    await asyncio.sleep(DOWNTIME)
     load(cluster, server)
     return await cluster.start(server, machine)
 
@@ -90,12 +94,13 @@ def test_the_status_and_stale_reads_follow_a_dispute_without_any_other_request(t
         async with Cluster(tmp_path, THREE) as cluster:
             load(cluster, 1, 2)
             members = await cluster.found()
-            stale = await refusal(members[3].read(b"", Consistency.STALE))
-            (problem,) = (await members[2].status()).problems
+            stale = await refusal(members[3].read(b"", consistency=Consistency.STALE))
+            (problem,) = (await members[1].status()).problems
             assert problem.detail in stale
             await copy_data_to(cluster, 3)
-            await until(lambda: not members[2]._status().problems)
-            return await members[2].read(b"", Consistency.STALE)
+            await until(lambda: not members[1]._status().problems)
+            await cluster.content_of(members[2])
+            return await members[2].read(b"", consistency=Consistency.STALE)
 
     assert simulate(main()) == AppendsToFile(tmp_path / "1").query(b"")
     warnings = [each for each in caplog.records if "states differ" in each.getMessage()]
@@ -115,6 +120,33 @@ def test_no_snapshot_during_a_dispute_undoes_the_correction(policy, tmp_path):
             return await cluster.content_of(member)
 
     assert simulate(main()) == EXISTING + b"x\n"
+
+
+def test_the_repaired_founder_may_propose_at_once(tmp_path):
+    async def main():
+        async with Cluster(tmp_path, THREE) as cluster:
+            load(cluster, 1, 2)
+            await cluster.found()
+            member = await copy_data_to(cluster, 3)
+            await member.propose(b"x", DEADLINE)
+            return await cluster.content_of(member)
+
+    assert simulate(main()) == EXISTING + b"x\n"
+
+
+def test_additions_and_snapshots_are_refused_after_one_comparison(tmp_path):
+    async def main():
+        async with Cluster(tmp_path, THREE) as cluster:
+            load(cluster, 1, 2)
+            members = await cluster.found()
+            await cluster.start(4, joins=True)
+            before = len(log_of(members[1]))
+            assert "states differ" in await refusal(members[2].add(4, address(4)))
+            assert "states differ" in await refusal(members[2].snapshot(3))
+            await members[2].members()
+            return [entry.data.split(b"\n")[0] for entry in log_of(members[1])[before:]]
+
+    assert simulate(main()) == [b"ask", b"differ"]
 
 
 def test_a_majority_without_the_data_waits_for_the_founder_that_has_it(tmp_path):

@@ -218,6 +218,7 @@ async def _require_refusal(cluster: Cluster, with_data: list[ServerId]) -> None:
 async def _copy_data(cluster: Cluster, with_data: list[ServerId]) -> None:
     for server in cluster.others(*with_data):
         await cluster.kill([server])
+        await asyncio.sleep(cluster.rng.uniform(0, VERDICT_SECONDS))
         _file_of(cluster, server).append(EXISTING_DATA)
         await cluster.restart([server])
     await cluster.settle("after the data was copied")
