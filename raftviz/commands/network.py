@@ -269,7 +269,7 @@ def _delay(reader: Reader) -> Delay:
     seconds, jitter = reader.duration(), reader.jitter()
     distribution = Distribution.UNIFORM
     if jitter and not reader.at_end:
-        distribution = reader.choice(_DISTRIBUTIONS, "uniform, normal or exponential")
+        distribution = reader.choice(_DISTRIBUTIONS, "uniform, normal, exponential or fixed")
     return Delay(links, seconds, jitter, distribution)
 
 
@@ -342,12 +342,17 @@ SPECS: tuple[CommandSpec[NetworkCommand], ...] = (
         words=("between",),
     ),
     CommandSpec(
-        "delay [[KIND] A [B] | A -> B] DURATION [±DURATION [uniform | normal | exponential]]",
+        "delay [[KIND] A [B] | A -> B] DURATION "
+        "[±DURATION [uniform | normal | exponential | fixed]]",
         "set the latency of messages, in simulated time",
         "delay 20ms",
         _delay,
         Takes.LINKS,
-        more=("delay 1 2 200ms ±50ms", "delay AppendEntries 1 -> 2 50ms ±20ms exponential"),
+        more=(
+            "delay 1 2 200ms ±50ms",
+            "delay AppendEntries 1 -> 2 50ms ±20ms exponential",
+            "delay 10ms ±3ms fixed",
+        ),
         words=("20ms", "50ms", "200ms", *_DISTRIBUTIONS),
     ),
     CommandSpec(

@@ -124,6 +124,8 @@ def with_lesson(
     """
     if options.seed is not None:
         lesson = replace(lesson, seed=options.seed)
+    if options.delay_spread:
+        lesson = replace(lesson, delay_spread=options.delay_spread)
     if simulation is not None:
         lesson = replace(lesson, simulation=simulation)
     if rate:

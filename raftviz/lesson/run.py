@@ -506,7 +506,10 @@ class LessonRun:
     def _opening(self, step: Step) -> Iterator[str]:
         """Yield the commands that start a new cluster for the step, and let it settle."""
         self._usual = self._usual or self._link.view.settings
-        begin = Begin(seed=self.lesson.seed, simulation=self.lesson.simulation)
+        lesson = self.lesson
+        begin = Begin(
+            seed=lesson.seed, simulation=lesson.simulation, delay_spread=lesson.delay_spread
+        )
         yield " ".join(f"{begin} {step.settings}".split())
         # Set the rate first, so that it also applies when time resumes after a frozen scene.
         yield f"rate {format_rate(self.lesson.stated_rate)}"
@@ -516,7 +519,8 @@ class LessonRun:
             return
         if step.leader is not None:
             yield f"timeout {step.leader}"
-        yield f"wait {_settled(step, self._usual)} within {format_duration(self._settle_timeout)}"
+        settled = _settled(step, self._usual, lesson.delay_spread or 0.0)
+        yield f"wait {settled} within {format_duration(self._settle_timeout)}"
 
     # --- Commands ----------------------------------------------------------------------------
 
@@ -535,13 +539,14 @@ class LessonRun:
         await self._link.catch_up(answer)
 
 
-def _settled(step: Step, usual: LabStarted) -> str:
+def _settled(step: Step, usual: LabStarted, usual_spread: float) -> str:
     """Return a condition for the step's leader, equal logs and, if possible, an empty network."""
     condition = "settled"
     if step.leader is not None:
         condition += f" && leader == {step.leader}"
     settings = language.parse_settings(step.settings)
-    round_trip = 2 * (settings.delay or usual.delay)
+    spread = usual_spread if settings.delay_spread is None else settings.delay_spread
+    round_trip = 2 * ((settings.delay or usual.delay) + spread)
     heartbeat_interval = settings.heartbeat or usual.heartbeat_interval
     if round_trip < heartbeat_interval:  # the network is empty between two heartbeats
         condition += " && size(messages) == 0"

@@ -25,7 +25,7 @@ from raftviz.model.active_faults import active_faults
 from raftviz.model.active_faults.links import changed_latency, normal_latency
 from raftviz.model.active_faults.servers import CLOCK, DISK, DOWN, PAUSED
 from raftviz.model.journal import Flight
-from raftviz.model.link_rules import LINK_FAULTS
+from raftviz.model.link_rules import DELAY, LINK_FAULTS
 from raftviz.model.removal import removed_servers
 from raftviz.model.server_view import ServerView
 from raftviz.model.simulation import simulation_of
@@ -511,7 +511,7 @@ def _items(rows: Iterable[_Row[T]], subject: T, state: ScreenState, **ids: int) 
         return
     settings = state.view.settings
     slow = format_duration(max(MIN_SLOW, SLOW_FACTOR * settings.delay))
-    fields = {**ids, "slow": slow, "usual": format_duration(settings.delay)}
+    fields = {**ids, "slow": slow, "usual": DELAY.argument(settings.latency)}
     for row in rows:
         commands = () if row.command is None else (row.command.format_map(fields),)
         is_offered = are_accepted(commands, state) and not is_forbidden(row.key, state)

@@ -220,7 +220,10 @@ class ReplayPlan:
 
     def changed(self, fork: Fork) -> ReplayPlan:
         """Return the plan with the change that ``fork`` asks for. Raises ValueError."""
-        options = replace(self.options, **fork.changed.settings)
+        settings = fork.changed.settings
+        if "delay" in settings:  # as the command ``delay`` does, it makes the links equal
+            settings.setdefault("delay_spread", 0.0)
+        options = replace(self.options, **settings)
         if ignored := set(options.ignored_settings()) - set(self.options.ignored_settings()):
             raise ValueError(min(ignored))
         submissions = self.submissions

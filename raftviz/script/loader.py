@@ -66,6 +66,8 @@ def load_script(name: str, overrides: Mapping[str, Any], *, on_screen: bool = Fa
     lines = read_script(raw, options.servers)
     if "simulation" not in settings and stores_seed(line.command for line in lines):
         options = replace(options, simulation=UNSTATED_VERSION)
+    if options.delay_spread:  # a ``begin`` with a seed or a delay would reset it
+        lines = [line.with_spread(options.delay_spread) for line in lines]
     return Script(options, lines, text_of(raw))
 
 

@@ -16,8 +16,16 @@ from raftviz.script.walkthrough import Scene, Walkthrough, is_assertion, parse_w
 
 
 def logs_walkthrough(text: str) -> Walkthrough:
-    """Return a walkthrough that opens at the logs in ``text``. Raises LogsError."""
-    return problem_walkthrough(read_problem(text))
+    """Return a walkthrough that opens at the logs in ``text``. Raises LogsError.
+
+    Its links are equal, whichever lab it is opened in.
+    """
+    walkthrough = problem_walkthrough(read_problem(text))
+    scenes = (
+        replace(scene, lines=tuple(line.with_spread(0.0) for line in scene.lines))
+        for scene in walkthrough.scenes
+    )
+    return replace(walkthrough, scenes=tuple(scenes))
 
 
 def problem_walkthrough(problem: LogsProblem) -> Walkthrough:
@@ -43,7 +51,7 @@ def problem_walkthrough(problem: LogsProblem) -> Walkthrough:
 def expanded_walkthrough(written: Walkthrough) -> Walkthrough:
     """Return all scenes for a script whose only command is ``logs``, with the author's comments."""
     (own,) = written.scenes
-    generated = logs_walkthrough(own.lines[0].logs)
+    generated = problem_walkthrough(read_problem(own.lines[0].logs))
     arrival = generated.ends.index(generated.opens_at)
     scenes = list(generated.scenes)
     usual = scenes[arrival]

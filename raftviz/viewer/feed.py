@@ -20,6 +20,7 @@ from raftviz.commands.privacy import WITHHELD
 from raftviz.commands.time import Freeze, Thaw
 from raftviz.model import events as ev
 from raftviz.model.faults import ServerFault
+from raftviz.model.pace import INSTANT
 from raftviz.model.presentation import Sentence, Tone, Weight
 from raftviz.model.text.events import sentence_of, servers_in, tone_of, weight_of
 from raftviz.model.text.messages import MessageKind, kind_of, message_sentence, own_fields
@@ -32,10 +33,7 @@ from raftviz.script.example import NO_EXAMPLE, Example
 MAX_LINES = 2000
 """The most lines kept of each kind: notable events, all events, and the prints of each server."""
 TOGETHER = 0.005
-"""The window, in simulated seconds, within which a broadcast is merged into one line.
-
-A broadcast is a set of equal messages from one server to different receivers.
-"""
+"""The seconds within which events count as simultaneous, if they do not run in simulated time."""
 LOOK_BACK = 12
 """The number of recent lines searched for a broadcast into which a message can be merged."""
 _OUTCOMES = (
@@ -180,14 +178,14 @@ class FeedLine(NamedTuple):
         """Return a copy that is listed only together with the routine messages."""
         return self._replace(weight=Weight.ROUTINE)
 
-    def with_receiver_of(self, other: FeedLine) -> FeedLine | None:
+    def with_receiver_of(self, other: FeedLine, window: float) -> FeedLine | None:
         """Return this line with the receiver of ``other`` added, or None if they do not merge.
 
         Two lines merge if they report one broadcast: equal messages from one server at one time.
         """
         if self.round is None or other.round is None:
             return None
-        if other.at - self.at > TOGETHER or not other.round.joins(self.round):
+        if other.at - self.at > window or not other.round.joins(self.round):
             return None
         both = replace(self.round, receivers=(*self.round.receivers, *other.round.receivers))
         sentence = message_sentence(both.message, both.receivers, both.lost)
@@ -211,6 +209,8 @@ class History:
     """The number of lines flushed so far."""
     _start_sequence: int = 0
     """The sequence number of ``LabStarted``, shared by all events that restate earlier state."""
+    _window: float = INSTANT
+    """The seconds within which equal events share a line, which shows only one time."""
     _last_rounds: dict[tuple[type, ServerId, ServerId], Round] = field(default_factory=dict)
     """The latest notable message, by (event type, sender, receiver).
 
@@ -241,6 +241,7 @@ class History:
         """
         if isinstance(event.what, ev.LabStarted):
             self._start_sequence = event.sequence
+            self._window = TOGETHER if event.what.real_time else INSTANT
         elif self._is_old(event) or (line.is_notable and self._adds_nothing(line)):
             line = line.as_routine()
         elif view.load and line.is_notable:
@@ -335,7 +336,7 @@ class History:
 
         Under load, a leader's line about its commitIndex (a running total) replaces the one before.
         """
-        _add(self.everything, line)
+        _add(self.everything, line, self._window)
         notable = self.notable
         if line.running_total and notable and notable[-1].running_total == line.running_total:
             notable.pop()  # the new total replaces the old one
@@ -343,8 +344,8 @@ class History:
             _add_attempts(notable, line, line.attempts)
         elif line.is_notable and self._answers_at_once(line):
             self._insert_above_effects(line)
-        elif line.is_notable and not _join_followers(notable, line):
-            _add(notable, line)
+        elif line.is_notable and not _join_followers(notable, line, self._window):
+            _add(notable, line, self._window)
         if isinstance(line.what, ev.CommandBegun | ev.CommandGiven):
             self._last_command = line
 
@@ -458,11 +459,11 @@ def _round(what: ev.Payload, view: ClusterView) -> Round | None:
     return None
 
 
-def _add(lines: deque[FeedLine], line: FeedLine) -> None:
+def _add(lines: deque[FeedLine], line: FeedLine, window: float) -> None:
     """Append a line, or merge it into a recent line for the same message to other receivers."""
     if line.round is not None:
         for back in range(1, min(LOOK_BACK, len(lines)) + 1):
-            merged = lines[-back].with_receiver_of(line)
+            merged = lines[-back].with_receiver_of(line, window)
             if merged is not None:
                 lines[-back] = merged
                 return
@@ -479,7 +480,7 @@ def _add_attempts(lines: deque[FeedLine], line: FeedLine, attempts: AttemptLine)
     lines.append(line._replace(sentence=attempts.sentence, weight=Weight.DETAIL))
 
 
-def _join_followers(lines: deque[FeedLine], line: FeedLine) -> bool:
+def _join_followers(lines: deque[FeedLine], line: FeedLine, window: float) -> bool:
     """Merge "S3 appends …" into a recent line for an equal event; return whether it did.
 
     The step then appears above the lines in between, so it must not pass S3's own earlier steps.
@@ -488,7 +489,7 @@ def _join_followers(lines: deque[FeedLine], line: FeedLine) -> bool:
         return False
     for back in range(1, min(LOOK_BACK, len(lines)) + 1):
         earlier = lines[-back]
-        if line.at - earlier.at > TOGETHER:
+        if line.at - earlier.at > window:
             break
         if earlier.sentence.plural and earlier.what == line.what:
             actors = (*earlier.sentence.actors, *line.sentence.actors)

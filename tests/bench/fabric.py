@@ -23,6 +23,7 @@ from raftviz.api.options import LabOptions
 from raftviz.lab.cluster.stream import Stream
 from raftviz.lab.network.fabric import Fabric
 from raftviz.model.events import LabStarted, MessageDelivered, Payload
+from raftviz.model.link_rules import LinkRules
 from tests.bench.machine import asked, describe, quantile
 from tests.raftviz.lab.network.test_fabric import PROOF, WELCOME, End, ServerEnd, preamble
 
@@ -77,7 +78,7 @@ async def latency() -> None:
     host, port = listener.sockets[0].getsockname()
     direct = sorted(await take_times(f"{host}:{port}", far, LATENCY_MESSAGES))
     for delay in (0.0, 0.010):
-        fabric = Fabric((1, 2), delay, VirtualClock(), lambda what: None)
+        fabric = Fabric((1, 2), LinkRules(delay=delay), VirtualClock(), lambda what: None)
         await fabric.open()
         fabric.server_starting(2)
         fabric.server_up(2, f"{host}:{port}")
@@ -140,7 +141,7 @@ async def throughput(kind: str, clock: VirtualClock, emit: Callable[[Payload], N
         delivered += isinstance(what, MessageDelivered)
         emit(what)
 
-    fabric = Fabric((1, 2), 0.010, clock, count)
+    fabric = Fabric((1, 2), LinkRules(delay=0.010), clock, count)
     await fabric.open()
     far = child("sink")
     assert far.stdout is not None

@@ -16,6 +16,7 @@ if TYPE_CHECKING:
 REFUSED = {
     "seed": "give the seed as an argument, as in `raftviz seeds 17`",
     "simulation": "it searches with the simulation of this release",
+    "delay_spread": "it times its faults by one delay for all links",
     "rate": "it runs at full speed",
     "real_time": "a seed repeats only in lockstep",
     "exact": "a seed repeats only in lockstep, which Maelstrom's protocol lacks",

@@ -276,7 +276,8 @@ def _link_faults(link: LinkView, negligible: float) -> dict[LinkRule, frozenset[
     """Map each fault of a link, except a negligible delay, to the exempt types of message."""
     found = {}
     for rule in rules_of(link, NO_FAULTS):
-        if rule.fault is DELAY and rule.rules.delay <= negligible and not rule.rules.jitter:
+        is_steady = not rule.rules.random_jitter and rule.rules.spread <= rule.rules.delay
+        if rule.fault is DELAY and rule.rules.delay <= negligible and is_steady:
             continue
         exempt = (kind for kind, own in link.kinds if rule.fault.alone(own) != rule.rules)
         found[rule] = frozenset(() if rule.kind else exempt)

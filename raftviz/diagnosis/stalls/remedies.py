@@ -20,7 +20,13 @@ from raftviz.diagnosis.stalls.prospects import (
 from raftviz.diagnosis.stalls.record import LivenessRecord, TimeoutRange
 from raftviz.diagnosis.stalls.stall import Remedy, StallFactor
 from raftviz.diagnosis.stalls.wording import range_text
-from raftviz.model.active_faults.links import LinkRule, network_latency, normal_latency, removal
+from raftviz.model.active_faults.links import (
+    LinkRule,
+    healthy_latency,
+    network_latency,
+    normal_latency,
+    removal,
+)
 from raftviz.model.active_faults.servers import CLOCK, DISK, DOWN, PAUSED
 from raftviz.model.link_rules import (
     CLIENT,
@@ -120,10 +126,15 @@ def _resumptions(servers: list[ServerView]) -> tuple[str, ...]:
     return tuple(command for server in servers for command in PAUSED.removal([server]))
 
 
+def _negligible_latency(view: ClusterView) -> LinkRules:
+    delay = negligible_delay(view)
+    return healthy_latency(view) if delay == view.settings.delay else LinkRules(delay=delay)
+
+
 def _link_removal(obstacle: Obstacle, fault: LinkFaultKind, view: ClusterView) -> Remedy:
     kind = obstacle.kind if obstacle.kind in MESSAGE_KINDS else ""
     has_clients = any(CLIENT in link for link in obstacle.links)
-    normal = NO_FAULTS if has_clients else LinkRules(delay=negligible_delay(view))
+    normal = NO_FAULTS if has_clients else _negligible_latency(view)
     rule = LinkRule(fault, obstacle.rule, kind)
     commands = removal(rule, set(obstacle.links), tuple(view.servers), normal)
     if fault.harm is Harm.LOSES:

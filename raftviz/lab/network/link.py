@@ -2,12 +2,29 @@
 
 from __future__ import annotations
 
+import math
 import random
 from dataclasses import replace
 from typing import Any
 
 from raftviz.model.events import DropReason
-from raftviz.model.link_rules import LinkRules, MessageOnLink, faults_in
+from raftviz.model.link_rules import LinkId, LinkRules, MessageOnLink, faults_in
+
+_GOLDEN_RATIO = (1 + math.sqrt(5)) / 2
+"""The fractional parts of its multiples never repeat, and each falls into a widest gap."""
+
+
+def offset_of(link: LinkId, founders: int, seed: int) -> float:
+    """Return where a link's fixed latency lies within its spread, from −1 to 1.
+
+    Both directions have the same offset, and no two links of a server do. The offsets between the
+    ``founders``, the first servers, are evenly spaced. Those of later servers lie between them.
+    """
+    slots = max(founders | 1, 3)  # an odd number, so that one link has the delay itself
+    turn = sum(link) + seed % slots
+    are_founders = max(link) <= founders
+    share = turn % slots / (slots - 1) if are_founders else turn * _GOLDEN_RATIO % 1
+    return 2 * share - 1
 
 
 class Link:
@@ -17,11 +34,12 @@ class Link:
     messages sent over this link.
     """
 
-    def __init__(self, normal: LinkRules, seed: str) -> None:
+    def __init__(self, normal: LinkRules, seed: str, offset: float = 0.0) -> None:
         self.normal = normal
         """The link's fault-free rules, which ``heal`` restores."""
         self.rules = normal
         self.by_kind: dict[str, LinkRules] = {}
+        self._offset = offset
         self._rng = random.Random(seed)  # noqa: S311 - not for secrets
         self._last_due: dict[str, float] = {}
         self._free_at = 0.0
@@ -61,7 +79,13 @@ class Link:
         """Return a message's arrival times (two if it is duplicated), or why it is dropped."""
         rules = self.of(kind)
         message = MessageOnLink(
-            rules, self._rng, size, sent_at=now, due=now, link_free_at=self._free_at
+            rules,
+            self._rng,
+            size,
+            sent_at=now,
+            due=now,
+            link_free_at=self._free_at,
+            offset=self._offset,
         )
         for fault in faults_in(rules):
             fault.act(message)

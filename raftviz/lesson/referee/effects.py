@@ -8,7 +8,7 @@ An effect is itself a command, on a single server, link or message, such as ``ki
 from __future__ import annotations
 
 from collections.abc import Callable, Iterable, Iterator
-from dataclasses import replace
+from dataclasses import astuple, replace
 from itertools import permutations, product
 from typing import Any
 
@@ -129,7 +129,7 @@ def _on_links(command: Any, links: Links, view: ClusterView) -> list[Effect]:
     """Return a copy of the command for each direction of each selected link."""
     pairs = _pairs(links, view)
     if isinstance(command, Heal):  # healing a link without a fault has no effect
-        healthy = LinkView(delay=view.settings.delay)
+        healthy = LinkView(*astuple(view.settings.latency))
         pairs = {pair for pair in pairs if view.links.get(pair, healthy) != healthy} or pairs
     return [replace(command, links=_one_way(a, b, links.kind)) for a, b in pairs]
 

@@ -7,6 +7,7 @@ import math
 from raft.printable import abridged, printable
 from raft.wire.frames import Consistency
 from raftviz.model import events as ev
+from raftviz.model.link_rules import milliseconds_argument
 from raftviz.model.operation_view import OperationView
 from raftviz.model.text.durations import duration_text
 from raftviz.model.text.messages import LONG, SHORT
@@ -70,13 +71,20 @@ def enabled_options(settings: ev.LabStarted) -> list[str]:
     return [*(name for name, is_on in switches.items() if is_on), *programs, *machine]
 
 
+def seed_text(settings: ev.LabStarted) -> str:
+    """Return the seed and any spread, in the words with which ``begin`` repeats the run."""
+    if not settings.delay_spread:
+        return f"seed {settings.seed}"
+    return f"seed {settings.seed} delay-spread {milliseconds_argument(settings.delay_spread)}"
+
+
 def settings_text(settings: ev.LabStarted) -> str:
     """Describe the settings that a cluster started with."""
     low = duration_text(settings.election_timeout_min, is_setting=True)
     high = duration_text(settings.election_timeout_max, is_setting=True)
     return ", ".join(
         (
-            f"seed {settings.seed}",
+            seed_text(settings),
             f"election timeouts from {low} to {high}",
             f"a heartbeat every {duration_text(settings.heartbeat_interval, is_setting=True)}",
             f"initial message delay {duration_text(settings.delay, is_setting=True)}",

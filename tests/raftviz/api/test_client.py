@@ -188,6 +188,7 @@ OTHERWISE = {
     "election_timeout": (0.2, 0.3),
     "heartbeat": 0.04,
     "seed": 2,
+    "delay_spread": 0.003,
     "pre_vote": True,
     "auto_rate": True,
     "check_quorum": True,

@@ -27,6 +27,7 @@ from raftviz.model.events import (
     MessageSent,
     Warned,
 )
+from raftviz.model.link_rules import LinkRules
 from tests.support.deadline import DEADLINE
 
 
@@ -75,7 +76,7 @@ class Net:
     def __init__(self):
         self.clock = VirtualClock(rate=0.0)
         self.emitted = []
-        self.fabric = Fabric((1, 2, 3), 0.010, self.clock, self._emit)
+        self.fabric = Fabric((1, 2, 3), LinkRules(delay=0.010), self.clock, self._emit)
         self._news = asyncio.Event()
         self._listeners = []
         self._ends = []
