@@ -32,6 +32,25 @@ def _is_no_op(entry: Entry | None) -> bool:
     return entry is not None and entry.kind is EntryKind.NOOP
 
 
+class Broadcast(NamedTuple):
+    """The requests that a server has sent at once over unequal links."""
+
+    sender: ServerId
+    sent: float
+    ends: float
+    """The simulated time by which each request arrives, unless a fault delays it."""
+
+    def is_arriving(self, view: ClusterView) -> bool:
+        """Return whether one of the requests is still to reach a running server in time."""
+        return any(
+            (flight.src, flight.sent) == (self.sender, self.sent)
+            and flight.due <= self.ends
+            and not flight.held
+            and view.servers[flight.dst].process.is_running
+            for flight in view.flights.values()
+        )
+
+
 class News(NamedTuple):
     """An event that a caption may report, with the little that it needs of the state before it."""
 
@@ -71,8 +90,10 @@ class News(NamedTuple):
     """For an installed or an ignored snapshot, what it met at a built-in server."""
     committed_own_removal: bool = False
     """For the exit of a removed server, whether it was the leader that committed its removal."""
+    broadcast: Broadcast | None = None
+    """The broadcast on whose request the server has acted, if the links are unequal."""
     simultaneous: Sequence[News] = ()
-    """All news of this kind and time, which ``NewsReader`` extends until time moves on."""
+    """All news of this kind from one time or one broadcast, which ``NewsReader`` extends."""
 
     @property
     def is_fault(self) -> bool:
