@@ -8,6 +8,7 @@ from collections import Counter
 from raft.printable import printable
 from raftviz.api.lab import Lab, LabError
 from raftviz.commands.language import is_script_command
+from raftviz.commands.privacy import without_private_lines
 from raftviz.export.comparison import ComparedRun, compare
 from raftviz.model.events import CommandBegun, Event, LabStarted
 
@@ -44,12 +45,14 @@ async def events_up_to(lab: Lab, last: int) -> list[Event]:
     raise LabError(FORGOTTEN)
 
 
-async def comparison(lab: Lab, *, fork_origin: int = 0, fork_finished: int = 0) -> str:
+async def comparison(
+    lab: Lab, *, fork_origin: int = 0, fork_finished: int = 0, is_for_guests: bool = False
+) -> str:
     """Compare the current cluster with the previous one and return the report. Raises LabError.
 
     The last fork branched off at the sequence number ``fork_origin``, and was complete at
     ``fork_finished``. If that fork created the current cluster, the comparison is with the cluster
-    that it branched off from.
+    that it branched off from. A report that ``is_for_guests`` quotes no private command.
     """
     clusters = await clusters_of(lab)
     if len(clusters) < 2:
@@ -58,6 +61,9 @@ async def comparison(lab: Lab, *, fork_origin: int = 0, fork_finished: int = 0) 
     origin = fork_origin if fork_finished >= after[0].sequence else 0
     of_origin = (run for run in earlier if run[0].sequence <= origin <= run[-1].sequence)
     before = next(of_origin, earlier[-1])
+    if is_for_guests:
+        before = list(without_private_lines(before))
+        after = list(without_private_lines(after))
     _, lines = await asyncio.to_thread(
         compare, ComparedRun("before", before), ComparedRun("now", after)
     )

@@ -310,7 +310,10 @@ class CommandRunner:
         if lab is not None:
             try:
                 report = await comparison(
-                    lab, fork_origin=self._fork.origin, fork_finished=self._fork.finished
+                    lab,
+                    fork_origin=self._fork.origin,
+                    fork_finished=self._fork.finished,
+                    is_for_guests=self._state.sharing.is_on,
                 )
                 self._answers.report(text, Answer(True, report))
             except LabError as error:

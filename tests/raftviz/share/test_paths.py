@@ -168,6 +168,16 @@ async def test_a_line_that_the_lab_refuses_is_in_no_event_that_is_sent(lab, tmp_
         assert SECRET not in alone.heard
 
 
+@pytest.mark.thorough
+async def test_a_comparison_is_sent_without_the_lines_that_were_refused(lab):
+    await lab.command(f"get {SECRET} @9")
+    await lab.command("begin")
+    async with explorer(lab, TERMINAL) as pilot, eavesdropper(pilot) as listener:
+        await pilot.press(*":compare", "enter")
+        await listener.until(lambda: "` failed" in listener.guest.text)
+        await listener.catch_up()
+
+
 async def test_guests_are_told_while_a_private_dialog_holds_the_screen():
     async with explorer(FakeLab(*cluster(3)), TERMINAL) as pilot, eavesdropper(pilot) as listener:
         await listener.catch_up()
