@@ -365,7 +365,7 @@ const handlers = {
 // Chrome keeps an entry's state if its address is entered again. The link gets an entry of its own instead.
 const isEnteredAgain = history.state && performance.getEntriesByType("navigation")[0]?.type === "navigate";
 if (isEnteredAgain) history.pushState(null, "");
-// For an address with a fragment, it loads nothing, and copies the state to a new entry.
+// For an address with a fragment, it loads nothing, and keeps the state too.
 globalThis.navigation?.addEventListener("navigate", ({ navigationType }) => (isTraversing = navigationType === "traverse"));
 const isFirstVisit = !history.state && !currentAddress() && !location.hash && !Object.keys(files.texts).length;
 if (isFirstVisit) history.replaceState(null, "", "?lesson=tour"); // A reload continues it.
@@ -373,7 +373,7 @@ const address = currentAddress();
 const signIn = new SignIn(files, start, visit, handlers.download);
 openCurrentEntry();
 onpopstate = () => {
-  if (isTraversing === false) history.replaceState(null, "");
+  if (history.state && isTraversing === false) history.pushState(null, "");
   if (isRunning) reopen();
   else location.reload();
 };

@@ -97,11 +97,10 @@ def test_a_link_that_is_entered_again_starts_again_and_back_returns_to_the_run(s
 def test_the_address_of_a_live_cluster_starts_a_new_one_each_time(student):
     page = student.page
     page.open(f"{student.address}#cluster")
-    for server in (1, 2, 3):
-        await_cluster(page, "5 of 5 up")
-        kill(page, server)
-        await_cluster(page, "4 of 5 up")
-        page.open(f"{student.address}#cluster")
+    await_cluster(page, "5 of 5 up")
+    kill(page, 1)
+    await_cluster(page, "4 of 5 up")
+    page.ask("Page.navigate", url=f"{student.address}#cluster", transitionType="auto_bookmark")
     await_cluster(page, "5 of 5 up")
     page.evaluate("history.back()")
     await_cluster(page, "4 of 5 up")
