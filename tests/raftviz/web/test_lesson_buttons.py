@@ -17,6 +17,7 @@ from raftviz.lesson.library import TOUR
 from raftviz.lesson.notices import NoticeKind
 from raftviz.lesson.referee.effects import parse_action
 from raftviz.lesson.referee.moves import ANY, Task
+from raftviz.menus.drafts import draft_of
 from raftviz.presenter.sheet import Block, Kind, LessonSheet
 from raftviz.tui.bars.status import BLANKS
 from raftviz.tui.recorder.frames import frame_recorder
@@ -39,6 +40,7 @@ PATIENT_SECONDS = 10
 """How long the reader watches slow motion."""
 MAX_PRESSES = 20
 """The presses after which a task counts as one that the buttons cannot finish."""
+CLOSE = Control("Close", "close", "")
 WRITE = re.compile(r"`(\w+)=(\w+)`")
 """A key and its value, as a task writes them."""
 
@@ -104,7 +106,10 @@ class Reader:
         self.act(button.action, button.argument)
         if button.action == "open" and button.argument in ("put", "get"):
             rows = (Control(*row[0]) for row in self.shown["menu"]["groups"][""])
-            self.press(next(row for row in rows if row.is_primary))
+            self.press(next((row for row in rows if row.is_primary), CLOSE))
+        elif button.action == "open" and draft_of(button.argument):
+            *_, (type_another, *_) = self.shown["menu"]["groups"][""]
+            self.press(Control(*type_another))
 
     def press_named(self, name):
         self.press(next(button for button in self.buttons("steps") if button.argument == name))
