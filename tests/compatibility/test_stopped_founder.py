@@ -14,14 +14,13 @@ from raft import Config, Member, ServerConfig, StateMachineError, Wal
 from raft.testing import simulate
 from tests.compatibility.member import CLUSTER, INITIAL_JOURNAL, FileJournal
 from tests.compatibility.test_data_directories import unpack
+from tests.support.deadline import DEADLINE
 
 ADDRESSES = {server: f"127.0.0.1:2875{server}" for server in (1, 2, 3)}
 STOPPED = 3
 ONLY_COPY = b"the-only-copy\n"
 COMMANDS = (b"a\n", b"b\n")
 JOURNAL = INITIAL_JOURNAL + b"".join(COMMANDS)
-STOP_SECONDS = 30
-"""The simulated time within which the founder must stop."""
 
 
 def journal_file(folder, server):
@@ -46,7 +45,7 @@ def member(folder, server):
 
 
 async def run_stopped_founder(folder):
-    async with member(folder, STOPPED) as founder, asyncio.timeout(STOP_SECONDS):
+    async with member(folder, STOPPED) as founder, asyncio.timeout(DEADLINE):
         await founder.run()
 
 
