@@ -188,15 +188,6 @@ class ChromiumPage(Page):
         assert "exceptionDetails" not in answer, answer["exceptionDetails"]
         return answer["result"].get("value")
 
-    def evaluate_in_worker(self, expression: str) -> None:
-        """Evaluate an expression in the page's worker, where Python runs."""
-        targets = self.ask("Target.getTargets")["targetInfos"]
-        (worker,) = (target["targetId"] for target in targets if target["type"] == "worker")
-        attached = self.ask("Target.attachToTarget", targetId=worker, flatten=True)
-        self._session = {"sessionId": attached["sessionId"]}
-        self.evaluate(expression)
-        self._session = {"sessionId": self.tab}
-
     def press(self, key: str) -> None:
         code = KEY_CODES.get(key, ord(key[0].upper()))
         character = "\r" if key == "Enter" else key  # without it, Enter presses no button
