@@ -70,7 +70,7 @@ def commands_of(seed, servers):
             yield from REPAIR.split("; ")
 
 
-def seeded(seed):
+def seeded(seed, delay_spread=0.0):
     """Audit every kind of fault under load, with the settings that the seed chooses."""
     rng = random.Random(f"settings {seed}")
     servers = rng.choice((3, 3, 4, 5))
@@ -84,6 +84,7 @@ def seeded(seed):
         check_quorum=rng.random() < 0.4,
         textbook=rng.random() < 0.25,
         snapshot_entries=rng.choice((8, 1000)),
+        delay_spread=delay_spread,
     )
 
 
