@@ -9,6 +9,7 @@ from __future__ import annotations
 import enum
 import math
 from collections import Counter
+from collections.abc import Iterator
 from dataclasses import dataclass, field, replace
 from typing import NamedTuple, assert_never
 
@@ -26,12 +27,14 @@ from raftviz.model.events import (
     MessageDelivered,
     MessageDropped,
     MessageDuplicated,
+    MessageHeld,
     MessageSent,
     ServerSpawned,
 )
 from raftviz.model.journal import Flight
-from raftviz.model.key_value import command_text, is_placeholder
+from raftviz.model.key_value import command_text, is_from_client, is_placeholder
 from raftviz.model.maelstrom import body_of
+from raftviz.model.reach import is_open
 from raftviz.model.text.messages import MessageKind, entries_in, kind_of
 from raftviz.model.text.snapshots import replaced_indexes
 from raftviz.model.view import ClusterView, RequestFlight
@@ -80,6 +83,10 @@ class Look:
     """The forms of the label with details, such as log indexes, longest first."""
     is_copy: bool = False
     """Whether the network made this message by duplicating another."""
+    of_write: tuple[str, ...] = ()
+    """The labels in free play, if the message carries a client's write or acknowledges one."""
+    is_muted: bool = False
+    """Whether free play omits the message, because it would distract from a write."""
 
     @property
     def name(self) -> str:
@@ -99,6 +106,10 @@ class Look:
     def is_routine(self) -> bool:
         """Whether the message is a heartbeat, or a reply that reports nothing new."""
         return self.kind <= LookKind.HEARTBEAT
+
+    def caller(self, message: PeerMessage) -> ServerId:
+        """Return the server that began the RPC: a request's sender, or a reply's receiver."""
+        return message.src if self.is_request else message.dst
 
 
 _OK = ("✓ ok", "✓")
@@ -143,7 +154,7 @@ def look_of(message: PeerMessage, view: ClusterView) -> Look:
             refusal = short_vote_refusal(message.outcome)
             return replace(look, detailed=(f"{look.name}: {refusal}",)) if refusal else look
         case msg.AppendEntries():
-            return _entries(message)
+            return replace(_entries(message), of_write=_write_labels(message.entries))
         case msg.AppendEntriesReply():
             return _append_reply(message, view)
         case msg.InstallSnapshot(last_index=index):
@@ -235,6 +246,23 @@ def _entries(message: msg.AppendEntries) -> Look:
     return _usual(message, f"AppendEntries {first} {command}", f"AppendEntries {first}")
 
 
+def _write_labels(entries: tuple[msg.Entry, ...]) -> tuple[str, ...]:
+    """Write the newest of a client's entries as the logs do while it is not committed."""
+    newest = next(filter(is_from_client, reversed(entries)), None)
+    if newest is None:
+        return ()
+    command = printable(command_text(newest), COMMAND_LIMIT)
+    others = f" +{len(entries) - 1}" if len(entries) > 1 else ""
+    return f"[t{newest.term} {command}]{others}", f"[{command}]{others}", f"[t{newest.term}]"
+
+
+def _ack_labels(entry: msg.Entry | None, term: int) -> tuple[str, ...]:
+    """Name the last entry that a reply acknowledges, if a client wrote it in the reply's term."""
+    if entry is None or entry.term != term or not is_from_client(entry):
+        return ()
+    return f"✓ ack {printable(command_text(entry), COMMAND_LIMIT)}", "✓ ack", "✓"
+
+
 def _append_reply(message: msg.AppendEntriesReply, view: ClusterView) -> Look:
     """Label a reply with its outcome. A success is routine unless it advances matchIndex."""
     match message.outcome:
@@ -243,7 +271,9 @@ def _append_reply(message: msg.AppendEntriesReply, view: ClusterView) -> Look:
             known = leader.progress.get(message.src) if leader else None
             if known is not None and known.match_index >= match_index:
                 return _usual(message)
-            return Look(LookKind.REPLY, message.term, _OK, (f"✓ ok up to {match_index}",))
+            acks = _ack_labels(leader.log.known_entry(match_index), message.term) if leader else ()
+            detailed = (f"✓ ok up to {match_index}",)
+            return Look(LookKind.REPLY, message.term, _OK, detailed, of_write=acks)
         case msg.Mismatch(prev_log_index=index):
             return _usual(message, f"× rejected: mismatch at {index}")
         case msg.StaleTerm():
@@ -285,6 +315,8 @@ class MessageLooks:
     _counted_since: float | None = None
     _speed: float = 1.0
     """The seconds that pass on the lab's monotonic clock in one real second."""
+    _muted_replies: set[tuple[ServerId, ServerId]] = field(default_factory=set)
+    """The sender and the receiver of each reply that is due to a muted heartbeat."""
 
     def look(self, flight: Flight, view: ClusterView) -> Look:
         """Return the look of a message in flight."""
@@ -297,8 +329,11 @@ class MessageLooks:
         """
         match event.what:
             case MessageSent(message_id, message):
-                look = self.looks[message_id] = look_of(message, view)
+                look = look_of(message, view)
                 self._count(look.name, now)
+                self._add(message_id, message, look, view)
+            case MessageHeld(message_id) if message_id in self.looks:
+                self.looks[message_id] = replace(self.looks[message_id], is_muted=False)
             case MessageDuplicated(message_id, copy_id) if message_id in self.looks:
                 self.looks[copy_id] = replace(self.looks[message_id], is_copy=True)
             case MessageDelivered(message_id):
@@ -316,6 +351,42 @@ class MessageLooks:
                 self.rates = {}
                 self._restart_count(None)
 
+    def _add(self, message_id: int, message: PeerMessage, look: Look, view: ClusterView) -> None:
+        """Record a new message's look. While a write travels, its leader's routine is muted.
+
+        A message stays muted for the rest of its way, so that it never appears in mid-wire.
+        """
+        self.looks[message_id] = look
+        if view.load:
+            return
+        leader = look.caller(message)
+        if _is_write_to_commit(message, look, view):
+            for flight, other in self._calls_of(leader, view):
+                if other.is_routine:
+                    self.looks[flight.message_id] = replace(other, is_muted=True)
+        link = message.src, message.dst
+        answers_muted = not look.is_request and link in self._muted_replies
+        if answers_muted:
+            self._muted_replies.remove(link)
+        calls = self._calls_of(leader, view)
+        if look.is_routine:
+            is_muted = answers_muted or any(
+                _is_write_to_commit(flight.message, other, view) for flight, other in calls
+            )
+        else:  # the reply to a heartbeat repeats an ack that is still on its way
+            is_muted = answers_muted and any(
+                flight.src == message.src and other == look for flight, other in calls
+            )
+        if is_muted:
+            self.looks[message_id] = replace(look, is_muted=True)
+
+    def _calls_of(self, caller: ServerId, view: ClusterView) -> Iterator[tuple[Flight, Look]]:
+        """Yield a server's requests that are on their way, and the replies to it."""
+        for flight in view.flights.values():
+            look = self.look(flight, view)
+            if not flight.held and look.caller(flight.message) == caller:
+                yield flight, look
+
     def _end(
         self,
         message_id: int,
@@ -332,6 +403,8 @@ class MessageLooks:
         flight = view.flights.get(message_id)
         if look is None or flight is None:
             return
+        if look.is_muted and look.is_request and dropped is None:
+            self._muted_replies.add((flight.dst, flight.src))
         share = 1.0 if dropped is None else progress(flight, virtual)
         self.ended.append(Ended(flight, look, now, dropped, share, afterglow(view)))
         if dropped is not None:
@@ -395,6 +468,14 @@ class MessageLooks:
         self.rates = {
             name: rate for name, rate in self.rates.items() if self._last_counted[name] > recent
         }
+
+
+def _is_write_to_commit(message: PeerMessage, look: Look, view: ClusterView) -> bool:
+    """Return whether a message is an uncommitted write or its ack, on an open link."""
+    leader = view.servers.get(look.caller(message)) if look.of_write else None
+    if leader is None or leader.commit_index >= leader.log.last_index:
+        return False
+    return is_open(view, message.src, message.dst)
 
 
 def _is_repaired(ended: Ended, change: LinkChanged | ServerSpawned) -> bool:

@@ -110,7 +110,8 @@ def heal(audience, old, pause):
     else:
         knowledge = f"x=1{AT} (× )?failed", "The client was told that it failed"
     audience.reads(ending, after=healed, seconds=ENDING)
-    assert not audience.picture.shows("overwritten at|was overwritten"), "an old outcome leaves"
+    outcome = "x=1 (lost|overwritten)|was overwritten"
+    assert not audience.picture.shows(outcome), "an old outcome leaves"
     for picture in (picture for picture in audience.since(healed) if picture.shows(ending)):
         for text in (f"x=2{AT} ✓ OK", "x=1 overwritten", *knowledge):
             assert picture.shows(text), f"{text}:\n{picture.text}"

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from typing import NamedTuple
 
 from textual.geometry import Region
@@ -62,13 +62,23 @@ class Frame:
         """Return whether a message in flight is drawn. A tour draws it only once it has moved."""
         return not self.is_touring or self.pull.progress(flight, self.virtual) > 0
 
+    def mutes(self, look: Look) -> bool:
+        """Return whether a routine message is left out, so that a write travels alone."""
+        return look.is_muted and self._follows_writes
+
     def worded(self, flight: Flight, look: Look) -> Look:
         """Return a message's look, in plain words if a lesson has not yet introduced the RPCs."""
+        if look.of_write and self._follows_writes:
+            return replace(look, brief=look.of_write, detailed=())
         if self.is_free_play:
             return without_no_op(flight.message, look)
         if ScreenPart.RPCS not in self.hidden:
             return look
         return in_plain_words(flight.message, look, is_labelled=ScreenPart.ROLES not in self.hidden)
+
+    @property
+    def _follows_writes(self) -> bool:
+        return self.is_free_play and self.followable and not self.view.load
 
     @property
     def followable(self) -> bool:

@@ -37,7 +37,7 @@ def symbols(palette: Palette, supports: Capabilities = BUILT_IN) -> dict[str, li
     if not supports.raft_messages:
         table["Your program"] = _program_symbols(palette)
     table["Servers (colour = term)"] = _server_symbols(palette)
-    table["Messages"] = _message_symbols(palette)
+    table["Messages (colour = term)"] = _message_symbols(palette)
     table["Links"] = _link_symbols(palette)
     table["Logs"] = _log_symbols(palette)
     table["Clients"] = _client_symbols(palette)
@@ -61,7 +61,7 @@ def _server_symbols(palette: Palette) -> list[Symbol]:
     timer, timer_style = timer_sample(1, palette, SAMPLE_WIDTH)
     return [
         Symbol(" ★ LEADER ", palette.fill_term(1), "accepts writes"),
-        Symbol("┃ ◇ ●●○  ┃", candidate, "candidate, 2 of 3 votes"),
+        Symbol("●●○", candidate, "2 of 3 votes, or acks"),
         Symbol(" follower ", follower, "copies the leader's log"),
         Symbol("│learner │", learner, "does not vote"),
         Symbol(" ■ PAUSED ", palette.warn_bold, "alive, but not running"),
@@ -77,8 +77,8 @@ def _server_symbols(palette: Palette) -> list[Symbol]:
 
 def _message_symbols(palette: Palette) -> list[Symbol]:
     return [
-        Symbol(" request ", palette.fill_term(1), "in its term's colour"),
-        Symbol(" ✓ ok ", palette.fill_ask, "a reply; × if refused"),
+        Symbol(" [t1 x=1] ", palette.fill_term(1), "an entry on its way"),
+        Symbol(" ✓ ack ", palette.fill_ask, "a reply; × if rejected"),
         Symbol(" heartbeat", palette.fill_term(1), "an empty AppendEntries"),
         Symbol("────×", palette.bad, "lost on its way"),
     ]
@@ -137,9 +137,9 @@ def _legend_items(faces: Sequence[Face], palette: Palette) -> list[Pieces]:
     strong = palette.term(latest_term, bold=True)
     if any(face.doubt for face in faces):
         items.append([("?", strong), (" = guessed from messages", palette.dim)])
-    elif nouns := {face.vote_noun for face in faces if face.tally}:
-        noun = nouns.pop() if len(nouns) == 1 else "vote"
-        received = [("●", strong), (f" {noun} received  ", palette.dim)]
+    elif nouns := {face.count_noun for face in faces if face.count}:
+        noun = f" {nouns.pop()}" if len(nouns) == 1 else ""
+        received = [("●", strong), (f"{noun} received  ", palette.dim)]
         needed = [("○", strong), (" still needed", palette.dim)]
         items.append(received + needed)
     return items
@@ -178,11 +178,11 @@ def _active_item(face: Face, palette: Palette) -> Pieces:
     """Describe a leader or a candidate, such as "◇ S2 term 3: 1/3 votes"."""
     long_term, _ = face.terms
     text = f"{face.status.sign} S{face.id} {long_term}"
-    if len(face.tally) > 1:
-        counts = " + ".join(f"{half.have} {half.name}" for half in face.tally)
-        text += f": {counts} {face.vote_noun}s"
-    elif face.tally:
-        text += f": {fraction_of(face.tally)} {face.vote_noun}s"
+    if len(face.count) > 1:
+        counts = " + ".join(f"{half.have} {half.name}" for half in face.count)
+        text += f": {counts} {face.count_noun}s"
+    elif face.count:
+        text += f": {fraction_of(face.count)} {face.count_noun}s"
     return [(text, palette.term(face.term, bold=True))]
 
 

@@ -115,6 +115,8 @@ class Face:
     """The latest write that the server holds, such as ``x=1``. Only a tour's cards show one."""
     won_with: Note = ()
     """The votes that have just elected a leader."""
+    acks: tuple[Half, ...] = ()
+    """The acknowledgements that a leader has of a write, its own included; as for ``tally``."""
     pid: int = 0
     """The id of the server's process; 0 if the card shows none."""
     voted_for: ServerId | None = None
@@ -141,8 +143,15 @@ class Face:
         return "" if self.status.body is Body.DASHED else self.doubt
 
     @property
-    def vote_noun(self) -> str:
-        """What the ``tally`` counts."""
+    def count(self) -> tuple[Half, ...]:
+        """What the server has collected towards a majority: votes or acknowledgements."""
+        return self.tally or self.acks
+
+    @property
+    def count_noun(self) -> str:
+        """What the ``count`` counts."""
+        if self.acks:
+            return "ack"
         return "pre-vote" if self.status is CardStatus.PRE_CANDIDATE else "vote"
 
     @property

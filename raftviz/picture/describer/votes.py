@@ -61,7 +61,7 @@ def count_of_votes(face: Face, focus: Focus, votes: Votes) -> DiagramNote | None
     if not halves:
         return None
     counts = (_count_in(half, is_joint=len(halves) > 1) for half in halves)
-    return DiagramNote(f"{face.vote_noun}s: {', '.join(counts)}")
+    return DiagramNote(f"{face.count_noun}s: {', '.join(counts)}")
 
 
 def _count_in(half: Half, *, is_joint: bool) -> str:

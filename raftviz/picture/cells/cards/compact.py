@@ -30,7 +30,7 @@ def draw_two_rows(card: Canvas, face: Face, palette: Palette) -> Timer:
     if face.value:
         card.spans(value_x, 0, parts.value_and_term(face, styles, palette, right - value_x))
     else:
-        if face.tally and shows_note:
+        if face.count and shows_note:
             name_end = card.text(value_x, 0, _votes_received(face), styles.role)
         term = fit_or_clip((f" {form}" for form in face.terms), right - name_end)
         card.text(right - len(term), 0, term, styles.term)
@@ -68,13 +68,16 @@ def _sign_and_note(face: Face, styles: CardStyles, palette: Palette, card_width:
 
 
 def _role_or_tally(face: Face, styles: CardStyles, card_width: int) -> Pieces:
-    """Return the second row of a card: a candidate's sign and tally, or another server's role."""
-    if face.won_with:
+    """Return the second row of a card: the sign and the count, if any, or else the role."""
+    if face.won_with and not face.acks:
         forms = [f" {face.status.sign} {form}" for form in face.won_with]
         return [(fit_or_clip(forms, card_width), styles.role)]
-    if not face.tally:
+    if not face.count:
         return [(f" {parts.role_text(face, card_width - _PADDING)}", styles.role)]
     sign = face.status.sign
+    if face.acks and not face.is_paused:  # the count may take the cell of the timer
+        acks = parts.tally_spans(face, styles, card_width - len(" ★ "))
+        return [(f" {sign} ", styles.role), *acks]
     tally = parts.tally_spans(face, styles, card_width - len(" ◇ ") - _GAUGE_WIDTH - _PADDING)
     padded = [(f" {sign} ", styles.role), *tally]
     tight = [(sign, styles.role), *tally]
@@ -120,16 +123,16 @@ def _one_row_details(face: Face, styles: CardStyles) -> list[Pieces]:
     Without votes, the shortest form is ``face.doubt``: a ``?`` if the role and term are a guess.
     """
     term = f" {face.terms.short}", styles.term
-    if not face.tally:
+    if not face.count:
         return [[term], [(face.doubt, styles.term)]]
-    votes_of_needed = f" {parts.fraction_of(face.tally)}", styles.role
-    votes = f"●{parts.deciding_half(face.tally).have}", styles.role
+    votes_of_needed = f" {parts.fraction_of(face.count)}", styles.role
+    votes = f"●{parts.deciding_half(face.count).have}", styles.role
     return [[term, votes_of_needed], [term, votes], [votes_of_needed], [votes], []]
 
 
 def _votes_received(face: Face) -> str:
     """Return ``●2``, or ``old●1`` for the half that decides a joint election."""
-    votes = parts.deciding_half(face.tally)
+    votes = parts.deciding_half(face.count)
     return f"{votes.name}●{votes.have}"
 
 

@@ -79,6 +79,9 @@ def draw_full(card: Canvas, face: Face, palette: Palette) -> Timer:
         timer = _replace_edge_with_timer(card, face, palette, right=free_edge_end)
     if face.is_paused:
         _draw_paused(card, timer.region, palette)
+    elif face.acks:
+        acks = parts.tally_spans(face, styles, card.width - _EDGE - text_x)
+        card.spans(text_x, _TIMER_ROW, acks)
     elif card.height >= _ROOMY_HEIGHT and not face.has_timer:
         _draw_pid(card, face, styles, text_x)
     return timer

@@ -201,7 +201,7 @@ def deciding_half(tally: Sequence[Half]) -> Half:
 
 
 def tally_spans(face: Face, styles: CardStyles, width: int) -> Pieces:
-    """Return the longest form of a candidate's tally that fits, such as ``2 votes ●●○``.
+    """Return the longest form of a server's count that fits, such as ``2 votes ●●○``.
 
     The shortest form is never clipped, so it may exceed ``width``.
     """
@@ -213,19 +213,19 @@ def tally_spans(face: Face, styles: CardStyles, width: int) -> Pieces:
         """Return one dot for each vote needed, filled once it is received."""
         return ("●" * votes.have).ljust(votes.needed, "○"), styles.accent
 
-    fraction = fraction_of(face.tally)
+    fraction = fraction_of(face.count)
     forms: list[Pieces]
-    if len(face.tally) == 1:
-        (votes,) = face.tally
-        noun = plural(votes.have, face.vote_noun)
+    if len(face.count) == 1:
+        (votes,) = face.count
+        noun = plural(votes.have, face.count_noun)
         forms = [
             [words(f"{votes.have} {noun} "), dots(votes)],
             [words(f"{fraction} "), dots(votes)],
-            [words(f"{fraction} {face.vote_noun}s")],
+            [words(f"{fraction} {face.count_noun}s")],
         ]
     else:
-        old, new = face.tally
-        deciding = deciding_half(face.tally)
+        old, new = face.count
+        deciding = deciding_half(face.count)
         forms = [
             [words("old "), dots(old), words(" new "), dots(new)],
             [words(f"{deciding.name} "), dots(deciding)],

@@ -1,5 +1,6 @@
 """Decides what the wires show in one frame. Every message in flight has a chip or is counted.
 
+- In free play, a write travels as "[t1 x=1]", and mutes its leader's routine: the one exception.
 - In slow motion each message is a chip that moves along its wire. A delivered one rests at its
   receiver for a moment, unless a later message uses the wire.
 - Two candidates that ask at once have a wire each to every voter, and share the one between them.
@@ -9,7 +10,7 @@
 - In a crowd of several servers' RPCs, a broadcast is labelled once, on its longest wire. Its other
   chips are bare arrows. Refusals that would bury the requests are counted. A crowd of more than
   ``MAX_CHIPS`` keeps one chip for each sender.
-- A vote names the voter, because its chip may pass another server's card: "S5:✓ vote".
+- A vote or an ack names its sender, because its chip may pass another server's card: "S5:✓ vote".
 - If more than ``MAX_CHIPS_PER_ROUTE`` messages go one way on a wire, as under load, those of one
   kind share the chip of the foremost: "AppendEntries +4".
 - When messages are too fast to follow, nothing moves. Each wire in use stays lit, with one chip for
@@ -315,6 +316,8 @@ class _Planner:
         fleeting: list[Sighting] = []
         for flight in filter(frame.shows, frame.view.flights.values()):
             look = frame.worded(flight, frame.traffic.look(flight, frame.view))
+            if frame.mutes(look):
+                continue
             travel_time = flight.due - flight.sent
             if frame.followable or flight.held or travel_time >= READABLE_SECONDS * frame.rate:
                 moving.append(Sighting(flight, look))
@@ -353,7 +356,7 @@ class _Planner:
 
     def _is_crowd(self, moving: list[Sighting]) -> bool:
         """Return whether several servers have RPCs under way, more than make up one broadcast."""
-        callers = {_hub(flight, look) for flight, look in moving}
+        callers = {look.caller(flight.message) for flight, look in moving}
         return len(callers) > 1 and len(moving) >= len(self._frame.view.servers)
 
     def _surplus_refusals(self, moving: list[Sighting]) -> set[int]:
@@ -434,7 +437,7 @@ class _Planner:
         flight, look = sightings[0]
         share = frame.pull.drawn_share(flight, frame.virtual, animated=frame.animated)
         labels = self._bundle_labels(sightings) if is_labelled else ()
-        place = self._placer.place_message(route, _hub(flight, look), labels, share)
+        place = self._placer.place_message(route, look.caller(flight.message), labels, share)
         if place is None:
             self._traffic.counted += sightings
             chip = Chip(flight, look, route, place=None, lit=round(share * route.last_step))
@@ -467,7 +470,8 @@ class _Planner:
         """
         labels = _unlike_a_loss(look.labels if self._has_details else look.brief)
         is_vote = kind_of(flight.message) in VOTES
-        if is_vote or (self._has_rival_candidates and _asks_for_vote(flight)):
+        is_ack = look.brief == look.of_write and not look.is_request
+        if is_vote or is_ack or (self._has_rival_candidates and _asks_for_vote(flight)):
             labels = (*(f"S{flight.src}:{label}" for label in labels), labels[-1])
         example = self._frame.example
         return tuple(map(example.relabel, labels)) if example.labels else labels
@@ -499,6 +503,7 @@ class _Planner:
             Sighting(ended.flight, frame.worded(ended.flight, ended.look))
             for ended in frame.traffic.ended
             if ended.dropped is None and not frame.is_touring  # a tour has shown them arrive
+            if not frame.mutes(ended.look)
         ]
         chosen: dict[Pair, Sighting] = {}
         for sighting in delivered + fleeting:
@@ -519,7 +524,7 @@ class _Planner:
             return
         labels = self._labels(flight, look)
         share = ALL_THE_WAY if self._frame.followable and self._frame.animated else HALF_WAY
-        place = self._placer.place_message(route, _hub(flight, look), labels, share)
+        place = self._placer.place_message(route, look.caller(flight.message), labels, share)
         self._traffic.chips.append(Chip(flight, look, route, place, lit=len(route.cells)))
 
 
@@ -601,11 +606,3 @@ def _campaigners(view: ClusterView) -> set[ServerId]:
 def _pair(flight: Flight) -> Pair:
     """Return a message's sender and receiver, the lower id first: the key of their wire."""
     return min(flight.src, flight.dst), max(flight.src, flight.dst)
-
-
-def _hub(flight: Flight, look: Look) -> ServerId:
-    """Return the server that sent the request, and probably sent one on its other wires too.
-
-    For a reply, that is the reply's receiver. The message's label leans away from those wires.
-    """
-    return flight.src if look.is_request else flight.dst

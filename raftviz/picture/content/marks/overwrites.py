@@ -17,6 +17,7 @@ from raftviz.picture.content.marks.text import MarkText
 from raftviz.viewer.screen import ScreenState
 
 OVERWRITTEN = "overwritten"
+_VERBS = OVERWRITTEN, "lost"
 _UNNAMED = OVERWRITTEN, "replaced", "gone"
 """The forms of the mark that name no value, longest first."""
 _MAX_NAMED = 3
@@ -47,7 +48,9 @@ def overwrite_marks(state: ScreenState, server: ServerView, *, is_busy: bool) ->
         first = truncated.indexes.start
     else:
         return []
-    named = [f"{name} {verb}" for name in names for verb in ("overwritten", "lost")]
+    named = [f"{name} {verb}" for name in names for verb in _VERBS]
+    if named and not state.lesson.is_guided and _were_never_committed(state, server):
+        named = [*(f"uncommitted {names[0]} {verb}" for verb in _VERBS), *named]
     mark = MarkText(
         wordings=(*named, *_unnamed(state, server)),
         emphasis=Emphasis.BAD,
@@ -56,6 +59,12 @@ def overwrite_marks(state: ScreenState, server: ServerView, *, is_busy: bool) ->
         preposition="from" if len(lost) > 1 else "at",
     )
     return [mark]
+
+
+def _were_never_committed(state: ScreenState, server: ServerView) -> bool:
+    """Return whether no deleted entry was committed, which holds unless a rule is broken."""
+    deleted = state.shown.overwrites.deleted[server.id]
+    return not any(state.shown.committed.has(index, deleted[index].term) for index in deleted)
 
 
 def _unnamed(state: ScreenState, server: ServerView) -> Sequence[str]:

@@ -21,7 +21,7 @@ from tests.support.fake_lab import Stream
     [
         ("rival-writes", (80, 24), r"\[t2 \].*\n.* x=1 ", 2),
         ("rival-writes", (120, 30), r"\[t2 \].*\n.* x=1 ", 2),
-        ("lost-write", (80, 24), "S1–2: x=1 overwritten at 3", 1),
+        ("lost-write", (80, 24), "S1–2: uncommitted x=1 lost", 1),
         ("lost-write", (120, 30), "x=1 overwritten", 2),
     ],
 )
@@ -96,4 +96,5 @@ def test_a_wide_mark_begins_at_the_overwritten_entry():
     appended = EntriesAppended(2, (put(2, "z", "0"),))
     state.fold(Stream().events((1, EntriesTruncated(2)), (1, appended)), 0.0)
     table, canvas = drawn(state, 80, 12, is_airy=True)
-    assert text_at(table, canvas, 1, 2, below=table.entry_lines) == "x=1"
+    assert text_at(table, canvas, 1, 2, below=table.entry_lines) == "unco"
+    assert "uncommitted x=1 overwritten" in "".join(lines_of(state, 80, 12))
