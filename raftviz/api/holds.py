@@ -11,12 +11,14 @@ from collections.abc import Mapping
 from typing import Any
 
 from raft.core.value import value
+from raftviz.model.pace import Guidance
 
 _NEXT = "#!next"
 _HURRY = "#!hurry"
 _GOAL = "#!goal"
 _REACHED = "#!reached"
 _ABANDONED = "#!abandoned"
+_GUIDANCE = "#!guidance"
 
 
 @value
@@ -76,7 +78,17 @@ class GoalAbandoned:
         return _ABANDONED
 
 
-Hold = NextStop | Hurry | RestAtGoal | GoalReached | GoalAbandoned
+@value
+class GuidanceChanged:
+    """Give the stops from now on the reading time that suits this guidance. It causes no event."""
+
+    guidance: Guidance
+
+    def __str__(self) -> str:
+        return f"{_GUIDANCE} {self.guidance.value}"
+
+
+Hold = NextStop | Hurry | RestAtGoal | GoalReached | GoalAbandoned | GuidanceChanged
 
 
 def parse_hold(text: str) -> Hold | None:
@@ -84,13 +96,9 @@ def parse_hold(text: str) -> Hold | None:
     name, _, encoded = text.partition("\n")
     if name == _GOAL:
         return _parse_goal(encoded)
-    without_fields: dict[str, Hold] = {
-        _NEXT: NextStop(),
-        _HURRY: Hurry(),
-        _REACHED: GoalReached(),
-        _ABANDONED: GoalAbandoned(),
-    }
-    return without_fields.get(text)
+    requests: list[Hold] = [NextStop(), Hurry(), GoalReached(), GoalAbandoned()]
+    requests += map(GuidanceChanged, Guidance)
+    return next((request for request in requests if str(request) == text), None)
 
 
 def _parse_goal(encoded: str) -> RestAtGoal | None:

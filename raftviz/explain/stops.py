@@ -115,7 +115,8 @@ class StopFinder:
         ``waited`` is the simulated time since the last stop. The next one ``is_overdue`` once
         ``longest_wait_for_news`` has passed.
         """
-        reports = self._take_reports(view)
+        reports = self._reports(view)
+        self._news = []
         has_candidacy = any(report.news.is_candidacy for report in reports)
         if self._has_change_ended or any(map(self._is_worth_a_stop, reports)):
             kind = StopKind.NEWS
@@ -138,10 +139,30 @@ class StopFinder:
             self._has_told_half_win |= best.is_half_win
         return kind
 
-    def _take_reports(self, view: ClusterView) -> list[_Report]:
-        """Return the news of the instant that is still true, and forget it."""
+    @property
+    def has_news(self) -> bool:
+        """Whether the current instant has had any news, even if it is not worth a stop."""
+        return bool(self._news)
+
+    def news_to_tell(self, view: ClusterView) -> list[News]:
+        """Return the news that needs a caption, oldest first, if the instant is a stop so far.
+
+        That is the most important, and a step-down or a deletion beside it. A new leader's no-op
+        is told only in a lesson.
+        """
+        reports = [
+            report
+            for report in filter(self._is_worth_a_stop, self._reports(view))
+            if view.lesson_step is not None or not report.news.is_about_no_op(view)
+        ]
+        reports.sort(key=lambda report: importance_of(report.news, report.statement))
+        setbacks = [report for report in reports if report.news.is_setback]
+        by_kind = {type(news.event.what): news for news, _ in (*setbacks, *reports[-1:])}
+        return sorted(by_kind.values(), key=lambda news: news.event.sequence)
+
+    def _reports(self, view: ClusterView) -> list[_Report]:
+        """Return the news of the instant that is still true."""
         stated = [(news, statement_of(news, view)) for news in self._news]
-        self._news = []
         return [_Report(news, statement) for news, statement in stated if statement is not None]
 
     def _is_worth_a_stop(self, report: _Report) -> bool:

@@ -8,7 +8,7 @@ from dataclasses import replace
 from itertools import takewhile
 
 from raftviz.model import events as ev
-from raftviz.model.pace import INSTANT, NOMINAL_RATE
+from raftviz.model.pace import INSTANT, NOMINAL_RATE, Guidance
 from raftviz.model.screen_parts import ScreenPart
 from raftviz.script.subject import Subject
 from raftviz.slides.clips import Clip
@@ -88,6 +88,7 @@ class ClipPlayback:
             in_walkthrough=True,
         )
         state.update_lesson()
+        state.live.pacer.guidance = Guidance.WALKTHROUGH
         self._jump(clip.before, clip.start)
         if clip.before:
             state.forget_set_up()

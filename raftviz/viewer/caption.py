@@ -4,8 +4,8 @@ The caption is about a recent event (``explain.news``) or else about the present
 (``explain.situation``). Either is stated anew after every change, so truth never depends on timing.
 News that has given way to later news or to the situation is over, even if it is still true.
 
-The exception is a ``Dwell``: at the automatic rate, a caption that has just appeared stays, even if
-events overtake it. To keep that rare, no minor caption appears while news is about to come.
+At the automatic rate, the lab leaves time to read each stop (``explain.reading``), and the caption
+is that stop's. At other rates, and while the lab hurries, the caption chooses among the news.
 """
 
 from __future__ import annotations
@@ -15,13 +15,7 @@ from collections.abc import Iterator
 from dataclasses import dataclass, field
 from typing import NamedTuple
 
-from raft.core.events import (
-    ConfigurationChanged,
-    EntriesAppended,
-    ProgressChanged,
-    TimerArmed,
-    TimerKind,
-)
+from raft.core.events import EntriesAppended, ProgressChanged, TimerArmed, TimerKind
 from raft.core.messages import ServerId
 from raftviz.explain.in_flight import replication_in_flight
 from raftviz.explain.instants import begins_instant
@@ -30,6 +24,7 @@ from raftviz.explain.news.item import News
 from raftviz.explain.news.own_machine import divergence_of_replicas, failure_of_machine
 from raftviz.explain.news.reader import NewsReader
 from raftviz.explain.outcomes import RequestOutcomes
+from raftviz.explain.reading import FULL_READING, ReadingTime
 from raftviz.explain.situation import situation_of, surplus_of
 from raftviz.explain.statement import Statement
 from raftviz.explain.stops import is_at_rest
@@ -41,12 +36,16 @@ from raftviz.model.events import (
     Outcome,
     Verdict,
 )
+from raftviz.model.pace import HOP, waiting_rate
 from raftviz.model.presentation import Weight
 from raftviz.model.view import ClusterView
 from raftviz.script.subject import NO_SUBJECT, Subject
-from raftviz.viewer.dwell import MAX_LATENESS, MIN_CAPTION_SECONDS, Dwell, is_election_near
 from raftviz.viewer.messages import SLOW
 
+MIN_CAPTION_SECONDS = 1.0
+"""The real seconds for which a true caption stays while time runs."""
+GATHERING = 0.1
+"""The real seconds for which a stop waits for the rest of its instant, which may come later."""
 READING = 3.0
 """The real seconds for which a caption about an event stays, unless a more important one waits."""
 MILESTONE_SECONDS = 2.1
@@ -58,7 +57,7 @@ OUTCOME_SECONDS = 12.0
 """The real seconds for which free play says what went wrong with a request, while time runs."""
 HEADLINE_SECONDS = 1.5
 """The real seconds for which a new caption is only a headline while time runs. That exceeds a hop,
-so the steps of an election or a write pass as headlines."""
+so the familiar steps of an election or a write pass as headlines."""
 STALE = 2.5
 """The real seconds after which an event no longer becomes the caption while time runs."""
 RECENT = 0.3
@@ -153,7 +152,6 @@ class Caption:
 
     line: Statement | None = None
     """The sentence to show. It stays the same object for as long as its content does."""
-    dwell: Dwell = field(default_factory=Dwell)
     _item: _Item | None = None
     """The event that ``line`` reports; None if it states the situation."""
     _items: dict[tuple[type, ServerId], _Item] = field(default_factory=dict)
@@ -170,10 +168,6 @@ class Caption:
     """The sequence number of ``LabStarted``, shared by all events that restate earlier state."""
     _is_settled: bool = False
     """Whether ``line`` describes the last step, and no event has come since."""
-    _has_new_events: bool = False
-    """Whether an event has come since the last ``update``."""
-    _next: _Item | None = None
-    """The news of the latest hop in slow motion, until it becomes the caption or is dropped."""
     _reported: int = 0
     """The sequence number of the newest event that has been the caption."""
     _oldest_current: int | None = None
@@ -211,11 +205,6 @@ class Caption:
         return not self._is_whole
 
     @property
-    def is_dwelling(self) -> bool:
-        """Whether what the screen shows has only just appeared, and so must stay."""
-        return self._real < self.dwell.until
-
-    @property
     def winners(self) -> set[ServerId]:
         """The servers whose win the caption reports, or is about to."""
         items = filter(None, (self._item, *self._milestones))
@@ -233,7 +222,6 @@ class Caption:
         The events that only restate earlier state share ``LabStarted``'s number, and are skipped.
         """
         self._is_settled = False
-        self._has_new_events = True
         if self._oldest_current is not None and _ends_followed_instant(event, view):
             self._end_old_news(view)
         if view.sequence == self._start_sequence != event.sequence:  # the state has been restated
@@ -243,14 +231,11 @@ class Caption:
             self._reader = NewsReader()
         elif isinstance(event.what, CommandBegun):
             self._commands += 1
-            self.dwell.yield_to(event)
             self._reader.read(event, view)
         elif isinstance(event.what, TimerArmed):
             if event.what.kind is TimerKind.ELECTION:
                 self._heartbeat_heard_at = event.virtual_time
         elif event.sequence != self._start_sequence:
-            if isinstance(event.what, ConfigurationChanged) and self._item is None:
-                self.dwell.end()  # the situation on the screen may count the former voters
             self._outcomes.apply(event, view)
             if (news := self._reader.read(event, view)) is not None:
                 self._remember(news, view)
@@ -286,10 +271,8 @@ class Caption:
             self._oldest_current = news.event.sequence
         if news.is_fault:
             self._has_new_fault = True
-        self.dwell.hear(news.event, self._real)
         if kind is Verdict or (news.is_fault and not view.chaos):
             self._milestones.clear()
-            self.dwell.end()
         elif news.is_victory or (news.is_setback and kind not in self._waiting_setbacks()):
             self._milestones.append(item)
 
@@ -300,7 +283,6 @@ class Caption:
     def elapse(self, seconds: float) -> None:
         """Count real seconds as reading time. Call this before applying a frame's events."""
         self._real += seconds
-        self.dwell.frame_seconds = seconds
 
     def forget(self, view: ClusterView) -> None:
         """Report none of the events so far, such as those that set up a lesson's scene."""
@@ -317,46 +299,58 @@ class Caption:
         if subject is not None:
             self.settle(view)
 
-    def update(
-        self, view: ClusterView, virtual: float, rate: float, *, follows: bool, is_live: bool
+    def tell(
+        self, reading: ReadingTime | None, view: ClusterView, now: float, *, follows: bool
     ) -> None:
-        """Restate or replace the caption at the simulated time ``virtual``, which runs at ``rate``.
+        """Show the latest stop, for which the lab leaves time, at the simulated time ``now``.
+
+        The situation replaces it once it is false, or has been read and no news ``follows``.
+        """
+        self._milestones.clear()
+        self._is_settled = self._has_new_fault = False
+        self._end_old_outcome(view)
+        expects_news = follows or _is_election_near(view, now)
+        is_read = self._real - self._since >= READING and not expects_news
+        current = self._restated(view) if self._item is not None and not is_read else None
+        stop = self._unreported_stop(reading, view)
+        if stop is not None and (current is None or self._is_complete(stop.item)):
+            self._report(stop)
+        elif current is not None:
+            self._show(current, self._item)
+        else:
+            self._show(self._situation(view), None)
+        if reading is not None and self.event in (0, reading.news.event.sequence):
+            self._is_whole |= reading.seconds >= FULL_READING
+        is_lasting = self._item is None and not expects_news
+        self._is_whole |= is_lasting or self._is_reason_due(expects_news=expects_news)
+
+    def _unreported_stop(self, reading: ReadingTime | None, view: ClusterView) -> _Report | None:
+        """Return a reading's news, unless it has been the caption, is forgotten or is false."""
+        if reading is None or reading.news.event.sequence <= self._reported:
+            return None
+        event = reading.news.event
+        item = self._items.get((type(event.what), reading.news.server))
+        if item is None or item.sequence != event.sequence:
+            return None
+        statement = statement_of(item.news, view)
+        return None if statement is None else _Report(statement, item)
+
+    def _is_complete(self, item: _Item) -> bool:
+        """Return whether all servers can have reported an instant. A fault waits for none."""
+        return item.news.is_fault or self._real - item.seen >= GATHERING
+
+    def update(self, view: ClusterView, rate: float, *, follows: bool, is_live: bool) -> None:
+        """Restate or replace the caption, while time runs at ``rate`` whatever there is to read.
 
         If the caption ``follows`` the events, they come slowly enough to describe each at once.
         If the run ``is_live`` and in slow motion, faults and milestones get their reading time.
         """
-        if not view.servers:
-            return
         is_running = is_live and rate != 0
-        is_automatic = is_running and view.clock.auto_rate
-        is_slow = is_running and rate <= SLOW and not view.chaos
-        if not (is_automatic or is_slow):
+        is_slow = view.clock.auto_rate or (rate <= SLOW and not view.chaos)
+        if not (is_running and is_slow):
             self._milestones.clear()
         if is_running:
             self._end_old_outcome(view)
-        expects_news = follows or (is_automatic and is_election_near(view, virtual))
-        if is_automatic:
-            self._update_at_automatic_rate(view, rate, follows=follows, expects_news=expects_news)
-        else:
-            self._update_at_fixed_rate(view, rate, follows=follows)
-        self._has_new_fault = False
-        self._has_new_events = False
-        if not is_running or self._is_reason_due(
-            is_automatic=is_automatic, expects_news=expects_news
-        ):
-            self._is_whole = True
-
-    def begin_dwell(self, stall: Statement | None, view: ClusterView) -> None:
-        """Keep what has just appeared: the caption, or a ``stall``'s sentence in its place."""
-        self.dwell.note_stall(stall, self._real)
-        if stall is not None:
-            self.dwell.begin("stall", self._real, view)
-        elif self.line is not None:
-            self.dwell.begin((self.line.headline, self._is_whole), self._real, view)
-
-    def _update_at_fixed_rate(self, view: ClusterView, rate: float, *, follows: bool) -> None:
-        """Choose the caption at a rate that the user has set, in frozen time or in a replay."""
-        self.dwell.end()
         if (milestone := self._next_milestone(view)) is not None:
             self._is_settled = False
             self._report(milestone)
@@ -365,63 +359,14 @@ class Caption:
             self._update_at_reading_speed(view, rate)
         elif not self._is_settled:
             self.settle(view)
-
-    def _update_at_automatic_rate(
-        self, view: ClusterView, rate: float, *, follows: bool, expects_news: bool
-    ) -> None:
-        """Choose the caption so that none flashes. Only milestones wait for their turn."""
-        self._is_settled = False
-        if follows and self._has_new_events:
-            self._next = self._news_of_last_step(view) or self._next
-        if self.is_dwelling:
-            if self._has_new_events:
-                self._restate(view)
-        elif (milestone := self._next_milestone(view)) is not None:
-            self._report(milestone)
-        elif self._has_new_fault:
-            self._update_at_reading_speed(view, rate)
-        elif self._next is not None:
-            self._report_or_drop(self._next, view, follows=follows)
-        elif not ((expects_news or self._is_unread) and self._restate(view)):
-            self._update_at_reading_speed(view, rate)
-
-    @property
-    def _is_unread(self) -> bool:
-        """Whether important news, such as a commit, lacks its reason or has only just appeared."""
-        if self._item is None or self.line is None or self.line.weight < Weight.NEWS:
-            return False
-        return not self._is_whole or self._real - self._since < MILESTONE_SECONDS
-
-    def _news_of_last_step(self, view: ClusterView) -> _Item | None:
-        """Return the most important event of the latest instant, unless it is quiet or past."""
-        reports = (report for report in self._last_step(view) if not report.is_quiet(view))
-        best = max(reports, key=_Report.importance, default=None)
-        return None if best is None or best.item.sequence <= self._reported else best.item
-
-    def _report_or_drop(self, item: _Item, view: ClusterView, *, follows: bool) -> None:
-        """Report a hop's news, unless it is late, more ``follows``, and the caption still holds."""
-        still_holds = self._restate(view)
-        if still_holds and self.dwell.is_gathering(self._real):
-            return
-        self._next = None
-        is_dropped = still_holds and follows and self._real - item.seen > MAX_LATENESS
-        if is_dropped or item.sequence <= self._reported:
-            return
-        if (statement := statement_of(item.news, view)) is not None:
-            self._report(_Report(statement, item))
+        self._has_new_fault = False
+        self._is_whole |= not is_running or self._is_reason_due(expects_news=follows)
 
     def _report(self, report: _Report) -> None:
         """Make an event the caption, and count its reading time from its first appearance."""
         if self.line is None or report.statement.headline != self.line.headline:
             self._since = self._real
         self._show(report.statement, report.item)
-
-    def _restate(self, view: ClusterView) -> bool:
-        """Reword the caption for this view. Return False, and leave it, if it is out of date."""
-        current = self._restated(view)
-        if current is not None:
-            self._show(current, self._item)
-        return current is not None
 
     def _end_old_outcome(self, view: ClusterView) -> None:
         """Forget what went wrong with a request, once the caption has said it for long enough."""
@@ -430,14 +375,13 @@ class Caption:
             self._outcomes.forget(view)
             self._known_situation = None
 
-    def _is_reason_due(self, *, is_automatic: bool, expects_news: bool) -> bool:
+    def _is_reason_due(self, *, expects_news: bool) -> bool:
         """Return whether the headline should get its reason now, although time runs."""
         if self.line is None or self._is_urgent:
             return True
         if expects_news:
             return False  # it would replace the reason before that could be read
-        is_lasting = is_automatic and self._item is None
-        return is_lasting or self._real - self._headline_since >= HEADLINE_SECONDS
+        return self._real - self._headline_since >= HEADLINE_SECONDS
 
     @property
     def _is_urgent(self) -> bool:
@@ -549,9 +493,7 @@ class Caption:
         it describes the cluster's present state (the situation).
         """
         self._is_settled = True
-        self._next = None
         self._milestones = []
-        self.dwell.end()
         self._since = self._real
         self._hurried = 0
         if (surplus := self._surplus_in_focus(view)) is not None:
@@ -659,7 +601,6 @@ class Caption:
         """Yield the caption's candidates: the fresh events that are newer than any it has reported.
 
         Each must be at least as important as ``situation``, the statement of the cluster's state.
-        At the automatic rate, one that has waited for long must be more important.
         """
         min_weight = max(situation.weight, Weight.EVENT)
         for item in self._items.values():
@@ -670,9 +611,7 @@ class Caption:
             if statement is None or statement.weight < min_weight:
                 continue
             report = _Report(statement, item)
-            is_late = view.clock.auto_rate and self._real - item.seen > MIN_CAPTION_SECONDS
-            is_needless = is_late and statement.weight == min_weight
-            if not (is_needless or report.is_quiet(view)):
+            if not report.is_quiet(view):
                 yield report
 
     def _is_unreported(self, news: News, view: ClusterView) -> bool:
@@ -688,6 +627,16 @@ class Caption:
             self._is_whole = False
         if statement != self.line:
             self.line = statement
+
+
+def _is_election_near(view: ClusterView, now: float) -> bool:
+    """Return whether an election timeout may elapse before a new caption could be read."""
+    horizon = now + HOP * waiting_rate(view.settings)
+    timers = (server.timer for server in view.servers.values() if server.process.is_running)
+    return any(
+        timer.is_armed and timer.kind is TimerKind.ELECTION and timer.deadline < horizon
+        for timer in timers
+    )
 
 
 def _ends_followed_instant(event: Event, view: ClusterView) -> bool:

@@ -13,6 +13,7 @@ from raft.wire.frames import ServerState
 from raftviz.diagnosis.stalls.stall import ClusterStall
 from raftviz.explain.causes import Causes
 from raftviz.explain.decisions import Decisions
+from raftviz.explain.reading import ReadingPacer
 from raftviz.explain.statement import Statement
 from raftviz.model.active_faults import active_faults
 from raftviz.model.events import (
@@ -28,7 +29,7 @@ from raftviz.model.events import (
     Warned,
 )
 from raftviz.model.key_value import PLACEHOLDER_KEY
-from raftviz.model.pace import NOMINAL_RATE, Pace, PacePhase, Pacer
+from raftviz.model.pace import NOMINAL_RATE, Pace, PacePhase
 from raftviz.model.storage.overwrites import Overwrites
 from raftviz.model.view import ClusterView
 from raftviz.recording.changes import is_undoable
@@ -113,7 +114,7 @@ class Moment:
     """
     conceals: bool = False
     """Whether injected faults are left out, so that no panel can draw them."""
-    pacer: Pacer = field(default_factory=Pacer)
+    pacer: ReadingPacer = field(default_factory=ReadingPacer)
     pace: Pace = _FROZEN
     """How fast time runs. The phase matters only at the automatic rate."""
     is_replayed: bool = False
@@ -182,10 +183,7 @@ class Moment:
         """The sentence below the picture. A stall replaces the account of its single events."""
         if self.is_replayed:
             return self.caption.line
-        if self.caption.is_dwelling:
-            return self.caption.dwell.stall or self.caption.line
-        stall = self.caption.dwell.stall or self.progress.instead_of(self.caption, self.view)
-        return stall or self.caption.line
+        return self.progress.instead_of(self.caption, self.view) or self.caption.line
 
     @classmethod
     def after(cls, events: Sequence[Event], *, conceals: bool = False) -> Moment:
@@ -231,18 +229,24 @@ class Moment:
     def _elapse(self, seconds: float) -> None:
         """Count real seconds in which time has run, and forget old deletions that no text cites."""
         self.caption.elapse(seconds)
+        self.progress.age += seconds
         self.overwrites.age += seconds
         is_old = self.overwrites.deleted and self.overwrites.age > OVERWRITE_SECONDS
         if is_old and self.view.lesson_step is None and self.caption.outcome(self.view) is None:
             self.overwrites.deleted.clear()
 
     def _update_statement(self, virtual: float, *, is_live: bool) -> None:
-        """Bring the caption and the stall up to date, and let whichever appears be read."""
-        view, caption, rate = self.view, self.caption, self.pace.rate
-        caption.update(view, virtual, rate, follows=self._caption_follows_events, is_live=is_live)
+        """Bring the caption and the stall up to date."""
+        view, rate, follows = self.view, self.pace.rate, self._caption_follows_events
+        if not view.servers:
+            return
+        if not (is_live and rate and view.clock.auto_rate):
+            self.caption.update(view, rate, follows=follows, is_live=is_live)
+        elif self.pacer.is_hurrying(view, virtual):
+            self.caption.update(view, rate, follows=False, is_live=True)
+        else:
+            self.caption.tell(self.pacer.reading(view, virtual), view, virtual, follows=follows)
         self.progress.update(view, virtual, conceals=self.conceals)
-        if is_live and rate and view.clock.auto_rate and not caption.is_dwelling:
-            caption.begin_dwell(self.progress.instead_of(caption, view), view)
 
     def _real_seconds_until(self, now: float, real_now: float | None) -> float:
         """Return the real seconds since the last ``fold``: measured, or else estimated."""
@@ -343,7 +347,7 @@ class Moment:
         self.roles = RoleHistory(first=start.sequence)
         self.last_leader = None
         self.committed = Committed()
-        self.pacer = Pacer()
+        self.pacer = ReadingPacer(guidance=self.pacer.guidance)
         self._placeholders.clear()
         self._renumberings = ()
 

@@ -20,6 +20,7 @@ from raftviz.explain.decisions import Decisions
 from raftviz.explain.statement import Statement
 from raftviz.model.events import Event, LabStarted
 from raftviz.model.journal import Flight
+from raftviz.model.pace import Guidance
 from raftviz.model.screen_parts import ALL_MARKS, LogMark, ScreenPart
 from raftviz.model.server_view import ServerView
 from raftviz.model.text.values import program_warnings
@@ -99,6 +100,7 @@ class ScreenState:
         self.lag.update(events, now, is_held_back=self.frozen and self.animation.animates_steps)
         if any(isinstance(event.what, LabStarted) for event in events):
             self.selection.clear()
+        self.live.pacer.guidance = self.guidance
         shown_at = None if is_past else now
         may_save = not (self.lab.recorded or self._lesson.is_setting_up)
         for part in self.saved.parts(events, self.live, may_save=may_save):
@@ -281,6 +283,13 @@ class ScreenState:
         if statement is None or not self.lesson.example.labels:
             return statement
         return statement.reworded(self.lesson.example.relabel)
+
+    @property
+    def guidance(self) -> Guidance:
+        """What leads the user besides the captions. A lesson's steps tell the lab themselves."""
+        if self._lesson.in_walkthrough:
+            return Guidance.WALKTHROUGH
+        return Guidance.INVITATION if self.invitation.is_shown else Guidance.NONE
 
     @property
     def has_passing_caption(self) -> bool:

@@ -14,7 +14,7 @@ from raftviz.model.events import CommandBegun, Event, ServerExited, Verdict
 from raftviz.model.pace import INSTANT
 from raftviz.model.presentation import Weight
 from raftviz.model.view import ClusterView
-from raftviz.viewer.caption import Caption
+from raftviz.viewer.caption import MIN_CAPTION_SECONDS, Caption
 
 _STEPS = StepCommand, StepUntil, Fire, Timeout, OnMessages
 """The commands with which the user follows single events in frozen time."""
@@ -27,6 +27,8 @@ class StallWatch:
         self.stall: ClusterStall | None = None
         self.is_stepping = False
         """Whether the user follows single events, each of which then has its own caption."""
+        self.age = 0.0
+        """The real seconds for which time has run since ``stall`` changed."""
         self._detector = StallDetector()
         self._statement: Statement | None = None
         self._has_lost_cause = False
@@ -46,11 +48,19 @@ class StallWatch:
         stall = self._detector.stall(view, now)
         if stall is not None and conceals:
             stall = ClusterStall(kind=stall.kind, since=stall.since, headline=stall.headline)
-        if stall != self.stall:
+        if stall != self.stall and not self._is_recount_early(stall, view):
+            self.age = 0.0
             had_cause = self._has_lost_cause or bool(self.stall and self.stall.cause)
             self._has_lost_cause = had_cause and stall is not None and stall.cause is None
             self.stall = stall
             self._statement = None if stall is None else stall_statement(stall)
+
+    def _is_recount_early(self, stall: ClusterStall | None, view: ClusterView) -> bool:
+        """Return whether the same stall has only lasted longer, and its sentence is still new."""
+        if stall is None or self.stall is None or not (view.clock.rate and view.clock.auto_rate):
+            return False
+        is_same = (stall.kind, stall.cause) == (self.stall.kind, self.stall.cause)
+        return is_same and stall.since == self.stall.since and self.age < MIN_CAPTION_SECONDS
 
     def instead_of(self, caption: Caption, view: ClusterView) -> Statement | None:
         """Return the stall's sentence if it replaces the usual caption; otherwise None.

@@ -28,7 +28,7 @@ TICK_AT_REST = 0.25
 """The same in a long pause, as in a slow terminal."""
 FRAME = 0.2
 """The seconds between two pictures."""
-ATTENTION = 15
+ATTENTION = 25
 """The seconds of a pause in which every picture is kept. Later, the story is at rest."""
 GLANCE = 3.0
 """The seconds between two pictures in the rest of a pause."""

@@ -5,8 +5,8 @@ from itertools import groupby
 
 import pytest
 
+from raftviz.explain.reading import FULL_READING
 from raftviz.model.events import Outcome
-from raftviz.model.pace import ELECTION_HOP
 from raftviz.viewer.invitation import ABOUT_TERMS, offer_of
 from tests.journeys.audience import FRAME, audience_of
 
@@ -136,7 +136,7 @@ def test_the_first_election_has_an_introduction_a_cause_and_one_count():
         assert not audience.picture.shows("voted")
         for step in "S4 starts an election", "grant S4 their votes":
             seconds = sum(each.seconds for each in audience.pictures if each.shows(step))
-            assert seconds == pytest.approx(ELECTION_HOP, abs=2 * FRAME)
+            assert seconds == pytest.approx(FULL_READING, abs=2 * FRAME)
         audience.wait_for("S4 logged an empty entry. t1 means term 1. +w +Write a value")
 
 

@@ -81,7 +81,8 @@ def write_to_both_sides(audience, pause):
     audience.press("%", "Enter")
     partitioned = audience.now
     audience.wait_for(TWO_LEADERS)
-    check_beats(audience, partitioned, r"S\d cannot commit", VOTING, seconds=GLANCE)
+    beats = r"S\d cannot commit", f"{VOTING}|Split vote"
+    check_beats(audience, partitioned, *beats, seconds=GLANCE)
     old, new = re.search(TWO_LEADERS, audience.picture.header).groups()
     audience.pause(pause)
     asked = audience.now
@@ -113,7 +114,7 @@ def heal(audience, old, pause):
     outcome = "x=1 (lost|overwritten)|was overwritten"
     assert not audience.picture.shows(outcome), "an old outcome leaves"
     for picture in (picture for picture in audience.since(healed) if picture.shows(ending)):
-        for text in (f"x=2{AT} ✓ OK", "x=1 overwritten", *knowledge):
+        for text in (f"x=2{AT} ✓ OK", "x=1 (lost|overwritten)", *knowledge):
             assert picture.shows(text), f"{text}:\n{picture.text}"
     check_never(audience.since(healed), LOST_ON_A_WIRE, "━ partition", "state x=1")
 

@@ -161,22 +161,25 @@ def test_an_undo_keeps_the_diagrams_past(time_command):
         assert after[: len(before)] == before
 
 
-def test_while_time_runs_a_reason_waits_until_nothing_newer_follows():
+def test_while_time_runs_only_a_familiar_stop_omits_its_reason():
     with audience_of(SMALL, seed=7) as audience:
         audience.wait_for("sends heartbeats")
-        audience.press("w", "Enter")
-        audience.wait_for("S4 commits index 2: a majority")
-        passing = {picture.caption for picture in audience.pictures}
-        *campaign, win = ELECTION
-        assert {f"{headline}." for headline in [*campaign, "S4 commits index 2"]} <= passing
-        assert f"{win}." not in passing, "a win has its reason at once"
-        assert not any(caption.startswith(tuple(NO_OP)) for caption in passing)
-        audience.press("k")
-        assert audience.picture.caption.startswith("S4 crashed: it was the leader")
-        audience.wait_for("starts an election")
+        for index in 2, 3, 4:
+            audience.press("w", "Enter")
+            audience.wait_for(f"S4 commits index {index}")
+        seen = {picture.caption for picture in audience.pictures}
+        headlines = {caption for caption in seen if caption and ":" not in caption}
+        assert headlines == {
+            "S4 appends x=3 at index 4.",
+            "5 servers store x=3.",
+            "S4 commits index 4.",
+        }
+        assert not any(caption.startswith(tuple(NO_OP)) for caption in seen)
         assert audience.state.statement.reason, "a screen reader gets the whole sentence"
         audience.press("Space")
-        assert audience.picture.shows("starts an election: its election timeout")
+        assert audience.picture.shows("S4 commits index 4: a majority")
+        audience.press("Space", "k")
+        assert audience.picture.caption.startswith("S4 crashed: it was the leader")
 
 
 @pytest.mark.thorough

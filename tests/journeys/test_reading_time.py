@@ -6,6 +6,8 @@ from typing import NamedTuple
 
 import pytest
 
+from raftviz.explain.reading import FULL_READING
+from raftviz.explain.stops import is_at_rest
 from raftviz.viewer.caption import OUTCOME_SECONDS
 from tests.journeys.audience import FRAME, LONGEST_WAIT, TICK, audience_of
 from tests.support.cases import only
@@ -129,6 +131,34 @@ def test_a_denied_vote_is_seen_on_the_voter_and_in_the_caption():
         audience.press(":timeout 1", ":advance 45ms", ":isolate 3", ":put x 1", ":advance 25ms")
         audience.press(":kill 1", ":heal", ":timeout 3", ":rate auto")
         audience.wait_for("denied S3", "S2 denies S3 its vote")
+
+
+def seconds_of_candidacy(audience, server):
+    """Force an election, and return the real seconds until the first vote for its candidate."""
+    view = audience.state.view
+    audience.press(f":timeout {server}")
+    started = audience.now - FRAME
+    term = view.servers[server].term
+    audience.recorder.wait_until(lambda: view.servers[server % 3 + 1].term == term)
+    seconds = audience.now - started
+    audience.wait_until(lambda: view.leader == server and is_at_rest(view))
+    return seconds
+
+
+@pytest.mark.thorough
+def test_a_familiar_stop_keeps_its_time_until_the_invitation_leaves_even_after_an_undo():
+    with audience_of(SMALL, seed=3, servers=3, is_first_start=True) as audience:
+        audience.wait_for("Write a value")
+        first = audience.state.view.leader
+        guided = [seconds_of_candidacy(audience, server) for server in (first % 3 + 1, first)]
+        audience.press("k", "Ctrl-U")
+        audience.wait_for("Time is frozen|Write a value")
+        audience.press(":rate auto")
+        guided.append(seconds_of_candidacy(audience, first % 3 + 1))
+        audience.recorder.explorer.appearance.dismiss_invitation()
+        audience.look_after(FRAME)
+        assert min(guided) >= FULL_READING - TICK
+        assert seconds_of_candidacy(audience, first) < FULL_READING - FRAME
 
 
 @pytest.mark.thorough

@@ -8,9 +8,10 @@ from raft.system.loop import run_loop
 from raftviz.api.options import LabOptions
 from raftviz.diagnosis.stalls.detector import StallDetector
 from raftviz.diagnosis.stalls.stall import ClusterStall
+from raftviz.explain.reading import ReadingPacer
 from raftviz.lab.launch.batch import run_batch
 from raftviz.model.events import CommandBegun, LabStarted
-from raftviz.model.pace import INSTANT, Pacer
+from raftviz.model.pace import AUTO, INSTANT, rate_fields
 from raftviz.model.view import ClusterView
 from raftviz.script.parser import read_script
 from raftviz.script.runner import ScriptRunner, Transcript
@@ -30,7 +31,7 @@ class Viewer:
     def __init__(self):
         self.view = ClusterView()
         self.detector = StallDetector()
-        self.pacer = Pacer()
+        self.pacer = ReadingPacer()
         self.now = self.real_seconds = 0.0
         self.stall = None
         self.sightings = []
@@ -43,7 +44,7 @@ class Viewer:
 
     def apply(self, event):
         if isinstance(event.what, LabStarted):
-            self.now, self.pacer = event.virtual_time, Pacer(event.virtual_time)
+            self.now, self.pacer = event.virtual_time, ReadingPacer(event.virtual_time)
         self.advance(event.virtual_time)
         is_command = isinstance(event.what, CommandBegun)
         if not (is_command and event.what.text.split()[0] in ("wait", "advance", "expect")):
@@ -85,5 +86,5 @@ def watch_lines(options, lines):
 
 def watch(script, **settings):
     """Run commands that are separated by semicolons."""
-    options = LabOptions(**{"seed": 1, "rate": float("inf"), **settings})
+    options = LabOptions(**{"seed": 1, **rate_fields(AUTO), **settings})
     return watch_lines(options, read_script(script.replace("; ", "\n").encode(), options.servers))

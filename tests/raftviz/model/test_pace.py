@@ -12,6 +12,7 @@ import pytest
 from raft.clock import VirtualClock
 from raft.core.events import Role, RoleChanged
 from raftviz.api.options import LabOptions
+from raftviz.explain.reading import ReadingPacer
 from raftviz.lab.cluster.stream import Stream
 from raftviz.lab.launch.batch import run_batch
 from raftviz.lab.launch.embedded import EmbeddedLab
@@ -21,6 +22,7 @@ from raftviz.model.pace import (
     HOP,
     NOMINAL_RATE,
     ROUTINE_HOP,
+    Guidance,
     PacePhase,
     Pacer,
     _lacks_majority,
@@ -46,17 +48,23 @@ async def collected(lab, script):
 
 
 @cache
-def timed(script, is_scripted=False, **options):
-    """Return each event of a run with the real time at which the automatic rate reaches it."""
-    options = LabOptions(**{"seed": 1, "in_process": True, **options})
+def timed(script, is_scripted=False, *, guidance=Guidance.NONE, is_watched=False, **options):
+    """Return each event of a run with the real time at which the automatic rate reaches it.
+
+    If the run ``is_watched``, its ``wait`` commands stand for a user who only looks on.
+    """
+    options = LabOptions(**{"seed": 1, "in_process": True, **rate_fields(AUTO), **options})
     events = asyncio.run(run_batch(options, lambda lab: collected(lab, script)))
-    view, pacer, now, real, found = ClusterView(), Pacer(), 0.0, 0.0, []
+    view, pacer = ClusterView(), ReadingPacer(guidance=guidance)
+    now, real, found = 0.0, 0.0, []
     for event in events:
         while now < event.virtual_time:
             pace = pacer.pace(view, now, is_scripted=is_scripted)
             later = min(pace.until, event.virtual_time)
             now, real = later, real + (later - now) / pace.rate
-        pacer.apply(event, view)
+        is_wait = isinstance(event.what, ev.CommandBegun) and event.what.text.startswith("wait")
+        if not (is_watched and is_wait):
+            pacer.apply(event, view)
         view.apply(event)
         found.append((real, event))
     return found
@@ -81,7 +89,8 @@ def last(run, kind):
 @pytest.mark.thorough_variants
 @pytest.mark.parametrize("delay", [0.001, 0.01, 0.04])
 def test_a_hop_takes_the_same_real_time_at_any_delay(delay):
-    seconds = hops(timed("wait 1ms; timeout 1; wait 290ms", delay=delay, servers=3))
+    script = "wait 1ms; timeout 1; wait 290ms"
+    seconds = hops(timed(script, guidance=Guidance.WALKTHROUGH, delay=delay, servers=3))
     for kind in (MessageKind.REQUEST_VOTE, MessageKind.VOTE_GRANTED):
         assert seconds[kind] == pytest.approx([HOP, HOP])
     assert seconds[MessageKind.APPEND][:2] == pytest.approx([HOP, HOP])
@@ -174,14 +183,14 @@ def won(what):
 
 
 async def test_a_lab_at_the_automatic_rate_emits_the_same_events(monkeypatch):
-    pace, rates = Pacer.pace, set()
+    pace, rates = ReadingPacer.pace, set()
 
     def quickened(self, view, now):
         chosen = pace(self, view, now)
         rates.add(chosen.rate)
         return chosen._replace(rate=chosen.rate * 200)
 
-    monkeypatch.setattr(Pacer, "pace", quickened)
+    monkeypatch.setattr(ReadingPacer, "pace", quickened)
     runs = []
     for rate in (AUTO, 10.0):
         options = LabOptions(servers=3, seed=3, in_process=True, **rate_fields(rate))

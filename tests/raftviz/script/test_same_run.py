@@ -13,11 +13,12 @@ from raftviz import scenarios
 from raftviz.api.options import LabOptions
 from raftviz.commands.language import parse
 from raftviz.commands.scripts import ScriptCommand
+from raftviz.explain.reading import ReadingPacer
 from raftviz.export.scenario import scenario
 from raftviz.lab.launch.batch import run_batch
 from raftviz.lab.launch.embedded import EmbeddedLab
 from raftviz.model import events as ev
-from raftviz.model.pace import Pacer
+from raftviz.model.pace import Guidance
 from raftviz.model.text.json import event_json
 from raftviz.model.view import ClusterView
 from raftviz.script.loader import load_script
@@ -179,7 +180,7 @@ def test_a_write_left_in_flight(load, rest):
 @pytest.mark.thorough
 def test_play_hurries_a_request_that_it_awaits_at_a_minority(load):
     script = load(STRANDED)
-    view, pacer = ClusterView(), Pacer()
+    view, pacer = ClusterView(), ReadingPacer(guidance=Guidance.WALKTHROUGH)
     playback = None
     real_seconds = 0.0
 

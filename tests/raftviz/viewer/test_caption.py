@@ -12,8 +12,7 @@ from raftviz.model.events import FULL_SPEED
 from raftviz.model.pace import AUTO, rate_fields
 from raftviz.model.view import ClusterView
 from raftviz.tui.widgets.caption import TEXT_COLUMN, form_that_fits
-from raftviz.viewer.caption import Caption
-from raftviz.viewer.dwell import MIN_CAPTION_SECONDS
+from raftviz.viewer.caption import MIN_CAPTION_SECONDS, Caption
 from raftviz.viewer.moment import Moment
 from raftviz.viewer.screen import ScreenState
 from tests.raftviz.lab.commands.test_every_command_ends import OPTIONS, with_lab
